@@ -44,10 +44,14 @@ func (r *reconciler) logOutcome(key Key, state *objectState, decided *decision) 
 // reportWarning records an event for a new or changed warning. Its action differs from that of a blocked
 // object, because the object still works.
 func (r *reconciler) reportWarning(key Key, state *objectState, decided *decision) {
-	if state.warning == decided.warning {
+	identity := decided.warning
+	if identity.Key != "" {
+		identity.Message = ""
+	}
+	if state.warning == identity {
 		return
 	}
-	state.warning = decided.warning
+	state.warning = identity
 	if warning := decided.warning; warning != (plan.Warning{}) {
 		r.event(decided.object, "Warning", warning.Reason, "Warn", warning.Message)
 		r.log.Info("Warning", "object", key.String(), "reason", warning.Reason, "message", warning.Message)

@@ -29,6 +29,9 @@ func TestWarningsAreReportedOnce(t *testing.T) {
 		{plan.Warning{Reason: "DiskFull", Message: "in a day"}, 1},
 		{plan.Warning{}, 0},
 		{plan.Warning{Reason: "DiskFull", Message: "in a day"}, 1},
+		{plan.Warning{Reason: "DiskFull", Message: "in an hour, by logs", Key: "hour"}, 1},
+		{plan.Warning{Reason: "DiskFull", Message: "in an hour, by images", Key: "hour"}, 0},
+		{plan.Warning{Reason: "DiskFull", Message: "now, by images", Key: "now"}, 1},
 	} {
 		warning = step.warning
 		for range 3 {

@@ -28,6 +28,9 @@ type Plan[Status any] struct {
 type Warning struct {
 	// Reason is a stable CamelCase word, and Message one sentence for people without secrets.
 	Reason, Message string
+	// Key identifies the problem if Message has details that change. Such changes cause no event while Reason and Key
+	// stay the same. Without a Key, each change does.
+	Key string
 }
 
 // OutcomeKind is one of Converged, Acting, Waiting and Blocked.

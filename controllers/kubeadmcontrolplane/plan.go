@@ -40,7 +40,7 @@ func Plan(snapshot Snapshot) plan.Plan[controlplanev1.KubeadmControlPlaneStatus]
 		decided.Recheck = plan.Earliest(decided.Recheck, nextExpiryNotice(s, decided.Outcome))
 	}
 	planned := plan.New(decided, status(s, decided.Outcome))
-	planned.Warning = expiryWarning(planned.Status.Conditions)
+	planned.Warning = expiryWarning(s, decided.Outcome, planned.Status.Conditions)
 	return planned
 }
 

@@ -228,13 +228,24 @@ func certificatesExpiringCondition(s *state, outcome plan.Outcome) *metav1.Condi
 	}
 }
 
-// expiryWarning returns the warning for the condition, so that an event has the same words.
-func expiryWarning(list []metav1.Condition) plan.Warning {
+// expiryWarning returns the warning for the condition, so that an event has the same words. Its key leaves out the names
+// of Machines and the cause of a stalled rollout, which may change in each reconcile.
+func expiryWarning(s *state, outcome plan.Outcome, list []metav1.Condition) plan.Warning {
 	condition := conditions.Find(list, clusterv1.CertificatesExpiringCondition)
 	if condition == nil || condition.Status != metav1.ConditionTrue {
 		return plan.Warning{}
 	}
-	return plan.Warning{Reason: condition.Reason, Message: condition.Message}
+	var notices []string
+	for _, certificate := range expiringCertificates(s, outcome) {
+		notice := expiryNotice(s.Now, certificate.expires)
+		if !s.Now.Before(certificate.expires) {
+			notice = "expired"
+		}
+		if notice != "" && certificate.renewal == "" {
+			notices = append(notices, certificate.name+" "+notice)
+		}
+	}
+	return plan.Warning{Reason: condition.Reason, Message: condition.Message, Key: strings.Join(notices, ", ")}
 }
 
 // nextExpiryNotice returns when the message about a certificate changes without any other event.

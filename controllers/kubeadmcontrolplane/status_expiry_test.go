@@ -47,7 +47,7 @@ func TestExpiryIsReadFromSecrets(t *testing.T) {
 				t.Errorf("paused %t: the message does not contain %q: %s", paused, part, expiring.Message)
 			}
 		}
-		if want := (plan.Warning{Reason: expiring.Reason, Message: expiring.Message}); planned.Warning != want {
+		if want := (plan.Warning{Reason: expiring.Reason, Message: expiring.Message, Key: "etcd expired, proxy within 30 days"}); planned.Warning != want {
 			t.Errorf("paused %t: the warning is %+v", paused, planned.Warning)
 		}
 	}
