@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime"
@@ -59,6 +60,8 @@ type Engine struct {
 	now           func() time.Time
 	pacer         writePacer
 	indexed       map[indexedKind]bool
+	// providerIndexes has a function for each providerIndex, which adds it to the cache once.
+	providerIndexes sync.Map
 	// withoutManager is true for the engine of a Stepper, whose lists come from another reader.
 	withoutManager bool
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -80,4 +81,27 @@ func (e *Engine) index(object client.Object) error {
 		e.indexed[key] = true
 	}
 	return nil
+}
+
+type providerIndex struct {
+	index string
+	kind  schema.GroupVersionKind
+}
+
+// resolveProviderHint is resolveHints for unstructured lists. The kinds of providers are unknown at the start, so their
+// caches get an index when a list first uses it. If that fails, the hint has no effect.
+func (e *Engine) resolveProviderHint(kind schema.GroupVersionKind, options []client.ListOption) []client.ListOption {
+	for _, option := range options {
+		hint, ok := option.(indexHint)
+		if !ok || hint.value == "" || !hint.index.Covers(kind.GroupKind()) {
+			continue
+		}
+		add, _ := e.providerIndexes.LoadOrStore(providerIndex{hint.index.Name, kind}, sync.OnceValue(func() error {
+			return e.manager.GetFieldIndexer().IndexField(context.Background(), unstructuredOf(kind), hint.index.Name, hint.index.Values)
+		}))
+		if add.(func() error)() == nil {
+			return append(slices.Clone(options), client.MatchingFields{hint.index.Name: hint.value})
+		}
+	}
+	return options
 }

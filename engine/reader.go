@@ -72,6 +72,9 @@ func (r *reader) List(ctx context.Context, list client.ObjectList, options ...cl
 	if err := r.reconciler.checkCachedRead(list); err != nil {
 		return err
 	}
+	if untyped, ok := list.(*unstructured.UnstructuredList); ok && !r.reconciler.engine.withoutManager {
+		return r.Reader.List(ctx, list, r.reconciler.engine.resolveProviderHint(r.reconciler.engine.kindOf(untyped), options)...)
+	}
 	return r.Reader.List(ctx, list, r.reconciler.engine.resolveHints(r.reconciler.engine.kindOf(list), options)...)
 }
 
