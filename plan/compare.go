@@ -167,6 +167,9 @@ func coversList(live, wanted []any, field string) bool {
 		return !slices.ContainsFunc(wanted, func(item any) bool { return !slices.Contains(live, item) })
 	}
 	keys, keyed := listKeys[field]
+	if keyed && len(wanted) > 0 {
+		_, keyed = wanted[0].(map[string]any) // the failureDomains of a MachinePool are strings
+	}
 	if !keyed {
 		return len(live) == len(wanted) && equalValues(live, wanted)
 	}

@@ -215,3 +215,9 @@ func replace(text, old, with string) string {
 	}
 	return strings.Replace(text, old, with, 1)
 }
+
+func TestCoversStringsWithNameOfListMap(t *testing.T) {
+	if !Covers([]any{"a", "b"}, []any{"a", "b"}, "failureDomains") || Covers([]any{"a", "b"}, []any{"a"}, "failureDomains") {
+		t.Error("a list of strings is not compared as a whole")
+	}
+}
