@@ -4,6 +4,7 @@ package templates
 
 import (
 	"reflect"
+	"strings"
 	"text/template"
 )
 
@@ -17,7 +18,9 @@ func ParseGeneral(name, text string, functions template.FuncMap) (*Template, err
 	return newTemplate(name, text, "missingkey=default", func(t *Template) template.FuncMap {
 		all := t.functions(nil)
 		for name, function := range functions {
-			all[name] = t.limitedGeneral(function)
+			if strings.Contains(text, name) { // wrapping hundreds of functions takes longer than most evaluations
+				all[name] = t.limitedGeneral(function)
+			}
 		}
 		return all
 	})

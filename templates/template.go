@@ -78,6 +78,11 @@ func (t *Template) Execute(data any) (string, error) {
 	return out.String(), nil
 }
 
+// Work returns the cost of the last evaluation in steps, for callers that limit many evaluations together.
+func (t *Template) Work() int {
+	return t.usage.steps + t.usage.stringBytes/(maxStringWorkBytes/maxSteps)
+}
+
 // limitedBuffer is a strings.Builder that refuses to grow beyond MaxTextBytes.
 type limitedBuffer struct{ strings.Builder }
 
