@@ -207,7 +207,23 @@ func hasKey(item any, key value.FieldList) bool {
 	return true
 }
 
-func equalValues(a, b any) bool { return equality.Semantic.DeepEqual(normalize(a), normalize(b)) }
+// equalValues avoids reflection and copies for the types of JSON, because each reconcile compares hundreds of values.
+func equalValues(a, b any) bool {
+	switch a := a.(type) {
+	case nil, string, bool:
+		return a == b
+	case int, int32, int64, float64:
+		return normalize(a) == normalize(b)
+	case map[string]any:
+		b, ok := b.(map[string]any)
+		return ok && maps.EqualFunc(a, b, equalValues)
+	case []any:
+		b, ok := b.([]any)
+		return ok && slices.EqualFunc(a, b, equalValues)
+	default:
+		return equality.Semantic.DeepEqual(a, b)
+	}
+}
 
 // normalize makes numbers comparable: JSON decodes them to float64, converters to int64.
 func normalize(v any) any {

@@ -189,6 +189,9 @@ func unquote(text []byte) (string, error) {
 	if !bytes.ContainsRune(text, '\\') {
 		return string(text[1 : len(text)-1]), nil
 	}
+	if bytes.Count(text, []byte(`\`)) == bytes.Count(text[:len(text)-1], []byte(`\"`)) { // as in the keys of list items
+		return strings.ReplaceAll(string(text[1:len(text)-1]), `\"`, `"`), nil
+	}
 	var unquoted string
 	err := json.Unmarshal(text, &unquoted)
 	return unquoted, err
