@@ -14,6 +14,8 @@ SHELL := bash
 export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS 2>/dev/null)) -trimpath \
 	$(shell git describe --always >/dev/null 2>&1 || echo -buildvcs=false)
+# Less garbage collection saves about a fifth of the compiler's time. It is not exported, because benchmarks measure memory.
+FAST_GO := GOGC=$${GOGC:-400} GOMEMLIMIT=$${GOMEMLIMIT:-2GiB} go
 
 # The newest version, and that of the minor version before, of which e2e-long tests upgrades.
 KUBERNETES := $(shell sed -n 's/^\tk8s\.io\/kubernetes \(v[0-9.]*\)$$/\1/p' nodeimage/v1.*/go.mod | sort -V)
@@ -35,7 +37,7 @@ help: ## print the targets
 build: ## build bin/slipway
 	@scripts/prerequisites go
 	version=$$(git describe --tags --always --dirty 2>/dev/null || echo dev)
-	go build -ldflags "-s -w -X main.version=$$version" -o bin/slipway ./cmd/slipway
+	$(FAST_GO) build -ldflags "-s -w -X main.version=$$version" -o bin/slipway ./cmd/slipway
 
 # These checks run before anything that takes minutes. (Recipes do not call make: with .ONESHELL, make -n would run such a recipe.)
 prerequisites:
@@ -79,7 +81,7 @@ images: prerequisites build ## build the node image of VERSION and the load bala
 
 dist: ## build the packages of a release in bin/dist: .deb, .tar.gz and bills of materials (ARCH=amd64 for one architecture)
 	@scripts/prerequisites go
-	go run ./dist -arch $(ARCH)
+	$(FAST_GO) run ./dist -arch $(ARCH)
 
 # The copy contains the last commit, so this fails with uncommitted changes. GOCACHE=FOLDER compiles everything again.
 test-dist: dist ## build the packages of ARCH again in another folder, and compare them
@@ -93,7 +95,7 @@ test-dist: dist ## build the packages of ARCH again in another folder, and compa
 # The mirror of this test contains the binaries of VERSION that are compiled here. Meanwhile the engine's images of slipway have other names.
 test-install: ARCH = $(shell go env GOARCH)
 test-install: export SLIPWAY_FROM := source
-test-install: dist binaries ## install the .deb in an empty Debian, and measure the time to a first cluster with and without a network
+test-install: dist binaries ## install the .deb in an empty Debian, then use go install there, and measure the times to a first cluster
 	@scripts/prerequisites engine
 	scripts/prerequisites tests
 	SLIPWAY_TEST_INSTALL=$$(ls $$PWD/bin/dist/*_$(ARCH).deb) SLIPWAY_TEST_INSTALL_BINARIES=$(CACHE_DIR)/binaries \
@@ -105,8 +107,8 @@ test: build ## run the tests that need no container engine
 	go test ./...
 	for module in $(MODULES); do (cd $$module && GOWORK=off go test ./...); done
 	# -count=1: Go's cache does not notice changes in deploy/, which is outside these modules
-	(cd test/upstream && GOWORK=off go test -count=1 ./...)
-	(cd test/upstream/helm && GOWORK=off go test -count=1 ./...)
+	(cd test/upstream && GOWORK=off $(FAST_GO) test -count=1 ./...)
+	(cd test/upstream/helm && GOWORK=off $(FAST_GO) test -count=1 ./...)
 
 # SEED runs one seed and prints its log, SHRINK=1 with as few steps as violate the same invariant. SEEDS is the number of seeds,
 # FROM the first one.

@@ -30,7 +30,7 @@ check_format() {
 
 check_lint() {
 	local module code=0
-	GOWORK=off go build -modfile=test/lint/go.mod -o "$scratch/golangci-lint" github.com/golangci/golangci-lint/v2/cmd/golangci-lint || return 1
+	GOGC=400 GOMEMLIMIT=2GiB GOWORK=off go build -modfile=test/lint/go.mod -o "$scratch/golangci-lint" github.com/golangci/golangci-lint/v2/cmd/golangci-lint || return 1
 	for module in $(existing "${ours[@]}"); do
 		(cd "$module" && GOWORK=$([ "$module" = . ] || echo off) "$scratch/golangci-lint" run --config "$root/.golangci.yml" ./...) || { echo "in module $module"; code=1; }
 	done
