@@ -179,6 +179,7 @@ type conditioned interface {
 func TestConditions(t *testing.T) {
 	for _, object := range []conditioned{
 		&clusterv1.Cluster{}, &clusterv1.Machine{}, &clusterv1.MachineSet{}, &clusterv1.MachineDeployment{},
+		&clusterv1.MachinePool{}, &infrav1.DevMachinePool{}, &infrav1.DockerMachinePool{},
 		&bootstrapv1.KubeadmConfig{}, &controlplanev1.KubeadmControlPlane{}, &addonsv1.ClusterResourceSet{},
 		&infrav1.DockerCluster{}, &infrav1.DockerMachine{},
 	} {

@@ -67,6 +67,8 @@ func referencedNames(object client.Object) []string {
 		first, second = object.Spec.ControlPlaneRef.Name, object.Spec.InfrastructureRef.Name
 	case *clusterv1.MachineSet:
 		first, second = object.Spec.Template.Spec.Bootstrap.ConfigRef.Name, object.Spec.Template.Spec.InfrastructureRef.Name
+	case *clusterv1.MachinePool:
+		first, second = object.Spec.Template.Spec.Bootstrap.ConfigRef.Name, object.Spec.Template.Spec.InfrastructureRef.Name
 	case *controlplanev1.KubeadmControlPlane:
 		first, second = object.Spec.MachineTemplate.Spec.InfrastructureRef.Name, ""
 	}

@@ -18,6 +18,8 @@ func SpecClusterName(object metav1.Object) string {
 		return object.Spec.ClusterName
 	case *clusterv1.MachineDeployment:
 		return object.Spec.ClusterName
+	case *clusterv1.MachinePool:
+		return object.Spec.ClusterName
 	case *clusterv1.MachineHealthCheck:
 		return object.Spec.ClusterName
 	default:

@@ -16,6 +16,7 @@ import (
 type Descendants struct {
 	MachineDeployments []*clusterv1.MachineDeployment
 	MachineSets        []*clusterv1.MachineSet
+	MachinePools       []*clusterv1.MachinePool
 	Machines           []*clusterv1.Machine
 }
 
@@ -34,6 +35,7 @@ func DescendantsOf(cluster *clusterv1.Cluster, controlPlane metav1.Object, candi
 	return Descendants{
 		MachineDeployments: filterDescendants(cluster, candidates.MachineDeployments, excluded),
 		MachineSets:        filterDescendants(cluster, candidates.MachineSets, excluded),
+		MachinePools:       filterDescendants(cluster, candidates.MachinePools, excluded),
 		Machines:           filterDescendants(cluster, candidates.Machines, excluded),
 	}
 }

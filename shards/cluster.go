@@ -45,6 +45,11 @@ func clusterNameFromOwners(ctx context.Context, reader client.Reader, object cli
 			if err := reader.Get(ctx, key, machine); err == nil && machine.UID == owner.UID {
 				return machine.Spec.ClusterName
 			}
+		case clusterv1.MachinePoolKind:
+			pool := &clusterv1.MachinePool{}
+			if err := reader.Get(ctx, key, pool); err == nil && pool.UID == owner.UID {
+				return pool.Spec.ClusterName
+			}
 		}
 	}
 	// The owner was deleted first, and a process must finish the deletion of this object.

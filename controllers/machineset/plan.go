@@ -5,7 +5,6 @@ package machineset
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -57,7 +56,7 @@ func decide(s state) plan.Decision {
 		return lifecycle.DeleteDependents(kind, s.MachineSet, clusterv1.MachineSetFinalizer, machineKind, s.owned,
 			fmt.Sprintf("waiting for the deletion of %s: %s", plan.Pluralize(len(s.owned), "Machine", "Machines"), plan.JoinFirst(machines.Names(s.owned), 3, ", ")))
 	}
-	if scaled := autoscalerReplicas(s.Snapshot); scaled != nil {
+	if scaled := machines.SetAutoscalerReplicas(kind, s.MachineSet, s.MachineSet.Spec.Replicas, s.MachineSet.Status.Replicas, s.MachineSet.Status.ObservedGeneration); scaled != nil {
 		return plan.Act("SettingReplicas", "", scaled)
 	}
 	if s.Cluster == nil {
@@ -72,7 +71,7 @@ func decide(s state) plan.Decision {
 	if !slices.Contains(s.MachineSet.Finalizers, clusterv1.MachineSetFinalizer) || (s.standalone && !ownedByCluster(s.Snapshot)) {
 		return plan.Act("Adopting", "", adoptSet(s))
 	}
-	if recorded := recordReplicas(s); recorded != nil {
+	if recorded := machines.RecordReplicas(kind, s.MachineSet, s.replicas); recorded != nil && s.standalone {
 		return plan.Act("NotingReplicas", "", recorded)
 	}
 	if adopted := adoptions(s.Snapshot); len(adopted) > 0 {
@@ -178,52 +177,6 @@ func scaleUp(s state) plan.Decision {
 	default:
 		return plan.Converge("AllMachinesThere")
 	}
-}
-
-// autoscalerReplicas sets spec.replicas from the limits of the autoscaler if no client sets it; nil if nothing changes.
-func autoscalerReplicas(s Snapshot) plan.Action {
-	if s.MachineSet.Spec.Replicas == nil {
-		return nil
-	}
-	have, before := *s.MachineSet.Spec.Replicas, s.MachineSet.Status.Replicas
-	if s.MachineSet.Status.ObservedGeneration == 0 {
-		before = nil
-	}
-	// The recorded number is better than the status, which may count fewer Machines than desired.
-	if recorded, err := strconv.ParseInt(s.MachineSet.Annotations[clusterv1.DesiredReplicasAnnotation], 10, 32); err == nil {
-		before = new(int32(recorded))
-	}
-	count, differs := machines.AutoscalerReplicas(s.MachineSet, have, before)
-	if !differs || s.MachineSet.Annotations[machines.UnownedReplicasAnnotation] != "" {
-		return nil
-	}
-	return plan.Patch{
-		Ref: plan.RefTo(kind, s.MachineSet), Reason: "no client sets spec.replicas, so the autoscaler's limits apply",
-		Operations: []plan.PatchOperation{
-			{Op: "test", Path: "/metadata/uid", Value: string(s.MachineSet.UID)},
-			// A client that now sets the same number changes only the owner of the field.
-			{Op: "test", Path: "/metadata/resourceVersion", Value: s.MachineSet.ResourceVersion},
-			{Op: "test", Path: "/spec/replicas", Value: have},
-			{Op: "replace", Path: "/spec/replicas", Value: count},
-		},
-	}
-}
-
-// recordReplicas records spec.replicas of a standalone MachineSet that the autoscaler scales, because a client that applies
-// the object without that field removes it. It returns nil if nothing changes.
-func recordReplicas(s state) plan.Action {
-	recorded := map[string]string{clusterv1.DesiredReplicasAnnotation: strconv.Itoa(s.replicas)}
-	if machines.ReplicasUnowned(s.MachineSet) {
-		recorded[machines.UnownedReplicasAnnotation] = "true"
-	}
-	current := s.MachineSet.Annotations
-	if !s.standalone || current[clusterv1.AutoscalerMinSizeAnnotation] == "" ||
-		current[clusterv1.DesiredReplicasAnnotation] == recorded[clusterv1.DesiredReplicasAnnotation] && current[machines.UnownedReplicasAnnotation] == recorded[machines.UnownedReplicasAnnotation] {
-		return nil
-	}
-	intent := plan.IntentFor(kind, s.MachineSet)
-	intent.SetAnnotations(recorded)
-	return plan.Apply{Object: intent, Aspect: "replicas", Reason: "to keep the number if a client applies the MachineSet without it"}
 }
 
 // deletingDeployment returns the name of the MachineDeployment if it is being deleted or gone; otherwise it is empty. The

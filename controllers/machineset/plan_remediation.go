@@ -128,20 +128,7 @@ func ownerRemediatedCondition(reason, message string) metav1.Condition {
 // applyOwnerRemediated applies the condition to a Machine. Without a condition it removes an earlier one, because the health
 // check no longer requests remediation. It returns nil if nothing changes.
 func applyOwnerRemediated(s Snapshot, machine *clusterv1.Machine, condition metav1.Condition) plan.Action {
-	manager := plan.FieldManager(name, remediationAspect)
-	if condition.Type == "" && !slices.ContainsFunc(machine.ManagedFields, func(e metav1.ManagedFieldsEntry) bool { return e.Manager == manager }) {
-		// A shortcut for most Machines of a large MachineSet.
-		return nil
-	}
-	status := clusterv1.MachineStatus{}
-	if condition.Type != "" {
-		status.Conditions = conditions.Update(machine.Status.Conditions, machine.Generation, s.Now, condition)
-	}
-	intent, err := plan.StatusIntent(machineKind, machine, &status)
-	if err != nil || !plan.ObjectNeedsApply(machineKind, machine, intent, manager, "status") {
-		return nil
-	}
-	return plan.Apply{Object: intent, Subresource: "status", Aspect: remediationAspect, Reason: "to answer its health check"}
+	return machines.ApplyCondition(machine, condition, s.Now, name, remediationAspect, "to answer its health check")
 }
 
 // remediatingCondition shows the Machines with the conditions of this plan. While the MachineSet is paused, it applies none,

@@ -97,6 +97,8 @@ var scaleCases = []struct {
 	{"MachineDeployment", 4, ""},
 	{"MachineDeployment", -1, "greater than or equal to 0"},
 	{"MachineSet", 0, ""},
+	{"MachinePool", 0, ""},
+	{"MachinePool", 10_001, "a MachinePool has at most 10000 machines"},
 	{"MachineDeployment", 10_000, ""},
 	{"MachineDeployment", 2_000_000_000, "a MachineDeployment keeps at most 10000 Machines"},
 	{"MachineSet", 10_001, "a MachineSet keeps at most 10000 Machines"},

@@ -43,6 +43,24 @@ spec:
   - {key: example.com/gpu, effect: NoSchedule, propagation: Always}
 ---
 apiVersion: cluster.x-k8s.io/v1beta2
+kind: MachinePool
+metadata: {name: base}
+spec:
+  clusterName: base
+  template:
+    spec:
+      clusterName: base
+      version: v1.37.1
+      infrastructureRef: {apiGroup: infrastructure.cluster.x-k8s.io, kind: DevMachinePool, name: base}
+      bootstrap:
+        configRef: {apiGroup: bootstrap.cluster.x-k8s.io, kind: KubeadmConfig, name: base}
+---
+apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
+kind: DevMachinePool
+metadata: {name: base}
+spec: {backend: {inMemory: {}}}
+---
+apiVersion: cluster.x-k8s.io/v1beta2
 kind: MachineSet
 metadata: {name: base}
 spec:

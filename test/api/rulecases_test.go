@@ -61,6 +61,12 @@ var kindRuleCases = []ruleCase{
 	rejected("Machine", "use at most 253 characters before its", "spec.taints.0.key=example.com/"+strings.Repeat("a", 64)),
 	rejected("Machine", "clusterName cannot be changed", "spec.clusterName=other").onUpdate(),
 
+	accepted("MachinePool", "spec.replicas=10000"),
+	rejected("MachinePool", "a MachinePool has at most 10000 machines", "spec.replicas=10001"),
+	rejected("MachinePool", "the same as clusterName", "spec.template.spec.clusterName=b"),
+	rejected("MachinePool", "clusterName cannot be changed", "spec.clusterName=b", "spec.template.spec.clusterName=b").onUpdate(),
+	rejected("DevMachinePool", "remove one of them", "spec.backend.docker={}"),
+
 	rejected("MachineSet", "greater than or equal to 0", "spec.replicas=-1"),
 	accepted("MachineSet", "spec.replicas=10000"),
 	rejected("MachineSet", "a MachineSet keeps at most 10000 Machines", "spec.replicas=10001"),

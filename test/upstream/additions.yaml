@@ -6,10 +6,14 @@
 
 - {crds: [machines], path: status.nodeInfo.runningInUserNamespace, kind: field,
    reason: "A node of Kubernetes 1.37 reports it; upstream's types are those of 1.36."}
+- {crds: [devmachinepools, devmachinepooltemplates], path: "**.backend.inMemory", kind: field, reason: "Pools also run in memory."}
+- {crds: [devmachinepools, dockermachinepools], path: status.initialization, kind: field, reason: "Contract v1beta2 requires it."}
+- {crds: [devmachinepools], path: status.deprecated, kind: field, reason: "Both kinds of pools have one status type."}
+- {crds: [devmachinepools], path: "status.instances[].bootstrapped", kind: field, reason: "As above."}
 
 # Defaults. They are upstream's; it sets most of them in mutating webhooks.
 
-- {crds: [machinesets, machinedeployments, kubeadmcontrolplanes], path: spec.replicas, kind: default, what: "default: 1",
+- {crds: [machinesets, machinedeployments, machinepools, kubeadmcontrolplanes], path: spec.replicas, kind: default, what: "default: 1",
    reason: "Upstream's webhook sets 1 where no autoscaler annotation says otherwise."}
 - {crds: [machinedeployments, kubeadmcontrolplanes], path: spec.rollout, kind: default, what: "type:RollingUpdate",
    reason: "Upstream's webhooks set RollingUpdate, with surge 1 and, for workers, nothing unavailable."}
@@ -20,7 +24,7 @@
    reason: "As spec.rollout, where only one bound is given."}
 - {crds: [machinesets], path: spec.deletion, kind: default, what: "order:Random", reason: "What upstream takes an absent one for; it does not write it into the object."}
 - {path: "**.spec.deletion", kind: default, what: "nodeDeletionTimeoutSeconds:10",
-   crds: [machinesets, machinedeployments], reason: "As in a Machine: the type is the same."}
+   crds: [machinesets, machinedeployments, machinepools], reason: "As in a Machine: the type is the same."}
 - {crds: [machines], path: spec.deletion, kind: default, what: "nodeDeletionTimeoutSeconds:10", reason: "Upstream's webhook sets 10 seconds."}
 - {path: "**.deletion.nodeDeletionTimeoutSeconds", kind: default, what: "default: 10",
    reason: "As spec.deletion of a Machine, where only other time limits are given."}
@@ -31,7 +35,7 @@
 
 # Bounds
 
-- {crds: [machinesets, machinedeployments], path: spec.replicas, kind: bound, what: "minimum: 0", reason: "Ours: upstream accepts a negative number, which nobody can make Machines for."}
+- {crds: [machinesets, machinedeployments, machinepools], path: spec.replicas, kind: bound, what: "minimum: 0", reason: "Ours: upstream accepts a negative number, which nobody can make Machines for."}
 - {path: "**.rollout.before.certificatesExpiryDays", kind: bound, what: "maximum: 1095", reason: "Ours: no certificate of kubeadm lasts longer, and more days than a duration holds would overflow."}
 - {crds: [clusters], path: spec.topology.controlPlane.replicas, kind: bound, what: "minimum: 0", reason: "Ours: as spec.replicas of a MachineSet."}
 - {crds: [clusters], path: spec.topology.controlPlane.replicas, kind: bound, what: "maximum: 9", reason: "Ours: the most machines of a control plane."}
@@ -93,12 +97,12 @@
 - {crds: [clusters], path: "**.cidrBlocks[]", kind: rule, what: isCIDR, reason: "Networks have to be in CIDR notation."}
 - {path: "**.version", kind: rule, what: "self.startsWith('v') && isSemver(", reason: "Versions are semantic, with a v. Upstream's webhooks put a missing v there; a rule can only ask for it."}
 - {path: "**.taints[].key", kind: rule, what: node.cluster.x-k8s.io/uninitialized, reason: "These keys belong to controllers."}
-- {crds: [machines, machinesets, machinedeployments, kubeadmcontrolplanes, kubeadmcontrolplanetemplates], path: "**.taints", kind: rule, what: qualifiedName, reason: "The key of a taint has to be one of Kubernetes; upstream's pattern does not bound its two parts."}
+- {crds: [machines, machinesets, machinedeployments, machinepools, kubeadmcontrolplanes, kubeadmcontrolplanetemplates], path: "**.taints", kind: rule, what: qualifiedName, reason: "The key of a taint has to be one of Kubernetes; upstream's pattern does not bound its two parts."}
 - {path: "**.taints[].key", kind: rule, what: node-role.kubernetes.io/master, reason: "This key has gone out of use."}
-- {crds: [machinesets, machinedeployments], path: spec, kind: rule, what: node-role.kubernetes.io/control-plane, reason: "This key is for the control plane only."}
+- {crds: [machinesets, machinedeployments, machinepools], path: spec, kind: rule, what: node-role.kubernetes.io/control-plane, reason: "This key is for the control plane only."}
 - {path: "**.bootstrap", kind: rule, what: has(self.configRef), reason: "A Machine needs one of the two."}
 - {crds: [machines], path: spec, kind: rule, what: self.clusterName == oldSelf.clusterName, reason: "A Machine does not change its cluster."}
-- {crds: [machinesets, machinedeployments, clusterresourcesetbindings], path: spec.clusterName, kind: rule, what: self == oldSelf, reason: "Nothing changes its cluster."}
+- {crds: [machinesets, machinedeployments, machinepools, clusterresourcesetbindings], path: spec.clusterName, kind: rule, what: self == oldSelf, reason: "Nothing changes its cluster."}
 - {crds: [machinesets, machinedeployments], path: spec, kind: rule, what: self.selector.matchLabels.all, reason: "The selector has to match the template's labels. The name of the cluster need not be among those: upstream's webhook puts it there, our controllers onto the Machines."}
 - {crds: [machinesets, machinedeployments], path: spec, kind: rule, what: self.selector.matchExpressions.all, reason: "As above."}
 - {crds: [machinesets, machinedeployments], path: spec.selector, kind: rule, what: e.operator, reason: "A selector has to be one that Kubernetes can evaluate."}
@@ -107,7 +111,7 @@
 - {path: "**.metadata", kind: rule, what: labelValue, reason: "As above."}
 - {path: "**.metadata.annotations", kind: rule, what: qualifiedName, reason: "As above."}
 - {path: "**.metadata.annotations", kind: rule, what: "262144", reason: "As above."}
-- {crds: [machinesets, machinedeployments], path: spec, kind: rule, what: self.template.spec.clusterName == self.clusterName, reason: "Both name one cluster."}
+- {crds: [machinesets, machinedeployments, machinepools], path: spec, kind: rule, what: self.template.spec.clusterName == self.clusterName, reason: "Both name one cluster."}
 - {crds: [machinedeployments], path: "", kind: rule, what: metadata.name, reason: "The name becomes the value of a label; upstream's webhook puts it into one and checks that."}
 - {path: "**.rollout.strategy.rollingUpdate", kind: rule, what: self.maxUnavailable == 0, crds: [machinedeployments, clusters, clusterclasses], reason: "Both 0 would never get anywhere. 0% is no different, though upstream accepts it."}
 - {crds: [machinedeployments], path: spec.rollout.strategy.rollingUpdate.maxSurge, kind: rule, what: type(self) == int, reason: "A number or a percentage. Not a negative one, which upstream accepts and nobody can keep to."}
@@ -117,7 +121,7 @@
 - {path: "**.machineNaming.template", kind: rule, what: "a-z0-9.-", reason: "Names have to be valid. Upstream makes one to see; a rule looks at what stands between the actions."}
 - {crds: [clusters, clusterclasses, machinehealthchecks], path: "**.nodeStartupTimeoutSeconds", kind: rule, what: self >= 30, reason: "Less than 30 seconds would replace machines that are starting."}
 - {crds: [clusters], path: "spec.topology.workers.machineDeployments[]", kind: rule, what: cluster-api-autoscaler-node-group-min-size, reason: "An autoscaler and a fixed number exclude each other."}
-- {crds: [machinesets, machinedeployments], path: spec.replicas, kind: rule, what: self <= 10000, reason: "Ours: a mistyped number must not make Machines without end."}
+- {crds: [machinesets, machinedeployments, machinepools], path: spec.replicas, kind: rule, what: self <= 10000, reason: "Ours: a mistyped number must not make Machines without end."}
 - {crds: [kubeadmcontrolplanes], path: spec.replicas, kind: rule, what: self <= 9, reason: "Ours: each member of etcd more slows down every write."}
 - {crds: [kubeadmcontrolplanes], path: spec.replicas, kind: rule, what: self > 0, reason: "A control plane has a machine."}
 - {crds: [kubeadmcontrolplanes], path: spec, kind: rule, what: self.replicas % 2 == 1, reason: "Members of etcd on the machines are odd in number."}
@@ -143,6 +147,7 @@
 - {crds: [dockermachines], path: "", kind: rule, what: customImage, reason: "A container does not change its image."}
 - {crds: [devmachines, devmachinetemplates], path: "**.backend", kind: rule, what: customImage, reason: "A container does not change its image."}
 - {crds: [dockerclusters, dockerclustertemplates, devclusters, devclustertemplates], path: "**.failureDomains", kind: rule, what: d.name, reason: "Failure domains are sorted by name."}
+- {path: "**.backend", kind: rule, what: "!has(self.docker) || !has(self.inMemory)", reason: "A pool has at most one of the two."}
 - {path: "**.backend", kind: rule, what: "has(self.docker) != has(self.inMemory)", reason: "One of the two."}
 - {path: "**.backend", kind: rule, what: "has(self.inMemory) == has(oldSelf.inMemory)", reason: "What is made of one thing does not become another."}
 - {path: "**.files", kind: rule, what: g.path == f.path, reason: "No path twice."}

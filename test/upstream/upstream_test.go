@@ -21,6 +21,7 @@ var kinds = []struct{ file, module, folder string }{
 	{"cluster.x-k8s.io_clusters.yaml", "sigs.k8s.io/cluster-api", "core/config/crd/bases"},
 	{"cluster.x-k8s.io_machines.yaml", "sigs.k8s.io/cluster-api", "core/config/crd/bases"},
 	{"cluster.x-k8s.io_machinesets.yaml", "sigs.k8s.io/cluster-api", "core/config/crd/bases"},
+	{"cluster.x-k8s.io_machinepools.yaml", "sigs.k8s.io/cluster-api", "core/config/crd/bases"},
 	{"cluster.x-k8s.io_machinedeployments.yaml", "sigs.k8s.io/cluster-api", "core/config/crd/bases"},
 	{"cluster.x-k8s.io_machinedrainrules.yaml", "sigs.k8s.io/cluster-api", "core/config/crd/bases"},
 	{"cluster.x-k8s.io_machinehealthchecks.yaml", "sigs.k8s.io/cluster-api", "core/config/crd/bases"},
@@ -39,7 +40,9 @@ var kinds = []struct{ file, module, folder string }{
 	{"infrastructure.cluster.x-k8s.io_devclustertemplates.yaml", "sigs.k8s.io/cluster-api/test", "infrastructure/docker/config/crd/bases"},
 	{"infrastructure.cluster.x-k8s.io_devmachines.yaml", "sigs.k8s.io/cluster-api/test", "infrastructure/docker/config/crd/bases"},
 	{"infrastructure.cluster.x-k8s.io_devmachinetemplates.yaml", "sigs.k8s.io/cluster-api/test", "infrastructure/docker/config/crd/bases"},
+	{"infrastructure.cluster.x-k8s.io_devmachinepools.yaml", "sigs.k8s.io/cluster-api/test", "infrastructure/docker/config/crd/bases"},
 	{"infrastructure.cluster.x-k8s.io_devmachinepooltemplates.yaml", "sigs.k8s.io/cluster-api/test", "infrastructure/docker/config/crd/bases"},
+	{"infrastructure.cluster.x-k8s.io_dockermachinepools.yaml", "sigs.k8s.io/cluster-api/test", "infrastructure/docker/config/crd/bases"},
 	{"infrastructure.cluster.x-k8s.io_dockermachinepooltemplates.yaml", "sigs.k8s.io/cluster-api/test", "infrastructure/docker/config/crd/bases"},
 }
 

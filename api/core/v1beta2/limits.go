@@ -2,6 +2,6 @@
 
 package v1beta2
 
-// MaxReplicas is the maximum number of Machines of a MachineSet or MachineDeployment. The CRDs reject a higher
-// spec.replicas. If an earlier version stored one, the controllers create no Machines.
+// MaxReplicas is the maximum number of Machines of a MachineSet, MachineDeployment or MachinePool. The CRDs reject a
+// higher spec.replicas. If an earlier version stored one, the controllers create no Machines.
 const MaxReplicas = 10_000

@@ -159,6 +159,15 @@ const (
 	TopologyDryRunAnnotation = "topology.cluster.x-k8s.io/dry-run"
 )
 
+// Annotations that a provider may set on the infrastructure machines of a MachinePool.
+const (
+	// PoolMachineVersionAnnotation holds the Kubernetes version of the host, which becomes the version of its Machine.
+	PoolMachineVersionAnnotation = "slipway.dev/kubernetes-version"
+
+	// PoolMachineOutdatedAnnotation explains why the provider will replace the host. Its Machine is then not UpToDate.
+	PoolMachineOutdatedAnnotation = "slipway.dev/outdated"
+)
+
 // Annotations that the Machine controller sets on Nodes of the workload cluster.
 const (
 	ClusterNameAnnotation            = "cluster.x-k8s.io/cluster-name"
@@ -175,6 +184,7 @@ const (
 const (
 	ClusterFinalizer           = "cluster.cluster.x-k8s.io"
 	MachineFinalizer           = "machine.cluster.x-k8s.io"
+	MachinePoolFinalizer       = "machinepool.cluster.x-k8s.io"
 	MachineSetFinalizer        = "cluster.x-k8s.io/machineset"
 	MachineDeploymentFinalizer = "cluster.x-k8s.io/machinedeployment"
 

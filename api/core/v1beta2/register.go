@@ -24,6 +24,7 @@ const (
 	MachineKind            = "Machine"
 	MachineSetKind         = "MachineSet"
 	MachineDeploymentKind  = "MachineDeployment"
+	MachinePoolKind        = "MachinePool"
 	MachineHealthCheckKind = "MachineHealthCheck"
 	MachineDrainRuleKind   = "MachineDrainRule"
 	ClusterClassKind       = "ClusterClass"
@@ -40,6 +41,7 @@ func addKnownTypes(scheme *runtime.Scheme) error {
 		&Machine{}, &MachineList{},
 		&MachineSet{}, &MachineSetList{},
 		&MachineDeployment{}, &MachineDeploymentList{},
+		&MachinePool{}, &MachinePoolList{},
 		&MachineDrainRule{}, &MachineDrainRuleList{},
 		&MachineHealthCheck{}, &MachineHealthCheckList{},
 		&ClusterClass{}, &ClusterClassList{},

@@ -8,9 +8,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
-// The templates in this file are accepted because ClusterClasses refer to them. No Cluster can use MachinePools yet.
-
-// DevMachinePoolTemplate is the template for pools of machines for development and tests. It has no effect yet.
+// DevMachinePoolTemplate is the template for pools of machines for development and tests.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=devmachinepooltemplates,scope=Namespaced,categories=cluster-api
@@ -77,10 +75,16 @@ type DevMachinePoolSpec struct {
 }
 
 // DevMachinePoolBackendSpec configures the machines of a pool.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.docker) || !has(self.inMemory)",message="a backend is either docker or inMemory: remove one of them"
 type DevMachinePoolBackendSpec struct {
 	// docker creates containers.
 	// +optional
 	Docker *DockerMachinePoolMachineSpec `json:"docker,omitempty"`
+
+	// inMemory simulates the machines in the controllers' process.
+	// +optional
+	InMemory *InMemoryMachineBackendSpec `json:"inMemory,omitempty"`
 }
 
 // DockerMachinePoolMachineSpec configures the containers of a pool.
@@ -98,7 +102,7 @@ type DockerMachinePoolMachineSpec struct {
 	ExtraMounts []Mount `json:"extraMounts,omitempty"`
 }
 
-// DockerMachinePoolTemplate is the template for pools of containers. It has no effect yet.
+// DockerMachinePoolTemplate is the template for pools of containers.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=dockermachinepooltemplates,scope=Namespaced,categories=cluster-api

@@ -15,6 +15,12 @@ const (
 
 	// DevMachineFinalizer keeps a DevMachine until its machine is deleted.
 	DevMachineFinalizer = "devmachine.infrastructure.cluster.x-k8s.io"
+
+	// MachinePoolFinalizer keeps a DockerMachinePool until its machines are deleted.
+	MachinePoolFinalizer = "dockermachinepool.infrastructure.cluster.x-k8s.io"
+
+	// DevMachinePoolFinalizer keeps a DevMachinePool until its machines are deleted.
+	DevMachinePoolFinalizer = "devmachinepool.infrastructure.cluster.x-k8s.io"
 )
 
 // LoadBalancerWeightAnnotation on a control-plane DockerMachine is its weight in the load balancer, 0 to 256.

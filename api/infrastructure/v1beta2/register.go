@@ -28,6 +28,11 @@ const (
 	DevClusterTemplateKind    = "DevClusterTemplate"
 	DevMachineKind            = "DevMachine"
 	DevMachineTemplateKind    = "DevMachineTemplate"
+
+	DockerMachinePoolKind         = "DockerMachinePool"
+	DockerMachinePoolTemplateKind = "DockerMachinePoolTemplate"
+	DevMachinePoolKind            = "DevMachinePool"
+	DevMachinePoolTemplateKind    = "DevMachinePoolTemplate"
 )
 
 // Resource returns the group-qualified resource (plural, lower case), for use in API errors.
@@ -45,6 +50,8 @@ func addKnownTypes(scheme *runtime.Scheme) error {
 		&DevClusterTemplate{}, &DevClusterTemplateList{},
 		&DevMachine{}, &DevMachineList{},
 		&DevMachineTemplate{}, &DevMachineTemplateList{},
+		&DevMachinePool{}, &DevMachinePoolList{},
+		&DockerMachinePool{}, &DockerMachinePoolList{},
 		&DevMachinePoolTemplate{}, &DevMachinePoolTemplateList{},
 		&DockerMachinePoolTemplate{}, &DockerMachinePoolTemplateList{},
 	)
