@@ -29,7 +29,7 @@ spec:
     schema:
       openAPIV3Schema:
         description: DevMachinePoolTemplate is the template for pools of machines
-          for development and tests. It has no effect yet.
+          for development and tests.
         properties:
           apiVersion:
             description: |-
@@ -134,7 +134,101 @@ spec:
                                   type: string
                                 type: array
                             type: object
+                          inMemory:
+                            description: inMemory simulates the machines in the controllers'
+                              process.
+                            properties:
+                              apiServer:
+                                description: apiServer is the API server of a control-plane
+                                  machine.
+                                properties:
+                                  provisioning:
+                                    description: provisioning configures the start-up
+                                      of the component.
+                                    properties:
+                                      startupDuration:
+                                        description: startupDuration is the minimum
+                                          start-up time, for example 10s.
+                                        type: string
+                                      startupJitter:
+                                        description: |-
+                                          startupJitter is the maximum additional start-up time as a fraction of startupDuration, for example "0.2" for up
+                                          to a fifth. The actual value depends on the machine's identity. Defaults to none.
+                                        type: string
+                                    required:
+                                    - startupDuration
+                                    type: object
+                                type: object
+                              etcd:
+                                description: etcd is the etcd member of a control-plane
+                                  machine. It is a learner until the end of its start-up
+                                  and then votes.
+                                properties:
+                                  provisioning:
+                                    description: provisioning configures the start-up
+                                      of the component.
+                                    properties:
+                                      startupDuration:
+                                        description: startupDuration is the minimum
+                                          start-up time, for example 10s.
+                                        type: string
+                                      startupJitter:
+                                        description: |-
+                                          startupJitter is the maximum additional start-up time as a fraction of startupDuration, for example "0.2" for up
+                                          to a fifth. The actual value depends on the machine's identity. Defaults to none.
+                                        type: string
+                                    required:
+                                    - startupDuration
+                                    type: object
+                                type: object
+                              node:
+                                description: node is the machine's Node. It becomes
+                                  Ready at the end of its start-up.
+                                properties:
+                                  provisioning:
+                                    description: provisioning configures the start-up
+                                      of the component.
+                                    properties:
+                                      startupDuration:
+                                        description: startupDuration is the minimum
+                                          start-up time, for example 10s.
+                                        type: string
+                                      startupJitter:
+                                        description: |-
+                                          startupJitter is the maximum additional start-up time as a fraction of startupDuration, for example "0.2" for up
+                                          to a fifth. The actual value depends on the machine's identity. Defaults to none.
+                                        type: string
+                                    required:
+                                    - startupDuration
+                                    type: object
+                                type: object
+                              vm:
+                                description: vm is the machine itself. It starts when
+                                  the bootstrap data exists.
+                                properties:
+                                  provisioning:
+                                    description: provisioning configures the start-up
+                                      of the component.
+                                    properties:
+                                      startupDuration:
+                                        description: startupDuration is the minimum
+                                          start-up time, for example 10s.
+                                        type: string
+                                      startupJitter:
+                                        description: |-
+                                          startupJitter is the maximum additional start-up time as a fraction of startupDuration, for example "0.2" for up
+                                          to a fifth. The actual value depends on the machine's identity. Defaults to none.
+                                        type: string
+                                    required:
+                                    - startupDuration
+                                    type: object
+                                type: object
+                            type: object
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'a backend is either docker or inMemory: remove
+                            one of them'
+                          rule: '!has(self.docker) || !has(self.inMemory)'
                       providerID:
                         description: providerID is the ID of the pool. The provider
                           sets it.

@@ -29,7 +29,6 @@ spec:
     schema:
       openAPIV3Schema:
         description: DockerMachinePoolTemplate is the template for pools of containers.
-          It has no effect yet.
         properties:
           apiVersion:
             description: |-
