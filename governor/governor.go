@@ -157,6 +157,9 @@ func kindOf(admission engine.Admission, action plan.Action) string {
 	case target.Group == clusterv1.GroupVersion.Group && (target.Kind == kindMachine || target.Kind == kindMachineSet):
 		return target.Kind
 	case admission.HasRole(kindInfraMachine, target.GroupKind()):
+		if owner := metav1.GetControllerOf(admission.Object); owner != nil && owner.Kind == clusterv1.MachinePoolKind {
+			return "" // a machine of an infrastructure pool has no host without its Machine, which counts
+		}
 		return kindInfraMachine
 	}
 	return ""

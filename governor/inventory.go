@@ -73,14 +73,15 @@ func readInventory(ctx context.Context, reader client.Reader, key client.ObjectK
 		return found, fmt.Errorf("read Cluster %s: %w", key, err)
 	}
 	deployments, sets, members := &clusterv1.MachineDeploymentList{}, &clusterv1.MachineSetList{}, &clusterv1.MachineList{}
-	for _, list := range []client.ObjectList{deployments, sets, members} {
+	pools := &clusterv1.MachinePoolList{}
+	for _, list := range []client.ObjectList{deployments, sets, pools, members} {
 		// The lists are only read, so they need not be copied from the cache.
 		if err := reader.List(ctx, list, client.InNamespace(key.Namespace), indexes.MatchingCluster(key.Name), client.UnsafeDisableDeepCopy); err != nil {
 			return found, fmt.Errorf("count the objects of Cluster %s: %w", key, err)
 		}
 	}
 	if found.cluster != nil && found.cluster.DeletionTimestamp == nil {
-		found.addDesired(deployments.Items, sets.Items)
+		found.addDesired(deployments.Items, sets.Items, pools.Items)
 		replicas, err := controlPlaneReplicas(ctx, reader, found.cluster)
 		if err != nil {
 			return found, err
@@ -104,7 +105,12 @@ func (c *kindCounts) add(object client.Object) {
 
 // addDesired adds the replicas in the specs of workers. The MachineSets of a MachineDeployment do not count,
 // because a controller sets their replicas.
-func (i *inventory) addDesired(deployments []clusterv1.MachineDeployment, sets []clusterv1.MachineSet) {
+func (i *inventory) addDesired(deployments []clusterv1.MachineDeployment, sets []clusterv1.MachineSet, pools []clusterv1.MachinePool) {
+	for p := range pools {
+		if pools[p].DeletionTimestamp == nil {
+			i.machines.desired += replicasOrDefault(pools[p].Spec.Replicas, clusterv1.MaxReplicas)
+		}
+	}
 	for d := range deployments {
 		if deployments[d].DeletionTimestamp == nil {
 			i.machines.desired += replicasOrDefault(deployments[d].Spec.Replicas, clusterv1.MaxReplicas)
@@ -152,21 +158,22 @@ func controlPlaneReplicas(ctx context.Context, reader client.Reader, cluster *cl
 // their owner, which can cause a runaway.
 func isManaged(machine *clusterv1.Machine) bool {
 	if owner := metav1.GetControllerOf(machine); owner != nil {
-		return owner.Kind == "MachineSet" || owner.Kind == kubeadmControlPlane
+		return owner.Kind == "MachineSet" || owner.Kind == clusterv1.MachinePoolKind || owner.Kind == kubeadmControlPlane
 	}
-	return machine.Labels[clusterv1.MachineSetNameLabel] != "" || machine.Labels[clusterv1.MachineControlPlaneNameLabel] != ""
+	return machine.Labels[clusterv1.MachineSetNameLabel] != "" || machine.Labels[clusterv1.MachineControlPlaneNameLabel] != "" || machines.InPool(machine)
 }
 
 // countFleetDesired adds up the desired Machines and MachineSets of all clusters.
 func countFleetDesired(ctx context.Context, reader client.Reader) (machineCount, setCount int, err error) {
 	deployments, standalone, controlPlanes := &clusterv1.MachineDeploymentList{}, &clusterv1.MachineSetList{}, &controlplanev1.KubeadmControlPlaneList{}
-	for _, list := range []client.ObjectList{deployments, standalone, controlPlanes} {
+	pools := &clusterv1.MachinePoolList{}
+	for _, list := range []client.ObjectList{deployments, standalone, pools, controlPlanes} {
 		if err := reader.List(ctx, list, client.UnsafeDisableDeepCopy); err != nil {
 			return 0, 0, fmt.Errorf("count the desired machines of all clusters: %w", err)
 		}
 	}
 	var all inventory
-	all.addDesired(deployments.Items, standalone.Items)
+	all.addDesired(deployments.Items, standalone.Items, pools.Items)
 	for i := range controlPlanes.Items {
 		all.machines.desired += replicasOrDefault(controlPlanes.Items[i].Spec.Replicas, controlplanev1.MaxReplicas)
 	}

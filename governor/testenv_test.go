@@ -34,6 +34,7 @@ type testEnv struct {
 	now        time.Time
 	cluster    *clusterv1.Cluster
 	deployment *clusterv1.MachineDeployment
+	pools      []clusterv1.MachinePool
 	set        *clusterv1.MachineSet
 	machines   map[string]*clusterv1.Machine
 	cached     []clusterv1.Machine
@@ -85,6 +86,8 @@ func (env *testEnv) List(_ context.Context, list client.ObjectList, _ ...client.
 		list.Items = []clusterv1.MachineSet{*env.set}
 	case *clusterv1.MachineDeploymentList:
 		list.Items = []clusterv1.MachineDeployment{*env.deployment}
+	case *clusterv1.MachinePoolList:
+		list.Items = env.pools
 	case *controlplanev1.KubeadmControlPlaneList:
 	default:
 		return fmt.Errorf("unexpected list %T", list)

@@ -3,6 +3,9 @@
 package machines
 
 import (
+	"cmp"
+	"slices"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
@@ -21,4 +24,17 @@ func PoolLabels(pool *clusterv1.MachinePool) map[string]string {
 func ReplicasManagedExternally(pool *clusterv1.MachinePool) bool {
 	value, found := pool.Annotations[clusterv1.ReplicasManagedByAnnotation]
 	return found && value != "false"
+}
+
+// AddVersions adds numbers of machines to a list that is sorted like the result of Versions. It changes that list.
+func AddVersions(versions []clusterv1.StatusVersion, more ...clusterv1.StatusVersion) []clusterv1.StatusVersion {
+	for _, added := range more {
+		at, found := slices.BinarySearchFunc(versions, added, func(a, b clusterv1.StatusVersion) int { return cmp.Compare(a.Version, b.Version) })
+		if found {
+			versions[at].Replicas += added.Replicas
+		} else {
+			versions = slices.Insert(versions, at, added)
+		}
+	}
+	return versions
 }

@@ -36,6 +36,7 @@ import (
 	"github.com/slipway-project/slipway/controllers/kubeadmcontrolplane"
 	"github.com/slipway-project/slipway/controllers/machine"
 	"github.com/slipway-project/slipway/controllers/machinedeployment"
+	"github.com/slipway-project/slipway/controllers/machinepool"
 	"github.com/slipway-project/slipway/controllers/machineset"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/engine"
@@ -54,7 +55,7 @@ func newController[Snapshot, Status any](c engine.Controller[Snapshot, Status]) 
 func shippedControllers() []Controller {
 	return []Controller{
 		newController(cluster.Controller()), newController(kubeadmcontrolplane.Controller()), newController(machinedeployment.Controller()), newController(machineset.Controller()),
-		newController(machine.Controller()), newController(kubeadmconfig.Controller()), newController(clusterresourceset.Controller()), newController(clusterresourceset.BindingController()),
+		newController(machinepool.Controller()), newController(machine.Controller()), newController(kubeadmconfig.Controller()), newController(clusterresourceset.Controller()), newController(clusterresourceset.BindingController()),
 		newController(defaultnetwork.Controller()),
 	}
 }

@@ -38,6 +38,7 @@ import (
 	"github.com/slipway-project/slipway/controllers/machine"
 	"github.com/slipway-project/slipway/controllers/machinedeployment"
 	"github.com/slipway-project/slipway/controllers/machinehealthcheck"
+	"github.com/slipway-project/slipway/controllers/machinepool"
 	"github.com/slipway-project/slipway/controllers/machineset"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/engine"
@@ -94,6 +95,7 @@ func coreControllers() []registeredController {
 		register(kubeadmcontrolplane.Controller()),
 		register(machinedeployment.Controller()),
 		register(machineset.Controller()),
+		register(machinepool.Controller()),
 		register(machine.Controller()),
 		register(machinehealthcheck.Controller()),
 		register(kubeadmconfig.Controller()),

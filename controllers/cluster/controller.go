@@ -34,6 +34,9 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterStatus] {
 			engine.Watches(&clusterv1.MachineSet{}, func(_ context.Context, _ engine.Reader, o client.Object) []engine.Key {
 				return clusterKeys(o.GetNamespace(), o.(*clusterv1.MachineSet).Spec.ClusterName)
 			}),
+			engine.Watches(&clusterv1.MachinePool{}, func(_ context.Context, _ engine.Reader, o client.Object) []engine.Key {
+				return clusterKeys(o.GetNamespace(), o.(*clusterv1.MachinePool).Spec.ClusterName)
+			}),
 			engine.Watches(&clusterv1.Machine{}, func(_ context.Context, _ engine.Reader, o client.Object) []engine.Key {
 				return clusterKeys(o.GetNamespace(), o.(*clusterv1.Machine).Spec.ClusterName)
 			}),
@@ -51,6 +54,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterStatus] {
 			engine.Writes(kind, "patch", "patch status"),
 			engine.Writes(deploymentKind, "delete"),
 			engine.Writes(setKind, "delete"),
+			engine.Writes(poolKind, "delete"),
 			engine.Writes(machineKind, "delete"),
 			engine.WritesContract(roleInfrastructure, "patch", "delete"),
 			engine.WritesContract(roleControlPlane, "patch", "delete"),

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,9 +31,10 @@ type Snapshot struct {
 	ClassGates []clusterv1.ClusterAvailabilityGate
 	// Infrastructure and ControlPlane are the objects that the Cluster refers to.
 	Infrastructure, ControlPlane ReferencedObject
-	// Deployments, Sets and Machines belong to the Cluster; see machines.DescendantsOf.
+	// Deployments, Sets, Pools and Machines belong to the Cluster; see machines.DescendantsOf.
 	Deployments []*clusterv1.MachineDeployment
 	Sets        []*clusterv1.MachineSet
+	Pools       []*clusterv1.MachinePool
 	Machines    []*clusterv1.Machine
 	// Connection is the state of the connection to the workload cluster.
 	Connection engine.Probe
@@ -156,6 +158,16 @@ func observeDependents(ctx context.Context, reader engine.Reader, snapshot *Snap
 			named.MachineSets = append(named.MachineSets, &sets.Items[i])
 		}
 	}
+	pools := &clusterv1.MachinePoolList{}
+	if err := reader.List(ctx, pools, namespace, indexes.ForCluster(name), client.UnsafeDisableDeepCopy); err != nil {
+		return fmt.Errorf("list MachinePools: %w", err)
+	}
+	for i := range pools.Items {
+		if pools.Items[i].Spec.ClusterName == name {
+			named.MachinePools = append(named.MachinePools, &pools.Items[i])
+		}
+	}
+	slices.SortFunc(named.MachinePools, func(a, b *clusterv1.MachinePool) int { return strings.Compare(a.Name, b.Name) })
 	list := &clusterv1.MachineList{}
 	if err := reader.List(ctx, list, namespace, indexes.ForCluster(name), client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("list Machines: %w", err)
@@ -170,6 +182,6 @@ func observeDependents(ctx context.Context, reader engine.Reader, snapshot *Snap
 		controlPlane = snapshot.ControlPlane.Object
 	}
 	family := machines.DescendantsOf(snapshot.Cluster, controlPlane, named)
-	snapshot.Deployments, snapshot.Sets, snapshot.Machines = family.MachineDeployments, family.MachineSets, family.Machines
+	snapshot.Deployments, snapshot.Sets, snapshot.Pools, snapshot.Machines = family.MachineDeployments, family.MachineSets, family.MachinePools, family.Machines
 	return nil
 }

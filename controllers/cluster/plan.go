@@ -29,6 +29,7 @@ var (
 	kind           = clusterv1.GroupVersion.WithKind("Cluster")
 	deploymentKind = clusterv1.GroupVersion.WithKind("MachineDeployment")
 	setKind        = clusterv1.GroupVersion.WithKind("MachineSet")
+	poolKind       = clusterv1.GroupVersion.WithKind(clusterv1.MachinePoolKind)
 	machineKind    = clusterv1.GroupVersion.WithKind("Machine")
 	secretKind     = corev1.SchemeGroupVersion.WithKind("Secret")
 )

@@ -37,7 +37,7 @@ func removeFinalizer(s state, reason string) plan.Decision {
 
 // deleteWorkers deletes objects without a controller; the controllers delete the others.
 func deleteWorkers(s state) (decided plan.Decision, done bool) {
-	if len(s.Deployments)+len(s.Sets)+len(s.workers) == 0 {
+	if len(s.Deployments)+len(s.Sets)+len(s.Pools)+len(s.workers) == 0 {
 		return decided, true
 	}
 	var deletes []plan.Action
@@ -51,7 +51,16 @@ func deleteWorkers(s state) (decided plan.Decision, done bool) {
 			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(setKind, set), Reason: clusterDeleted})
 		}
 	}
-	return deleteOrWait(clusterv1.WaitingForWorkersDeletionReason, fmt.Sprintf("%s, %s and %s left",
+	for _, pool := range s.Pools {
+		if pool.DeletionTimestamp == nil {
+			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(poolKind, pool), Reason: clusterDeleted})
+		}
+	}
+	pools := ""
+	if len(s.Pools) > 0 {
+		pools = plan.Pluralize(len(s.Pools), "MachinePool", "MachinePools") + ", "
+	}
+	return deleteOrWait(clusterv1.WaitingForWorkersDeletionReason, pools+fmt.Sprintf("%s, %s and %s left",
 		plan.Pluralize(len(s.Deployments), "MachineDeployment", "MachineDeployments"), plan.Pluralize(len(s.Sets), "MachineSet", "MachineSets"),
 		plan.Pluralize(len(s.workers), "worker Machine is", "worker Machines are")), append(deletes, deleteMachines(s.workers)...)), false
 }

@@ -95,7 +95,7 @@ func controlPlaneCounters(s state) *clusterv1.ClusterControlPlaneStatus {
 	return shown
 }
 
-// workerCounters sums up MachineDeployments, standalone MachineSets and standalone Machines.
+// workerCounters sums up MachineDeployments, MachinePools, standalone MachineSets and standalone Machines.
 func workerCounters(s state) *clusterv1.WorkersStatus {
 	total := 0 // an int32 could overflow
 	for _, deployment := range s.Deployments {
@@ -111,9 +111,21 @@ func workerCounters(s state) *clusterv1.WorkersStatus {
 			total++
 		}
 	}
-	desired, counters := int32(min(total, math.MaxInt32)), machines.Count(s.workers)
+	counters, versions := machines.Count(s.workers), machines.Versions(s.workers)
+	for _, pool := range s.Pools {
+		total += int(ptr.Deref(pool.Spec.Replicas, 1))
+		if len(machines.ControlledBy(s.workers, pool.UID)) > 0 {
+			continue // its Machines are counted
+		}
+		counters.Replicas += ptr.Deref(pool.Status.Replicas, 0)
+		counters.Ready += ptr.Deref(pool.Status.ReadyReplicas, 0)
+		counters.Available += ptr.Deref(pool.Status.AvailableReplicas, 0)
+		counters.UpToDate += ptr.Deref(pool.Status.UpToDateReplicas, 0)
+		versions = machines.AddVersions(versions, pool.Status.Versions...)
+	}
+	desired := int32(min(total, math.MaxInt32))
 	return &clusterv1.WorkersStatus{
 		DesiredReplicas: &desired, Replicas: &counters.Replicas, ReadyReplicas: &counters.Ready,
-		AvailableReplicas: &counters.Available, UpToDateReplicas: &counters.UpToDate, Versions: machines.Versions(s.workers),
+		AvailableReplicas: &counters.Available, UpToDateReplicas: &counters.UpToDate, Versions: versions,
 	}
 }

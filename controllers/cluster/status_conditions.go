@@ -124,17 +124,30 @@ func controlPlaneInitializedCondition(s state) metav1.Condition {
 }
 
 func workersAvailableCondition(s state) metav1.Condition {
-	const conditionType = clusterv1.WorkersAvailableCondition
-	if len(s.Deployments) == 0 {
-		return conditions.True(conditionType, clusterv1.NoWorkersReason, "")
+	if len(s.Deployments)+len(s.Pools) == 0 {
+		return conditions.True(clusterv1.WorkersAvailableCondition, clusterv1.NoWorkersReason, "")
 	}
-	members := make([]conditions.Member, len(s.Deployments))
-	for i, deployment := range s.Deployments {
-		members[i] = conditions.Member{Name: deployment.Name, Condition: conditions.Find(deployment.Status.Conditions, clusterv1.AvailableCondition)}
+	deployments, pools := groupsAvailable(deploymentKind.Kind, s.Deployments), groupsAvailable(poolKind.Kind, s.Pools)
+	worse := deployments
+	if pools.Status == metav1.ConditionFalse || deployments.Status == metav1.ConditionTrue {
+		worse = pools
 	}
-	return conditions.Aggregate(conditionType,
+	worse.Message = strings.TrimSpace(deployments.Message + "\n" + pools.Message)
+	return worse
+}
+
+// groupsAvailable aggregates the Available conditions of MachineDeployments or MachinePools.
+func groupsAvailable[T interface {
+	GetName() string
+	GetConditions() []metav1.Condition
+}](groupKind string, groups []T) metav1.Condition {
+	members := make([]conditions.Member, len(groups))
+	for i, group := range groups {
+		members[i] = conditions.Member{Name: group.GetName(), Condition: conditions.Find(group.GetConditions(), clusterv1.AvailableCondition)}
+	}
+	return conditions.Aggregate(clusterv1.WorkersAvailableCondition,
 		conditions.Reasons{True: clusterv1.AvailableReason, False: clusterv1.NotAvailableReason, Unknown: clusterv1.AvailableUnknownReason},
-		"MachineDeployment", clusterv1.AvailableCondition, members)
+		groupKind, clusterv1.AvailableCondition, members)
 }
 
 // machinesReportingUpToDate returns the Machines that have the condition UpToDate, and when to check again for
@@ -214,6 +227,9 @@ func activityCondition(s state, conditionType, yes, no string) metav1.Condition 
 		if metav1.GetControllerOf(set) == nil {
 			add("MachineSet "+set.Name, conditions.Find(set.Status.Conditions, conditionType))
 		}
+	}
+	for _, pool := range s.Pools {
+		add("MachinePool "+pool.Name, conditions.Find(pool.Status.Conditions, conditionType))
 	}
 	if len(active) == 0 {
 		return conditions.False(conditionType, no, "")

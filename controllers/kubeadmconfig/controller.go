@@ -27,6 +27,7 @@ func Controller() engine.Controller[Snapshot, bootstrapv1.KubeadmConfigStatus] {
 		Inputs: []engine.Input{
 			engine.For(&bootstrapv1.KubeadmConfig{}),
 			engine.Watches(&clusterv1.Machine{}, configsOfMachine),
+			engine.Watches(&clusterv1.MachinePool{}, configsOfPool).WhenChanged(watchedPoolFields),
 			engine.Watches(&clusterv1.Cluster{}, configsOfCluster).WhenChanged(watchedClusterFields),
 			engine.WatchesContract("ControlPlane", configsOfControlPlane).WhenChanged(watchedControlPlaneFields),
 			engine.ReadsUncached(&corev1.Secret{}),

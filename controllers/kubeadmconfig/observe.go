@@ -36,6 +36,8 @@ type Snapshot struct {
 	Owner *Owner
 	// Machine is nil when the owner does not exist or is of another kind.
 	Machine *clusterv1.Machine
+	// Pool is set instead of Machine when the owner is a MachinePool.
+	Pool *clusterv1.MachinePool
 	// Cluster is nil when it does not exist.
 	Cluster *clusterv1.Cluster
 	// ControlPlaneVersion is the lowest version in the control plane. It is read only for file
@@ -138,6 +140,10 @@ func (t *removedTokens) observe(ctx context.Context, reader engine.Reader, key e
 	}
 	s.Config = config
 	if err := observeOwners(ctx, reader, &s); err != nil {
+		return s, err
+	}
+	if ownedByPool(s) {
+		err := observePool(ctx, reader, &s)
 		return s, err
 	}
 	reads := requiredObjects(s)
@@ -261,11 +267,11 @@ func observeToken(ctx context.Context, reader engine.Reader, s *Snapshot) error 
 		return nil
 	}
 	secret := &corev1.Secret{}
-	err = workload.Get(ctx, tokenKey(s.Config), secret)
+	err = workload.Get(ctx, tokenKey(currentTokenID(*s)), secret)
 	switch {
 	case err == nil:
 		s.Token = plan.KnownValue(secret, now)
-		s.TokenSigned = statusHasData(s.Config) || isTokenSigned(ctx, workload, tokenID(s.Config))
+		s.TokenSigned = tokenInUse(*s) || isTokenSigned(ctx, workload, currentTokenID(*s))
 		return nil
 	case !apierrors.IsNotFound(err):
 		s.Token = plan.Unknown[*corev1.Secret](err, now)
@@ -331,7 +337,7 @@ func observeRenderInputs(ctx context.Context, reader engine.Reader, s *Snapshot)
 // empty when there is none. The owner reference of a control-plane Machine is certain, while the
 // cached object may be stale.
 func controlPlaneUID(ctx context.Context, reader engine.Reader, s Snapshot) (types.UID, error) {
-	if owner := metav1.GetControllerOf(s.Machine); owner != nil && owner.Kind == controlPlaneKind {
+	if owner := metav1.GetControllerOf(ownerObject(s)); owner != nil && owner.Kind == controlPlaneKind {
 		return owner.UID, nil
 	}
 	ref := s.Cluster.Spec.ControlPlaneRef

@@ -130,7 +130,7 @@ func TestObserveToken(t *testing.T) {
 		t.Errorf("without a token the generated secrets are %q and %q", s.FreshTokenSecret, other.FreshTokenSecret)
 	}
 
-	token := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: tokenKey(config).Namespace, Name: tokenKey(config).Name}}
+	token := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: tokenKey(tokenID(config)).Namespace, Name: tokenKey(tokenID(config)).Name}}
 	information := &corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-public", Name: "cluster-info"},
 		Data:       map[string]string{"jws-kubeconfig-" + tokenID(config): "x"},

@@ -76,6 +76,9 @@ func decide(s Snapshot) plan.Decision {
 	if paused, why := lifecycle.Paused(s.Cluster, s.Config); paused {
 		return plan.Wait(clusterv1.PausedReason, why)
 	}
+	if ownedByPool(s) {
+		return decideForPool(s)
+	}
 	if problem := ownerProblem(s); problem != nil {
 		return *problem
 	}
@@ -120,7 +123,7 @@ func ownerProblem(s Snapshot) *plan.Decision {
 	case s.Owner == nil:
 		return new(plan.Wait("WaitingForOwner", "no Machine has claimed this KubeadmConfig yet; a Machine claims it when its spec.bootstrap.configRef names it"))
 	case s.Owner.Kind != machineKind.Kind:
-		return new(plan.Block("OwnerNotServed", fmt.Sprintf("its owner is %s %s; this version creates bootstrap data for Machines only", s.Owner.Kind, s.Owner.Name)))
+		return new(plan.Block("OwnerNotServed", fmt.Sprintf("its owner is %s %s; this version creates bootstrap data for Machines and MachinePools only", s.Owner.Kind, s.Owner.Name)))
 	case s.Machine == nil:
 		return new(plan.Wait("MachineNotFound", fmt.Sprintf("its owner, Machine %s, does not exist any more", s.Owner.Name)))
 	case s.Cluster == nil:
@@ -165,18 +168,36 @@ func hasHost(machine *clusterv1.Machine) bool {
 	return ptr.Deref(machine.Status.Initialization.InfrastructureProvisioned, false)
 }
 
-func isControlPlane(s Snapshot) bool { return machines.IsControlPlane(s.Machine) }
+func isControlPlane(s Snapshot) bool { return s.Machine != nil && machines.IsControlPlane(s.Machine) }
+
+// ownerObject returns the Machine or MachinePool, which must exist.
+func ownerObject(s Snapshot) metav1.Object {
+	if s.Pool != nil {
+		return s.Pool
+	}
+	return s.Machine
+}
+
+// ownerName names the Machine or MachinePool in messages.
+func ownerName(s Snapshot) string { return s.Owner.Kind + " " + ownerObject(s).GetName() }
+
+func kubernetesVersion(s Snapshot) string {
+	if s.Pool != nil {
+		return s.Pool.Spec.Template.Spec.Version
+	}
+	return s.Machine.Spec.Version
+}
 
 // joinHeld reports whether the control plane holds the join while the host boots, so that no
 // bootstrap data is created. Existing data stays.
 func joinHeld(s Snapshot) bool {
 	_, annotated := s.Config.Annotations[bootstrapv1.HoldJoinAnnotation]
-	return annotated && !dataSecretCreated(s)
+	return annotated && s.Pool == nil && !dataSecretCreated(s)
 }
 
 // isDeleting reports whether the Machine will not become a Node any more.
 func isDeleting(s Snapshot) bool {
-	return s.Config.DeletionTimestamp != nil || machines.Deleting(s.Machine)
+	return s.Config.DeletionTimestamp != nil || ownerObject(s).GetDeletionTimestamp() != nil
 }
 
 // hasNode reports whether the Machine has joined.

@@ -95,7 +95,7 @@ func createDataSecret(s Snapshot, step bootstrap.Step, token credentials.Token) 
 	if step != bootstrap.Init && token != (credentials.Token{}) {
 		setTokenAnnotation(secret, token)
 	}
-	return plan.Act("CreatingDataSecret", "", plan.Create{Object: plan.Intent(secretKind, secret), Reason: "Machine " + s.Machine.Name + " boots from it"})
+	return plan.Act("CreatingDataSecret", "", plan.Create{Object: plan.Intent(secretKind, secret), Reason: ownerName(s) + " boots from it"})
 }
 
 // updateDataSecret renders the bootstrap data again with a new token, after the old one expired.
@@ -148,7 +148,7 @@ func renderInput(s Snapshot, step bootstrap.Step, token credentials.Token) boots
 	endpoint := s.Cluster.Spec.ControlPlaneEndpoint
 	network := s.Cluster.Spec.ClusterNetwork
 	in := bootstrap.Input{
-		Spec: s.Config.Spec, Step: step, ClusterName: s.Cluster.Name, KubernetesVersion: s.Machine.Spec.Version,
+		Spec: s.Config.Spec, Step: step, ClusterName: s.Cluster.Name, KubernetesVersion: kubernetesVersion(s),
 		ControlPlaneVersion: s.ControlPlaneVersion, ControlPlaneEndpoint: bootstrap.Endpoint(endpoint.Host, endpoint.Port),
 		Network: bootstrap.Network{
 			PodCIDRs: network.Pods.CIDRBlocks, ServiceCIDRs: network.Services.CIDRBlocks, ServiceDomain: network.ServiceDomain,

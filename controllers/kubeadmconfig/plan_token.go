@@ -60,9 +60,27 @@ func needsToken(s Snapshot) bool {
 
 // tokenID derives the public half of the token from the UID, so that a repeated attempt finds the token
 // of the first one.
-func tokenID(config *bootstrapv1.KubeadmConfig) string {
+func tokenID(config *bootstrapv1.KubeadmConfig) string { return deriveTokenID(string(config.UID)) }
+
+// currentTokenID returns the ID of the token for a join.
+func currentTokenID(s Snapshot) string {
+	if s.Pool != nil {
+		return deriveTokenID(fmt.Sprintf("%s/%d", s.Config.UID, poolTokenExpiry(s).Unix()))
+	}
+	return tokenID(s.Config)
+}
+
+// tokenInUse reports whether bootstrap data with the current token was created.
+func tokenInUse(s Snapshot) bool {
+	if s.Pool != nil {
+		return s.DataSecret != nil && s.DataSecret.Annotations[tokenAnnotation] == currentTokenID(s)
+	}
+	return statusHasData(s.Config)
+}
+
+func deriveTokenID(seed string) string {
 	const alphabet = "abcdefghijklmnopqrstuvwxyz0123456789"
-	sum := sha256.Sum256([]byte("bootstrap-token\x00" + string(config.UID)))
+	sum := sha256.Sum256([]byte("bootstrap-token\x00" + seed))
 	id := make([]byte, 6)
 	for i := range id {
 		id[i] = alphabet[int(sum[i])%len(alphabet)]
@@ -70,8 +88,8 @@ func tokenID(config *bootstrapv1.KubeadmConfig) string {
 	return string(id)
 }
 
-func tokenKey(config *bootstrapv1.KubeadmConfig) types.NamespacedName {
-	return types.NamespacedName{Namespace: credentials.TokenNamespace, Name: credentials.Token{ID: tokenID(config)}.SecretName()}
+func tokenKey(id string) types.NamespacedName {
+	return types.NamespacedName{Namespace: credentials.TokenNamespace, Name: credentials.Token{ID: id}.SecretName()}
 }
 
 func clusterKey(s Snapshot) types.NamespacedName {
@@ -115,15 +133,19 @@ func ensureToken(s Snapshot) (credentials.Token, *plan.Decision) {
 // createToken creates the token in the workload cluster. The next plan reads it back and renders the
 // data.
 func createToken(s Snapshot) plan.Action {
-	token := credentials.Token{ID: tokenID(s.Config), Secret: s.FreshTokenSecret}
+	token := credentials.Token{ID: currentTokenID(s), Secret: s.FreshTokenSecret}
 	if secret := tokenSecretInData(s, token.ID); secret != "" {
 		// The host may have read its data already, so the new token gets the same secret.
 		token.Secret = secret
 	}
-	secret := credentials.TokenSecret(token, s.Now.Add(credentials.DefaultTokenTTL), tokenDescription(s.Config))
+	expires := s.Now.Add(credentials.DefaultTokenTTL)
+	if s.Pool != nil {
+		expires = poolTokenExpiry(s)
+	}
+	secret := credentials.TokenSecret(token, expires, tokenDescription(s.Config))
 	return plan.Create{
 		Object: plan.Intent(secretKind, secret), Cluster: clusterKey(s),
-		Reason: "Machine " + s.Machine.Name + " joins with it",
+		Reason: ownerName(s) + " joins with it",
 	}
 }
 
@@ -206,8 +228,12 @@ func refreshToken(s Snapshot) plan.Action {
 // removeToken deletes an obsolete token. It returns otherwise when there is none.
 func removeToken(s Snapshot, otherwise plan.Decision) plan.Decision {
 	if !s.Token.OK() {
+		ttl := credentials.DefaultTokenTTL
+		if s.Pool != nil {
+			ttl = poolTokenPeriod + poolTokenOverlap
+		}
 		decision := plan.Wait("WaitingForWorkloadCluster", fmt.Sprintf("cannot delete the bootstrap token from Cluster %s, where it expires within %s: %s",
-			s.Cluster.Name, credentials.DefaultTokenTTL, s.Token.Err))
+			s.Cluster.Name, ttl, s.Token.Err))
 		if !s.Connecting {
 			decision = decision.RecheckAt(s.Now.Add(recheckSecrets))
 		}
@@ -218,5 +244,5 @@ func removeToken(s Snapshot, otherwise plan.Decision) plan.Decision {
 	}
 	ref := plan.RefTo(secretKind, s.Token.Value)
 	ref.Cluster = clusterKey(s)
-	return plan.Act("RemovingBootstrapToken", "", plan.Delete{Ref: ref, Reason: "Machine " + s.Machine.Name + " does not need it any more"})
+	return plan.Act("RemovingBootstrapToken", "", plan.Delete{Ref: ref, Reason: ownerName(s) + " does not need it any more"})
 }

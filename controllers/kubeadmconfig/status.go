@@ -22,7 +22,8 @@ func status(s Snapshot, outcome plan.Outcome) bootstrapv1.KubeadmConfigStatus {
 		result.DataSecretName = cmp.Or(recordedDataSecret(s), s.Config.Name)
 	}
 	certificates := certificatesAvailable(s, outcome, available)
-	data := dataSecretAvailable(s, outcome, available)
+	// The data of a MachinePool becomes useless if it cannot be updated.
+	data := dataSecretAvailable(s, outcome, available && (s.Pool == nil || outcome.Kind != plan.Blocked))
 	result.Conditions = conditions.Update(s.Config.Status.Conditions, s.Config.Generation, s.Now,
 		conditions.Summary(clusterv1.ReadyCondition,
 			conditions.Reasons{True: clusterv1.ReadyReason, False: clusterv1.NotReadyReason, Unknown: clusterv1.ReadyUnknownReason},

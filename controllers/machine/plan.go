@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/lifecycle"
+	"github.com/slipway-project/slipway/machines"
 	"github.com/slipway-project/slipway/plan"
 )
 
@@ -153,7 +154,7 @@ func adoptObject(s state, object *contract.Object) []plan.Action {
 // checkReferences checks the objects that the Machine refers to.
 func checkReferences(s state) (decided plan.Decision, ok bool) {
 	bootstrap, initialization := s.Machine.Spec.Bootstrap, s.Machine.Status.Initialization
-	if !bootstrap.ConfigRef.IsDefined() && ptr.Deref(bootstrap.DataSecretName, "") == "" {
+	if !bootstrap.ConfigRef.IsDefined() && ptr.Deref(bootstrap.DataSecretName, "") == "" && !machines.InPool(s.Machine) {
 		return plan.Block("NoBootstrap", fmt.Sprintf("Machine %s/%s has neither spec.bootstrap.configRef nor spec.bootstrap.dataSecretName; set one of them", s.Machine.Namespace, s.Machine.Name)), false
 	}
 	if decided, ok := checkReference(s, s.Bootstrap, bootstrap.ConfigRef, ptr.Deref(initialization.BootstrapDataSecretCreated, false)); !ok {

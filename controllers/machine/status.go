@@ -12,6 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/contract"
+	"github.com/slipway-project/slipway/machines"
 	"github.com/slipway-project/slipway/plan"
 )
 
@@ -58,7 +59,7 @@ func initialization(s state) clusterv1.MachineInitializationStatus {
 	flags := s.Machine.Status.Initialization
 	bootstrap := s.Machine.Spec.Bootstrap
 	dataCreated := !bootstrap.ConfigRef.IsDefined() || s.Bootstrap.Object != nil && s.Bootstrap.Object.DataSecretCreated()
-	if dataCreated && ptr.Deref(bootstrap.DataSecretName, "") != "" {
+	if dataCreated && ptr.Deref(bootstrap.DataSecretName, "") != "" || machines.InPool(s.Machine) {
 		flags.BootstrapDataSecretCreated = ptr.To(true)
 	}
 	if s.infrastructure != nil && s.infrastructure.Provisioned() && s.infrastructure.ProviderID() != "" && s.Machine.Spec.ProviderID == s.infrastructure.ProviderID() {

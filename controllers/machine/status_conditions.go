@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/lifecycle"
+	"github.com/slipway-project/slipway/machines"
 	"github.com/slipway-project/slipway/plan"
 )
 
@@ -111,7 +112,7 @@ func availableAt(s state, shown clusterv1.MachineStatus) time.Time {
 func bootstrapReadyCondition(s state) metav1.Condition {
 	bootstrap := s.Machine.Spec.Bootstrap
 	if !bootstrap.ConfigRef.IsDefined() {
-		if ptr.Deref(bootstrap.DataSecretName, "") != "" {
+		if ptr.Deref(bootstrap.DataSecretName, "") != "" || machines.InPool(s.Machine) {
 			return conditions.True(clusterv1.BootstrapConfigReadyCondition, clusterv1.DataSecretProvidedReason, "")
 		}
 		return conditions.False(clusterv1.BootstrapConfigReadyCondition, clusterv1.NotReadyReason,
