@@ -168,6 +168,9 @@ func deletionProblems(tree clustertree.Tree) []diagnosis.Problem {
 		}
 		objects = append(objects, clustertree.OfMachine(machine))
 	}
+	for _, pool := range tree.MachinePools {
+		objects = append(objects, clustertree.OfMachinePool(pool))
+	}
 	for _, other := range tree.Others {
 		objects = append(objects, clustertree.Of(other))
 	}

@@ -52,6 +52,14 @@ func (m *managementCluster) providerReferences(ctx context.Context, cluster *clu
 	for _, deployment := range deployments.Items {
 		found = append(found, deployment.Spec.Template.Spec.InfrastructureRef, deployment.Spec.Template.Spec.Bootstrap.ConfigRef)
 	}
+	// Management clusters of earlier versions do not have the kind.
+	pools := &clusterv1.MachinePoolList{}
+	if err := m.client.List(ctx, pools, inCluster...); err != nil && !meta.IsNoMatchError(err) {
+		return nil, fmt.Errorf("list MachinePools: %w", err)
+	}
+	for _, pool := range pools.Items {
+		found = append(found, pool.Spec.Template.Spec.InfrastructureRef, pool.Spec.Template.Spec.Bootstrap.ConfigRef)
+	}
 	return found, nil
 }
 

@@ -125,6 +125,12 @@ func desiredWorkers(tree clustertree.Tree) int {
 	for _, deployment := range tree.MachineDeployments {
 		count += int(ptr.Deref(deployment.Spec.Replicas, 1))
 	}
+	for _, pool := range tree.MachinePools {
+		// The step Availability covers pools without Machines.
+		if infrastructure := tree.InfraPools[pool.Name]; infrastructure != nil && infrastructure.InfrastructureMachineKind() != "" {
+			count += int(ptr.Deref(pool.Spec.Replicas, 1))
+		}
+	}
 	for _, set := range tree.MachineSets {
 		if metav1.GetControllerOf(&set) == nil {
 			count += int(ptr.Deref(set.Spec.Replicas, 1))

@@ -271,8 +271,21 @@ func (o treeOptions) workersRow(tree clustertree.Tree) treeRow {
 			workers.Children = append(workers.Children, setBranch(set))
 		}
 	}
+	for _, pool := range tree.MachinePools {
+		workers.Children = append(workers.Children, o.poolRow(tree, pool, take(func(m clusterv1.Machine) bool { return metav1.IsControlledBy(&m, &pool) })))
+	}
 	workers.Children = append(workers.Children, o.machineRows(left)...)
 	return workers
+}
+
+func (o treeOptions) poolRow(tree clustertree.Tree, pool clusterv1.MachinePool, members []clusterv1.Machine) treeRow {
+	row := o.newRow("", clustertree.OfMachinePool(pool), clusterv1.AvailableCondition)
+	row.setReplicas(pool.Status.Replicas, pool.Spec.Replicas, pool.Status.AvailableReplicas, pool.Status.ReadyReplicas, pool.Status.UpToDateReplicas)
+	row.Children = slices.Concat(
+		referencedRow(o, "", tree.PoolConfigs[pool.Name], pool.Spec.Template.Spec.Bootstrap.ConfigRef, clusterv1.ReadyCondition),
+		referencedRow(o, "", tree.InfraPools[pool.Name], pool.Spec.Template.Spec.InfrastructureRef, clusterv1.ReadyCondition),
+		o.machineRows(members))
+	return row
 }
 
 // machineRows returns the rows of Machines. It groups Machines with the same state.

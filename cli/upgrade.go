@@ -46,7 +46,7 @@ func (t *tool) upgradeClusterCommand() *cobra.Command {
 		Short: "Upgrade a cluster to another version of Kubernetes",
 		Long: `Upgrade a cluster: first its control plane, then its MachineDeployments. For each, create a machine template
 with the new image, and set the version and the template in one write; the controllers then replace the
-machines. Workers outside of MachineDeployments are listed and not upgraded.
+machines. MachinePools get the new version and image in place. Other workers are listed and not upgraded.
 
 The command returns when the control plane is upgraded, with --wait when the workers are too. Run it again to
 resume an interrupted upgrade, or with another --image to replace machines with a wrong one. It validates the
@@ -264,6 +264,11 @@ func (m *managementCluster) applyEdit(ctx context.Context, edit upgradeEdit, reh
 		err := m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(edit.Template.DeepCopy()), append(applying, fieldOwner)...)
 		if err != nil {
 			return fmt.Errorf("%s %s %s: %w", verb, edit.Template.GetKind(), edit.Template.GetName(), err)
+		}
+	}
+	if image := edit.PoolImage; image != nil {
+		if err := m.client.Patch(ctx, image.DeepCopy(), client.Merge, append(patching, fieldOwner)...); err != nil {
+			return fmt.Errorf("%s %s %s: %w", verb, image.GetKind(), image.GetName(), err)
 		}
 	}
 	for attempt := 1; ; attempt++ {

@@ -38,7 +38,7 @@ type upgrade struct {
 	SkippedWorkers []string
 }
 
-// upgradeEdit changes the version and the template of one control plane or MachineDeployment.
+// upgradeEdit changes the version and the template of one control plane, MachineDeployment or MachinePool.
 type upgradeEdit struct {
 	Kind            schema.GroupVersionKind
 	Namespace, Name string
@@ -50,6 +50,8 @@ type upgradeEdit struct {
 	OldTemplate, NewTemplate string
 	// Template is created first; nil if it exists.
 	Template *unstructured.Unstructured
+	// PoolImage is applied first, and sets the image of an infrastructure pool; nil if that does not change.
+	PoolImage *unstructured.Unstructured
 	// Image is the node image of the new machines; empty if unknown.
 	Image string
 	// AppliedClientSide is true if kubectl apply without --server-side wrote the object.
@@ -59,7 +61,9 @@ type upgradeEdit struct {
 }
 
 // needed reports whether the edit changes the object.
-func (e upgradeEdit) needed() bool { return e.From != e.To || e.OldTemplate != e.NewTemplate }
+func (e upgradeEdit) needed() bool {
+	return e.From != e.To || e.OldTemplate != e.NewTemplate || e.PoolImage != nil
+}
 
 func (e upgradeEdit) objectName() string {
 	return fmt.Sprintf("%s %s/%s", e.Kind.Kind, e.Namespace, e.Name)
@@ -67,6 +71,9 @@ func (e upgradeEdit) objectName() string {
 
 // summary describes the edit in one sentence.
 func (e upgradeEdit) summary() string {
+	if e.From == e.To && e.PoolImage != nil {
+		return fmt.Sprintf("%s stays at %s and uses image %s.", e.objectName(), e.To, e.Image)
+	}
 	if e.From == e.To {
 		return fmt.Sprintf("%s stays at %s and uses template %s.", e.objectName(), e.To, e.NewTemplate)
 	}
@@ -134,7 +141,7 @@ func (r upgradeRequest) planEdits(tree clustertree.Tree, read templateReader) (u
 			continue
 		}
 		edit := deploymentEdit(deployment, r.Version)
-		if err := r.validateWorkers(deployment, edit); err != nil {
+		if err := r.validateWorkers(&deployment, edit); err != nil {
 			return u, err
 		}
 		note, err := r.chooseTemplate(&edit, tree.Cluster, r.WorkersTemplate, "--workers-template", planned.get)
@@ -149,7 +156,8 @@ func (r upgradeRequest) planEdits(tree clustertree.Tree, read templateReader) (u
 		u.addNote(note)
 	}
 	u.skipUnmanagedWorkers(tree, r.Version)
-	return u, nil
+	err = r.addPoolEdits(&u, tree)
+	return u, err
 }
 
 // plannedTemplates also returns the templates that earlier edits will create.
@@ -197,7 +205,7 @@ func (u upgrade) exceptSkipped() string {
 	return ", except " + strings.Join(u.SkippedWorkers, ", ")
 }
 
-// skipUnmanagedWorkers records workers outside of MachineDeployments.
+// skipUnmanagedWorkers records workers outside of MachineDeployments and MachinePools.
 func (u *upgrade) skipUnmanagedWorkers(tree clustertree.Tree, to string) {
 	for _, set := range tree.MachineSets {
 		if version := set.Spec.Template.Spec.Version; metav1.GetControllerOf(&set) == nil && version != to {
@@ -208,12 +216,6 @@ func (u *upgrade) skipUnmanagedWorkers(tree clustertree.Tree, to string) {
 	for _, machine := range tree.WorkerMachines() {
 		if metav1.GetControllerOf(&machine) == nil && machine.Spec.Version != to {
 			u.skipWorkers(clustertree.MachineKind.Kind, machine.Name, machine.Spec.Version, "no controller replaces it; create a new Machine, then delete this one")
-		}
-	}
-	for _, other := range tree.Others {
-		version, _, _ := unstructured.NestedString(other.Object, "spec", "template", "spec", "version")
-		if other.GroupVersionKind().GroupKind() == clustertree.MachinePoolKind && version != to {
-			u.skipWorkers(clustertree.MachinePoolKind.Kind, other.GetName(), version, "Slipway does not manage MachinePools; after the control plane, set version and template in its spec.template")
 		}
 	}
 }
@@ -228,6 +230,9 @@ func (u upgrade) objects() []*unstructured.Unstructured {
 		if edit.Template != nil && !made[edit.NewTemplate] {
 			made[edit.NewTemplate] = true
 			list = append(list, edit.Template)
+		}
+		if edit.PoolImage != nil {
+			list = append(list, edit.PoolImage)
 		}
 		if edit.needed() {
 			list = append(list, edit.manifest())

@@ -77,10 +77,13 @@ func (r upgradeRequest) validateKubeletSkew(tree clustertree.Tree, from string) 
 	namespace := namespaceFlag(tree.Cluster.Namespace)
 	type kubelets struct{ kind, name, version, replace string }
 	var existing []kubelets
+	upgradeFirst := fmt.Sprintf("upgrade the workers to %s first, with: %s", from, shellCommand("slipway upgrade cluster %s%s --to %s --wait", tree.Cluster.Name, namespace, from))
+	for _, pool := range tree.MachinePools {
+		existing = append(existing, kubelets{clustertree.MachinePoolKind.Kind, pool.Name, pool.Spec.Template.Spec.Version, upgradeFirst})
+	}
 	replaced := map[string]bool{}
 	for _, deployment := range tree.MachineDeployments {
-		existing = append(existing, kubelets{clustertree.MachineDeploymentKind.Kind, deployment.Name, deployment.Spec.Template.Spec.Version,
-			fmt.Sprintf("upgrade the workers to %s first, with: %s", from, shellCommand("slipway upgrade cluster %s%s --to %s --wait", tree.Cluster.Name, namespace, from))})
+		existing = append(existing, kubelets{clustertree.MachineDeploymentKind.Kind, deployment.Name, deployment.Spec.Template.Spec.Version, upgradeFirst})
 		for _, machine := range tree.MachinesOfDeployment(&deployment) {
 			replaced[machine.Name] = true
 			existing = append(existing, kubelets{clustertree.MachineKind.Kind, machine.Name, machine.Spec.Version,
@@ -170,13 +173,13 @@ func validateVersionStep(title, from, to string) error {
 	return nil
 }
 
-// validateWorkers returns an error if a MachineDeployment cannot be upgraded.
-func (r upgradeRequest) validateWorkers(deployment clusterv1.MachineDeployment, edit upgradeEdit) error {
+// validateWorkers returns an error if a MachineDeployment or MachinePool cannot be upgraded.
+func (r upgradeRequest) validateWorkers(workers plan.Object, edit upgradeEdit) error {
 	if edit.From == r.Version {
 		return nil
 	}
 	rest := "; or upgrade only the control plane with --control-plane-only"
-	if cause, resume := pausedBy(plan.LiveObject(clustertree.MachineDeploymentKind, &deployment), nil); cause != "" {
+	if cause, resume := pausedBy(plan.LiveObject(edit.Kind, workers), nil); cause != "" {
 		return fmt.Errorf("%s is paused by %s and would not replace its machines; resume it first with: %s%s", edit.objectName(), cause, resume, rest)
 	}
 	have, err := version.ParseSemantic(edit.From)

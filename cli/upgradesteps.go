@@ -26,6 +26,11 @@ func upgradeSteps(tree clustertree.Tree, to string) []step {
 			list = append(list, workersUpgradeStep(tree, deployment, to))
 		}
 	}
+	for _, pool := range tree.MachinePools {
+		if pool.DeletionTimestamp == nil && pool.Spec.Template.Spec.Version == to {
+			list = append(list, poolUpgradeStep(tree, pool, to))
+		}
+	}
 	return list
 }
 
@@ -96,6 +101,9 @@ func withoutReplacedMachines(tree clustertree.Tree) clustertree.Tree {
 	}
 	tree.Machines = slices.DeleteFunc(slices.Clone(tree.Machines), func(machine clusterv1.Machine) bool {
 		host := tree.InfraMachines[machine.Name]
+		if host != nil && host.GetAnnotations()[clusterv1.PoolMachineOutdatedAnnotation] != "" {
+			return true
+		}
 		if machine.DeletionTimestamp != nil || host == nil || template[machine.Name] == "" {
 			return machine.DeletionTimestamp != nil
 		}

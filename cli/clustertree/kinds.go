@@ -30,6 +30,8 @@ var (
 	DockerClusterKind       = infrav1.GroupVersion.WithKind("DockerCluster")
 	DockerMachineKind       = infrav1.GroupVersion.WithKind("DockerMachine")
 	DevClusterKind          = infrav1.GroupVersion.WithKind("DevCluster")
+	DockerMachinePoolKind   = infrav1.GroupVersion.WithKind(infrav1.DockerMachinePoolKind)
+	DevMachinePoolKind      = infrav1.GroupVersion.WithKind(infrav1.DevMachinePoolKind)
 	DevMachineKind          = infrav1.GroupVersion.WithKind("DevMachine")
 
 	ClusterResourceSetKind        = addonsv1.GroupVersion.WithKind("ClusterResourceSet")
@@ -45,6 +47,7 @@ func Kinds(references ...clusterv1.ContractVersionedObjectReference) []schema.Gr
 	for _, kind := range []schema.GroupVersionKind{
 		ClusterKind, MachineDeploymentKind, MachineSetKind, MachineKind, MachineHealthCheckKind, ClusterResourceSetKind, ClusterResourceSetBindingKind,
 		DockerClusterKind, DockerMachineKind, DevClusterKind, DevMachineKind, KubeadmControlPlaneKind, KubeadmConfigKind,
+		DockerMachinePoolKind, DevMachinePoolKind,
 	} {
 		kinds = append(kinds, kind.GroupKind())
 	}

@@ -52,6 +52,11 @@ func OfMachineDeployment(deployment clusterv1.MachineDeployment) Object {
 	return Object{Kind: MachineDeploymentKind.Kind, Object: &deployment, Conditions: deployment.Status.Conditions}
 }
 
+// OfMachinePool returns a MachinePool.
+func OfMachinePool(pool clusterv1.MachinePool) Object {
+	return Object{Kind: MachinePoolKind.Kind, Object: &pool, Conditions: pool.Status.Conditions}
+}
+
 // OfResourceSet returns a ClusterResourceSet.
 func OfResourceSet(set addonsv1.ClusterResourceSet) Object {
 	return Object{Kind: ClusterResourceSetKind.Kind, Object: &set, Conditions: set.Status.Conditions}
@@ -87,6 +92,8 @@ func (o Object) ObservedGeneration() int64 {
 		return object.Status.ObservedGeneration
 	case *clusterv1.MachineDeployment:
 		return object.Status.ObservedGeneration
+	case *clusterv1.MachinePool:
+		return object.Status.ObservedGeneration
 	case *contract.Object:
 		observed, _, _ := unstructured.NestedInt64(object.Object, "status", "observedGeneration")
 		return observed
@@ -104,6 +111,10 @@ func (t Tree) Objects() []Object {
 	for _, machine := range t.Machines {
 		provided = append(provided, t.BootstrapConfigs[machine.Name], t.InfraMachines[machine.Name])
 		list = append(list, OfMachine(machine))
+	}
+	for _, pool := range t.MachinePools {
+		provided = append(provided, t.PoolConfigs[pool.Name], t.InfraPools[pool.Name])
+		list = append(list, OfMachinePool(pool))
 	}
 	for _, object := range provided {
 		if object != nil {

@@ -27,6 +27,9 @@ type Tree struct {
 	MachineDeployments           []clusterv1.MachineDeployment
 	MachineSets                  []clusterv1.MachineSet
 	Machines                     []clusterv1.Machine
+	MachinePools                 []clusterv1.MachinePool
+	// InfraPools and PoolConfigs are the objects that MachinePools refer to, by the name of the MachinePool.
+	InfraPools, PoolConfigs map[string]*contract.Object
 	// InfraMachines and BootstrapConfigs are the objects that Machines refer to, by the name of the Machine.
 	InfraMachines, BootstrapConfigs map[string]*contract.Object
 	HealthChecks                    []*contract.Object
@@ -35,7 +38,7 @@ type Tree struct {
 	ResourceSetBinding *addonsv1.ClusterResourceSetBinding
 	// BlockedEvents are the events with which controllers report blocked objects.
 	BlockedEvents []eventsv1.Event
-	// Others are MachinePools, and objects of providers that nothing refers to any more, as during a deletion.
+	// Others are objects of providers that nothing refers to any more, as during a deletion.
 	Others []*contract.Object
 }
 
@@ -87,13 +90,11 @@ func (c *collector) add(object *unstructured.Unstructured) error {
 		return appendIf(&c.resourceSets, object, func(*addonsv1.ClusterResourceSet) bool { return true })
 	case EventKind.GroupKind():
 		return appendIf(&c.BlockedEvents, object, func(e *eventsv1.Event) bool { return e.Type == "Warning" && e.Action == "Plan" })
-	case MachineHealthCheckKind.GroupKind(), MachinePoolKind:
-		list := &c.HealthChecks
-		if kind == MachinePoolKind {
-			list = &c.Others // only other controllers serve them
-		}
+	case MachinePoolKind:
+		return appendIf(&c.MachinePools, object, func(p *clusterv1.MachinePool) bool { return p.Spec.ClusterName == c.name })
+	case MachineHealthCheckKind.GroupKind():
 		if cluster, _, _ := unstructured.NestedString(object.Object, "spec", "clusterName"); cluster == c.name {
-			*list = append(*list, fromUnstructured(object))
+			c.HealthChecks = append(c.HealthChecks, fromUnstructured(object))
 		}
 	default:
 		provided := fromUnstructured(object)
@@ -144,6 +145,10 @@ func (c *collector) resolveReferences() {
 			c.BootstrapConfigs[machine.Name] = bootstrap
 		}
 	}
+	c.InfraPools, c.PoolConfigs = map[string]*contract.Object{}, map[string]*contract.Object{}
+	for _, pool := range c.MachinePools {
+		c.InfraPools[pool.Name], c.PoolConfigs[pool.Name] = find(pool.Spec.Template.Spec.InfrastructureRef), find(pool.Spec.Template.Spec.Bootstrap.ConfigRef)
+	}
 	for _, object := range c.labeled {
 		if !used[object] && !strings.HasSuffix(object.GetKind(), clusterv1.TemplateSuffix) {
 			c.Others = append(c.Others, object)
@@ -154,6 +159,7 @@ func (c *collector) resolveReferences() {
 func (c *collector) sort() {
 	slices.SortFunc(c.MachineDeployments, func(a, b clusterv1.MachineDeployment) int { return strings.Compare(a.Name, b.Name) })
 	slices.SortFunc(c.MachineSets, func(a, b clusterv1.MachineSet) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(c.MachinePools, func(a, b clusterv1.MachinePool) int { return strings.Compare(a.Name, b.Name) })
 	slices.SortFunc(c.Machines, func(a, b clusterv1.Machine) int { return strings.Compare(a.Name, b.Name) })
 	slices.SortFunc(c.ResourceSets, func(a, b addonsv1.ClusterResourceSet) int { return strings.Compare(a.Name, b.Name) })
 	for _, list := range [][]*contract.Object{c.HealthChecks, c.Others} {
@@ -173,7 +179,7 @@ func (t Tree) WorkerMachines() []clusterv1.Machine {
 	return t.machines(func(m *clusterv1.Machine) bool { return !machines.IsControlPlane(m) })
 }
 
-// MachinesOfSet returns the Machines of a MachineSet.
+// MachinesOfSet returns the Machines of a MachineSet or MachinePool.
 func (t Tree) MachinesOfSet(set metav1.Object) []clusterv1.Machine {
 	return t.machines(func(m *clusterv1.Machine) bool { return metav1.IsControlledBy(m, set) })
 }

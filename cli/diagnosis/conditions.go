@@ -117,6 +117,7 @@ func RolloutPaused(object clustertree.Object) *metav1.Condition {
 var reportingKinds = []string{
 	clustertree.ClusterKind.Kind, clustertree.MachineKind.Kind, clustertree.MachineSetKind.Kind, clustertree.MachineDeploymentKind.Kind,
 	clustertree.KubeadmControlPlaneKind.Kind, clustertree.KubeadmConfigKind.Kind,
+	clustertree.MachinePoolKind.Kind, clustertree.DockerMachinePoolKind.Kind, clustertree.DevMachinePoolKind.Kind,
 	clustertree.DockerClusterKind.Kind, clustertree.DockerMachineKind.Kind, clustertree.DevClusterKind.Kind, clustertree.DevMachineKind.Kind,
 }
 

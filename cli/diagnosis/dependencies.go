@@ -24,6 +24,7 @@ var children = map[string]func(analysis, clustertree.Object) []clustertree.Objec
 	clustertree.ClusterKind.Kind:           analysis.childrenOfCluster,
 	clustertree.MachineDeploymentKind.Kind: analysis.childrenOfMachineDeployment,
 	clustertree.MachineSetKind.Kind:        analysis.childrenOfMachineSet,
+	clustertree.MachinePoolKind.Kind:       analysis.childrenOfMachinePool,
 	clustertree.MachineKind.Kind:           analysis.childrenOfMachine,
 }
 
@@ -60,17 +61,18 @@ func (a analysis) childrenOfCluster(cluster clustertree.Object) []clustertree.Ob
 	return slices.Concat(infrastructure, controlPlane, resourceSets, workers)
 }
 
-// workers returns the MachineDeployments, and the MachineSets and Machines without an owner.
+// workers returns the MachineDeployments and MachinePools, and the MachineSets and Machines without an owner.
 func (a analysis) workers() []clustertree.Object {
 	all := slices.Concat(each(a.MachineDeployments, clustertree.OfMachineDeployment), each(a.MachineSets, clustertree.OfMachineSet), each(a.WorkerMachines(), clustertree.OfMachine))
-	return slices.DeleteFunc(all, func(o clustertree.Object) bool {
+	all = slices.DeleteFunc(all, func(o clustertree.Object) bool {
 		return o.Kind != clustertree.MachineDeploymentKind.Kind && metav1.GetControllerOf(o) != nil
 	})
+	return append(all, each(a.MachinePools, clustertree.OfMachinePool)...)
 }
 
 func (a analysis) childrenOfControlPlane(controlPlane clustertree.Object) []clustertree.Object {
 	list := each(a.ControlPlaneMachines(), clustertree.OfMachine)
-	if controlPlane.GetDeletionTimestamp() != nil && len(a.MachineDeployments) > 0 && len(list) > 0 && a.Cluster != nil && a.Cluster.DeletionTimestamp != nil {
+	if controlPlane.GetDeletionTimestamp() != nil && len(a.MachineDeployments)+len(a.MachinePools) > 0 && len(list) > 0 && a.Cluster != nil && a.Cluster.DeletionTimestamp != nil {
 		list = append(a.workers(), list...)
 	}
 	return deletedWith(controlPlane, list)
@@ -82,6 +84,11 @@ func (a analysis) childrenOfMachineDeployment(deployment clustertree.Object) []c
 
 func (a analysis) childrenOfMachineSet(set clustertree.Object) []clustertree.Object {
 	return deletedWith(set, each(a.MachinesOfSet(set), clustertree.OfMachine))
+}
+
+// childrenOfMachinePool has the infrastructure pool last, because it also waits for the Machines.
+func (a analysis) childrenOfMachinePool(pool clustertree.Object) []clustertree.Object {
+	return deletedWith(pool, slices.Concat(objects(a.PoolConfigs[pool.GetName()]), each(a.MachinesOfSet(pool), clustertree.OfMachine), objects(a.InfraPools[pool.GetName()])))
 }
 
 // childrenOfMachine returns the bootstrap configuration and the infrastructure machine. A Machine that is being deleted waits
@@ -137,6 +144,7 @@ var prerequisites = []prerequisite{
 	{applies: analysis.waitsForEtcdRemoval, find: analysis.controlPlane},
 	{applies: analysis.waitsForInfrastructure, find: analysis.infrastructure},
 	{applies: analysis.waitsToJoin, find: analysis.joiningMachine},
+	{applies: analysis.poolWaitsForInitialization, find: analysis.controlPlane},
 	{applies: analysis.waitsForInitialization, find: analysis.controlPlane},
 }
 
@@ -223,4 +231,11 @@ func (a analysis) waitsForInitialization(object clustertree.Object, _ metav1.Con
 		config := a.BootstrapConfigs[other.Name]
 		return other.Name != machine.Name && config != nil && config.DataSecretCreated()
 	})
+}
+
+// poolWaitsForInitialization applies to the objects of a MachinePool, which gets no bootstrap data before that.
+func (a analysis) poolWaitsForInitialization(object clustertree.Object, _ metav1.Condition) bool {
+	owner := metav1.GetControllerOf(object)
+	return owner != nil && owner.Kind == clustertree.MachinePoolKind.Kind && object.GetDeletionTimestamp() == nil &&
+		a.ControlPlane != nil && !ptr.Deref(a.Cluster.Status.Initialization.ControlPlaneInitialized, false)
 }

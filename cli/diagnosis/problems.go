@@ -115,7 +115,7 @@ func ControlPlaneProblems(tree clustertree.Tree) []Problem {
 	return ActionFirst(list)
 }
 
-// WorkerProblems returns the problems of MachineDeployments, MachineSets and their Machines.
+// WorkerProblems returns the problems of MachineDeployments, MachineSets, MachinePools and their Machines.
 func WorkerProblems(tree clustertree.Tree) []Problem {
 	list := machineProblems(tree, tree.WorkerMachines())
 	for _, set := range tree.MachineSets {
@@ -124,7 +124,23 @@ func WorkerProblems(tree clustertree.Tree) []Problem {
 	for _, deployment := range tree.MachineDeployments {
 		list = append(list, problemsOf(tree, clustertree.OfMachineDeployment(deployment))...)
 	}
+	for _, pool := range tree.MachinePools {
+		list = append(list, poolProblems(tree, pool)...)
+	}
 	return ActionFirst(list)
+}
+
+// MachinePoolProblems returns the problems of one MachinePool with its objects and Machines.
+func MachinePoolProblems(tree clustertree.Tree, pool clusterv1.MachinePool) []Problem {
+	return ActionFirst(machineProblems(tree, tree.MachinesOfSet(&pool)), poolProblems(tree, pool))
+}
+
+func poolProblems(tree clustertree.Tree, pool clusterv1.MachinePool) []Problem {
+	var list []Problem
+	for _, object := range slices.Concat(objects(tree.PoolConfigs[pool.Name]), objects(tree.InfraPools[pool.Name])) {
+		list = append(list, problemsOf(tree, object)...)
+	}
+	return append(list, problemsOf(tree, clustertree.OfMachinePool(pool))...)
 }
 
 // MachineDeploymentProblems returns the problems of one MachineDeployment with its MachineSets and Machines.
