@@ -163,7 +163,7 @@ func (s *Store) patch(obj client.Object, patch client.Patch, manager, subresourc
 	if err != nil {
 		return err
 	}
-	return copyInto(stored, kind, obj)
+	return s.respond(stored, kind, obj)
 }
 
 func applyPatch(document, patch []byte, patchType types.PatchType) ([]byte, error) {

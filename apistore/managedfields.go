@@ -48,7 +48,7 @@ func (s *Store) setManagedFieldTimes(before, after *unstructured.Unstructured) {
 		entry = maps.Clone(entry)
 		entry["time"] = now
 		for _, one := range earlier {
-			if old, _ := one.(map[string]any); old["time"] != nil && compareManagers(old, entry) == 0 && reflect.DeepEqual(old["fieldsV1"], entry["fieldsV1"]) {
+			if old, _ := one.(map[string]any); old["time"] != nil && compareManagers(old, entry) == 0 && equalJSON(old["fieldsV1"], entry["fieldsV1"]) {
 				entry["time"] = old["time"]
 			}
 		}

@@ -74,13 +74,15 @@ func normalizeBuiltIn(object *unstructured.Unstructured) error {
 	if err != nil {
 		return nil // kinds without a Go type stay as they are
 	}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, typed); err != nil {
+	managed := managedFields(object)
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(withoutManagedFields(object).Object, typed); err != nil {
 		return apierrors.NewBadRequest(fmt.Sprintf("%s %s does not match its Go type: %v", kind.Kind, object.GetName(), err))
 	}
 	if object.Object, err = runtime.DefaultUnstructuredConverter.ToUnstructured(typed); err != nil {
 		return fmt.Errorf("encode %s: %w", kind.Kind, err)
 	}
 	object.SetGroupVersionKind(kind)
+	setManagedFields(object, managed)
 	return nil
 }
 

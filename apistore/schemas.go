@@ -50,6 +50,8 @@ type customKind struct {
 	namespaced, hasStatus bool
 	// versions holds the schema of each version as in the CRD.
 	versions map[string]map[string]any
+	// defaults holds the parts of these schemas that contain defaults.
+	defaults map[string]map[string]any
 }
 
 type managerKey struct {
@@ -99,7 +101,7 @@ func newSchemas(scheme *runtime.Scheme, crds []*apiextensionsv1.CustomResourceDe
 }
 
 func (s *schemas) addCRD(crd *apiextensionsv1.CustomResourceDefinition, models map[string]*spec.Schema) error {
-	kind := customKind{namespaced: crd.Spec.Scope == apiextensionsv1.NamespaceScoped, versions: map[string]map[string]any{}}
+	kind := customKind{namespaced: crd.Spec.Scope == apiextensionsv1.NamespaceScoped, versions: map[string]map[string]any{}, defaults: map[string]map[string]any{}}
 	for _, version := range crd.Spec.Versions {
 		if version.Schema == nil || version.Schema.OpenAPIV3Schema == nil {
 			continue
@@ -112,6 +114,7 @@ func (s *schemas) addCRD(crd *apiextensionsv1.CustomResourceDefinition, models m
 		if kind.versions[version.Name], err = schemaAsMap(version.Schema.OpenAPIV3Schema); err != nil {
 			return err
 		}
+		kind.defaults[version.Name] = onlyDefaults(kind.versions[version.Name])
 		model := &spec.Schema{}
 		if err := json.Unmarshal(raw, model); err != nil {
 			return err
@@ -138,49 +141,6 @@ func (s *schemas) hasStatusSubresource(kind schema.GroupKind) bool {
 		return known.hasStatus
 	}
 	return slices.Contains([]string{"Node", "Pod", "Namespace"}, kind.Kind) || kind.Group == "apps" || kind.Group == "policy"
-}
-
-// setDefaults sets the defaults of the object's schema.
-func (s *schemas) setDefaults(object *unstructured.Unstructured) {
-	kind := object.GroupVersionKind()
-	known, ok := s.kinds[kind.GroupKind()]
-	if !ok || known.versions[kind.Version] == nil {
-		return
-	}
-	setDefaults(object.Object, known.versions[kind.Version])
-}
-
-func setDefaults(value any, valueSchema map[string]any) {
-	switch value := value.(type) {
-	case map[string]any:
-		properties, _ := valueSchema["properties"].(map[string]any)
-		for name, property := range properties {
-			property, ok := property.(map[string]any)
-			if !ok {
-				continue
-			}
-			current, exists := value[name]
-			if defaultValue, hasDefault := property["default"]; hasDefault && (!exists || current == nil && property["nullable"] != true) {
-				value[name] = runtime.DeepCopyJSONValue(floatsToInts(defaultValue))
-			}
-			if value[name] != nil {
-				setDefaults(value[name], property)
-			}
-		}
-		if additional, ok := valueSchema["additionalProperties"].(map[string]any); ok {
-			for name := range value {
-				if properties[name] == nil {
-					setDefaults(value[name], additional)
-				}
-			}
-		}
-	case []any:
-		if items, ok := valueSchema["items"].(map[string]any); ok {
-			for _, item := range value {
-				setDefaults(item, items)
-			}
-		}
-	}
 }
 
 // DropNulls removes null fields as the API server does before a create or an update, except for

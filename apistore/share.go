@@ -82,8 +82,7 @@ func (s *Store) Typed(existing *unstructured.Unstructured) client.Object {
 	if !ok {
 		return nil
 	}
-	bare := shallowCopy(existing)
-	setManagedFields(bare, nil)
+	bare := withoutManagedFields(existing)
 	entries, err := s.schemas.fieldSets.decodeEntries(managedFields(existing))
 	if err != nil || runtime.DefaultUnstructuredConverter.FromUnstructured(bare.Object, typed) != nil {
 		return nil
@@ -152,6 +151,17 @@ func (s *Store) copyForCaller(object *unstructured.Unstructured) *unstructured.U
 		return object.DeepCopy()
 	}
 	return shallowCopy(object)
+}
+
+// respond fills the caller's object with the result of a write.
+func (s *Store) respond(stored *unstructured.Unstructured, kind schema.GroupVersionKind, into runtime.Object) error {
+	plain, ok := into.(*unstructured.Unstructured)
+	if !ok {
+		return copyInto(stored, kind, into)
+	}
+	plain.Object = s.copyForCaller(stored).Object
+	plain.SetGroupVersionKind(kind)
+	return nil
 }
 
 // DropShared releases the shared forms of a state that no store contains any more.

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -52,7 +51,7 @@ func (s *Store) Create(_ context.Context, obj client.Object, options ...client.C
 		return apierrors.NewAlreadyExists(groupResource(kind), object.GetName())
 	}
 	created := s.insert(managed)
-	return copyInto(created, kind, obj)
+	return s.respond(created, kind, obj)
 }
 
 // insert adds an object with the metadata that the server sets.
@@ -97,7 +96,7 @@ func (s *Store) replace(before, after *unstructured.Unstructured, subresource st
 	after.SetGeneration(before.GetGeneration())
 	after.SetResourceVersion(before.GetResourceVersion())
 	s.setManagedFieldTimes(before, after)
-	if equality.Semantic.DeepEqual(before.Object, after.Object) {
+	if equalJSON(before.Object, after.Object) {
 		return before, nil
 	}
 	if s.schemas.hasGeneration(kind) && specChanged(before, after) {
@@ -125,7 +124,7 @@ func specChanged(before, after *unstructured.Unstructured) bool {
 		}
 		return rest
 	}
-	return !equality.Semantic.DeepEqual(strip(before), strip(after))
+	return !equalJSON(strip(before), strip(after))
 }
 
 func setOrDelete(content map[string]any, field string, value any) {
@@ -259,7 +258,7 @@ func (s *Store) validate(before, after *unstructured.Unstructured, subresource s
 // controller applies. The function must leave other fields alone. It panics if Validate refuses the
 // result, which is a mistake in the caller.
 func (s *Store) MustModify(object *unstructured.Unstructured, subresource string, change func(content map[string]any)) *unstructured.Unstructured {
-	after := object.DeepCopy()
+	after := copyForChange(object)
 	change(after.Object)
 	s.schemas.setDefaults(after)
 	stored, err := s.replace(object, after, subresource)
@@ -271,7 +270,7 @@ func (s *Store) MustModify(object *unstructured.Unstructured, subresource string
 
 // Modify changes an object on behalf of a manager, as an update or a write to a subresource does.
 func (s *Store) Modify(object *unstructured.Unstructured, manager, subresource string, change func(content map[string]any)) (*unstructured.Unstructured, error) {
-	after := object.DeepCopy()
+	after := copyForChange(object)
 	change(after.Object)
 	s.schemas.setDefaults(after)
 	managed, err := s.schemas.recordUpdate(object, after, manager, subresource)

@@ -26,6 +26,8 @@ const (
 	// A simulation that does not settle ends after maxRounds, plus maxRoundsPerMachine for each
 	// machine. Replacing a machine takes about ten rounds.
 	maxRounds, maxRoundsPerMachine = 2000, 100
+	// largeBatch is the number of actions from which a plan is likely to be followed by another one.
+	largeBatch = 100
 )
 
 // reconcileKey identifies the reconciles of one object by one controller.
@@ -49,6 +51,7 @@ type lastReconcile struct {
 // Report then describes the state so far.
 func (s *Simulator) Run(ctx context.Context) error {
 	idle := time.Duration(0)
+	defer func() { s.idle = false }()
 	limit := maxRounds + maxRoundsPerMachine*s.machineCount()
 	for range limit {
 		if err := ctx.Err(); err != nil {
@@ -58,7 +61,7 @@ func (s *Simulator) Run(ctx context.Context) error {
 		if err := s.round(ctx); err != nil {
 			return err
 		}
-		if s.changeCount() != before {
+		if s.idle = s.changeCount() == before; !s.idle {
 			idle = 0
 			s.now = s.now.Add(cmp.Or(s.options.RoundDuration, defaultRoundDuration))
 			continue
@@ -112,14 +115,28 @@ func (s *Simulator) round(ctx context.Context) error {
 			if last != nil && !s.dependenciesChanged(i, last.dependencies) && (last.due.IsZero() || last.due.After(s.now)) {
 				continue
 			}
-			if err := ctx.Err(); err != nil {
+			if err := s.reconcileBatches(ctx, key); err != nil {
 				return err
 			}
-			// A started reconcile is finished, so that its result is complete.
-			s.reconciles[key] = s.reconcile(context.WithoutCancel(ctx), key)
 		}
 	}
 	s.forgetDeleted()
+	return nil
+}
+
+// reconcileBatches reconciles an object, and again while its controller works through large batches. A round for each batch
+// would make all other controllers read the growing cluster many times.
+func (s *Simulator) reconcileBatches(ctx context.Context, key reconcileKey) error {
+	for range maxRounds {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		// A started reconcile is finished, so that its result is complete.
+		s.reconciles[key] = s.reconcile(context.WithoutCancel(ctx), key)
+		if len(s.reconciles[key].result.Applied) < largeBatch {
+			break
+		}
+	}
 	return nil
 }
 

@@ -65,6 +65,8 @@ type Simulator struct {
 	hosts              []Host
 	// untrackedChanges counts changes that no store shows.
 	untrackedChanges uint64
+	// idle is true if the last round of Run changed nothing.
+	idle bool
 	// reconcileCount counts the reconciles of all controllers.
 	reconcileCount int
 	// currentController is reconciling, and has made the queries in reads.
@@ -166,6 +168,9 @@ func (s *Simulator) machineObjects() []*clusterv1.Machine {
 
 // collectGarbage deletes objects without any existing owner, as Kubernetes' garbage collector does.
 func (s *Simulator) collectGarbage() error {
+	if s.idle {
+		return nil
+	}
 	existing := map[types.UID]bool{}
 	for _, kind := range s.Store.Kinds() {
 		for _, object := range s.Store.All(kind) {
