@@ -41,6 +41,8 @@ type ClusterEffect struct {
 type ClassForecast struct {
 	Changes []Change        `json:"changes"`
 	Effects []ClusterEffect `json:"clusters"`
+	// Rollouts are the waves of the classes that limit how many Clusters change at the same time.
+	Rollouts []ClassRollout `json:"rollouts,omitempty"`
 }
 
 // topologyController is the name of the controller that applies classes.
@@ -77,7 +79,7 @@ func changesClass(class *clusterv1.ClusterClass, object *unstructured.Unstructur
 }
 
 // ForecastClasses returns the effects of changed classes, without the steps of each Cluster, so that it takes seconds for
-// hundreds of Clusters. It ignores limits on the number of Clusters that change at the same time.
+// hundreds of Clusters.
 func ForecastClasses(ctx context.Context, options ForecastOptions, classes []types.NamespacedName) (ClassForecast, error) {
 	clusters, err := clustersOfClasses(ctx, options.Source.Reader, classes)
 	if err != nil {
@@ -111,6 +113,15 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	for _, dryRun := range options.DryRuns {
 		simulator.Store.AcceptDryRun(dryRun.After)
 	}
+	for _, class := range classes {
+		rollout, err := simulator.forecastRollout(ctx, class)
+		if err != nil {
+			return forecast, err
+		}
+		if rollout != nil {
+			forecast.Rollouts = append(forecast.Rollouts, *rollout)
+		}
+	}
 	simulator.removeWaves(classes)
 	for _, cluster := range clusters {
 		effect, err := simulator.classEffect(ctx, cluster)
@@ -118,6 +129,9 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 			return forecast, err
 		}
 		forecast.Effects = append(forecast.Effects, effect)
+	}
+	for i := range forecast.Rollouts {
+		forecast.Rollouts[i].stopAtRefusal(forecast.Effects)
 	}
 	return forecast, nil
 }
@@ -263,12 +277,10 @@ func (f ClassForecast) Text() string {
 	fmt.Fprintf(&out, "\nEffects on %d Clusters:\n", len(f.Effects))
 	for _, text := range order {
 		const most = 10
-		names := groups[text]
-		fmt.Fprintf(&out, "  %s", strings.Join(names[:min(most, len(names))], ", "))
-		if more := len(names) - most; more > 0 {
-			fmt.Fprintf(&out, " and %d more", more)
-		}
-		out.WriteString(":\n" + text)
+		fmt.Fprintf(&out, "  %s:\n%s", plan.JoinFirst(groups[text], most, ", "), text)
+	}
+	for _, rollout := range f.Rollouts {
+		out.WriteString(rollout.text())
 	}
 	return out.String()
 }

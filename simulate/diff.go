@@ -97,6 +97,12 @@ func diffFields(before, after any, path string, secret bool, into *[]FieldChange
 	if equality.Semantic.DeepEqual(before, after) {
 		return
 	}
+	// These lists of a ClusterClass are too long to show as a whole.
+	if path == ".spec.variables" || path == ".spec.patches" {
+		if left, right := itemsByName(before), itemsByName(after); left != nil && right != nil && sameOrder(before, after, left, right) {
+			before, after = left, right
+		}
+	}
 	left, isMap := before.(map[string]any)
 	right, areMaps := after.(map[string]any)
 	if (isMap || before == nil) && (areMaps || after == nil) && (isMap || areMaps) {
@@ -116,6 +122,39 @@ func diffFields(before, after any, path string, secret bool, into *[]FieldChange
 		before, after = redact(before), redact(after)
 	}
 	*into = append(*into, FieldChange{Path: strings.TrimPrefix(path, "."), From: before, To: after})
+}
+
+// itemsByName returns nil unless each item of a list has a name of its own.
+func itemsByName(list any) map[string]any {
+	items, isList := list.([]any)
+	named := map[string]any{}
+	for _, item := range items {
+		named[itemName(item)] = item
+	}
+	if _, unnamed := named[""]; !isList || unnamed || len(named) < len(items) {
+		return nil
+	}
+	return named
+}
+
+func itemName(item any) string {
+	fields, _ := item.(map[string]any)
+	name, _ := fields["name"].(string)
+	return name
+}
+
+// sameOrder compares the order of the items that are in both lists, which matters for patches.
+func sameOrder(before, after any, inBefore, inAfter map[string]any) bool {
+	common := func(list any, other map[string]any) (names []string) {
+		items, _ := list.([]any)
+		for _, item := range items {
+			if other[itemName(item)] != nil {
+				names = append(names, itemName(item))
+			}
+		}
+		return names
+	}
+	return slices.Equal(common(before, inAfter), common(after, inBefore))
 }
 
 func fieldNamed(fields map[string]any, name string) any { return fields[name] }

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/controllers/clusterclass"
 	"github.com/slipway-project/slipway/controllers/clustertopology"
 	"github.com/slipway-project/slipway/topology"
 )
@@ -162,7 +163,7 @@ func TestForecastClasses(t *testing.T) {
 		t.Fatalf("affected classes are %v (%v), want one", classes, err)
 	}
 	options := forecastOptions(t, s, nil)
-	options.Controllers, options.DryRuns = append(options.Controllers, newController(clustertopology.Controller())), dryRuns
+	options.Controllers, options.DryRuns = append(options.Controllers, newController(clusterclass.Controller()), newController(clustertopology.Controller())), dryRuns
 	forecast, err := ForecastClasses(t.Context(), options, classes)
 	if err != nil {
 		t.Fatal(err)
