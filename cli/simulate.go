@@ -42,6 +42,7 @@ const (
 
 type fleetFlags struct {
 	target        targetFlags
+	class         classFlags
 	name, version string
 	clusters      int
 	controlPlanes int
@@ -64,6 +65,7 @@ Their names are fleet-00001 and so on, in namespace fleet; --name changes both. 
 higher number to add clusters; it does not change existing ones. --delete deletes the clusters, and with
 --wait also the namespace, if the command created it and it has no other clusters.`,
 		Example: `  slipway simulate fleet --clusters 1000 --machines-per-cluster 4 --wait
+  slipway simulate fleet --clusters 200 --class default/memory --wait
   slipway simulate fleet --delete --wait`,
 		Args: noArguments,
 		RunE: func(command *cobra.Command, _ []string) error {
@@ -81,6 +83,7 @@ higher number to add clusters; it does not change existing ones. --delete delete
 	}
 	f := command.Flags()
 	flags.target.addClusterFlags(command)
+	flags.class.addFlags(command)
 	addVersionFlag(command, &flags.version)
 	f.StringVar(&flags.name, "name", "fleet", "name of the fleet")
 	f.IntVar(&flags.clusters, "clusters", 10, "number of clusters")
@@ -104,6 +107,8 @@ func (f fleetFlags) validate() (clusterSpec, error) {
 	switch {
 	case f.clusters < 1 || f.clusters > 99999:
 		return clusterSpec{}, usageErrorf("--clusters must be between 1 and 99999, not %d", f.clusters)
+	case f.class.isUsed() && f.class.class == "":
+		return clusterSpec{}, usageErrorf("--set and --workers need a class: add --class NAMESPACE/NAME")
 	case f.machines < f.controlPlanes:
 		return clusterSpec{}, usageErrorf("--machines-per-cluster: %d is less than the %d control-plane machines", f.machines, f.controlPlanes)
 	}
@@ -127,6 +132,10 @@ func (t *tool) createFleet(ctx context.Context, flags fleetFlags) error {
 	if err := m.checkInstalled(); err != nil {
 		return err
 	}
+	manifests, err := m.fleetManifests(ctx, flags, spec)
+	if err != nil {
+		return err
+	}
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: flags.name, Labels: map[string]string{fleetLabel: flags.name}}}
 	if err := m.client.Create(ctx, namespace, fieldOwner); err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("create namespace %s: %w", flags.name, err)
@@ -144,7 +153,7 @@ func (t *tool) createFleet(ctx context.Context, flags fleetFlags) error {
 	if flags.wait > 0 {
 		turn = m.limitPendingClusters(flags)
 	}
-	if err := m.writeFleet(ctx, flags, spec, whole, turn, func(done int) { p.setDetail(strconv.Itoa(done)) }); err != nil {
+	if err := m.writeFleet(ctx, flags, manifests, whole, turn, func(done int) { p.setDetail(strconv.Itoa(done)) }); err != nil {
 		p.failed()
 		return err
 	}
@@ -237,6 +246,11 @@ func completeClusters(ctx context.Context, c client.Client, name string) (map[st
 		return nil, fmt.Errorf("list the MachineDeployments of fleet %s: %w", name, err)
 	}
 	whole := map[string]bool{}
+	for i := range clusters.Items {
+		if clusters.Items[i].Spec.Topology.IsDefined() { // the controllers create its other objects
+			whole[clusters.Items[i].Name] = true
+		}
+	}
 	for i := range deployments.Items {
 		whole[deployments.Items[i].Spec.ClusterName] = true
 	}
@@ -244,7 +258,7 @@ func completeClusters(ctx context.Context, c client.Client, name string) (map[st
 }
 
 // writeFleet writes the incomplete clusters concurrently. It stops at the first error.
-func (m *managementCluster) writeFleet(ctx context.Context, flags fleetFlags, spec clusterSpec, whole map[string]bool, turn func(ctx context.Context, name string) error, tell func(done int)) error {
+func (m *managementCluster) writeFleet(ctx context.Context, flags fleetFlags, manifests fleetManifests, whole map[string]bool, turn func(ctx context.Context, name string) error, report func(done int)) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	numbers := make(chan int)
@@ -254,9 +268,7 @@ func (m *managementCluster) writeFleet(ctx context.Context, flags fleetFlags, sp
 	for range fleetWorkers {
 		writers.Go(func() {
 			for number := range numbers {
-				one := spec
-				one.Name = flags.clusterName(number)
-				objects := clusterManifests(one)
+				objects := manifests(flags.clusterName(number))
 				objects[0].SetLabels(map[string]string{fleetLabel: flags.name})
 				if _, err := m.applyObjects(ctx, objects); err != nil {
 					cancel(err)
@@ -264,7 +276,7 @@ func (m *managementCluster) writeFleet(ctx context.Context, flags fleetFlags, sp
 				}
 				mu.Lock()
 				done++
-				tell(done)
+				report(done)
 				mu.Unlock()
 			}
 		})
