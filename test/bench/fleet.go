@@ -26,9 +26,9 @@ const (
 )
 
 // scaleFleet creates clusters up to this number, and waits until all are Available.
-func (b *benchmark) scaleFleet(ctx context.Context, clusters int) error {
-	_, err := b.slipway(ctx, "simulate", "fleet", "--name", fleetName, "--clusters", strconv.Itoa(clusters),
-		"--machines-per-cluster", strconv.Itoa(machinesPerCluster), "--kubernetes-version", b.version, "--wait="+fleetTimeout.String())
+func (b *benchmark) scaleFleet(ctx context.Context, clusters int, flags ...string) error {
+	_, err := b.slipway(ctx, append([]string{"simulate", "fleet", "--name", fleetName, "--clusters", strconv.Itoa(clusters),
+		"--machines-per-cluster", strconv.Itoa(machinesPerCluster), "--kubernetes-version", b.version, "--wait=" + fleetTimeout.String()}, flags...)...)
 	return err
 }
 

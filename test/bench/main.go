@@ -5,7 +5,7 @@
 //	quickstart  the creation of a cluster until all nodes are Ready, by phase
 //	upgrade     scaling, upgrade and repair of a cluster, by phase, the availability of its API meanwhile, and the CPU time
 //	            and memory of the management cluster
-//	scale       the cost of many clusters in memory, without containers
+//	scale       the cost of many clusters in memory, without containers, and of the same clusters with a ClusterClass
 //
 // The first two also measure a baseline: a script that does the same with kubeadm and without Slipway (baseline.sh,
 // baseline-upgrade.sh).
@@ -110,6 +110,19 @@ func main() {
 	}
 }
 
+// start starts a management cluster with an empty data directory.
+func (b *benchmark) start(ctx context.Context) (err error) {
+	b.id = ""
+	start := time.Now()
+	if _, err := b.slipway(ctx, "up", "--detach", "--kubernetes-version", b.version); err != nil {
+		return err
+	}
+	b.startTime = time.Since(start)
+	b.emptyState, err = standalone.Status(ctx, b.home)
+	b.id = b.emptyState.ManagementClusterID
+	return err
+}
+
 func (b *benchmark) run(ctx context.Context, selected mode, outputPath string) (err error) {
 	if b.home, err = os.MkdirTemp("", "slipway-bench-"); err != nil {
 		return fmt.Errorf("create data directory: %w", err)
@@ -117,15 +130,9 @@ func (b *benchmark) run(ctx context.Context, selected mode, outputPath string) (
 	b.initialLoad = loadAverage()
 	// An interrupted run cleans up too.
 	defer func() { err = errors.Join(err, b.cleanUp(context.WithoutCancel(ctx))) }()
-	start := time.Now()
-	if _, err := b.slipway(ctx, "up", "--detach", "--kubernetes-version", b.version); err != nil {
+	if err := b.start(ctx); err != nil {
 		return err
 	}
-	b.startTime = time.Since(start)
-	if b.emptyState, err = standalone.Status(ctx, b.home); err != nil {
-		return err
-	}
-	b.id = b.emptyState.ManagementClusterID
 	networkManifest := filepath.Join(b.home, "network.yaml")
 	if err := os.WriteFile(networkManifest, []byte(network.Manifest()), 0o600); err != nil {
 		return fmt.Errorf("write network manifest: %w", err)

@@ -36,6 +36,8 @@ type scaleResults struct {
 	// Rollout replaces all control planes, and Deletion deletes all clusters.
 	Rollout  measurement `json:"rolling"`
 	Deletion measurement `json:"deleting"`
+	// Class is the same fleet with a ClusterClass.
+	Class classResults `json:"class"`
 }
 
 // measurement is the usage of the management cluster in a period.
@@ -92,6 +94,9 @@ func (b *benchmark) measureScale(ctx context.Context, _ string) (string, error) 
 	if results.Deletion, err = b.measure(ctx, func() error { return b.deleteFleet(ctx) }); err != nil {
 		return "", err
 	}
+	if results.Class, err = b.measureClass(ctx); err != nil {
+		return "", err
+	}
 	if b.jsonPath != "" {
 		if err := writeJSON(b.jsonPath, results); err != nil {
 			return "", err
@@ -100,13 +105,13 @@ func (b *benchmark) measureScale(ctx context.Context, _ string) (string, error) 
 	return b.scaleTables(results), nil
 }
 
-func writeJSON(path string, results scaleResults) error {
-	text, err := json.MarshalIndent(results, "", "  ")
+func writeJSON(path string, value any) error {
+	text, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {
-		return fmt.Errorf("encode results: %w", err)
+		return fmt.Errorf("encode %s: %w", path, err)
 	}
 	if err := os.WriteFile(path, append(text, '\n'), 0o644); err != nil {
-		return fmt.Errorf("write results: %w", err)
+		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return nil
 }
