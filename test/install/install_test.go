@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package install tests the Debian package in an empty Debian, with the container engine of this machine: from the
-// installation to a cluster, once with official releases from a mirror and once without a network.
+// installation to a cluster, with official releases from a mirror, without a network, and with existing images. Then
+// it does the same with the program from go install.
 package install
 
 import (
@@ -40,28 +41,44 @@ func TestInstalledPackage(t *testing.T) {
 	server := httptest.NewServer(mirrortest.Serve(mirror.Dir(), mirrortest.Faults{}))
 	defer server.Close()
 
-	m := newMachine(t, filepath.Dir(deb)+":/packages:ro", mirror.ChecksumsFile()+":/checksums.txt:ro")
-	m.environment = []string{"SLIPWAY_DOCKER_ISOLATED=true", "SLIPWAY_MIRROR=" + server.URL, "SLIPWAY_CHECKSUMS=/checksums.txt"}
+	m := newMachine(t, append(goMounts(t), filepath.Dir(deb)+":/packages:ro", mirror.ChecksumsFile()+":/checksums.txt:ro")...)
+	m.useMirror(server)
 	putImagesAside(t)
 	m.root("apt-get update --quiet --quiet")
 	m.root("apt-get install --quiet --quiet --yes --no-install-recommends ca-certificates /packages/" + filepath.Base(deb))
 	m.user("slipway version")
 
 	m.createCluster("with official releases from a mirror", maximum)
+	m.user("du --summarize --block-size=1MB ~/.cache/slipway/*")
 	m.removeCluster()
 
 	// Without a name server and a mirror, only the cache and the package are left.
 	server.Close()
 	m.environment = m.environment[:1]
-	m.root("echo nameserver 127.0.0.1 >/etc/resolv.conf")
+	m.root("cp /etc/resolv.conf /root/ && echo nameserver 127.0.0.1 >/etc/resolv.conf")
 	removeImages(t)
 	m.createCluster("without a network", maximum)
 	m.removeCluster()
+	m.createCluster("with existing images", maximum)
+	m.removeCluster()
 
 	m.root("apt-get purge --quiet --quiet --yes slipway")
-	if left := m.root("find / -xdev -path /proc -prune -o -path '*slipway*' -not -path '/home/*' -not -path '/packages*' -print"); left != "" {
+	if left := m.root("find / -xdev -path /proc -prune -o -path /go -prune -o -path '*slipway*' -not -path '/home/*' -not -path '/packages*' -print"); left != "" {
 		t.Errorf("the package left files behind:\n%s", left)
 	}
+
+	m.root("cat /root/resolv.conf >/etc/resolv.conf")
+	server = httptest.NewServer(mirrortest.Serve(mirror.Dir(), mirrortest.Faults{}))
+	defer server.Close()
+	m.useMirror(server)
+	removeImages(t)
+	m.goInstall()
+	m.createCluster("from go install", maximum)
+	m.removeCluster()
+}
+
+func (m *machine) useMirror(server *httptest.Server) {
+	m.environment = []string{"SLIPWAY_DOCKER_ISOLATED=true", "SLIPWAY_MIRROR=" + server.URL, "SLIPWAY_CHECKSUMS=/checksums.txt"}
 }
 
 // createCluster creates a management cluster and a cluster, and measures the time.
@@ -72,14 +89,14 @@ func (m *machine) createCluster(how string, maximum time.Duration) {
 	started := time.Since(began)
 	id := m.managementID()
 	m.t.Cleanup(func() { removeResources(m.t, id) })
-	m.user("slipway create cluster one --wait")
+	m.user("slipway create cluster one --worker-machine-count 2 --wait")
 	took := time.Since(began)
 	m.t.Logf("A cluster %s: %s, of which slipway up took %s", how, took.Round(time.Second), started.Round(time.Second))
 	if took > maximum {
 		m.t.Errorf("a cluster %s took %s, more than %s", how, took.Round(time.Second), maximum)
 	}
-	if nodes := m.user("slipway get kubeconfig one >one && $(slipway image binaries)/kubectl --kubeconfig one get nodes"); !strings.Contains(nodes, " Ready ") {
-		m.t.Error("no node is Ready")
+	if nodes := m.user("slipway get kubeconfig one >one && $(slipway image binaries)/kubectl --kubeconfig one get nodes"); strings.Count(nodes, " Ready ") != 3 {
+		m.t.Error("want three Ready nodes")
 	}
 }
 

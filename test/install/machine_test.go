@@ -24,6 +24,8 @@ mv "$1.unfinished" "$1"`
 type machine struct {
 	t    *testing.T
 	name string
+	// login is the name of the user.
+	login string
 	// environment contains variables for the user's commands.
 	environment []string
 }
@@ -38,7 +40,7 @@ func newMachine(t *testing.T, mounts ...string) *machine {
 			t.Fatalf("DOCKER_HOST is %s; this test shares the socket of a local engine with a container", host)
 		}
 	}
-	m := &machine{t: t, name: fmt.Sprintf("slipway-install-%d", os.Getpid())}
+	m := &machine{t: t, login: "user", name: fmt.Sprintf("slipway-install-%d", os.Getpid())}
 	image := importDebian(t)
 	arguments := []string{"run", "--detach", "--init", "--name", m.name, "--network", "host", "--volume", socket + ":/var/run/docker.sock"}
 	for _, mount := range mounts {
@@ -100,7 +102,7 @@ func (m *machine) root(command string) string {
 // user runs a shell command as the user, in an empty environment except for m.environment.
 func (m *machine) user(command string) string {
 	m.t.Helper()
-	return m.run("user", "cd && "+command)
+	return m.run(m.login, "cd && "+command)
 }
 
 // run returns the output of a shell command, and fails the test if the command fails.
