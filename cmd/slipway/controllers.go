@@ -53,6 +53,7 @@ import (
 	"github.com/slipway-project/slipway/providers/memory/devcluster"
 	"github.com/slipway-project/slipway/providers/memory/devmachine"
 	memory "github.com/slipway-project/slipway/providers/memory/operations"
+	"github.com/slipway-project/slipway/providers/pools"
 	"github.com/slipway-project/slipway/shards"
 	"github.com/slipway-project/slipway/simulate"
 	"github.com/slipway-project/slipway/workload"
@@ -111,6 +112,8 @@ func dockerControllers(docker *containers.Connector) []registeredController {
 		register(dockermachine.Controller(docker, network.Image())),
 		register(dockercluster.DevController(docker)),
 		register(dockermachine.DevController(docker, network.Image())),
+		register(pools.DockerController()),
+		register(pools.DevController()), // also for hosts in memory
 	}
 }
 

@@ -139,6 +139,10 @@ func testDockerPolicyKinds(t *testing.T, admin, controllers client.Client) {
 		d.expect("DockerMachineTemplate "+spec.machine, object("DockerMachineTemplate", template(spec.machine)), spec.allowed)
 		d.expect("DevMachine "+spec.machine, object("DevMachine", docker(spec.machine)), spec.allowed)
 		d.expect("DevMachineTemplate "+spec.machine, object("DevMachineTemplate", template(docker(spec.machine))), spec.allowed)
+		for kind, pool := range map[string]string{"DockerMachinePool": "{template: " + spec.machine + "}", "DevMachinePool": docker(spec.machine)} {
+			d.expect(kind+" "+spec.machine, object(kind, pool), spec.allowed)
+			d.expect(kind+"Template "+spec.machine, object(kind+"Template", template(pool)), spec.allowed)
+		}
 	}
 	for balancer, allowed := range map[string]bool{
 		`{loadBalancer: {imageRepository: evil}}`: false, `{loadBalancer: {imageRepository: kindest/, imageTag: v2}}`: false, `{loadBalancer: {imageRepository: kindest/, imageTag: v1}}`: true,

@@ -290,7 +290,7 @@ func testClusterInMemory(f *testManagement) {
 func (f *testManagement) remainingObjects() string {
 	for _, list := range []client.ObjectList{
 		&clusterv1.ClusterList{}, &controlplanev1.KubeadmControlPlaneList{}, &clusterv1.MachineDeploymentList{}, &clusterv1.MachineSetList{},
-		&clusterv1.MachineList{}, &infrav1.DevMachineList{}, &infrav1.DevClusterList{},
+		&clusterv1.MachineList{}, &infrav1.DevMachineList{}, &infrav1.DevClusterList{}, &clusterv1.MachinePoolList{}, &infrav1.DevMachinePoolList{},
 	} {
 		if err := f.client.List(f.Context(), list); err != nil {
 			return err.Error()

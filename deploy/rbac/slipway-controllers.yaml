@@ -345,8 +345,31 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - devmachinepools
+  verbs:
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - devmachinepools/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - devmachinepools/status
+  verbs:
+  - patch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
   - devmachines
   verbs:
+  - create
+  - delete
   - get
   - list
   - patch
@@ -387,8 +410,31 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - dockermachinepools
+  verbs:
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - dockermachinepools/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - dockermachinepools/status
+  verbs:
+  - patch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
   - dockermachines
   verbs:
+  - create
+  - delete
   - get
   - list
   - patch
@@ -636,6 +682,10 @@ spec:
       - devmachinetemplates
       - devclusters
       - devclustertemplates
+      - dockermachinepools
+      - dockermachinepooltemplates
+      - devmachinepools
+      - devmachinepooltemplates
   paramKind:
     apiVersion: v1
     kind: ConfigMap
@@ -671,10 +721,12 @@ spec:
       : i)'
     name: normalizedImages
   - expression: 'dyn([object.?spec.?template.?spec.orValue(object.?spec.orValue({}))].map(s,
-      has(s.backend) ? s.backend.?docker.orValue({}) : s)[0])'
+      has(s.backend) ? s.backend.?docker.orValue({}) : has(s.template) ? s.template
+      : s)[0])'
     name: docker
   - expression: 'oldObject == null ? dyn({}) : dyn([oldObject.?spec.?template.?spec.orValue(oldObject.?spec.orValue({}))].map(s,
-      has(s.backend) ? s.backend.?docker.orValue({}) : s)[0])'
+      has(s.backend) ? s.backend.?docker.orValue({}) : has(s.template) ? s.template
+      : s)[0])'
     name: oldDocker
   - expression: '!params.?data[?"hostPaths"].hasValue() && !params.?data[?"readOnlyHostPaths"].hasValue()
       ? [] : variables.docker.?extraMounts.orValue([]).filter(m, !(m in variables.oldDocker.?extraMounts.orValue([]))

@@ -27,6 +27,7 @@ var kinds = []schema.GroupVersionKind{
 	{Version: "v1", Kind: "ConfigMap"},
 	clusterv1.GroupVersion.WithKind("Cluster"),
 	clusterv1.GroupVersion.WithKind("Machine"),
+	clusterv1.GroupVersion.WithKind("MachinePool"),
 	clusterv1.GroupVersion.WithKind("MachineSet"),
 	clusterv1.GroupVersion.WithKind("MachineDeployment"),
 	clusterv1.GroupVersion.WithKind("MachineHealthCheck"),
@@ -42,6 +43,7 @@ var kinds = []schema.GroupVersionKind{
 	infrav1.GroupVersion.WithKind("DockerCluster"),
 	infrav1.GroupVersion.WithKind("DockerClusterTemplate"),
 	infrav1.GroupVersion.WithKind("DockerMachine"),
+	infrav1.GroupVersion.WithKind("DockerMachinePool"),
 	infrav1.GroupVersion.WithKind("DockerMachineTemplate"),
 }
 

@@ -72,6 +72,7 @@ func TestTalk(t *testing.T) {
 	m.step("pods", func(t *testing.T) { w.testPods(t, 3) })
 	m.mustKubectl("", "scale", "machinedeployment", "demo-workers", "--replicas=1")
 	m.waitForCluster(w.key, 1, 1)
+	m.step("pool", w.testPool)
 	m.step("settled", w.testSettled)
 
 	if orphans := m.orphans(); len(orphans) > 0 {

@@ -269,7 +269,7 @@ func TestPlansArePure(t *testing.T) {
 		if !isGo(path) || strings.HasSuffix(name, "_test.go") {
 			return false
 		}
-		if strings.HasPrefix(folder, "controllers/") || strings.HasPrefix(folder, "providers/docker/docker") || strings.HasPrefix(folder, "providers/memory/dev") {
+		if strings.HasPrefix(folder, "controllers/") || strings.HasPrefix(folder, "providers/docker/docker") || strings.HasPrefix(folder, "providers/memory/dev") || folder == "providers/pools" {
 			return strings.HasPrefix(name, "plan") || strings.HasPrefix(name, "state") || strings.HasPrefix(name, "status")
 		}
 		return slices.Contains([]string{"plan/", "contract/", "conditions/", "etcd/", "machines/"}, folder)

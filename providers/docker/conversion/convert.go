@@ -45,8 +45,8 @@ func ToDevClusterStatus(docker infrav1.DockerClusterStatus) infrav1.DevClusterSt
 	}
 }
 
-// toDockerMachine converts a DevMachine with backend.docker.
-func toDockerMachine(dev *infrav1.DevMachine) infrav1.DockerMachine {
+// ToDockerMachine converts a DevMachine with backend.docker.
+func ToDockerMachine(dev *infrav1.DevMachine) infrav1.DockerMachine {
 	backend := dev.Spec.Backend.Docker
 	return infrav1.DockerMachine{
 		ObjectMeta: dev.ObjectMeta,
@@ -61,7 +61,7 @@ func toDockerMachine(dev *infrav1.DevMachine) infrav1.DockerMachine {
 	}
 }
 
-// ToDevMachine reverses toDockerMachine.
+// ToDevMachine reverses ToDockerMachine.
 func ToDevMachine(docker *infrav1.DockerMachine) *infrav1.DevMachine {
 	return &infrav1.DevMachine{
 		ObjectMeta: docker.ObjectMeta,

@@ -86,7 +86,7 @@ func (r convertingReader) Get(ctx context.Context, key client.ObjectKey, object 
 		if dev.Spec.Backend.Docker == nil {
 			return notFound(Dev.MachineGVK(), key)
 		}
-		*object = toDockerMachine(dev)
+		*object = ToDockerMachine(dev)
 		return nil
 	default:
 		return r.Reader.Get(ctx, key, object, options...)
@@ -119,7 +119,7 @@ func (r convertingReader) List(ctx context.Context, list client.ObjectList, opti
 		list.ListMeta, list.Items = found.ListMeta, nil
 		for i := range found.Items {
 			if found.Items[i].Spec.Backend.Docker != nil {
-				list.Items = append(list.Items, toDockerMachine(&found.Items[i]))
+				list.Items = append(list.Items, ToDockerMachine(&found.Items[i]))
 			}
 		}
 		return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-project/slipway/plan"
 	"github.com/slipway-project/slipway/providers/docker/containers"
 	"github.com/slipway-project/slipway/providers/docker/operations"
+	"github.com/slipway-project/slipway/providers/pools/hosts"
 )
 
 // kubeadmServiceNetwork is kubeadm's default.
@@ -74,7 +75,7 @@ func machineSpec(s Snapshot) containers.MachineSpec {
 	}
 	spec := containers.MachineSpec{
 		Key: keyOf(s.DockerMachine), Cluster: keyOf(s.Cluster), OwnerUID: string(s.DockerMachine.UID), Role: role,
-		Image: cmp.Or(s.DockerMachine.Spec.CustomImage, containers.NodeImage(s.Machine.Spec.Version)), FailureDomain: s.Machine.Spec.FailureDomain,
+		Image: cmp.Or(s.DockerMachine.Spec.CustomImage, containers.NodeImage(s.Machine.Spec.Version)), FailureDomain: hosts.FailureDomain(s.Machine, s.DockerMachine),
 		NoProxy: directAddresses(s.Cluster),
 	}
 	for _, mount := range s.DockerMachine.Spec.ExtraMounts {

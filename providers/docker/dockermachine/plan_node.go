@@ -10,14 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/utils/ptr"
-
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/plan"
 	"github.com/slipway-project/slipway/providers/docker/cloudconfig"
 	"github.com/slipway-project/slipway/providers/docker/containers"
 	"github.com/slipway-project/slipway/providers/docker/operations"
+	"github.com/slipway-project/slipway/providers/pools/hosts"
 )
 
 const (
@@ -85,7 +84,7 @@ func startBootstrap(s state) plan.Decision {
 	if missing := missingImages(s); len(missing) > 0 {
 		return loadImages(s, missing)
 	}
-	secret := ptr.Deref(s.Machine.Spec.Bootstrap.DataSecretName, "")
+	secret := hosts.BootstrapSecret(s.Machine, s.DockerMachine)
 	if secret == "" {
 		return plan.Wait(clusterv1.WaitingForBootstrapDataReason, fmt.Sprintf("the bootstrap data of Machine %s does not exist yet", s.Machine.Name))
 	}

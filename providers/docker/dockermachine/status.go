@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/plan"
 	"github.com/slipway-project/slipway/providers/docker/cloudconfig"
 	"github.com/slipway-project/slipway/providers/docker/containers"
+	"github.com/slipway-project/slipway/providers/pools/hosts"
 )
 
 // status returns the DockerMachine's status.
@@ -26,8 +27,8 @@ func status(s state, outcome plan.Outcome) infrav1.DockerMachineStatus {
 		// kubeadm succeeds only if the API answers at the endpoint, which is the load balancer's.
 		LoadBalancerConfigured: s.DockerMachine.Status.LoadBalancerConfigured || (s.Machine != nil && machines.IsControlPlane(s.Machine) && bootstrapSucceeded(s)),
 	}
-	if s.Machine != nil && s.Machine.Spec.FailureDomain != "" {
-		next.FailureDomain = s.Machine.Spec.FailureDomain
+	if s.Machine != nil && hosts.FailureDomain(s.Machine, s.DockerMachine) != "" {
+		next.FailureDomain = hosts.FailureDomain(s.Machine, s.DockerMachine)
 	}
 	if s.running && s.container.Address.IsValid() {
 		next.Addresses = addresses(s.container)

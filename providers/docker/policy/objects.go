@@ -28,6 +28,7 @@ func Objects(controllers []string) []client.Object {
 				Operations: []admissionv1.OperationType{admissionv1.Create, admissionv1.Update},
 				Rule: admissionv1.Rule{APIGroups: []string{"infrastructure.cluster.x-k8s.io"}, APIVersions: []string{"*"}, Resources: []string{
 					"dockermachines", "dockermachinetemplates", "dockerclusters", "dockerclustertemplates", "devmachines", "devmachinetemplates", "devclusters", "devclustertemplates",
+					"dockermachinepools", "dockermachinepooltemplates", "devmachinepools", "devmachinepooltemplates",
 				}},
 			}}}},
 			MatchConditions: []admissionv1.MatchCondition{{Name: "users", Expression: fmt.Sprintf(`!(request.userInfo.username in ["%s"])`, strings.Join(controllers, `", "`))}},
@@ -126,9 +127,10 @@ const normalizeExpression = `.map(i, i.matches(r"` + registryPattern + `") ? i :
 
 // variables are the lists and the parts of the object to check. Unchanged parts of existing objects are not checked.
 func variables() []admissionv1.Variable {
-	// docker is the part of an object, or of a template's object, that configures the container.
+	// docker is the part of an object, or of a template's object, that configures the container. In a DockerMachinePool it is
+	// spec.template.
 	docker := func(object string) string {
-		return fmt.Sprintf(`[%[1]s.?spec.?template.?spec.orValue(%[1]s.?spec.orValue({}))].map(s, has(s.backend) ? s.backend.?docker.orValue({}) : s)[0]`, object)
+		return fmt.Sprintf(`[%[1]s.?spec.?template.?spec.orValue(%[1]s.?spec.orValue({}))].map(s, has(s.backend) ? s.backend.?docker.orValue({}) : has(s.template) ? s.template : s)[0]`, object)
 	}
 	images := func(docker string) string {
 		return fmt.Sprintf(`[%[1]s.?customImage.orValue("")].filter(i, i != "") + `+

@@ -49,6 +49,8 @@ type RestoredMachine struct {
 	Machine
 	// Data is the bootstrap data.
 	Data []byte
+	// DataDeleted restores a worker with kubeadm's defaults instead.
+	DataDeleted bool
 	// ReadySince holds the start times of its components.
 	ReadySince map[Component]time.Time
 }
@@ -240,7 +242,9 @@ func (c *cluster) restore(machines []RestoredMachine, now time.Time) error {
 	first := -1
 	for _, machine := range machines {
 		data, err := parseBootstrapData(machine.Data, machine.Name, string(machine.UID))
-		if err != nil {
+		if machine.DataDeleted {
+			data = bootstrapData{registration: nodeRegistration{Name: machine.Name}}
+		} else if err != nil {
 			return fmt.Errorf("machine %s: %w", machine.Name, err)
 		}
 		h := &host{Machine: machine.Machine, node: data.registration.Name, controlPlane: data.controlPlane, readySince: machine.ReadySince}

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/plan"
 	"github.com/slipway-project/slipway/providers/memory/clusters"
 	"github.com/slipway-project/slipway/providers/memory/operations"
+	"github.com/slipway-project/slipway/providers/pools/hosts"
 )
 
 const (
@@ -114,14 +115,15 @@ func openOperation(s Snapshot, endpoint netip.AddrPort) operations.OpenCluster {
 		operation.Cluster.ServiceCIDR = network.Services.CIDRBlocks[0]
 	}
 	for _, m := range s.Machines {
-		if m.Machine == nil || m.Machine.Spec.Bootstrap.DataSecretName == nil || m.DevMachine.Spec.ProviderID == "" {
+		if m.Machine == nil || hosts.BootstrapSecret(m.Machine, m.DevMachine) == "" || m.DevMachine.Spec.ProviderID == "" {
 			continue
 		}
 		readySince := restoredReadySince(m)
 		if !readySince[clusters.Node].IsZero() {
 			operation.Machines = append(operation.Machines, operations.Machine{
 				Machine:         operations.NewMachine(m.DevMachine.Name, m.DevMachine.UID, m.Machine.Spec.Version),
-				BootstrapSecret: *m.Machine.Spec.Bootstrap.DataSecretName, ReadySince: readySince,
+				BootstrapSecret: hosts.BootstrapSecret(m.Machine, m.DevMachine), ReadySince: readySince,
+				InPool: m.DevMachine.Annotations[hosts.BootstrapSecretAnnotation] != "",
 			})
 		}
 	}

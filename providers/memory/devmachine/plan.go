@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/plan"
 	"github.com/slipway-project/slipway/providers/memory/clusters"
 	"github.com/slipway-project/slipway/providers/memory/operations"
+	"github.com/slipway-project/slipway/providers/pools/hosts"
 )
 
 const name = "devmachine"
@@ -62,7 +63,7 @@ func decide(s Snapshot) plan.Decision {
 		return plan.Wait("WaitingForCluster", fmt.Sprintf("Cluster %s does not exist yet", s.Machine.Spec.ClusterName))
 	case !ptr.Deref(s.Cluster.Status.Initialization.InfrastructureProvisioned, false):
 		return plan.Wait(clusterv1.WaitingForClusterInfrastructureReadyReason, fmt.Sprintf("waiting for the infrastructure of Cluster %s", s.Cluster.Name))
-	case s.Machine.Spec.Bootstrap.DataSecretName == nil:
+	case hosts.BootstrapSecret(s.Machine, s.DevMachine) == "":
 		return plan.Wait(clusterv1.WaitingForBootstrapDataReason, fmt.Sprintf("waiting for the bootstrap data of Machine %s", s.Machine.Name))
 	case !s.Open:
 		return plan.Wait("WaitingForEndpoint", fmt.Sprintf("waiting for this process to open the endpoint of Cluster %s", s.Cluster.Name))
@@ -88,7 +89,7 @@ func startComponents(s Snapshot) plan.Decision {
 	}
 	if len(due) > 0 {
 		actions = append(actions, plan.Operate{System: operations.System, Reason: "the components are due", NoEvent: true, Operation: operations.StartComponents{
-			On: plan.RefTo(kind, s.DevMachine), Cluster: clusterKey(s), Machine: machine, Components: due, BootstrapSecret: *s.Machine.Spec.Bootstrap.DataSecretName,
+			On: plan.RefTo(kind, s.DevMachine), Cluster: clusterKey(s), Machine: machine, Components: due, BootstrapSecret: hosts.BootstrapSecret(s.Machine, s.DevMachine),
 		}})
 	}
 	switch {

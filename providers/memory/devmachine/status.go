@@ -13,13 +13,14 @@ import (
 	"github.com/slipway-project/slipway/plan"
 	"github.com/slipway-project/slipway/providers/memory/clusters"
 	"github.com/slipway-project/slipway/providers/memory/operations"
+	"github.com/slipway-project/slipway/providers/pools/hosts"
 )
 
 func status(s Snapshot, outcome plan.Outcome) infrav1.DevMachineStatus {
 	previous := s.DevMachine.Status
 	result := infrav1.DevMachineStatus{Initialization: previous.Initialization, Addresses: previous.Addresses, FailureDomain: previous.FailureDomain}
-	if s.Machine != nil && s.Machine.Spec.FailureDomain != "" {
-		result.FailureDomain = s.Machine.Spec.FailureDomain
+	if s.Machine != nil && hosts.FailureDomain(s.Machine, s.DevMachine) != "" {
+		result.FailureDomain = hosts.FailureDomain(s.Machine, s.DevMachine)
 	}
 	var conds []metav1.Condition
 	var parts []conditions.Part

@@ -31,6 +31,8 @@ type Machine struct {
 	BootstrapSecret string
 	// ReadySince holds the start times of its components.
 	ReadySince map[clusters.Component]time.Time
+	// InPool means that the Secret may be gone: hosts of a pool can outlive their bootstrap configuration.
+	InPool bool `json:",omitempty"`
 }
 
 // CloseCluster closes a cluster and drops its state.

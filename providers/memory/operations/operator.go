@@ -9,6 +9,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -61,10 +62,11 @@ func (o Operator) openCluster(ctx context.Context, operation OpenCluster, now ti
 	var machines []clusters.RestoredMachine
 	for _, machine := range operation.Machines {
 		data, err := o.bootstrapData(ctx, operation.Cluster.Key.Namespace, machine.BootstrapSecret)
-		if err != nil {
+		deleted := machine.InPool && apierrors.IsNotFound(err)
+		if err != nil && !deleted {
 			return fmt.Errorf("restore machine %s: %w", machine.Name, err)
 		}
-		machines = append(machines, clusters.RestoredMachine{Machine: machine.Machine, Data: data, ReadySince: machine.ReadySince})
+		machines = append(machines, clusters.RestoredMachine{Machine: machine.Machine, Data: data, DataDeleted: deleted, ReadySince: machine.ReadySince})
 	}
 	err := o.server.OpenCluster(ctx, operation.Cluster, machines, now)
 	if errors.Is(err, clusters.ErrAddressInUse) {
