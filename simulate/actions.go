@@ -160,7 +160,7 @@ func (s *Simulator) recordReplicas() {
 // controlsMachines reports whether objects of a kind are machines or create them.
 func controlsMachines(kind string) bool {
 	switch kind {
-	case "Machine", "MachineSet", "MachineDeployment", "KubeadmControlPlane", "Cluster":
+	case "Machine", "MachineSet", "MachineDeployment", "MachinePool", "KubeadmControlPlane", "Cluster":
 		return true
 	}
 	return strings.HasSuffix(kind, "ControlPlane")

@@ -26,7 +26,7 @@ import (
 type Report struct {
 	// Actions are the actions on machines, in order, and optionally the actions that accompany them.
 	Actions []Action `json:"actions"`
-	// Summaries cover each Cluster, control plane and MachineDeployment.
+	// Summaries cover each Cluster, control plane, MachineDeployment and MachinePool.
 	Summaries []Summary `json:"reached"`
 	// Pending are the objects that are not ready, with the reasons.
 	Pending []PendingObject `json:"open,omitempty"`
@@ -92,7 +92,7 @@ func (s *Simulator) summaries() []Summary {
 		summary.Desired, summary.Available, summary.UpToDate = count(deployment.Spec.Replicas, status.AvailableReplicas, status.UpToDateReplicas)
 		result = append(result, summary.withReplicas(int(ptr.Deref(status.Replicas, 0)), status.Conditions))
 	}
-	return result
+	return append(result, s.poolSummaries()...)
 }
 
 // withReplicas fills in the replica counts. It mentions a template that was changed in place: that

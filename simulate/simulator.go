@@ -211,6 +211,7 @@ func (s *Simulator) simulateEnvironment() error {
 			return err
 		}
 	}
+	s.noteForeignPools()
 	for _, machine := range s.machineObjects() {
 		if err := s.releaseHooks(machine); err != nil {
 			return err

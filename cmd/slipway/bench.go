@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-project/slipway/controllers/defaultnetwork"
 	"github.com/slipway-project/slipway/engine"
+	"github.com/slipway-project/slipway/providers/pools"
 	"github.com/slipway-project/slipway/simulate"
 	"github.com/slipway-project/slipway/workload"
 )
@@ -17,7 +18,7 @@ import (
 // simulatedControllers returns the controllers that need no real infrastructure.
 func simulatedControllers() []simulate.Controller {
 	var all []simulate.Controller
-	for _, registered := range append(coreControllers(), register(defaultnetwork.Controller())) {
+	for _, registered := range append(coreControllers(), register(defaultnetwork.Controller()), register(pools.DockerController()), register(pools.DevController())) {
 		all = append(all, registered.newStepper)
 	}
 	return all
