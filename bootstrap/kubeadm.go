@@ -44,6 +44,13 @@ func kubeadmFiles(in Input, format *kubeadmFormat) ([]file, error) {
 		}
 		files = append(files, discovery...)
 	}
+	if joinsWithBundle(in) {
+		signer, err := signerFile(in)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, signer)
+	}
 	return append(files,
 		file{path: configPath, owner: rootOwner, permissions: "0640", content: text},
 		file{path: placeholderPath, owner: rootOwner, permissions: "0640", content: "This file is here so that its folder is: the machine leaves a sentinel there when kubeadm has succeeded.\n"},
@@ -61,6 +68,9 @@ func kubeadmCommand(in Input) (string, error) {
 			return "", fmt.Errorf("spec.verbosity: %d is negative; give 0 to 10", *level)
 		}
 		command += fmt.Sprintf(" --v %d", *level)
+	}
+	if joinsWithBundle(in) {
+		command = bundleJoinCommand(in, command)
 	}
 	return command + " && echo success > " + SentinelPath, nil
 }

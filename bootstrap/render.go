@@ -43,6 +43,8 @@ type Input struct {
 	Network              Network
 	// Certificates are written to control planes only.
 	Certificates Certificates
+	// RotatingAuthorities is true if Certificates.ClusterCA has an old and a new authority. The first one signs.
+	RotatingAuthorities bool
 	// Discovery is how a joining node finds and trusts the cluster, unless Spec configures it.
 	Discovery Discovery
 	// Secrets are the contents of SecretKeys.

@@ -30,7 +30,7 @@ objects, and controllers create workload clusters from them.`,
 	root.AddGroup(&cobra.Group{ID: clusters, Title: "Clusters:"}, &cobra.Group{ID: management, Title: "Management cluster and node images:"})
 	for id, commands := range map[string][]*cobra.Command{
 		clusters: {
-			t.createCommand(), t.getCommand(), t.describeCommand(), t.whyCommand(), t.planCommand(), t.upgradeCommand(), t.rolloutCommand(), t.classCommand(), t.deleteCommand(),
+			t.createCommand(), t.getCommand(), t.describeCommand(), t.whyCommand(), t.planCommand(), t.upgradeCommand(), t.rolloutCommand(), t.rotateCommand(), t.classCommand(), t.deleteCommand(),
 		},
 		management: {t.upCommand(), t.downCommand(), t.statusCommand(), t.auditCommand(), t.backupCommand(), t.restoreCommand(), t.controllersCommand(), t.imageCommand(), t.simulateCommand()},
 		"":         {t.versionCommand(), t.completionCommand()},

@@ -164,6 +164,7 @@ func (o treeOptions) newRow(role string, object clustertree.Object, summary stri
 // renew; nil for none.
 func changingCondition(all []metav1.Condition) *metav1.Condition {
 	for _, name := range []string{
+		clusterv1.RotatingAuthoritiesCondition,
 		clusterv1.RemediatingCondition, clusterv1.UpdatingCondition, clusterv1.RollingOutCondition, clusterv1.ScalingDownCondition, clusterv1.ScalingUpCondition,
 		clusterv1.CertificatesExpiringCondition,
 	} {

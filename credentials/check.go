@@ -20,9 +20,12 @@ import (
 // CA may come without tls.key (its key is stored elsewhere); Pair.Key is empty then. Errors name the Secret,
 // the data key, the cause and the fix.
 func PairFromSecret(secret *corev1.Secret, purpose Purpose, now time.Time) (Pair, error) {
-	pair := Pair{Cert: secret.Data[CertKey], Key: secret.Data[KeyKey]}
+	pair := Pair{Cert: secret.Data[CertKey], Key: secret.Data[KeyKey], NextCert: secret.Data[NextCertKey], NextKey: secret.Data[NextKeyKey]}
 	if dataKey, err := checkPair(pair, purpose, now); err != nil {
 		return Pair{}, fmt.Errorf("Secret %s/%s, key %s: %w", secret.Namespace, secret.Name, dataKey, err)
+	}
+	if err := checkSuccessor(pair, purpose, now); err != nil {
+		return Pair{}, fmt.Errorf("Secret %s/%s, key %s: %w", secret.Namespace, secret.Name, NextCertKey, err)
 	}
 	return pair, nil
 }

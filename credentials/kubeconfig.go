@@ -5,7 +5,6 @@ package credentials
 import (
 	"bytes"
 	"crypto/x509"
-	"crypto/x509/pkix"
 	"errors"
 	"fmt"
 	"io"
@@ -43,7 +42,7 @@ func NewKubeconfig(cluster, server string, ca Pair, algorithm Algorithm, now tim
 		return nil, fmt.Errorf("make kubeconfig of cluster %s: Secret %s has no %s, so no client certificate can be signed; create the Secret %s with an admin kubeconfig under the key %s",
 			cluster, SecretName(cluster, ClusterCA), KeyKey, KubeconfigSecretName(cluster), KubeconfigKey)
 	}
-	client, err := newClientCertificate(ca, pkix.Name{CommonName: "kubernetes-admin", Organization: []string{"system:masters"}}, algorithm, AdminValidity, now, random)
+	client, err := newAdminCertificate(ca, algorithm, now, random)
 	if err != nil {
 		return nil, fmt.Errorf("make kubeconfig of cluster %s: %w", cluster, err)
 	}
@@ -165,7 +164,7 @@ func RenewalTime(certificate *x509.Certificate) time.Time {
 // its CA is kept, because a new one would expire on the same day. A kubeconfig without client certificate is
 // the user's own and is never renewed for its age.
 func NeedsRenewal(kubeconfig Kubeconfig, server string, ca Pair, now time.Time) (bool, string, error) {
-	caCerts, err := parseCertificates(ca.Cert)
+	caCerts, err := parseCertificates(adminSigner(ca).Cert)
 	if err != nil {
 		return false, "", fmt.Errorf("check kubeconfig against CA: %w", err)
 	}

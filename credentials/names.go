@@ -40,6 +40,9 @@ const (
 	// CertKey and KeyKey are the data keys of a pair.
 	CertKey = corev1.TLSCertKey
 	KeyKey  = corev1.TLSPrivateKeyKey
+	// NextCertKey and NextKeyKey are the data keys of its successor during a rotation.
+	NextCertKey = "next.crt"
+	NextKeyKey  = "next.key"
 	// KubeconfigKey is the data key of a kubeconfig Secret.
 	KubeconfigKey = "value"
 )
@@ -76,8 +79,10 @@ func (p Purpose) keyMayBeMissing() bool { return p.isAuthority() }
 func PairSecret(namespace, cluster string, purpose Purpose, pair Pair) *corev1.Secret {
 	secret := contractSecret(namespace, cluster, SecretName(cluster, purpose))
 	secret.Data[CertKey] = pair.Cert
-	if len(pair.Key) > 0 {
-		secret.Data[KeyKey] = pair.Key
+	for key, value := range map[string][]byte{KeyKey: pair.Key, NextCertKey: pair.NextCert, NextKeyKey: pair.NextKey} {
+		if len(value) > 0 {
+			secret.Data[key] = value
+		}
 	}
 	return secret
 }

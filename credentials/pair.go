@@ -42,6 +42,8 @@ const (
 type Pair struct {
 	Cert []byte
 	Key  []byte
+	// NextCert and NextKey are the successor during a rotation; see Stage.
+	NextCert, NextKey []byte
 }
 
 // String leaves out the private key.

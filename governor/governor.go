@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/plan"
 )
@@ -182,6 +183,9 @@ func (g *Governor) limitInput(key client.ObjectKey, found inventory, kind string
 	}
 	if found.cluster != nil {
 		input.ClusterScale = found.cluster.Annotations[LimitAnnotation]
+		if rotation := conditions.Find(found.cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition); rotation != nil && rotation.Reason == clusterv1.RotatingAuthoritiesReason {
+			input.Scale *= rotationScale
+		}
 	}
 	counts := found.countsOf(kind)
 	input.Desired, input.Existing = counts.desired, h.countExisting(counts.existing)

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/plan"
 )
@@ -225,5 +226,16 @@ func TestOneInfraMachineForEachMachine(t *testing.T) {
 	env.governor.options.Reader = nil
 	if err := env.admitAndApply(machine, []plan.Action{remove}, -1); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestRotationOfAuthoritiesRaisesTheLimit(t *testing.T) {
+	for reason, admitted := range map[string]bool{clusterv1.RotatingAuthoritiesReason: true, clusterv1.RotationBlockedReason: false, clusterv1.AuthoritiesRotatedReason: false} {
+		env := newTestEnv(t, 100)
+		env.cluster.Status.Conditions = []metav1.Condition{{Type: clusterv1.RotatingAuthoritiesCondition, Reason: reason}}
+		env.sync()
+		if err := env.admitAndApply(env.set, env.creates(100+3*100), -1); (err == nil) != admitted {
+			t.Errorf("%s: three replacements of all machines: %v", reason, err)
+		}
 	}
 }

@@ -28,6 +28,8 @@ const (
 	// All clusters together may have fleetLimitBase deviations, and fleetLimitPerMachine for each desired
 	// machine, but never fewer than one of the clusters.
 	fleetLimitBase, fleetLimitPerMachine = 500, 2
+	// rotationScale multiplies the limits during a rotation of the authorities, which replaces machines up to three times.
+	rotationScale = 2.5
 )
 
 // Deviations are writes that increase the difference between a cluster and its specs: created objects that

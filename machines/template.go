@@ -27,6 +27,9 @@ func OutdatedReasons(set *clusterv1.MachineSet, deployment *clusterv1.MachineDep
 			reasons = append(reasons, "created before spec.rollout.after ("+after.UTC().Format(time.RFC3339)+")")
 		}
 	}
+	if HasOutdatedAuthorities(set) {
+		reasons = append(reasons, OutdatedAuthoritiesMessage)
+	}
 	return reasons
 }
 

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/contract"
+	"github.com/slipway-project/slipway/credentials"
 	"github.com/slipway-project/slipway/engine"
 )
 
@@ -169,6 +170,9 @@ func (s *Simulator) copySecrets(ctx context.Context, source Source) error {
 			}
 			object := &unstructured.Unstructured{Object: map[string]any{"metadata": metadata, "data": toJSONValue(data)}}
 			object.SetGroupVersionKind(secretKind)
+			if summary {
+				object.Object["type"] = string(credentials.SecretType)
+			}
 			s.Store.Load(object)
 		}
 	}

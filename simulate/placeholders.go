@@ -6,6 +6,8 @@ import (
 	"crypto/rand"
 	"fmt"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/controllers/authorityrotation"
 	"github.com/slipway-project/slipway/credentials"
 )
 
@@ -31,17 +33,30 @@ func (s *Simulator) placeholderSecrets(namespace string) (map[string]map[string]
 				}
 				pairs[purpose] = pair
 			}
-			secrets[credentials.SecretName(cluster.Name, purpose)] = credentials.PairSecret(namespace, cluster.Name, purpose, pairs[purpose]).Data
+			secrets[credentials.SecretName(cluster.Name, purpose)] = credentials.PairSecret(namespace, cluster.Name, purpose, atRotationStage(cluster, pairs[purpose])).Data
 		}
 		endpoint := cluster.Spec.ControlPlaneEndpoint
 		if !endpoint.IsValid() {
 			continue
 		}
-		kubeconfig, err := credentials.NewKubeconfig(cluster.Name, credentials.ServerURL(endpoint.Host, endpoint.Port), pairs[credentials.ClusterCA], credentials.ECDSAP256, s.now, rand.Reader)
+		kubeconfig, err := credentials.NewKubeconfig(cluster.Name, credentials.ServerURL(endpoint.Host, endpoint.Port), atRotationStage(cluster, pairs[credentials.ClusterCA]), credentials.ECDSAP256, s.now, rand.Reader)
 		if err != nil {
 			return nil, fmt.Errorf("create placeholder credentials: %w", err)
 		}
 		secrets[credentials.KubeconfigSecretName(cluster.Name)] = credentials.KubeconfigSecret(namespace, cluster.Name, kubeconfig).Data
 	}
 	return secrets, nil
+}
+
+// atRotationStage returns a pair in the stage that a rotation in progress expects. The placeholder is its own successor.
+func atRotationStage(cluster *clusterv1.Cluster, pair credentials.Pair) credentials.Pair {
+	progress, _ := authorityrotation.ProgressOf(cluster) // the controller reports the error
+	switch progress.Current().Stage {
+	case credentials.OldSigns:
+		return pair.WithSuccessor(pair)
+	case credentials.NewSigns:
+		return pair.WithSuccessor(pair).Advance()
+	default:
+		return pair
+	}
 }

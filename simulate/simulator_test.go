@@ -29,6 +29,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/apistore"
+	"github.com/slipway-project/slipway/controllers/authorityrotation"
 	"github.com/slipway-project/slipway/controllers/cluster"
 	"github.com/slipway-project/slipway/controllers/clusterresourceset"
 	"github.com/slipway-project/slipway/controllers/defaultnetwork"
@@ -56,7 +57,7 @@ func shippedControllers() []Controller {
 	return []Controller{
 		newController(cluster.Controller()), newController(kubeadmcontrolplane.Controller()), newController(machinedeployment.Controller()), newController(machineset.Controller()),
 		newController(machinepool.Controller()), newController(machine.Controller()), newController(kubeadmconfig.Controller()), newController(clusterresourceset.Controller()), newController(clusterresourceset.BindingController()),
-		newController(defaultnetwork.Controller()),
+		newController(defaultnetwork.Controller()), newController(authorityrotation.Controller()),
 	}
 }
 

@@ -127,10 +127,11 @@ func (c *workloadCluster) initialize(first host) error {
 func KubeadmInitObjects(kubernetes string) []client.Object {
 	version := strings.TrimPrefix(kubernetes, "v")
 	configuration := "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\nkubernetesVersion: v" + version + "\n"
+	const discovery = "apiVersion: v1\nkind: Config\nclusters: [{name: '', cluster: {server: 'https://simulated.invalid'}}]\n"
 	labels := map[string]string{"k8s-app": "kube-dns"}
 	return []client.Object{
 		&corev1.ConfigMap{ObjectMeta: inKubeSystem("kubeadm-config"), Data: map[string]string{"ClusterConfiguration": configuration}},
-		&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespacePublic, Name: "cluster-info"}, Data: map[string]string{"kubeconfig": "simulated"}},
+		&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespacePublic, Name: "cluster-info"}, Data: map[string]string{"kubeconfig": discovery}},
 		&corev1.ConfigMap{ObjectMeta: inKubeSystem("kubelet-config"), Data: map[string]string{"kubelet": "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"}},
 		&corev1.ConfigMap{ObjectMeta: inKubeSystem("coredns"), Data: map[string]string{"Corefile": ".:53 {\n    errors\n    health\n    ready\n    kubernetes cluster.local in-addr.arpa ip6.arpa\n    forward . /etc/resolv.conf\n    cache 30\n}\n"}},
 		&corev1.ConfigMap{ObjectMeta: inKubeSystem("kube-proxy"), Data: map[string]string{"config.conf": "apiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\n"}},

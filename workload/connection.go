@@ -126,6 +126,10 @@ func (c *connection) monitor(ctx context.Context, link *link) error {
 			c.markEndpointChanged()
 			return errors.New("the Cluster's endpoint changed; connecting to the new one")
 		}
+		if c.connections.rotatesAuthorities(ctx, c.cluster) && c.kubeconfigChanged(ctx, link) {
+			// Probes would succeed over the open connection, while new connections fail.
+			return errors.New("the authorities changed; connecting with the new kubeconfig")
+		}
 		err := link.probe(ctx, t.probeTimeout)
 		if ctx.Err() != nil {
 			return ctx.Err()

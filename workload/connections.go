@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/engine"
 )
 
@@ -229,4 +230,15 @@ func (c *Connections) clusterEndpoint(ctx context.Context, key engine.Key) clust
 		return clusterv1.APIEndpoint{}
 	}
 	return cluster.Spec.ControlPlaneEndpoint
+}
+
+// rotatesAuthorities reports whether the authorities of a cluster are being rotated, or were until a moment ago. Reading the
+// kubeconfigs of all clusters before each probe would be too expensive.
+func (c *Connections) rotatesAuthorities(ctx context.Context, key engine.Key) bool {
+	cluster := &clusterv1.Cluster{}
+	if c.options.Clusters == nil || c.options.Clusters.Get(ctx, key, cluster) != nil {
+		return false
+	}
+	rotation := conditions.Find(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition)
+	return rotation != nil && (rotation.Reason != clusterv1.AuthoritiesRotatedReason || time.Since(rotation.LastTransitionTime.Time) < time.Minute)
 }

@@ -28,7 +28,7 @@ var summaryConditions = map[string]bool{
 var negativePolarityConditions = map[string]bool{
 	clusterv1.RollingOutCondition: true, clusterv1.ScalingUpCondition: true, clusterv1.ScalingDownCondition: true,
 	clusterv1.RemediatingCondition: true, clusterv1.UpdatingCondition: true, clusterv1.DeletingCondition: true, clusterv1.PausedCondition: true,
-	clusterv1.CertificatesExpiringCondition: true,
+	clusterv1.CertificatesExpiringCondition: true, clusterv1.RotatingAuthoritiesCondition: true,
 }
 
 func isAbnormal(condition metav1.Condition) bool {
@@ -41,7 +41,8 @@ func isAbnormal(condition metav1.Condition) bool {
 // readinessConditions decide whether an object is ready, the most important first. UpToDate of a Machine is missing: its
 // owner decides when to replace it.
 var readinessConditions = []string{
-	clusterv1.ReadyCondition, clusterv1.UpdatingCondition, clusterv1.AvailableCondition, clusterv1.RemediatingCondition, clusterv1.RollingOutCondition,
+	clusterv1.ReadyCondition, clusterv1.UpdatingCondition, clusterv1.AvailableCondition, clusterv1.RotatingAuthoritiesCondition,
+	clusterv1.RemediatingCondition, clusterv1.RollingOutCondition,
 	clusterv1.ScalingDownCondition, clusterv1.ScalingUpCondition, clusterv1.MachinesReadyCondition, clusterv1.MachinesUpToDateCondition,
 	clusterv1.ControlPlaneMachinesReadyCondition, clusterv1.WorkerMachinesReadyCondition,
 	clusterv1.TopologyReconciledCondition, clusterv1.RemediationAllowedCondition, addonsv1.ResourcesAppliedCondition,

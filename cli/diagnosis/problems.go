@@ -39,6 +39,7 @@ var reasonsNeedingAction = map[string]bool{
 var conditionsNeedingAction = []metav1.Condition{
 	{Type: clusterv1.PausedCondition, Status: metav1.ConditionTrue},
 	{Type: clusterv1.TopologyReconciledCondition, Status: metav1.ConditionFalse, Reason: clusterv1.ReconcileFailedReason},
+	{Type: clusterv1.RotatingAuthoritiesCondition, Status: metav1.ConditionTrue, Reason: clusterv1.RotationBlockedReason},
 	{Type: infrav1.BootstrapCompletedCondition, Status: metav1.ConditionFalse, Reason: infrav1.FailedReason},
 	{Type: addonsv1.ResourcesAppliedCondition, Status: metav1.ConditionFalse, Reason: addonsv1.WrongSecretTypeReason},
 }

@@ -28,6 +28,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/cli"
+	"github.com/slipway-project/slipway/controllers/authorityrotation"
 	"github.com/slipway-project/slipway/controllers/cluster"
 	"github.com/slipway-project/slipway/controllers/clusterclass"
 	"github.com/slipway-project/slipway/controllers/clusterresourceset"
@@ -102,6 +103,7 @@ func coreControllers() []registeredController {
 		register(kubeadmconfig.Controller()),
 		register(clusterresourceset.Controller()),
 		register(clusterresourceset.BindingController()),
+		register(authorityrotation.Controller()),
 	}
 }
 

@@ -158,6 +158,8 @@ func renderInput(s Snapshot, step bootstrap.Step, token credentials.Token) boots
 			FrontProxyCA: keyPair(s, credentials.FrontProxyCA), ServiceAccount: keyPair(s, credentials.ServiceAccount),
 			APIServerEtcdClient: keyPair(s, credentials.APIServerEtcdClient),
 		},
+		RotatingAuthorities: s.Certificates[credentials.ClusterCA].Pair.Stage() != credentials.Single,
+
 		Discovery: bootstrap.Discovery{CACertHashes: s.Certificates[credentials.ClusterCA].Hashes, CACert: s.Certificates[credentials.ClusterCA].Pair.Cert},
 		Secrets:   map[bootstrap.SecretKey][]byte{},
 		// The Machine controller removes the taint when the Node has its labels.

@@ -11,6 +11,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	"github.com/slipway-project/slipway/credentials"
+	"github.com/slipway-project/slipway/machines"
 	"github.com/slipway-project/slipway/plan"
 )
 
@@ -26,6 +27,9 @@ func outdatedReasons(s *state, machine *machineState) []string {
 	}
 	if after := spec.Rollout.After; !after.IsZero() && !after.After(s.Now) && machine.CreationTimestamp.Before(&after) {
 		reasons = append(reasons, "it was created before spec.rollout.after")
+	}
+	if machines.HasOutdatedAuthorities(machine) {
+		reasons = append(reasons, machines.OutdatedAuthoritiesMessage)
 	}
 	if expires, known := machineExpiry(s, machine); known {
 		days := spec.Rollout.Before.CertificatesExpiryDays

@@ -128,7 +128,7 @@ func authorityCertificates(s *state) []expiringCertificate {
 		if certificate.Expires.IsZero() {
 			continue
 		}
-		subject, nextStep := "the certificate authority in ", authorityStep
+		subject, nextStep := "the certificate authority in ", authorityStep(s, certificate)
 		switch {
 		case purpose == credentials.APIServerEtcdClient:
 			subject, nextStep = "the client certificate for the external etcd in ", "put a new one into the Secret, and "+replaceMachinesStep(s)
@@ -145,7 +145,13 @@ func authorityCertificates(s *state) []expiringCertificate {
 }
 
 // authorityStep explains how to replace an authority whose key is in the management cluster.
-const authorityStep = "replace the authorities as docs/certificates.md describes"
+func authorityStep(s *state, certificate Certificate) string {
+	if !s.stackedEtcd || !s.Now.Before(certificate.Expires) {
+		// A rotation would be refused.
+		return "sign a new certificate for the same key, as docs/certificates.md describes"
+	}
+	return fmt.Sprintf("replace the authorities with \"slipway rotate authorities %s -n %s\"", s.Cluster.Name, s.Cluster.Namespace)
+}
 
 // lastsAsLongAsAuthority reports whether only a new authority can renew a certificate. Another one of the same authority would
 // expire no later.

@@ -150,7 +150,7 @@ func watchedOwnerFields(object client.Object) string {
 		controller = *owner
 	}
 	return fmt.Sprint(object.GetGeneration(), " ", annotations[clusterv1.RevisionAnnotation], " ", annotations[machines.RolloutAfterAnnotation],
-		" ", controller.Kind, " ", controller.Name, " ", controller.UID)
+		" ", machines.HasOutdatedAuthorities(object), " ", controller.Kind, " ", controller.Name, " ", controller.UID)
 }
 
 // watchedClusterFields returns the fields of a Cluster that its Machines depend on. Most of its status only

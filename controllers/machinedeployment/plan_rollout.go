@@ -4,6 +4,7 @@ package machinedeployment
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -78,6 +79,9 @@ func createSet(s state) plan.Decision {
 	reason := "no MachineSet has the current template"
 	if after, due := machines.RolloutDue(s.Deployment, s.Now); due && len(s.Sets) > 0 {
 		reason += ", or it was created before " + after.UTC().Format("2006-01-02T15:04:05Z")
+	}
+	if slices.ContainsFunc(s.sets, func(old *machineSet) bool { return machines.HasOutdatedAuthorities(old) }) {
+		reason += ", or " + machines.OutdatedAuthoritiesMessage
 	}
 	return plan.Act("CreatingMachineSet", "", plan.Create{Object: set, Reason: reason})
 }

@@ -80,7 +80,8 @@ func (c *workloadCluster) signClusterInfo() {
 	if information == nil || !c.apiAvailable() {
 		return
 	}
-	data := map[string]any{"kubeconfig": "played"}
+	kubeconfig, _, _ := unstructured.NestedString(information.Object, "data", "kubeconfig")
+	data := map[string]any{"kubeconfig": kubeconfig}
 	for _, secret := range c.store.All(secretKind.GroupKind()) {
 		if id, is := strings.CutPrefix(secret.GetName(), "bootstrap-token-"); is && secret.GetNamespace() == metav1.NamespaceSystem {
 			data["jws-kubeconfig-"+id] = "played"

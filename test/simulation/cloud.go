@@ -45,6 +45,8 @@ type instance struct {
 	// registered is true after the kubelet registered its Node, at registeredAt.
 	registered   bool
 	registeredAt time.Time
+	// authorities are known once kubeadm has run, by the name of their file.
+	authorities map[string]authority
 }
 
 var (

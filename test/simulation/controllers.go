@@ -18,6 +18,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/controllers/authorityrotation"
 	"github.com/slipway-project/slipway/controllers/cluster"
 	"github.com/slipway-project/slipway/controllers/clusterclass"
 	"github.com/slipway-project/slipway/controllers/clusterresourceset"
@@ -72,6 +73,7 @@ func shippedControllers(next bool) []simulate.Controller {
 		adapt(next, cluster.Controller()), adapt(next, kubeadmcontrolplane.Controller()), adapt(next, machinedeployment.Controller()), adapt(next, machineset.Controller()),
 		adapt(next, machine.Controller()), adapt(next, machinehealthcheck.Controller()), adapt(next, kubeadmconfig.Controller()),
 		adapt(next, clusterresourceset.Controller()), adapt(next, clusterresourceset.BindingController()),
+		adapt(next, authorityrotation.Controller()),
 	}
 }
 

@@ -41,6 +41,7 @@ func (sim *simulation) unmetGoals() []string {
 	if sim.ofClass {
 		problems = append(problems, sim.unmetClassGoals(cluster, deployment)...)
 	}
+	problems = append(problems, sim.unmetRotationGoals(cluster)...)
 	expected := int64(0)
 	for _, set := range []struct {
 		owner    *unstructured.Unstructured

@@ -51,6 +51,7 @@ const (
 	invariantPaused                   = "nothing changes while paused"
 	invariantNoLeftovers              = "a deleted Machine leaves nothing behind"
 	invariantAuthoritiesKept          = "certificate authorities are kept"
+	invariantMutualTrust              = "machines trust each other"
 	invariantVersionSkew              = "versions stay within the supported skew"
 	invariantNoRemediationUnreachable = "no remediation while the cluster is unreachable"
 	invariantEviction                 = "Pods are evicted before their host is deleted"

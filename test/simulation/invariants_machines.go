@@ -101,7 +101,7 @@ func (inv *invariants) checkOneSetPerTemplate(created *unstructured.Unstructured
 		if owner == nil || controller == nil || other.GetUID() == created.GetUID() || controller.UID != owner.UID || other.GetDeletionTimestamp() != nil {
 			continue
 		}
-		if sameTemplate(created, other) {
+		if _, rotated := other.GetAnnotations()[clusterv1.OutdatedAuthoritiesAnnotation]; sameTemplate(created, other) && !rotated {
 			inv.sim.reportViolation(invariantOneSetPerTemplate, "%s and %s have the same template", kindAndName(created), kindAndName(other))
 		}
 	}

@@ -43,7 +43,7 @@ func eachString(value any, each func(string)) {
 	}
 }
 
-// checkAuthority checks that the key pairs of the cluster are never replaced.
+// checkAuthority checks that the key pairs of the cluster are replaced only by a requested rotation.
 func (inv *invariants) checkAuthority(before, after *unstructured.Unstructured) {
 	if after == nil || after.GetKind() != secretKind.Kind || inv.sim.workload.initInstance == nil {
 		return
@@ -51,6 +51,9 @@ func (inv *invariants) checkAuthority(before, after *unstructured.Unstructured) 
 	for _, purpose := range []string{"ca", "etcd", "proxy", "sa"} {
 		if after.GetName() != clusterName+"-"+purpose {
 			continue
+		}
+		if before != nil && inv.sim.rotationRequested && secretValue(before, "next.crt")+secretValue(after, "next.crt") != "" {
+			continue // checkMutualTrust covers it
 		}
 		if before == nil || secretValue(before, "tls.crt") != secretValue(after, "tls.crt") {
 			inv.sim.reportViolation(invariantAuthoritiesKept, "%s replaces the key pair in %s", inv.sim.actor, kindAndName(after))

@@ -43,7 +43,9 @@ type simulation struct {
 	// interleaved is positive while other events run in the middle of a reconcile.
 	interleaved int
 	// clusterDeleted is true after the user deleted the cluster.
-	clusterDeleted             bool
+	clusterDeleted bool
+	// rotationRequested is true once the user has requested new authorities.
+	rotationRequested          bool
 	garbageCollectionScheduled bool
 	writes                     int
 	// writeRequests counts the write requests of our processes, with or without an effect.

@@ -126,6 +126,10 @@ var userActions = map[string]stepType{
 	"the user deletes the workers with --cascade=orphan and applies them again": {drawSeed: 0x39e73752fb8fb12e, weight: 1, maxDuration: 3 * time.Minute, do: func(sim *simulation, step Step) {
 		sim.deleteOrphaning(step, deploymentKind, workersName)
 	}},
+	"the user rotates the authorities": {do: func(sim *simulation, step Step) {
+		sim.rotationRequested = true
+		sim.setField(clusterKind, clusterName, step.At.String(), "metadata", "annotations", clusterv1.RotateAuthoritiesAnnotation)
+	}},
 	"the user deletes the Cluster": {do: func(sim *simulation, _ Step) {
 		sim.clusterDeleted = sim.deleteIfExists(clusterKind, clusterName) || sim.clusterDeleted
 	}},

@@ -78,6 +78,7 @@ func (c *workloadCluster) bootInstance(i *instance) {
 	}
 	sim.logf("%s: kubeadm init", i.name)
 	c.initInstance = i
+	c.installAuthorities(i)
 	if err := c.addMember(i); err != nil {
 		sim.reportViolation(invariantSimulator, "add the first etcd member: %v", err)
 	}
@@ -106,6 +107,7 @@ func (c *workloadCluster) joinInstance(i *instance, until time.Time) {
 		return
 	case !i.controlPlane:
 		sim.logf("%s: kubeadm join", i.name)
+		c.installAuthorities(i)
 		c.registerNode(i)
 		return
 	}
@@ -115,6 +117,7 @@ func (c *workloadCluster) joinInstance(i *instance, until time.Time) {
 		return
 	}
 	sim.logf("%s: kubeadm join, as an etcd learner", i.name)
+	c.installAuthorities(i)
 	if c.newMembersStall {
 		sim.logf("%s: its etcd member does not start", i.name)
 		return
@@ -176,6 +179,10 @@ func (c *workloadCluster) onChange(before, after *unstructured.Unstructured) {
 	case podKind.Kind:
 		if after == nil || before == nil {
 			c.soon(c.schedulePods)
+		}
+	case configMapKind.Kind:
+		if object.GetName() == "cluster-info" && c.sim.actor.process != nil {
+			c.soon(c.signClusterInfo)
 		}
 	case secretKind.Kind:
 		if strings.HasPrefix(object.GetName(), "bootstrap-token-") {

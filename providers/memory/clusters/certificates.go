@@ -3,6 +3,7 @@
 package clusters
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -74,7 +75,9 @@ type callerKey struct{}
 // caller is the client of a connection.
 type caller struct {
 	cluster *cluster
-	once    sync.Once
+	mu      sync.Mutex
+	// err is the result of the check against the authorities in trusted.
+	trusted []byte
 	err     error
 }
 
@@ -89,22 +92,38 @@ func connContext(ctx context.Context, conn net.Conn) context.Context {
 }
 
 // authorize admits administrators with a certificate of the cluster's CA. Roles are stored but not
-// enforced. The result is kept for the connection.
+// enforced. The result is kept for the connection until the authorities change.
 func authorize(r *http.Request) error {
 	from, ok := r.Context().Value(callerKey{}).(*caller)
 	if !ok || r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
 		return apierrors.NewUnauthorized("Unauthorized")
 	}
-	from.once.Do(func() { from.err = from.cluster.authorizeCertificate(r.TLS.PeerCertificates) })
+	from.cluster.mu.Lock()
+	trusted := from.cluster.clusterCA.Cert
+	from.cluster.mu.Unlock()
+	from.mu.Lock()
+	defer from.mu.Unlock()
+	if len(from.trusted) == 0 || !bytes.Equal(from.trusted, trusted) {
+		from.trusted, from.err = trusted, authorizeCertificate(trusted, r.TLS.PeerCertificates)
+	}
 	return from.err
 }
 
-func (c *cluster) authorizeCertificate(chain []*x509.Certificate) error {
-	roots := x509.NewCertPool()
-	c.mu.Lock()
-	roots.AppendCertsFromPEM(c.clusterCA.Cert)
-	c.mu.Unlock()
-	if _, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err != nil {
+// useAuthorities switches to the authorities of the newest control-plane machine, since all machines share one server.
+func (c *cluster) useAuthorities(data bootstrapData) {
+	if !bytes.Equal(c.clusterCA.Key, data.clusterCA.Key) {
+		c.certificate = nil
+	}
+	c.clusterCA, c.etcdCA = data.clusterCA, data.etcdCA
+}
+
+func authorizeCertificate(trusted []byte, chain []*x509.Certificate) error {
+	roots, intermediates := x509.NewCertPool(), x509.NewCertPool()
+	roots.AppendCertsFromPEM(trusted)
+	for _, certificate := range chain[1:] {
+		intermediates.AddCert(certificate)
+	}
+	if _, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err != nil {
 		return apierrors.NewUnauthorized("Unauthorized")
 	}
 	for _, organization := range chain[0].Subject.Organization {

@@ -174,6 +174,9 @@ func (c *cluster) runKubeadm(h *host, data bootstrapData, now time.Time) error {
 			return fmt.Errorf("kubeadm join: %w", err)
 		}
 	}
+	if data.controlPlane {
+		c.useAuthorities(data)
+	}
 	if !data.controlPlane || c.externalEtcd {
 		return nil
 	}
@@ -198,7 +201,6 @@ func (c *cluster) initialize(data bootstrapData, version string, now time.Time) 
 		return err
 	}
 	c.initialized, c.externalEtcd = true, data.hasExternalEtcd()
-	c.clusterCA, c.etcdCA = data.clusterCA, data.etcdCA
 	return nil
 }
 
@@ -240,6 +242,7 @@ func (c *cluster) restore(machines []RestoredMachine, now time.Time) error {
 	}
 	var all []found
 	first := -1
+	var newest time.Time
 	for _, machine := range machines {
 		data, err := parseBootstrapData(machine.Data, machine.Name, string(machine.UID))
 		if machine.DataDeleted {
@@ -252,6 +255,10 @@ func (c *cluster) restore(machines []RestoredMachine, now time.Time) error {
 		c.hosts[h.Name] = h
 		if data.controlPlane && (first < 0 || data.isInit) {
 			first = len(all) - 1
+		}
+		if data.controlPlane && !h.readySince[Node].Before(newest) {
+			newest = h.readySince[Node]
+			c.useAuthorities(data)
 		}
 	}
 	if first < 0 {

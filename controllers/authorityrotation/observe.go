@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package authorityrotation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/engine"
+	"github.com/slipway-project/slipway/indexes"
+	"github.com/slipway-project/slipway/lifecycle"
+	"github.com/slipway-project/slipway/plan"
+)
+
+// Snapshot is the input of Plan. Most fields are read only in the part of a step that needs them.
+type Snapshot struct {
+	Now time.Time
+	// Cluster is nil if it does not exist, or has never had a rotation.
+	Cluster *clusterv1.Cluster
+	// Problem explains why the rotation cannot start or continue; empty if it can.
+	Problem string
+	// ControlPlanePaused is true if the KubeadmControlPlane has the annotation for a pause.
+	ControlPlanePaused bool
+	// Updates are the Secrets that move to their next stage.
+	Updates []SecretUpdate
+	// KubeconfigCurrent is true if the admin kubeconfig has the present authorities.
+	KubeconfigCurrent bool
+	Workload          plan.Known[Workload]
+	Machines          []clusterv1.Machine
+	Sets              []clusterv1.MachineSet
+	Deployments       []clusterv1.MachineDeployment
+	LastFailure       *plan.Failure
+}
+
+// SecretUpdate is the next content of a Secret. It includes private keys.
+type SecretUpdate struct {
+	Name            string
+	UID             types.UID
+	ResourceVersion string
+	Data            map[string][]byte
+}
+
+func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
+	s := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure()}
+	cluster := &clusterv1.Cluster{}
+	if err := reader.Get(ctx, key, cluster); err != nil || !isConcerned(cluster) {
+		return s, client.IgnoreNotFound(err)
+	}
+	if s.Cluster = cluster; !Pending(cluster) || suspended(cluster) != nil {
+		return s, nil
+	}
+	progress, err := ProgressOf(cluster)
+	if err != nil {
+		s.Problem = err.Error()
+		return s, nil
+	}
+	if progress.Step == 0 {
+		s.Problem, err = Refusal(ctx, reader.APIReader(), cluster, s.Now)
+		return s, err
+	}
+	if err := observeStep(ctx, reader, &s, progress); err != nil {
+		return s, err
+	}
+	return s, confirmProgress(ctx, reader, &s)
+}
+
+// confirmProgress drops the observations if they are for a step that only a stale cache still shows. It is the last read, so
+// the Secrets in the snapshot cannot be of a later step.
+func confirmProgress(ctx context.Context, reader engine.Reader, s *Snapshot) error {
+	live := &clusterv1.Cluster{}
+	if err := reader.APIReader().Get(ctx, client.ObjectKeyFromObject(s.Cluster), live); client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("read Cluster: %w", err)
+	}
+	const key = clusterv1.AuthorityRotationAnnotation
+	if live.UID != s.Cluster.UID || live.Annotations[key] != s.Cluster.Annotations[key] {
+		*s = Snapshot{Now: s.Now} // an event follows when the cache has caught up
+	}
+	return nil
+}
+
+func observeStep(ctx context.Context, reader engine.Reader, s *Snapshot, progress Progress) error {
+	controlPlane, problem, err := readControlPlane(ctx, reader.APIReader(), s.Cluster)
+	if s.Problem = problem; controlPlane == nil {
+		return err
+	}
+	if s.ControlPlanePaused, _ = lifecycle.Paused(nil, controlPlane); s.ControlPlanePaused {
+		return nil
+	}
+	if err := observeMachines(ctx, reader, s); err != nil || progress.Marked && len(markedMachines(*s)) > 0 {
+		return err
+	}
+	pairs, err := observeSecrets(ctx, reader, s, progress, controlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration)
+	if err != nil || s.Problem != "" || len(s.Updates) > 0 {
+		return err
+	}
+	workload, err := observeWorkload(ctx, reader, s.Cluster, progress, pairs)
+	if s.Workload = plan.Observed(workload, err, s.Now); publish(*s, progress) != nil {
+		return nil
+	}
+	// The cache may lack a Machine or a mark, and the next step would lock that Machine out. New Machines may lack their label.
+	live := &clusterv1.MachineList{}
+	if err := reader.APIReader().List(ctx, live, client.InNamespace(s.Cluster.Namespace)); err != nil {
+		return fmt.Errorf("list Machines: %w", err)
+	}
+	s.Machines = machinesOf(s.Cluster, live)
+	return nil
+}
+
+func observeMachines(ctx context.Context, reader engine.Reader, s *Snapshot) error {
+	all, sets, deployments := &clusterv1.MachineList{}, &clusterv1.MachineSetList{}, &clusterv1.MachineDeploymentList{}
+	for _, list := range []client.ObjectList{all, sets, deployments} {
+		if err := reader.List(ctx, list, client.InNamespace(s.Cluster.Namespace), indexes.ForCluster(s.Cluster.Name), client.UnsafeDisableDeepCopy); err != nil {
+			return fmt.Errorf("list Machines and their owners: %w", err)
+		}
+	}
+	s.Machines, s.Sets, s.Deployments = machinesOf(s.Cluster, all), sets.Items, deployments.Items
+	return nil
+}
+
+func machinesOf(cluster *clusterv1.Cluster, list *clusterv1.MachineList) []clusterv1.Machine {
+	own := slices.DeleteFunc(slices.Clone(list.Items), func(machine clusterv1.Machine) bool { return machine.Spec.ClusterName != cluster.Name })
+	slices.SortFunc(own, func(a, b clusterv1.Machine) int { return cmp.Compare(a.Name, b.Name) })
+	return own
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package authorityrotation
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/machines"
+	"github.com/slipway-project/slipway/plan"
+)
+
+// markMachines marks the Machines that may have earlier authorities than the ones of this step. Creation times could not
+// identify them: clocks differ, and a move to another management cluster resets the times.
+func markMachines(s Snapshot, progress Progress) plan.Decision {
+	var actions []plan.Action
+	for i := range s.Machines {
+		if machine := &s.Machines[i]; machines.IsControlPlane(machine) == progress.Current().ControlPlane && !machines.HasOutdatedAuthorities(machine) {
+			actions = append(actions, mark(machineKind, machine))
+		}
+	}
+	progress.Marked = true
+	return plan.Act("MarkingMachines", "", append(actions, record(s, progress, "later Machines get the authorities of this step"))...)
+}
+
+func mark(kind schema.GroupVersionKind, object metav1.Object) plan.Action {
+	intent := plan.IntentFor(kind, object)
+	intent.SetAnnotations(map[string]string{clusterv1.OutdatedAuthoritiesAnnotation: ""})
+	return plan.Apply{Object: intent, Reason: machines.OutdatedAuthoritiesMessage}
+}
+
+// markedMachines includes Machines that are being deleted, because their hosts still run.
+func markedMachines(s Snapshot) []*clusterv1.Machine {
+	var marked []*clusterv1.Machine
+	for i := range s.Machines {
+		if machines.HasOutdatedAuthorities(&s.Machines[i]) {
+			marked = append(marked, &s.Machines[i])
+		}
+	}
+	return marked
+}
+
+// replaceMachines starts the rollouts of MachineDeployments; the control plane reacts to the marks on its Machines. The rotation
+// is blocked when only Machines remain that no controller replaces.
+func replaceMachines(s Snapshot) plan.Decision {
+	var actions []plan.Action
+	var automatic []string
+	manual, planned := map[string][]string{}, map[types.UID]bool{}
+	for _, machine := range markedMachines(s) {
+		set, deployment := owners(machine, s.Sets, s.Deployments)
+		if deployment != nil && !machines.Deleting(machine) && !machines.HasOutdatedAuthorities(set) && !planned[set.UID] {
+			actions, planned[set.UID] = append(actions, mark(setKind, set)), true
+		}
+		if task := ManualTask(machine, s.Sets, s.Deployments); task != "" {
+			manual[task] = append(manual[task], machine.Name)
+		} else {
+			automatic = append(automatic, machine.Name)
+		}
+	}
+	var parts []string
+	if len(automatic) > 0 {
+		parts = append(parts, "waiting for the replacement of "+listMachines(automatic))
+	}
+	for _, task := range slices.Sorted(maps.Keys(manual)) {
+		parts = append(parts, fmt.Sprintf("no controller replaces %s: %s", listMachines(manual[task]), task))
+	}
+	switch message := plan.JoinFirst(parts, 4, "; "); {
+	case len(actions) > 0:
+		return plan.Act("ReplacingMachines", message, actions...)
+	case len(automatic) == 0:
+		return block(s, message)
+	default:
+		return plan.Wait("WaitingForMachines", message).RecheckAt(s.Now.Add(recheckInterval))
+	}
+}
+
+func listMachines(names []string) string {
+	return fmt.Sprintf("%s (%s)", plan.Pluralize(len(names), "Machine", "Machines"), plan.JoinFirst(names, 3, ", "))
+}
+
+// owners returns nil for both unless a Machine belongs to a MachineDeployment.
+func owners(machine *clusterv1.Machine, sets []clusterv1.MachineSet, deployments []clusterv1.MachineDeployment) (*clusterv1.MachineSet, *clusterv1.MachineDeployment) {
+	for i := range sets {
+		if !metav1.IsControlledBy(machine, &sets[i]) {
+			continue
+		}
+		for j := range deployments {
+			if metav1.IsControlledBy(&sets[i], &deployments[j]) {
+				return &sets[i], &deployments[j]
+			}
+		}
+	}
+	return nil, nil
+}
+
+// ManualTask describes how a user gets a marked Machine replaced; empty if the controllers replace it.
+func ManualTask(machine *clusterv1.Machine, sets []clusterv1.MachineSet, deployments []clusterv1.MachineDeployment) string {
+	owner := metav1.GetControllerOf(machine)
+	_, deployment := owners(machine, sets, deployments)
+	switch {
+	case machines.Deleting(machine), machines.IsControlPlane(machine):
+		return ""
+	case owner == nil:
+		return "delete each Machine, and create a new one"
+	case deployment == nil:
+		return fmt.Sprintf("delete one Machine after the other, and %s %s creates new ones", owner.Kind, owner.Name)
+	case ptr.Deref(deployment.Spec.Paused, false), metav1.HasAnnotation(deployment.ObjectMeta, clusterv1.PausedAnnotation):
+		return fmt.Sprintf("resume MachineDeployment %s, which is paused", deployment.Name)
+	case deployment.Spec.Rollout.Strategy.Type == clusterv1.OnDeleteMachineDeploymentStrategyType:
+		return fmt.Sprintf("delete one Machine after the other, because MachineDeployment %s has the strategy OnDelete", deployment.Name)
+	default:
+		return ""
+	}
+}
