@@ -36,6 +36,7 @@ type Snapshot struct {
 	Machines          []clusterv1.Machine
 	Sets              []clusterv1.MachineSet
 	Deployments       []clusterv1.MachineDeployment
+	Pools             []clusterv1.MachinePool
 	LastFailure       *plan.Failure
 }
 
@@ -114,13 +115,15 @@ func observeStep(ctx context.Context, reader engine.Reader, s *Snapshot, progres
 }
 
 func observeMachines(ctx context.Context, reader engine.Reader, s *Snapshot) error {
-	all, sets, deployments := &clusterv1.MachineList{}, &clusterv1.MachineSetList{}, &clusterv1.MachineDeploymentList{}
-	for _, list := range []client.ObjectList{all, sets, deployments} {
+	all, sets, deployments, pools := &clusterv1.MachineList{}, &clusterv1.MachineSetList{}, &clusterv1.MachineDeploymentList{}, &clusterv1.MachinePoolList{}
+	for _, list := range []client.ObjectList{all, sets, deployments, pools} {
 		if err := reader.List(ctx, list, client.InNamespace(s.Cluster.Namespace), indexes.ForCluster(s.Cluster.Name), client.UnsafeDisableDeepCopy); err != nil {
 			return fmt.Errorf("list Machines and their owners: %w", err)
 		}
 	}
 	s.Machines, s.Sets, s.Deployments = machinesOf(s.Cluster, all), sets.Items, deployments.Items
+	s.Pools = slices.DeleteFunc(slices.Clone(pools.Items), func(pool clusterv1.MachinePool) bool { return pool.Spec.ClusterName != s.Cluster.Name })
+	slices.SortFunc(s.Pools, func(a, b clusterv1.MachinePool) int { return cmp.Compare(a.Name, b.Name) })
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -117,24 +118,55 @@ func joinRefusal(spec bootstrapv1.KubeadmConfigSpec) string {
 }
 
 func workersRefusal(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluster) (string, error) {
-	deployments := &clusterv1.MachineDeploymentList{}
-	if err := reader.List(ctx, deployments, client.InNamespace(cluster.Namespace)); err != nil {
-		return "", fmt.Errorf("list MachineDeployments: %w", err)
+	deployments, pools, all := &clusterv1.MachineDeploymentList{}, &clusterv1.MachinePoolList{}, &clusterv1.MachineList{}
+	for _, list := range []client.ObjectList{deployments, pools, all} {
+		if err := reader.List(ctx, list, client.InNamespace(cluster.Namespace)); err != nil {
+			return "", fmt.Errorf("list the workers: %w", err)
+		}
 	}
+	sources := map[string]clusterv1.ContractVersionedObjectReference{}
 	for _, deployment := range deployments.Items {
-		switch ref := deployment.Spec.Template.Spec.Bootstrap.ConfigRef; {
-		case deployment.Spec.ClusterName != cluster.Name:
-		case !ref.IsDefined():
-			return fmt.Sprintf("MachineDeployment %s has fixed bootstrap data, which would not follow the rotation; set bootstrap.configRef in its template first", deployment.Name), nil
-		case ref.Kind == "KubeadmConfigTemplate":
-			template := &bootstrapv1.KubeadmConfigTemplate{}
-			if err := reader.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: ref.Name}, template); client.IgnoreNotFound(err) != nil {
-				return "", fmt.Errorf("read %s %s: %w", ref.Kind, ref.Name, err)
-			}
-			if problem := joinRefusal(template.Spec.Template.Spec); problem != "" {
-				return fmt.Sprintf("%s %s %s", ref.Kind, ref.Name, problem), nil
-			}
+		if deployment.Spec.ClusterName == cluster.Name {
+			sources["MachineDeployment "+deployment.Name] = deployment.Spec.Template.Spec.Bootstrap.ConfigRef
+		}
+	}
+	for _, pool := range pools.Items {
+		switch {
+		case pool.Spec.ClusterName != cluster.Name:
+		case len(pool.Spec.ProviderIDList) > 0 && len(machinesOfPool(all.Items, &pool)) == 0:
+			return fmt.Sprintf("the hosts of MachinePool %s have no Machines, so they cannot be replaced; scale it to 0 for the rotation", pool.Name), nil
+		default:
+			sources["MachinePool "+pool.Name] = pool.Spec.Template.Spec.Bootstrap.ConfigRef
+		}
+	}
+	for _, owner := range slices.Sorted(maps.Keys(sources)) {
+		ref := sources[owner]
+		if !ref.IsDefined() {
+			return owner + " has fixed bootstrap data, which would not follow the rotation; set bootstrap.configRef in its template first", nil
+		}
+		spec, err := readKubeadmSpec(ctx, reader, ref.Kind, client.ObjectKey{Namespace: cluster.Namespace, Name: ref.Name})
+		if client.IgnoreNotFound(err) != nil {
+			return "", fmt.Errorf("read %s %s: %w", ref.Kind, ref.Name, err)
+		}
+		if problem := joinRefusal(spec); problem != "" {
+			return fmt.Sprintf("%s %s %s", ref.Kind, ref.Name, problem), nil
 		}
 	}
 	return "", nil
+}
+
+// readKubeadmSpec returns the zero value for the kinds of other bootstrap providers.
+func readKubeadmSpec(ctx context.Context, reader client.Reader, kind string, key client.ObjectKey) (bootstrapv1.KubeadmConfigSpec, error) {
+	switch kind {
+	case "KubeadmConfigTemplate":
+		template := &bootstrapv1.KubeadmConfigTemplate{}
+		err := reader.Get(ctx, key, template)
+		return template.Spec.Template.Spec, err
+	case "KubeadmConfig":
+		config := &bootstrapv1.KubeadmConfig{}
+		err := reader.Get(ctx, key, config)
+		return config.Spec, err
+	default:
+		return bootstrapv1.KubeadmConfigSpec{}, nil
+	}
 }

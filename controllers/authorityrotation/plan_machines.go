@@ -20,6 +20,9 @@ import (
 // markMachines marks the Machines that may have earlier authorities than the ones of this step. Creation times could not
 // identify them: clocks differ, and a move to another management cluster resets the times.
 func markMachines(s Snapshot, progress Progress) plan.Decision {
+	if waiting := waitForPoolMachines(s); waiting != nil && !progress.Current().ControlPlane {
+		return *waiting
+	}
 	var actions []plan.Action
 	for i := range s.Machines {
 		if machine := &s.Machines[i]; machines.IsControlPlane(machine) == progress.Current().ControlPlane && !machines.HasOutdatedAuthorities(machine) {
@@ -47,10 +50,10 @@ func markedMachines(s Snapshot) []*clusterv1.Machine {
 	return marked
 }
 
-// replaceMachines starts the rollouts of MachineDeployments; the control plane reacts to the marks on its Machines. The rotation
+// replaceMachines starts the replacement of workers; the control plane reacts to the marks on its Machines. The rotation
 // is blocked when only Machines remain that no controller replaces.
 func replaceMachines(s Snapshot) plan.Decision {
-	var actions []plan.Action
+	actions := deletePoolMachines(s)
 	var automatic []string
 	manual, planned := map[string][]string{}, map[types.UID]bool{}
 	for _, machine := range markedMachines(s) {
@@ -109,6 +112,8 @@ func ManualTask(machine *clusterv1.Machine, sets []clusterv1.MachineSet, deploym
 		return ""
 	case owner == nil:
 		return "delete each Machine, and create a new one"
+	case owner.Kind == clusterv1.MachinePoolKind:
+		return ""
 	case deployment == nil:
 		return fmt.Sprintf("delete one Machine after the other, and %s %s creates new ones", owner.Kind, owner.Name)
 	case ptr.Deref(deployment.Spec.Paused, false), metav1.HasAnnotation(deployment.ObjectMeta, clusterv1.PausedAnnotation):

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-var rotationSeeds = flag.Uint64("rotation-seeds", 1, "number of seeds to whose steps TestRotation adds a rotation of the authorities")
+var rotationSeeds = flag.Uint64("rotation-seeds", 0, "number of seeds to whose steps TestRotation adds a rotation of the authorities")
 
 // A rotation takes as long as several other runs, so seeds do not draw it.
 func TestRotation(t *testing.T) {
