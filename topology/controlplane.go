@@ -31,19 +31,15 @@ func (b *builder) controlPlane(objects *Objects) error {
 	if topology.Replicas != nil {
 		builtins["replicas"] = int64(*topology.Replicas)
 	}
-	if machines := b.Existing.ControlPlaneMachines; machines != nil {
-		builtins["machineTemplate"] = map[string]any{"infrastructureRef": namedReference(machines.GetName())}
-	}
 	values = withBuiltins(values, b.builtins, "controlPlane", builtins)
 
-	if class.MachineInfrastructure.TemplateRef.IsDefined() {
-		template, err := b.template(class.MachineInfrastructure.TemplateRef, use{controlPlane: true}, values)
-		if err != nil {
+	if ref := class.MachineInfrastructure.TemplateRef; ref.IsDefined() {
+		machines := b.machineTemplate(Group{}, b.Existing.ControlPlaneMachines, ref, use{controlPlane: true}, values)
+		builtins["machineTemplate"] = map[string]any{"infrastructureRef": machines.ref}
+		if err := b.resolveNames(machines); err != nil {
 			return err
 		}
-		if objects.ControlPlaneMachines, err = b.machineTemplate(template, b.Cluster.Name+"-control-plane", b.labels(nil), b.owner, b.Existing.ControlPlaneMachines); err != nil {
-			return err
-		}
+		objects.ControlPlaneMachines = machines.object
 	}
 	template, err := b.template(class.TemplateRef, use{controlPlane: true}, values)
 	if err != nil {
@@ -72,7 +68,7 @@ func (b *builder) controlPlane(objects *Objects) error {
 	overlay(object.Object, fields)
 	objects.ControlPlane = object
 	objects.ControlPlaneHealthCheck = b.controlPlaneHealthCheck(name)
-	return nil
+	return setSpecHash(object)
 }
 
 // controlPlaneMachineTemplate returns the field spec.machineTemplate of a control plane, which has another form in the older

@@ -3,8 +3,8 @@
 package topology
 
 import (
-	"errors"
 	"fmt"
+	"maps"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -20,6 +20,7 @@ var FieldManager = plan.FieldManager("topology")
 var (
 	clusterKind     = clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind)
 	deploymentKind  = clusterv1.GroupVersion.WithKind(clusterv1.MachineDeploymentKind)
+	poolKind        = clusterv1.GroupVersion.WithKind(clusterv1.MachinePoolKind)
 	healthCheckKind = clusterv1.GroupVersion.WithKind(clusterv1.MachineHealthCheckKind)
 )
 
@@ -39,23 +40,15 @@ type Input struct {
 type Existing struct {
 	// ControlPlane and ControlPlaneMachines, the template of its machines, are nil if they do not exist.
 	ControlPlane, ControlPlaneMachines *contract.Object
-	// Workers are the MachineDeployments by their names in the topology.
-	Workers map[string]ExistingWorkers
-	// Replaced are earlier templates of machines. They are used again if a change is taken back.
+	Workers                            map[Group]ExistingWorkers
+	// Replaced are earlier templates of machines and bootstrap configurations of pools. They are used again if a change is taken back.
 	Replaced []*contract.Object
-}
-
-// ExistingWorkers are a MachineDeployment and its templates, which are nil if they do not exist.
-type ExistingWorkers struct {
-	Deployment                *clusterv1.MachineDeployment
-	Bootstrap, Infrastructure *contract.Object
 }
 
 // Versions are Kubernetes versions.
 type Versions struct {
 	ControlPlane string
-	// Workers are the versions of the MachineDeployments by their names in the topology.
-	Workers map[string]string
+	Workers      map[Group]string
 }
 
 // Objects are the desired objects of a Cluster. They have the fields that the class and the Cluster state.
@@ -65,24 +58,22 @@ type Objects struct {
 	ControlPlaneMachines    *unstructured.Unstructured
 	ControlPlane            *unstructured.Unstructured
 	ControlPlaneHealthCheck *unstructured.Unstructured // nil if there is none
-	// Workers are in the order of the topology.
+	// Workers are in the order of the topology, MachineDeployments first.
 	Workers []Workers
 }
 
-// Workers are the desired objects of one MachineDeployment.
+// Workers are the desired objects of one MachineDeployment or MachinePool.
 type Workers struct {
-	// Name is the name in the topology.
-	Name                      string
+	Group
+	// Object is the MachineDeployment or MachinePool.
+	Object *unstructured.Unstructured
+	// Bootstrap and Infrastructure are the objects that it refers to. A MachinePool owns them, so it must exist first.
 	Bootstrap, Infrastructure *unstructured.Unstructured
-	Deployment                *unstructured.Unstructured
 	HealthCheck               *unstructured.Unstructured // nil if there is none
 }
 
 // Compute returns the desired objects. The error names all invalid variables, or the first invalid patch.
 func Compute(input Input) (Objects, error) {
-	if input.Cluster.Spec.Topology.Workers.MachinePools != nil {
-		return Objects{}, errors.New("MachinePools are not supported yet: use spec.topology.workers.machineDeployments")
-	}
 	builder, err := newBuilder(input)
 	if err != nil {
 		return Objects{}, err
@@ -94,19 +85,28 @@ func Compute(input Input) (Objects, error) {
 	if err := builder.controlPlane(&objects); err != nil {
 		return Objects{}, err
 	}
-	for i := range input.Cluster.Spec.Topology.Workers.MachineDeployments {
-		workers, err := builder.workers(&input.Cluster.Spec.Topology.Workers.MachineDeployments[i])
+	groups := input.Cluster.Spec.Topology.Workers
+	for i := range groups.MachineDeployments {
+		workers, err := builder.deploymentWorkers(&groups.MachineDeployments[i])
 		if err != nil {
-			return Objects{}, fmt.Errorf("MachineDeployment %s: %w", input.Cluster.Spec.Topology.Workers.MachineDeployments[i].Name, err)
+			return Objects{}, fmt.Errorf("MachineDeployment %s: %w", groups.MachineDeployments[i].Name, err)
 		}
 		objects.Workers = append(objects.Workers, workers)
 	}
-	return objects, nil
+	for i := range groups.MachinePools {
+		workers, err := builder.poolWorkers(&groups.MachinePools[i])
+		if err != nil {
+			return Objects{}, fmt.Errorf("MachinePool %s: %w", groups.MachinePools[i].Name, err)
+		}
+		objects.Workers = append(objects.Workers, workers)
+	}
+	return objects, objects.checkNames(input.Class.Name)
 }
 
 // builder computes the objects of one Cluster.
 type builder struct {
 	Input
+	patcher
 	// variables are the values for all parts of the cluster.
 	variables map[string]any
 	builtins  map[string]any
@@ -130,9 +130,9 @@ func (b *builder) variablesFor(overrides []clusterv1.ClusterVariable) (map[strin
 	if len(overrides) == 0 {
 		return b.variables, nil
 	}
-	values, errs := variables(b.Class, b.Cluster.Spec.Topology.Variables, overrides)
+	values, errs := variables(b.Class, overrides, b.variables)
 	if len(errs) > 0 {
-		return nil, variablesError(b.Class.Name, errs, b.Cluster.Spec.Topology.Variables, overrides)
+		return nil, variablesError(b.Class.Name, errs, overrides)
 	}
 	return values, nil
 }
@@ -143,7 +143,7 @@ func (b *builder) template(ref clusterv1.ClusterClassTemplateReference, of use, 
 	if template == nil {
 		return nil, &MissingTemplateError{Ref: ref, Namespace: b.Class.Namespace, Class: b.Class.Name}
 	}
-	result, err := patched(b.Class, template.Unstructured, of, values)
+	result, err := b.patched(b.Class, template.Unstructured, of, values)
 	if err != nil {
 		return nil, err
 	}
@@ -160,26 +160,30 @@ func (e *MissingTemplateError) Error() string {
 	return fmt.Sprintf("%s %s/%s does not exist: create it, or correct the reference in ClusterClass %s", e.Ref.Kind, e.Namespace, e.Ref.Name, e.Class)
 }
 
-// labels are on all objects of the topology.
-func (b *builder) labels(more map[string]string) map[string]string {
-	labels := map[string]string{clusterv1.ClusterNameLabel: b.Cluster.Name, clusterv1.ClusterTopologyOwnedLabel: ""}
-	for name, value := range more {
-		labels[name] = value
+// fromTemplate returns the object that a patched template of the class describes.
+func (b *builder) fromTemplate(ref clusterv1.ClusterClassTemplateReference, of use, values map[string]any, options contract.CloneOptions) (*unstructured.Unstructured, error) {
+	template, err := b.template(ref, of, values)
+	if err != nil {
+		return nil, err
 	}
+	return contract.FromTemplate(template, options)
+}
+
+// labels adds the labels of all objects of the topology. Users cannot override them, because controllers find objects by them.
+func (b *builder) labels(more map[string]string) map[string]string {
+	labels := map[string]string{}
+	maps.Copy(labels, more)
+	labels[clusterv1.ClusterNameLabel], labels[clusterv1.ClusterTopologyOwnedLabel] = b.Cluster.Name, ""
 	return labels
 }
 
 func (b *builder) infrastructure() (*unstructured.Unstructured, error) {
 	class := b.Class.Spec.Infrastructure
-	template, err := b.template(class.TemplateRef, use{infrastructureCluster: true}, withBuiltins(b.variables, b.builtins, "", nil))
-	if err != nil {
-		return nil, err
-	}
 	name, err := b.name("infrastructure.naming.template", class.Naming, defaultName, nil, b.Cluster.Spec.InfrastructureRef.Name)
 	if err != nil {
 		return nil, err
 	}
-	object, err := contract.FromTemplate(template, contract.CloneOptions{
+	object, err := b.fromTemplate(class.TemplateRef, use{infrastructureCluster: true}, withBuiltins(b.variables, b.builtins, "", nil), contract.CloneOptions{
 		Namespace: b.Cluster.Namespace, Name: name, Labels: b.labels(nil), Owner: b.controller,
 	})
 	if err != nil {
@@ -189,7 +193,7 @@ func (b *builder) infrastructure() (*unstructured.Unstructured, error) {
 	if endpoint, found, err := unstructured.NestedMap(object.Object, "spec", "controlPlaneEndpoint"); err == nil && found && isEmptyEndpoint(endpoint) {
 		unstructured.RemoveNestedField(object.Object, "spec", "controlPlaneEndpoint")
 	}
-	return object, nil
+	return object, setSpecHash(object)
 }
 
 func isEmptyEndpoint(endpoint map[string]any) bool {

@@ -84,7 +84,7 @@ func TestCompute(t *testing.T) {
 	for _, workers := range objects.Workers {
 		write(workers.Bootstrap)
 		write(workers.Infrastructure)
-		write(workers.Deployment)
+		write(workers.Object)
 		if workers.HealthCheck != nil {
 			write(workers.HealthCheck)
 		}

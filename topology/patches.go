@@ -24,19 +24,47 @@ type use struct {
 // maxPatchedBytes limits a template after its patches. An API server accepts objects of about that size.
 const maxPatchedBytes = 1 << 20
 
+const (
+	// maxWork limits all patches of one Cluster together, in steps of templates. The limits of single templates would allow hours
+	// for a thousand patches and a thousand groups of workers.
+	maxWork = 20_000_000
+	// bytesPerStep converts the size of processed values to steps, and parseSteps is the cost of preparing a template.
+	bytesPerStep, parseSteps = 16, 100
+)
+
+// patcher applies the patches for one Cluster.
+type patcher struct{ work int }
+
+func (p *patcher) addWork(steps int) error {
+	if p.work += steps; p.work > maxWork {
+		return fmt.Errorf("all patches for this Cluster together take more than %d steps: simplify them, or use fewer groups of workers", maxWork)
+	}
+	return nil
+}
+
 // patched returns a copy of a template with the patches of the class.
-func patched(class *clusterv1.ClusterClass, template *unstructured.Unstructured, of use, values map[string]any) (*unstructured.Unstructured, error) {
-	result := template.DeepCopy()
+func (p *patcher) patched(class *clusterv1.ClusterClass, template *unstructured.Unstructured, of use, values map[string]any) (*unstructured.Unstructured, error) {
+	// Only the spec can change, and the managed fields are often larger.
+	result := &unstructured.Unstructured{Object: map[string]any{}}
+	result.SetGroupVersionKind(template.GroupVersionKind())
+	result.SetNamespace(template.GetNamespace())
+	result.SetName(template.GetName())
+	if spec, exists := template.Object["spec"]; exists {
+		result.Object["spec"] = copyJSON(spec)
+	}
+	if err := p.addWork(sizeOf(result.Object) / bytesPerStep); err != nil {
+		return nil, fmt.Errorf("ClusterClass %s: %w", class.Name, err)
+	}
 	for i := range class.Spec.Patches {
 		patch := &class.Spec.Patches[i]
-		if err := applyPatch(patch, result, of, values); err != nil {
+		if err := p.applyPatch(patch, result, of, values); err != nil {
 			return nil, fmt.Errorf("patch %s of ClusterClass %s: %w", patch.Name, class.Name, err)
 		}
 	}
 	return result, nil
 }
 
-func applyPatch(patch *clusterv1.ClusterClassPatch, template *unstructured.Unstructured, of use, values map[string]any) error {
+func (p *patcher) applyPatch(patch *clusterv1.ClusterClassPatch, template *unstructured.Unstructured, of use, values map[string]any) error {
 	if patch.External != nil {
 		return fmt.Errorf("runtime extensions are not supported: replace external by definitions")
 	}
@@ -48,14 +76,14 @@ func applyPatch(patch *clusterv1.ClusterClassPatch, template *unstructured.Unstr
 		}
 		// Templates that the patch does not select may lack the variables of its condition.
 		if !decided {
-			enabled, err := isEnabled(patch.EnabledIf, values)
+			enabled, err := p.isEnabled(patch.EnabledIf, values)
 			if err != nil || !enabled {
 				return err
 			}
 			decided = true
 		}
 		for _, operation := range definition.JSONPatches {
-			if err := applyOperation(operation, template, values); err != nil {
+			if err := p.applyOperation(operation, template, values); err != nil {
 				return fmt.Errorf("%s %s of %s %s: %w", operation.Op, operation.Path, template.GetKind(), template.GetName(), err)
 			}
 		}
@@ -98,15 +126,15 @@ func matchesName(names []string, class string) bool {
 	return false
 }
 
-func isEnabled(condition string, values map[string]any) (bool, error) {
+func (p *patcher) isEnabled(condition string, values map[string]any) (bool, error) {
 	if condition == "" {
 		return true, nil
 	}
-	text, err := evaluate("enabledIf", condition, values)
+	text, err := p.evaluate("enabledIf", condition, values)
 	return strings.TrimSpace(text) == "true", err
 }
 
-func applyOperation(operation clusterv1.JSONPatch, template *unstructured.Unstructured, values map[string]any) error {
+func (p *patcher) applyOperation(operation clusterv1.JSONPatch, template *unstructured.Unstructured, values map[string]any) error {
 	pointer, err := parsePointer(operation.Path)
 	if err != nil {
 		return err
@@ -114,21 +142,22 @@ func applyOperation(operation clusterv1.JSONPatch, template *unstructured.Unstru
 	if operation.Op == "remove" {
 		return remove(template.Object, pointer)
 	}
-	value, err := newValue(operation, values)
+	value, err := p.newValue(operation, values)
 	if err != nil {
 		return err
 	}
 	if err := set(template.Object, pointer, value, operation.Op == "replace"); err != nil {
 		return err
 	}
-	if size := sizeOf(template.Object); size > maxPatchedBytes {
+	size := sizeOf(template.Object)
+	if size > maxPatchedBytes {
 		return fmt.Errorf("the template has %d bytes after it; the maximum is %d", size, maxPatchedBytes)
 	}
-	return nil
+	return p.addWork(size / bytesPerStep)
 }
 
 // newValue returns the value of an operation, which is static, a variable, or computed by a template.
-func newValue(operation clusterv1.JSONPatch, values map[string]any) (any, error) {
+func (p *patcher) newValue(operation clusterv1.JSONPatch, values map[string]any) (any, error) {
 	switch from := operation.ValueFrom; {
 	case operation.Value != nil && from != nil:
 		return nil, fmt.Errorf("value and valueFrom exclude each other: remove one")
@@ -140,7 +169,7 @@ func newValue(operation clusterv1.JSONPatch, values map[string]any) (any, error)
 			value, err := variableAt(values, from.Variable)
 			return copyJSON(value), err
 		}
-		text, err := evaluate("valueFrom.template", from.Template, values)
+		text, err := p.evaluate("valueFrom.template", from.Template, values)
 		if err != nil {
 			return nil, err
 		}
@@ -188,7 +217,7 @@ func shorten(text string) string {
 }
 
 // evaluate evaluates a template. Functions can change their arguments, so it works on a copy of the values.
-func evaluate(name, text string, values map[string]any) (string, error) {
+func (p *patcher) evaluate(name, text string, values map[string]any) (string, error) {
 	parsed, err := templates.ParseGeneral(name, text, functions)
 	if err != nil {
 		return "", fmt.Errorf("parse %s: %w", name, err)
@@ -197,5 +226,5 @@ func evaluate(name, text string, values map[string]any) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("evaluate %s: %w", name, err)
 	}
-	return result, nil
+	return result, p.addWork(parseSteps + parsed.Work() + (len(text)+len(result)+sizeOf(values))/bytesPerStep)
 }

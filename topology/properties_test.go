@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/contract"
@@ -21,40 +22,84 @@ func existingObjects(t testing.TB, objects Objects) Existing {
 	object := func(applied *unstructured.Unstructured) *contract.Object {
 		return &contract.Object{Unstructured: applied.DeepCopy(), Contract: contract.V1Beta2}
 	}
-	existing := Existing{ControlPlane: object(objects.ControlPlane), ControlPlaneMachines: object(objects.ControlPlaneMachines), Workers: map[string]ExistingWorkers{}}
+	existing := Existing{ControlPlane: object(objects.ControlPlane), ControlPlaneMachines: object(objects.ControlPlaneMachines), Workers: map[Group]ExistingWorkers{}}
 	for _, workers := range objects.Workers {
-		deployment := &clusterv1.MachineDeployment{}
-		text, err := workers.Deployment.MarshalJSON()
-		if err != nil {
+		one := ExistingWorkers{Bootstrap: object(workers.Bootstrap), Infrastructure: object(workers.Infrastructure)}
+		if workers.IsPool() {
+			one.Pool = &clusterv1.MachinePool{}
+		} else {
+			one.Deployment = &clusterv1.MachineDeployment{}
+		}
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(workers.Object.Object, one.Object()); err != nil {
 			t.Fatal(err)
 		}
-		if err := json.Unmarshal(text, deployment); err != nil {
-			t.Fatal(err)
-		}
-		existing.Workers[workers.Name] = ExistingWorkers{Deployment: deployment, Bootstrap: object(workers.Bootstrap), Infrastructure: object(workers.Infrastructure)}
+		existing.Workers[workers.Group] = one
 	}
 	return existing
 }
 
-// The objects of an existing cluster are the same as for a new one, so nothing is applied again, and no machine is replaced.
-func TestComputeIsStable(t *testing.T) {
-	input := readInput(t, "testdata/class.yaml")
-	first, err := compute(t, input)
+// checkStable checks that the same input gives the same objects, also after they exist: nothing is applied again, and no machine
+// is replaced.
+func checkStable(t *testing.T, input Input, first Objects) {
+	t.Helper()
+	for _, existing := range []Existing{input.Existing, existingObjects(t, first)} {
+		input.Existing = existing
+		if diff := cmp.Diff(first, mustCompute(t, input)); diff != "" {
+			t.Errorf("the second computation differs (-first +second):\n%s", diff)
+		}
+	}
+}
+
+func mustCompute(t *testing.T, input Input) Objects {
+	t.Helper()
+	objects, err := compute(t, input)
 	if err != nil {
 		t.Fatal(err)
 	}
-	input.Existing = existingObjects(t, first)
-	input.Cluster.Spec.InfrastructureRef.Name, input.Cluster.Spec.ControlPlaneRef.Name = first.Infrastructure.GetName(), first.ControlPlane.GetName()
-	second, err := compute(t, input)
-	if err != nil {
-		t.Fatal(err)
+	return objects
+}
+
+// Any schema, value and template give stable objects or an error that names the class, and leave the input unchanged.
+func FuzzCompute(f *testing.F) {
+	f.Add(`{"type":"string"}`, `"a"`, `{{ .fuzz }}`)
+	f.Add(`{"type":"integer","maximum":4}`, `4000`, `x`)
+	f.Add(`{"type":"object","properties":{"a":{"type":"number","default":1.5}}}`, `{}`, `{{ toJson .fuzz }}`)
+	f.Add(`{"type":"object","additionalProperties":{"type":"integer"}}`, `{"a":1,"b":2,"c":3,"d":4}`, `x{{ keys .fuzz }}{{ values .fuzz }}`)
+	f.Add(`{"type":"array","items":{"type":"string"},"x-kubernetes-validations":[{"rule":"self[5] == 'a'"}]}`, `["a"]`, `x`)
+	f.Add(`{"x-kubernetes-preserve-unknown-fields":true}`, `[null,{}]`, `{{ toJson .builtin }}`)
+	f.Add(`{"type":"boolean"}`, `true`, `{conditions: [{a: 1}], taints: [], finalizers: [{}]}`)
+	base := readPoolInput(f)
+	f.Fuzz(func(t *testing.T, schema, value, text string) {
+		input := base
+		input.Class, input.Cluster = base.Class.DeepCopy(), base.Cluster.DeepCopy()
+		variable := clusterv1.ClusterClassVariable{Name: "fuzz"}
+		if json.Unmarshal([]byte(schema), &variable.Schema.OpenAPIV3Schema) != nil {
+			return
+		}
+		input.Class.Spec.Variables = append(input.Class.Spec.Variables, variable)
+		input.Cluster.Spec.Topology.Variables = []clusterv1.ClusterVariable{{Name: "fuzz", Value: clusterv1.JSON{Raw: []byte(value)}}}
+		for _, kind := range []string{"DockerMachineTemplate", "KubeadmConfigTemplate", "DockerMachinePoolTemplate"} {
+			addPatch(input, kind, text)
+		}
+		class, cluster := input.Class.DeepCopy(), input.Cluster.DeepCopy()
+		if objects, err := compute(t, input); err == nil {
+			checkStable(t, input, objects)
+		} else if !strings.Contains(err.Error(), "ClusterClass small") {
+			t.Errorf("the error does not name the class: %v", err)
+		}
+		if diff := cmp.Diff(class, input.Class) + cmp.Diff(cluster, input.Cluster); diff != "" {
+			t.Errorf("the input changed:\n%s", diff)
+		}
+	})
+}
+
+func TestWorkIsLimited(t *testing.T) {
+	input := readPoolInput(t)
+	for range 900 {
+		addPatch(input, "DockerMachineTemplate", `{{ range until 7 }}{{ $x := repeat 60000 "x" }}{{ end }}x`)
 	}
-	for i := range second.Workers { // the MachineDeployment owns its templates after it exists
-		second.Workers[i].Bootstrap.SetOwnerReferences(first.Workers[i].Bootstrap.GetOwnerReferences())
-		second.Workers[i].Infrastructure.SetOwnerReferences(first.Workers[i].Infrastructure.GetOwnerReferences())
-	}
-	if diff := cmp.Diff(first, second); diff != "" {
-		t.Errorf("the second computation differs (-first +second):\n%s", diff)
+	if _, err := compute(t, input); err == nil || !strings.Contains(err.Error(), "together take more than") {
+		t.Errorf("error is %v", err)
 	}
 }
 
@@ -85,7 +130,7 @@ func FuzzPatch(f *testing.F) {
 		values := map[string]any{"image": "node", "builtin": map[string]any{"controlPlane": map[string]any{"version": "v1.37.3"}}}
 		before, beforeValues := template.DeepCopy(), copyJSON(values)
 		began := time.Now()
-		result, err := patched(class, template, use{controlPlane: true}, values)
+		result, err := new(patcher).patched(class, template, use{controlPlane: true}, values)
 		if took := time.Since(began); took > 5*time.Second {
 			t.Errorf("took %s", took)
 		}
@@ -133,11 +178,11 @@ func TestNextVersions(t *testing.T) {
 		{"an unstable control plane waits", "v1.38.0", nil, func() { controlPlane["status"].(map[string]any)["readyReplicas"] = int64(2) }, "v1.37.3", "v1.37.3", "v1.37.3", ""},
 		{"one MachineDeployment follows", "v1.37.3", nil, func() {
 			controlPlane["status"].(map[string]any)["readyReplicas"] = int64(3)
-			input.Existing.Workers["a"].Deployment.Spec.Template.Spec.Version = "v1.36.0"
-			input.Existing.Workers["b"].Deployment.Spec.Template.Spec.Version = "v1.36.0"
+			input.Existing.Workers[DeploymentGroup("a")].Deployment.Spec.Template.Spec.Version = "v1.36.0"
+			input.Existing.Workers[DeploymentGroup("b")].Deployment.Spec.Template.Spec.Version = "v1.36.0"
 		}, "v1.37.3", "v1.37.3", "v1.36.0", ""},
 		{"old workers go first", "v1.38.0", nil, func() {
-			input.Existing.Workers["a"].Deployment.Spec.Template.Spec.Version = "v1.34.0"
+			input.Existing.Workers[DeploymentGroup("a")].Deployment.Spec.Template.Spec.Version = "v1.34.0"
 		}, "v1.37.3", "v1.37.3", "v1.36.0", ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -155,7 +200,7 @@ func TestNextVersions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := []string{upgrade.Versions.ControlPlane, upgrade.Versions.Workers["a"], upgrade.Versions.Workers["b"]}
+			got := []string{upgrade.Versions.ControlPlane, upgrade.Versions.Workers[DeploymentGroup("a")], upgrade.Versions.Workers[DeploymentGroup("b")]}
 			if diff := cmp.Diff([]string{test.controlPlane, test.a, test.b}, got); diff != "" {
 				t.Errorf("versions (-want +got):\n%s\n%+v", diff, upgrade)
 			}

@@ -19,7 +19,7 @@ type UsedTemplate struct {
 	Class string
 }
 
-// TemplatesOf returns the templates of a class, except templates of MachinePools.
+// TemplatesOf returns the templates of a class.
 func TemplatesOf(class *clusterv1.ClusterClass) []UsedTemplate {
 	spec := class.Spec
 	used := []UsedTemplate{
@@ -32,6 +32,11 @@ func TemplatesOf(class *clusterv1.ClusterClass) []UsedTemplate {
 		workers := &spec.Workers.MachineDeployments[i]
 		used = append(used, UsedTemplate{"BootstrapConfigTemplate", workers.Bootstrap.TemplateRef, workers.Class},
 			UsedTemplate{"InfraMachineTemplate", workers.Infrastructure.TemplateRef, workers.Class})
+	}
+	for i := range spec.Workers.MachinePools {
+		pool := &spec.Workers.MachinePools[i]
+		used = append(used, UsedTemplate{"BootstrapConfigTemplate", pool.Bootstrap.TemplateRef, pool.Class},
+			UsedTemplate{"InfraMachinePoolTemplate", pool.Infrastructure.TemplateRef, pool.Class})
 	}
 	return used
 }

@@ -70,8 +70,23 @@ func (r Revision) Name() (string, error) {
 		return "", err
 	}
 	suffix, err := contentHash(content)
+	return revisionPrefix(r.Class) + suffix, err
+}
+
+func revisionPrefix(class *clusterv1.ClusterClass) string {
 	const most = 200
-	return strings.TrimRight(r.Class.Name[:min(most, len(r.Class.Name))], "-.") + "-" + suffix, err
+	return strings.TrimRight(class.Name[:min(most, len(class.Name))], "-.") + "-"
+}
+
+// IsRevisionName reports whether a revision of the class can have this name.
+func IsRevisionName(class *clusterv1.ClusterClass, name string) bool {
+	suffix, found := strings.CutPrefix(name, revisionPrefix(class))
+	return found && suffix != "" && strings.Trim(suffix, "abcdefghijklmnopqrstuvwxyz0123456789") == ""
+}
+
+// RecordedRevisions returns the names in RecordedRevisionsAnnotation.
+func RecordedRevisions(class *clusterv1.ClusterClass) []string {
+	return strings.FieldsFunc(class.Annotations[RecordedRevisionsAnnotation], func(r rune) bool { return r == ',' })
 }
 
 // Encode returns the revision in its stored form.

@@ -18,20 +18,22 @@ import (
 // builtinName is the variable with values that describe the cluster.
 const builtinName = "builtin"
 
-// variables resolves the values of a class's variables. overrides replace values of the same name; they have no defaults
-// for variables that they do not mention.
-func variables(class *clusterv1.ClusterClass, given, overrides []clusterv1.ClusterVariable) (map[string]any, field.ErrorList) {
+// variables resolves the values of a class's variables. If inherited is not nil, the given values are overrides of these
+// resolved ones.
+func variables(class *clusterv1.ClusterClass, given []clusterv1.ClusterVariable, inherited map[string]any) (map[string]any, field.ErrorList) {
 	written := map[string]clusterv1.JSON{}
-	for _, list := range [][]clusterv1.ClusterVariable{given, overrides} {
-		for _, variable := range list {
-			written[variable.Name] = variable.Value
-		}
+	for _, variable := range given {
+		written[variable.Name] = variable.Value
 	}
 	values := map[string]any{}
+	maps.Copy(values, inherited)
 	var errs field.ErrorList
 	for i := range class.Spec.Variables {
 		definition := class.Spec.Variables[i]
 		value, isGiven := written[definition.Name]
+		if !isGiven && inherited != nil {
+			continue
+		}
 		delete(written, definition.Name)
 		resolved, ok, invalid := resolve(definition, value, isGiven)
 		if errs = append(errs, invalid...); ok {
@@ -67,14 +69,12 @@ func resolve(definition clusterv1.ClusterClassVariable, value clusterv1.JSON, is
 }
 
 // variablesError names each invalid variable with its value as the user wrote it.
-func variablesError(class string, errs field.ErrorList, given ...[]clusterv1.ClusterVariable) error {
+func variablesError(class string, errs field.ErrorList, given []clusterv1.ClusterVariable) error {
 	values := map[string]any{}
-	for _, list := range given {
-		for _, variable := range list {
-			var value any
-			if json.Unmarshal(variable.Value.Raw, &value) == nil {
-				values[variable.Name] = value
-			}
+	for _, variable := range given {
+		var value any
+		if json.Unmarshal(variable.Value.Raw, &value) == nil {
+			values[variable.Name] = value
 		}
 	}
 	parts := make([]string, len(errs))

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/util/version"
 
@@ -19,11 +18,11 @@ const maxSkew = 3
 
 // Annotations with which users control upgrades.
 const (
-	// UpgradeConcurrencyAnnotation on a Cluster is the number of MachineDeployments that are upgraded at the same time.
+	// UpgradeConcurrencyAnnotation on a Cluster is the number of groups of workers that are upgraded at the same time.
 	UpgradeConcurrencyAnnotation = "topology.cluster.x-k8s.io/upgrade-concurrency"
-	// DeferUpgradeAnnotation on a MachineDeployment of a topology excludes it from upgrades.
+	// DeferUpgradeAnnotation on a group of workers of a topology excludes it from upgrades.
 	DeferUpgradeAnnotation = "topology.cluster.x-k8s.io/defer-upgrade"
-	// HoldUpgradeSequenceAnnotation on a MachineDeployment of a topology also excludes all that follow it.
+	// HoldUpgradeSequenceAnnotation on a group of workers of a topology also excludes all that follow it.
 	HoldUpgradeSequenceAnnotation = "topology.cluster.x-k8s.io/hold-upgrade-sequence"
 )
 
@@ -33,9 +32,9 @@ type Upgrade struct {
 	// ControlPlanePending explains why the control plane does not get its next version yet; empty if it has the version of
 	// the topology.
 	ControlPlanePending string
-	// Pending, Deferred and NotCreated are names of MachineDeployments in the topology: they wait for their next version,
+	// Pending, Deferred and NotCreated are workers that wait for their next version,
 	// are excluded from the upgrade, or are created after the control plane's upgrade.
-	Pending, Deferred, NotCreated []string
+	Pending, Deferred, NotCreated []Group
 }
 
 // Complete reports whether everything that is not deferred has the version of the topology.
@@ -48,34 +47,37 @@ func (u Upgrade) Complete() bool {
 // one.
 func NextVersions(cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, existing Existing) (Upgrade, error) {
 	topology := cluster.Spec.Topology
-	upgrade := Upgrade{Versions: Versions{ControlPlane: topology.Version, Workers: map[string]string{}}}
+	upgrade := Upgrade{Versions: Versions{ControlPlane: topology.Version, Workers: map[Group]string{}}}
 	if existing.ControlPlane == nil || existing.ControlPlane.DesiredVersion() == "" {
-		for i := range topology.Workers.MachineDeployments {
-			upgrade.Versions.Workers[topology.Workers.MachineDeployments[i].Name] = topology.Version
-		}
 		return upgrade, nil
 	}
 	current := existing.ControlPlane.DesiredVersion()
+	if extension := class.Spec.Upgrade.External.GenerateUpgradePlanExtension; extension != "" && current != topology.Version {
+		return upgrade, fmt.Errorf("ClusterClass %s plans upgrades by %s, but runtime extensions are not supported: replace spec.upgrade by spec.kubernetesVersions", class.Name, extension)
+	}
 	path, err := upgradePath(current, topology.Version, class.Spec.KubernetesVersions)
 	if err != nil {
 		return upgrade, err
 	}
+	concurrency, err := upgradeConcurrency(cluster)
+	if err != nil {
+		return upgrade, err
+	}
 	upgrade.Versions.ControlPlane = current
-	step := nextStep{current: current, existing: existing, busy: controlPlaneBusy(existing.ControlPlane)}
+	step := nextStep{current: current, existing: existing, busy: controlPlaneBusy(existing.ControlPlane), sequence: upgradeSequence(topology.Workers)}
 	if len(path) > 0 {
 		step.next = path[0]
 	}
-	if err := step.planWorkers(cluster, &upgrade); err != nil {
-		return upgrade, err
-	}
+	step.planWorkers(concurrency, &upgrade)
+	step.planNewWorkers(&upgrade)
 	if step.next == "" {
 		return upgrade, nil
 	}
-	switch workers := step.blockingWorkers(cluster); {
+	switch workers := step.blockingWorkers(); {
 	case step.busy != "":
 		upgrade.ControlPlanePending = fmt.Sprintf("the control plane gets %s when it is stable: %s", step.next, step.busy)
 	case len(workers) > 0:
-		upgrade.ControlPlanePending = fmt.Sprintf("the control plane gets %s after the upgrade of MachineDeployments %s", step.next, strings.Join(workers, ", "))
+		upgrade.ControlPlanePending = fmt.Sprintf("the control plane gets %s after the upgrade of %s", step.next, GroupsText(workers))
 	default:
 		upgrade.Versions.ControlPlane = step.next
 		if step.next != topology.Version {
@@ -159,66 +161,93 @@ type nextStep struct {
 	current, next string
 	busy          string
 	existing      Existing
+	sequence      []sequenced
 }
 
-// planWorkers selects the MachineDeployments that get the current version of the control plane.
-func (n nextStep) planWorkers(cluster *clusterv1.Cluster, upgrade *Upgrade) error {
-	concurrency, err := upgradeConcurrency(cluster)
-	if err != nil {
-		return err
+// sequenced is a group in the order of upgrades.
+type sequenced struct {
+	Group
+	deferred bool
+}
+
+// upgradeSequence returns the MachineDeployments, then the MachinePools.
+func upgradeSequence(workers clusterv1.WorkersTopology) []sequenced {
+	var sequence []sequenced
+	held := false
+	add := func(group Group, metadata clusterv1.ObjectMeta) {
+		_, holds := metadata.Annotations[HoldUpgradeSequenceAnnotation]
+		_, defers := metadata.Annotations[DeferUpgradeAnnotation]
+		held = held || holds
+		sequence = append(sequence, sequenced{group, held || defers})
 	}
-	topologies := cluster.Spec.Topology.Workers.MachineDeployments
+	for i := range workers.MachineDeployments {
+		add(DeploymentGroup(workers.MachineDeployments[i].Name), workers.MachineDeployments[i].Metadata)
+	}
+	for i := range workers.MachinePools {
+		add(PoolGroup(workers.MachinePools[i].Name), workers.MachinePools[i].Metadata)
+	}
+	return sequence
+}
+
+// planWorkers selects the existing groups that get the current version of the control plane.
+func (n nextStep) planWorkers(concurrency int, upgrade *Upgrade) {
 	upgrading := 0
-	for i := range topologies {
-		if deployment := n.existing.Workers[topologies[i].Name].Deployment; deployment != nil && deploymentBusy(deployment) {
+	for _, one := range n.sequence {
+		if workers, exists := n.existing.Workers[one.Group]; exists && workers.IsUpgrading() {
 			upgrading++
 		}
 	}
-	held := false
-	for i := range topologies {
-		name := topologies[i].Name
-		deployment := n.existing.Workers[name].Deployment
-		if deployment == nil {
-			upgrade.Versions.Workers[name] = n.current
-			if n.busy != "" && n.existing.ControlPlane.ControlPlaneInitialized() && isUpgrading(n.existing.ControlPlane) {
-				upgrade.NotCreated = append(upgrade.NotCreated, name)
-			}
+	for _, one := range n.sequence {
+		workers, exists := n.existing.Workers[one.Group]
+		if !exists {
 			continue
 		}
-		has := deployment.Spec.Template.Spec.Version
-		upgrade.Versions.Workers[name] = has
-		if has == n.current && n.next == "" {
-			continue
-		}
-		annotations := topologies[i].Metadata.Annotations
-		_, holds := annotations[HoldUpgradeSequenceAnnotation]
-		_, defers := annotations[DeferUpgradeAnnotation]
-		held = held || holds
+		has := workers.MachineSpec().Version
+		upgrade.Versions.Workers[one.Group] = has
 		switch {
-		case held || defers:
-			upgrade.Deferred = append(upgrade.Deferred, name)
+		case has == n.current && n.next == "":
+		case one.deferred:
+			upgrade.Deferred = append(upgrade.Deferred, one.Group)
 		case has != n.current && n.busy == "" && (n.next == "" || tooOld(has, n.next)) && upgrading < concurrency:
 			upgrading++
-			upgrade.Versions.Workers[name] = n.current
+			upgrade.Versions.Workers[one.Group] = n.current
 		default:
-			upgrade.Pending = append(upgrade.Pending, name)
+			upgrade.Pending = append(upgrade.Pending, one.Group)
 		}
 	}
-	return nil
 }
 
-// blockingWorkers returns the MachineDeployments that are too old for the next version of the control plane, or whose
-// machines are being upgraded.
-func (n nextStep) blockingWorkers(cluster *clusterv1.Cluster) []string {
-	var names []string
-	for i := range cluster.Spec.Topology.Workers.MachineDeployments {
-		name := cluster.Spec.Topology.Workers.MachineDeployments[i].Name
-		deployment := n.existing.Workers[name].Deployment
-		if deployment != nil && (tooOld(deployment.Spec.Template.Spec.Version, n.next) || deploymentBusy(deployment)) {
-			names = append(names, name)
+// planNewWorkers delays new groups until the control plane has its last version, so that their machines are created once. If
+// a deferred group stops the control plane, they are created now, because they may be its successors.
+func (n nextStep) planNewWorkers(upgrade *Upgrade) {
+	stopped := slices.ContainsFunc(upgrade.Deferred, func(group Group) bool { return tooOld(upgrade.Versions.Workers[group], n.next) })
+	wait := n.next != "" && !stopped || isUpgrading(n.existing.ControlPlane)
+	for _, one := range n.sequence {
+		if _, exists := n.existing.Workers[one.Group]; !exists {
+			upgrade.Versions.Workers[one.Group] = n.current
+			if wait {
+				upgrade.NotCreated = append(upgrade.NotCreated, one.Group)
+			}
 		}
 	}
-	return names
+}
+
+// KeepsRemoved reports whether a group that is no longer in the topology stays for now. While its possible successors wait
+// for the control plane, its Pods would have no other Nodes.
+func (u Upgrade) KeepsRemoved(workers ExistingWorkers) bool {
+	return len(u.NotCreated) > 0 && !tooOld(workers.MachineSpec().Version, u.Versions.ControlPlane)
+}
+
+// blockingWorkers returns the groups that are too old for the next version of the control plane, or whose machines are being
+// upgraded.
+func (n nextStep) blockingWorkers() []Group {
+	var groups []Group
+	for _, one := range n.sequence {
+		if workers, exists := n.existing.Workers[one.Group]; exists && (tooOld(workers.MachineSpec().Version, n.next) || workers.IsUpgrading()) {
+			groups = append(groups, one.Group)
+		}
+	}
+	return groups
 }
 
 // tooOld reports whether workers of a version may not run beside a control plane of another one.
@@ -230,13 +259,6 @@ func tooOld(workers, controlPlane string) bool {
 
 func isUpgrading(controlPlane *contract.Object) bool {
 	return slices.ContainsFunc(controlPlane.RunningVersions(), func(running string) bool { return running != controlPlane.DesiredVersion() })
-}
-
-// deploymentBusy reports whether some machines of a MachineDeployment have another version than its template.
-func deploymentBusy(deployment *clusterv1.MachineDeployment) bool {
-	return slices.ContainsFunc(deployment.Status.Versions, func(running clusterv1.StatusVersion) bool {
-		return running.Version != deployment.Spec.Template.Spec.Version
-	})
 }
 
 func upgradeConcurrency(cluster *clusterv1.Cluster) (int, error) {

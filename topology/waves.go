@@ -21,8 +21,10 @@ const (
 	FirstAnnotation = "slipway.dev/change-first"
 )
 
-// Annotations with which the controllers record revisions.
+// Annotations of the controllers.
 const (
+	// KindsInUseAnnotation on a ClusterClass lists the kinds of its Clusters' infrastructure and control planes, as Kind.group.
+	KindsInUseAnnotation = "slipway.dev/kinds-in-use"
 	// RecordedRevisionsAnnotation on a ClusterClass lists its stored revisions.
 	RecordedRevisionsAnnotation = "slipway.dev/revisions"
 	// RevisionAnnotation on a Cluster is the revision of its class that it should have.

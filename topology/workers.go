@@ -4,9 +4,7 @@ package topology
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -15,89 +13,50 @@ import (
 	"github.com/slipway-project/slipway/plan"
 )
 
-// workers returns the objects of one MachineDeployment.
-func (b *builder) workers(topology *clusterv1.MachineDeploymentTopology) (Workers, error) {
-	class, err := b.deploymentClass(topology.Class)
+// deploymentWorkers returns the objects of one MachineDeployment.
+func (b *builder) deploymentWorkers(topology *clusterv1.MachineDeploymentTopology) (Workers, error) {
+	group := DeploymentGroup(topology.Name)
+	index, err := b.classIndex(group, topology.Class)
 	if err != nil {
 		return Workers{}, err
 	}
+	class, existing := &b.Class.Spec.Workers.MachineDeployments[index], b.Existing.Workers[group]
 	values, err := b.variablesFor(topology.Variables.Overrides)
 	if err != nil {
 		return Workers{}, err
 	}
-	existing := b.Existing.Workers[topology.Name]
 	naming := map[string]any{"machineDeployment": map[string]any{"topologyName": topology.Name}}
-	current, owner := "", b.owner
+	current := ""
 	if existing.Deployment != nil {
-		current, owner = existing.Deployment.Name, *plan.OwnerReference(deploymentKind, existing.Deployment, false)
+		current = existing.Deployment.Name
 	}
 	name, err := b.name("workers.machineDeployments.naming.template", class.Naming, defaultDeploymentName, naming, current)
 	if err != nil {
 		return Workers{}, err
 	}
-	metadata := mergeMetadata(class.Metadata, topology.Metadata)
-	version := cmp.Or(b.Versions.Workers[topology.Name], b.Cluster.Spec.Topology.Version)
-	values = withBuiltins(values, b.builtins, "machineDeployment", deploymentBuiltins(topology, existing, name, version, metadata))
+	metadata := workersMetadata(class.Metadata, topology.Metadata)
+	builtins := b.workersBuiltins(group, topology.Class, name, topology.Replicas, metadata)
+	values = withBuiltins(values, b.builtins, "machineDeployment", builtins)
 
-	result := Workers{Name: topology.Name}
-	labels := b.labels(map[string]string{clusterv1.ClusterTopologyMachineDeploymentNameLabel: topology.Name})
-	of, prefix := use{deploymentClass: topology.Class}, b.Cluster.Name+"-"+topology.Name
-	bootstrap, err := b.template(class.Bootstrap.TemplateRef, of, values)
-	if err != nil {
+	of := use{deploymentClass: topology.Class}
+	infrastructure := b.machineTemplate(group, existing.Infrastructure, class.Infrastructure.TemplateRef, of, values)
+	bootstrap := b.machineTemplate(group, existing.Bootstrap, class.Bootstrap.TemplateRef, of, values)
+	builtins["infrastructureRef"], builtins["bootstrap"] = infrastructure.ref, map[string]any{"configRef": bootstrap.ref}
+	// Bootstrap templates commonly contain the name of the infrastructure template, so that is first.
+	if err := b.resolveNames(infrastructure, bootstrap); err != nil {
 		return Workers{}, err
 	}
-	if result.Bootstrap, err = b.machineTemplate(bootstrap, prefix, labels, owner, existing.Bootstrap); err != nil {
-		return Workers{}, err
-	}
-	infrastructure, err := b.template(class.Infrastructure.TemplateRef, of, values)
-	if err != nil {
-		return Workers{}, err
-	}
-	if result.Infrastructure, err = b.machineTemplate(infrastructure, prefix, labels, owner, existing.Infrastructure); err != nil {
-		return Workers{}, err
-	}
-	result.Deployment = b.deployment(class, topology, name, version, metadata, result)
-	result.HealthCheck = b.workersHealthCheck(class, topology, name)
+	result := Workers{Group: group, Bootstrap: bootstrap.object, Infrastructure: infrastructure.object, HealthCheck: b.workersHealthCheck(class, topology, name)}
+	result.Object = b.deployment(class, topology, name, metadata, result)
 	return result, nil
 }
 
-func (b *builder) deploymentClass(name string) (*clusterv1.MachineDeploymentClass, error) {
-	var defined []string
-	for i := range b.Class.Spec.Workers.MachineDeployments {
-		class := &b.Class.Spec.Workers.MachineDeployments[i]
-		if class.Class == name {
-			return class, nil
-		}
-		defined = append(defined, class.Class)
-	}
-	if len(defined) == 0 {
-		return nil, fmt.Errorf("ClusterClass %s defines no classes of MachineDeployments", b.Class.Name)
-	}
-	return nil, fmt.Errorf("ClusterClass %s has no class %q of MachineDeployments; it defines %s", b.Class.Name, name, strings.Join(defined, ", "))
-}
-
-func deploymentBuiltins(topology *clusterv1.MachineDeploymentTopology, existing ExistingWorkers, name, version string, metadata clusterv1.ObjectMeta) map[string]any {
-	values := map[string]any{
-		"version": version, "class": topology.Class, "name": name, "topologyName": topology.Name, "metadata": metadataBuiltins(metadata),
-	}
-	if topology.Replicas != nil {
-		values["replicas"] = int64(*topology.Replicas)
-	}
-	if existing.Bootstrap != nil {
-		values["bootstrap"] = map[string]any{"configRef": namedReference(existing.Bootstrap.GetName())}
-	}
-	if existing.Infrastructure != nil {
-		values["infrastructureRef"] = namedReference(existing.Infrastructure.GetName())
-	}
-	return values
-}
-
-func (b *builder) deployment(class *clusterv1.MachineDeploymentClass, topology *clusterv1.MachineDeploymentTopology, name, version string, metadata clusterv1.ObjectMeta, templates Workers) *unstructured.Unstructured {
-	owned := b.labels(map[string]string{clusterv1.ClusterTopologyMachineDeploymentNameLabel: topology.Name})
+func (b *builder) deployment(class *clusterv1.MachineDeploymentClass, topology *clusterv1.MachineDeploymentTopology, name string, metadata clusterv1.ObjectMeta, templates Workers) *unstructured.Unstructured {
+	owned := b.labels(templates.Labels())
 	labels := mergeMetadata(metadata, clusterv1.ObjectMeta{Labels: owned}).Labels
 	// The selector of an existing MachineDeployment cannot change, and has to match the labels of its machines.
 	selector, machineLabels := metav1.LabelSelector{MatchLabels: owned}, labels
-	if existing := b.Existing.Workers[topology.Name].Deployment; existing != nil {
+	if existing := b.Existing.Workers[templates.Group].Deployment; existing != nil {
 		selector = *existing.Spec.Selector.DeepCopy()
 		machineLabels = mergeMetadata(clusterv1.ObjectMeta{Labels: labels}, clusterv1.ObjectMeta{Labels: selector.MatchLabels}).Labels
 	}
@@ -124,7 +83,7 @@ func (b *builder) deployment(class *clusterv1.MachineDeploymentClass, topology *
 			Template: clusterv1.MachineTemplateSpec{
 				ObjectMeta: clusterv1.ObjectMeta{Labels: machineLabels, Annotations: maps.Clone(metadata.Annotations)},
 				Spec: clusterv1.MachineSpec{
-					ClusterName: b.Cluster.Name, Version: version,
+					ClusterName: b.Cluster.Name, Version: b.workersVersion(templates.Group),
 					Bootstrap:         clusterv1.Bootstrap{ConfigRef: referenceTo(templates.Bootstrap)},
 					InfrastructureRef: referenceTo(templates.Infrastructure),
 					FailureDomain:     cmp.Or(topology.FailureDomain, class.FailureDomain),

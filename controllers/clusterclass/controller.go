@@ -8,11 +8,9 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/topology"
 )
@@ -51,15 +49,16 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterClassStatus] {
 }
 
 // templateRoles are the contract roles of the templates in a class.
-var templateRoles = []string{"InfraClusterTemplate", "ControlPlaneTemplate", "InfraMachineTemplate", "BootstrapConfigTemplate"}
+var templateRoles = []string{"InfraClusterTemplate", "ControlPlaneTemplate", "InfraMachineTemplate", "InfraMachinePoolTemplate", "BootstrapConfigTemplate"}
 
 func watchedClusterFields(object client.Object) string {
 	cluster, ok := object.(*clusterv1.Cluster)
 	if !ok || !cluster.Spec.Topology.IsDefined() {
 		return ""
 	}
-	return fmt.Sprint(topology.ClassOf(cluster), cluster.DeletionTimestamp != nil, ptr.Deref(cluster.Spec.Paused, false), cluster.Annotations[topology.RevisionAnnotation], cluster.Annotations[topology.DoneRevisionAnnotation],
-		cluster.Labels, conditions.Find(cluster.Status.Conditions, clusterv1.AvailableCondition), conditions.Find(cluster.Status.Conditions, clusterv1.TopologyReconciledCondition))
+	state := newCluster(cluster)
+	return fmt.Sprint(topology.ClassOf(cluster), cluster.DeletionTimestamp != nil, state.Paused, cluster.Annotations[topology.RevisionAnnotation], cluster.Annotations[topology.DoneRevisionAnnotation],
+		cluster.Labels, state.Kinds, isAvailable(state), problemOf(state))
 }
 
 func classesOfTemplate(ctx context.Context, reader engine.Reader, template client.Object) []engine.Key {

@@ -13,14 +13,15 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/engine"
+	"github.com/slipway-project/slipway/lifecycle"
 	"github.com/slipway-project/slipway/plan"
 	"github.com/slipway-project/slipway/topology"
 )
@@ -54,6 +55,18 @@ type Cluster struct {
 	Paused bool
 	// Available and Reconciled are conditions; nil if they are not reported yet.
 	Available, Reconciled *metav1.Condition
+	// Kinds are the kinds of its infrastructure and its control plane; empty until it refers to them.
+	Kinds [2]schema.GroupKind
+}
+
+func newCluster(cluster *clusterv1.Cluster) Cluster {
+	paused, _ := lifecycle.Paused(cluster, cluster)
+	return Cluster{
+		ObjectMeta: cluster.ObjectMeta, Paused: paused,
+		Available:  conditions.Find(cluster.Status.Conditions, clusterv1.AvailableCondition),
+		Reconciled: conditions.Find(cluster.Status.Conditions, clusterv1.TopologyReconciledCondition),
+		Kinds:      [2]schema.GroupKind{contract.RefFrom(cluster.Spec.InfrastructureRef).GroupKind(), contract.RefFrom(cluster.Spec.ControlPlaneRef).GroupKind()},
+	}
 }
 
 func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
@@ -96,21 +109,29 @@ func observeClusters(ctx context.Context, reader engine.Reader, snapshot *Snapsh
 		if !cluster.Spec.Topology.IsDefined() || topology.ClassOf(cluster) != client.ObjectKeyFromObject(snapshot.Class) {
 			continue
 		}
-		snapshot.Clusters = append(snapshot.Clusters, Cluster{
-			ObjectMeta: cluster.ObjectMeta, Paused: ptr.Deref(cluster.Spec.Paused, false), Available: conditions.Find(cluster.Status.Conditions, clusterv1.AvailableCondition),
-			Reconciled: conditions.Find(cluster.Status.Conditions, clusterv1.TopologyReconciledCondition),
-		})
+		snapshot.Clusters = append(snapshot.Clusters, newCluster(cluster))
 	}
 	slices.SortFunc(snapshot.Clusters, func(a, b Cluster) int { return strings.Compare(a.Namespace+"/"+a.Name, b.Namespace+"/"+b.Name) })
 	return nil
 }
 
-// observeRevisions reads the Secrets of the revisions that the class has recorded.
+// observeRevisions reads the Secrets of the revisions that the class has recorded or its Clusters follow. The record is lost
+// when a user replaces the class.
 func observeRevisions(ctx context.Context, reader engine.Reader, snapshot *Snapshot) error {
 	snapshot.Revisions = map[string]StoredRevision{}
-	for _, name := range recordedRevisions(snapshot.Class) {
+	revisions := topology.RecordedRevisions(snapshot.Class)
+	for i := range snapshot.Clusters {
+		if name := snapshot.Clusters[i].Annotations[topology.RevisionAnnotation]; !slices.Contains(revisions, name) {
+			revisions = append(revisions, name)
+		}
+	}
+	for _, name := range revisions {
+		if !topology.IsRevisionName(snapshot.Class, name) { // of another class, or copied from one
+			continue
+		}
 		secret := &corev1.Secret{}
 		switch err := reader.APIReader().Get(ctx, engine.Key{Namespace: snapshot.Class.Namespace, Name: name}, secret); {
+		case err == nil && secret.Type != revisionSecretType && !metav1.IsControlledBy(secret, snapshot.Class): // a user's Secret
 		case err == nil:
 			snapshot.Revisions[name] = StoredRevision{UID: secret.UID, Created: secret.CreationTimestamp}
 		case !apierrors.IsNotFound(err):
@@ -118,8 +139,4 @@ func observeRevisions(ctx context.Context, reader engine.Reader, snapshot *Snaps
 		}
 	}
 	return nil
-}
-
-func recordedRevisions(class *clusterv1.ClusterClass) []string {
-	return strings.FieldsFunc(class.Annotations[topology.RecordedRevisionsAnnotation], func(r rune) bool { return r == ',' })
 }

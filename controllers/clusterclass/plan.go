@@ -5,6 +5,7 @@ package clusterclass
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -46,6 +47,9 @@ func decide(s Snapshot, schemaErrs error, progress progress) plan.Decision {
 	if len(s.Clusters) > 0 && !slices.Contains(s.Class.Finalizers, clusterv1.ClusterClassFinalizer) {
 		return plan.Act("Protecting", "", plan.AddFinalizer(kind, s.Class, clusterv1.ClusterClassFinalizer))
 	}
+	if record := recordKinds(s); record != nil {
+		return plan.Act("RecordingKinds", "", record)
+	}
 	switch {
 	case schemaErrs != nil:
 		return plan.Block(clusterv1.VariableDiscoveryFailedReason, schemaErrs.Error())
@@ -53,8 +57,6 @@ func decide(s Snapshot, schemaErrs error, progress progress) plan.Decision {
 		return plan.Block("TemplatesMissing", strings.Join(s.Missing, "; "))
 	case progress.err != nil:
 		return plan.Block("InvalidWaves", progress.err.Error())
-	case len(s.Clusters) == 0:
-		return plan.Converge("Valid")
 	}
 	if decided, done := planRevisions(s, progress); !done {
 		return decided
@@ -75,14 +77,45 @@ func changeMessage(s Snapshot, p progress) string {
 			return text + fmt.Sprintf("; and %d more", len(p.changing)-most)
 		}
 		text += fmt.Sprintf("; Cluster %s/%s is not complete", cluster.Namespace, cluster.Name)
-		for _, condition := range []*metav1.Condition{cluster.Reconciled, cluster.Available} {
-			if condition != nil && condition.Status != metav1.ConditionTrue && condition.Message != "" {
-				text += ": " + condition.Message
-				break
-			}
+		if problem := problemOf(cluster); problem != "" {
+			text += ": " + problem
 		}
 	}
 	return text
+}
+
+// problemOf returns the message that explains why a Cluster is not complete; empty if there is none. It ignores the progress of
+// a new Cluster, whose every step would reconcile the class.
+func problemOf(cluster Cluster) string {
+	relevant := []*metav1.Condition{cluster.Reconciled}
+	if cluster.Annotations[topology.DoneRevisionAnnotation] != "" {
+		relevant = append(relevant, cluster.Available)
+	}
+	for _, condition := range relevant {
+		if condition != nil && condition.Status != metav1.ConditionTrue && condition.Message != "" {
+			return condition.Message
+		}
+	}
+	return ""
+}
+
+// recordKinds publishes the kinds that the Clusters refer to, for the admission policy. It returns nil if they are recorded.
+func recordKinds(s Snapshot) plan.Action {
+	used := map[string]bool{}
+	for i := range s.Clusters {
+		for _, kind := range s.Clusters[i].Kinds {
+			if !kind.Empty() && s.Clusters[i].DeletionTimestamp == nil {
+				used[kind.String()] = true
+			}
+		}
+	}
+	text := strings.Join(slices.Sorted(maps.Keys(used)), ",")
+	if text == s.Class.Annotations[topology.KindsInUseAnnotation] {
+		return nil
+	}
+	intent := plan.IntentFor(kind, s.Class)
+	intent.SetAnnotations(map[string]string{topology.KindsInUseAnnotation: text})
+	return plan.Apply{Object: intent, Aspect: "kinds", Reason: "the API server refuses other kinds while Clusters use these"}
 }
 
 // inUse names some of the Clusters that use a class.

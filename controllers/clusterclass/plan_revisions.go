@@ -4,6 +4,7 @@ package clusterclass
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -47,7 +48,7 @@ func newProgress(s Snapshot) progress {
 	}
 	waves, limited, err := topology.WavesOf(s.Class, len(s.Clusters))
 	p.limited, p.err = limited, err
-	created, recorded := s.Revisions[p.revision].Created, recordedRevisions(s.Class)
+	created, recorded := s.Revisions[p.revision].Created, knownRevisions(s)
 	unfinished := 0
 	for _, cluster := range s.Clusters {
 		assigned, done := cluster.Annotations[topology.RevisionAnnotation], cluster.Annotations[topology.DoneRevisionAnnotation]
@@ -110,9 +111,15 @@ func isAvailable(cluster Cluster) bool {
 
 // planRevisions stores the current revision before any Cluster gets it, and deletes unused ones.
 func planRevisions(s Snapshot, p progress) (decided plan.Decision, done bool) {
-	recorded := recordedRevisions(s.Class)
+	recorded := knownRevisions(s)
+	if len(s.Clusters) == 0 {
+		return deleteUnused(s, p, recorded)
+	}
 	if !slices.Contains(recorded, p.revision) {
-		return plan.Act("RecordingRevision", "", recordRevisions(s.Class, append(slices.Clone(recorded), p.revision))), false
+		recorded = append(recorded, p.revision)
+	}
+	if !slices.Equal(recorded, topology.RecordedRevisions(s.Class)) {
+		return plan.Act("RecordingRevision", "", recordRevisions(s.Class, recorded)), false
 	}
 	if _, stored := s.Revisions[p.revision]; !stored {
 		content, err := topology.Revision{Class: s.Class, Templates: s.Templates}.Encode()
@@ -130,6 +137,17 @@ func planRevisions(s Snapshot, p progress) (decided plan.Decision, done bool) {
 	return deleteUnused(s, p, recorded)
 }
 
+// knownRevisions returns the recorded revisions, then stored ones whose record was lost.
+func knownRevisions(s Snapshot) []string {
+	known := slices.DeleteFunc(topology.RecordedRevisions(s.Class), func(name string) bool { return !topology.IsRevisionName(s.Class, name) })
+	for _, name := range slices.Sorted(maps.Keys(s.Revisions)) {
+		if !slices.Contains(known, name) {
+			known = append(known, name)
+		}
+	}
+	return known
+}
+
 func recordRevisions(class *clusterv1.ClusterClass, names []string) plan.Action {
 	intent := plan.IntentFor(kind, class)
 	intent.SetAnnotations(map[string]string{topology.RecordedRevisionsAnnotation: strings.Join(names, ",")})
@@ -141,6 +159,14 @@ func assign(clusters []Cluster, revision, class string) []plan.Action {
 	for i := range clusters {
 		intent := plan.IntentFor(clusterKind, &clusters[i].ObjectMeta)
 		intent.SetAnnotations(map[string]string{topology.RevisionAnnotation: revision})
+		// A Cluster that returns to its last complete revision may have other machines by now, and must complete again.
+		done := clusters[i].Annotations[topology.DoneRevisionAnnotation]
+		if done == revision || done == "" {
+			done = clusters[i].Annotations[topology.RevisionAnnotation]
+		}
+		if done != "" {
+			topology.Annotate(intent, topology.DoneRevisionAnnotation, done)
+		}
 		actions[i] = plan.Apply{Object: intent, Reason: fmt.Sprintf("it gets the current revision of ClusterClass %s", class)}
 	}
 	return actions
@@ -148,7 +174,7 @@ func assign(clusters []Cluster, revision, class string) []plan.Action {
 
 // deleteUnused deletes revisions that no Cluster has.
 func deleteUnused(s Snapshot, p progress, recorded []string) (plan.Decision, bool) {
-	used := map[string]bool{p.revision: true}
+	used := map[string]bool{p.revision: len(s.Clusters) > 0}
 	for _, cluster := range s.Clusters {
 		used[cluster.Annotations[topology.RevisionAnnotation]] = true
 	}

@@ -37,13 +37,15 @@ type Snapshot struct {
 	Infrastructure, ControlPlane *contract.Object
 	// ControlPlaneMachines is the template of the control plane's machines; nil if it does not exist.
 	ControlPlaneMachines *contract.Object
-	// Workers are the MachineDeployments of the topology with their templates.
+	// Workers are the MachineDeployments and MachinePools of the topology.
 	Workers []Workers
+	// OtherWorkers belong to the Cluster, but not to its topology.
+	OtherWorkers []Workers
 	// HealthChecks are the MachineHealthChecks of the topology.
 	HealthChecks []*clusterv1.MachineHealthCheck
-	// Replaced are earlier templates of machines, the oldest first.
+	// Replaced are the templates of machines, and bootstrap configurations of pools, that this controller created and no longer uses.
 	Replaced []*contract.Object
-	// UsedTemplates are the names of templates to which MachineSets refer.
+	// UsedTemplates are the names of templates to which MachineSets and OtherWorkers refer.
 	UsedTemplates []string
 	// Err explains why a provider's kind cannot be read; empty if all can.
 	Err         string
@@ -56,11 +58,8 @@ type Template struct {
 	Object *contract.Object
 }
 
-// Workers are a MachineDeployment and the templates to which it refers, which are nil if they do not exist.
-type Workers struct {
-	Deployment                *clusterv1.MachineDeployment
-	Bootstrap, Infrastructure *contract.Object
-}
+// Workers are a MachineDeployment or a MachinePool, and the objects to which it refers.
+type Workers = topology.ExistingWorkers
 
 func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
 	snapshot := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure()}
@@ -88,8 +87,16 @@ type observer struct {
 	snapshot *Snapshot
 }
 
+// list reads objects of the Cluster, and possibly others. Plan does not change its input, so they are not copied from the cache.
+func (o *observer) list(list client.ObjectList, options ...client.ListOption) error {
+	cluster := o.snapshot.Cluster
+	return o.reader.List(o.ctx, list, append(options, client.InNamespace(cluster.Namespace), indexes.ForCluster(cluster.Name), client.UnsafeDisableDeepCopy)...)
+}
+
 func (o *observer) observeAll() error {
-	for _, observe := range []func() error{o.observeTemplates, o.observeRevision, o.observeControlPlane, o.observeWorkers, o.observeHealthChecks, o.observeReplaced} {
+	for _, observe := range []func() error{
+		o.observeTemplates, o.observeRevision, o.observeControlPlane, o.observeWorkers, o.observePoolKinds, o.observeHealthChecks, o.observeReplaced, o.observeUsedTemplates,
+	} {
 		if err := observe(); err != nil {
 			return err
 		}
@@ -136,7 +143,7 @@ func (o *observer) observeRevision() error {
 	s := o.snapshot
 	assigned, done := s.Cluster.Annotations[topology.RevisionAnnotation], s.Cluster.Annotations[topology.DoneRevisionAnnotation]
 	_, limited, _ := topology.WavesOf(s.Class, 1) // the class reports an invalid limit, and no Cluster changes until it is corrected
-	if assigned == "" || !limited && assigned == done {
+	if !topology.IsRevisionName(s.Class, assigned) || !limited && assigned == done {
 		return nil
 	}
 	current := topology.Revision{Class: s.Class}
@@ -151,6 +158,9 @@ func (o *observer) observeRevision() error {
 	}
 	secret := &corev1.Secret{}
 	if err := o.reader.APIReader().Get(o.ctx, engine.Key{Namespace: s.Class.Namespace, Name: assigned}, secret); apierrors.IsNotFound(err) {
+		if !slices.Contains(topology.RecordedRevisions(s.Class), assigned) {
+			return nil // of a class with the same name in another namespace
+		}
 		s.Err = fmt.Sprintf("revision %s of ClusterClass %s is lost: delete the annotation %s of the Cluster to use the current one", assigned, s.Class.Name, topology.RevisionAnnotation)
 		return nil
 	} else if err != nil {
@@ -202,33 +212,6 @@ func machineTemplateRef(controlPlane *contract.Object) contract.Ref {
 	return contract.Ref{APIGroup: group, Kind: text("kind"), Name: text("name")}
 }
 
-func (o *observer) observeWorkers() error {
-	cluster := o.snapshot.Cluster
-	deployments := &clusterv1.MachineDeploymentList{}
-	// Plan does not change its input, so the lists need not be copied from the cache.
-	if err := o.reader.List(o.ctx, deployments, client.InNamespace(cluster.Namespace), indexes.ForCluster(cluster.Name), client.UnsafeDisableDeepCopy); err != nil {
-		return fmt.Errorf("list MachineDeployments: %w", err)
-	}
-	for i := range deployments.Items {
-		deployment := &deployments.Items[i]
-		if !isOwned(deployment, cluster) {
-			continue
-		}
-		spec := deployment.Spec.Template.Spec
-		bootstrap, err := o.read(roleBootstrapTemplate, contract.RefFrom(spec.Bootstrap.ConfigRef), cluster.Namespace)
-		if err != nil {
-			return err
-		}
-		infrastructure, err := o.read(roleMachineTemplate, contract.RefFrom(spec.InfrastructureRef), cluster.Namespace)
-		if err != nil {
-			return err
-		}
-		o.snapshot.Workers = append(o.snapshot.Workers, Workers{Deployment: deployment, Bootstrap: bootstrap, Infrastructure: infrastructure})
-	}
-	slices.SortFunc(o.snapshot.Workers, func(a, b Workers) int { return strings.Compare(a.Deployment.Name, b.Deployment.Name) })
-	return nil
-}
-
 func isOwned(object client.Object, cluster *clusterv1.Cluster) bool {
 	_, owned := object.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]
 	return owned && object.GetLabels()[clusterv1.ClusterNameLabel] == cluster.Name
@@ -237,7 +220,7 @@ func isOwned(object client.Object, cluster *clusterv1.Cluster) bool {
 func (o *observer) observeHealthChecks() error {
 	cluster := o.snapshot.Cluster
 	checks := &clusterv1.MachineHealthCheckList{}
-	if err := o.reader.List(o.ctx, checks, client.InNamespace(cluster.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+	if err := o.list(checks); err != nil {
 		return fmt.Errorf("list MachineHealthChecks: %w", err)
 	}
 	for i := range checks.Items {
@@ -246,54 +229,5 @@ func (o *observer) observeHealthChecks() error {
 		}
 	}
 	slices.SortFunc(o.snapshot.HealthChecks, func(a, b *clusterv1.MachineHealthCheck) int { return strings.Compare(a.Name, b.Name) })
-	return nil
-}
-
-// observeReplaced follows the annotations of the current templates to earlier ones, and lists the templates in use.
-func (o *observer) observeReplaced() error {
-	const maxReplaced = 20 // templates that changed while machines were replaced
-	cluster := o.snapshot.Cluster
-	follow := func(role string, template *contract.Object) error {
-		seen := map[string]bool{} // a template that is used again replaces its successor
-		for range maxReplaced {
-			if template != nil {
-				seen[template.GetName()] = true
-			}
-			if template == nil || seen[template.GetAnnotations()[topology.ReplacesAnnotation]] || template.GetAnnotations()[topology.ReplacesAnnotation] == "" {
-				return nil
-			}
-			ref := contract.Ref{APIGroup: template.GroupVersionKind().Group, Kind: template.GetKind(), Name: template.GetAnnotations()[topology.ReplacesAnnotation]}
-			previous, err := o.read(role, ref, cluster.Namespace)
-			if err != nil {
-				return err
-			}
-			if previous != nil && isOwned(previous, cluster) {
-				o.snapshot.Replaced = slices.Insert(o.snapshot.Replaced, 0, previous)
-			}
-			template = previous
-		}
-		return nil
-	}
-	if err := follow(roleMachineTemplate, o.snapshot.ControlPlaneMachines); err != nil {
-		return err
-	}
-	for _, workers := range o.snapshot.Workers {
-		if err := errors.Join(follow(roleBootstrapTemplate, workers.Bootstrap), follow(roleMachineTemplate, workers.Infrastructure)); err != nil {
-			return err
-		}
-	}
-	if len(o.snapshot.Replaced) == 0 {
-		return nil
-	}
-	sets := &clusterv1.MachineSetList{}
-	if err := o.reader.List(o.ctx, sets, client.InNamespace(cluster.Namespace), indexes.ForCluster(cluster.Name), client.UnsafeDisableDeepCopy); err != nil {
-		return fmt.Errorf("list MachineSets: %w", err)
-	}
-	for i := range sets.Items {
-		spec := sets.Items[i].Spec.Template.Spec
-		o.snapshot.UsedTemplates = append(o.snapshot.UsedTemplates, spec.Bootstrap.ConfigRef.Name, spec.InfrastructureRef.Name)
-	}
-	slices.Sort(o.snapshot.UsedTemplates)
-	o.snapshot.UsedTemplates = slices.Compact(o.snapshot.UsedTemplates)
 	return nil
 }

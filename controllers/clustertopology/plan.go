@@ -21,13 +21,16 @@ import (
 const (
 	name = "topology"
 
-	// providerRecheck applies to missing providers, because their CRDs cause no events here.
-	providerRecheck = 10 * time.Second
+	// unwatchedRecheck applies to problems with objects that cause no events here, such as missing providers.
+	unwatchedRecheck = 10 * time.Second
+
+	waitingForDeletionReason = "WaitingForDeletion"
 )
 
 var (
 	kind            = clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind)
 	deploymentKind  = clusterv1.GroupVersion.WithKind(clusterv1.MachineDeploymentKind)
+	poolKind        = clusterv1.GroupVersion.WithKind(clusterv1.MachinePoolKind)
 	healthCheckKind = clusterv1.GroupVersion.WithKind(clusterv1.MachineHealthCheckKind)
 )
 
@@ -51,7 +54,7 @@ func decide(s Snapshot) (plan.Decision, topology.Upgrade) {
 		return plan.Block(clusterv1.ReconcileFailedReason, fmt.Sprintf("ClusterClass %s does not exist: create it, or correct spec.topology.classRef", topology.ClassOf(s.Cluster))), topology.Upgrade{}
 	}
 	if s.Err != "" {
-		return plan.Block(clusterv1.ReconcileFailedReason, s.Err).RecheckAt(s.Now.Add(providerRecheck)), topology.Upgrade{}
+		return plan.Block(clusterv1.ReconcileFailedReason, s.Err).RecheckAt(s.Now.Add(unwatchedRecheck)), topology.Upgrade{}
 	}
 	input := newInput(s)
 	upgrade, err := topology.NextVersions(s.Cluster, s.Class, input.Existing)
@@ -66,7 +69,10 @@ func decide(s Snapshot) (plan.Decision, topology.Upgrade) {
 	if decided, ok := checkReferences(s, wanted); !ok {
 		return decided, upgrade
 	}
-	changes := &changes{Snapshot: s, upgrade: upgrade}
+	if problem := takenName(s, wanted.Workers); problem != "" {
+		return plan.Block(clusterv1.ReconcileFailedReason, problem).RecheckAt(s.Now.Add(unwatchedRecheck)), upgrade
+	}
+	changes := &changes{Snapshot: s, upgrade: upgrade, groups: input.Existing.Workers}
 	changes.planAll(wanted)
 	if len(changes.actions) > 0 {
 		return plan.Act("ApplyingClusterClass", "", changes.actions...), upgrade
@@ -74,56 +80,16 @@ func decide(s Snapshot) (plan.Decision, topology.Upgrade) {
 	if !upgrade.Complete() {
 		return plan.Wait(clusterv1.ClusterUpgradingReason, upgradeMessage(upgrade)), upgrade
 	}
-	if record := recordRevision(s); record != nil {
-		return plan.Act("RecordingRevision", "", record), upgrade
+	if changes.waitsFor != "" {
+		return plan.Wait(waitingForDeletionReason, changes.waitsFor+" is created again when its deletion is complete"), upgrade
 	}
-	return plan.Converge(clusterv1.ReconcileSucceededReason), upgrade
-}
-
-// recordRevision records that all machines have the revision of the class. The next Clusters may change then.
-func recordRevision(s Snapshot) plan.Action {
-	if s.Revision == "" || s.Revision != s.Cluster.Annotations[topology.RevisionAnnotation] || s.Revision == s.Cluster.Annotations[topology.DoneRevisionAnnotation] || !allComplete(s) {
-		return nil
-	}
-	intent := plan.IntentFor(kind, s.Cluster)
-	intent.SetAnnotations(map[string]string{topology.DoneRevisionAnnotation: s.Revision})
-	return plan.Apply{Object: intent, Aspect: "revision", Reason: "all machines have this revision of the class"}
-}
-
-// allComplete reports whether the control plane and all MachineDeployments have only available machines of their current
-// specification.
-func allComplete(s Snapshot) bool {
-	if s.ControlPlane == nil || slices.ContainsFunc(s.Workers, func(w Workers) bool { return !isComplete(w.Deployment) }) {
-		return false
-	}
-	if !isObserved(s.ControlPlane) {
-		return false
-	}
-	counts := s.ControlPlane.Replicas()
-	for _, count := range []*int32{counts.Current, counts.UpToDate, counts.Ready, counts.Available} {
-		if counts.Desired != nil && (count == nil || *count != *counts.Desired) {
-			return false
-		}
-	}
-	return true
-}
-
-// isObserved reports whether the status of an object is about its current specification.
-func isObserved(object *contract.Object) bool {
-	observed, found, err := unstructured.NestedInt64(object.Object, "status", "observedGeneration")
-	return err == nil && (!found || observed >= object.GetGeneration())
-}
-
-func isComplete(deployment *clusterv1.MachineDeployment) bool {
-	status, desired := deployment.Status, ptr.Deref(deployment.Spec.Replicas, 1)
-	return status.ObservedGeneration >= deployment.Generation && ptr.Deref(status.Replicas, 0) == desired &&
-		ptr.Deref(status.UpToDateReplicas, 0) == desired && ptr.Deref(status.AvailableReplicas, 0) == desired
+	return planRevision(s), upgrade
 }
 
 func newInput(s Snapshot) topology.Input {
 	input := topology.Input{
 		Cluster: s.Cluster, Class: s.Class, Templates: map[clusterv1.ClusterClassTemplateReference]*contract.Object{},
-		Existing: topology.Existing{ControlPlane: s.ControlPlane, ControlPlaneMachines: s.ControlPlaneMachines, Workers: map[string]topology.ExistingWorkers{}, Replaced: s.Replaced},
+		Existing: topology.Existing{ControlPlane: s.ControlPlane, ControlPlaneMachines: s.ControlPlaneMachines, Workers: map[topology.Group]Workers{}, Replaced: s.Replaced},
 	}
 	for _, template := range s.Templates {
 		if template.Object != nil {
@@ -131,15 +97,11 @@ func newInput(s Snapshot) topology.Input {
 		}
 	}
 	for _, workers := range s.Workers {
-		if workers.Deployment.DeletionTimestamp == nil {
-			input.Existing.Workers[topologyName(workers)] = topology.ExistingWorkers(workers)
+		if workers.Object().GetDeletionTimestamp() == nil {
+			input.Existing.Workers[groupOf(workers)] = workers
 		}
 	}
 	return input
-}
-
-func topologyName(workers Workers) string {
-	return workers.Deployment.Labels[clusterv1.ClusterTopologyMachineDeploymentNameLabel]
 }
 
 // checkReferences sets the references of the Cluster. It refuses a class with another infrastructure or control plane,
@@ -195,12 +157,16 @@ func ownerOfOthers(cluster *clusterv1.Cluster, object *contract.Object) string {
 type changes struct {
 	Snapshot
 	upgrade topology.Upgrade
-	actions []plan.Action
+	// groups are the existing workers that are not being deleted.
+	groups map[topology.Group]Workers
+	// waitsFor names deleted workers whose name a group needs; empty if there are none.
+	waitsFor string
+	actions  []plan.Action
 }
 
 func (c *changes) planAll(wanted topology.Objects) {
 	c.apply(objectOf(c.Infrastructure), wanted.Infrastructure)
-	if c.controlPlaneWaits() {
+	if c.controlPlaneWaits(wanted) {
 		c.applyReplicas(c.ControlPlane.Unstructured, wanted.ControlPlane)
 	} else {
 		if wanted.ControlPlaneMachines != nil {
@@ -219,9 +185,12 @@ func (c *changes) planAll(wanted topology.Objects) {
 }
 
 // controlPlaneWaits reports whether the control plane has not got its next version yet. Other changes wait for it, because each
-// would replace all machines once more.
-func (c *changes) controlPlaneWaits() bool {
-	return c.ControlPlane != nil && c.upgrade.ControlPlanePending != "" && c.upgrade.Versions.ControlPlane == c.ControlPlane.DesiredVersion()
+// would replace all machines once more. A deleted template cannot wait: without it, the control plane may never become stable.
+func (c *changes) controlPlaneWaits(wanted topology.Objects) bool {
+	if c.ControlPlane == nil || c.ControlPlaneMachines == nil && wanted.ControlPlaneMachines != nil {
+		return false
+	}
+	return c.upgrade.ControlPlanePending != "" && c.upgrade.Versions.ControlPlane == c.ControlPlane.DesiredVersion()
 }
 
 func objectOf(object *contract.Object) plan.Object {
@@ -247,7 +216,7 @@ func (c *changes) apply(existing plan.Object, wanted *unstructured.Unstructured)
 		c.actions = append(c.actions, keep)
 		return
 	}
-	if plan.ObjectNeedsApply(wanted.GroupVersionKind(), existing, wanted, topology.FieldManager, "") {
+	if topology.NeedsApply(existing, wanted) {
 		c.actions = append(c.actions, action)
 	}
 }
@@ -273,7 +242,7 @@ func keepReplicas(existing plan.Object, wanted *unstructured.Unstructured) plan.
 
 // applyTemplate creates a template unless it is the current one, and updates its metadata.
 func (c *changes) applyTemplate(current *contract.Object, wanted *unstructured.Unstructured) {
-	if current == nil || current.GetName() != wanted.GetName() {
+	if current == nil || current.GetName() != wanted.GetName() || current.GetKind() != wanted.GetKind() {
 		c.apply(nil, wanted)
 		return
 	}
@@ -300,27 +269,6 @@ func (c *changes) applyReplicas(existing plan.Object, wanted *unstructured.Unstr
 	}})
 }
 
-func (c *changes) applyWorkers(wanted topology.Workers) {
-	if slices.Contains(c.upgrade.NotCreated, wanted.Name) {
-		return
-	}
-	index := slices.IndexFunc(c.Workers, func(w Workers) bool { return topologyName(w) == wanted.Name && w.Deployment.DeletionTimestamp == nil })
-	if index < 0 {
-		c.applyTemplate(nil, wanted.Bootstrap)
-		c.applyTemplate(nil, wanted.Infrastructure)
-		c.apply(nil, wanted.Deployment)
-		return
-	}
-	existing := c.Workers[index]
-	if slices.Contains(c.upgrade.Pending, wanted.Name) {
-		c.applyReplicas(existing.Deployment, wanted.Deployment)
-		return
-	}
-	c.applyTemplate(existing.Bootstrap, wanted.Bootstrap)
-	c.applyTemplate(existing.Infrastructure, wanted.Infrastructure)
-	c.apply(existing.Deployment, wanted.Deployment)
-}
-
 func (c *changes) applyHealthChecks(wanted []*unstructured.Unstructured) {
 	names := map[string]bool{}
 	for _, check := range wanted {
@@ -336,31 +284,5 @@ func (c *changes) applyHealthChecks(wanted []*unstructured.Unstructured) {
 		if !names[check.Name] && check.DeletionTimestamp == nil {
 			c.actions = append(c.actions, plan.Delete{Ref: plan.RefTo(healthCheckKind, check), Reason: "the topology has no such health check any more"})
 		}
-	}
-}
-
-// deleteWorkers deletes the MachineDeployments that are no longer in the topology.
-func (c *changes) deleteWorkers(wanted []topology.Workers) {
-	for _, workers := range c.Workers {
-		inTopology := slices.ContainsFunc(wanted, func(w topology.Workers) bool { return w.Name == topologyName(workers) })
-		if !inTopology && workers.Deployment.DeletionTimestamp == nil {
-			c.actions = append(c.actions, plan.Delete{Ref: plan.RefTo(deploymentKind, workers.Deployment), Reason: "it is no longer in the topology"})
-		}
-	}
-}
-
-// deleteReplaced deletes earlier templates that no machine needs.
-func (c *changes) deleteReplaced() {
-	if len(c.actions) > 0 || c.ControlPlane == nil {
-		return
-	}
-	counts := c.ControlPlane.Replicas()
-	settled := isObserved(c.ControlPlane) && counts.Current != nil && counts.UpToDate != nil && *counts.Current == *counts.UpToDate
-	for _, template := range c.Replaced {
-		_, isOfWorkers := template.GetLabels()[clusterv1.ClusterTopologyMachineDeploymentNameLabel]
-		if template.GetDeletionTimestamp() != nil || slices.Contains(c.UsedTemplates, template.GetName()) || !isOfWorkers && !settled {
-			continue
-		}
-		c.actions = append(c.actions, plan.Delete{Ref: plan.RefTo(template.GroupVersionKind(), template), Reason: "no machine needs this template any more"})
 	}
 }

@@ -36,7 +36,7 @@ func reconciledCondition(s Snapshot, decided plan.Decision, upgrade topology.Upg
 	switch {
 	case s.Cluster.DeletionTimestamp != nil:
 		return conditions.False(conditionType, clusterv1.DeletingReason, "")
-	case outcome.Reason == clusterv1.PausedReason, outcome.Kind == plan.Blocked:
+	case outcome.Reason == clusterv1.PausedReason, outcome.Reason == waitingForDeletionReason, outcome.Kind == plan.Blocked:
 		return conditions.False(conditionType, outcome.Reason, outcome.Message)
 	case s.LastFailure != nil:
 		return conditions.False(conditionType, clusterv1.ReconcileFailedReason, s.LastFailure.Action+": "+s.LastFailure.Message)
@@ -45,14 +45,22 @@ func reconciledCondition(s Snapshot, decided plan.Decision, upgrade topology.Upg
 	case upgrade.ControlPlanePending != "":
 		return conditions.False(conditionType, clusterv1.ControlPlaneUpgradePendingReason, upgradeMessage(upgrade))
 	case len(upgrade.NotCreated) > 0:
-		return conditions.False(conditionType, clusterv1.MachineDeploymentsCreatePendingReason, upgradeMessage(upgrade))
+		return conditions.False(conditionType, reasonFor(upgrade.NotCreated, clusterv1.MachineDeploymentsCreatePendingReason, clusterv1.MachinePoolsCreatePendingReason), upgradeMessage(upgrade))
 	case len(upgrade.Pending) > 0:
-		return conditions.False(conditionType, clusterv1.MachineDeploymentsUpgradePendingReason, upgradeMessage(upgrade))
+		return conditions.False(conditionType, reasonFor(upgrade.Pending, clusterv1.MachineDeploymentsUpgradePendingReason, clusterv1.MachinePoolsUpgradePendingReason), upgradeMessage(upgrade))
 	case len(upgrade.Deferred) > 0:
-		return conditions.False(conditionType, clusterv1.MachineDeploymentsUpgradeDeferredReason, upgradeMessage(upgrade))
+		return conditions.False(conditionType, reasonFor(upgrade.Deferred, clusterv1.MachineDeploymentsUpgradeDeferredReason, clusterv1.MachinePoolsUpgradeDeferredReason), upgradeMessage(upgrade))
 	default:
 		return conditions.True(conditionType, clusterv1.ReconcileSucceededReason, "")
 	}
+}
+
+// reasonFor chooses by the kind of the first group.
+func reasonFor(groups []topology.Group, ofDeployments, ofPools string) string {
+	if groups[0].IsPool() {
+		return ofPools
+	}
+	return ofDeployments
 }
 
 // upgradeMessage describes everything that has not got the version of the topology.
@@ -62,15 +70,15 @@ func upgradeMessage(upgrade topology.Upgrade) string {
 		parts = append(parts, upgrade.ControlPlanePending)
 	}
 	for _, list := range []struct {
-		text  string
-		names []string
+		text   string
+		groups []topology.Group
 	}{
-		{"created after the upgrade of the control plane: MachineDeployments ", upgrade.NotCreated},
-		{"waiting for their upgrade: MachineDeployments ", upgrade.Pending},
-		{"excluded from the upgrade by an annotation: MachineDeployments ", upgrade.Deferred},
+		{"created after the upgrade of the control plane: ", upgrade.NotCreated},
+		{"waiting for their upgrade: ", upgrade.Pending},
+		{"excluded from the upgrade by an annotation: ", upgrade.Deferred},
 	} {
-		if len(list.names) > 0 {
-			parts = append(parts, list.text+strings.Join(list.names, ", "))
+		if len(list.groups) > 0 {
+			parts = append(parts, list.text+topology.GroupsText(list.groups))
 		}
 	}
 	return strings.Join(parts, "; ")

@@ -25,6 +25,12 @@ spec:
       infrastructure:
         templateRef: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: DockerMachineTemplate, name: small}
       healthCheck: *checks
+    machinePools:
+    - class: pool
+      bootstrap:
+        templateRef: {apiVersion: bootstrap.cluster.x-k8s.io/v1beta2, kind: KubeadmConfigTemplate, name: small}
+      infrastructure:
+        templateRef: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: DockerMachinePoolTemplate, name: small}
   variables:
   - name: maxPods
     required: false
@@ -37,7 +43,7 @@ spec:
     - selector:
         apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
         kind: KubeadmConfigTemplate
-        matchResources: {machineDeploymentClass: {names: [worker]}}
+        matchResources: {machineDeploymentClass: {names: [worker]}, machinePoolClass: {names: [pool]}}
       jsonPatches:
       - op: add
         path: /spec/template/spec/joinConfiguration/nodeRegistration/kubeletExtraArgs/-
@@ -69,6 +75,12 @@ spec:
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
 kind: DockerMachineTemplate
+metadata:
+  name: small
+spec: {template: {spec: {}}}
+---
+apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
+kind: DockerMachinePoolTemplate
 metadata:
   name: small
 spec: {template: {spec: {}}}

@@ -18,6 +18,12 @@ spec:
         templateRef: {apiVersion: bootstrap.cluster.x-k8s.io/v1beta2, kind: KubeadmConfigTemplate, name: memory}
       infrastructure:
         templateRef: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: DevMachineTemplate, name: memory}
+    machinePools:
+    - class: pool
+      bootstrap:
+        templateRef: {apiVersion: bootstrap.cluster.x-k8s.io/v1beta2, kind: KubeadmConfigTemplate, name: memory}
+      infrastructure:
+        templateRef: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: DevMachinePoolTemplate, name: memory}
   variables:
   - name: startup
     required: false
@@ -31,6 +37,12 @@ spec:
         apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
         kind: DevMachineTemplate
         matchResources: {controlPlane: true, machineDeploymentClass: {names: ["*"]}}
+      jsonPatches:
+      - {op: add, path: /spec/template/spec/backend/inMemory/vm/provisioning/startupDuration, valueFrom: {variable: startup}}
+    - selector:
+        apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
+        kind: DevMachinePoolTemplate
+        matchResources: {machinePoolClass: {names: ["*"]}}
       jsonPatches:
       - {op: add, path: /spec/template/spec/backend/inMemory/vm/provisioning/startupDuration, valueFrom: {variable: startup}}
 ---
@@ -58,6 +70,12 @@ spec:
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
 kind: DevMachineTemplate
+metadata:
+  name: memory
+spec: {template: {spec: {backend: {inMemory: {}}}}}
+---
+apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
+kind: DevMachinePoolTemplate
 metadata:
   name: memory
 spec: {template: {spec: {backend: {inMemory: {}}}}}

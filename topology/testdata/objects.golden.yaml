@@ -5,6 +5,7 @@ metadata:
   annotations:
     cluster.x-k8s.io/cloned-from-groupkind: DockerClusterTemplate.infrastructure.cluster.x-k8s.io
     cluster.x-k8s.io/cloned-from-name: small
+    slipway.dev/spec-hash: n9crq
   labels:
     cluster.x-k8s.io/cluster-name: one
     from: template
@@ -27,6 +28,7 @@ metadata:
   annotations:
     cluster.x-k8s.io/cloned-from-groupkind: DockerMachineTemplate.infrastructure.cluster.x-k8s.io
     cluster.x-k8s.io/cloned-from-name: small
+    slipway.dev/spec-hash: dkll6
   labels:
     cluster.x-k8s.io/cluster-name: one
     topology.cluster.x-k8s.io/owned: ""
@@ -49,6 +51,7 @@ metadata:
     cluster.x-k8s.io/cloned-from-groupkind: KubeadmControlPlaneTemplate.controlplane.cluster.x-k8s.io
     cluster.x-k8s.io/cloned-from-name: small
     example.com/note: cluster
+    slipway.dev/spec-hash: mzbrm
   labels:
     cluster.x-k8s.io/cluster-name: one
     tier: control
@@ -119,6 +122,7 @@ metadata:
   annotations:
     cluster.x-k8s.io/cloned-from-groupkind: KubeadmConfigTemplate.bootstrap.cluster.x-k8s.io
     cluster.x-k8s.io/cloned-from-name: small
+    slipway.dev/spec-hash: x9mcg
   labels:
     cluster.x-k8s.io/cluster-name: one
     topology.cluster.x-k8s.io/deployment-name: a
@@ -145,6 +149,7 @@ metadata:
   annotations:
     cluster.x-k8s.io/cloned-from-groupkind: DockerMachineTemplate.infrastructure.cluster.x-k8s.io
     cluster.x-k8s.io/cloned-from-name: small
+    slipway.dev/spec-hash: dkll6
   labels:
     cluster.x-k8s.io/cluster-name: one
     topology.cluster.x-k8s.io/deployment-name: a
@@ -242,6 +247,7 @@ metadata:
   annotations:
     cluster.x-k8s.io/cloned-from-groupkind: KubeadmConfigTemplate.bootstrap.cluster.x-k8s.io
     cluster.x-k8s.io/cloned-from-name: small
+    slipway.dev/spec-hash: w4zzw
   labels:
     cluster.x-k8s.io/cluster-name: one
     topology.cluster.x-k8s.io/deployment-name: b
@@ -273,6 +279,7 @@ metadata:
   annotations:
     cluster.x-k8s.io/cloned-from-groupkind: DockerMachineTemplate.infrastructure.cluster.x-k8s.io
     cluster.x-k8s.io/cloned-from-name: small
+    slipway.dev/spec-hash: xx9p8
   labels:
     cluster.x-k8s.io/cluster-name: one
     topology.cluster.x-k8s.io/deployment-name: b
