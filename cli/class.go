@@ -20,9 +20,9 @@ import (
 
 // classFlags select a ClusterClass and the values of its variables.
 type classFlags struct {
-	class   string
-	values  []string
-	workers map[string]int
+	class          string
+	values         []string
+	workers, pools map[string]int
 }
 
 func (f *classFlags) addFlags(command *cobra.Command) {
@@ -30,9 +30,12 @@ func (f *classFlags) addFlags(command *cobra.Command) {
 	flags.StringVar(&f.class, "class", "", "ClusterClass that describes the cluster: NAME or NAMESPACE/NAME")
 	flags.StringArrayVar(&f.values, "set", nil, "value of a variable of the class, such as cpu=4 or limits.pods=200; may be repeated")
 	flags.StringToIntVar(&f.workers, "workers", nil, "number of worker machines by their class, such as small=3,large=1")
+	flags.StringToIntVar(&f.pools, "pools", nil, "number of machines in MachinePools by their class, such as spot=3")
 }
 
-func (f classFlags) isUsed() bool { return f.class != "" || len(f.values) > 0 || len(f.workers) > 0 }
+func (f classFlags) isUsed() bool {
+	return f.class != "" || len(f.values)+len(f.workers)+len(f.pools) > 0
+}
 
 // key returns the namespace and name of the class.
 func (f classFlags) key(namespace string) client.ObjectKey {

@@ -5,6 +5,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,6 +30,8 @@ type adoptFlags struct {
 	target targetFlags
 	class  classFlags
 	dryRun bool
+	// workerClasses are classes by the names of MachineDeployments and MachinePools.
+	workerClasses map[string]string
 }
 
 func (t *tool) classAdoptCommand() *cobra.Command {
@@ -51,6 +54,7 @@ with --set, or by a change of the class or the cluster.`,
 	f := command.Flags()
 	f.StringVar(&flags.class.class, "class", "", "ClusterClass: NAME or NAMESPACE/NAME")
 	f.StringArrayVar(&flags.class.values, "set", nil, "value of a variable of the class, such as cpu=4; may be repeated")
+	f.StringToStringVar(&flags.workerClasses, "worker-class", nil, "class of each MachineDeployment and MachinePool if there are several, such as demo-gpu=large")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show the effects without changing the cluster")
 	return command
 }
@@ -75,7 +79,11 @@ func (t *tool) adoptCluster(ctx context.Context, flags adoptFlags, name string) 
 	if err != nil {
 		return err
 	}
-	objects, err := adoptionManifests(tree, class, flags.class.values)
+	pools := &clusterv1.MachinePoolList{}
+	if err := m.client.List(ctx, pools, client.InNamespace(cluster.Namespace)); err != nil {
+		return fmt.Errorf("list MachinePools: %w", err)
+	}
+	objects, err := adoptionManifests(tree, pools.Items, class, flags)
 	if err != nil {
 		return err
 	}
@@ -104,8 +112,8 @@ func (t *tool) adoptCluster(ctx context.Context, flags adoptFlags, name string) 
 	return nil
 }
 
-// adoptionManifests returns the labels of the MachineDeployments and the topology of the Cluster.
-func adoptionManifests(tree clustertree.Tree, class *clusterv1.ClusterClass, values []string) ([]*unstructured.Unstructured, error) {
+// adoptionManifests returns the labels of the workers and the topology of the Cluster.
+func adoptionManifests(tree clustertree.Tree, pools []clusterv1.MachinePool, class *clusterv1.ClusterClass, flags adoptFlags) ([]*unstructured.Unstructured, error) {
 	cluster := tree.Cluster
 	switch {
 	case cluster.Spec.Topology.IsDefined():
@@ -113,7 +121,7 @@ func adoptionManifests(tree clustertree.Tree, class *clusterv1.ClusterClass, val
 	case tree.ControlPlane == nil:
 		return nil, fmt.Errorf("Cluster %s has no control plane; create it first", cluster.Name)
 	}
-	variables, err := variableValues(class, values)
+	variables, err := variableValues(class, flags.class.values)
 	if err != nil {
 		return nil, err
 	}
@@ -124,26 +132,14 @@ func adoptionManifests(tree clustertree.Tree, class *clusterv1.ClusterClass, val
 	if class.Namespace != cluster.Namespace {
 		topology.ClassRef.Namespace = class.Namespace
 	}
-	var objects []*unstructured.Unstructured
-	for i := range tree.MachineDeployments {
-		deployment := &tree.MachineDeployments[i]
-		if len(class.Spec.Workers.MachineDeployments) != 1 {
-			return nil, fmt.Errorf("ClusterClass %s has %d classes of workers, and the command can only use classes with one", class.Name, len(class.Spec.Workers.MachineDeployments))
-		}
-		name := strings.TrimPrefix(deployment.Name, cluster.Name+"-")
-		labels := plan.IntentFor(clustertree.MachineDeploymentKind, deployment)
-		labels.SetLabels(map[string]string{
-			clusterv1.ClusterNameLabel: cluster.Name, clusterv1.ClusterTopologyOwnedLabel: "", clusterv1.ClusterTopologyMachineDeploymentNameLabel: name,
-		})
-		objects = append(objects, labels)
-		topology.Workers.MachineDeployments = append(topology.Workers.MachineDeployments, clusterv1.MachineDeploymentTopology{
-			Class: class.Spec.Workers.MachineDeployments[0].Class, Name: name, Replicas: deployment.Spec.Replicas, FailureDomain: deployment.Spec.Template.Spec.FailureDomain,
-		})
+	adopted := workersAdoption{cluster: cluster.Name, class: class, chosen: maps.Clone(flags.workerClasses)}
+	if topology.Workers, err = adopted.addAll(tree.MachineDeployments, pools); err != nil {
+		return nil, err
 	}
 	changed := plan.Intent(clustertree.ClusterKind, &clusterv1.Cluster{ObjectMeta: cluster.ObjectMeta, Spec: clusterv1.ClusterSpec{Topology: topology}})
 	intent := plan.IntentFor(clustertree.ClusterKind, cluster)
 	intent.Object["spec"] = changed.Object["spec"]
-	return append(objects, intent), nil
+	return append(adopted.labels, intent), nil
 }
 
 // forecastAdoption simulates the controllers for the Cluster with its topology.

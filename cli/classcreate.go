@@ -25,7 +25,7 @@ import (
 func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) error {
 	ctx := command.Context()
 	if flags.class.class == "" {
-		return usageErrorf("--set and --workers need a class: add --class NAME")
+		return usageErrorf("--set, --workers and --pools need a class: add --class NAME")
 	}
 	for _, name := range []string{"provider", "image"} {
 		if command.Flags().Changed(name) {
@@ -67,7 +67,6 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 
 func clusterOfClass(spec *clusterSpec, class *clusterv1.ClusterClass, flags createFlags) (*clusterv1.Cluster, error) {
 	values := flags.class.values
-	workers := maps.Clone(flags.class.workers)
 	if _, isVariable := schemaAt(class, []string{replicasValue}); !isVariable {
 		values = slices.DeleteFunc(slices.Clone(values), func(one string) bool {
 			number, found := strings.CutPrefix(one, replicasValue+"=")
@@ -82,14 +81,6 @@ func clusterOfClass(spec *clusterSpec, class *clusterv1.ClusterClass, flags crea
 	if err != nil {
 		return nil, err
 	}
-	classes := class.Spec.Workers.MachineDeployments
-	if spec.Workers > 0 && len(workers) == 0 {
-		if len(classes) != 1 {
-			return nil, usageErrorf("--worker-machine-count: ClusterClass %s has %d classes of workers; choose with --workers, such as %s",
-				class.Name, len(classes), workersExample(classes))
-		}
-		workers = map[string]int{classes[0].Class: int(spec.Workers)}
-	}
 	cluster := clusterManifest(*spec)
 	cluster.Labels = nil
 	cluster.Spec.InfrastructureRef, cluster.Spec.ControlPlaneRef = clusterv1.ContractVersionedObjectReference{}, clusterv1.ContractVersionedObjectReference{}
@@ -100,29 +91,49 @@ func clusterOfClass(spec *clusterSpec, class *clusterv1.ClusterClass, flags crea
 	if class.Namespace != cluster.Namespace {
 		cluster.Spec.Topology.ClassRef.Namespace = class.Namespace
 	}
+	cluster.Spec.Topology.Workers, err = workersOfClass(spec, class, flags.class)
+	return cluster, err
+}
+
+// workersOfClass returns one group for each class in the flags, and sets the total number of workers in spec.
+func workersOfClass(spec *clusterSpec, class *clusterv1.ClusterClass, flags classFlags) (clusterv1.WorkersTopology, error) {
+	var workers clusterv1.WorkersTopology
+	switch deployments, pools := topology.WorkerClasses(class); {
+	case spec.Workers == 0 || len(flags.workers)+len(flags.pools) > 0:
+	case len(deployments) == 1:
+		flags.workers = map[string]int{deployments[0]: int(spec.Workers)}
+	case len(deployments) > 1:
+		return workers, usageErrorf("ClusterClass %s has several classes of workers; choose with: --workers %s=1", class.Name, strings.Join(deployments, "=1,"))
+	case len(pools) == 1:
+		flags.pools = map[string]int{pools[0]: int(spec.Workers)}
+	case len(pools) > 1:
+		return workers, usageErrorf("ClusterClass %s has several classes of pools; choose with: --pools %s=1", class.Name, strings.Join(pools, "=1,"))
+	default:
+		return workers, usageErrorf("ClusterClass %s describes no workers; set --worker-machine-count 0", class.Name)
+	}
 	spec.Workers = 0
-	for _, name := range slices.Sorted(maps.Keys(workers)) {
-		if workers[name] < 0 {
-			return nil, usageErrorf("--workers %s=%d must not be negative", name, workers[name])
+	for _, counts := range []map[string]int{flags.workers, flags.pools} {
+		for _, name := range slices.Sorted(maps.Keys(counts)) {
+			if counts[name] < 0 || counts[name] > maxGroupMachines {
+				return workers, usageErrorf("%s=%d: set a number of machines from 0 to %d", name, counts[name], maxGroupMachines)
+			}
+			spec.Workers += int32(counts[name])
 		}
-		count := int32(min(workers[name], 10000))
-		spec.Workers += count
-		cluster.Spec.Topology.Workers.MachineDeployments = append(cluster.Spec.Topology.Workers.MachineDeployments,
-			clusterv1.MachineDeploymentTopology{Class: name, Name: machineDeploymentName(name), Replicas: &count})
 	}
-	return cluster, nil
+	for _, name := range slices.Sorted(maps.Keys(flags.workers)) {
+		workers.MachineDeployments = append(workers.MachineDeployments, clusterv1.MachineDeploymentTopology{Class: name, Name: groupName(name), Replicas: new(int32(flags.workers[name]))})
+	}
+	for _, name := range slices.Sorted(maps.Keys(flags.pools)) {
+		workers.MachinePools = append(workers.MachinePools, clusterv1.MachinePoolTopology{Class: name, Name: groupName(name), Replicas: new(int32(flags.pools[name]))})
+	}
+	return workers, nil
 }
 
-func workersExample(classes []clusterv1.MachineDeploymentClass) string {
-	parts := make([]string, len(classes))
-	for i := range classes {
-		parts[i] = classes[i].Class + "=1"
-	}
-	return strings.Join(parts, ",")
-}
+// maxGroupMachines is the limit of the API for a group of workers in a topology.
+const maxGroupMachines = 10000
 
-// machineDeploymentName returns a valid name for the MachineDeployment of a class, whose name can have other characters.
-func machineDeploymentName(class string) string {
+// groupName returns a valid name for the workers of a class, whose name can have other characters.
+func groupName(class string) string {
 	name := strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
 			return r
@@ -163,6 +174,10 @@ func (t *tool) buildClassImages(ctx context.Context, m *managementCluster, flags
 		switch template.GetKind() {
 		case "DevMachineTemplate":
 			path = []string{"spec", "template", "spec", "backend", "docker", "customImage"}
+		case "DevMachinePool":
+			path = []string{"spec", "backend", "docker", "customImage"}
+		case "DockerMachinePool":
+			path = []string{"spec", "template", "customImage"}
 		case "DockerMachineTemplate":
 		default:
 			return nil // machines of another provider

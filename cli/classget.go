@@ -43,24 +43,12 @@ func (t *tool) getClasses(ctx context.Context, flags targetFlags, output format)
 	if err != nil {
 		return err
 	}
-	if err := m.checkInstalled(); err != nil {
+	list := &clusterv1.ClusterClassList{}
+	if err := m.listSelected(ctx, flags, list, "ClusterClasses"); err != nil {
 		return err
 	}
-	var where []client.ListOption
-	if !flags.allNamespaces {
-		where = append(where, client.InNamespace(flags.namespace))
-	}
-	list := &clusterv1.ClusterClassList{}
-	if err := m.client.List(ctx, list, where...); err != nil {
-		return fmt.Errorf("list ClusterClasses: %w", err)
-	}
 	if output != formatTable {
-		list.SetGroupVersionKind(clusterv1.GroupVersion.WithKind("ClusterClassList"))
-		for i := range list.Items {
-			list.Items[i].SetGroupVersionKind(clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind))
-			list.Items[i].ManagedFields = nil
-		}
-		return output.print(t.out, list)
+		return t.printList(output, list, clusterv1.ClusterClassKind)
 	}
 	if len(list.Items) == 0 {
 		fmt.Fprintln(t.err, "No classes; apply one, such as examples/class, or see all with: slipway get classes --all-namespaces")
@@ -143,12 +131,12 @@ func (t *tool) describeClass(ctx context.Context, flags targetFlags, name string
 			fmt.Fprintf(t.out, "  %s is %s: %s\n", condition.Type, condition.Status, terminal.EscapeLine(condition.Message))
 		}
 	}
-	if len(class.Spec.Workers.MachineDeployments) > 0 {
-		names := make([]string, len(class.Spec.Workers.MachineDeployments))
-		for i := range class.Spec.Workers.MachineDeployments {
-			names[i] = class.Spec.Workers.MachineDeployments[i].Class
-		}
-		fmt.Fprintf(t.out, "Classes of workers: %s\n", terminal.EscapeLine(strings.Join(names, ", ")))
+	deployments, pools := topology.WorkerClasses(class)
+	if len(deployments) > 0 {
+		fmt.Fprintf(t.out, "Classes of workers: %s\n", terminal.EscapeLine(strings.Join(deployments, ", ")))
+	}
+	if len(pools) > 0 {
+		fmt.Fprintf(t.out, "Classes of pools: %s\n", terminal.EscapeLine(strings.Join(pools, ", ")))
 	}
 	if len(class.Spec.Variables) > 0 {
 		fmt.Fprintln(t.out)

@@ -14,13 +14,14 @@ import (
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/cli/clustertree"
 	"github.com/slipway-project/slipway/cli/terminal"
 	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/credentials"
@@ -64,24 +65,12 @@ func (t *tool) getClusters(ctx context.Context, flags targetFlags, output format
 	if err != nil {
 		return err
 	}
-	if err := m.checkInstalled(); err != nil {
+	list := &clusterv1.ClusterList{}
+	if err := m.listSelected(ctx, flags, list, "Clusters"); err != nil {
 		return err
 	}
-	var where []client.ListOption
-	if !flags.allNamespaces {
-		where = append(where, client.InNamespace(flags.namespace))
-	}
-	list := &clusterv1.ClusterList{}
-	if err := m.client.List(ctx, list, where...); err != nil {
-		return fmt.Errorf("list Clusters: %w", err)
-	}
 	if output != formatTable {
-		list.SetGroupVersionKind(clusterv1.GroupVersion.WithKind("ClusterList"))
-		for i := range list.Items {
-			list.Items[i].SetGroupVersionKind(clustertree.ClusterKind)
-			list.Items[i].ManagedFields = nil
-		}
-		return output.print(t.out, list)
+		return t.printList(output, list, clusterv1.ClusterKind)
 	}
 	if len(list.Items) == 0 {
 		where := "namespace " + flags.namespace
@@ -100,6 +89,34 @@ func (t *tool) getClusters(ctx context.Context, flags targetFlags, output format
 		}
 	}
 	return nil
+}
+
+// listSelected lists the objects in the namespaces that the flags select.
+func (m *managementCluster) listSelected(ctx context.Context, flags targetFlags, list client.ObjectList, kinds string) error {
+	if err := m.checkInstalled(); err != nil {
+		return err
+	}
+	var where []client.ListOption
+	if !flags.allNamespaces {
+		where = append(where, client.InNamespace(flags.namespace))
+	}
+	if err := m.client.List(ctx, list, where...); err != nil {
+		return fmt.Errorf("list %s: %w", kinds, err)
+	}
+	return nil
+}
+
+// printList prints objects of the core group as kubectl does: with their kind, and without managed fields.
+func (t *tool) printList(output format, list client.ObjectList, kind string) error {
+	list.GetObjectKind().SetGroupVersionKind(clusterv1.GroupVersion.WithKind(kind + "List"))
+	if err := meta.EachListItem(list, func(item runtime.Object) error {
+		item.GetObjectKind().SetGroupVersionKind(clusterv1.GroupVersion.WithKind(kind))
+		item.(client.Object).SetManagedFields(nil)
+		return nil
+	}); err != nil {
+		return err
+	}
+	return output.print(t.out, list)
 }
 
 // certificatesHint returns a line about certificates that a user has to renew; empty if there are none.

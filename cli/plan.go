@@ -46,12 +46,13 @@ func (t *tool) planCommand() *cobra.Command {
 		Short: "Show the effects of applying files, without applying them",
 		Long: `Show the effects of applying files: the changed fields, then the machines that would be created and
 deleted, in order and with reasons, and the final state or the problem that prevents it. For a changed
-ClusterClass or one of its templates, it shows the effects on each Cluster of the class instead.
+ClusterClass or one of its templates, and for Clusters that get another class, it shows the effects on
+each Cluster instead.
 
 The management cluster validates the files like "kubectl apply --server-side --dry-run=server". Then the
 controllers run in memory on a copy of its objects, with simulated infrastructure and nodes that always
-start. Nothing is written. Secrets are not read, except kubeconfigs, to connect to workload clusters. The
-plan does not show durations, or the work of infrastructure providers.`,
+start. Nothing is written. Secrets are not read, except kubeconfigs, to connect to workload clusters, and
+stored revisions of classes. The plan does not show durations, or the work of infrastructure providers.`,
 		Example: `  slipway plan -f upgrade.yaml
   slipway plan -f upgrade.yaml --field-manager upgrade --force-conflicts -o json
 
@@ -134,7 +135,7 @@ func (t *tool) forecast(ctx context.Context, m *managementCluster, objects []fil
 	if err != nil {
 		return none, err
 	}
-	if len(classes) > 0 {
+	if _, rebased := simulate.Rebases(question.DryRuns); len(classes)+len(rebased) > 0 {
 		effects, err := simulate.ForecastClasses(ctx, question, classes)
 		return simulate.Forecast{Changes: effects.Changes, Notes: notes, Classes: &effects}, err
 	}

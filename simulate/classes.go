@@ -85,7 +85,8 @@ func ForecastClasses(ctx context.Context, options ForecastOptions, classes []typ
 	if err != nil {
 		return ClassForecast{}, err
 	}
-	return ForecastTopologies(ctx, options, classes, clusters)
+	targets, rebased := Rebases(options.DryRuns)
+	return ForecastTopologies(ctx, options, sortedUnion(classes, targets), sortedUnion(clusters, rebased))
 }
 
 // ForecastTopologies returns the effects of dry runs on some Clusters of some classes.
@@ -207,6 +208,8 @@ func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedNam
 				s.addEffect(&effect, existing[ref], after)
 			}
 		}
+		effect.Workers += s.replacedPoolMachines(existing)
+		effect.Changes = append(effect.Changes, deletions(next.Planned)...)
 	}
 	return effect, nil
 }

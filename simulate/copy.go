@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/credentials"
 	"github.com/slipway-project/slipway/engine"
@@ -73,7 +74,7 @@ const clusterGroup = "cluster.x-k8s.io"
 
 // Copy fills an empty simulator from a management cluster. It writes nothing there and reads no values
 // of Secrets: the copies have the names, labels and owners of the Secrets, and placeholders for their
-// data. (The Workloads of the source read kubeconfigs to connect.)
+// data. (Revisions of classes are read, and the Workloads of the source read kubeconfigs to connect.)
 func (s *Simulator) Copy(ctx context.Context, source Source) (CopyResult, error) {
 	var copied CopyResult
 	if err := s.copyManagementObjects(ctx, source); err != nil {
@@ -160,6 +161,9 @@ func (s *Simulator) copySecrets(ctx context.Context, source Source) error {
 		}
 		for i := range list.Items {
 			item := &list.Items[i]
+			if s.copyRevision(ctx, source, item) {
+				continue
+			}
 			metadata, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&item.ObjectMeta)
 			if err != nil {
 				return fmt.Errorf("read the metadata of Secret %s: %w", item.Name, err)
@@ -177,4 +181,18 @@ func (s *Simulator) copySecrets(ctx context.Context, source Source) error {
 		}
 	}
 	return nil
+}
+
+// copyRevision copies a Secret if it is a readable revision of a ClusterClass. Clusters that wait for a change follow one.
+func (s *Simulator) copyRevision(ctx context.Context, source Source, secret client.Object) bool {
+	if len(engine.OwnerKeys(secret, schema.GroupKind{Group: clusterGroup, Kind: clusterv1.ClusterClassKind})) == 0 {
+		return false
+	}
+	object := &unstructured.Unstructured{}
+	object.SetGroupVersionKind(secretKind)
+	if source.Reader.Get(ctx, client.ObjectKeyFromObject(secret), object) != nil {
+		return false
+	}
+	s.Store.Load(object)
+	return true
 }

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+)
+
+func classWithWorkers(deployments, pools []string) *clusterv1.ClusterClass {
+	class := &clusterv1.ClusterClass{ObjectMeta: metav1.ObjectMeta{Name: "small"}}
+	for _, name := range deployments {
+		class.Spec.Workers.MachineDeployments = append(class.Spec.Workers.MachineDeployments, clusterv1.MachineDeploymentClass{Class: name})
+	}
+	for _, name := range pools {
+		class.Spec.Workers.MachinePools = append(class.Spec.Workers.MachinePools, clusterv1.MachinePoolClass{Class: name})
+	}
+	return class
+}
+
+func checkWorkersTopology(t *testing.T, workers clusterv1.WorkersTopology, err error, want string) {
+	t.Helper()
+	got, _ := json.Marshal(workers)
+	if err != nil {
+		got = []byte(err.Error())
+	}
+	if !strings.Contains(string(got), want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestWorkersOfClass(t *testing.T) {
+	one, two := []string{"a"}, []string{"a", "b"}
+	for _, test := range []struct {
+		deployments, pools []string
+		flags              classFlags
+		want               string
+	}{
+		{one, one, classFlags{}, `{"machineDeployments":[{"class":"a","name":"a","replicas":2}]}`},
+		{nil, one, classFlags{}, `{"machinePools":[{"class":"a","name":"a","replicas":2}]}`},
+		{one, two, classFlags{pools: map[string]int{"b": 3}}, `{"machinePools":[{"class":"b","name":"b","replicas":3}]}`},
+		{two, nil, classFlags{}, "--workers a=1,b=1"},
+		{nil, nil, classFlags{}, "describes no workers"},
+		{one, nil, classFlags{workers: map[string]int{"a": 30000}}, "from 0 to 10000"},
+	} {
+		workers, err := workersOfClass(&clusterSpec{Workers: 2}, classWithWorkers(test.deployments, test.pools), test.flags)
+		checkWorkersTopology(t, workers, err, test.want)
+	}
+}
+
+func TestWorkersAdoption(t *testing.T) {
+	deployments := []clusterv1.MachineDeployment{{
+		ObjectMeta: metav1.ObjectMeta{Name: "demo-gpu", Annotations: map[string]string{clusterv1.AutoscalerMaxSizeAnnotation: "5"}},
+		Spec:       clusterv1.MachineDeploymentSpec{Replicas: new(int32(2))},
+	}}
+	pools := []clusterv1.MachinePool{
+		{ObjectMeta: metav1.ObjectMeta{Name: "demo-spot"}, Spec: clusterv1.MachinePoolSpec{ClusterName: "demo", Replicas: new(int32(3))}},
+		{ObjectMeta: metav1.ObjectMeta{Name: "other"}, Spec: clusterv1.MachinePoolSpec{ClusterName: "other"}},
+	}
+	for want, chosen := range map[string]map[string]string{
+		`{"machineDeployments":[{"class":"b","name":"gpu"}],"machinePools":[{"class":"p","name":"spot","replicas":3}]}`: {"demo-gpu": "b"},
+
+		"--worker-class demo-gpu=CLASS": nil,
+		"or MachinePool other":          {"demo-gpu": "b", "other": "p"},
+	} {
+		adoption := workersAdoption{cluster: "demo", class: classWithWorkers([]string{"a", "b"}, []string{"p"}), chosen: chosen}
+		workers, err := adoption.addAll(deployments, pools)
+		checkWorkersTopology(t, workers, err, want)
+	}
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package simulate
+
+import (
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/engine"
+	"github.com/slipway-project/slipway/plan"
+)
+
+// replacedPoolMachines counts the machines of the pools that a step has changed, from the earlier states of the written objects.
+// The provider decides whether a changed infrastructure pool needs new hosts; the forecast assumes that it does.
+func (s *Simulator) replacedPoolMachines(written map[plan.Ref]*unstructured.Unstructured) int32 {
+	kind := schema.GroupKind{Group: clusterGroup, Kind: clusterv1.MachinePoolKind}
+	pools := map[client.ObjectKey]bool{}
+	for ref, before := range written {
+		key := client.ObjectKey{Namespace: ref.Namespace, Name: ref.Name}
+		after := s.Store.Find(ref.GroupKind(), key)
+		if before == nil || after == nil {
+			continue
+		}
+		differs := func(prefix string) bool {
+			return slices.ContainsFunc(Diff(before, after).Fields, func(change FieldChange) bool { return strings.HasPrefix(change.Path, prefix) })
+		}
+		if ref.GroupKind() == kind && (differs("spec.template.spec.version") || differs("spec.template.spec.bootstrap")) {
+			pools[key] = true
+		} else if owners := engine.OwnerKeys(after, kind); len(owners) > 0 && differs("spec") {
+			pools[owners[0]] = true
+		}
+	}
+	total := int32(0)
+	for key := range pools {
+		if pool := s.Store.Find(kind, key); pool != nil {
+			replicas, _, _ := unstructured.NestedInt64(pool.Object, "status", "replicas")
+			total += int32(replicas)
+		}
+	}
+	return total
+}
+
+// deletions describes the deleted workers and health checks. Unused templates are of no interest.
+func deletions(actions []plan.Action) []string {
+	var texts []string
+	for _, action := range actions {
+		if deletion, ok := action.(plan.Delete); ok && deletion.Ref.Group == clusterGroup {
+			texts = append(texts, "deletes a "+deletion.Ref.Kind)
+		}
+	}
+	return texts
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package simulate
+
+import (
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/slipway-project/slipway/controllers/clustertopology"
+	"github.com/slipway-project/slipway/topology"
+)
+
+var classGroupKind = schema.GroupKind{Group: clusterGroup, Kind: "ClusterClass"}
+
+// A group that replaces the others together with an upgrade gets its machines once, and the others stay until it exists.
+func TestGroupAddedWithUpgrade(t *testing.T) {
+	s := topologySimulator(t)
+	cluster := s.Store.Find(clusterGroupKind, client.ObjectKey{Namespace: "default", Name: "one"})
+	s.Store.MustModify(cluster, "", func(content map[string]any) {
+		set("v1.37.4", "spec", "topology", "version")(content)
+		set([]any{map[string]any{"class": "worker", "name": "c"}}, "spec", "topology", "workers", "machineDeployments")(content)
+	})
+	for rounds, created := 0, false; !created; rounds++ {
+		if err := s.round(t.Context()); err != nil || rounds > 1000 {
+			t.Fatalf("round %d: %v", rounds, err)
+		}
+		s.now = s.now.Add(defaultRoundDuration)
+		deployments := s.Store.All(schema.GroupKind{Group: clusterGroup, Kind: "MachineDeployment"})
+		for _, deployment := range deployments {
+			if topology.GroupOf(deployment).Name != "c" {
+				continue
+			}
+			created = true
+			if version, _, _ := unstructured.NestedString(deployment.Object, "spec", "template", "spec", "version"); version != "v1.37.4" {
+				t.Errorf("the new group starts with %s", version)
+			}
+		}
+		if !created && len(deployments) != 2 {
+			t.Fatal("a group was deleted before its successor existed")
+		}
+	}
+	s.run(t)
+	for _, template := range s.Store.All(schema.GroupKind{Group: "bootstrap.cluster.x-k8s.io", Kind: "KubeadmConfigTemplate"}) {
+		if name := topology.GroupOf(template).Name; name == "a" || name == "b" {
+			t.Errorf("template %s of a removed group remains", template.GetName())
+		}
+	}
+}
+
+// addPoolOfClass adds a MachinePool of four machines with the image in the variable of the class.
+func (s *Simulator) addPoolOfClass(t *testing.T) {
+	t.Helper()
+	parse := func(text string) (fields map[string]any) {
+		if err := yaml.Unmarshal([]byte(text), &fields); err != nil {
+			t.Fatal(err)
+		}
+		return fields
+	}
+	const kind = "apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: DockerMachinePoolTemplate"
+	if err := s.Apply(&unstructured.Unstructured{Object: parse("{" + kind + ", metadata: {name: small, namespace: classes}, spec: {template: {spec: {}}}}")}, "kubectl", false); err != nil {
+		t.Fatal(err)
+	}
+	s.edit(t, "ClusterClass", "classes", "small", func(spec map[string]any) {
+		set([]any{parse(`{class: pool, failureDomains: [a], infrastructure: {templateRef: {` + kind + `, name: small}},
+  bootstrap: {templateRef: {apiVersion: bootstrap.cluster.x-k8s.io/v1beta2, kind: KubeadmConfigTemplate, name: small}}}`)}, "workers", "machinePools")(spec)
+		spec["patches"] = append(spec["patches"].([]any), parse(`{name: pool, definitions: [{selector: {`+kind+`, matchResources: {machinePoolClass: {names: [pool]}}},
+  jsonPatches: [{op: add, path: /spec/template/spec/template/customImage, valueFrom: {variable: image}}]}]}`))
+	})
+	s.edit(t, "Cluster", "default", "one", set([]any{map[string]any{"class": "pool", "name": "p", "replicas": int64(4)}}, "topology", "workers", "machinePools"))
+}
+
+// TestForecastRebase previews another class for a Cluster with MachineDeployments and a MachinePool.
+func TestForecastRebase(t *testing.T) {
+	s := topologySimulator(t)
+	s.addPoolOfClass(t)
+	s.Store.MustModify(s.Store.All(schema.GroupKind{Group: clusterGroup, Kind: "MachinePool"})[0], "status", set(int64(4), "status", "replicas"))
+	class := s.Store.Find(classGroupKind, client.ObjectKey{Namespace: "classes", Name: "small"}).DeepCopy()
+	class.Object["metadata"] = map[string]any{"namespace": "classes", "name": "large"}
+	setDefaultImage("other")(class.Object)
+	before := s.Store.Find(clusterGroupKind, client.ObjectKey{Namespace: "default", Name: "one"})
+	after := before.DeepCopy()
+	set("large", "spec", "topology", "classRef", "name")(after.Object)
+	options := forecastOptions(t, s, nil)
+	options.Controllers = append(options.Controllers, newController(clustertopology.Controller()))
+	options.DryRuns = []DryRunResult{{After: class}, {Before: before, After: after}}
+	forecast, err := ForecastClasses(t.Context(), options, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	golden(t, "rebase", forecast.Text())
+}
