@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"fmt"
 	"maps"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/topology"
 )
 
 // classManifests describe the same cluster as the other manifests, by a ClusterClass.
@@ -47,6 +49,12 @@ spec:
         kind: DockerMachineTemplate
         matchResources: {machineDeploymentClass: {names: [worker]}}
       jsonPatches: [{op: add, path: /spec/template/spec/customImage, valueFrom: {variable: image}}]
+    - selector:
+        apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
+        kind: KubeadmConfigTemplate
+        matchResources: {machineDeploymentClass: {names: [worker]}}
+      jsonPatches:
+      - {op: add, path: /spec/template/spec/preKubeadmCommands, valueFrom: {template: "[echo {{ .builtin.machineDeployment.infrastructureRef.name }}]"}}
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
 kind: DockerClusterTemplate
@@ -93,7 +101,10 @@ spec:
 
 const className = "class"
 
-var classKind = clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind)
+var (
+	classKind          = clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind)
+	configTemplateKind = kubeadmConfigKind.GroupVersion().WithKind("KubeadmConfigTemplate")
+)
 
 // classActions are changes of a cluster by its class. Only scenarios contain them.
 var classActions = map[string]stepType{
@@ -101,13 +112,57 @@ var classActions = map[string]stepType{
 		sim.setField(clusterKind, clusterName, newVersion, "spec", "topology", "version")
 	}},
 	"the user changes a variable of the topology": {do: func(sim *simulation, step Step) {
-		value := map[string]any{"name": "image", "value": []string{"a", "b"}[step.Choice%2]}
-		sim.setField(clusterKind, clusterName, []any{value}, "spec", "topology", "variables")
+		sim.setImageVariable([]string{"a", "b"}[step.Choice%2])
+	}},
+	"the user sets an invalid variable and removes it": {maxDuration: 5 * time.Minute, do: func(sim *simulation, step Step) {
+		sim.during(step, func() { sim.setImageVariable(int64(5)) }, func() { sim.removeField(clusterKind, clusterName, "spec", "topology", "variables") })
+	}},
+	"the user deletes the variables of the class and restores them": {maxDuration: 5 * time.Minute, do: func(sim *simulation, step Step) {
+		if class := sim.find(classKind, className); class != nil {
+			variables, _, _ := unstructured.NestedSlice(class.Object, "spec", "variables")
+			sim.during(step, func() { sim.removeField(classKind, className, "spec", "variables") }, func() { sim.setField(classKind, className, variables, "spec", "variables") })
+		}
+	}},
+	"the user deletes the class by force and restores it": {maxDuration: 5 * time.Minute, do: func(sim *simulation, step Step) {
+		if class := sim.find(classKind, className); class != nil {
+			sim.removeField(classKind, className, "metadata", "finalizers")
+			sim.deleteIfExists(classKind, className)
+			sim.after(step.Duration, func() { sim.recreate(class, "spec") })
+		}
+	}},
+	"the user edits a template of the class": {do: func(sim *simulation, _ Step) {
+		sim.setField(configTemplateKind, className, []any{"true"}, "spec", "template", "spec", "postKubeadmCommands")
+	}},
+	"the user deletes the templates that the class created": {do: func(sim *simulation, _ Step) {
+		for _, template := range sim.createdTemplates() {
+			sim.deleteObject(template)
+		}
+	}},
+	"the process dies between two templates, and the user takes the change back": {do: func(sim *simulation, _ Step) {
+		sim.setImageVariable("never-used")
+		sim.onTemplateCreated = func() {
+			sim.onTemplateCreated = nil
+			sim.actor.process.kill(" between two templates")
+			sim.after(0, func() { sim.setImageVariable("a") })
+		}
+	}},
+	"the user changes the control planes of the class": {do: func(sim *simulation, step Step) {
+		sim.setControlPlanePatch(fmt.Sprintf("[echo %d]", step.Choice))
+	}},
+	"the user breaks a patch for one cluster and takes it back": {maxDuration: 20 * time.Minute, do: func(sim *simulation, step Step) {
+		sim.during(step, func() {
+			sim.setControlPlanePatch(`{{ if eq .builtin.cluster.name "hosted-0" }}{{ fail "broken" }}{{ end }}[echo changed]`)
+		}, func() { sim.setControlPlanePatch("") })
+	}},
+	"the user takes the change of the class back": {do: func(sim *simulation, _ Step) { sim.setControlPlanePatch("") }},
+	"the user replaces the class without its recorded revisions": {do: func(sim *simulation, _ Step) {
+		sim.removeField(classKind, className, "metadata", "annotations", topology.RecordedRevisionsAnnotation)
 	}},
 	"the user changes labels in the class": {maxDuration: 10 * time.Minute, do: func(sim *simulation, step Step) {
 		before := sim.machineUIDs()
 		sim.during(step, func() {
 			sim.setField(classKind, className, map[string]any{"changed": "yes"}, "spec", "controlPlane", "metadata", "labels")
+			sim.setField(templateKind, className, map[string]any{"changed": "yes"}, "spec", "template", "metadata", "labels")
 		}, func() {
 			if after := sim.machineUIDs(); !maps.Equal(before, after) {
 				sim.reportViolation(invariantMetadataReplacesNothing, "%d Machines before, %d after, and not the same ones", len(before), len(after))
@@ -128,6 +183,26 @@ var classActions = map[string]stepType{
 	}},
 }
 
+func (sim *simulation) setImageVariable(value any) {
+	sim.setField(clusterKind, clusterName, []any{map[string]any{"name": "image", "value": value}}, "spec", "topology", "variables")
+}
+
+// setControlPlanePatch sets the commands of all control planes by a template. Without one, it restores the original class.
+func (sim *simulation) setControlPlanePatch(template string) {
+	sim.edit(classKind, className, func(class *unstructured.Unstructured) {
+		patches, _, _ := unstructured.NestedSlice(class.Object, "spec", "patches")
+		if patches = patches[:1]; template != "" {
+			patches = append(patches, map[string]any{"name": "commands", "definitions": []any{map[string]any{
+				"selector": map[string]any{
+					"apiVersion": controlPlaneKind.GroupVersion().String(), "kind": controlPlaneKind.Kind + "Template", "matchResources": map[string]any{"controlPlane": true},
+				},
+				"jsonPatches": []any{map[string]any{"op": "add", "path": "/spec/template/spec/kubeadmConfigSpec/preKubeadmCommands", "valueFrom": map[string]any{"template": template}}},
+			}}})
+		}
+		_ = unstructured.SetNestedSlice(class.Object, patches, "spec", "patches")
+	})
+}
+
 func (sim *simulation) machineUIDs() map[types.UID]bool {
 	uids := map[types.UID]bool{}
 	for _, machine := range sim.store.All(machineKind.GroupKind()) {
@@ -138,7 +213,7 @@ func (sim *simulation) machineUIDs() map[types.UID]bool {
 
 // unmetClassGoals lists the differences between the topology and the objects of the cluster.
 func (sim *simulation) unmetClassGoals(cluster, deployment *unstructured.Unstructured) []string {
-	var problems []string
+	problems := sim.unmetFleetGoals()
 	if status, message := condition(cluster, clusterv1.TopologyReconciledCondition); status != "True" {
 		problems = append(problems, "the topology is not reconciled: "+message)
 	}

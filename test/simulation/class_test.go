@@ -13,10 +13,10 @@ func TestClassScenarios(t *testing.T) {
 	r := testRunner(t)
 	for _, name := range slices.Sorted(maps.Keys(scenarios)) {
 		one := scenarios[name]
-		if !one.start.ofClass {
+		if !one.start.ofClass || one.start.inFleet { // fleets take longer, and make sim has them
 			continue
 		}
-		for seed := range uint64(3) {
+		for _, seed := range []uint64{0, 2} { // TestScenarios has seed 1
 			result, err := r.run(seed, one.start, one.steps, false)
 			if err != nil {
 				t.Fatalf("%s: %v", name, err)

@@ -130,6 +130,8 @@ type initialCluster struct {
 	createdInRun           bool
 	// ofClass is true for a cluster of a ClusterClass, which has the same names.
 	ofClass bool
+	// inFleet adds other Clusters of the class, and limits its changes to waves.
+	inFleet bool
 }
 
 func (start initialCluster) String() string {
@@ -149,6 +151,9 @@ func (sim *simulation) applyManifests(start initialCluster) {
 		if _, err := sim.store.ApplyObject(object, "user", true, ""); err != nil {
 			panic(fmt.Sprintf("the manifests of the simulation: %v", err))
 		}
+	}
+	if start.inFleet {
+		sim.applyFleet()
 	}
 }
 

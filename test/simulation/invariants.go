@@ -63,6 +63,8 @@ const (
 	invariantNoIdleWrites             = "settled clusters cause no writes"
 	invariantWakeup                   = "a change triggers every affected controller"
 	invariantMetadataReplacesNothing  = "changed labels of a class replace no machine"
+	invariantWaveSize                 = "a wave never exceeds its size"
+	invariantNoOrphans                = "a class leaves no orphans"
 )
 
 // maxReconciles limits the reconciles of all controllers in one run.
@@ -120,11 +122,13 @@ func (inv *invariants) checkWrite(before, after *unstructured.Unstructured) {
 	if after == nil {
 		object = before
 	}
-	if object.GetNamespace() != actor.key.Namespace || strings.HasPrefix(object.GetName(), "decoy") {
+	followsClass := actor.kind == classKind.Kind && object.GetKind() == clusterKind.Kind
+	if object.GetNamespace() != actor.key.Namespace && !followsClass || strings.HasPrefix(object.GetName(), "decoy") {
 		inv.sim.reportViolation(invariantForeignObjects, "%s writes %s/%s", actor, object.GetNamespace(), kindAndName(object))
 	}
 	inv.checkAuthority(before, after)
 	inv.checkFinalizers(before, after)
+	inv.checkWave(before, after)
 	if after != nil {
 		inv.checkStatus(before, after)
 	}

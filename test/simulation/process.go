@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/apistore"
 	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/etcd"
+	"github.com/slipway-project/slipway/simulate"
 )
 
 // process runs all controllers with its own caches.
@@ -72,11 +73,7 @@ func (sim *simulation) startProcess() *process {
 		Now: p.localNow, Workloads: workloads{p}, Operators: map[string]engine.Operator{etcd.System: etcdOperator{p}}, Governor: governor, OmitText: true,
 		EventRecorder: &secretScanner{sim: sim}, Log: &secretScanner{sim: sim},
 	}
-	controllers := sim.runner.options.Controllers(sim.nextVersion)
-	if sim.ofClass { // the other runs stay as they are without these controllers
-		controllers = append(controllers, sim.runner.options.ClassControllers(sim.nextVersion)...)
-	}
-	for i, controller := range controllers {
+	for i, controller := range sim.controllers(sim.nextVersion) {
 		stepper := controller(bench)
 		p.steppers = append(p.steppers, stepper)
 		for _, object := range sim.store.All(stepper.Kind().GroupKind()) {
@@ -92,6 +89,14 @@ func (sim *simulation) startProcess() *process {
 		}
 	})
 	return p
+}
+
+func (sim *simulation) controllers(next bool) []simulate.Controller {
+	controllers := sim.runner.options.Controllers(next)
+	if sim.ofClass { // the other runs stay as they are without these controllers
+		controllers = append(controllers, sim.runner.options.ClassControllers(next)...)
+	}
+	return controllers
 }
 
 func (p *process) localNow() time.Time { return p.sim.now.Add(p.clockSkew) }
@@ -215,7 +220,7 @@ func (p *process) deliver(happened engine.WorkloadEvent) {
 // enqueue schedules a reconcile of an object, unless one is due earlier.
 func (p *process) enqueue(stepper int, key types.NamespacedName, pause time.Duration) {
 	at, t := p.sim.now.Add(pause), workItem{stepper, key}
-	if due, queued := p.queue[t]; queued && !due.After(at) {
+	if due, queued := p.queue[t]; queued && !due.After(at) || !isReconciled(p.steppers[stepper].Name(), key.Namespace) {
 		return
 	}
 	p.queue[t] = at

@@ -81,6 +81,9 @@ func (r *Runner) run(seed uint64, start initialCluster, steps []Step, withLog bo
 		sim.runUntil(end)
 		sim.upgradeWorkers()
 		sim.checkConvergence(convergenceTimeout)
+		if start.ofClass {
+			sim.invariants.checkNoOrphans()
+		}
 		if withLog { // as slow as a part of the run
 			if altered := sim.store.FindMutated(); altered != "" {
 				sim.reportViolation(invariantCacheUnmodified, "%s was modified in a cache", altered)
@@ -127,7 +130,7 @@ func (r *Runner) shrink(found Result, start initialCluster) (Result, error) {
 // now. Otherwise the first run of each kind creates its cluster. Mutation tests call it before they
 // activate a mutant.
 func (r *Runner) PrepareClusters() error {
-	for _, s := range []initialCluster{small, large, ofClass} {
+	for _, s := range []initialCluster{small, large, ofClass, inFleet} {
 		if _, err := r.prepare(0, s); err != nil {
 			return err
 		}

@@ -19,6 +19,8 @@ var (
 	small = initialCluster{controlPlanes: 1, workers: 2}
 	// ofClass is a cluster of a ClusterClass.
 	ofClass = initialCluster{controlPlanes: 3, workers: 2, ofClass: true}
+	// inFleet is one of six clusters of a class that changes two at a time.
+	inFleet = initialCluster{controlPlanes: 1, workers: 1, ofClass: true, inFleet: true}
 )
 
 func at(seconds int, what string, lasts time.Duration, which int) Step {
@@ -189,6 +191,25 @@ var scenarios = map[string]scenario{
 		at(5, "the user changes labels in the class", 3*time.Minute, 0), at(20, "the process dies during a write and restarts", 0, 1),
 		at(200, "the user deletes a template of the class and creates it again", time.Minute, 0), at(210, "the user upgrades the topology", 0, 0),
 		at(230, "another manager changes the workers beside the class", 0, 0),
+	}},
+	// An upgrade continues when its class is valid again.
+	"mistakes in a class during an upgrade": {drawSeed: 0x7c41e9a05d3b68f2, start: ofClass, steps: []Step{
+		at(5, "the user upgrades the topology", 0, 0), at(20, "the user deletes the class by force and restores it", 40*time.Second, 0),
+		at(70, "the user deletes the variables of the class and restores them", 30*time.Second, 0), at(110, "the user edits a template of the class", 0, 0),
+		at(120, "the user sets an invalid variable and removes it", time.Minute, 0), at(150, "the user deletes the templates that the class created", 0, 0),
+	}},
+	// Nothing ever referred to the first template, so it was never deleted.
+	"a crash between two templates": {drawSeed: 0xe6093fb8a27c514d, start: ofClass, steps: []Step{
+		at(10, "the process dies between two templates, and the user takes the change back", 0, 0),
+	}},
+	// Clusters that returned to their last complete revision left their wave at once. A lost record of revisions changed all clusters.
+	"waves with restarts, taken back": {drawSeed: 0x4b8d27c1f39e60a5, start: inFleet, steps: []Step{
+		at(5, "the user changes the control planes of the class", 0, 1), at(5, "the process dies during a write and restarts", 0, 4),
+		at(30, "the user replaces the class without its recorded revisions", 0, 0), at(50, "the caches are stale because all watches break", 20*time.Second, 0),
+		at(170, "the user takes the change of the class back", 0, 0),
+	}},
+	"a patch that fails for one cluster of many": {drawSeed: 0x92f5c03e6ab1d748, start: inFleet, steps: []Step{
+		at(5, "the user breaks a patch for one cluster and takes it back", 6*time.Minute, 0), at(40, "the process dies during a write and restarts", 0, 1),
 	}},
 	"creation of a cluster by class": {drawSeed: 0xc7b418e62f5da093, start: initialCluster{controlPlanes: 3, workers: 1, createdInRun: true, ofClass: true}, steps: []Step{
 		at(1, "the process dies during a write and restarts", 0, 1), at(20, "the process dies during a write and restarts", 0, 3),

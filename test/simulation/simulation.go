@@ -38,6 +38,8 @@ type simulation struct {
 	invariants  *invariants
 	// ofClass is true if the cluster follows a ClusterClass.
 	ofClass bool
+	// onTemplateCreated is called when a process creates a template; may be nil.
+	onTemplateCreated func()
 	// actor is the current writer; zero for users and the simulated environment.
 	actor actor
 	// interleaved is positive while other events run in the middle of a reconcile.
@@ -182,6 +184,7 @@ func (sim *simulation) onChange(before, after *unstructured.Unstructured) {
 		sim.scheduleGarbageCollection()
 	}
 	sim.cloud.onChange(kind, key)
+	sim.onClassChange(before, after)
 	sim.invariants.checkWrite(before, after)
 }
 

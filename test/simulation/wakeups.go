@@ -99,12 +99,14 @@ func (sim *simulation) newWakeupChecker(selected func(what string) bool) (*wakeu
 		Scheme: sim.runner.options.Scheme, Cache: c.cacheReads, APIReader: c.apiReads, Now: p.localNow,
 		Workloads: recordingWorkloads{workloads{p}, c.workloadReads}, OmitText: true,
 	}
-	for _, controller := range sim.runner.options.Controllers(false) {
+	for _, controller := range sim.controllers(false) {
 		p.steppers = append(p.steppers, controller(options))
 	}
 	for i, stepper := range p.steppers {
 		for _, object := range p.cache.All(stepper.Kind().GroupKind()) {
-			c.baselines = append(c.baselines, &baseline{workItem: workItem{i, client.ObjectKeyFromObject(object)}})
+			if object.GetNamespace() != fleetNamespace {
+				c.baselines = append(c.baselines, &baseline{workItem: workItem{i, client.ObjectKeyFromObject(object)}})
+			}
 		}
 	}
 	// The first round starts the watches of provider kinds. The second one counts.

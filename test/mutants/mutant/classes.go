@@ -5,17 +5,31 @@ package mutant
 // classMutants are defects of clusters with a ClusterClass.
 var classMutants = []Mutant{
 	{
-		Name: "class-always-rotates", Invariant: "changed labels of a class replace no machine", Step: "changes labels in the class", Scenario: "a class that is edited, deleted and restored",
-		Description: "each computation of a class makes another template of machines",
-		File:        "topology/names.go",
-		Old:         "return !plan.NeedsApply(existing, same, FieldManager, \"\")",
-		New:         "return existing == same",
+		Name: "class-labels-rotate", Invariant: "changed labels of a class replace no machine", Step: "changes labels in the class", Scenario: "a class that is edited, deleted and restored",
+		Description: "changed labels in a template make another template of machines",
+		File:        "topology/compare.go",
+		Old:         `path := []string{"spec", "template", "metadata"}`,
+		New:         `path := []string{"spec", "metadata"}`,
 	},
 	{
 		Name: "class-never-updates", Invariant: "the clusters converge", Step: "upgrades the topology", Scenario: "restarts during an upgrade by class",
 		Description: "existing objects do not follow their class",
 		File:        "controllers/clustertopology/plan.go",
-		Old:         "if plan.ObjectNeedsApply(wanted.GroupVersionKind(), existing, wanted, topology.FieldManager, \"\") {",
+		Old:         "if topology.NeedsApply(existing, wanted) {",
 		New:         "if existing.GetName() == \"\" {",
+	},
+	{
+		Name: "class-waves-overlap", Invariant: "a wave never exceeds its size", Step: "changes the control planes of the class", Scenario: "waves with restarts, taken back",
+		Description: "a wave starts before the last cluster of the previous one is complete",
+		File:        "controllers/clusterclass/plan_revisions.go",
+		Old:         "case len(p.changing)+unfinished == 0:",
+		New:         "case len(p.changing)+unfinished <= 1:",
+	},
+	{
+		Name: "class-keeps-templates", Invariant: "a class leaves no orphans", Step: "dies between two templates", Scenario: "a crash between two templates",
+		Description: "unused templates of workers are kept",
+		File:        "controllers/clustertopology/plan_workers.go",
+		Old:         "case slices.Contains(c.UsedTemplates, template.GetName()):",
+		New:         "case len(c.UsedTemplates) > 0:",
 	},
 }

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/topology"
+)
+
+// isChanging reports whether a control plane has not completed its last change.
+func isChanging(controlPlane *unstructured.Unstructured) bool {
+	status := statusOf(controlPlane)
+	replicas, _, _ := unstructured.NestedInt64(controlPlane.Object, "spec", "replicas")
+	return status["observedGeneration"] != controlPlane.GetGeneration() || status["replicas"] != replicas || status["upToDateReplicas"] != replicas
+}
+
+// checkWave counts the clusters that are changing or have failed when another one starts. It uses their control planes, not the
+// revisions that the controllers record.
+func (inv *invariants) checkWave(before, after *unstructured.Unstructured) {
+	if before == nil || after == nil || after.GetKind() != controlPlaneKind.Kind || before.GetGeneration() == after.GetGeneration() {
+		return
+	}
+	var changing []string
+	for _, controlPlane := range inv.sim.store.All(controlPlaneKind.GroupKind()) {
+		key := types.NamespacedName{Namespace: controlPlane.GetNamespace(), Name: controlPlane.GetLabels()[clusterv1.ClusterNameLabel]}
+		cluster := inv.sim.store.Find(clusterKind.GroupKind(), key)
+		if cluster == nil {
+			continue
+		}
+		if status, _ := condition(cluster, clusterv1.TopologyReconciledCondition); status == "False" || isChanging(controlPlane) {
+			changing = append(changing, key.Name)
+		}
+	}
+	if len(changing) > waveSize {
+		inv.sim.reportViolation(invariantWaveSize, "clusters %v change at the same time, and the class allows %d", changing, waveSize)
+	}
+}
+
+// createdTemplates returns the templates of machines that are not the user's.
+func (sim *simulation) createdTemplates() []*unstructured.Unstructured {
+	all := slices.Concat(sim.store.All(templateKind.GroupKind()), sim.store.All(configTemplateKind.GroupKind()))
+	return slices.DeleteFunc(all, func(template *unstructured.Unstructured) bool { return template.GetName() == className })
+}
+
+// checkNoOrphans checks that settled clusters refer to each template and each revision that the controllers have created.
+func (inv *invariants) checkNoOrphans() {
+	sim := inv.sim
+	used := map[string]bool{}
+	for _, kind := range []schema.GroupVersionKind{controlPlaneKind, deploymentKind, clusterv1.GroupVersion.WithKind(clusterv1.MachineSetKind)} {
+		for _, object := range sim.store.All(kind.GroupKind()) {
+			eachString(object.Object["spec"], func(text string) { used[text] = true })
+		}
+	}
+	for _, cluster := range sim.store.All(clusterKind.GroupKind()) {
+		used[cluster.GetAnnotations()[topology.RevisionAnnotation]] = true
+	}
+	created := sim.createdTemplates()
+	for _, secret := range sim.store.All(secretKind.GroupKind()) {
+		if strings.HasPrefix(secret.GetName(), className+"-") {
+			created = append(created, secret)
+		}
+	}
+	for _, object := range created {
+		if !used[object.GetName()] {
+			sim.reportViolation(invariantNoOrphans, "nothing refers to %s", kindAndName(object))
+		}
+	}
+}
