@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/providers/docker/policy"
 	"github.com/slipway-project/slipway/shards"
 	"github.com/slipway-project/slipway/standalone"
+	"github.com/slipway-project/slipway/topology/admission"
 )
 
 const (
@@ -86,7 +87,7 @@ func rbacObjects() ([]client.Object, error) {
 		rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{engineRecordName}, Verbs: []string{"get", "update", "delete"}},
 		rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{policy.ConfigMapName}, Verbs: []string{"get"}},
 	)...)
-	return slices.Concat(objects, writePolicyObjects(), policy.Objects(controllerUsers())), nil
+	return slices.Concat(objects, writePolicyObjects(), policy.Objects(controllerUsers()), admission.Objects()), nil
 }
 
 // roleBindings gives the controllers their rights in these namespaces; without any, in all. Both roles are bound, because

@@ -94,6 +94,7 @@ func TestRightsInOneNamespace(t *testing.T) {
 	if text := running.readOutput(); !strings.Contains(text, "have rights in namespace late now") {
 		t.Errorf("the process ended without naming the namespace:\n%s", text)
 	}
+	t.Run("ClassPolicy", func(t *testing.T) { testClassPolicy(t, server.AdminConfig()) }) // last, because it waits for the server
 }
 
 func newTestClient(t *testing.T, config *rest.Config) client.Client {

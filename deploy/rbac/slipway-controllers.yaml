@@ -214,6 +214,7 @@ rules:
   resources:
   - machinepools
   verbs:
+  - create
   - delete
   - get
   - list
@@ -823,3 +824,423 @@ spec:
   policyName: slipway-docker-policy-lists
   validationActions:
   - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-topology-version
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: has(object.spec.topology) && object.spec.topology.version != oldObject.spec.?topology.?version.orValue("")
+      && !has(object.metadata.deletionTimestamp) && !dyn(object.spec).?paused.orValue(false)
+      && !object.metadata.?annotations[?"cluster.x-k8s.io/paused"].hasValue()
+    name: changed
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - v1beta2
+      operations:
+      - UPDATE
+      resources:
+      - clusters
+  validations:
+  - expression: size(variables.unreachable) == 0
+    message: the control plane cannot reach spec.topology.version
+    messageExpression: 'string([variables.unreachable[0]].map(x, "spec.topology.version
+      is " + variables.version + ", but the control plane has " + x + ", and Kubernetes
+      cannot be downgraded or change its major version: set " + x + " or a later release")[0])'
+  variables:
+  - expression: string(object.spec.topology.version)
+    name: version
+  - expression: 'oldObject == null || oldObject.spec.?topology.?version.orValue("")
+      == variables.version ? [] : oldObject.?status.?controlPlane.?versions.orValue([]).map(v,
+      string(v.version))'
+    name: running
+  - expression: 'variables.running.all(r, semver(variables.version, true).isLessThan(semver(r,
+      true)) || semver(variables.version, true).major() != semver(r, true).major())
+      ? variables.running : []'
+    name: unreachable
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-topology-version
+spec:
+  policyName: slipway-topology-version
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-class-kinds
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: object.metadata.generation != oldObject.metadata.generation && !has(object.metadata.deletionTimestamp)
+      && !dyn(object.spec).?paused.orValue(false) && !object.metadata.?annotations[?"cluster.x-k8s.io/paused"].hasValue()
+    name: changed
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - v1beta2
+      operations:
+      - UPDATE
+      resources:
+      - clusterclasses
+  validations:
+  - expression: size(variables.lost) == 0
+    message: Clusters of this class use other kinds
+    messageExpression: 'string([variables.lost[0]].map(x, "Clusters of this class
+      have a " + variables.before[x] + ", which cannot become a " + variables.after[x]
+      + ": create another ClusterClass for new Clusters")[0])'
+  variables:
+  - expression: oldObject.metadata.?annotations[?"slipway.dev/kinds-in-use"].orValue("").split(",")
+    name: used
+  - expression: '[dyn(oldObject.spec.infrastructure), dyn(oldObject.spec.controlPlane)].map(p,
+      (p.templateRef.kind + ".").replace("Template.", ".") + p.templateRef.apiVersion.split("/")[0])'
+    name: before
+  - expression: '[dyn(object.spec.infrastructure), dyn(object.spec.controlPlane)].map(p,
+      (p.templateRef.kind + ".").replace("Template.", ".") + p.templateRef.apiVersion.split("/")[0])'
+    name: after
+  - expression: '[0, 1].filter(i, variables.before[i] in variables.used && !(variables.after[i]
+      in variables.used))'
+    name: lost
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-class-kinds
+spec:
+  policyName: slipway-class-kinds
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-topology
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: 'has(object.spec.topology) && object.spec.topology.classRef.name ==
+      params.metadata.name && dyn(object.spec.topology.classRef)[?"namespace"].orValue(request.namespace)
+      == dyn(params.metadata)["namespace"] && (oldObject == null ? !has(object.spec.controlPlaneRef)
+      && object.metadata.?annotations[?"slipway.dev/class-revision"].orValue("") ==
+      "" : !has(oldObject.spec.topology) || oldObject.spec.topology != object.spec.topology
+      && ( oldObject.spec.topology.classRef.name != params.metadata.name || !params.metadata.?annotations.orValue({}).exists(a,
+      a in ["slipway.dev/max-changing-clusters", "slipway.dev/change-first"]) || params.metadata.annotations[?"slipway.dev/revisions"].orValue("")
+      == object.metadata.?annotations[?"slipway.dev/class-revision"].orValue("") &&
+      params.?status.?conditions.orValue([]).exists(c, c.type == "RollingOut" && c.status
+      == "False" && c.observedGeneration == params.metadata.generation))) && !has(object.metadata.deletionTimestamp)
+      && !dyn(object.spec).?paused.orValue(false) && !object.metadata.?annotations[?"cluster.x-k8s.io/paused"].hasValue()
+      && (params.metadata.?annotations[?"slipway.dev/strict"].orValue("") == "true"
+      || request.?options.?fieldManager.orValue("") in ["kubectl-edit", "kubectl-patch"])'
+    name: changed
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - v1beta2
+      operations:
+      - UPDATE
+      - CREATE
+      resources:
+      - clusters
+  paramKind:
+    apiVersion: cluster.x-k8s.io/v1beta2
+    kind: ClusterClass
+  validations:
+  - expression: size(variables.unknown) == 0
+    message: the ClusterClass has no such variable
+    messageExpression: 'string([variables.unknown[0]].map(x, "ClusterClass " + params.metadata.name
+      + " has no variable " + x.name + "; see: slipway describe class " + params.metadata.name)[0])'
+  - expression: size(variables.missing) == 0
+    message: a required variable is missing
+    messageExpression: 'string([variables.missing[0]].map(x, "ClusterClass " + params.metadata.name
+      + " requires the variable " + x + ": set it in spec.topology.variables")[0])'
+  - expression: size(variables.invalid) == 0
+    message: a variable does not fit its schema in the ClusterClass
+    messageExpression: 'string([variables.invalid[0]].map(x, "variables of " + "ClusterClass
+      " + params.metadata.name + ": " + x)[0])'
+  - expression: size(variables.unknownClasses) == 0
+    message: the ClusterClass has no such class of workers
+    messageExpression: string([variables.unknownClasses[0]].map(x, "ClusterClass "
+      + params.metadata.name + " has no class " + x)[0])
+  - expression: size(variables.otherKinds) == 0
+    message: the ClusterClass describes other kinds
+    messageExpression: 'string([variables.otherKinds[0]].map(x, "the Cluster has a
+      " + x + ", and " + "ClusterClass " + params.metadata.name + " describes another
+      kind: choose another class, or create another Cluster")[0])'
+  - expression: size(variables.skipped) == 0
+    message: the control plane cannot skip a minor version
+    messageExpression: 'string([variables.skipped[0]].map(x, "the control plane cannot
+      skip Kubernetes v1." + string(x) + ": add a release of it to spec.kubernetesVersions
+      of " + "ClusterClass " + params.metadata.name + ", or set it in spec.topology.version
+      first")[0])'
+  variables:
+  - expression: string(object.spec.topology.version)
+    name: version
+  - expression: 'oldObject == null || oldObject.spec.?topology.?version.orValue("")
+      == variables.version ? [] : oldObject.?status.?controlPlane.?versions.orValue([]).map(v,
+      string(v.version))'
+    name: running
+  - expression: dyn(object.spec.topology)
+    name: after
+  - expression: oldObject == null || !has(oldObject.spec.topology) || oldObject.spec.topology.classRef
+      != object.spec.topology.classRef
+    name: joins
+  - expression: 'variables.joins ? dyn({}) : dyn(oldObject.spec.topology)'
+    name: before
+  - expression: variables.after.?workers.?machineDeployments.orValue([]).filter(g,
+      !params.spec.?workers.?machineDeployments.orValue([]).exists(c, c.class == g.class)
+      && !variables.before.?workers.?machineDeployments.orValue([]).exists(o, o.class
+      == g.class)).map(g, string(g.class) + " in spec.workers.machineDeployments")
+      + variables.after.?workers.?machinePools.orValue([]).filter(g, !params.spec.?workers.?machinePools.orValue([]).exists(c,
+      c.class == g.class) && !variables.before.?workers.?machinePools.orValue([]).exists(o,
+      o.class == g.class)).map(g, string(g.class) + " in spec.workers.machinePools")
+    name: unknownClasses
+  - expression: '!variables.joins ? [] : ["infrastructureRef", "controlPlaneRef"].filter(f,
+      f in dyn(object.spec)).map(f, dyn(object.spec)[f]) .map(r, r.kind + "." + r.apiGroup).filter(k,
+      !(k in [dyn(params.spec.infrastructure), dyn(params.spec.controlPlane)].map(p,
+      (p.templateRef.kind + ".").replace("Template.", ".") + p.templateRef.apiVersion.split("/")[0])))'
+    name: otherKinds
+  - expression: 'size(variables.running) == 0 ? [] : [9, 8, 7, 6, 5, 4, 3, 2, 1].map(d,
+      semver(variables.version, true).minor() - d).filter(m, variables.running.all(r,
+      semver(r, true).minor() < m) && !oldObject.spec.?topology.?version.orValue("").startsWith("v1."
+      + string(m) + ".") && !params.spec.?kubernetesVersions.orValue([]).exists(v,
+      semver(v, true).minor() == m))'
+    name: skipped
+  - expression: dyn(params.spec).?variables.orValue([])
+    name: defined
+  - expression: variables.before.?variables.orValue([]) + ([variables.before.?controlPlane.orValue({})]
+      + variables.before.?workers.?machineDeployments.orValue([]) + variables.before.?workers.?machinePools.orValue([]))
+      .map(p, p.?variables.?overrides.orValue([])).flatten()
+    name: oldValues
+  - expression: (variables.after.?variables.orValue([]) + ([variables.after.?controlPlane.orValue({})]
+      + variables.after.?workers.?machineDeployments.orValue([]) + variables.after.?workers.?machinePools.orValue([]))
+      .map(p, p.?variables.?overrides.orValue([])).flatten()).filter(v, !(v in variables.oldValues))
+    name: changed
+  - expression: variables.changed.filter(v, !variables.defined.exists(d, d.name ==
+      v.name))
+    name: unknown
+  - expression: variables.defined.filter(d, d.required && !has(d.schema.openAPIV3Schema.default)
+      && !variables.after.?variables.orValue([]).exists(v, v.name == d.name) && (variables.joins
+      || variables.before.?variables.orValue([]).exists(v, v.name == d.name))).map(d,
+      d.name)
+    name: missing
+  - expression: 'variables.changed.map(v, variables.defined.filter(d, d.name == v.name).map(d,
+      {"n": dyn(v.name), "v": dyn(v.value), "s": dyn(d.schema.openAPIV3Schema)})).flatten()'
+    name: level1
+  - expression: 'variables.level1.map(c, type(c.v) == map ? c.v.filter(f, f in c.s.?properties.orValue({})).map(f,
+      {"n": dyn(c.n + "." + f), "v": dyn(c.v[f]), "s": dyn(c.s.properties[f])}) :
+      type(c.v) == list && has(c.s.items) && !c.s[?"x-kubernetes-preserve-unknown-fields"].orValue(false)
+      ? c.v.map(i, {"n": dyn(c.n + "[]"), "v": dyn(i), "s": dyn(c.s.items)}) : []).flatten()'
+    name: level2
+  - expression: 'variables.level2.map(c, type(c.v) == map ? c.v.filter(f, f in c.s.?properties.orValue({})).map(f,
+      {"n": dyn(c.n + "." + f), "v": dyn(c.v[f]), "s": dyn(c.s.properties[f])}) :
+      type(c.v) == list && has(c.s.items) && !c.s[?"x-kubernetes-preserve-unknown-fields"].orValue(false)
+      ? c.v.map(i, {"n": dyn(c.n + "[]"), "v": dyn(i), "s": dyn(c.s.items)}) : []).flatten()'
+    name: level3
+  - expression: '(variables.level1 + variables.level2 + variables.level3).filter(c,
+      c.v != null).map(c, [ has(c.s.type) && !(c.s.type == "string" ? type(c.v) ==
+      string : c.s.type == "boolean" ? type(c.v) == bool : c.s.type == "array" ? type(c.v)
+      == list : c.s.type == "object" ? type(c.v) == map : type(c.v) == int || type(c.v)
+      == double) ? "must be of type " + string(c.s.type) : type(c.v) == map ? (c.s.?required.orValue([]).filter(f,
+      !(f in c.v) && !c.s.?properties[?f].?default.hasValue()).map(f, "must have the
+      field " + string(f)) + (has(c.s.additionalProperties) || c.s[?"x-kubernetes-preserve-unknown-fields"].orValue(false)
+      ? [] : c.v.filter(f, !(f in c.s.?properties.orValue({}))).map(f, "the schema
+      has no field " + string(f))) + [""])[0] : type(c.v) == list ? (size(c.v) < c.s.?minItems.orValue(0)
+      ? "must have at least " + string(c.s.minItems) + " items" : has(c.s.maxItems)
+      && size(c.v) > c.s.maxItems ? "must have at most " + string(c.s.maxItems) +
+      " items" : "") : size(c.s.?enum.orValue([])) > 0 && !(c.v in c.s.enum) ? "must
+      be one of " + c.s.enum.map(e, string(e)).join(", ") : type(c.v) == string ?
+      (size(c.v) < c.s.?minLength.orValue(0) ? "must have at least " + string(c.s.minLength)
+      + " characters" : has(c.s.maxLength) && size(c.v) > c.s.maxLength ? "must have
+      at most " + string(c.s.maxLength) + " characters" : has(c.s.pattern) && !c.v.matches(c.s.pattern)
+      ? "must match " + string(c.s.pattern) : "") : type(c.v) == bool ? "" : has(c.s.minimum)
+      && c.v < c.s.minimum ? "must be at least " + string(c.s.minimum) : has(c.s.maximum)
+      && c.v > c.s.maximum ? "must be at most " + string(c.s.maximum) : ""].filter(p,
+      p != "").map(p, string(c.n) + (type(c.v) == map || type(c.v) == list ? "" :
+      " = " + (type(c.v) == string ? strings.quote(c.v) : string(c.v))) + ": " + p)).flatten()'
+    name: invalid
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-topology
+spec:
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: slipway-topology
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-topology-warnings
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: 'has(object.spec.topology) && object.spec.topology.classRef.name ==
+      params.metadata.name && dyn(object.spec.topology.classRef)[?"namespace"].orValue(request.namespace)
+      == dyn(params.metadata)["namespace"] && (oldObject == null ? !has(object.spec.controlPlaneRef)
+      && object.metadata.?annotations[?"slipway.dev/class-revision"].orValue("") ==
+      "" : !has(oldObject.spec.topology) || oldObject.spec.topology != object.spec.topology
+      && ( oldObject.spec.topology.classRef.name != params.metadata.name || !params.metadata.?annotations.orValue({}).exists(a,
+      a in ["slipway.dev/max-changing-clusters", "slipway.dev/change-first"]) || params.metadata.annotations[?"slipway.dev/revisions"].orValue("")
+      == object.metadata.?annotations[?"slipway.dev/class-revision"].orValue("") &&
+      params.?status.?conditions.orValue([]).exists(c, c.type == "RollingOut" && c.status
+      == "False" && c.observedGeneration == params.metadata.generation))) && !has(object.metadata.deletionTimestamp)
+      && !dyn(object.spec).?paused.orValue(false) && !object.metadata.?annotations[?"cluster.x-k8s.io/paused"].hasValue()
+      && !(params.metadata.?annotations[?"slipway.dev/strict"].orValue("") == "true"
+      || request.?options.?fieldManager.orValue("") in ["kubectl-edit", "kubectl-patch"])'
+    name: changed
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - v1beta2
+      operations:
+      - UPDATE
+      - CREATE
+      resources:
+      - clusters
+  paramKind:
+    apiVersion: cluster.x-k8s.io/v1beta2
+    kind: ClusterClass
+  validations:
+  - expression: size(variables.unknown) == 0
+    message: the ClusterClass has no such variable
+    messageExpression: 'string([variables.unknown[0]].map(x, "ClusterClass " + params.metadata.name
+      + " has no variable " + x.name + "; see: slipway describe class " + params.metadata.name)[0])'
+  - expression: size(variables.missing) == 0
+    message: a required variable is missing
+    messageExpression: 'string([variables.missing[0]].map(x, "ClusterClass " + params.metadata.name
+      + " requires the variable " + x + ": set it in spec.topology.variables")[0])'
+  - expression: size(variables.invalid) == 0
+    message: a variable does not fit its schema in the ClusterClass
+    messageExpression: 'string([variables.invalid[0]].map(x, "variables of " + "ClusterClass
+      " + params.metadata.name + ": " + x)[0])'
+  - expression: size(variables.unknownClasses) == 0
+    message: the ClusterClass has no such class of workers
+    messageExpression: string([variables.unknownClasses[0]].map(x, "ClusterClass "
+      + params.metadata.name + " has no class " + x)[0])
+  - expression: size(variables.otherKinds) == 0
+    message: the ClusterClass describes other kinds
+    messageExpression: 'string([variables.otherKinds[0]].map(x, "the Cluster has a
+      " + x + ", and " + "ClusterClass " + params.metadata.name + " describes another
+      kind: choose another class, or create another Cluster")[0])'
+  - expression: size(variables.skipped) == 0
+    message: the control plane cannot skip a minor version
+    messageExpression: 'string([variables.skipped[0]].map(x, "the control plane cannot
+      skip Kubernetes v1." + string(x) + ": add a release of it to spec.kubernetesVersions
+      of " + "ClusterClass " + params.metadata.name + ", or set it in spec.topology.version
+      first")[0])'
+  variables:
+  - expression: string(object.spec.topology.version)
+    name: version
+  - expression: 'oldObject == null || oldObject.spec.?topology.?version.orValue("")
+      == variables.version ? [] : oldObject.?status.?controlPlane.?versions.orValue([]).map(v,
+      string(v.version))'
+    name: running
+  - expression: dyn(object.spec.topology)
+    name: after
+  - expression: oldObject == null || !has(oldObject.spec.topology) || oldObject.spec.topology.classRef
+      != object.spec.topology.classRef
+    name: joins
+  - expression: 'variables.joins ? dyn({}) : dyn(oldObject.spec.topology)'
+    name: before
+  - expression: variables.after.?workers.?machineDeployments.orValue([]).filter(g,
+      !params.spec.?workers.?machineDeployments.orValue([]).exists(c, c.class == g.class)
+      && !variables.before.?workers.?machineDeployments.orValue([]).exists(o, o.class
+      == g.class)).map(g, string(g.class) + " in spec.workers.machineDeployments")
+      + variables.after.?workers.?machinePools.orValue([]).filter(g, !params.spec.?workers.?machinePools.orValue([]).exists(c,
+      c.class == g.class) && !variables.before.?workers.?machinePools.orValue([]).exists(o,
+      o.class == g.class)).map(g, string(g.class) + " in spec.workers.machinePools")
+    name: unknownClasses
+  - expression: '!variables.joins ? [] : ["infrastructureRef", "controlPlaneRef"].filter(f,
+      f in dyn(object.spec)).map(f, dyn(object.spec)[f]) .map(r, r.kind + "." + r.apiGroup).filter(k,
+      !(k in [dyn(params.spec.infrastructure), dyn(params.spec.controlPlane)].map(p,
+      (p.templateRef.kind + ".").replace("Template.", ".") + p.templateRef.apiVersion.split("/")[0])))'
+    name: otherKinds
+  - expression: 'size(variables.running) == 0 ? [] : [9, 8, 7, 6, 5, 4, 3, 2, 1].map(d,
+      semver(variables.version, true).minor() - d).filter(m, variables.running.all(r,
+      semver(r, true).minor() < m) && !oldObject.spec.?topology.?version.orValue("").startsWith("v1."
+      + string(m) + ".") && !params.spec.?kubernetesVersions.orValue([]).exists(v,
+      semver(v, true).minor() == m))'
+    name: skipped
+  - expression: dyn(params.spec).?variables.orValue([])
+    name: defined
+  - expression: variables.before.?variables.orValue([]) + ([variables.before.?controlPlane.orValue({})]
+      + variables.before.?workers.?machineDeployments.orValue([]) + variables.before.?workers.?machinePools.orValue([]))
+      .map(p, p.?variables.?overrides.orValue([])).flatten()
+    name: oldValues
+  - expression: (variables.after.?variables.orValue([]) + ([variables.after.?controlPlane.orValue({})]
+      + variables.after.?workers.?machineDeployments.orValue([]) + variables.after.?workers.?machinePools.orValue([]))
+      .map(p, p.?variables.?overrides.orValue([])).flatten()).filter(v, !(v in variables.oldValues))
+    name: changed
+  - expression: variables.changed.filter(v, !variables.defined.exists(d, d.name ==
+      v.name))
+    name: unknown
+  - expression: variables.defined.filter(d, d.required && !has(d.schema.openAPIV3Schema.default)
+      && !variables.after.?variables.orValue([]).exists(v, v.name == d.name) && (variables.joins
+      || variables.before.?variables.orValue([]).exists(v, v.name == d.name))).map(d,
+      d.name)
+    name: missing
+  - expression: 'variables.changed.map(v, variables.defined.filter(d, d.name == v.name).map(d,
+      {"n": dyn(v.name), "v": dyn(v.value), "s": dyn(d.schema.openAPIV3Schema)})).flatten()'
+    name: level1
+  - expression: 'variables.level1.map(c, type(c.v) == map ? c.v.filter(f, f in c.s.?properties.orValue({})).map(f,
+      {"n": dyn(c.n + "." + f), "v": dyn(c.v[f]), "s": dyn(c.s.properties[f])}) :
+      type(c.v) == list && has(c.s.items) && !c.s[?"x-kubernetes-preserve-unknown-fields"].orValue(false)
+      ? c.v.map(i, {"n": dyn(c.n + "[]"), "v": dyn(i), "s": dyn(c.s.items)}) : []).flatten()'
+    name: level2
+  - expression: 'variables.level2.map(c, type(c.v) == map ? c.v.filter(f, f in c.s.?properties.orValue({})).map(f,
+      {"n": dyn(c.n + "." + f), "v": dyn(c.v[f]), "s": dyn(c.s.properties[f])}) :
+      type(c.v) == list && has(c.s.items) && !c.s[?"x-kubernetes-preserve-unknown-fields"].orValue(false)
+      ? c.v.map(i, {"n": dyn(c.n + "[]"), "v": dyn(i), "s": dyn(c.s.items)}) : []).flatten()'
+    name: level3
+  - expression: '(variables.level1 + variables.level2 + variables.level3).filter(c,
+      c.v != null).map(c, [ has(c.s.type) && !(c.s.type == "string" ? type(c.v) ==
+      string : c.s.type == "boolean" ? type(c.v) == bool : c.s.type == "array" ? type(c.v)
+      == list : c.s.type == "object" ? type(c.v) == map : type(c.v) == int || type(c.v)
+      == double) ? "must be of type " + string(c.s.type) : type(c.v) == map ? (c.s.?required.orValue([]).filter(f,
+      !(f in c.v) && !c.s.?properties[?f].?default.hasValue()).map(f, "must have the
+      field " + string(f)) + (has(c.s.additionalProperties) || c.s[?"x-kubernetes-preserve-unknown-fields"].orValue(false)
+      ? [] : c.v.filter(f, !(f in c.s.?properties.orValue({}))).map(f, "the schema
+      has no field " + string(f))) + [""])[0] : type(c.v) == list ? (size(c.v) < c.s.?minItems.orValue(0)
+      ? "must have at least " + string(c.s.minItems) + " items" : has(c.s.maxItems)
+      && size(c.v) > c.s.maxItems ? "must have at most " + string(c.s.maxItems) +
+      " items" : "") : size(c.s.?enum.orValue([])) > 0 && !(c.v in c.s.enum) ? "must
+      be one of " + c.s.enum.map(e, string(e)).join(", ") : type(c.v) == string ?
+      (size(c.v) < c.s.?minLength.orValue(0) ? "must have at least " + string(c.s.minLength)
+      + " characters" : has(c.s.maxLength) && size(c.v) > c.s.maxLength ? "must have
+      at most " + string(c.s.maxLength) + " characters" : has(c.s.pattern) && !c.v.matches(c.s.pattern)
+      ? "must match " + string(c.s.pattern) : "") : type(c.v) == bool ? "" : has(c.s.minimum)
+      && c.v < c.s.minimum ? "must be at least " + string(c.s.minimum) : has(c.s.maximum)
+      && c.v > c.s.maximum ? "must be at most " + string(c.s.maximum) : ""].filter(p,
+      p != "").map(p, string(c.n) + (type(c.v) == map || type(c.v) == list ? "" :
+      " = " + (type(c.v) == string ? strings.quote(c.v) : string(c.v))) + ": " + p)).flatten()'
+    name: invalid
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-topology-warnings
+spec:
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: slipway-topology-warnings
+  validationActions:
+  - Warn

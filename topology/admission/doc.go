@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package admission describes the ValidatingAdmissionPolicies that report mistakes in Clusters and ClusterClasses before they
+// are stored. They find a part of the problems that package topology finds, and never more. Errors in their evaluation allow
+// the request, because the controllers decide.
+package admission
