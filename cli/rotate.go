@@ -19,10 +19,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/authorities"
 	"github.com/slipway-project/slipway/cli/clustertree"
 	"github.com/slipway-project/slipway/cli/diagnosis"
 	"github.com/slipway-project/slipway/conditions"
-	"github.com/slipway-project/slipway/controllers/authorityrotation"
 	"github.com/slipway-project/slipway/plan"
 )
 
@@ -100,7 +100,7 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 		return writeTable(t.out, rotationRows(tree))
 	}
 	kubeconfig := shellCommand("slipway get kubeconfig %s%s", name, namespaceFlag(key.Namespace))
-	p.println("Earlier kubeconfigs stop working in step 3 of %d. Once the first machine is being replaced, get a new one with: %s", len(authorityrotation.Steps()), kubeconfig)
+	p.println("Earlier kubeconfigs stop working in step 3 of %d. Once the first machine is being replaced, get a new one with: %s", len(authorities.Steps()), kubeconfig)
 	if flags.wait == 0 {
 		p.println("The controllers rotate the authorities; see the progress with: %s", shellCommand("slipway describe cluster %s%s --watch", name, namespaceFlag(key.Namespace)))
 		return nil
@@ -122,14 +122,14 @@ func (m *managementCluster) requestRotation(ctx context.Context, key client.Obje
 		writer.client = client.NewDryRunClient(m.client)
 	}
 	_, err = writer.changeRollout(ctx, clustertree.ClusterKind, key, func(object *unstructured.Unstructured, cluster *clusterv1.Cluster, now time.Time) (map[string]any, string, error) {
-		progress, err := authorityrotation.ProgressOf(cluster)
+		progress, err := authorities.ProgressOf(cluster)
 		if err == nil && progress.Step == 0 {
 			err = m.checkRotation(ctx, object, cluster, now)
 		}
 		if err != nil {
 			return nil, "", fmt.Errorf("cannot rotate the authorities of Cluster %s: %w", key, err)
 		}
-		if started = !authorityrotation.Pending(cluster); !started {
+		if started = !authorities.Pending(cluster); !started {
 			request = cmp.Or(cluster.Annotations[clusterv1.RotateAuthoritiesAnnotation], progress.Request)
 			return nil, "", nil
 		}
@@ -148,7 +148,7 @@ func (m *managementCluster) checkRotation(ctx context.Context, object *unstructu
 	case !ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false):
 		return fmt.Errorf("its control plane is not initialized yet; see: %s", shellCommand("slipway why cluster/%s%s", cluster.Name, namespaceFlag(cluster.Namespace)))
 	}
-	refusal, err := authorityrotation.Refusal(ctx, m.client, cluster, now)
+	refusal, err := authorities.Refusal(ctx, m.client, cluster, now)
 	switch {
 	case refusal != "":
 		return errors.New(refusal)
@@ -163,7 +163,7 @@ func (m *managementCluster) checkRotation(ctx context.Context, object *unstructu
 func manualRotationTasks(tree clustertree.Tree) []string {
 	names := map[string][]string{}
 	for _, machine := range tree.Machines {
-		if task := authorityrotation.ManualTask(&machine, tree.MachineSets, tree.MachineDeployments); task != "" {
+		if task := authorities.ManualTask(&machine, tree.MachineSets, tree.MachineDeployments); task != "" {
 			names[task] = append(names[task], machine.Name)
 		}
 	}
@@ -176,7 +176,7 @@ func manualRotationTasks(tree clustertree.Tree) []string {
 
 func rotationRows(tree clustertree.Tree) [][]string {
 	rows := [][]string{{"STEP", "REPLACES", "RESULT"}}
-	for i, one := range authorityrotation.Steps() {
+	for i, one := range authorities.Steps() {
 		replaced := plural(len(tree.WorkerMachines()), "worker")
 		if one.ControlPlane {
 			replaced = plural(len(tree.ControlPlaneMachines()), "control-plane machine")
@@ -188,13 +188,13 @@ func rotationRows(tree clustertree.Tree) [][]string {
 
 // rotationSteps returns the progress of one request.
 func rotationSteps(cluster *clusterv1.Cluster, request string) []step {
-	progress, _ := authorityrotation.ProgressOf(cluster) // the condition reports the error
+	progress, _ := authorities.ProgressOf(cluster) // the condition reports the error
 	detail := "no controller has started the rotation yet"
 	if condition := conditions.Find(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition); condition != nil {
 		_, detail, _ = strings.Cut(condition.Message, ": ") // the title names the step already
 	}
 	var list []step
-	for i, one := range authorityrotation.Steps() {
+	for i, one := range authorities.Steps() {
 		list = append(list, step{Title: one.Title, Done: progress.Request == request && (progress.Step == 0 || progress.Step > i+1), Detail: detail})
 	}
 	return list

@@ -9,12 +9,12 @@ import (
 	"sync"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/plan"
 )
@@ -183,7 +183,7 @@ func (g *Governor) limitInput(key client.ObjectKey, found inventory, kind string
 	}
 	if found.cluster != nil {
 		input.ClusterScale = found.cluster.Annotations[LimitAnnotation]
-		if rotation := conditions.Find(found.cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition); rotation != nil && rotation.Reason == clusterv1.RotatingAuthoritiesReason {
+		if rotation := meta.FindStatusCondition(found.cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition); rotation != nil && rotation.Reason == clusterv1.RotatingAuthoritiesReason {
 			input.Scale *= rotationScale
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/controllers/authorityrotation"
+	"github.com/slipway-project/slipway/authorities"
 	"github.com/slipway-project/slipway/credentials"
 )
 
@@ -50,7 +50,7 @@ func (s *Simulator) placeholderSecrets(namespace string) (map[string]map[string]
 
 // atRotationStage returns a pair in the stage that a rotation in progress expects. The placeholder is its own successor.
 func atRotationStage(cluster *clusterv1.Cluster, pair credentials.Pair) credentials.Pair {
-	progress, _ := authorityrotation.ProgressOf(cluster) // the controller reports the error
+	progress, _ := authorities.ProgressOf(cluster) // the controller reports the error
 	switch progress.Current().Stage {
 	case credentials.OldSigns:
 		return pair.WithSuccessor(pair)

@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/authorities"
 	"github.com/slipway-project/slipway/conditions"
-	"github.com/slipway-project/slipway/controllers/authorityrotation"
 	"github.com/slipway-project/slipway/credentials"
 	"github.com/slipway-project/slipway/machines"
 )
@@ -40,7 +40,7 @@ func TestExpiringAuthoritiesAreRotated(t *testing.T) {
 		t.Fatalf("the warning does not name the command: %s", warning.Message)
 	}
 	s.forceApply(t, rotationRequest)
-	for step := range authorityrotation.Steps() {
+	for step := range authorities.Steps() {
 		s.runUntilStep(t, step+1)
 		for _, object := range objectsWithStatus(s) {
 			s.removeStatus(t, object)
@@ -57,7 +57,7 @@ func TestExpiringAuthoritiesAreRotated(t *testing.T) {
 	for _, host := range s.hosts {
 		hosts[host.Machine] = true
 	}
-	if created := len(hosts) - 4; authorityrotation.Pending(s.clusterObjects()[0]) || created != 3*3+2*1 {
+	if created := len(hosts) - 4; authorities.Pending(s.clusterObjects()[0]) || created != 3*3+2*1 {
 		t.Errorf("%d hosts were created for 3 control-plane machines and a worker; annotations: %v", created, s.clusterObjects()[0].Annotations)
 	}
 }
@@ -76,7 +76,7 @@ func TestForecastDuringRotation(t *testing.T) {
 func (s *Simulator) runUntilStep(t *testing.T, step int) {
 	t.Helper()
 	for range maxRounds {
-		if progress, _ := authorityrotation.ProgressOf(s.clusterObjects()[0]); progress.Step == step && progress.Marked {
+		if progress, _ := authorities.ProgressOf(s.clusterObjects()[0]); progress.Step == step && progress.Marked {
 			return
 		}
 		if err := s.round(t.Context()); err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-logr/logr"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/rest"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -21,7 +22,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/engine"
 )
 
@@ -239,6 +239,6 @@ func (c *Connections) rotatesAuthorities(ctx context.Context, key engine.Key) bo
 	if c.options.Clusters == nil || c.options.Clusters.Get(ctx, key, cluster) != nil {
 		return false
 	}
-	rotation := conditions.Find(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition)
+	rotation := meta.FindStatusCondition(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition)
 	return rotation != nil && (rotation.Reason != clusterv1.AuthoritiesRotatedReason || time.Since(rotation.LastTransitionTime.Time) < time.Minute)
 }

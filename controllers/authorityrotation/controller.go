@@ -12,6 +12,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/authorities"
 	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/machines"
@@ -63,7 +64,7 @@ func watchedClusterFields(object client.Object) string {
 // rotatingCluster returns the Cluster of an object if it has a pending rotation.
 func rotatingCluster(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
 	key, cluster := engine.Key{Namespace: object.GetNamespace(), Name: machines.SpecClusterName(object)}, &clusterv1.Cluster{}
-	if err := reader.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy); err != nil || !Pending(cluster) {
+	if err := reader.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy); err != nil || !authorities.Pending(cluster) {
 		return nil
 	}
 	return []engine.Key{key}

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/authorities"
 	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/indexes"
 	"github.com/slipway-project/slipway/lifecycle"
@@ -54,16 +55,16 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	if err := reader.Get(ctx, key, cluster); err != nil || !isConcerned(cluster) {
 		return s, client.IgnoreNotFound(err)
 	}
-	if s.Cluster = cluster; !Pending(cluster) || suspended(cluster) != nil {
+	if s.Cluster = cluster; !authorities.Pending(cluster) || suspended(cluster) != nil {
 		return s, nil
 	}
-	progress, err := ProgressOf(cluster)
+	progress, err := authorities.ProgressOf(cluster)
 	if err != nil {
 		s.Problem = err.Error()
 		return s, nil
 	}
 	if progress.Step == 0 {
-		s.Problem, err = Refusal(ctx, reader.APIReader(), cluster, s.Now)
+		s.Problem, err = authorities.Refusal(ctx, reader.APIReader(), cluster, s.Now)
 		return s, err
 	}
 	if err := observeStep(ctx, reader, &s, progress); err != nil {
@@ -86,8 +87,8 @@ func confirmProgress(ctx context.Context, reader engine.Reader, s *Snapshot) err
 	return nil
 }
 
-func observeStep(ctx context.Context, reader engine.Reader, s *Snapshot, progress Progress) error {
-	controlPlane, problem, err := readControlPlane(ctx, reader.APIReader(), s.Cluster)
+func observeStep(ctx context.Context, reader engine.Reader, s *Snapshot, progress authorities.Progress) error {
+	controlPlane, problem, err := authorities.ReadControlPlane(ctx, reader.APIReader(), s.Cluster)
 	if s.Problem = problem; controlPlane == nil {
 		return err
 	}

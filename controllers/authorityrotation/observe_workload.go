@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/authorities"
 	"github.com/slipway-project/slipway/credentials"
 	"github.com/slipway-project/slipway/engine"
 )
@@ -29,7 +30,7 @@ type Workload struct {
 	Authentication *corev1.ConfigMap
 }
 
-func observeWorkload(ctx context.Context, reader engine.Reader, cluster *clusterv1.Cluster, progress Progress, pairs map[credentials.Purpose]credentials.Pair) (Workload, error) {
+func observeWorkload(ctx context.Context, reader engine.Reader, cluster *clusterv1.Cluster, progress authorities.Progress, pairs map[credentials.Purpose]credentials.Pair) (Workload, error) {
 	if reader.Workloads() == nil {
 		return Workload{}, engine.ErrNotConnected
 	}
@@ -52,7 +53,7 @@ func observeWorkload(ctx context.Context, reader engine.Reader, cluster *cluster
 	ca := pairs[credentials.ClusterCA]
 	observed := Workload{PodsLackAuthority: root.Data != nil && !strings.Contains(root.Data["ca.crt"], string(ca.NextCert))}
 	trusted := ca.Cert
-	if !progress.Current().joinsTrustOld {
+	if !progress.Current().JoinsTrustOld {
 		trusted = ca.Advance().Cert
 	}
 	switch text, err := credentials.WithAuthorities(info.Data["kubeconfig"], trusted); {
@@ -63,7 +64,7 @@ func observeWorkload(ctx context.Context, reader engine.Reader, cluster *cluster
 		maps.DeleteFunc(info.Data, func(key, _ string) bool { return strings.HasPrefix(key, "jws-kubeconfig-") })
 		info.Data["kubeconfig"], observed.ClusterInfo = text, info
 	}
-	if progress.Step == len(Steps()) && authentication.Data != nil {
+	if progress.Step == len(authorities.Steps()) && authentication.Data != nil {
 		authentication.Data["client-ca-file"] = string(ca.Cert)
 		authentication.Data["requestheader-client-ca-file"] = string(pairs[credentials.FrontProxyCA].Cert)
 		observed.Authentication = authentication

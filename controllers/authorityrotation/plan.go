@@ -13,14 +13,14 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/authorities"
 	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/lifecycle"
 	"github.com/slipway-project/slipway/plan"
 )
 
 const (
-	name             = "authorityrotation"
-	controlPlaneKind = "KubeadmControlPlane"
+	name = "authorityrotation"
 
 	// No event reports changes of Secrets, of the control plane, or of ConfigMaps in the workload cluster. recheckSoon is
 	// for changes that other controllers are about to make.
@@ -38,13 +38,13 @@ var (
 
 // Plan decides the next action of a rotation.
 func Plan(s Snapshot) plan.Plan[Status] {
-	progress, _ := ProgressOf(s.Cluster) // the error is in s.Problem
+	progress, _ := authorities.ProgressOf(s.Cluster) // the error is in s.Problem
 	decided := decide(s, progress)
 	return plan.New(decided, status(s, progress, decided.Outcome))
 }
 
-func decide(s Snapshot, progress Progress) plan.Decision {
-	if !Pending(s.Cluster) {
+func decide(s Snapshot, progress authorities.Progress) plan.Decision {
+	if !authorities.Pending(s.Cluster) {
 		return plan.Converge("NoRotationPending")
 	}
 	if waiting := suspended(s.Cluster); waiting != nil {
@@ -54,7 +54,7 @@ func decide(s Snapshot, progress Progress) plan.Decision {
 	case s.Problem != "":
 		return block(s, s.Problem)
 	case progress.Step == 0:
-		first := Progress{Request: s.Cluster.Annotations[clusterv1.RotateAuthoritiesAnnotation], Step: 1}
+		first := authorities.Progress{Request: s.Cluster.Annotations[clusterv1.RotateAuthoritiesAnnotation], Step: 1}
 		return plan.Act("StartingRotation", "", record(s, first, "a rotation of the authorities is requested"))
 	case s.ControlPlanePaused:
 		return block(s, fmt.Sprintf("KubeadmControlPlane %s is paused; resume it", s.Cluster.Spec.ControlPlaneRef.Name))
@@ -72,7 +72,7 @@ func decide(s Snapshot, progress Progress) plan.Decision {
 
 // isConcerned reports whether there is anything to do or to report for a Cluster.
 func isConcerned(cluster *clusterv1.Cluster) bool {
-	return Pending(cluster) || cluster.Annotations[clusterv1.AuthorityRotationAnnotation] != "" ||
+	return authorities.Pending(cluster) || cluster.Annotations[clusterv1.AuthorityRotationAnnotation] != "" ||
 		conditions.Find(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition) != nil
 }
 
@@ -100,7 +100,7 @@ func block(s Snapshot, message string) plan.Decision {
 
 // publish updates the sources from which new Machines get their authorities. At the end of a step it also waits for the copies
 // that others maintain. It returns nil when all are up to date.
-func publish(s Snapshot, progress Progress) *plan.Decision {
+func publish(s Snapshot, progress authorities.Progress) *plan.Decision {
 	wait := func(reason, message string) *plan.Decision {
 		return new(plan.Wait(reason, message).RecheckAt(s.Now.Add(recheckSoon)))
 	}
@@ -127,20 +127,20 @@ func publish(s Snapshot, progress Progress) *plan.Decision {
 	}
 }
 
-func finishStep(s Snapshot, progress Progress) plan.Decision {
+func finishStep(s Snapshot, progress authorities.Progress) plan.Decision {
 	const reason = "all Machines of this step are replaced"
-	if progress.Step < len(Steps()) {
-		return plan.Act("StartingNextStep", "", record(s, Progress{Request: progress.Request, Step: progress.Step + 1}, reason))
+	if progress.Step < len(authorities.Steps()) {
+		return plan.Act("StartingNextStep", "", record(s, authorities.Progress{Request: progress.Request, Step: progress.Step + 1}, reason))
 	}
 	var actions []plan.Action
 	if authentication := s.Workload.Value.Authentication; authentication != nil {
 		actions = append(actions, updateConfigMap(s, authentication, "API servers add authorities to it, but remove only expired ones"))
 	}
-	return plan.Act("FinishingRotation", "", append(actions, record(s, Progress{Request: progress.Request}, reason))...)
+	return plan.Act("FinishingRotation", "", append(actions, record(s, authorities.Progress{Request: progress.Request}, reason))...)
 }
 
 // record writes the progress. Its precondition keeps a delayed request from undoing later progress.
-func record(s Snapshot, progress Progress, reason string) plan.Action {
+func record(s Snapshot, progress authorities.Progress, reason string) plan.Action {
 	text, _ := json.Marshal(progress) // cannot fail for this type
 	return plan.Patch{Ref: plan.RefTo(kind, s.Cluster), Reason: reason, Operations: []plan.PatchOperation{
 		{Op: "test", Path: "/metadata/uid", Value: string(s.Cluster.UID)},

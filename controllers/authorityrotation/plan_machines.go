@@ -10,16 +10,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/authorities"
 	"github.com/slipway-project/slipway/machines"
 	"github.com/slipway-project/slipway/plan"
 )
 
 // markMachines marks the Machines that may have earlier authorities than the ones of this step. Creation times could not
 // identify them: clocks differ, and a move to another management cluster resets the times.
-func markMachines(s Snapshot, progress Progress) plan.Decision {
+func markMachines(s Snapshot, progress authorities.Progress) plan.Decision {
 	if waiting := waitForPoolMachines(s); waiting != nil && !progress.Current().ControlPlane {
 		return *waiting
 	}
@@ -57,11 +57,11 @@ func replaceMachines(s Snapshot) plan.Decision {
 	var automatic []string
 	manual, planned := map[string][]string{}, map[types.UID]bool{}
 	for _, machine := range markedMachines(s) {
-		set, deployment := owners(machine, s.Sets, s.Deployments)
+		set, deployment := authorities.Owners(machine, s.Sets, s.Deployments)
 		if deployment != nil && !machines.Deleting(machine) && !machines.HasOutdatedAuthorities(set) && !planned[set.UID] {
 			actions, planned[set.UID] = append(actions, mark(setKind, set)), true
 		}
-		if task := ManualTask(machine, s.Sets, s.Deployments); task != "" {
+		if task := authorities.ManualTask(machine, s.Sets, s.Deployments); task != "" {
 			manual[task] = append(manual[task], machine.Name)
 		} else {
 			automatic = append(automatic, machine.Name)
@@ -86,41 +86,4 @@ func replaceMachines(s Snapshot) plan.Decision {
 
 func listMachines(names []string) string {
 	return fmt.Sprintf("%s (%s)", plan.Pluralize(len(names), "Machine", "Machines"), plan.JoinFirst(names, 3, ", "))
-}
-
-// owners returns nil for both unless a Machine belongs to a MachineDeployment.
-func owners(machine *clusterv1.Machine, sets []clusterv1.MachineSet, deployments []clusterv1.MachineDeployment) (*clusterv1.MachineSet, *clusterv1.MachineDeployment) {
-	for i := range sets {
-		if !metav1.IsControlledBy(machine, &sets[i]) {
-			continue
-		}
-		for j := range deployments {
-			if metav1.IsControlledBy(&sets[i], &deployments[j]) {
-				return &sets[i], &deployments[j]
-			}
-		}
-	}
-	return nil, nil
-}
-
-// ManualTask describes how a user gets a marked Machine replaced; empty if the controllers replace it.
-func ManualTask(machine *clusterv1.Machine, sets []clusterv1.MachineSet, deployments []clusterv1.MachineDeployment) string {
-	owner := metav1.GetControllerOf(machine)
-	_, deployment := owners(machine, sets, deployments)
-	switch {
-	case machines.Deleting(machine), machines.IsControlPlane(machine):
-		return ""
-	case owner == nil:
-		return "delete each Machine, and create a new one"
-	case owner.Kind == clusterv1.MachinePoolKind:
-		return ""
-	case deployment == nil:
-		return fmt.Sprintf("delete one Machine after the other, and %s %s creates new ones", owner.Kind, owner.Name)
-	case ptr.Deref(deployment.Spec.Paused, false), metav1.HasAnnotation(deployment.ObjectMeta, clusterv1.PausedAnnotation):
-		return fmt.Sprintf("resume MachineDeployment %s, which is paused", deployment.Name)
-	case deployment.Spec.Rollout.Strategy.Type == clusterv1.OnDeleteMachineDeploymentStrategyType:
-		return fmt.Sprintf("delete one Machine after the other, because MachineDeployment %s has the strategy OnDelete", deployment.Name)
-	default:
-		return ""
-	}
 }

@@ -4,26 +4,22 @@ package authorityrotation
 
 import (
 	"fmt"
-	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/authorities"
 	"github.com/slipway-project/slipway/machines"
 	"github.com/slipway-project/slipway/plan"
 )
-
-func machinesOfPool(all []clusterv1.Machine, pool *clusterv1.MachinePool) []clusterv1.Machine {
-	return slices.DeleteFunc(slices.Clone(all), func(machine clusterv1.Machine) bool { return !metav1.IsControlledBy(&machine, pool) })
-}
 
 // waitForPoolMachines waits until each host of a MachinePool has a Machine to mark, because hosts exist before their Machines.
 // It returns nil when they have.
 func waitForPoolMachines(s Snapshot) *plan.Decision {
 	for i := range s.Pools {
 		pool := &s.Pools[i]
-		if have, want := len(machinesOfPool(s.Machines, pool)), max(len(pool.Spec.ProviderIDList), int(ptr.Deref(pool.Spec.Replicas, 1))); have < want {
+		if have, want := len(authorities.MachinesOfPool(s.Machines, pool)), max(len(pool.Spec.ProviderIDList), int(ptr.Deref(pool.Spec.Replicas, 1))); have < want {
 			return new(plan.Wait("WaitingForMachinePool", fmt.Sprintf("MachinePool %s has Machines for %d of its %d hosts", pool.Name, have, want)).RecheckAt(s.Now.Add(recheckInterval)))
 		}
 	}
@@ -35,7 +31,7 @@ func waitForPoolMachines(s Snapshot) *plan.Decision {
 func deletePoolMachines(s Snapshot) []plan.Action {
 	var actions []plan.Action
 	for i := range s.Pools {
-		if machine := nextPoolMachine(&s.Pools[i], machinesOfPool(s.Machines, &s.Pools[i])); machine != nil {
+		if machine := nextPoolMachine(&s.Pools[i], authorities.MachinesOfPool(s.Machines, &s.Pools[i])); machine != nil {
 			actions = append(actions, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: machines.OutdatedAuthoritiesMessage})
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/authorities"
 	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/plan"
 )
@@ -17,10 +18,10 @@ type Status struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-func status(s Snapshot, progress Progress, outcome plan.Outcome) Status {
+func status(s Snapshot, progress authorities.Progress, outcome plan.Outcome) Status {
 	var condition metav1.Condition
 	switch {
-	case Pending(s.Cluster):
+	case authorities.Pending(s.Cluster):
 		condition = rotatingCondition(s, progress, outcome)
 	case progress.Request != "":
 		condition = conditions.False(clusterv1.RotatingAuthoritiesCondition, clusterv1.AuthoritiesRotatedReason, "")
@@ -30,10 +31,10 @@ func status(s Snapshot, progress Progress, outcome plan.Outcome) Status {
 	return Status{Conditions: conditions.Update(s.Cluster.Status.Conditions, s.Cluster.Generation, s.Now, condition)}
 }
 
-func rotatingCondition(s Snapshot, progress Progress, outcome plan.Outcome) metav1.Condition {
+func rotatingCondition(s Snapshot, progress authorities.Progress, outcome plan.Outcome) metav1.Condition {
 	reason, message := clusterv1.RotatingAuthoritiesReason, "Not started"
 	if progress.Step > 0 {
-		message = fmt.Sprintf("Step %d of %d (%s)", progress.Step, len(Steps()), progress.Current().Title)
+		message = fmt.Sprintf("Step %d of %d (%s)", progress.Step, len(authorities.Steps()), progress.Current().Title)
 	}
 	switch {
 	case outcome.Kind == plan.Blocked:

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package authorityrotation
+package authorities
 
 import (
 	"encoding/json"
@@ -19,8 +19,8 @@ type Step struct {
 	ControlPlane bool
 	// Stage is the stage of the Secrets from which the new Machines are created.
 	Stage credentials.Stage
-	// joinsTrustOld is true while cluster-info, from which workers get their authorities, has the old one too.
-	joinsTrustOld bool
+	// JoinsTrustOld is true while cluster-info, from which workers get their authorities, has the old one too.
+	JoinsTrustOld bool
 }
 
 // Steps returns the steps of a rotation in order. docs/adr/0032-rotation-of-authorities.md explains why each is needed.
@@ -70,18 +70,18 @@ func (p Progress) Current() Step {
 	return Steps()[p.Step-1]
 }
 
-// reached reports whether a Secret is ready for the current step. It is ahead if the annotation was lost and the rotation
+// Reached reports whether a Secret is ready for the current step. It is ahead if the annotation was lost and the rotation
 // started again.
-func (p Progress) reached(stage credentials.Stage) bool {
+func (p Progress) Reached(stage credentials.Stage) bool {
 	wanted := p.Current().Stage
 	return stage == wanted || stage == credentials.NewSigns && wanted == credentials.OldSigns
 }
 
-// advances reports whether a Secret has to move to its next stage now.
-func (p Progress) advances(stage credentials.Stage) bool {
+// Advances reports whether a Secret has to move to its next stage now.
+func (p Progress) Advances(stage credentials.Stage) bool {
 	previous := credentials.Single
 	if p.Step > 1 {
 		previous = Steps()[p.Step-2].Stage
 	}
-	return !p.Marked && !p.reached(stage) && stage == previous
+	return !p.Marked && !p.Reached(stage) && stage == previous
 }

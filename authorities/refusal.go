@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package authorityrotation
+package authorities
 
 import (
 	"cmp"
@@ -25,7 +25,7 @@ import (
 
 // Refusal explains why a rotation of a Cluster's authorities could not succeed; empty if it can start.
 func Refusal(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluster, now time.Time) (string, error) {
-	controlPlane, problem, err := readControlPlane(ctx, reader, cluster)
+	controlPlane, problem, err := ReadControlPlane(ctx, reader, cluster)
 	if controlPlane == nil {
 		return problem, err
 	}
@@ -33,15 +33,15 @@ func Refusal(ctx context.Context, reader client.Reader, cluster *clusterv1.Clust
 		return fmt.Sprintf("KubeadmControlPlane %s %s", controlPlane.Name, problem), nil
 	}
 	for _, purpose := range credentials.Purposes() {
-		secret, err := readSecret(ctx, reader, cluster.Namespace, credentials.SecretName(cluster.Name, purpose))
+		secret, err := ReadSecret(ctx, reader, cluster.Namespace, credentials.SecretName(cluster.Name, purpose))
 		if err != nil {
 			return "", err
 		}
-		if _, problem := rotatablePair(cluster, purpose, secret, now); problem != "" {
+		if _, problem := RotatablePair(cluster, purpose, secret, now); problem != "" {
 			return problem, nil
 		}
 	}
-	kubeconfig, err := readSecret(ctx, reader, cluster.Namespace, credentials.KubeconfigSecretName(cluster.Name))
+	kubeconfig, err := ReadSecret(ctx, reader, cluster.Namespace, credentials.KubeconfigSecretName(cluster.Name))
 	if err != nil {
 		return "", err
 	}
@@ -52,10 +52,10 @@ func Refusal(ctx context.Context, reader client.Reader, cluster *clusterv1.Clust
 	return workersRefusal(ctx, reader, cluster)
 }
 
-// readControlPlane returns exactly one of its results.
-func readControlPlane(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluster) (found *controlplanev1.KubeadmControlPlane, problem string, err error) {
+// ReadControlPlane returns exactly one of its results.
+func ReadControlPlane(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluster) (found *controlplanev1.KubeadmControlPlane, problem string, err error) {
 	ref := cluster.Spec.ControlPlaneRef
-	if ref.APIGroup != controlplanev1.GroupVersion.Group || ref.Kind != controlPlaneKind {
+	if ref.APIGroup != controlplanev1.GroupVersion.Group || ref.Kind != "KubeadmControlPlane" {
 		return nil, "spec.controlPlaneRef names no KubeadmControlPlane; rotate the authorities with the tools of your control plane", nil
 	}
 	found = &controlplanev1.KubeadmControlPlane{}
@@ -133,7 +133,7 @@ func workersRefusal(ctx context.Context, reader client.Reader, cluster *clusterv
 	for _, pool := range pools.Items {
 		switch {
 		case pool.Spec.ClusterName != cluster.Name:
-		case len(pool.Spec.ProviderIDList) > 0 && len(machinesOfPool(all.Items, &pool)) == 0:
+		case len(pool.Spec.ProviderIDList) > 0 && len(MachinesOfPool(all.Items, &pool)) == 0:
 			return fmt.Sprintf("the hosts of MachinePool %s have no Machines, so they cannot be replaced; scale it to 0 for the rotation", pool.Name), nil
 		default:
 			sources["MachinePool "+pool.Name] = pool.Spec.Template.Spec.Bootstrap.ConfigRef
