@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -19,7 +20,12 @@ import (
 	"github.com/slipway-project/slipway/topology"
 )
 
-const name = "clusterclass"
+const (
+	name = "clusterclass"
+
+	// revisionRecheck finds a deleted revision while it can still be stored again. Secrets cause no events.
+	revisionRecheck = 5 * time.Minute
+)
 
 var (
 	kind        = clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind)
@@ -31,7 +37,11 @@ var (
 func Plan(s Snapshot) plan.Plan[clusterv1.ClusterClassStatus] {
 	schemaErrs := errors.Join(topology.SchemaErrors(s.Class)...)
 	progress := newProgress(s)
-	return plan.New(decide(s, schemaErrs, progress), status(s, schemaErrs, progress))
+	decided := decide(s, schemaErrs, progress)
+	if len(s.Revisions) > 0 {
+		decided = decided.RecheckAt(s.Now.Add(revisionRecheck))
+	}
+	return plan.New(decided, status(s, schemaErrs, progress))
 }
 
 func decide(s Snapshot, schemaErrs error, progress progress) plan.Decision {

@@ -31,6 +31,8 @@ type Snapshot struct {
 	Class *clusterv1.ClusterClass
 	// Revision is the name of that revision; empty if it is not needed.
 	Revision string
+	// RevisionIsStored is true if the revision was read from its Secret.
+	RevisionIsStored bool
 	// Templates are the templates of the class that the Cluster uses.
 	Templates []Template
 	// Infrastructure and ControlPlane are the objects that the Cluster refers to; nil if they do not exist.
@@ -171,7 +173,7 @@ func (o *observer) observeRevision() error {
 		s.Err = fmt.Sprintf("Secret %s/%s: %v", secret.Namespace, secret.Name, err)
 		return nil
 	}
-	s.Class, s.Templates, s.Revision, s.Err = stored.Class, nil, assigned, ""
+	s.Class, s.Templates, s.Revision, s.RevisionIsStored, s.Err = stored.Class, nil, assigned, true, ""
 	for _, template := range stored.Templates {
 		for _, used := range topology.TemplatesOf(stored.Class) {
 			if ref := topology.ContractRef(used.Ref); ref.Name == template.GetName() && ref.GroupKind() == template.GroupVersionKind().GroupKind() {

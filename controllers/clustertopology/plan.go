@@ -23,6 +23,8 @@ const (
 
 	// unwatchedRecheck applies to problems with objects that cause no events here, such as missing providers.
 	unwatchedRecheck = 10 * time.Second
+	// revisionRecheck reports a lost revision before the Cluster needs it.
+	revisionRecheck = 10 * time.Minute
 
 	waitingForDeletionReason = "WaitingForDeletion"
 )
@@ -37,6 +39,9 @@ var (
 // Plan creates and updates the objects of a Cluster with a ClusterClass.
 func Plan(s Snapshot) plan.Plan[Status] {
 	decided, upgrade := decide(s)
+	if s.RevisionIsStored {
+		decided = decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(revisionRecheck)))
+	}
 	return plan.New(decided, status(s, decided, upgrade))
 }
 
