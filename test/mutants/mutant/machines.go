@@ -64,8 +64,8 @@ var machineMutants = []Mutant{
 		Name: "token-exposed", Invariant: "no secret is exposed", Step: "scales the workers", Scenario: "worker lifecycle",
 		Description: "the reason of an action, which becomes an event, contains the bootstrap token",
 		File:        "controllers/kubeadmconfig/plan_data.go",
-		Old:         "Reason: \"Machine \" + s.Machine.Name + \" boots from it\"})",
-		New:         "Reason: \"Machine \" + s.Machine.Name + \" joins with \" + token.Value()})",
+		Old:         "Reason: ownerName(s) + \" boots from it\"})",
+		New:         "Reason: ownerName(s) + \" joins with \" + token.Value()})",
 	},
 	{
 		Name: "bootstrap-data-exposed", Invariant: "no secret is exposed", Step: "scales the workers", Scenario: "worker lifecycle",
