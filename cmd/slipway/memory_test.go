@@ -251,7 +251,11 @@ func (f *testManagement) applyExample() (version string) {
 
 // A cluster in memory becomes Available, is scaled, upgraded, recovered by another process, and deleted, with all
 // controllers and without a container engine.
-func TestClusterInMemory(t *testing.T) { testClusterInMemory(startTestManagement(t)) }
+func TestClusterInMemory(t *testing.T) {
+	f := startTestManagement(t)
+	testClusterInMemory(f)
+	testPoolInMemory(f)
+}
 
 func testClusterInMemory(f *testManagement) {
 	f.Helper()

@@ -5,7 +5,6 @@ package main
 import (
 	"fmt"
 	"slices"
-	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -23,9 +22,8 @@ import (
 
 const poolExample, poolName = "../../examples/pools/memory.yaml", "memory-pool"
 
-// A pool in memory is created, scaled, upgraded, repaired, moved to other objects and deleted, with all controllers.
-func TestPoolInMemory(t *testing.T) {
-	f := startTestManagement(t)
+// testPoolInMemory creates, scales, upgrades and repairs a pool, moves it to other objects and deletes its cluster.
+func testPoolInMemory(f *testManagement) {
 	version := f.applyExample()
 	f.apply(poolExample)
 	first := f.waitForPool("created", 2, version)
@@ -41,8 +39,8 @@ func TestPoolInMemory(t *testing.T) {
 	check := &clusterv1.MachineHealthCheck{ObjectMeta: poolMeta(), Spec: clusterv1.MachineHealthCheckSpec{
 		ClusterName: "memory", Selector: metav1.LabelSelector{MatchLabels: map[string]string{clusterv1.MachinePoolNameLabel: poolName}},
 	}}
-	if err := f.client.Create(t.Context(), check); err != nil {
-		t.Fatal(err)
+	if err := f.client.Create(f.Context(), check); err != nil {
+		f.Fatal(err)
 	}
 	f.patch(&clusterv1.Machine{}, upgraded[0], `{"metadata":{"annotations":{"cluster.x-k8s.io/remediate-machine":""}}}`)
 	repaired := f.waitForPool("repaired", 2, version, upgraded[0])
