@@ -57,11 +57,13 @@ func (m *managementCluster) resourceVersions() map[string]string {
 		if kind.Group == "" {
 			continue
 		}
-		got := m.kubectl("", "get", strings.ToLower(kind.Kind)+"."+kind.Group, "-A", "-o", `jsonpath={range .items[*]}{.kind} {.metadata.name}={.metadata.resourceVersion}{"\n"}{end}`)
-		for _, line := range strings.Split(strings.TrimSpace(got.stdout), "\n") {
-			if name, version, ok := strings.Cut(line, "="); ok {
-				versions[name] = version
-			}
+		list := &metav1.PartialObjectMetadataList{}
+		list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
+		if err := m.api.List(m.t.Context(), list); err != nil {
+			m.t.Fatalf("list %s: %v", kind.Kind, err)
+		}
+		for _, item := range list.Items {
+			versions[kind.Kind+" "+item.Name] = item.ResourceVersion
 		}
 	}
 	return versions
