@@ -65,7 +65,7 @@ func (c *workloadCluster) deleteExpiredToken(key types.NamespacedName) {
 	}
 	value := secretValue(token, "token-id") + "." + secretValue(token, "token-secret")
 	for _, i := range c.sim.cloud.instances {
-		if i.registered && !c.sim.invariants.cleanupBlocked[i.name] && strings.Contains(i.bootstrapData, value) {
+		if i.registered && !isPoolToken(token) && !c.sim.invariants.cleanupBlocked[i.name] && strings.Contains(i.bootstrapData, value) {
 			return
 		}
 	}

@@ -177,6 +177,9 @@ func (c *cloud) reconcileMachine(key types.NamespacedName) {
 	}
 	data := c.bootstrapData(machine)
 	if data == "" {
+		if inPool(machine) {
+			c.schedule(key, 10*time.Second) // no change of the Machine announces the data
+		}
 		return
 	}
 	if c.quotaExceeded {
@@ -203,6 +206,9 @@ func (c *cloud) deleteMachine(object *unstructured.Unstructured) {
 // bootstrapData returns the data for the first boot of a host, or "" until it exists.
 func (c *cloud) bootstrapData(machine *unstructured.Unstructured) string {
 	secretName, _, _ := unstructured.NestedString(machine.Object, "spec", "bootstrap", "dataSecretName")
+	if inPool(machine) {
+		secretName = poolName
+	}
 	secret := c.sim.find(secretKind, secretName)
 	if secretName == "" || secret == nil {
 		return ""

@@ -28,10 +28,12 @@ import (
 	"github.com/slipway-project/slipway/controllers/machine"
 	"github.com/slipway-project/slipway/controllers/machinedeployment"
 	"github.com/slipway-project/slipway/controllers/machinehealthcheck"
+	"github.com/slipway-project/slipway/controllers/machinepool"
 	"github.com/slipway-project/slipway/controllers/machineset"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/plan"
+	"github.com/slipway-project/slipway/providers/pools"
 	"github.com/slipway-project/slipway/simulate"
 )
 
@@ -79,6 +81,11 @@ func shippedControllers(next bool) []simulate.Controller {
 
 func classControllers(next bool) []simulate.Controller {
 	return []simulate.Controller{adapt(next, clusterclass.Controller()), adapt(next, clustertopology.Controller())}
+}
+
+// poolControllers include the provider's controller for pools, which only writes API objects.
+func poolControllers(next bool) []simulate.Controller {
+	return []simulate.Controller{adapt(next, machinepool.Controller()), adapt(next, pools.DockerController())}
 }
 
 // NewShippedRunner returns a Runner for the controllers that Slipway ships, without

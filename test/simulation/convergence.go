@@ -63,7 +63,8 @@ func (sim *simulation) unmetGoals() []string {
 			}
 		}
 	}
-	return append(problems, sim.countMismatches(int(expected))...)
+	pooled, poolProblems := sim.unmetPoolGoals()
+	return slices.Concat(problems, poolProblems, sim.countMismatches(int(expected)+pooled, pooled))
 }
 
 // machineProblem describes why a Machine is not ready, or returns "".
@@ -84,8 +85,9 @@ func (sim *simulation) machineProblem(machine *clusterv1.Machine, version string
 	return ""
 }
 
-// countMismatches compares the number of objects of each kind with the number of Machines.
-func (sim *simulation) countMismatches(machines int) []string {
+// countMismatches compares the number of objects of each kind with the number of Machines, of which
+// pooled share the KubeadmConfig of their pool.
+func (sim *simulation) countMismatches(machines, pooled int) []string {
 	var problems []string
 	count := func(what string, have int) {
 		if have != machines {
@@ -94,7 +96,7 @@ func (sim *simulation) countMismatches(machines int) []string {
 	}
 	count("Machines", len(sim.store.All(machineKind.GroupKind())))
 	count("infrastructure machines", len(sim.store.All(infraMachineKind.GroupKind())))
-	count("KubeadmConfigs", len(sim.store.All(kubeadmConfigKind.GroupKind())))
+	count("KubeadmConfigs", len(sim.store.All(kubeadmConfigKind.GroupKind()))-len(sim.store.All(poolKind.GroupKind()))+pooled)
 	count("instances", len(sim.cloud.runningInstances(func(*instance) bool { return true })))
 	count("Nodes", len(sim.workload.store.All(nodeKind.GroupKind())))
 	controlPlanes := len(sim.cloud.runningInstances(func(i *instance) bool { return i.controlPlane }))
@@ -102,7 +104,7 @@ func (sim *simulation) countMismatches(machines int) []string {
 		problems = append(problems, fmt.Sprintf("%d etcd members on %d hosts", len(sim.workload.etcd.Members), controlPlanes))
 	}
 	for _, secret := range sim.workload.store.All(secretKind.GroupKind()) {
-		if strings.HasPrefix(secret.GetName(), "bootstrap-token-") {
+		if strings.HasPrefix(secret.GetName(), "bootstrap-token-") && !isPoolToken(secret) {
 			problems = append(problems, "a bootstrap token remains")
 		}
 	}

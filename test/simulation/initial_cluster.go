@@ -132,12 +132,17 @@ type initialCluster struct {
 	ofClass bool
 	// inFleet adds other Clusters of the class, and limits its changes to waves.
 	inFleet bool
+	// withPool adds a MachinePool.
+	withPool bool
 }
 
 func (start initialCluster) String() string {
 	text := fmt.Sprintf("a cluster of %d control-plane machines and %d workers", start.controlPlanes, start.workers)
 	if start.ofClass {
 		text += " of a ClusterClass"
+	}
+	if start.withPool {
+		text += " with a MachinePool"
 	}
 	if start.createdInRun {
 		return text + " that is created in the run"
@@ -164,6 +169,9 @@ func manifestObjects(start initialCluster) []*unstructured.Unstructured {
 	if start.ofClass {
 		text = classManifests
 	}
+	if start.withPool {
+		text += poolManifests
+	}
 	for document := range strings.SplitSeq(fmt.Sprintf(text, start.controlPlanes, start.workers), "\n---\n") {
 		object := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte(document), &object.Object); err != nil {
@@ -178,13 +186,13 @@ func manifestObjects(start initialCluster) []*unstructured.Unstructured {
 func (r *Runner) prepare(seed uint64, start initialCluster) (*simulation, error) {
 	if start.createdInRun {
 		created := r.newSimulation(seed)
-		created.ofClass = start.ofClass
+		created.ofClass, created.withPool = start.ofClass, start.withPool
 		return created, nil
 	}
 	settled, cached := r.settled[start]
 	if !cached {
 		settled = r.newSimulation(0)
-		settled.ofClass = start.ofClass
+		settled.ofClass, settled.withPool = start.ofClass, start.withPool
 		settled.applyManifests(start)
 		settled.startProcess()
 		ready := settled.runUntilSettled(settled.now.Add(time.Hour))
@@ -203,6 +211,7 @@ func (r *Runner) prepare(seed uint64, start initialCluster) (*simulation, error)
 func (sim *simulation) fork(seed uint64) *simulation {
 	f := sim.runner.newSimulation(seed)
 	f.now, f.startedAt, f.ofClass = sim.now, sim.now, sim.ofClass
+	f.withPool = sim.withPool
 	clock := func() time.Time { return f.now }
 	f.store = sim.store.Fork(clock)
 	f.store.ShareObjects()

@@ -46,6 +46,15 @@ func (inv *invariants) checkMachineCount(created *unstructured.Unstructured) {
 	count := int64(len(owned))
 	key := types.NamespacedName{Namespace: created.GetNamespace(), Name: owner.Name}
 	limit := inv.maxSinceSeen(owner.Kind, key, "spec", "replicas")
+	if owner.Kind == poolKind.Kind {
+		limit++ // the surge of its provider
+		// The provider counts hosts, and a user's finalizer can keep a Machine whose host is gone.
+		for _, m := range owned {
+			if m.DeletionTimestamp != nil && inv.sim.find(infraMachineKind, m.Name) == nil {
+				count--
+			}
+		}
+	}
 	if owner.Kind == controlplanev1.KubeadmControlPlaneKind {
 		limit++ // maxSurge
 		if !slices.ContainsFunc(owned, func(m *clusterv1.Machine) bool {

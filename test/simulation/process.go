@@ -96,6 +96,9 @@ func (sim *simulation) controllers(next bool) []simulate.Controller {
 	if sim.ofClass { // the other runs stay as they are without these controllers
 		controllers = append(controllers, sim.runner.options.ClassControllers(next)...)
 	}
+	if sim.withPool {
+		controllers = append(controllers, poolControllers(next)...)
+	}
 	return controllers
 }
 

@@ -130,7 +130,7 @@ func (r *Runner) shrink(found Result, start initialCluster) (Result, error) {
 // now. Otherwise the first run of each kind creates its cluster. Mutation tests call it before they
 // activate a mutant.
 func (r *Runner) PrepareClusters() error {
-	for _, s := range []initialCluster{small, large, ofClass, inFleet} {
+	for _, s := range []initialCluster{small, large, ofClass, inFleet, withPool} {
 		if _, err := r.prepare(0, s); err != nil {
 			return err
 		}

@@ -15,8 +15,9 @@ type scenario struct {
 }
 
 var (
-	large = initialCluster{controlPlanes: 3, workers: 2}
-	small = initialCluster{controlPlanes: 1, workers: 2}
+	large    = initialCluster{controlPlanes: 3, workers: 2}
+	small    = initialCluster{controlPlanes: 1, workers: 2}
+	withPool = initialCluster{controlPlanes: 1, workers: 1, withPool: true}
 	// ofClass is a cluster of a ClusterClass.
 	ofClass = initialCluster{controlPlanes: 3, workers: 2, ofClass: true}
 	// inFleet is one of six clusters of a class that changes two at a time.
@@ -213,6 +214,24 @@ var scenarios = map[string]scenario{
 	}},
 	"creation of a cluster by class": {drawSeed: 0xc7b418e62f5da093, start: initialCluster{controlPlanes: 3, workers: 1, createdInRun: true, ofClass: true}, steps: []Step{
 		at(1, "the process dies during a write and restarts", 0, 1), at(20, "the process dies during a write and restarts", 0, 3),
+	}},
+	"creation of a cluster with a pool": {drawSeed: 0x6b1f93d2a47c08e5, start: initialCluster{controlPlanes: 1, workers: 1, createdInRun: true, withPool: true}, steps: []Step{
+		at(1, "the process dies during a write and restarts", 0, 1), at(5, "requests time out, some after they were applied", 3*time.Minute, 0),
+	}},
+	// Two controllers share the hosts of a pool, and each can see the other's writes late.
+	"stale caches during a rollout of a pool": {drawSeed: 0xd2470ac95e31b86f, start: withPool, steps: []Step{
+		at(10, "the user changes the image of the pool", 0, 1), at(11, "the caches are stale because all watches break", 40*time.Second, 0),
+		at(60, "the user scales the pool", 0, 3), at(61, "the process dies during a write and restarts", 0, 2), at(200, "the user scales the pool", 0, 1),
+	}},
+	"dead machine of a pool during an upgrade": {drawSeed: 0x39c8e57b10fa64d3, start: withPool, steps: []Step{
+		at(10, "the user upgrades everything at once", 0, 0), at(12, "an instance of a worker dies", 0, 0), at(13, "an instance of a worker dies", 0, 1),
+	}},
+	"a pool that is orphaned, restored and deleted": {drawSeed: 0x8e05b6f1c3d9274a, start: withPool, steps: []Step{
+		at(10, "the user deletes the pool with --cascade=orphan and applies it again", 30*time.Second, 0),
+		at(120, "the user scales the pool", 0, 4), at(121, "the user deletes the pool", 0, 0), at(122, "the process dies during a write and restarts", 0, 1),
+	}},
+	"deletion of a cluster with a pool": {drawSeed: 0x47ad20e8965cf1b3, start: withPool, steps: []Step{
+		at(10, "the user scales the pool", 0, 4), at(11, "the user deletes the Cluster", 0, 0), at(12, "the process dies during a write and restarts", 0, 1),
 	}},
 	"deletion of a cluster by class": {drawSeed: 0x20e5f97c6b8a31d4, start: ofClass, steps: []Step{
 		at(10, "the user upgrades the topology", 0, 0), at(30, "the user deletes the Cluster", 0, 0), at(31, "the process dies during a write and restarts", 0, 1),

@@ -40,6 +40,8 @@ type simulation struct {
 	ofClass bool
 	// onTemplateCreated is called when a process creates a template; may be nil.
 	onTemplateCreated func()
+	// withPool is true if the cluster starts with a MachinePool.
+	withPool bool
 	// actor is the current writer; zero for users and the simulated environment.
 	actor actor
 	// interleaved is positive while other events run in the middle of a reconcile.

@@ -45,7 +45,7 @@ var stepTypes map[string]stepType
 
 func init() {
 	stepTypes = map[string]stepType{}
-	for _, group := range []map[string]stepType{userActions, classActions, faults} {
+	for _, group := range []map[string]stepType{userActions, classActions, poolActions, faults} {
 		maps.Copy(stepTypes, group)
 	}
 }

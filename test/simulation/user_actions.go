@@ -258,6 +258,7 @@ func (sim *simulation) upgradeWorkers() {
 		return
 	}
 	if version, _, _ := unstructured.NestedString(controlPlane.Object, "spec", "version"); version == newVersion {
+		sim.setField(poolKind, poolName, newVersion, "spec", "template", "spec", "version")
 		sim.setField(deploymentKind, workersName, newVersion, "spec", "template", "spec", "version")
 	}
 }

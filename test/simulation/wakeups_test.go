@@ -92,6 +92,7 @@ func TestReadersAreWoken(t *testing.T) {
 		{name: "paused Cluster", start: small, steps: []Step{at(1, "the user pauses the Cluster", 5*time.Minute, 0)}, at: time.Minute},
 		{name: "terminating Cluster", start: small, steps: []Step{at(1, "the user deletes the Cluster", 0, 0)}, at: 5 * time.Second},
 		{name: "terminating Cluster, later", start: small, steps: []Step{at(1, "the user deletes the Cluster", 0, 0)}, at: 25 * time.Second},
+		{name: "rollout of a pool", start: withPool, steps: []Step{at(1, "the user changes the image of the pool", 0, 1)}, at: 10 * time.Second},
 	} {
 		sim, err := r.prepare(1, state.start)
 		if err != nil {
