@@ -24,7 +24,9 @@ func clusterWithPool(t *testing.T, image string) []*unstructured.Unstructured {
 	pool, infrastructure := &clusterv1.MachinePool{ObjectMeta: metadata}, &infrav1.DockerMachinePool{ObjectMeta: metadata}
 	pool.Spec.ClusterName, pool.Spec.Template.Spec.Version, infrastructure.UID = "demo", "v1.36.3", "infrastructure-uid"
 	pool.Spec.Template.Spec.InfrastructureRef = clusterv1.ContractVersionedObjectReference{APIGroup: infrav1.GroupVersion.Group, Kind: infrav1.DockerMachinePoolKind, Name: "pool"}
-	pool.Status.Conditions = []metav1.Condition{conditions.False(clusterv1.AvailableCondition, clusterv1.NotAvailableReason, "0 of 1 replicas are available")}
+	pool.Status.Conditions = []metav1.Condition{
+		conditions.True(clusterv1.AvailableCondition, clusterv1.AvailableReason, ""), conditions.False(clusterv1.InfrastructureReadyCondition, "NoQuota", "no quota"),
+	}
 	infrastructure.Spec.Template.CustomImage = image
 	infrastructure.Status.Conditions = []metav1.Condition{conditions.False(clusterv1.ReadyCondition, "NoQuota", "no quota")}
 	return append(upgradableCluster(t, func(*clusterRequest) {}),

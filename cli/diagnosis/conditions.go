@@ -3,6 +3,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -50,7 +51,7 @@ var readinessConditions = []string{
 
 // notReadyRules return the condition by which an object is not ready. The first result decides.
 var notReadyRules = []func(clustertree.Object) *metav1.Condition{
-	paused, deleting, abnormal, RolloutPaused, notReported, notObserved,
+	paused, deleting, abnormal, poolObjectNotReady, RolloutPaused, notReported, notObserved,
 }
 
 // NotReady returns the condition by which an object is not ready; nil if it is ready.
@@ -99,6 +100,14 @@ func abnormal(object clustertree.Object) *metav1.Condition {
 		}
 	}
 	return nil
+}
+
+// poolObjectNotReady covers a MachinePool that is available but cannot get new hosts.
+func poolObjectNotReady(object clustertree.Object) *metav1.Condition {
+	if object.Kind != clustertree.MachinePoolKind.Kind {
+		return nil
+	}
+	return cmp.Or(withStatus(object, clusterv1.BootstrapConfigReadyCondition, metav1.ConditionFalse), withStatus(object, clusterv1.InfrastructureReadyCondition, metav1.ConditionFalse))
 }
 
 // RolloutPaused returns a condition for a MachineDeployment with spec.paused, which its controller reports in none: the
