@@ -106,7 +106,7 @@ func clusterOfControlPlane(controlPlane client.Object) string {
 	return controlPlane.GetLabels()[clusterv1.ClusterNameLabel]
 }
 
-// configsOfControlPlane returns the KubeadmConfigs without bootstrap data. They depend on the UID of the
+// configsOfControlPlane returns the KubeadmConfigs whose data may be rendered. They depend on the UID of the
 // control plane, which may own the certificates, and file templates on its version.
 func configsOfControlPlane(ctx context.Context, reader engine.Reader, controlPlane client.Object) []engine.Key {
 	cluster := clusterOfControlPlane(controlPlane)
@@ -114,7 +114,8 @@ func configsOfControlPlane(ctx context.Context, reader engine.Reader, controlPla
 		return nil
 	}
 	return listConfigKeys(ctx, reader, controlPlane.GetNamespace(), func(config *bootstrapv1.KubeadmConfig) bool {
-		return !statusHasData(config)
+		owner := ownerOf(config)
+		return !statusHasData(config) || owner != nil && owner.Kind == clusterv1.MachinePoolKind
 	}, indexes.ForCluster(cluster))
 }
 

@@ -77,7 +77,8 @@ func decide(s Snapshot) plan.Decision {
 		return plan.Wait(clusterv1.PausedReason, why)
 	}
 	if ownedByPool(s) {
-		return decideForPool(s)
+		decided := decideForPool(s)
+		return decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(recheckPool)))
 	}
 	if problem := ownerProblem(s); problem != nil {
 		return *problem

@@ -83,7 +83,7 @@ func updatePoolData(s Snapshot) plan.Decision {
 	secret := dataSecret(s, rendered)
 	if maps.EqualFunc(secret.Data, map[string][]byte{dataKey: s.DataSecret.Data[dataKey], formatKey: s.DataSecret.Data[formatKey]}, bytes.Equal) &&
 		secret.Annotations[ignoredAnnotation] == s.DataSecret.Annotations[ignoredAnnotation] {
-		return plan.Converge("DataSecretAvailable").RecheckAt(s.Now.Add(recheckPool))
+		return plan.Converge("DataSecretAvailable")
 	}
 	// An apply does not remove an annotation of the create, so an empty value replaces it.
 	metav1.SetMetaDataAnnotation(&secret.ObjectMeta, ignoredAnnotation, secret.Annotations[ignoredAnnotation])
