@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/authorities"
 	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/engine"
+	"github.com/slipway-project/slipway/indexes"
 	"github.com/slipway-project/slipway/machines"
 )
 
@@ -24,12 +25,12 @@ func Controller() engine.Controller[Snapshot, Status] {
 		Name: name, Kind: kind,
 		Inputs: []engine.Input{
 			engine.For(&clusterv1.Cluster{}).WhenChanged(watchedClusterFields),
+			engine.Watches(&controlplanev1.KubeadmControlPlane{}, rotatingClustersOfControlPlane).WhenChanged(watchedControlPlaneFields),
 			engine.Watches(&clusterv1.Machine{}, rotatingCluster),
 			engine.Watches(&clusterv1.MachineSet{}, rotatingCluster),
 			engine.Watches(&clusterv1.MachineDeployment{}, rotatingCluster),
 			engine.Watches(&clusterv1.MachinePool{}, rotatingCluster),
 			engine.ReadsUncached(&bootstrapv1.KubeadmConfig{}),
-			engine.ReadsUncached(&controlplanev1.KubeadmControlPlane{}),
 			engine.ReadsUncached(&bootstrapv1.KubeadmConfigTemplate{}),
 			engine.ReadsUncached(&corev1.Secret{}),
 		},
@@ -68,4 +69,14 @@ func rotatingCluster(ctx context.Context, reader engine.Reader, object client.Ob
 		return nil
 	}
 	return []engine.Key{key}
+}
+
+func watchedControlPlaneFields(object client.Object) string {
+	return fmt.Sprint(object.GetGeneration(), object.GetAnnotations())
+}
+
+func rotatingClustersOfControlPlane(ctx context.Context, reader engine.Reader, controlPlane client.Object) []engine.Key {
+	return engine.KeysWhere(ctx, reader, &clusterv1.ClusterList{}, func(cluster *clusterv1.Cluster) bool {
+		return cluster.Spec.ControlPlaneRef.Name == controlPlane.GetName() && authorities.Pending(cluster)
+	}, client.InNamespace(controlPlane.GetNamespace()), indexes.Referencing(controlPlane.GetName()))
 }

@@ -88,7 +88,7 @@ func confirmProgress(ctx context.Context, reader engine.Reader, s *Snapshot) err
 }
 
 func observeStep(ctx context.Context, reader engine.Reader, s *Snapshot, progress authorities.Progress) error {
-	controlPlane, problem, err := authorities.ReadControlPlane(ctx, reader.APIReader(), s.Cluster)
+	controlPlane, problem, err := authorities.ReadControlPlane(ctx, reader, s.Cluster)
 	if s.Problem = problem; controlPlane == nil {
 		return err
 	}

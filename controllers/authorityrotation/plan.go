@@ -22,7 +22,7 @@ import (
 const (
 	name = "authorityrotation"
 
-	// No event reports changes of Secrets, of the control plane, or of ConfigMaps in the workload cluster. recheckSoon is
+	// No event reports changes of Secrets, or of ConfigMaps in the workload cluster. recheckSoon is
 	// for changes that other controllers are about to make.
 	recheckInterval = 10 * time.Second
 	recheckSoon     = 2 * time.Second

@@ -80,7 +80,7 @@ func replaceMachines(s Snapshot) plan.Decision {
 	case len(automatic) == 0:
 		return block(s, message)
 	default:
-		return plan.Wait("WaitingForMachines", message).RecheckAt(s.Now.Add(recheckInterval))
+		return plan.Wait("WaitingForMachines", message)
 	}
 }
 
