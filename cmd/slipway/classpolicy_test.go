@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
@@ -146,6 +148,7 @@ func testClassPolicy(t *testing.T, config *rest.Config) {
 	c.checkValues()
 	c.checkVersions()
 	c.checkKinds()
+	c.checkSharedNamespace()
 	c.checkEarlierStates()
 }
 
@@ -207,6 +210,17 @@ func (c *classPolicyTest) checkKinds() {
 	c.must(c.user.Create(c.Context(), c.parse(policyClass, "small", "docker", "DevCluster", "DockerCluster")))
 	c.editTopology("classRef: {name: docker}", "refused: the Cluster has a DevCluster.")
 	c.editTopology("classRef: {name: same}", "")
+}
+
+// checkSharedNamespace adds the binding that the manual describes for classes in another namespace.
+func (c *classPolicyTest) checkSharedNamespace() {
+	binding := &admissionv1.ValidatingAdmissionPolicyBinding{}
+	c.must(c.user.Get(c.Context(), client.ObjectKey{Name: "slipway-topology"}, binding))
+	binding.ObjectMeta, binding.Spec.ParamRef.Namespace = metav1.ObjectMeta{Name: "shared"}, "team"
+	c.must(c.user.Create(c.Context(), binding))
+	c.must(c.user.Create(c.Context(), c.parse(policyClass, "namespace: default", "namespace: team", "[a, b]", "[e]")))
+	c.editTopology("classRef: {namespace: team}", "refused: must be one of e")
+	c.editTopology("variables: [{name: zone, value: b}]", "")
 }
 
 // checkEarlierStates uses Clusters that are right although they do not fit the stored class.
