@@ -21,19 +21,6 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
-    - description: Cluster of this DockerMachinePool
-      jsonPath: .metadata.labels['cluster\.x-k8s\.io/cluster-name']
-      name: Cluster
-      type: string
-    - description: Whether controllers leave the DockerMachinePool alone
-      jsonPath: .status.conditions[?(@.type=="Paused")].status
-      name: Paused
-      priority: 10
-      type: string
-    - description: Machines that exist
-      jsonPath: .status.replicas
-      name: Replicas
-      type: integer
     - description: Time since the DockerMachinePool was created
       jsonPath: .metadata.creationTimestamp
       name: Age
