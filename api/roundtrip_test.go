@@ -146,8 +146,8 @@ func TestRoundTrip(t *testing.T) {
 			}
 		})
 	}
-	if kinds != 46 {
-		t.Errorf("%d kinds and lists are registered, want 46", kinds)
+	if kinds != 52 {
+		t.Errorf("%d kinds and lists are registered, want 52", kinds)
 	}
 }
 
