@@ -164,7 +164,7 @@ var imports = map[string][]string{
 	"cli":         {"api", "apistore", "authorities", "backup", "bootstrap", "conditions", "contract", "credentials", "deploy", "engine", "lifecycle", "machines", "manifest", "nodeimage", "plan", "providers", "proxies", "simulate", "standalone", "topology"},
 	"cmd":         {"api", "cli", "controllers", "deploy", "engine", "etcd", "governor", "indexes", "providers", "shards", "simulate", "standalone", "topology", "workload"},
 	"dist":        {"cli", "deploy", "nodeimage"},
-	"test": {"api", "apistore", "bootstrap", "cli", "conditions", "contract", "controllers", "credentials", "deploy", "engine", "etcd", "etcdmodel", "governor", "indexes", "lifecycle", "machines", "nodeimage",
+	"test": {"api", "apistore", "bootstrap", "cli", "conditions", "contract", "controllers", "credentials", "deploy", "engine", "etcd", "etcdmodel", "governor", "indexes", "lifecycle", "machines", "manifest", "nodeimage",
 		"plan", "providers", "shards", "simulate", "standalone", "topology", "workload"},
 }
 

@@ -27,7 +27,7 @@ func goMounts(t *testing.T) []string {
 	}
 }
 
-// goInstall installs the last commit for a new user with an empty home, who runs all later commands.
+// goInstall installs the last commit for a new user with an empty home. Later commands run as this user.
 func (m *machine) goInstall() {
 	m.t.Helper()
 	m.login = "gopher"
