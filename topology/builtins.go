@@ -5,6 +5,8 @@ package topology
 import (
 	"maps"
 
+	corev1 "k8s.io/api/core/v1"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
@@ -22,9 +24,14 @@ func withBuiltins(values map[string]any, cluster map[string]any, part string, pa
 func clusterBuiltins(cluster *clusterv1.Cluster) map[string]any {
 	topology := cluster.Spec.Topology
 	namespace := classNamespace(cluster)
+	// These change with each revision or apply, so a patch that copies all annotations would replace machines each time.
+	annotations := maps.Clone(cluster.Annotations)
+	for _, name := range []string{RevisionAnnotation, DoneRevisionAnnotation, corev1.LastAppliedConfigAnnotation} {
+		delete(annotations, name)
+	}
 	values := map[string]any{
 		"name": cluster.Name, "namespace": cluster.Namespace, "uid": string(cluster.UID),
-		"metadata": metadataBuiltins(clusterv1.ObjectMeta{Labels: cluster.Labels, Annotations: cluster.Annotations}),
+		"metadata": metadataBuiltins(clusterv1.ObjectMeta{Labels: cluster.Labels, Annotations: annotations}),
 		"topology": map[string]any{
 			"version": topology.Version, "class": topology.ClassRef.Name, "classNamespace": namespace,
 			"classRef": map[string]any{"name": topology.ClassRef.Name, "namespace": namespace},

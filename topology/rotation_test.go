@@ -59,3 +59,12 @@ func TestDefaultsInLists(t *testing.T) {
 		t.Error("a removed field counts as a default")
 	}
 }
+
+func TestRevisionsAreNotInBuiltins(t *testing.T) {
+	input := readPoolInput(t)
+	addPatch(input, "DockerMachineTemplate", `{{ keys .builtin.cluster.metadata.annotations | sortAlpha | join " " }}`)
+	input.Cluster.Annotations = map[string]string{"team": "a", RevisionAnnotation: "small-2", DoneRevisionAnnotation: "small-1"}
+	if got := probe(mustCompute(t, input).ControlPlaneMachines); got != "team" {
+		t.Errorf("patches see the annotations %q, want only team", got)
+	}
+}
