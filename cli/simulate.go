@@ -108,7 +108,7 @@ func (f fleetFlags) validate() (clusterSpec, error) {
 	case f.clusters < 1 || f.clusters > 99999:
 		return clusterSpec{}, usageErrorf("--clusters must be between 1 and 99999, not %d", f.clusters)
 	case f.class.isUsed() && f.class.class == "":
-		return clusterSpec{}, usageErrorf("--set and --workers need a class: add --class NAMESPACE/NAME")
+		return clusterSpec{}, usageErrorf("--set, --workers and --pools need a class: add --class NAMESPACE/NAME")
 	case f.machines < f.controlPlanes:
 		return clusterSpec{}, usageErrorf("--machines-per-cluster: %d is less than the %d control-plane machines", f.machines, f.controlPlanes)
 	}

@@ -35,6 +35,8 @@ type ClusterEffect struct {
 	Changes []string `json:"changes,omitempty"`
 	// Refused explains why the Cluster cannot follow the class.
 	Refused string `json:"refused,omitempty"`
+	// Postponed describes an upgrade that further changes wait for. The other fields do not include these changes.
+	Postponed string `json:"postponed,omitempty"`
 }
 
 // ClassForecast describes the effects of changed classes or templates on all Clusters of the classes.
@@ -48,20 +50,28 @@ type ClassForecast struct {
 // topologyController is the name of the controller that applies classes.
 const topologyController = "topology"
 
-// AffectedClasses returns the existing classes that dry runs change, directly or by a template.
+// AffectedClasses returns the existing classes that dry runs change, directly or by a template. Unchanged objects count only if
+// all are unchanged, because files often contain a class beside the Cluster that they change.
 func AffectedClasses(ctx context.Context, reader client.Reader, dryRuns []DryRunResult) ([]types.NamespacedName, error) {
 	classes := &clusterv1.ClusterClassList{}
 	if err := reader.List(ctx, classes); err != nil {
 		return nil, fmt.Errorf("list ClusterClasses: %w", err)
 	}
+	if changed := slices.DeleteFunc(slices.Clone(dryRuns), isUnchanged); len(changed) > 0 {
+		dryRuns = changed
+	}
 	var affected []types.NamespacedName
 	for i := range classes.Items {
 		class := &classes.Items[i]
-		if slices.ContainsFunc(dryRuns, func(run DryRunResult) bool { return run.Before != nil && changesClass(class, run.After) }) {
+		if slices.ContainsFunc(dryRuns, func(run DryRunResult) bool { return changesClass(class, run.After) }) {
 			affected = append(affected, client.ObjectKeyFromObject(class))
 		}
 	}
 	return affected, nil
+}
+
+func isUnchanged(run DryRunResult) bool {
+	return run.Before != nil && len(Diff(run.Before, run.After).Fields) == 0
 }
 
 func changesClass(class *clusterv1.ClusterClass, object *unstructured.Unstructured) bool {
@@ -85,8 +95,8 @@ func ForecastClasses(ctx context.Context, options ForecastOptions, classes []typ
 	if err != nil {
 		return ClassForecast{}, err
 	}
-	targets, rebased := Rebases(options.DryRuns)
-	return ForecastTopologies(ctx, options, sortedUnion(classes, targets), sortedUnion(clusters, rebased))
+	targets, changed := changedTopologies(options.DryRuns)
+	return ForecastTopologies(ctx, options, sortedUnion(classes, targets), sortedUnion(clusters, changed))
 }
 
 // ForecastTopologies returns the effects of dry runs on some Clusters of some classes.
@@ -111,8 +121,13 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	if err := simulator.copyManagementObjects(ctx, options.Source); err != nil {
 		return forecast, fmt.Errorf("copy the management cluster: %w", err)
 	}
+	var newClusters []*unstructured.Unstructured // they belong to no wave
 	for _, dryRun := range options.DryRuns {
-		simulator.Store.AcceptDryRun(dryRun.After)
+		if dryRun.Before == nil && dryRun.After.GetKind() == clusterv1.ClusterKind {
+			newClusters = append(newClusters, dryRun.After)
+		} else {
+			simulator.Store.AcceptDryRun(dryRun.After)
+		}
 	}
 	for _, class := range classes {
 		rollout, err := simulator.forecastRollout(ctx, class)
@@ -122,6 +137,9 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 		if rollout != nil {
 			forecast.Rollouts = append(forecast.Rollouts, *rollout)
 		}
+	}
+	for _, cluster := range newClusters {
+		simulator.Store.AcceptDryRun(cluster)
 	}
 	simulator.removeWaves(classes)
 	for _, cluster := range clusters {
@@ -197,6 +215,9 @@ func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedNam
 			existing[ref] = s.Store.Find(ref.GroupKind(), client.ObjectKey{Namespace: ref.Namespace, Name: ref.Name})
 		}
 		if len(next.Planned) == 0 {
+			if next.Outcome.Reason == clusterv1.ClusterUpgradingReason {
+				effect.Postponed = next.Outcome.Message
+			}
 			return effect, nil
 		}
 		if _, err := s.steppers[index].Reconcile(ctx, cluster); err != nil {
@@ -228,7 +249,7 @@ func (s *Simulator) addEffect(effect *ClusterEffect, before, after *unstructured
 	}
 	var fields []string
 	for _, change := range Diff(before, after).Fields {
-		if !strings.HasPrefix(change.Path, "metadata.") && !strings.HasSuffix(change.Path, "Ref.name") {
+		if !isBookkeeping(change.Path) {
 			fields = append(fields, after.GetKind()+" "+change.String())
 		}
 	}
@@ -243,6 +264,14 @@ func (s *Simulator) addEffect(effect *ClusterEffect, before, after *unstructured
 		object := contract.Object{Unstructured: before, Contract: contract.V1Beta2}
 		effect.ControlPlaneMachines += ptr.Deref(object.Replicas().Current, 0)
 	}
+}
+
+// isBookkeeping reports whether the controllers choose the value of a field, not the author of the class.
+func isBookkeeping(path string) bool {
+	if strings.HasPrefix(path, "metadata.labels") || strings.HasPrefix(path, "metadata.annotations") {
+		return strings.Contains(path, "slipway.dev/") || strings.Contains(path, clusterGroup+"/")
+	}
+	return strings.HasPrefix(path, "metadata.") || strings.HasSuffix(path, "Ref.name")
 }
 
 func fromUnstructured(object *unstructured.Unstructured, into any) bool {
@@ -277,7 +306,11 @@ func (f ClassForecast) Text() string {
 		}
 		groups[text] = append(groups[text], effect.Cluster)
 	}
-	fmt.Fprintf(&out, "\nEffects on %d Clusters:\n", len(f.Effects))
+	noun := "Clusters"
+	if len(f.Effects) == 1 {
+		noun = "Cluster"
+	}
+	fmt.Fprintf(&out, "\nEffects on %d %s:\n", len(f.Effects), noun)
 	for _, text := range order {
 		const most = 10
 		fmt.Fprintf(&out, "  %s:\n%s", plan.JoinFirst(groups[text], most, ", "), text)
@@ -296,6 +329,7 @@ func (e ClusterEffect) text() string {
 	switch {
 	case e.ControlPlaneMachines > 0 || e.Workers > 0:
 		fmt.Fprintf(&out, "    replaces machines: %d of the control plane, %d workers\n", e.ControlPlaneMachines, e.Workers)
+	case e.Postponed != "": // it may still replace machines
 	case len(e.Changes) > 0:
 		out.WriteString("    replaces no machine\n")
 	default:
@@ -303,6 +337,9 @@ func (e ClusterEffect) text() string {
 	}
 	for _, change := range slices.Compact(slices.Sorted(slices.Values(e.Changes))) {
 		out.WriteString("    " + change + "\n")
+	}
+	if e.Postponed != "" {
+		fmt.Fprintf(&out, "    changes that wait for an upgrade are not shown (%s)\n", e.Postponed)
 	}
 	return out.String()
 }

@@ -27,6 +27,19 @@ func Rebases(dryRuns []DryRunResult) (classes, clusters []types.NamespacedName) 
 	return classes, clusters
 }
 
+// changedTopologies returns the Clusters with a class that dry runs create or change, and their classes.
+func changedTopologies(dryRuns []DryRunResult) (classes, clusters []types.NamespacedName) {
+	for _, run := range dryRuns {
+		if run.After.GroupVersionKind() != clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind) || isUnchanged(run) {
+			continue
+		}
+		if cluster := (&clusterv1.Cluster{}); fromUnstructured(run.After, cluster) && cluster.Spec.Topology.IsDefined() {
+			classes, clusters = append(classes, topology.ClassOf(cluster)), append(clusters, client.ObjectKeyFromObject(cluster))
+		}
+	}
+	return classes, clusters
+}
+
 func sortedUnion(a, b []types.NamespacedName) []types.NamespacedName {
 	all := slices.Concat(a, b)
 	slices.SortFunc(all, func(a, b types.NamespacedName) int { return strings.Compare(a.String(), b.String()) })

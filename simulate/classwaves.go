@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/plan"
 	"github.com/slipway-project/slipway/topology"
@@ -88,12 +90,23 @@ func (s *Simulator) completeWave(class types.NamespacedName) []string {
 		}
 		if assigned := cluster.Annotations[topology.RevisionAnnotation]; assigned != cluster.Annotations[topology.DoneRevisionAnnotation] {
 			wave = append(wave, cluster.Namespace+"/"+cluster.Name)
-			s.Store.MustModify(stored, "", func(content map[string]any) {
-				_ = unstructured.SetNestedField(content, assigned, "metadata", "annotations", topology.DoneRevisionAnnotation)
-			})
+			s.recordCompletion(stored, cluster)
 		}
 	}
 	return wave
+}
+
+// recordCompletion assumes that a Cluster that failed with its earlier revision becomes available. stopAtRefusal finds the
+// failures with the new one.
+func (s *Simulator) recordCompletion(stored *unstructured.Unstructured, cluster *clusterv1.Cluster) {
+	changed := stored.DeepCopy()
+	topology.Annotate(changed, topology.DoneRevisionAnnotation, cluster.Annotations[topology.RevisionAnnotation])
+	if reconciled := conditions.Find(cluster.Status.Conditions, clusterv1.TopologyReconciledCondition); reconciled != nil && reconciled.Reason == clusterv1.ReconcileFailedReason {
+		_ = unstructured.SetNestedSlice(changed.Object, []any{map[string]any{
+			"type": clusterv1.AvailableCondition, "status": "True", "reason": clusterv1.AvailableReason, "message": "", "lastTransitionTime": s.now.UTC().Format(time.RFC3339),
+		}}, "status", "conditions")
+	}
+	s.Store.AcceptDryRun(changed)
 }
 
 // stopAtRefusal ends the rollout in the first wave with a Cluster that cannot follow the class.

@@ -131,7 +131,7 @@ func (s *Simulator) runWithTimeout(ctx context.Context, limit time.Duration) (re
 // Text formats the forecast for people.
 func (f Forecast) Text() string {
 	if f.Classes != nil {
-		return f.Classes.Text()
+		return f.Classes.Text() + f.notesText()
 	}
 	var out strings.Builder
 	out.WriteString(changesText(f.Changes))
@@ -140,6 +140,11 @@ func (f Forecast) Text() string {
 	if f.IncompleteReason != "" {
 		fmt.Fprintf(&out, "\nThe forecast ends here, and this state may change again: %s.\n", f.IncompleteReason)
 	}
+	return out.String() + f.notesText()
+}
+
+func (f Forecast) notesText() string {
+	var out strings.Builder
 	if len(f.Notes) > 0 {
 		out.WriteString("\nNot read, or assumed:\n")
 	}

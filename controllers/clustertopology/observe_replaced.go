@@ -38,13 +38,18 @@ func (o *observer) observeReplaced() error {
 			isItem := func(other *contract.Object) bool {
 				return other.GetName() == item.GetName() && other.GetKind() == kind.Kind
 			}
-			if topology.SpecHash(item) != "" && !slices.ContainsFunc(current, isItem) {
+			if isFromClass(item) && !slices.ContainsFunc(current, isItem) {
 				s.Replaced = append(s.Replaced, &contract.Object{Unstructured: item, Contract: example.Contract})
 			}
 		}
 	}
 	slices.SortStableFunc(s.Replaced, func(a, b *contract.Object) int { return strings.Compare(a.GetName(), b.GetName()) })
 	return nil
+}
+
+// isFromClass excludes the bootstrap configurations of Machines, which inherit the labels. Templates of earlier releases have no hash.
+func isFromClass(object *unstructured.Unstructured) bool {
+	return topology.SpecHash(object) != "" || strings.HasSuffix(object.GetKind(), "Template") && object.GetAnnotations()[clusterv1.TemplateClonedFromNameAnnotation] != ""
 }
 
 // currentTemplates returns the templates of machines in the Cluster and its class, and the bootstrap configurations of pools.
