@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -29,6 +30,9 @@ type Snapshot struct {
 	Problem string
 	// ControlPlanePaused is true if the KubeadmControlPlane has the annotation for a pause.
 	ControlPlanePaused bool
+	// ControlPlaneVersion and ControlPlaneReplicas are from its spec.
+	ControlPlaneVersion  string
+	ControlPlaneReplicas int
 	// Updates are the Secrets that move to their next stage.
 	Updates []SecretUpdate
 	// KubeconfigCurrent is true if the admin kubeconfig has the present authorities.
@@ -95,6 +99,7 @@ func observeStep(ctx context.Context, reader engine.Reader, s *Snapshot, progres
 	if s.ControlPlanePaused, _ = lifecycle.Paused(nil, controlPlane); s.ControlPlanePaused {
 		return nil
 	}
+	s.ControlPlaneVersion, s.ControlPlaneReplicas = controlPlane.Spec.Version, int(ptr.Deref(controlPlane.Spec.Replicas, 1))
 	if err := observeMachines(ctx, reader, s); err != nil || progress.Marked && len(markedMachines(*s)) > 0 {
 		return err
 	}

@@ -64,6 +64,12 @@ func decide(s Snapshot, progress authorities.Progress) plan.Decision {
 	if publishing := publish(s, progress); publishing != nil {
 		return *publishing
 	}
+	// While a tool restores the objects, hosts run without their Machines. The steps would pass without any replacement, and
+	// drop the keys that those hosts use.
+	if have := len(controlPlaneVersions(s)); have < s.ControlPlaneReplicas {
+		return plan.Wait("WaitingForControlPlane", fmt.Sprintf("KubeadmControlPlane %s has %d of %s",
+			s.Cluster.Spec.ControlPlaneRef.Name, have, plan.Pluralize(s.ControlPlaneReplicas, "Machine", "Machines")))
+	}
 	if !progress.Marked {
 		return markMachines(s, progress)
 	}

@@ -3,6 +3,7 @@
 package authorityrotation
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -50,10 +51,21 @@ func markedMachines(s Snapshot) []*clusterv1.Machine {
 	return marked
 }
 
+// controlPlaneVersions returns the version of each control-plane Machine.
+func controlPlaneVersions(s Snapshot) []string {
+	var versions []string
+	for i := range s.Machines {
+		if machines.IsControlPlane(&s.Machines[i]) {
+			versions = append(versions, s.Machines[i].Spec.Version)
+		}
+	}
+	return versions
+}
+
 // replaceMachines starts the replacement of workers; the control plane reacts to the marks on its Machines. The rotation
 // is blocked when only Machines remain that no controller replaces.
 func replaceMachines(s Snapshot) plan.Decision {
-	actions := deletePoolMachines(s)
+	actions, poolTasks := deletePoolMachines(s)
 	var automatic []string
 	manual, planned := map[string][]string{}, map[types.UID]bool{}
 	for _, machine := range markedMachines(s) {
@@ -61,7 +73,7 @@ func replaceMachines(s Snapshot) plan.Decision {
 		if deployment != nil && !machines.Deleting(machine) && !machines.HasOutdatedAuthorities(set) && !planned[set.UID] {
 			actions, planned[set.UID] = append(actions, mark(setKind, set)), true
 		}
-		if task := authorities.ManualTask(machine, s.Sets, s.Deployments); task != "" {
+		if task := cmp.Or(poolTasks[machine.UID], authorities.ManualTask(machine, s.Sets, s.Deployments)); task != "" {
 			manual[task] = append(manual[task], machine.Name)
 		} else {
 			automatic = append(automatic, machine.Name)

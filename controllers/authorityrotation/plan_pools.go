@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -27,20 +28,49 @@ func waitForPoolMachines(s Snapshot) *plan.Decision {
 }
 
 // deletePoolMachines deletes one marked Machine of each MachinePool, whose provider then replaces the host. The contract has no
-// other way to request that.
-func deletePoolMachines(s Snapshot) []plan.Action {
-	var actions []plan.Action
+// other way to request that. tasks explains, by Machine, what a user has to do first.
+func deletePoolMachines(s Snapshot) (actions []plan.Action, tasks map[types.UID]string) {
+	tasks = map[types.UID]string{}
 	for i := range s.Pools {
-		if machine := nextPoolMachine(&s.Pools[i], authorities.MachinesOfPool(s.Machines, &s.Pools[i])); machine != nil {
+		own := authorities.MachinesOfPool(s.Machines, &s.Pools[i])
+		switch problem, machine := poolProblem(s, &s.Pools[i]), nextPoolMachine(&s.Pools[i], own); {
+		case problem == nil && machine != nil:
 			actions = append(actions, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: machines.OutdatedAuthoritiesMessage})
+		case problem != nil && problem.Outcome.Kind == plan.Blocked:
+			for j := range own {
+				tasks[own[j].UID] = problem.Outcome.Message
+			}
 		}
 	}
-	return actions
+	return actions, tasks
 }
+
+// poolProblem explains why a deleted Machine would get no replacement now; nil if it would.
+func poolProblem(s Snapshot, pool *clusterv1.MachinePool) *plan.Decision {
+	if metav1.HasAnnotation(pool.ObjectMeta, clusterv1.PausedAnnotation) {
+		return new(block(s, fmt.Sprintf("resume MachinePool %s, which is paused", pool.Name)))
+	}
+	template, ref := &pool.Spec.Template.Spec, s.Cluster.Spec.ControlPlaneRef
+	return machines.Preflight{
+		Workers: pool, TemplateOwner: "MachinePool " + pool.Name, Version: template.Version, Kubeadm: template.Bootstrap.ConfigRef.Kind == "KubeadmConfig",
+		ControlPlane: versionedControlPlane{ref, s.ControlPlaneVersion}, MachineVersions: controlPlaneVersions(s),
+	}.Run(ref)
+}
+
+// versionedControlPlane leaves the running versions to the Machines, because the control plane's status is not watched.
+type versionedControlPlane struct {
+	ref     clusterv1.ContractVersionedObjectReference
+	version string
+}
+
+func (c versionedControlPlane) GetKind() string           { return c.ref.Kind }
+func (c versionedControlPlane) GetName() string           { return c.ref.Name }
+func (c versionedControlPlane) DesiredVersion() string    { return c.version }
+func (c versionedControlPlane) RunningVersions() []string { return nil }
 
 // nextPoolMachine prefers an unavailable Machine. It returns nil until the last replacement is available.
 func nextPoolMachine(pool *clusterv1.MachinePool, own []clusterv1.Machine) *clusterv1.Machine {
-	if metav1.HasAnnotation(pool.ObjectMeta, clusterv1.PausedAnnotation) || len(own) < int(ptr.Deref(pool.Spec.Replicas, 1)) {
+	if len(own) < int(ptr.Deref(pool.Spec.Replicas, 1)) {
 		return nil
 	}
 	var next *clusterv1.Machine
