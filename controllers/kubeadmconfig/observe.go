@@ -19,6 +19,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/authorities"
 	"github.com/slipway-project/slipway/bootstrap"
 	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/credentials"
@@ -214,8 +215,8 @@ func observeOwners(ctx context.Context, reader engine.Reader, s *Snapshot) error
 }
 
 // getUncached reads an object from the API server; found is false when it does not exist.
-func getUncached(ctx context.Context, reader engine.Reader, key engine.Key, object client.Object) (found bool, err error) {
-	err = reader.APIReader().Get(ctx, key, object)
+func getUncached(ctx context.Context, reader engine.Reader, key engine.Key, object client.Object, options ...client.GetOption) (found bool, err error) {
+	err = reader.APIReader().Get(ctx, key, object, options...)
 	if apierrors.IsNotFound(err) {
 		return false, nil
 	}
@@ -358,7 +359,13 @@ func controlPlaneUID(ctx context.Context, reader engine.Reader, s Snapshot) (typ
 func observeCertificate(ctx context.Context, reader engine.Reader, s Snapshot, purpose credentials.Purpose, controlPlane types.UID) (Certificate, error) {
 	secret := &corev1.Secret{}
 	key := engine.Key{Namespace: s.Cluster.Namespace, Name: credentials.SecretName(s.Cluster.Name, purpose)}
-	found, err := getUncached(ctx, reader, key, secret)
+	var options []client.GetOption
+	if authorities.Pending(s.Cluster) {
+		// An option bypasses the engine's cache of Secrets, which misses the writes of other processes and writes that arrive
+		// after their timeout. A Machine with the keys of an earlier step would count as replaced.
+		options = append(options, &client.GetOptions{})
+	}
+	found, err := getUncached(ctx, reader, key, secret, options...)
 	if err != nil {
 		return Certificate{}, err
 	}

@@ -116,6 +116,37 @@ func TestUncachedReadsOnlyWhenNeeded(t *testing.T) {
 	}
 }
 
+// staleSecrets answers reads without options from a cache, as the engine does.
+type staleSecrets struct {
+	client.Client
+	cache client.Reader
+}
+
+func (s staleSecrets) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
+	if len(options) == 0 {
+		return s.cache.Get(ctx, key, object)
+	}
+	return s.Client.Get(ctx, key, object)
+}
+
+func TestRotationBypassesCachedSecrets(t *testing.T) {
+	s := joiningWorker()
+	pair, err := credentials.NewPair(credentials.ClusterCA, credentials.ECDSAP256, 0, testTime, rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	with := func(pair credentials.Pair) client.Client {
+		return newFakeClient(t, credentials.PairSecret(s.Cluster.Namespace, s.Cluster.Name, credentials.ClusterCA, pair))
+	}
+	reader := fakeReader{server: staleSecrets{Client: with(pair.WithSuccessor(pair)), cache: with(pair)}, uncachedReads: new(0)}
+	for request, want := range map[string]credentials.Stage{"": credentials.Single, "now": credentials.OldSigns} {
+		s.Cluster.Annotations = map[string]string{clusterv1.RotateAuthoritiesAnnotation: request}
+		if got, err := observeCertificate(t.Context(), reader, s, credentials.ClusterCA, ""); err != nil || !got.Pair.HasKey() || got.Pair.Stage() != want {
+			t.Errorf("request %q: stage %s, problem %q, error %v; want %s", request, got.Pair.Stage(), got.Problem, err, want)
+		}
+	}
+}
+
 func TestObserveToken(t *testing.T) {
 	config, machine, cluster := ownedObjects()
 	s, _ := mustObserve(t, nil, config, machine, cluster)
