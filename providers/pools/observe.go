@@ -34,6 +34,8 @@ type Snapshot struct {
 	Cluster     *clusterv1.Cluster
 	// Hosts are the infrastructure machines that the pool owns or may adopt, sorted by name.
 	Hosts []*infrav1.DevMachine
+	// StaleOwners is true if the cache shows only a part of a deletion with --cascade=orphan.
+	StaleOwners bool
 	// Machines are all Machines of the cluster, by name.
 	Machines map[string]*clusterv1.Machine
 	// ControlPlane is the control plane of the Cluster; nil if there is none.
@@ -68,7 +70,7 @@ func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.
 	if cluster.Name == "" {
 		return s, nil
 	}
-	for _, read := range []func(context.Context, engine.Reader, engine.Key, *Snapshot) error{observeCluster, observeHosts, observeMachines} {
+	for _, read := range []func(context.Context, engine.Reader, engine.Key, *Snapshot) error{observeCluster, observeHosts, observeOwners, observeMachines} {
 		if err := read(ctx, reader, cluster, &s); err != nil {
 			return s, err
 		}
@@ -115,6 +117,32 @@ func observeHosts(ctx context.Context, reader engine.Reader, cluster engine.Key,
 	}
 	s.Hosts = slices.DeleteFunc(s.Hosts, func(host *infrav1.DevMachine) bool { return !s.owns(host) && !s.selects(host) })
 	slices.SortFunc(s.Hosts, func(a, b *infrav1.DevMachine) int { return strings.Compare(a.Name, b.Name) })
+	return nil
+}
+
+// observeOwners asks the API server before hosts are adopted, or deleted with the pool (ADR 20). The engine's checks cover
+// neither: the adoption is a patch, and the Machines to delete are not dependents of the pool.
+func observeOwners(ctx context.Context, reader engine.Reader, _ engine.Key, s *Snapshot) error {
+	if slices.ContainsFunc(s.Hosts, func(host *infrav1.DevMachine) bool { return !s.owns(host) }) {
+		pool := s.Kinds.NewPool()
+		if err := reader.APIReader().Get(ctx, client.ObjectKeyFromObject(s.Pool), pool); client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("read the pool before it adopts machines: %w", err)
+		}
+		s.StaleOwners = pool.GetUID() != s.Pool.UID || pool.GetDeletionTimestamp() != nil
+	}
+	if s.Pool.DeletionTimestamp == nil {
+		return nil
+	}
+	for _, cached := range s.Hosts {
+		host := s.Kinds.NewMachine()
+		if err := reader.APIReader().Get(ctx, client.ObjectKeyFromObject(cached), host); err == nil {
+			// One host is enough, because the garbage collector updates all of them.
+			s.StaleOwners = !s.owns(host)
+			return nil
+		} else if !apierrors.IsNotFound(err) {
+			return fmt.Errorf("read the owners of %s: %w", cached.Name, err)
+		}
+	}
 	return nil
 }
 

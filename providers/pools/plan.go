@@ -5,6 +5,7 @@ package pools
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -36,6 +37,8 @@ func decide(s state) plan.Decision {
 		return plan.Wait(clusterv1.PausedReason, why)
 	}
 	switch {
+	case s.StaleOwners:
+		return plan.Wait(clusterv1.DeletingReason, "waiting for the cache to show the current owners of its machines").RecheckAt(s.Now.Add(time.Second))
 	case s.Pool.DeletionTimestamp != nil:
 		return planDeletion(s)
 	case !s.inUse():
