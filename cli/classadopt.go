@@ -79,11 +79,7 @@ func (t *tool) adoptCluster(ctx context.Context, flags adoptFlags, name string) 
 	if err != nil {
 		return err
 	}
-	pools := &clusterv1.MachinePoolList{}
-	if err := m.client.List(ctx, pools, client.InNamespace(cluster.Namespace)); err != nil {
-		return fmt.Errorf("list MachinePools: %w", err)
-	}
-	objects, err := adoptionManifests(tree, pools.Items, class, flags)
+	objects, err := adoptionManifests(tree, class, flags)
 	if err != nil {
 		return err
 	}
@@ -113,7 +109,7 @@ func (t *tool) adoptCluster(ctx context.Context, flags adoptFlags, name string) 
 }
 
 // adoptionManifests returns the labels of the workers and the topology of the Cluster.
-func adoptionManifests(tree clustertree.Tree, pools []clusterv1.MachinePool, class *clusterv1.ClusterClass, flags adoptFlags) ([]*unstructured.Unstructured, error) {
+func adoptionManifests(tree clustertree.Tree, class *clusterv1.ClusterClass, flags adoptFlags) ([]*unstructured.Unstructured, error) {
 	cluster := tree.Cluster
 	switch {
 	case cluster.Spec.Topology.IsDefined():
@@ -133,7 +129,7 @@ func adoptionManifests(tree clustertree.Tree, pools []clusterv1.MachinePool, cla
 		topology.ClassRef.Namespace = class.Namespace
 	}
 	adopted := workersAdoption{cluster: cluster.Name, class: class, chosen: maps.Clone(flags.workerClasses)}
-	if topology.Workers, err = adopted.addAll(tree.MachineDeployments, pools); err != nil {
+	if topology.Workers, err = adopted.addAll(tree.MachineDeployments, tree.MachinePools); err != nil {
 		return nil, err
 	}
 	changed := plan.Intent(clustertree.ClusterKind, &clusterv1.Cluster{ObjectMeta: cluster.ObjectMeta, Spec: clusterv1.ClusterSpec{Topology: topology}})

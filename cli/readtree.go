@@ -5,9 +5,9 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
-	eventsv1 "k8s.io/api/events/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -16,6 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/cli/clustertree"
+	"github.com/slipway-project/slipway/machines"
 )
 
 // servedKinds returns the kinds that the server serves, with the preferred version.
@@ -42,7 +43,9 @@ func (m *managementCluster) providerReferences(ctx context.Context, cluster *clu
 	if err := m.client.List(ctx, list, inCluster...); err != nil {
 		return nil, fmt.Errorf("list Machines: %w", err)
 	}
+	hasPool := false
 	for _, machine := range list.Items {
+		hasPool = hasPool || machines.InPool(&machine)
 		found = append(found, machine.Spec.InfrastructureRef, machine.Spec.Bootstrap.ConfigRef)
 	}
 	deployments := &clusterv1.MachineDeploymentList{}
@@ -52,9 +55,9 @@ func (m *managementCluster) providerReferences(ctx context.Context, cluster *clu
 	for _, deployment := range deployments.Items {
 		found = append(found, deployment.Spec.Template.Spec.InfrastructureRef, deployment.Spec.Template.Spec.Bootstrap.ConfigRef)
 	}
-	// Management clusters of earlier versions do not have the kind.
+	// Management clusters of earlier versions do not have the kind, and roles from that time do not name it.
 	pools := &clusterv1.MachinePoolList{}
-	if err := m.client.List(ctx, pools, inCluster...); err != nil && !meta.IsNoMatchError(err) {
+	if err := m.client.List(ctx, pools, inCluster...); err != nil && !meta.IsNoMatchError(err) && (hasPool || !apierrors.IsForbidden(err)) {
 		return nil, fmt.Errorf("list MachinePools: %w", err)
 	}
 	for _, pool := range pools.Items {
@@ -63,16 +66,23 @@ func (m *managementCluster) providerReferences(ctx context.Context, cluster *clu
 	return found, nil
 }
 
-// withEvents adds the kind Event if the user may list events. Without events, only some details are missing.
-func (m *managementCluster) withEvents(ctx context.Context, kinds []schema.GroupVersionKind, namespace string) ([]schema.GroupVersionKind, error) {
-	err := m.client.List(ctx, &eventsv1.EventList{}, client.InNamespace(namespace), client.Limit(1))
-	if apierrors.IsForbidden(err) {
-		return kinds, nil
+// permittedKinds adds the kind Event, and removes optional kinds that the user may not list. Without events, only some details
+// are missing, and roles for clusters without pools need not name the kinds of pools.
+func (m *managementCluster) permittedKinds(ctx context.Context, kinds []schema.GroupVersionKind, namespace string) ([]schema.GroupVersionKind, error) {
+	var permitted []schema.GroupVersionKind
+	for _, kind := range append(slices.Clone(kinds), clustertree.EventKind) {
+		if kind == clustertree.EventKind || strings.HasSuffix(kind.Kind, clusterv1.MachinePoolKind) {
+			list := &unstructured.UnstructuredList{}
+			list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
+			if err := m.client.List(ctx, list, client.InNamespace(namespace), client.Limit(1)); apierrors.IsForbidden(err) {
+				continue
+			} else if err != nil {
+				return nil, fmt.Errorf("list %s: %w", kind.Kind, err)
+			}
+		}
+		permitted = append(permitted, kind)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("list events: %w", err)
-	}
-	return append(kinds, clustertree.EventKind), nil
+	return permitted, nil
 }
 
 func (m *managementCluster) readClusterTree(ctx context.Context, cluster *clusterv1.Cluster) (clustertree.Tree, error) {
@@ -84,7 +94,7 @@ func (m *managementCluster) readClusterTree(ctx context.Context, cluster *cluste
 	if err != nil {
 		return clustertree.Tree{}, err
 	}
-	if kinds, err = m.withEvents(ctx, kinds, cluster.Namespace); err != nil {
+	if kinds, err = m.permittedKinds(ctx, kinds, cluster.Namespace); err != nil {
 		return clustertree.Tree{}, err
 	}
 	objects, err := listAll(ctx, m.client, kinds, cluster.Namespace)

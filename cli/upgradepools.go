@@ -30,7 +30,7 @@ func (r upgradeRequest) addPoolEdits(u *upgrade, tree clustertree.Tree) error {
 		case edit.From == "":
 			u.skipWorkers(edit.Kind.Kind, pool.Name, "", "it has no version; to upgrade it, set spec.template.spec.version")
 		case infrastructure == nil:
-			u.skipWorkers(edit.Kind.Kind, pool.Name, edit.From, "the object in its spec.template.spec.infrastructureRef does not exist")
+			u.skipWorkers(edit.Kind.Kind, pool.Name, edit.From, "the object in its spec.template.spec.infrastructureRef does not exist, or you may not list its kind")
 		default:
 			note, err := r.choosePoolImage(&edit, infrastructure.Unstructured)
 			if err := cmp.Or(r.validateWorkers(&pool, edit), err, edit.validateImage()); err != nil {

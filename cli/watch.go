@@ -36,7 +36,7 @@ func (m *managementCluster) watchClusterTree(ctx context.Context, operation stri
 	if err != nil {
 		return nil, err
 	}
-	if served, err = m.withEvents(ctx, served, key.Namespace); err != nil {
+	if served, err = m.permittedKinds(ctx, served, key.Namespace); err != nil {
 		return nil, err
 	}
 	running, stop := context.WithCancel(ctx)
