@@ -75,7 +75,7 @@ stored revisions of classes. The plan does not show durations, or the work of in
 	f.StringSliceVarP(&flags.files, "filename", "f", nil, "files or folders with objects, as YAML or JSON; - for standard input")
 	f.StringVar(&flags.fieldManager, "field-manager", "kubectl", "owner of the fields, as for kubectl apply --server-side")
 	f.BoolVar(&flags.forceConflicts, "force-conflicts", false, "take over fields of other owners, as for kubectl apply --server-side")
-	f.BoolVar(&flags.details, "details", false, "also show secondary writes, such as templates")
+	f.BoolVar(&flags.details, "details", false, "also show secondary writes, such as templates, and the Machines that a changed class replaces")
 	f.DurationVar(&flags.timeout, "timeout", defaultPlanTimeout, "end the simulation after this time, with a partial result; 0: no limit")
 	_ = command.MarkFlagFilename("filename", "yaml", "yml", "json")
 	command.AddCommand(t.planClusterCommand())

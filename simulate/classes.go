@@ -31,6 +31,10 @@ type ClusterEffect struct {
 	// ControlPlaneMachines and Workers are the numbers of machines that would be replaced.
 	ControlPlaneMachines int32 `json:"replacedControlPlaneMachines"`
 	Workers              int32 `json:"replacedWorkers"`
+	// Machines are their names.
+	Machines []string `json:"replacedMachines,omitempty"`
+	// rollingOut are the objects that would replace them.
+	rollingOut []types.UID
 	// Changes are the changed fields of the Cluster's objects.
 	Changes []string `json:"changes,omitempty"`
 	// Refused explains why the Cluster cannot follow the class.
@@ -45,6 +49,8 @@ type ClassForecast struct {
 	Effects []ClusterEffect `json:"clusters"`
 	// Rollouts are the waves of the classes that limit how many Clusters change at the same time.
 	Rollouts []ClassRollout `json:"rollouts,omitempty"`
+	// details adds the names of Machines to the text.
+	details bool
 }
 
 // topologyController is the name of the controller that applies classes.
@@ -101,7 +107,7 @@ func ForecastClasses(ctx context.Context, options ForecastOptions, classes []typ
 
 // ForecastTopologies returns the effects of dry runs on some Clusters of some classes.
 func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, clusters []types.NamespacedName) (ClassForecast, error) {
-	forecast := ClassForecast{Changes: []Change{}, Effects: []ClusterEffect{}}
+	forecast := ClassForecast{Changes: []Change{}, Effects: []ClusterEffect{}, details: options.Details}
 	namespaces := map[string]bool{}
 	for _, key := range append(slices.Clone(classes), clusters...) {
 		namespaces[key.Namespace] = true
@@ -149,6 +155,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 		}
 		forecast.Effects = append(forecast.Effects, effect)
 	}
+	simulator.nameReplacedMachines(forecast.Effects)
 	for i := range forecast.Rollouts {
 		forecast.Rollouts[i].stopAtRefusal(forecast.Effects)
 	}
@@ -229,7 +236,7 @@ func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedNam
 				s.addEffect(&effect, existing[ref], after)
 			}
 		}
-		effect.Workers += s.replacedPoolMachines(existing)
+		s.addPoolMachines(&effect, existing)
 		effect.Changes = append(effect.Changes, deletions(next.Planned)...)
 	}
 	return effect, nil
@@ -259,10 +266,12 @@ func (s *Simulator) addEffect(effect *ClusterEffect, before, after *unstructured
 		old, changed := &clusterv1.MachineDeployment{}, &clusterv1.MachineDeployment{}
 		if fromUnstructured(before, old) && fromUnstructured(after, changed) && !machines.EqualTemplates(old.Spec.Template, changed.Spec.Template) {
 			effect.Workers += ptr.Deref(old.Status.Replicas, 0)
+			effect.rollingOut = append(effect.rollingOut, before.GetUID())
 		}
 	case strings.HasPrefix(kind.Group, "controlplane.") && replacesControlPlane(before, after):
 		object := contract.Object{Unstructured: before, Contract: contract.V1Beta2}
 		effect.ControlPlaneMachines += ptr.Deref(object.Replicas().Current, 0)
+		effect.rollingOut = append(effect.rollingOut, before.GetUID())
 	}
 }
 
@@ -288,58 +297,4 @@ func replacesControlPlane(before, after *unstructured.Unstructured) bool {
 	return slices.ContainsFunc(Diff(before, after).Fields, func(change FieldChange) bool {
 		return !slices.ContainsFunc(inPlace, func(prefix string) bool { return strings.HasPrefix(change.Path, prefix) })
 	})
-}
-
-// Text formats the forecast for people. Clusters with the same effects share a line.
-func (f ClassForecast) Text() string {
-	var out strings.Builder
-	out.WriteString(changesText(f.Changes))
-	if len(f.Effects) == 0 {
-		return out.String() + "\nNo Cluster uses the class.\n"
-	}
-	groups := map[string][]string{}
-	var order []string
-	for _, effect := range f.Effects {
-		text := effect.text()
-		if groups[text] == nil {
-			order = append(order, text)
-		}
-		groups[text] = append(groups[text], effect.Cluster)
-	}
-	noun := "Clusters"
-	if len(f.Effects) == 1 {
-		noun = "Cluster"
-	}
-	fmt.Fprintf(&out, "\nEffects on %d %s:\n", len(f.Effects), noun)
-	for _, text := range order {
-		const most = 10
-		fmt.Fprintf(&out, "  %s:\n%s", plan.JoinFirst(groups[text], most, ", "), text)
-	}
-	for _, rollout := range f.Rollouts {
-		out.WriteString(rollout.text())
-	}
-	return out.String()
-}
-
-func (e ClusterEffect) text() string {
-	if e.Refused != "" {
-		return fmt.Sprintf("    refused: %s\n", e.Refused)
-	}
-	var out strings.Builder
-	switch {
-	case e.ControlPlaneMachines > 0 || e.Workers > 0:
-		fmt.Fprintf(&out, "    replaces machines: %d of the control plane, %d workers\n", e.ControlPlaneMachines, e.Workers)
-	case e.Postponed != "": // it may still replace machines
-	case len(e.Changes) > 0:
-		out.WriteString("    replaces no machine\n")
-	default:
-		out.WriteString("    changes nothing\n")
-	}
-	for _, change := range slices.Compact(slices.Sorted(slices.Values(e.Changes))) {
-		out.WriteString("    " + change + "\n")
-	}
-	if e.Postponed != "" {
-		fmt.Fprintf(&out, "    changes that wait for an upgrade are not shown (%s)\n", e.Postponed)
-	}
-	return out.String()
 }

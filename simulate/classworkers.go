@@ -15,9 +15,9 @@ import (
 	"github.com/slipway-project/slipway/plan"
 )
 
-// replacedPoolMachines counts the machines of the pools that a step has changed, from the earlier states of the written objects.
+// addPoolMachines counts the machines of the pools that a step has changed, from the earlier states of the written objects.
 // The provider decides whether a changed infrastructure pool needs new hosts; the forecast assumes that it does.
-func (s *Simulator) replacedPoolMachines(written map[plan.Ref]*unstructured.Unstructured) int32 {
+func (s *Simulator) addPoolMachines(effect *ClusterEffect, written map[plan.Ref]*unstructured.Unstructured) {
 	kind := schema.GroupKind{Group: clusterGroup, Kind: clusterv1.MachinePoolKind}
 	pools := map[client.ObjectKey]bool{}
 	for ref, before := range written {
@@ -35,14 +35,13 @@ func (s *Simulator) replacedPoolMachines(written map[plan.Ref]*unstructured.Unst
 			pools[owners[0]] = true
 		}
 	}
-	total := int32(0)
 	for key := range pools {
 		if pool := s.Store.Find(kind, key); pool != nil {
 			replicas, _, _ := unstructured.NestedInt64(pool.Object, "status", "replicas")
-			total += int32(replicas)
+			effect.Workers += int32(replicas)
+			effect.rollingOut = append(effect.rollingOut, pool.GetUID())
 		}
 	}
-	return total
 }
 
 // deletions describes the deleted workers and health checks. Unused templates are of no interest.

@@ -169,6 +169,13 @@ func TestForecastClasses(t *testing.T) {
 		t.Fatal(err)
 	}
 	golden(t, "class", forecast.Text())
+	forecast.details = true
+	for _, machine := range s.machineObjects() {
+		kept := machine.Spec.ClusterName == "more2" || strings.HasPrefix(machine.Name, "one-b-") // the default does not apply to them
+		if named := strings.Contains(forecast.Text(), machine.Name); named == kept {
+			t.Errorf("the details name Machine %s: %t", machine.Name, named)
+		}
+	}
 }
 
 // TestPausedClusterIsSkipped changes a class while one of its clusters is paused, and resumes that cluster afterwards.

@@ -113,20 +113,21 @@ func changeInWaves(ctx context.Context, management client.WithWatch, class *unst
 	return compareReplaced(forecast.Effects, before.Items, after.Items)
 }
 
-// compareReplaced compares the number of replaced machines in each Cluster with the forecast.
+// compareReplaced compares the replaced machines in each Cluster with the forecast.
 func compareReplaced(effects []simulate.ClusterEffect, before, after []clusterv1.Machine) error {
-	kept, replaced := map[types.UID]bool{}, map[string]int32{}
+	kept, replaced := map[types.UID]bool{}, map[string][]string{}
 	for i := range after {
 		kept[after[i].UID] = true
 	}
 	for i := range before {
 		if !kept[before[i].UID] {
-			replaced[before[i].Namespace+"/"+before[i].Spec.ClusterName]++
+			cluster := before[i].Namespace + "/" + before[i].Spec.ClusterName
+			replaced[cluster] = append(replaced[cluster], before[i].Name)
 		}
 	}
 	for _, effect := range effects {
-		if predicted := effect.ControlPlaneMachines + effect.Workers; effect.Refused == "" && replaced[effect.Cluster] != predicted {
-			return fmt.Errorf("cluster %s replaced %d machines; the plan predicted %d", effect.Cluster, replaced[effect.Cluster], predicted)
+		if effect.Refused == "" && !slices.Equal(replaced[effect.Cluster], effect.Machines) {
+			return fmt.Errorf("cluster %s replaced the machines %v; the plan predicted %v", effect.Cluster, replaced[effect.Cluster], effect.Machines)
 		}
 	}
 	return nil
