@@ -37,21 +37,22 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := map[string][][]string{
-		"slipway get clusters":     {{}, {"-A"}, {"-o", "json"}, {"-o", "yaml"}},
-		"slipway get kubeconfig":   {{hostileName}, {"other"}},
-		"slipway get classes":      {{}, {"-A"}, {"-o", "yaml"}},
-		"slipway describe class":   {{hostileName}, {"other"}},
-		"slipway class adopt":      {{hostileName, "--class", hostileName}, {"other", "--class", "c"}, {hostileName, "--class", hostileText}},
-		"slipway describe cluster": {{hostileName}, {hostileName, "--show-conditions"}, {hostileName, "--show-machinesets", "-o", "wide"}, {hostileName, "-o", "json"}, {hostileName, "-o", "yaml"}, {"other"}},
-		"slipway plan":             {{"-f", manifest}, {"-f", manifest, "-o", "json"}, {"-f", manifest + hostileText}},
-		"slipway plan cluster":     {{hostileName}, {hostileName, "--full"}, {hostileName, "-o", "yaml"}},
-		"slipway upgrade cluster":  {{hostileName, "--to", "v1.37.1", "--dry-run"}, {"other", "--to", hostileText}},
-		"slipway rollout restart":  {{"md", hostileName}},
-		"slipway rollout pause":    {{"kcp", hostileName}, {"md", hostileName}},
-		"slipway rollout resume":   {{"kcp", hostileName}, {"md", hostileName}},
-		"slipway delete cluster":   {{hostileName}, {"other"}},
-		"slipway create cluster":   {{"demo", "--provider", "memory"}, {"demo", "--dry-run"}, {hostileName}, {"demo", "-n", hostileText}, {"demo", "--class", hostileName, "--set", hostileText + "=1"}},
-		"slipway why":              {{"cluster", "other"}, {hostileText, hostileName}, {"Machine", hostileName}},
+		"slipway get clusters":       {{}, {"-A"}, {"-o", "json"}, {"-o", "yaml"}},
+		"slipway get kubeconfig":     {{hostileName}, {"other"}},
+		"slipway get classes":        {{}, {"-A"}, {"-o", "yaml"}},
+		"slipway describe class":     {{hostileName}, {"other"}},
+		"slipway class adopt":        {{hostileName, "--class", hostileName}, {"other", "--class", "c"}, {hostileName, "--class", hostileText}},
+		"slipway describe cluster":   {{hostileName}, {hostileName, "--show-conditions"}, {hostileName, "--show-machinesets", "-o", "wide"}, {hostileName, "-o", "json"}, {hostileName, "-o", "yaml"}, {"other"}},
+		"slipway plan":               {{"-f", manifest}, {"-f", manifest, "-o", "json"}, {"-f", manifest + hostileText}},
+		"slipway plan cluster":       {{hostileName}, {hostileName, "--full"}, {hostileName, "-o", "yaml"}},
+		"slipway upgrade cluster":    {{hostileName, "--to", "v1.37.1", "--dry-run"}, {"other", "--to", hostileText}},
+		"slipway rotate authorities": {{hostileName}, {hostileName, "--dry-run"}, {"other"}},
+		"slipway rollout restart":    {{"md", hostileName}},
+		"slipway rollout pause":      {{"kcp", hostileName}, {"md", hostileName}},
+		"slipway rollout resume":     {{"kcp", hostileName}, {"md", hostileName}},
+		"slipway delete cluster":     {{hostileName}, {"other"}},
+		"slipway create cluster":     {{"demo", "--provider", "memory"}, {"demo", "--dry-run"}, {hostileName}, {"demo", "-n", hostileText}, {"demo", "--class", hostileName, "--set", hostileText + "=1"}},
+		"slipway why":                {{"cluster", "other"}, {hostileText, hostileName}, {"Machine", hostileName}},
 	}
 	for _, kind := range server.kinds {
 		if kind.hasConditions() {

@@ -236,9 +236,11 @@ func TestUpgradeOnAPIServer(t *testing.T) {
 	// With --dry-run, a missing image is only a note.
 	startFakeContainerEngine(t)
 	printing, printed, notes := newTool()
-	line := "upgrade cluster demo --to v1.37.1 --image slipway/node:v1.37.1 --dry-run --kubeconfig " + running.KubeconfigPath()
+	pinned := nodeimage.PinnedVersions()[0]
+	buildable := "slipway/node:" + pinned
+	line := "upgrade cluster demo --to " + pinned + " --image " + buildable + " --dry-run --kubeconfig " + running.KubeconfigPath()
 	if code := printing.run(t.Context(), strings.Fields(line)); code != 0 || !strings.Contains(printed.String(), "kind: KubeadmControlPlane") ||
-		!strings.Contains(notes.String(), "Note: image slipway/node:v1.37.1 does not exist") {
+		!strings.Contains(notes.String(), "Note: image "+buildable+" does not exist") {
 		t.Errorf("--dry-run with a missing image: exit code %d\n%s\n%s", code, printed, notes)
 	}
 }
