@@ -28,7 +28,7 @@ func waitForPoolMachines(s Snapshot) *plan.Decision {
 }
 
 // deletePoolMachines deletes one marked Machine of each MachinePool, whose provider then replaces the host. The contract has no
-// other way to request that. tasks explains, by Machine, what a user has to do first.
+// other way to request that. tasks are the steps that a user has to take first, by Machine.
 func deletePoolMachines(s Snapshot) (actions []plan.Action, tasks map[types.UID]string) {
 	tasks = map[types.UID]string{}
 	for i := range s.Pools {
