@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/apistore/rules"
 	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/machines"
@@ -148,6 +149,9 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 		simulator.Store.AcceptDryRun(cluster)
 	}
 	simulator.removeWaves(classes)
+	if err := simulator.validateWrites(); err != nil {
+		return forecast, err
+	}
 	for _, cluster := range clusters {
 		effect, err := simulator.classEffect(ctx, cluster)
 		if err != nil {
@@ -192,6 +196,21 @@ func (s *Simulator) removeWaves(classes []types.NamespacedName) {
 	}
 }
 
+// validateWrites applies the rules of the CRDs to further writes: the result of a patch can be invalid, or change an immutable field.
+func (s *Simulator) validateWrites() error {
+	compiled, err := rules.New(s.options.CRDs)
+	if err != nil {
+		return err
+	}
+	s.Store.Validate = func(before, after *unstructured.Unstructured, subresource string) error {
+		if subresource != "" {
+			return nil
+		}
+		return compiled.Validate(before, after, "")
+	}
+	return nil
+}
+
 // classEffect lets only the topology controller act, and compares the objects of the Cluster.
 func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedName) (ClusterEffect, error) {
 	const maxSteps = 5 // the controller sets references and applies objects in separate steps
@@ -227,8 +246,13 @@ func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedNam
 			}
 			return effect, nil
 		}
-		if _, err := s.steppers[index].Reconcile(ctx, cluster); err != nil {
+		result, err := s.steppers[index].Reconcile(ctx, cluster)
+		if err != nil {
 			return effect, err
+		}
+		if result.Failure != nil {
+			effect.Refused = result.Failure.Message
+			return effect, nil
 		}
 		for _, action := range next.Planned {
 			ref := action.Target()
@@ -277,7 +301,7 @@ func (s *Simulator) addEffect(effect *ClusterEffect, before, after *unstructured
 
 // isBookkeeping reports whether the controllers choose the value of a field, not the author of the class.
 func isBookkeeping(path string) bool {
-	if strings.HasPrefix(path, "metadata.labels") || strings.HasPrefix(path, "metadata.annotations") {
+	if strings.Contains(path, "metadata.labels") || strings.Contains(path, "metadata.annotations") || strings.HasPrefix(path, "spec.selector.") {
 		return strings.Contains(path, "slipway.dev/") || strings.Contains(path, clusterGroup+"/")
 	}
 	return strings.HasPrefix(path, "metadata.") || strings.HasSuffix(path, "Ref.name")

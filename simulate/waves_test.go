@@ -178,6 +178,25 @@ func TestForecastClasses(t *testing.T) {
 	}
 }
 
+// The API server refuses the result of the patch, although the class and the Cluster are valid.
+func TestForecastOfInvalidObjects(t *testing.T) {
+	s := topologySimulator(t)
+	key := client.ObjectKey{Namespace: "classes", Name: "small"}
+	before := s.Store.Find(schema.GroupKind{Group: "cluster.x-k8s.io", Kind: "ClusterClass"}, key)
+	changed := before.DeepCopy()
+	patches := changed.Object["spec"].(map[string]any)["patches"].([]any)
+	patches[0] = map[string]any{"name": "invalid", "definitions": []any{map[string]any{
+		"selector":    map[string]any{"apiVersion": "controlplane.cluster.x-k8s.io/v1beta2", "kind": "KubeadmControlPlaneTemplate", "matchResources": map[string]any{"controlPlane": true}},
+		"jsonPatches": []any{map[string]any{"op": "add", "path": "/spec/template/spec/kubeadmConfigSpec/format", "value": "unknown"}},
+	}}}
+	options := forecastOptions(t, s, nil)
+	options.Controllers, options.DryRuns = append(options.Controllers, newController(clustertopology.Controller())), []DryRunResult{{Before: before, After: changed}}
+	forecast, err := ForecastClasses(t.Context(), options, []client.ObjectKey{key})
+	if err != nil || !strings.Contains(forecast.Effects[0].Refused, "spec.kubeadmConfigSpec.format") {
+		t.Errorf("got error %v and\n%s", err, forecast.Text())
+	}
+}
+
 // TestPausedClusterIsSkipped changes a class while one of its clusters is paused, and resumes that cluster afterwards.
 func TestPausedClusterIsSkipped(t *testing.T) {
 	s := fleetOfClass(t)

@@ -4,8 +4,8 @@
 // and the CEL rules of their CRD, including transition rules, and by the rules for all metadata. It
 // uses the server's libraries.
 //
-// It is separate from package apistore because these libraries are large and the store is part of the
-// binary. Only the metadata of built-in kinds is validated.
+// It is separate from package apistore because compiling and evaluating the rules is slow, and most stores do
+// without them. Only the metadata of built-in kinds is validated.
 package rules
 
 import (
