@@ -91,7 +91,7 @@ func (t *tool) adoptCluster(ctx context.Context, flags adoptFlags, name string) 
 	case effect.Refused != "":
 		return fmt.Errorf("Cluster %s/%s cannot follow ClusterClass %s: %s", cluster.Namespace, cluster.Name, class.Name, effect.Refused)
 	case effect.ControlPlaneMachines+effect.Workers > 0:
-		return fmt.Errorf("Cluster %s/%s differs from ClusterClass %s, which would replace %s:\n  %s", cluster.Namespace, cluster.Name, class.Name,
+		return fmt.Errorf("Cluster %s/%s differs from ClusterClass %s, which would replace %s; remove these differences with --set, or change the class or the cluster:\n  %s", cluster.Namespace, cluster.Name, class.Name,
 			plural(int(effect.ControlPlaneMachines+effect.Workers), "machine"), strings.Join(effect.Changes, "\n  "))
 	}
 	if flags.dryRun {

@@ -71,6 +71,9 @@ func (t *tool) getClasses(ctx context.Context, flags targetFlags, output format)
 
 // classState describes the most important condition of a class in a few words.
 func classState(class *clusterv1.ClusterClass) string {
+	if class.DeletionTimestamp != nil {
+		return "terminating when no cluster uses it"
+	}
 	for _, problem := range []string{clusterv1.VariablesReadyCondition, clusterv1.RefVersionsUpToDateCondition} {
 		if conditions.HasStatus(class.Status.Conditions, problem, metav1.ConditionFalse) {
 			return problem + " is False"
@@ -78,6 +81,9 @@ func classState(class *clusterv1.ClusterClass) string {
 	}
 	if conditions.HasStatus(class.Status.Conditions, clusterv1.RollingOutCondition, metav1.ConditionTrue) {
 		return "changing its clusters"
+	}
+	if conditions.HasStatus(class.Status.Conditions, clusterv1.RollingOutCondition, metav1.ConditionUnknown) {
+		return "blocked"
 	}
 	return "ready"
 }
@@ -204,6 +210,9 @@ func classClusterRows(clusters []*clusterv1.Cluster) [][]string {
 		revision := cluster.Annotations[topology.RevisionAnnotation]
 		if done := cluster.Annotations[topology.DoneRevisionAnnotation]; done != revision && done != "" {
 			revision = done + " -> " + revision
+			if state == clusterv1.ReconcileSucceededReason {
+				state = clusterv1.RollingOutReason
+			}
 		}
 		rows = append(rows, []string{cluster.Namespace + "/" + cluster.Name, cluster.Spec.Topology.Version, available, orDash(revision), state})
 	}

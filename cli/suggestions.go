@@ -209,14 +209,16 @@ func (a advisor) forSecret(cause diagnosis.Problem) []suggestion {
 // MachineDeployment, or else the object itself.
 func (a advisor) forBootstrapConfig(cause diagnosis.Problem) []suggestion {
 	edit := a.edit(cause.Object)
+	var then []suggestion
 	if machine := a.tree.MachineOfBootstrapConfig(cause.Object); machine != nil {
 		if a.tree.ControlPlane != nil && machines.IsControlPlane(machine) {
 			edit = a.edit(clustertree.Of(a.tree.ControlPlane))
 		} else if template := a.bootstrapTemplate(machine); template.IsDefined() {
 			edit = run("kubectl edit %s %s%s", strings.ToLower(template.Kind), template.Name, namespaceFlag(machine.Namespace))
+			then = []suggestion{advice("then replace the Machine, which keeps its copy of the template:"), deleteMachine(machine.Namespace, machine.Name)}
 		}
 	}
-	return []suggestion{advice("correct the field that the root cause names:"), edit}
+	return append([]suggestion{advice("correct the field that the root cause names:"), edit}, then...)
 }
 
 // bootstrapTemplate returns the reference to the template of a worker Machine; empty for a Machine without a MachineDeployment.
