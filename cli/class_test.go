@@ -73,3 +73,15 @@ func TestWorkersAdoption(t *testing.T) {
 		checkWorkersTopology(t, workers, err, want)
 	}
 }
+
+func TestWrongCombinationsOfClassFlags(t *testing.T) {
+	for line, want := range map[string]string{
+		"create cluster one --class c --worker-machine-count 2 --pools pool=1": "--workers CLASS=2",
+		"simulate fleet --set cpu=4": "add --class",
+	} {
+		tool, _, failures := newTool()
+		if code := tool.run(t.Context(), strings.Fields(line)); code != 2 || !strings.Contains(failures.String(), want) {
+			t.Errorf("slipway %s: exit code %d, %s", line, code, failures)
+		}
+	}
+}

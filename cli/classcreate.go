@@ -32,6 +32,9 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 			return usageErrorf("--%s: the ClusterClass decides on it; omit the flag", name)
 		}
 	}
+	if flags.request.workers > 0 && len(flags.class.workers)+len(flags.class.pools) > 0 {
+		return usageErrorf("--worker-machine-count: --workers and --pools state all workers; add the number there, such as --workers CLASS=%d", flags.request.workers)
+	}
 	spec, err := flags.request.validate()
 	if err != nil {
 		return err
