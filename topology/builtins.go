@@ -26,7 +26,7 @@ func clusterBuiltins(cluster *clusterv1.Cluster) map[string]any {
 	namespace := classNamespace(cluster)
 	// These change with each revision or apply, so a patch that copies all annotations would replace machines each time.
 	annotations := maps.Clone(cluster.Annotations)
-	for _, name := range []string{RevisionAnnotation, DoneRevisionAnnotation, corev1.LastAppliedConfigAnnotation} {
+	for _, name := range []string{RevisionAnnotation, DoneRevisionAnnotation, clusterv1.V1Beta1FieldsAnnotation, corev1.LastAppliedConfigAnnotation} {
 		delete(annotations, name)
 	}
 	values := map[string]any{

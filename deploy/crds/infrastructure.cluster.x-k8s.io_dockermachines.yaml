@@ -207,7 +207,7 @@ spec:
                 x-kubernetes-list-type: map
               deprecated:
                 description: deprecated holds status fields of earlier API versions.
-                  No controller sets or reads it.
+                  Clients of v1beta1 write them.
                 properties:
                   v1beta1:
                     description: v1beta1 holds the status fields of API version v1beta1.

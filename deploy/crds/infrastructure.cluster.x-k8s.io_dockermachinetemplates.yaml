@@ -165,6 +165,20 @@ spec:
                 description: capacity is the capacity of a machine created from this
                   template.
                 type: object
+              nodeInfo:
+                description: nodeInfo describes the Node of such a machine.
+                properties:
+                  architecture:
+                    description: architecture is the processor architecture, such
+                      as amd64.
+                    maxLength: 63
+                    type: string
+                  operatingSystem:
+                    description: operatingSystem is the operating system, such as
+                      linux.
+                    maxLength: 63
+                    type: string
+                type: object
             type: object
         type: object
     served: true

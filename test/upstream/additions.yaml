@@ -10,6 +10,7 @@
 - {crds: [devmachinepools, dockermachinepools], path: status.initialization, kind: field, reason: "Contract v1beta2 requires it."}
 - {crds: [devmachinepools], path: status.deprecated, kind: field, reason: "Both kinds of pools have one status type."}
 - {crds: [devmachinepools], path: "status.instances[].bootstrapped", kind: field, reason: "As above."}
+- {crds: [devmachinetemplates, dockermachinetemplates], path: status.nodeInfo, kind: field, reason: "The contract has it for the autoscaler."}
 
 # Defaults. They are upstream's; it sets most of them in mutating webhooks.
 
@@ -186,6 +187,9 @@
 - {crds: [machinehealthchecks], path: spec.selector, kind: rule, what: e.operator, reason: "A selector has to be one that Kubernetes can evaluate."}
 - {crds: [machinehealthchecks], path: spec.selector, kind: rule, what: qualifiedName, reason: "As above."}
 - {crds: [machinehealthchecks], path: spec.remediation.triggerIf.unhealthyLessThanOrEqualTo, kind: rule, what: type(self) == int, reason: "A number or a percentage."}
+- {crds: [ipaddresses, ipaddressclaims], path: spec, kind: rule, what: self == oldSelf, reason: "It does not change."}
+- {crds: [ipaddresses], path: spec.address, kind: rule, what: isIP, reason: "An address has to be one."}
+- {crds: [ipaddresses], path: spec.gateway, kind: rule, what: isIP, reason: "As above."}
 
 # Rules of our own: upstream accepts what they refuse (ADR 3 lists these)
 

@@ -151,7 +151,7 @@ type ClusterResourceSetStatus struct {
 	// +kubebuilder:validation:Minimum=1
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// deprecated holds status fields of earlier API versions. No controller sets or reads it.
+	// deprecated holds status fields of earlier API versions. Clients of v1beta1 write them.
 	// +optional
 	Deprecated *ClusterResourceSetDeprecatedStatus `json:"deprecated,omitempty"`
 }

@@ -349,7 +349,7 @@ type KubeadmControlPlaneStatus struct {
 	// +optional
 	LastRemediation LastRemediationStatus `json:"lastRemediation,omitempty,omitzero"`
 
-	// deprecated holds status fields of earlier API versions. No controller sets or reads it.
+	// deprecated holds status fields of earlier API versions. Clients of v1beta1 write them.
 	// +optional
 	Deprecated *KubeadmControlPlaneDeprecatedStatus `json:"deprecated,omitempty"`
 }

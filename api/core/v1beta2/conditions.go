@@ -280,3 +280,13 @@ const (
 	RefVersionsUpToDateReason    = "RefVersionsUpToDate"
 	RefVersionsNotUpToDateReason = "RefVersionsNotUpToDate"
 )
+
+// Reasons of conditions that mirror the object of a provider.
+const (
+	// TerminalFailureReason means that the object has status.failureReason or status.failureMessage.
+	TerminalFailureReason = "TerminalFailure"
+	// ProviderUnavailableReason means that the object waits for a provider that does not run.
+	ProviderUnavailableReason = "ProviderUnavailable"
+	// WebhookUnavailableReason means that the API server refuses a write because a webhook does not answer.
+	WebhookUnavailableReason = "WebhookUnavailable"
+)

@@ -7,9 +7,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// The types in this file define status.deprecated.v1beta1, in which other implementations keep the conditions of API
-// version v1beta1. They allow objects of those implementations to be read and written without loss. No controller sets
-// or reads these fields.
+// The types in this file define status.deprecated.v1beta1, which stores the conditions that clients of API version v1beta1
+// write. Slipway's own conditions in that form are computed during the conversion, and are not stored.
 
 // ConditionSeverity is the severity of a v1beta1 condition that is not True.
 //

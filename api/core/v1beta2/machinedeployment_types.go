@@ -277,7 +277,7 @@ type MachineDeploymentStatus struct {
 	// +kubebuilder:validation:Enum=ScalingUp;ScalingDown;Running;Failed;Unknown
 	Phase string `json:"phase,omitempty"`
 
-	// deprecated holds status fields of earlier API versions. No controller sets or reads it.
+	// deprecated holds status fields of earlier API versions. Clients of v1beta1 write them.
 	// +optional
 	Deprecated *MachineDeploymentDeprecatedStatus `json:"deprecated,omitempty"`
 }

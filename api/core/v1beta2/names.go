@@ -230,3 +230,15 @@ const (
 	// plane.
 	MachineSetPreflightCheckControlPlaneVersionSkew MachineSetPreflightCheck = "ControlPlaneVersionSkew"
 )
+
+// V1Beta1FieldsAnnotation keeps the values of an object that a client wrote as v1beta1 and that v1beta2 cannot express, so that
+// the client reads them again. They have no effect.
+const V1Beta1FieldsAnnotation = "slipway.dev/v1beta1-fields"
+
+// ProviderStateAnnotation on a CRD is ProviderInstalled after slipway provider install, and ProviderRemoved after slipway provider
+// remove.
+const (
+	ProviderStateAnnotation = "slipway.dev/provider-state"
+	ProviderInstalled       = "installed"
+	ProviderRemoved         = "removed"
+)

@@ -124,6 +124,10 @@ type DevMachineTemplateStatus struct {
 	// capacity is the capacity of a machine created from this template.
 	// +optional
 	Capacity corev1.ResourceList `json:"capacity,omitempty"`
+
+	// nodeInfo describes the Node of such a machine.
+	// +optional
+	NodeInfo NodeInfo `json:"nodeInfo,omitempty,omitzero"`
 }
 
 // DevMachineSpec is the desired state of a machine for development and tests.
@@ -235,7 +239,7 @@ type DevMachineStatus struct {
 	// +kubebuilder:validation:MaxLength=256
 	FailureDomain string `json:"failureDomain,omitempty"`
 
-	// deprecated holds status fields of earlier API versions. No controller sets or reads it.
+	// deprecated holds status fields of earlier API versions. Clients of v1beta1 write them.
 	// +optional
 	Deprecated *DevMachineDeprecatedStatus `json:"deprecated,omitempty"`
 }

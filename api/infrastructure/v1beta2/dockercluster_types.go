@@ -191,7 +191,7 @@ type DockerClusterStatus struct {
 	// +kubebuilder:validation:MaxItems=100
 	FailureDomains []clusterv1.FailureDomain `json:"failureDomains,omitempty"`
 
-	// deprecated holds status fields of earlier API versions. No controller sets or reads it.
+	// deprecated holds status fields of earlier API versions. Clients of v1beta1 write them.
 	// +optional
 	Deprecated *DockerClusterDeprecatedStatus `json:"deprecated,omitempty"`
 }

@@ -126,6 +126,23 @@ type DockerMachineTemplateStatus struct {
 	// capacity is the capacity of a machine created from this template.
 	// +optional
 	Capacity corev1.ResourceList `json:"capacity,omitempty"`
+
+	// nodeInfo describes the Node of such a machine.
+	// +optional
+	NodeInfo NodeInfo `json:"nodeInfo,omitempty,omitzero"`
+}
+
+// NodeInfo has the values of the labels kubernetes.io/arch and kubernetes.io/os of a Node.
+type NodeInfo struct {
+	// architecture is the processor architecture, such as amd64.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	Architecture string `json:"architecture,omitempty"`
+
+	// operatingSystem is the operating system, such as linux.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	OperatingSystem string `json:"operatingSystem,omitempty"`
 }
 
 // DockerMachineSpec is the desired state of a machine that is a container.
@@ -197,7 +214,7 @@ type DockerMachineStatus struct {
 	// +kubebuilder:validation:MaxLength=256
 	FailureDomain string `json:"failureDomain,omitempty"`
 
-	// deprecated holds status fields of earlier API versions. No controller sets or reads it.
+	// deprecated holds status fields of earlier API versions. Clients of v1beta1 write them.
 	// +optional
 	Deprecated *DockerMachineDeprecatedStatus `json:"deprecated,omitempty"`
 }

@@ -133,7 +133,7 @@ type MachinePoolStatus struct {
 	// +optional
 	InfrastructureMachineKind string `json:"infrastructureMachineKind,omitempty"`
 
-	// deprecated holds status fields of earlier API versions. No controller sets or reads it.
+	// deprecated holds status fields of earlier API versions. Clients of v1beta1 write them.
 	// +optional
 	Deprecated *DockerMachineDeprecatedStatus `json:"deprecated,omitempty"`
 }
