@@ -41,10 +41,7 @@ type Content struct {
 
 // Read returns all objects of a text in order, with the items of Lists instead of the Lists. The error is an *Error.
 func Read(raw []byte) (Content, error) {
-	if len(raw) > MaxBytes {
-		return Content{}, &Error{Problem: fmt.Sprintf("the text is larger than %d MiB; split it", MaxBytes>>20)}
-	}
-	text, err := decodeText(raw)
+	text, err := Text(raw)
 	if err != nil {
 		return Content{}, err
 	}

@@ -21,6 +21,7 @@ import (
 	structuralschema "k8s.io/apiextensions-apiserver/pkg/apiserver/schema"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/model"
+	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/defaulting"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/listtype"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/validation"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -104,6 +105,20 @@ func (r *Rules) Validate(before, after *unstructured.Unstructured, subresource s
 		return nil
 	}
 	return apierrors.NewInvalid(after.GroupVersionKind().GroupKind(), after.GetName(), errs)
+}
+
+// ValidateConverted validates an object that was converted from another version, without its metadata. It first sets the
+// defaults in both arguments, as the server does when it reads them from its storage.
+func (r *Rules) ValidateConverted(before, after *unstructured.Unstructured, subresource string) field.ErrorList {
+	one := r.kinds[after.GroupVersionKind()]
+	if one == nil {
+		return nil
+	}
+	if before != nil {
+		defaulting.Default(before.Object, one.structural)
+	}
+	defaulting.Default(after.Object, one.structural)
+	return one.validate(before, after, subresource)
 }
 
 func validateMetadata(before, after *unstructured.Unstructured) field.ErrorList {
