@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/gobuffalo/flect"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/version"
@@ -78,10 +79,17 @@ func ServedVersion(crdLabels map[string]string) (contractVersion, apiVersion str
 	return "", "", false
 }
 
+// ProviderOf returns the provider of a CRD, such as infrastructure-aws, and whether slipway provider remove has removed it.
+func ProviderOf(crd metav1.Object) (name string, removed bool) {
+	return crd.GetLabels()[clusterv1.ProviderNameLabel], crd.GetAnnotations()[clusterv1.ProviderStateAnnotation] == clusterv1.ProviderRemoved
+}
+
 // Object is an object of a provider with the contract version of its kind.
 type Object struct {
 	*unstructured.Unstructured
 	Contract string
+	// ProviderProblem is set while the controller of the kind is known not to run.
+	ProviderProblem string
 }
 
 func (o *Object) bool(path ...string) bool {

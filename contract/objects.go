@@ -3,89 +3,15 @@
 package contract
 
 import (
-	"encoding/json"
+	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
-
-// Condition returns a condition from the provider. It also reads the older format, in which the reason can be missing.
-// malformed describes the defect of an invalid condition.
-func (o *Object) Condition(conditionType string) (condition *metav1.Condition, malformed string) {
-	list, found, err := unstructured.NestedFieldNoCopy(o.Object, "status", "conditions")
-	items, isList := list.([]any)
-	if err != nil || found && !isList {
-		return nil, "status.conditions is not a list"
-	}
-	for _, item := range items {
-		fields, ok := item.(map[string]any)
-		if !ok || fields["type"] != conditionType {
-			continue
-		}
-		raw, err := json.Marshal(fields)
-		if err != nil {
-			return nil, err.Error()
-		}
-		var read metav1.Condition
-		if err := json.Unmarshal(raw, &read); err != nil {
-			return nil, fmt.Sprintf("condition %s: %v", conditionType, err)
-		}
-		switch read.Status {
-		case metav1.ConditionTrue, metav1.ConditionFalse, metav1.ConditionUnknown:
-			return &read, ""
-		default:
-			return nil, fmt.Sprintf("condition %s has status %q; it must be True, False or Unknown", conditionType, read.Status)
-		}
-	}
-	return nil, ""
-}
-
-// reasonPattern is the pattern for reasons in the API.
-var reasonPattern = regexp.MustCompile(`^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$`)
-
-const maxReasonLength = 1024
-
-// Mirror returns a condition of the object as a condition of the referring object. reported is false when the provider
-// does not report it. Mirror corrects invalid and missing reasons, because the API would reject the whole status.
-func (o *Object) Mirror(source, conditionType string) (mirror metav1.Condition, reported bool) {
-	condition, malformed := o.Condition(source)
-	if condition != nil && condition.Reason == "" {
-		condition.Reason = defaultReason(source, condition.Status)
-	}
-	if condition != nil && (len(condition.Reason) > maxReasonLength || !reasonPattern.MatchString(condition.Reason)) {
-		malformed = fmt.Sprintf("condition %s has reason %.100q, which is not valid", source, condition.Reason)
-	}
-	switch {
-	case malformed != "":
-		return metav1.Condition{
-			Type: conditionType, Status: metav1.ConditionUnknown, Reason: clusterv1.InvalidConditionReportedReason,
-			Message: fmt.Sprintf("%s %s/%s: %s", o.GetKind(), o.GetNamespace(), o.GetName(), malformed),
-		}, true
-	case condition == nil:
-		return metav1.Condition{}, false
-	default:
-		return metav1.Condition{Type: conditionType, Status: condition.Status, Reason: condition.Reason, Message: condition.Message}, true
-	}
-}
-
-// defaultReason returns the reason for a condition without one.
-func defaultReason(conditionType string, status metav1.ConditionStatus) string {
-	switch status {
-	case metav1.ConditionTrue:
-		return conditionType
-	case metav1.ConditionFalse:
-		return "Not" + conditionType
-	default:
-		return conditionType + "Unknown"
-	}
-}
 
 // Provisioned reports whether the provider has created an infrastructure cluster or machine.
 func (o *Object) Provisioned() bool {
@@ -227,9 +153,13 @@ func (o *Object) Replicas() Replicas {
 	if o.Contract == V1Beta1 {
 		counters.UpToDate = o.int32("status", "updatedReplicas")
 		if unavailable := o.int32("status", "unavailableReplicas"); unavailable != nil && counters.Current != nil {
-			available := *counters.Current - *unavailable
+			available := max(*counters.Current-*unavailable, 0)
 			counters.Available = &available
 		}
+		// The newer counters have the meaning of the contract v1beta2.
+		counters.Ready = cmp.Or(o.int32("status", "v1beta2", "readyReplicas"), counters.Ready)
+		counters.Available = cmp.Or(o.int32("status", "v1beta2", "availableReplicas"), counters.Available)
+		counters.UpToDate = cmp.Or(o.int32("status", "v1beta2", "upToDateReplicas"), counters.UpToDate)
 	}
 	return counters
 }

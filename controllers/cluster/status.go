@@ -10,6 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/conditions"
+	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/lifecycle"
 	"github.com/slipway-project/slipway/machines"
 	"github.com/slipway-project/slipway/plan"
@@ -29,6 +30,9 @@ func status(s state, outcome plan.Outcome) clusterv1.ClusterStatus {
 	}
 	if s.controlPlaneInitialized {
 		shown.Initialization.ControlPlaneInitialized = &yes
+	}
+	if failure := contract.FirstFailure(s.infrastructure, s.controlPlane); failure != nil {
+		shown.Deprecated = &clusterv1.ClusterDeprecatedStatus{V1Beta1: &clusterv1.ClusterV1Beta1DeprecatedStatus{FailureReason: &failure.Reason, FailureMessage: &failure.Message}}
 	}
 	parts := []metav1.Condition{
 		infrastructureReadyCondition(s), controlPlaneInitializedCondition(s), controlPlaneAvailableCondition(s), workersAvailableCondition(s),
@@ -58,6 +62,8 @@ func phase(s state) clusterv1.ClusterPhase {
 	switch {
 	case s.deleting:
 		return clusterv1.ClusterPhaseDeleting
+	case contract.FirstFailure(s.infrastructure, s.controlPlane) != nil:
+		return clusterv1.ClusterPhaseFailed
 	case s.infrastructureProvisioned && s.Cluster.Spec.ControlPlaneEndpoint.IsValid():
 		return clusterv1.ClusterPhaseProvisioned
 	case s.Cluster.Spec.InfrastructureRef.IsDefined() || s.Cluster.Spec.ControlPlaneRef.IsDefined():

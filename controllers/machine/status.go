@@ -42,6 +42,9 @@ func status(s state, outcome plan.Outcome) clusterv1.MachineStatus {
 	if expiry, err := certificatesExpiry(s); err == nil {
 		shown.CertificatesExpiryDate = expiry
 	}
+	if failure := contract.FirstFailure(s.infrastructure, s.Bootstrap.Object); failure != nil {
+		shown.Deprecated = &clusterv1.MachineDeprecatedStatus{V1Beta1: &clusterv1.MachineV1Beta1DeprecatedStatus{FailureReason: &failure.Reason, FailureMessage: &failure.Message}}
+	}
 	shown.Conditions = allConditions(s, outcome)
 	shown.Phase = string(phase(s, shown, outcome))
 	shown.LastUpdated = last.LastUpdated
@@ -106,7 +109,7 @@ func phase(s state, shown clusterv1.MachineStatus, outcome plan.Outcome) cluster
 		return clusterv1.MachinePhaseDeleted
 	case s.deleting:
 		return clusterv1.MachinePhaseDeleting
-	case infrastructure.Reason == clusterv1.ObjectDeletedReason:
+	case infrastructure.Reason == clusterv1.ObjectDeletedReason || shown.Deprecated != nil:
 		return clusterv1.MachinePhaseFailed
 	case ptr.Deref(shown.Initialization.InfrastructureProvisioned, false) && shown.NodeRef.IsDefined():
 		return clusterv1.MachinePhaseRunning
