@@ -183,7 +183,11 @@ func (r *reconciler) write(ctx context.Context, state *objectState, action plan.
 			return err
 		}
 	}
-	result, err := request(ctx, writer, action, client.FieldOwner(fieldManager))
+	var result *pendingWrite
+	err = r.engine.webhooks.guard(target, func() (err error) {
+		result, err = request(ctx, writer, action, client.FieldOwner(fieldManager))
+		return err
+	})
 	if r.engine.secrets != nil && target.GroupKind() == (schema.GroupKind{Kind: "Secret"}) && target.Cluster.Name == "" {
 		r.engine.secrets.invalidate(Key{Namespace: target.Namespace, Name: target.Name})
 	}

@@ -36,6 +36,8 @@ type Options struct {
 	Sharding Sharding
 	// Governor limits the actions of all controllers; nil for no limit.
 	Governor Governor
+	// Providers reports providers that do not run; may be nil.
+	Providers ProviderHealth
 	// Now is the clock; nil means time.Now.
 	Now func() time.Time
 }
@@ -59,6 +61,7 @@ type Engine struct {
 	providerKinds *providerKinds
 	now           func() time.Time
 	pacer         writePacer
+	webhooks      webhookBreaker
 	indexed       map[indexedKind]bool
 	// providerIndexes has a function for each providerIndex, which adds it to the cache once.
 	providerIndexes sync.Map
@@ -77,7 +80,7 @@ func New(mgr manager.Manager, options Options) *Engine {
 	return &Engine{
 		manager: mgr, options: options, now: now,
 		cache: mgr.GetCache(), apiReader: secrets, secrets: secrets, writer: mgr.GetClient(),
-		providerKinds: &providerKinds{reader: mgr.GetCache(), mapper: mgr.GetRESTMapper(), roles: map[kindRole]bool{}},
+		providerKinds: &providerKinds{reader: mgr.GetCache(), mapper: mgr.GetRESTMapper(), roles: map[kindRole]bool{}, health: options.Providers},
 		pacer:         writePacer{debounceMin: debounceMin},
 		indexed:       map[indexedKind]bool{},
 	}

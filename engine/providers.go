@@ -13,8 +13,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/slipway-project/slipway/contract"
@@ -22,6 +24,14 @@ import (
 
 // ErrNoProvider reports that no installed provider serves a kind.
 var ErrNoProvider = errors.New("no provider serves this kind")
+
+// ProviderHealth reports on the processes of installed providers.
+type ProviderHealth interface {
+	// Problem describes why a provider, such as infrastructure-aws, does not run; empty if it runs or is unknown.
+	Problem(provider string) string
+	// Subscribe registers a function that is called with a provider after its problem has changed.
+	Subscribe(changed func(provider string))
+}
 
 // ErrNoKind reports that the API does not have a kind. It is wrapped together with ErrNoProvider.
 var ErrNoKind = errors.New("the API has no such kind")
@@ -39,6 +49,8 @@ type providerKinds struct {
 	mu     sync.Mutex
 	// roles are the kinds that were resolved, with the role in which they were read.
 	roles map[kindRole]bool
+	// health may be nil.
+	health ProviderHealth
 }
 
 type kindRole struct {
@@ -76,6 +88,49 @@ func (k *providerKinds) resolve(ctx context.Context, role string, kind schema.Gr
 	return kind.WithVersion(apiVersion), contractVersion, nil
 }
 
+// providerOf returns the provider of a kind by the label of its CRD, and whether it was removed.
+func (k *providerKinds) providerOf(ctx context.Context, kind schema.GroupKind) (name string, removed bool) {
+	crd := &metav1.PartialObjectMetadata{}
+	crd.SetGroupVersionKind(crdKind)
+	if err := k.reader.Get(ctx, client.ObjectKey{Name: contract.CRDName(kind)}, crd, client.UnsafeDisableDeepCopy); err != nil {
+		return "", false // resolve reports it
+	}
+	return contract.ProviderOf(crd)
+}
+
+// problem describes why no controller serves a kind at the moment; empty if none is known.
+func (k *providerKinds) problem(ctx context.Context, kind schema.GroupKind) string {
+	if k.health == nil {
+		return ""
+	}
+	name, removed := k.providerOf(ctx, kind)
+	if removed {
+		return fmt.Sprintf("provider %s was removed; install it again with slipway provider install", name)
+	}
+	return k.health.Problem(name)
+}
+
+// providerEvents reports all objects of a kind as changed when the health of their provider changes.
+func (r *reconciler) providerEvents(input Input, kind schema.GroupVersionKind) source.Source {
+	return source.Func(func(ctx context.Context, to queue) error {
+		kinds, handler := r.engine.providerKinds, r.eventHandler(input)
+		kinds.health.Subscribe(func(provider string) {
+			if name, _ := kinds.providerOf(ctx, kind.GroupKind()); name != provider {
+				return
+			}
+			list := &unstructured.UnstructuredList{}
+			list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
+			listing, cancel := context.WithTimeout(ctx, listTimeout)
+			defer cancel()
+			_ = r.engine.cache.List(listing, list) // without a list, no object shows the problem
+			for i := range list.Items {
+				handler.Generic(ctx, event.GenericEvent{Object: &list.Items[i]}, to)
+			}
+		})
+		return nil
+	})
+}
+
 func (k *providerKinds) hasRole(role string, kind schema.GroupKind) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -96,6 +151,11 @@ func (r *reconciler) watchContract(role string, kind schema.GroupVersionKind) er
 		}
 		if err := r.watch(source.Kind[client.Object](r.engine.manager.GetCache(), unstructuredOf(kind), r.eventHandler(input))); err != nil {
 			return err
+		}
+		if r.engine.providerKinds.health != nil {
+			if err := r.watch(r.providerEvents(input, kind)); err != nil {
+				return err
+			}
 		}
 		r.watchedRoles[watched] = true
 		return nil

@@ -107,7 +107,7 @@ func (r *reader) Contract(ctx context.Context, role string, ref contract.Ref, na
 		}
 		return nil, err
 	}
-	return &contract.Object{Unstructured: object, Contract: contractVersion}, nil
+	return &contract.Object{Unstructured: object, Contract: contractVersion, ProviderProblem: r.reconciler.engine.providerKinds.problem(ctx, ref.GroupKind())}, nil
 }
 
 // resolve finds the version of a provider's kind. The key is registered for the CRD beforehand, so that
