@@ -10,6 +10,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/machines"
 )
 
@@ -23,7 +24,7 @@ func forObject(ctx context.Context, reader client.Reader, object client.Object) 
 		name = object.Name
 	case *addonsv1.ClusterResourceSetBinding:
 		name = cmp.Or(object.Spec.ClusterName, object.Name)
-	case *addonsv1.ClusterResourceSet, *clusterv1.ClusterClass:
+	case *addonsv1.ClusterResourceSet, *clusterv1.ClusterClass, *infrav1.DockerMachineTemplate, *infrav1.DevMachineTemplate:
 		// They affect many clusters, so each has its own shard.
 		return ForCluster(object.GetNamespace(), "/"+object.GetName()), true
 	default:

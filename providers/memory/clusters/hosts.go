@@ -11,6 +11,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/version"
@@ -339,19 +340,28 @@ func (s *Server) StopMachine(key types.NamespacedName, name string, uid types.UI
 
 const controlPlaneRole = "node-role.kubernetes.io/control-plane"
 
+// NodeArchitecture is the architecture of all Nodes.
+const NodeArchitecture = "amd64"
+
+// NodeCapacity returns the capacity of each Node, which the cluster autoscaler needs.
+func NodeCapacity() corev1.ResourceList {
+	return corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("4"), corev1.ResourceMemory: resource.MustParse("16Gi"), corev1.ResourcePods: resource.MustParse("110")}
+}
+
 // newNode returns the Node as kubelet and kubeadm create it.
 func (c *cluster) newNode(h *host, registered nodeRegistration, now time.Time) *corev1.Node {
 	node := &corev1.Node{
 		TypeMeta: typeMeta(nodes),
 		// With the machine's UID, a restored Node is the same object.
 		ObjectMeta: metav1.ObjectMeta{Name: h.node, UID: h.UID, Labels: map[string]string{
-			corev1.LabelHostname: h.node, corev1.LabelOSStable: "linux", corev1.LabelArchStable: "amd64",
+			corev1.LabelHostname: h.node, corev1.LabelOSStable: "linux", corev1.LabelArchStable: NodeArchitecture,
 		}},
 		Spec: corev1.NodeSpec{ProviderID: h.ProviderID},
 		Status: corev1.NodeStatus{
+			Capacity: NodeCapacity(), Allocatable: NodeCapacity(),
 			NodeInfo: corev1.NodeSystemInfo{
 				KubeletVersion: h.Version, MachineID: string(h.UID), SystemUUID: string(h.UID), BootID: string(h.UID),
-				OperatingSystem: "linux", Architecture: "amd64", ContainerRuntimeVersion: "memory://1", KernelVersion: "0", OSImage: "none: a machine in memory",
+				OperatingSystem: "linux", Architecture: NodeArchitecture, ContainerRuntimeVersion: "memory://1", KernelVersion: "0", OSImage: "none: a machine in memory",
 			},
 			Addresses:  []corev1.NodeAddress{{Type: corev1.NodeHostName, Address: h.node}, {Type: corev1.NodeInternalIP, Address: h.Address}},
 			Conditions: nodeConditions(corev1.ConditionTrue, "KubeletReady", "kubelet is posting ready status", now),
