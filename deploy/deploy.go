@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-//go:embed crds/*.yaml
+//go:embed crds/*.yaml inventory/providers.yaml
 var crds embed.FS
 
 // CRDs returns all CustomResourceDefinitions, ordered by file name. Callers can change them. An error
@@ -27,18 +27,31 @@ func CRDs() ([]*apiextensionsv1.CustomResourceDefinition, error) {
 	}
 	definitions := make([]*apiextensionsv1.CustomResourceDefinition, 0, len(files))
 	for _, file := range files {
-		text, err := crds.ReadFile(file)
+		definition, err := readCRD(file)
 		if err != nil {
-			return nil, fmt.Errorf("read embedded %s: %w", file, err)
-		}
-		definition := &apiextensionsv1.CustomResourceDefinition{}
-		if err := yaml.UnmarshalStrict(text, definition); err != nil {
-			return nil, fmt.Errorf("parse embedded %s: %w", file, err)
-		}
-		if definition.Kind != "CustomResourceDefinition" || definition.Name == "" {
-			return nil, fmt.Errorf("parse embedded %s: not a CustomResourceDefinition", file)
+			return nil, err
 		}
 		definitions = append(definitions, definition)
 	}
 	return definitions, nil
+}
+
+// InventoryCRD returns the CustomResourceDefinition of clusterctl's kind Provider.
+func InventoryCRD() (*apiextensionsv1.CustomResourceDefinition, error) {
+	return readCRD("inventory/providers.yaml")
+}
+
+func readCRD(file string) (*apiextensionsv1.CustomResourceDefinition, error) {
+	text, err := crds.ReadFile(file)
+	if err != nil {
+		return nil, fmt.Errorf("read embedded %s: %w", file, err)
+	}
+	definition := &apiextensionsv1.CustomResourceDefinition{}
+	if err := yaml.UnmarshalStrict(text, definition); err != nil {
+		return nil, fmt.Errorf("parse embedded %s: %w", file, err)
+	}
+	if definition.Kind != "CustomResourceDefinition" || definition.Name == "" {
+		return nil, fmt.Errorf("parse embedded %s: not a CustomResourceDefinition", file)
+	}
+	return definition, nil
 }

@@ -56,7 +56,7 @@ func TestKustomizationIsComplete(t *testing.T) {
 	if err := yaml.Unmarshal(text, &list); err != nil {
 		t.Fatal(err)
 	}
-	for _, pattern := range []string{"crds/*.yaml", "rbac/*.yaml", "controllers/*.yaml"} {
+	for _, pattern := range []string{"crds/*.yaml", "inventory/*.yaml", "rbac/*.yaml", "controllers/*.yaml"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: %v, %v", pattern, files, err)

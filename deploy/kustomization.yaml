@@ -30,10 +30,16 @@ resources:
 - crds/infrastructure.cluster.x-k8s.io_dockermachinepooltemplates.yaml
 - crds/infrastructure.cluster.x-k8s.io_dockermachines.yaml
 - crds/infrastructure.cluster.x-k8s.io_dockermachinetemplates.yaml
+- crds/ipam.cluster.x-k8s.io_ipaddressclaims.yaml
+- crds/ipam.cluster.x-k8s.io_ipaddresses.yaml
+- inventory/protection.yaml
+- inventory/providers.yaml
 - rbac/slipway-controllers-namespaces.yaml
 - rbac/slipway-controllers-sharing.yaml
 - rbac/slipway-controllers.yaml
 - controllers/controllers.yaml
+components:
+- v1beta1
 images:
 - name: localhost/slipway-controllers
   newTag: dev

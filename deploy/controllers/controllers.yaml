@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The processes of "slipway controllers". They need deploy/crds and deploy/rbac; deploy/kustomization.yaml installs all of them.
+# The processes of "slipway controllers". deploy/kustomization.yaml installs them with all that they need.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -32,6 +32,7 @@ spec:
         - controllers
         - --share
         - --health-probe-bind-address=:8081
+        - --conversion-bind-address=:9443
         - --metrics-bind-address=:8080
         env:
         # If this node is itself a container of the engine that runs the clusters, the controllers connect it to the clusters' network.
@@ -46,6 +47,8 @@ spec:
         ports:
         - name: health
           containerPort: 8081
+        - name: conversion
+          containerPort: 9443
         - name: metrics
           containerPort: 8080
         livenessProbe:
@@ -106,3 +109,18 @@ spec:
   - name: metrics
     port: 8080
     targetPort: metrics
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: slipway-controllers-conversion
+  namespace: kube-system
+  labels:
+    app: slipway-controllers
+spec:
+  selector:
+    app: slipway-controllers
+  ports:
+  - name: conversion
+    port: 443
+    targetPort: conversion

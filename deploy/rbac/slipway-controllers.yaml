@@ -396,6 +396,26 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - devmachinetemplates
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - devmachinetemplates/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - devmachinetemplates/status
+  verbs:
+  - patch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
   - dockerclusters
   verbs:
   - get
@@ -459,6 +479,26 @@ rules:
   verbs:
   - patch
 - apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - dockermachinetemplates
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - dockermachinetemplates/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - dockermachinetemplates/status
+  verbs:
+  - patch
+- apiGroups:
   - ""
   resourceNames:
   - kube-system
@@ -466,6 +506,13 @@ rules:
   - namespaces
   verbs:
   - get
+- apiGroups:
+  - apps
+  resources:
+  - deployments
+  verbs:
+  - list
+  - watch
 ---
 aggregationRule:
   clusterRoleSelectors:
@@ -497,6 +544,50 @@ rules:
   - namespaces
   verbs:
   - get
+- apiGroups:
+  - apiextensions.k8s.io
+  resourceNames:
+  - clusterresourcesetbindings.addons.cluster.x-k8s.io
+  - clusterresourcesets.addons.cluster.x-k8s.io
+  - kubeadmconfigs.bootstrap.cluster.x-k8s.io
+  - kubeadmconfigtemplates.bootstrap.cluster.x-k8s.io
+  - clusterclasses.cluster.x-k8s.io
+  - clusters.cluster.x-k8s.io
+  - machinedeployments.cluster.x-k8s.io
+  - machinedrainrules.cluster.x-k8s.io
+  - machinehealthchecks.cluster.x-k8s.io
+  - machinepools.cluster.x-k8s.io
+  - machines.cluster.x-k8s.io
+  - machinesets.cluster.x-k8s.io
+  - kubeadmcontrolplanes.controlplane.cluster.x-k8s.io
+  - kubeadmcontrolplanetemplates.controlplane.cluster.x-k8s.io
+  - devclusters.infrastructure.cluster.x-k8s.io
+  - devclustertemplates.infrastructure.cluster.x-k8s.io
+  - devmachinepools.infrastructure.cluster.x-k8s.io
+  - devmachinepooltemplates.infrastructure.cluster.x-k8s.io
+  - devmachines.infrastructure.cluster.x-k8s.io
+  - devmachinetemplates.infrastructure.cluster.x-k8s.io
+  - dockerclusters.infrastructure.cluster.x-k8s.io
+  - dockerclustertemplates.infrastructure.cluster.x-k8s.io
+  - dockermachinepools.infrastructure.cluster.x-k8s.io
+  - dockermachinepooltemplates.infrastructure.cluster.x-k8s.io
+  - dockermachines.infrastructure.cluster.x-k8s.io
+  - dockermachinetemplates.infrastructure.cluster.x-k8s.io
+  - ipaddressclaims.ipam.cluster.x-k8s.io
+  - ipaddresses.ipam.cluster.x-k8s.io
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - patch
+- apiGroups:
+  - admissionregistration.k8s.io
+  resourceNames:
+  - slipway-controllers-conversion
+  resources:
+  - validatingwebhookconfigurations
+  verbs:
+  - get
+  - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -600,6 +691,147 @@ subjects:
 - kind: ServiceAccount
   name: slipway-controllers
   namespace: kube-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: slipway-controllers-inventory
+  namespace: kube-system
+rules:
+- apiGroups:
+  - clusterctl.cluster.x-k8s.io
+  resources:
+  - providers
+  verbs:
+  - create
+- apiGroups:
+  - clusterctl.cluster.x-k8s.io
+  resourceNames:
+  - cluster-api
+  - bootstrap-kubeadm
+  - control-plane-kubeadm
+  - infrastructure-docker
+  resources:
+  - providers
+  verbs:
+  - get
+  - update
+  - delete
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: slipway-controllers-inventory
+  namespace: kube-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: slipway-controllers-inventory
+subjects:
+- apiGroup: rbac.authorization.k8s.io
+  kind: User
+  name: slipway:controllers
+- kind: ServiceAccount
+  name: slipway-controllers
+  namespace: kube-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: slipway-controllers-conversion
+  namespace: kube-system
+rules:
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  verbs:
+  - create
+- apiGroups:
+  - ""
+  resourceNames:
+  - slipway-controllers-conversion
+  resources:
+  - secrets
+  verbs:
+  - get
+  - update
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: slipway-controllers-conversion
+  namespace: kube-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: slipway-controllers-conversion
+subjects:
+- apiGroup: rbac.authorization.k8s.io
+  kind: User
+  name: slipway:controllers
+- kind: ServiceAccount
+  name: slipway-controllers
+  namespace: kube-system
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-controllers-conversion
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: request.userInfo.username in ["slipway:controllers", "system:serviceaccount:kube-system:slipway-controllers"]
+    name: controllers
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - apiextensions.k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - customresourcedefinitions
+    - apiGroups:
+      - admissionregistration.k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - validatingwebhookconfigurations
+  validations:
+  - expression: object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences
+      && object.metadata.?labels == oldObject.metadata.?labels
+    message: 'slipway: the controllers change neither the owners nor the labels of
+      this object'
+    reason: Forbidden
+  - expression: request.kind.kind != "CustomResourceDefinition" || dyn(object).spec.all(k,
+      k == "conversion" || dyn(object).spec[?k] == dyn(oldObject).spec[?k]) && dyn(oldObject).spec.all(k,
+      k == "conversion" || k in dyn(object).spec) && dyn(object).spec.conversion.webhook.clientConfig.all(k,
+      k == "caBundle" || dyn(object).spec.conversion.webhook.clientConfig[?k] == dyn(oldObject).spec.conversion.webhook.clientConfig[?k])
+      && dyn(oldObject).spec.conversion.webhook.clientConfig.all(k, k == "caBundle"
+      || k in dyn(object).spec.conversion.webhook.clientConfig)
+    message: 'slipway: the controllers change only the caBundle of a CustomResourceDefinition'
+    reason: Forbidden
+  - expression: request.kind.kind != "ValidatingWebhookConfiguration" || size(dyn(object).webhooks)
+      == 1 && dyn(object).webhooks[0].all(k, k == "clientConfig" || dyn(object).webhooks[0][?k]
+      == dyn(oldObject).webhooks[0][?k]) && dyn(oldObject).webhooks[0].all(k, k ==
+      "clientConfig" || k in dyn(object).webhooks[0]) && dyn(object).webhooks[0].clientConfig.all(k,
+      k == "caBundle" || dyn(object).webhooks[0].clientConfig[?k] == dyn(oldObject).webhooks[0].clientConfig[?k])
+      && dyn(oldObject).webhooks[0].clientConfig.all(k, k == "caBundle" || k in dyn(object).webhooks[0].clientConfig)
+    message: 'slipway: the controllers change only the caBundle of a ValidatingWebhookConfiguration'
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-controllers-conversion
+spec:
+  policyName: slipway-controllers-conversion
+  validationActions:
+  - Deny
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -17,6 +17,8 @@ namespaces: []
 
 # The container engine that runs clusters of containers. All replicas need the same one.
 docker:
+  # With false, Slipway does not serve the kinds of this provider, and another provider can.
+  enabled: true
   # Address of an engine, such as tcp://docker.example.com:2376.
   host: ""
   # Secret in kube-system with ca.pem, cert.pem and key.pem for that address.
@@ -58,3 +60,5 @@ podAnnotations: {}
 crds:
   # Install and update Slipway's kinds. Uninstalling the chart keeps them with all clusters.
   install: true
+  # Serve the older API version too. The controllers then see all objects of these kinds, also outside of their namespaces.
+  serveV1beta1: true

@@ -51,11 +51,15 @@ spec:
         - --share
         {{- end }}
         - --health-probe-bind-address=:8081
+        - --conversion-bind-address=:9443
         {{- if .Values.metrics.enabled }}
         - --metrics-bind-address=:{{ int .Values.metrics.port }}
         {{- end }}
         {{- if not .Values.controllers.defaultNetwork }}
         - --default-network=false
+        {{- end }}
+        {{- if not .Values.docker.enabled }}
+        - --disable=docker{{ if not .Values.controllers.inMemoryClusters }},memory{{ end }}
         {{- end }}
         {{- if .Values.controllers.inMemoryClusters }}
         - --in-memory-clusters
@@ -101,6 +105,8 @@ spec:
         ports:
         - name: health
           containerPort: 8081
+        - name: conversion
+          containerPort: 9443
         {{- if .Values.metrics.enabled }}
         - name: metrics
           containerPort: {{ int .Values.metrics.port }}
@@ -183,6 +189,21 @@ spec:
   selector:
     matchLabels:
       app: slipway-controllers
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: slipway-controllers-conversion
+  namespace: kube-system
+  labels:
+    app: slipway-controllers
+spec:
+  selector:
+    app: slipway-controllers
+  ports:
+  - name: conversion
+    port: 443
+    targetPort: conversion
 {{- if .Values.metrics.enabled }}
 ---
 apiVersion: v1

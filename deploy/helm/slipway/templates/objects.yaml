@@ -1,11 +1,30 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
-{{- /* Files of deploy/crds and deploy/rbac. The CRDs are here, not in the folder crds, because Helm never updates that. */ -}}
+{{- /* Files of deploy. The CRDs are here, not in the folder crds, because Helm never updates that. */ -}}
 {{- include "slipway.checks" . -}}
+{{- $devKinds := or .Values.docker.enabled .Values.controllers.inMemoryClusters }}
 {{- if .Values.crds.install }}
-{{- range $path, $content := .Files.Glob "files/crds/*.yaml" }}
-{{ toString $content | replace "\nmetadata:\n  annotations:\n" "\nmetadata:\n  annotations:\n    helm.sh/resource-policy: keep\n" }}
+{{- range $path, $content := .Files.Glob "files/{crds/*,inventory/providers}.yaml" }}
+{{- $crd := toString $content | fromYaml }}
+{{- $kind := $crd.spec.names.kind }}
+{{- if and (or $.Values.docker.enabled (not (hasPrefix "Docker" $kind))) (or $devKinds (not (hasPrefix "Dev" $kind))) }}
+{{- $_ := set $crd.metadata "annotations" (merge (dict "helm.sh/resource-policy" "keep") (default dict $crd.metadata.annotations)) }}
+{{- with $.Files.Get (printf "files/v1beta1/%s" (base $path)) | fromYamlArray }}
+{{- $_ := set $crd.spec "versions" (append $crd.spec.versions (set (index . 0).value "served" $.Values.crds.serveV1beta1)) }}
+{{- $_ := set $crd.spec "conversion" (index . 1).value }}
+{{- if $.Values.crds.serveV1beta1 }}
+{{- $_ := set $crd.metadata.labels "cluster.x-k8s.io/v1beta1" (index . 2).value }}
 {{- end }}
 {{- end }}
+---
+{{ toYaml $crd }}
+{{- end }}
+{{- end }}
+{{- end }}
+---
+{{ .Files.Get "files/v1beta1/webhook.yaml" }}
+---
+{{- $protection := .Files.Get "files/inventory/protection.yaml" }}
+{{ if $devKinds }}{{ $protection }}{{ else }}{{ regexReplaceAll "\n *- infrastructure-docker" $protection "" }}{{ end }}
 ---
 {{ .Files.Get "files/rbac/slipway-controllers.yaml" }}
 {{- if not .Values.namespaces }}

@@ -1,0 +1,173 @@
+# SPDX-License-Identifier: Apache-2.0
+# Generated; go test ./cmd/slipway -update writes it.
+- op: add
+  path: /spec/versions/-
+  value:
+    additionalPrinterColumns:
+    - description: Whether every resource is on every selected cluster
+      jsonPath: .status.v1beta2.conditions[?(@.type=="ResourcesApplied")].status
+      name: Applied
+      type: string
+    - description: Whether controllers leave the ClusterResourceSet alone
+      jsonPath: .status.v1beta2.conditions[?(@.type=="Paused")].status
+      name: Paused
+      priority: 10
+      type: string
+    - description: Time since the ClusterResourceSet was created
+      jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    deprecated: true
+    deprecationWarning: addons.cluster.x-k8s.io/v1beta1 ClusterResourceSet is deprecated;
+      use addons.cluster.x-k8s.io/v1beta2
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: Deprecated. v1beta2 describes the fields.
+        properties:
+          apiVersion:
+            type: string
+          kind:
+            type: string
+          metadata:
+            type: object
+          spec:
+            properties:
+              clusterSelector:
+                properties:
+                  matchExpressions:
+                    items:
+                      properties:
+                        key:
+                          maxLength: 317
+                          type: string
+                        operator:
+                          type: string
+                        values:
+                          items:
+                            maxLength: 63
+                            type: string
+                          maxItems: 400
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      type: object
+                    maxItems: 20
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  matchLabels:
+                    additionalProperties:
+                      maxLength: 63
+                      type: string
+                    maxProperties: 100
+                    nullable: true
+                    type: object
+                type: object
+                x-kubernetes-map-type: atomic
+              resources:
+                items:
+                  properties:
+                    kind:
+                      enum:
+                      - Secret
+                      - ConfigMap
+                      type: string
+                    name:
+                      maxLength: 253
+                      type: string
+                  type: object
+                maxItems: 100
+                type: array
+                x-kubernetes-list-type: atomic
+              strategy:
+                enum:
+                - ApplyOnce
+                - Reconcile
+                type: string
+            type: object
+          status:
+            properties:
+              conditions:
+                description: This field is status.deprecated.v1beta1.conditions in
+                  v1beta2
+                items:
+                  properties:
+                    lastTransitionTime:
+                      format: date-time
+                      type: string
+                    message:
+                      type: string
+                    reason:
+                      type: string
+                    severity:
+                      maxLength: 32
+                      type: string
+                    status:
+                      type: string
+                    type:
+                      maxLength: 256
+                      type: string
+                  type: object
+                type: array
+              observedGeneration:
+                format: int64
+                type: integer
+              v1beta2:
+                properties:
+                  conditions:
+                    description: This field is status.conditions in v1beta2
+                    items:
+                      properties:
+                        lastTransitionTime:
+                          format: date-time
+                          type: string
+                        message:
+                          maxLength: 32768
+                          type: string
+                        observedGeneration:
+                          format: int64
+                          type: integer
+                        reason:
+                          maxLength: 1024
+                          pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                          type: string
+                        status:
+                          enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                          type: string
+                        type:
+                          maxLength: 316
+                          pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                          type: string
+                      required:
+                      - type
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - type
+                    x-kubernetes-list-type: map
+                type: object
+            type: object
+        type: object
+    served: true
+    storage: false
+    subresources:
+      status: {}
+- op: add
+  path: /spec/conversion
+  value:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: slipway-controllers-conversion
+          namespace: kube-system
+          path: /convert
+          port: 443
+      conversionReviewVersions:
+      - v1
+- op: add
+  path: /metadata/labels/cluster.x-k8s.io~1v1beta1
+  value: v1beta1

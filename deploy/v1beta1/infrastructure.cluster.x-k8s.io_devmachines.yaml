@@ -1,0 +1,231 @@
+# SPDX-License-Identifier: Apache-2.0
+# Generated; go test ./cmd/slipway -update writes it.
+- op: add
+  path: /spec/versions/-
+  value:
+    additionalPrinterColumns:
+    - description: Cluster of this DevMachine
+      jsonPath: .metadata.labels['cluster\.x-k8s\.io/cluster-name']
+      name: Cluster
+      type: string
+    - description: Identity of the machine
+      jsonPath: .spec.providerID
+      name: Provider ID
+      priority: 10
+      type: string
+    - description: Failure domain that the machine is said to be in
+      jsonPath: .status.failureDomain
+      name: Failure domain
+      type: string
+    - description: Addresses of the machine
+      jsonPath: .status.addresses[?(@.type=="InternalIP")].address
+      name: IP
+      priority: 10
+      type: string
+    - description: Whether controllers leave the DevMachine alone
+      jsonPath: .status.v1beta2.conditions[?(@.type=="Paused")].status
+      name: Paused
+      priority: 10
+      type: string
+    - description: Whether the machine is there
+      jsonPath: .status.ready
+      name: Provisioned
+      type: string
+    - description: Time since the DevMachine was created
+      jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    deprecated: true
+    deprecationWarning: infrastructure.cluster.x-k8s.io/v1beta1 DevMachine is deprecated;
+      use infrastructure.cluster.x-k8s.io/v1beta2
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: Deprecated. v1beta2 describes the fields.
+        properties:
+          apiVersion:
+            type: string
+          kind:
+            type: string
+          metadata:
+            type: object
+          spec:
+            properties:
+              backend:
+                properties:
+                  docker:
+                    properties:
+                      bootstrapTimeout:
+                        type: string
+                      customImage:
+                        type: string
+                      extraMounts:
+                        items:
+                          properties:
+                            containerPath:
+                              type: string
+                            hostPath:
+                              type: string
+                            readOnly:
+                              type: boolean
+                          type: object
+                        type: array
+                      preLoadImages:
+                        items:
+                          type: string
+                        type: array
+                    type: object
+                  inMemory:
+                    properties:
+                      apiServer:
+                        properties:
+                          provisioning:
+                            properties:
+                              startupDuration:
+                                type: string
+                              startupJitter:
+                                type: string
+                            type: object
+                        type: object
+                      etcd:
+                        properties:
+                          provisioning:
+                            properties:
+                              startupDuration:
+                                type: string
+                              startupJitter:
+                                type: string
+                            type: object
+                        type: object
+                      node:
+                        properties:
+                          provisioning:
+                            properties:
+                              startupDuration:
+                                type: string
+                              startupJitter:
+                                type: string
+                            type: object
+                        type: object
+                      vm:
+                        properties:
+                          provisioning:
+                            properties:
+                              startupDuration:
+                                type: string
+                              startupJitter:
+                                type: string
+                            type: object
+                        type: object
+                    type: object
+                type: object
+              providerID:
+                maxLength: 512
+                type: string
+            type: object
+          status:
+            properties:
+              addresses:
+                items:
+                  properties:
+                    address:
+                      maxLength: 256
+                      type: string
+                    type:
+                      enum:
+                      - Hostname
+                      - ExternalIP
+                      - InternalIP
+                      - ExternalDNS
+                      - InternalDNS
+                      type: string
+                  type: object
+                type: array
+              conditions:
+                description: This field is status.deprecated.v1beta1.conditions in
+                  v1beta2
+                items:
+                  properties:
+                    lastTransitionTime:
+                      format: date-time
+                      type: string
+                    message:
+                      type: string
+                    reason:
+                      type: string
+                    severity:
+                      maxLength: 32
+                      type: string
+                    status:
+                      type: string
+                    type:
+                      maxLength: 256
+                      type: string
+                  type: object
+                type: array
+              failureDomain:
+                maxLength: 256
+                type: string
+              ready:
+                description: This field is status.initialization.provisioned in v1beta2
+                type: boolean
+              v1beta2:
+                properties:
+                  conditions:
+                    description: This field is status.conditions in v1beta2
+                    items:
+                      properties:
+                        lastTransitionTime:
+                          format: date-time
+                          type: string
+                        message:
+                          maxLength: 32768
+                          type: string
+                        observedGeneration:
+                          format: int64
+                          type: integer
+                        reason:
+                          maxLength: 1024
+                          pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                          type: string
+                        status:
+                          enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                          type: string
+                        type:
+                          maxLength: 316
+                          pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                          type: string
+                      required:
+                      - type
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - type
+                    x-kubernetes-list-type: map
+                type: object
+            type: object
+        type: object
+    served: true
+    storage: false
+    subresources:
+      status: {}
+- op: add
+  path: /spec/conversion
+  value:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: slipway-controllers-conversion
+          namespace: kube-system
+          path: /convert
+          port: 443
+      conversionReviewVersions:
+      - v1
+- op: add
+  path: /metadata/labels/cluster.x-k8s.io~1v1beta1
+  value: v1beta1
