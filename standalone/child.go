@@ -3,6 +3,7 @@
 package standalone
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,6 +42,8 @@ type child struct {
 	arguments   []string
 	environment []string
 	home        dataDir
+	// dir is the working directory of a program that is no part of the management cluster.
+	dir string
 	// gracePeriod is the time between SIGTERM and SIGKILL.
 	gracePeriod time.Duration
 	output      *childLog
@@ -54,13 +57,14 @@ type child struct {
 	done     chan struct{}
 	exits    chan string // the first exit, for awaitReady
 
-	mu       sync.Mutex
-	process  *os.Process
-	id       process.Identity
-	since    time.Time
-	restarts int
-	stopped  bool
-	lastExit string
+	mu        sync.Mutex
+	process   *os.Process
+	id        process.Identity
+	since     time.Time
+	restarts  int
+	stopped   bool
+	lastExit  string
+	lastLines []string
 }
 
 func newChild(name string, home dataDir, binaries string, arguments []string, log logr.Logger, onChange func(processRecord)) (*child, error) {
@@ -132,7 +136,7 @@ func (c *child) run() {
 func (c *child) runOnce() string {
 	command := exec.Command(c.path, c.arguments...)
 	command.Args[0] = c.name // a binary with several components selects one by this name
-	command.Dir = string(c.home)
+	command.Dir = cmp.Or(c.dir, string(c.home))
 	command.Env = c.environment
 	command.Stdout, command.Stderr = c.output, c.output
 	if c.events != nil {
@@ -154,10 +158,10 @@ func (c *child) runOnce() string {
 	c.mu.Lock()
 	c.process = nil
 	exit := describeExit(command.ProcessState, err)
-	if cause := c.home.explainOutput(c.output.recentCause()); cause != nil {
+	if cause := c.home.explainOutput(c.output.recentCause()); cause != nil && c.dir == "" {
 		exit = cause.Error()
 	}
-	c.lastExit = exit
+	c.lastExit, c.lastLines = exit, relevantLines(c.output.tail(), 4)
 	c.mu.Unlock()
 	c.onChange(c.record())
 	return exit

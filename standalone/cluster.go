@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"os/exec"
 	"path/filepath"
 	"sync"
@@ -51,6 +52,14 @@ type Options struct {
 	AuditPolicy string
 	// Objects are installed before Start returns.
 	Objects []client.Object
+	// ObjectsFor returns further objects to install. Optional.
+	ObjectsFor func(Facts) ([]client.Object, error)
+	// Webhook returns a handler that the API server can call on loopback. The context ends when the
+	// cluster begins to stop. Optional.
+	Webhook func(ctx context.Context, admin *rest.Config) (http.Handler, error)
+	// Disabled names the parts that the caller leaves out. A start records it; nil means the recorded
+	// value.
+	Disabled []string
 	// Log receives events after the start, such as the exit of a child process.
 	Log logr.Logger
 	// Progress is called at the start and the end of each phase, never concurrently. Optional.
@@ -80,6 +89,11 @@ type ManagementCluster struct {
 	etcd           *etcdClient
 
 	etcdChild, apiServerChild, controllerManagerChild *child
+
+	webhookListener net.Listener
+	webhookServer   *http.Server
+	// stopWebhookWatches ends the context of Options.Webhook.
+	stopWebhookWatches context.CancelFunc
 
 	stopHousekeeping context.CancelFunc
 	housekeeping     sync.WaitGroup
@@ -228,6 +242,9 @@ func (m *ManagementCluster) start(ctx context.Context) error {
 // ID returns the UID of the namespace kube-system, which identifies the management cluster permanently.
 func (m *ManagementCluster) ID() string { return string(m.id) }
 
+// Disabled returns Options.Disabled or its recorded value.
+func (m *ManagementCluster) Disabled() []string { return m.settings.Disabled }
+
 // URL returns the address of the API server.
 func (m *ManagementCluster) URL() string { return m.url }
 
@@ -272,6 +289,9 @@ func (m *ManagementCluster) stopProcesses(ctx context.Context) error {
 		m.stopHousekeeping()
 		m.housekeeping.Wait()
 	}
+	if m.stopWebhookWatches != nil {
+		m.stopWebhookWatches() // the API server waits for open watches
+	}
 	var problems []error
 	for _, c := range []*child{m.controllerManagerChild, m.apiServerChild, m.etcdChild} {
 		if c != nil {
@@ -280,6 +300,12 @@ func (m *ManagementCluster) stopProcesses(ctx context.Context) error {
 	}
 	if m.etcd != nil {
 		_ = m.etcd.Close()
+	}
+	if m.webhookServer != nil {
+		_ = m.webhookServer.Close() // its only client has ended
+	}
+	if m.webhookListener != nil {
+		_ = m.webhookListener.Close() // the server may have closed it
 	}
 	return errors.Join(problems...)
 }

@@ -21,6 +21,7 @@
 //	pki/                      authorities, certificates and keys
 //	etcd/                     etcd's data
 //	logs/                     one rotated log for each process, and the audit log
+//	providers/                programs of providers, and the files of their processes
 //	backups.json              schedule of the backups and their public keys
 //	backup-result.json        result of the last scheduled backup
 //	restored.json             the backup from which the directory was restored

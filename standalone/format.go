@@ -13,7 +13,7 @@ import (
 
 // Format is the data directory format of this program. Older programs reject it. Increase it if they
 // would damage or misread new data, and add a step to migrations.
-const Format = 2
+const Format = 3
 
 // firstFormat is the format of directories without a format file.
 const firstFormat = 1
@@ -32,6 +32,9 @@ type migration func(dataDir) error
 var migrations = map[int]migration{
 	// Programs of format 1 drop unknown fields of settings.json, so new data is in new files.
 	1: func(dataDir) error { return nil },
+	// Programs of format 2 remove v1beta1 from the CRDs, after which the API server refuses to apply
+	// objects that have managed fields in that version.
+	2: func(dataDir) error { return nil },
 }
 
 // ErrNewerFormat means that a newer program wrote the data directory.

@@ -57,6 +57,7 @@ const (
 	adminFile               = "admin"
 	controllersFile         = "slipway-controllers"
 	controllerManagerFile   = "kube-controller-manager"
+	webhookFile             = "slipway-webhook"
 	serviceAccountFile      = "service-account"
 )
 
@@ -80,6 +81,7 @@ func certificateSpecs(apiServerHosts []string) []certificateSpec {
 	return []certificateSpec{
 		{file: apiServerFile, authority: authorityFile, commonName: "kube-apiserver",
 			hosts: apiServerHosts, usages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}},
+		{file: webhookFile, authority: authorityFile, commonName: "slipway-webhook", hosts: []string{"127.0.0.1"}, usages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}},
 		// etcd uses this certificate for clients and for its peer listener. No other process has a peer
 		// certificate.
 		{file: etcdFile, authority: etcdAuthorityFile, commonName: "etcd", hosts: []string{"127.0.0.1", "localhost"},

@@ -15,6 +15,9 @@ type settings struct {
 	ListenAddress string `json:"listenAddress"`
 	APIServerPort int    `json:"apiServerPort"`
 	EtcdPort      int    `json:"etcdPort"`
+	WebhookPort   int    `json:"webhookPort,omitempty"`
+	// Disabled is Options.Disabled.
+	Disabled []string `json:"disabled,omitempty"`
 	// KubernetesVersion and EtcdVersion are the newest versions that wrote the data.
 	KubernetesVersion string `json:"kubernetesVersion,omitempty"`
 	EtcdVersion       string `json:"etcdVersion,omitempty"`

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"strings"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 	"github.com/slipway-project/slipway/standalone/install"
 )
 
-// choosePorts records both ports before any process uses them.
+// choosePorts records all ports before any process uses them.
 func (m *ManagementCluster) choosePorts() error {
 	loopback := net.IPv4(127, 0, 0, 1)
 	s := m.settings
@@ -49,6 +50,14 @@ func (m *ManagementCluster) choosePorts() error {
 	}
 	if s.APIServerPort == s.EtcdPort {
 		return fmt.Errorf("etcd and kube-apiserver cannot both use port %d: choose another one with --%s", s.EtcdPort, FlagEtcdPort)
+	}
+	if m.options.Webhook != nil {
+		if err := m.listenForWebhook(&s); err != nil {
+			return err
+		}
+	}
+	if m.options.Disabled != nil {
+		s.Disabled = m.options.Disabled
 	}
 	m.settings = s
 	m.url = apiServerURL(m.listen, s.APIServerPort)
@@ -195,6 +204,22 @@ func (m *ManagementCluster) installObjects(ctx context.Context) (string, error) 
 	// Install the caller's CRDs first, so that the garbage collector finds them at its start. It looks
 	// for new kinds only every 30 seconds.
 	objects := append(append([]client.Object(nil), m.options.Objects...), controllerManagerRoleBindings()...)
+	if m.options.Webhook != nil {
+		if err := m.startWebhook(); err != nil {
+			return "", err
+		}
+	}
+	if m.options.ObjectsFor != nil {
+		bundle, err := os.ReadFile(m.home.certificatePath(authorityFile))
+		if err != nil {
+			return "", fmt.Errorf("load certificate authority: %w", err)
+		}
+		more, err := m.options.ObjectsFor(Facts{WebhookURL: webhookURL(m.settings.WebhookPort), CABundle: bundle, Disabled: m.settings.Disabled})
+		if err != nil {
+			return "", err
+		}
+		objects = append(more, objects...)
+	}
 	return "", install.Objects(ctx, m.AdminConfig(), objects)
 }
 

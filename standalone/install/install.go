@@ -6,12 +6,11 @@ package install
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/version"
@@ -52,17 +51,9 @@ func Objects(ctx context.Context, config *rest.Config, objects []client.Object) 
 	if err := checkServerVersion(config); err != nil {
 		return err
 	}
-	var definitions, others []*unstructured.Unstructured
-	for _, object := range objects {
-		content, err := toApplyConfiguration(scheme, object)
-		if err != nil {
-			return err
-		}
-		if content.GetKind() == "CustomResourceDefinition" {
-			definitions = append(definitions, content)
-		} else {
-			others = append(others, content)
-		}
+	definitions, others, err := split(scheme, objects)
+	if err != nil {
+		return err
 	}
 	var installed apiextensionsv1.CustomResourceDefinitionList
 	if len(definitions) > 0 {
@@ -73,6 +64,50 @@ func Objects(ctx context.Context, config *rest.Config, objects []client.Object) 
 	if err := checkStoredVersions(installed.Items, definitions); err != nil {
 		return err
 	}
+	if err := checkNoProvider(installed.Items, definitions); err != nil {
+		return err
+	}
+	if err := keepConvertedVersions(installed.Items, definitions); err != nil {
+		return err
+	}
+	return applyInOrder(ctx, c, definitions, others)
+}
+
+// Apply is Objects for the objects of a provider, without the checks of Slipway's own CRDs. It uses the same field manager,
+// so that a provider's CRD replaces that of a built-in one as a whole.
+func Apply(ctx context.Context, config *rest.Config, objects []*unstructured.Unstructured) error {
+	scheme, err := newScheme()
+	if err != nil {
+		return err
+	}
+	c, err := client.New(config, client.Options{Scheme: scheme})
+	if err != nil {
+		return fmt.Errorf("create client: %w", err)
+	}
+	definitions, others, err := split(scheme, objects)
+	if err != nil {
+		return err
+	}
+	return applyInOrder(ctx, c, definitions, others)
+}
+
+// split separates the CRDs from other objects.
+func split[T client.Object](scheme *runtime.Scheme, objects []T) (definitions, others []*unstructured.Unstructured, err error) {
+	for _, object := range objects {
+		content, err := toApplyConfiguration(scheme, object)
+		if err != nil {
+			return nil, nil, err
+		}
+		if content.GetKind() == "CustomResourceDefinition" {
+			definitions = append(definitions, content)
+		} else {
+			others = append(others, content)
+		}
+	}
+	return definitions, others, nil
+}
+
+func applyInOrder(ctx context.Context, c client.Client, definitions, others []*unstructured.Unstructured) error {
 	if err := apply(ctx, c, definitions); err != nil {
 		return err
 	}
@@ -149,39 +184,8 @@ func apply(ctx context.Context, c client.Client, objects []*unstructured.Unstruc
 }
 
 func isTransient(err error) bool {
-	return apierrors.IsConflict(err) || apierrors.IsTooManyRequests(err) || apierrors.IsServiceUnavailable(err) ||
+	return meta.IsNoMatchError(err) || apierrors.IsConflict(err) || apierrors.IsTooManyRequests(err) || apierrors.IsServiceUnavailable(err) ||
 		apierrors.IsServerTimeout(err) || apierrors.IsInternalError(err)
-}
-
-func checkStoredVersions(installed []apiextensionsv1.CustomResourceDefinition, definitions []*unstructured.Unstructured) error {
-	var problems []string
-	for _, definition := range definitions {
-		var known []string
-		versions, _, err := unstructured.NestedSlice(definition.Object, "spec", "versions")
-		if err != nil {
-			return fmt.Errorf("read versions of CRD %s: %w", definition.GetName(), err)
-		}
-		for _, version := range versions {
-			if fields, ok := version.(map[string]any); ok {
-				name, _, _ := unstructured.NestedString(fields, "name")
-				known = append(known, name)
-			}
-		}
-		for _, present := range installed {
-			if present.Name != definition.GetName() {
-				continue
-			}
-			for _, stored := range present.Status.StoredVersions {
-				if !slices.Contains(known, stored) {
-					problems = append(problems, fmt.Sprintf("%s stores version %s, this slipway supports %s", present.Name, stored, strings.Join(known, ", ")))
-				}
-			}
-		}
-	}
-	if len(problems) == 0 {
-		return nil
-	}
-	return fmt.Errorf("a newer slipway wrote the data (%s): use that version or a later one, or another management cluster", strings.Join(problems, "; "))
 }
 
 func waitForEstablished(ctx context.Context, c client.Client, definitions []*unstructured.Unstructured) error {
