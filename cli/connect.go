@@ -140,7 +140,7 @@ func (s kubeconfigSource) loadConfig(contextName string) (*rest.Config, error) {
 	}
 	// The API server has its own priority and fairness; a client-side limit only adds delay.
 	config.QPS = -1
-	config.WarningHandler = rest.NoWarnings{}
+	config.WarningHandlerWithContext = serverWarnings{}
 	config.UserAgent = "slipway"
 	return config, nil
 }

@@ -37,6 +37,8 @@ type controllersFlags struct {
 	inMemory       bool
 	runawayLimit   float64
 	debug          bool
+	disable        []string
+	conversion     conversionFlags
 }
 
 func (t *tool) controllersCommand() *cobra.Command {
@@ -80,6 +82,8 @@ slipway-controllers, which has the role.`,
 	f.BoolVar(&flags.defaultNetwork, "default-network", true, "keep the ConfigMap default-network in each namespace with Clusters")
 	f.BoolVar(&flags.inMemory, "in-memory-clusters", false, "serve clusters in the memory of this process (DevCluster); everyone with the right to create them can open loopback ports and use its memory")
 	addRunawayLimitFlag(command, &flags.runawayLimit)
+	addDisableFlag(command, &flags.disable, noParts)
+	flags.conversion.addFlags(command)
 	f.BoolVar(&flags.debug, "debug", false, "log debug messages")
 	return command
 }
@@ -100,13 +104,8 @@ func checkRunawayLimit(limit float64) error {
 }
 
 func (t *tool) controllers(ctx context.Context, flags controllersFlags) error {
-	if err := checkRunawayLimit(flags.runawayLimit); err != nil {
-		return err
-	}
-	if flags.share && (flags.dryRun || !flags.leaderElect || flags.namespace != "") {
-		return usageErrorf("--share needs all namespaces and its own coordination; omit --namespace, --dry-run and --leader-elect=false")
-	}
-	if err := flags.checkNamespaces(); err != nil {
+	installation, err := flags.check()
+	if err != nil {
 		return err
 	}
 	m, err := t.connectController(ctx, flags.target)
@@ -126,11 +125,12 @@ func (t *tool) controllers(ctx context.Context, flags controllersFlags) error {
 		level = slog.LevelDebug
 	}
 	log := newLog(t.err, level)
+	listener, err := flags.conversion.listen()
+	if err != nil {
+		return err
+	}
 	if flags.install {
-		if flags.dryRun {
-			return usageErrorf("--install writes objects and --dry-run does not; use only one of them")
-		}
-		objects, err := t.wiring.InstalledObjects(flags.namespaces...)
+		objects, err := t.wiring.InstalledObjects(installation)
 		if err != nil {
 			return err
 		}
@@ -148,6 +148,7 @@ func (t *tool) controllers(ctx context.Context, flags controllersFlags) error {
 	err = t.wiring.RunControllers(ctx, ControllerOptions{
 		Config: m.config, ManagementID: m.id, Namespace: flags.namespace, Namespaces: flags.namespaces, CheckRights: true, LeaderElection: flags.leaderElect && !flags.dryRun && !flags.share, Share: flags.share, DryRun: flags.dryRun,
 		DefaultNetwork: flags.defaultNetwork, InMemory: flags.inMemory, RunawayLimit: flags.runawayLimit,
+		Disabled: installation.Disabled, ConversionListener: listener, ConversionURL: flags.conversion.url,
 		MetricsAddress: flags.metricsAddress, HealthAddress: flags.healthAddress, ProfilerAddress: flags.profiler, Log: log,
 		Ready: func() { log.Info("controllers are running") },
 	})
@@ -159,6 +160,36 @@ func (t *tool) controllers(ctx context.Context, flags controllersFlags) error {
 	default:
 		return errors.New("the controllers stopped without an error")
 	}
+}
+
+// check validates the flags, and returns the installation that they describe.
+func (f *controllersFlags) check() (Installation, error) {
+	installation := Installation{Namespaces: f.namespaces}
+	err := checkRunawayLimit(f.runawayLimit)
+	if err != nil {
+		return installation, err
+	}
+	if installation.Disabled, err = parseDisabled(f.disable); err != nil {
+		return installation, err
+	}
+	if installation.Conversion, err = f.conversion.endpoint(); err != nil {
+		return installation, err
+	}
+	switch {
+	case f.share && (f.dryRun || !f.leaderElect || f.namespace != ""):
+		err = usageErrorf("--share needs all namespaces and its own coordination; omit --namespace, --dry-run and --leader-elect=false")
+	case f.dryRun && f.install:
+		err = usageErrorf("--install writes objects and --dry-run does not; use only one of them")
+	case f.dryRun && installation.Conversion != nil:
+		err = usageErrorf("--conversion-bind-address writes a certificate and --dry-run writes nothing; use only one of them")
+	case f.inMemory && installation.Disabled.Has(PartMemory):
+		err = usageErrorf("--in-memory-clusters needs the provider that --disable=memory switches off; use only one of them")
+	case installation.Disabled.Has(PartV1Beta1) && (!f.install || installation.Conversion == nil):
+		err = usageErrorf("--disable=v1beta1 changes the CRDs, and objects that were written in that version still need their conversion; add --install and --conversion-bind-address")
+	default:
+		err = f.checkNamespaces()
+	}
+	return installation, err
 }
 
 // checkNamespaces validates --namespaces.
@@ -193,15 +224,23 @@ func kubeconfigHomes(kubeconfig string) []string {
 // checkNoOtherControllers returns an error if slipway up already runs controllers for this management cluster. Leader
 // election cannot prevent that: slipway up takes no lease, which would delay its start after a crash.
 func checkNoOtherControllers(ctx context.Context, m *managementCluster, homes []string) error {
+	if state, found := findLocalState(ctx, m, homes); found {
+		return fmt.Errorf("slipway up already runs these controllers (process %d, data in %s); stop it first with: slipway down%s", state.PID, state.Home, homeFlag(state.Home))
+	}
+	return nil
+}
+
+// findLocalState returns the state of slipway up, if it runs this management cluster in one of the data directories.
+func findLocalState(ctx context.Context, m *managementCluster, homes []string) (standalone.State, bool) {
 	for _, home := range homes {
 		// Errors mean that the directory is not a data directory, so slipway up does not run in it.
 		state, _ := standalone.Status(ctx, home)
 		// Compare the id too: the URLs may differ for the same server.
 		if state.Running && (state.URL == m.config.Host || (m.id != "" && state.ManagementClusterID == m.id)) {
-			return fmt.Errorf("slipway up already runs these controllers (process %d, data in %s); stop it first with: slipway down%s", state.PID, state.Home, homeFlag(state.Home))
+			return state, true
 		}
 	}
-	return nil
+	return standalone.State{}, false
 }
 
 // connectController also supports the in-cluster configuration of a pod.

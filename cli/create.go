@@ -45,7 +45,9 @@ type createFlags struct {
 }
 
 func (t *tool) createCommand() *cobra.Command {
-	return commandGroup("create", "Create clusters", "  slipway create cluster demo --worker-machine-count 2 --wait", t.createClusterCommand())
+	command := commandGroup("create", "Create clusters", "  slipway create cluster demo --worker-machine-count 2 --wait", t.createClusterCommand())
+	t.addCreateFiles(command)
+	return command
 }
 
 func (t *tool) createClusterCommand() *cobra.Command {

@@ -120,9 +120,13 @@ func (t *tool) forecast(ctx context.Context, m *managementCluster, objects []fil
 	namespaces := map[string]bool{}
 	var notes []string
 	for _, object := range objects {
-		applied, err := m.dryRunApply(ctx, object, flags)
+		var warnings []string
+		applied, err := m.dryRunApply(collectWarnings(ctx, &warnings), object, flags)
 		if err != nil {
 			return none, err
+		}
+		if len(warnings) > 0 {
+			notes = append(notes, fmt.Sprintf("The management cluster warns of %s %s: %s.", applied.After.GetKind(), applied.After.GetName(), oneLine(strings.Join(warnings, ". "))))
 		}
 		if applied.Before != nil && appliedClientSide(applied.Before.GetManagedFields()) {
 			notes = append(notes, fmt.Sprintf("%s %s/%s was last applied without --server-side. The next kubectl apply, with or without it, also removes fields that are missing in %s. The plan does not show this.",
@@ -167,7 +171,7 @@ func (m *managementCluster) dryRunApply(ctx context.Context, given fileObject, f
 	kind := object.GroupVersionKind()
 	mapping, err := m.client.RESTMapper().RESTMapping(kind.GroupKind(), kind.Version)
 	if meta.IsNoMatchError(err) {
-		return simulate.DryRunResult{}, fmt.Errorf("%s: the management cluster does not serve kind %s in %s; correct apiVersion and kind, or install the provider", given.position, kind.Kind, kind.GroupVersion())
+		return simulate.DryRunResult{}, fmt.Errorf("%s: %w", given.position, m.notServedError(kind))
 	}
 	if err != nil {
 		return simulate.DryRunResult{}, fmt.Errorf("%s: look up kind %s: %w", given.position, kind.Kind, err)
@@ -198,7 +202,7 @@ func (m *managementCluster) dryRunApply(ctx context.Context, given fileObject, f
 	if err != nil {
 		return simulate.DryRunResult{}, fmt.Errorf("%s: %w", given.position, err)
 	}
-	return simulate.DryRunResult{Before: live, After: object}, nil
+	return inStoredVersion(simulate.DryRunResult{Before: live, After: object})
 }
 
 const (

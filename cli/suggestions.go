@@ -52,6 +52,9 @@ var advisersByReason = map[string]adviser{
 	clusterv1.InspectionFailedReason:      advisor.forConnection,
 	clusterv1.ProbeFailedReason:           advisor.forConnection,
 	clusterv1.InPlaceUpdateFailedReason:   advisor.forFailedUpdate,
+	clusterv1.ProviderUnavailableReason:   advisor.forProvider,
+	clusterv1.WebhookUnavailableReason:    advisor.forProvider,
+	clusterv1.TerminalFailureReason:       advisor.forTerminalFailure,
 	machines.TemplateChangedReason:        advisor.forChangedTemplate,
 	"ContainerEngineUnavailable":          advisor.forContainerEngine,
 	"ImageNotAvailable":                   advisor.forMissingImage,
@@ -94,6 +97,8 @@ func (a advisor) suggest(cause diagnosis.Problem) []suggestion {
 	var steps []suggestion
 	if event := diagnosis.BlockedEvent(a.tree, cause.GetUID(), cause.Condition); event != nil && advisersByEvent[event.Reason] != nil {
 		steps = advisersByEvent[event.Reason](a, cause) // more specific than the condition
+	} else if event := diagnosis.FailureEvent(a.tree, cause.GetUID(), cause.Condition); event != nil && event.Reason == clusterv1.WebhookUnavailableReason {
+		steps = a.forProvider(cause)
 	} else if known := advisersByReason[cause.Condition.Reason]; known != nil {
 		steps = known(a, cause)
 	} else if cause.GetDeletionTimestamp() != nil {
@@ -143,6 +148,21 @@ func (a advisor) forDeletedReference(cause diagnosis.Problem) []suggestion {
 
 func (a advisor) forFailedUpdate(cause diagnosis.Problem) []suggestion {
 	return []suggestion{advice("the update in place failed; replace the Machine:"), deleteMachine(cause.GetNamespace(), cause.GetName())}
+}
+
+func (advisor) forProvider(diagnosis.Problem) []suggestion {
+	return []suggestion{advice("check the providers:"), run("slipway provider list")}
+}
+
+func (a advisor) forTerminalFailure(cause diagnosis.Problem) []suggestion {
+	machine := &cause.Object
+	if cause.Kind != clustertree.MachineKind.Kind {
+		machine = a.tree.ControllerOf(cause.Object)
+	}
+	if machine == nil || machine.Kind != clustertree.MachineKind.Kind {
+		return []suggestion{advice("the provider does not retry; correct the cause, then delete the object and create it again")}
+	}
+	return []suggestion{advice("the provider does not retry; correct the cause, then replace the Machine:"), deleteMachine(machine.GetNamespace(), machine.GetName())}
 }
 
 func deleteMachine(namespace, name string) suggestion {

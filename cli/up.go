@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os/exec"
+	"slices"
 	"strconv"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/conversion/webhook"
 	"github.com/slipway-project/slipway/nodeimage"
 	"github.com/slipway-project/slipway/standalone"
 )
@@ -66,6 +68,7 @@ type upFlags struct {
 	auditPolicy       string
 	replacedClaims    []string
 	verbose           bool
+	disable           []string
 }
 
 func (t *tool) upCommand() *cobra.Command {
@@ -106,6 +109,7 @@ Without --kubernetes-version, it uses the newest available patch release of the 
 	f.StringVar(&flags.metricsAddress, "metrics-bind-address", "0", "address for metrics, such as 127.0.0.1:8080; 0: disabled")
 	addProfilerFlag(command, &flags.profiler)
 	addRunawayLimitFlag(command, &flags.runawayLimit)
+	addDisableFlag(command, &flags.disable, "the previous value")
 	f.BoolVarP(&flags.verbose, "verbose", "v", false, "print the controllers' log to standard error")
 	addVersionFlag(command, &flags.kubernetesVersion)
 	version := f.Lookup("kubernetes-version")
@@ -119,6 +123,9 @@ func (t *tool) up(ctx context.Context, flags upFlags, versionGiven bool) error {
 	}
 	version, err := parseKubernetesVersion(flags.kubernetesVersion)
 	if err != nil {
+		return err
+	}
+	if flags.disable, err = parseDisabled(flags.disable); err != nil {
 		return err
 	}
 	// Check before the build, which takes minutes: reject copies and foreign directories.
@@ -199,6 +206,10 @@ func (t *tool) reportIfRunning(ctx context.Context, flags upFlags, versionGiven 
 	if same, err := standalone.UsesAuditPolicy(flags.home, flags.auditPolicy); err != nil || !same {
 		return true, cmp.Or(err, fmt.Errorf("the management cluster in %s already runs; to change its audit policy, stop it first with: slipway down%s", state.Home, homeFlag(flags.home)))
 	}
+	if recorded, err := standalone.RecordedDisabled(flags.home); err != nil || flags.disable != nil && !slices.Equal(recorded, flags.disable) {
+		return true, cmp.Or(err, fmt.Errorf("the management cluster in %s already runs with --disable=%s; to change that, stop it first with: slipway down%s",
+			state.Home, Disabled(recorded).flagValue(), homeFlag(flags.home)))
+	}
 	p.println("The management cluster already runs, since %s.", state.Since.Local().Format(time.DateTime))
 	if !state.SameBuild() {
 		p.println("Another build of slipway runs it; to use this one: slipway down%[1]s, then slipway up --detach%[1]s", homeFlag(flags.home))
@@ -239,6 +250,9 @@ func detachedArguments(flags upFlags) []string {
 	if flags.auditPolicy != "" {
 		arguments = append(arguments, "--"+standalone.FlagAuditPolicy, flags.auditPolicy)
 	}
+	if flags.disable != nil {
+		arguments = append(arguments, "--disable", Disabled(flags.disable).flagValue())
+	}
 	if flags.takeOver {
 		arguments = append(arguments, "--"+standalone.FlagTakeOver)
 	}
@@ -247,19 +261,18 @@ func detachedArguments(flags upFlags) []string {
 
 // upForeground runs the management cluster in this process until the context ends.
 func (t *tool) upForeground(ctx context.Context, flags upFlags, p *progress, began time.Time) (failure error) {
-	objects, err := t.wiring.InstalledObjects()
-	if err != nil {
-		return err
-	}
 	level := slog.LevelError
 	if flags.verbose {
 		level = slog.LevelInfo
 	}
 	log := newLog(p, level)
 	m, err := standalone.Start(ctx, standalone.Options{
-		Home: flags.home, TakeOver: flags.takeOver, ReplacedClaims: flags.replacedClaims, BinariesDir: flags.binaries, Objects: objects, Log: log.WithName("standalone"),
+		Home: flags.home, TakeOver: flags.takeOver, ReplacedClaims: flags.replacedClaims, BinariesDir: flags.binaries, Log: log.WithName("standalone"),
 		ListenAddress: flags.listenAddress, APIServerPort: flags.apiServerPort, EtcdPort: flags.etcdPort, AuditPolicy: flags.auditPolicy,
-		Progress: startReporter(p),
+		Progress: startReporter(p), Disabled: flags.disable, Webhook: newWebhookHandler,
+		ObjectsFor: func(facts standalone.Facts) ([]client.Object, error) {
+			return t.wiring.InstalledObjects(Installation{Disabled: facts.Disabled, Conversion: &webhook.Endpoint{URL: facts.WebhookURL, CABundle: facts.CABundle}})
+		},
 	})
 	if err != nil {
 		p.failed()
@@ -281,6 +294,11 @@ func (t *tool) upForeground(ctx context.Context, flags upFlags, p *progress, beg
 		return err
 	}
 	defer t.runBackupSchedule(ctx, flags.home, log.WithName("backup"))()
+	stopPrograms, err := runPrograms(ctx, flags.home, m, log.WithName("providers"))
+	if err != nil {
+		return err
+	}
+	defer stopPrograms()
 	if err := m.Report(phaseControllers, false, ""); err != nil {
 		return err
 	}
@@ -289,7 +307,8 @@ func (t *tool) upForeground(ctx context.Context, flags upFlags, p *progress, beg
 		return err
 	}
 	err = t.wiring.RunControllers(ctx, ControllerOptions{
-		Config: m.ControllersConfig(), ManagementID: m.ID(), EngineRecord: engine.RecordPath, Claims: engine.Claims, Place: engine.Place, DefaultNetwork: true, InMemory: true, RunawayLimit: flags.runawayLimit,
+		Config: m.ControllersConfig(), ManagementID: m.ID(), EngineRecord: engine.RecordPath, Claims: engine.Claims, Place: engine.Place, DefaultNetwork: true, RunawayLimit: flags.runawayLimit,
+		InMemory: !Disabled(m.Disabled()).Has(PartMemory), Disabled: m.Disabled(),
 		MetricsAddress: flags.metricsAddress, HealthAddress: "0", ProfilerAddress: flags.profiler, Log: log,
 		Ready: func() {
 			if err := errors.Join(m.Report(phaseControllers, true, ""), m.MarkReady()); err != nil {

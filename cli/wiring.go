@@ -4,11 +4,13 @@ package cli
 
 import (
 	"context"
+	"net"
 
 	"github.com/go-logr/logr"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/conversion/webhook"
 	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/simulate"
 )
@@ -17,9 +19,8 @@ import (
 type Wiring struct {
 	// RunControllers runs every controller until the context ends.
 	RunControllers func(context.Context, ControllerOptions) error
-	// InstalledObjects returns the objects that a management cluster needs: CRDs first, then RBAC. The controllers get
-	// rights in these namespaces, or in all if none is given.
-	InstalledObjects func(namespaces ...string) ([]client.Object, error)
+	// InstalledObjects returns the objects that a management cluster needs: CRDs first, then RBAC.
+	InstalledObjects func(Installation) ([]client.Object, error)
 	// SharingObjects returns the additional objects for controllers with --share.
 	SharingObjects func() []client.Object
 	// SimulatedControllers returns the controllers that slipway plan can run. Controllers of providers are missing,
@@ -29,6 +30,16 @@ type Wiring struct {
 	ConnectWorkloads func(context.Context, client.Reader) engine.Workloads
 	// Version is the version of this build.
 	Version string
+}
+
+// Installation selects the objects of a management cluster.
+type Installation struct {
+	// Namespaces are the ones in which the controllers get rights; empty for all.
+	Namespaces []string
+	// Disabled providers get no CRDs.
+	Disabled Disabled
+	// Conversion is the endpoint that converts v1beta1; nil to install v1beta2 only.
+	Conversion *webhook.Endpoint
 }
 
 // ControllerOptions configure the controllers.
@@ -62,6 +73,12 @@ type ControllerOptions struct {
 	// InMemory serves clusters in this process's memory (DevCluster). Each listens on an address of the host's loopback
 	// network.
 	InMemory bool
+	// Disabled providers run no controllers.
+	Disabled Disabled
+	// ConversionListener receives the webhook requests that the API server sends to ConversionURL, or else to the Service; may
+	// be nil.
+	ConversionListener net.Listener
+	ConversionURL      string
 	// RunawayLimit multiplies the limits on replacements; 0 disables them.
 	RunawayLimit float64
 	// MetricsAddress and HealthAddress serve metrics and health checks; "0" disables them.

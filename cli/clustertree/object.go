@@ -26,7 +26,7 @@ func (o Object) String() string { return o.Kind + "/" + o.GetName() }
 
 // Of returns an object that was read by the contract.
 func Of(object *contract.Object) Object {
-	return Object{Kind: object.GetKind(), Object: object, Conditions: conditionsOf(object)}
+	return Object{Kind: object.GetKind(), Object: object, Conditions: object.Conditions()}
 }
 
 // OfUnstructured returns an object of any kind.
@@ -60,25 +60,6 @@ func OfMachinePool(pool clusterv1.MachinePool) Object {
 // OfResourceSet returns a ClusterResourceSet.
 func OfResourceSet(set addonsv1.ClusterResourceSet) Object {
 	return Object{Kind: ClusterResourceSetKind.Kind, Object: &set, Conditions: set.Status.Conditions}
-}
-
-func conditionsOf(object *contract.Object) []metav1.Condition {
-	items, _, err := unstructured.NestedSlice(object.Object, "status", "conditions")
-	if err != nil {
-		return nil
-	}
-	var list []metav1.Condition
-	for _, item := range items {
-		fields, ok := item.(map[string]any)
-		if !ok {
-			continue
-		}
-		name, _ := fields["type"].(string)
-		if condition, malformed := object.Condition(name); condition != nil && malformed == "" {
-			list = append(list, *condition)
-		}
-	}
-	return list
 }
 
 // ObservedGeneration returns the generation that the conditions are about; 0 if the object does not report it.

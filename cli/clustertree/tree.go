@@ -38,6 +38,8 @@ type Tree struct {
 	ResourceSetBinding *addonsv1.ClusterResourceSetBinding
 	// BlockedEvents are the events with which controllers report blocked objects.
 	BlockedEvents []eventsv1.Event
+	// FailureEvents report failed actions.
+	FailureEvents []eventsv1.Event
 	// Others are objects of providers that nothing refers to any more, as during a deletion.
 	Others []*contract.Object
 }
@@ -89,7 +91,13 @@ func (c *collector) add(object *unstructured.Unstructured) error {
 	case ClusterResourceSetKind.GroupKind():
 		return appendIf(&c.resourceSets, object, func(*addonsv1.ClusterResourceSet) bool { return true })
 	case EventKind.GroupKind():
-		return appendIf(&c.BlockedEvents, object, func(e *eventsv1.Event) bool { return e.Type == "Warning" && e.Action == "Plan" })
+		isWarning := func(e *eventsv1.Event) bool { return e.Type == "Warning" }
+		switch object.Object["action"] {
+		case "Plan":
+			return appendIf(&c.BlockedEvents, object, isWarning)
+		case "Act":
+			return appendIf(&c.FailureEvents, object, isWarning)
+		}
 	case MachinePoolKind:
 		return appendIf(&c.MachinePools, object, func(p *clusterv1.MachinePool) bool { return p.Spec.ClusterName == c.name })
 	case MachineHealthCheckKind.GroupKind():

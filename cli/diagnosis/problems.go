@@ -31,9 +31,12 @@ type Problem struct {
 var reasonsNeedingAction = map[string]bool{
 	"ImageNotAvailable": true, "NameTaken": true, "KernelLimitReached": true, "NetworkNotAvailable": true,
 	"ContainerEngineUnavailable": true, "InvalidLoadBalancerConfig": true, "InvalidBootstrapData": true,
-	"BootstrapFailed": true, "ContainerDeleted": true, "NoProvider": true, "TopologyNotServed": true,
+	"BootstrapFailed": true, "ContainerDeleted": true, "TopologyNotServed": true,
 	"NotAllowedByPolicy": true, "InvalidPolicy": true,
 }
+
+// providerReasons need action, and only conditions that otherwise summarize others report them.
+var providerReasons = []string{"NoProvider", clusterv1.ProviderUnavailableReason, clusterv1.TerminalFailureReason, clusterv1.WebhookUnavailableReason}
 
 // conditionsNeedingAction are combinations of a type, a status and a reason that need action. An empty reason matches all.
 var conditionsNeedingAction = []metav1.Condition{
@@ -45,7 +48,7 @@ var conditionsNeedingAction = []metav1.Condition{
 }
 
 func conditionNeedsAction(condition metav1.Condition) bool {
-	if condition.Status != metav1.ConditionTrue && reasonsNeedingAction[condition.Reason] {
+	if condition.Status != metav1.ConditionTrue && (reasonsNeedingAction[condition.Reason] || slices.Contains(providerReasons, condition.Reason)) {
 		return true
 	}
 	return slices.ContainsFunc(conditionsNeedingAction, func(c metav1.Condition) bool {
@@ -68,6 +71,18 @@ func BlockedEvent(tree clustertree.Tree, uid types.UID, condition metav1.Conditi
 		event := &tree.BlockedEvents[i]
 		note := strings.TrimSuffix(event.Note, " ...") // the engine truncates long notes
 		if event.Regarding.UID == uid && note != "" && strings.Contains(condition.Message, note) {
+			return event
+		}
+	}
+	return nil
+}
+
+// FailureEvent is like BlockedEvent for an action that failed. Its note begins with the action, which conditions omit.
+func FailureEvent(tree clustertree.Tree, uid types.UID, condition metav1.Condition) *eventsv1.Event {
+	for i := range tree.FailureEvents {
+		event := &tree.FailureEvents[i]
+		_, failure, _ := strings.Cut(strings.TrimSuffix(event.Note, " ..."), ": ")
+		if event.Regarding.UID == uid && failure != "" && strings.Contains(condition.Message, failure) {
 			return event
 		}
 	}
@@ -185,8 +200,8 @@ func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 		switch problem := (Problem{Object: object, Condition: condition, NeedsAction: needsAction, Replacement: replacement}); {
 		case !abnormal:
 		case summaryConditions[condition.Type]:
-			// The summarized condition needs the action, except that nothing else reports a missing provider.
-			problem.NeedsAction = needsAction && condition.Reason == "NoProvider"
+			// The summarized condition needs the action, except that nothing else reports the problems of a provider.
+			problem.NeedsAction = needsAction && slices.Contains(providerReasons, condition.Reason)
 			summaries = append(summaries, problem)
 		default:
 			own = append(own, problem)

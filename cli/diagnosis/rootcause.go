@@ -66,7 +66,10 @@ func names(objects []clustertree.Object) []string {
 
 // nextCause returns the object that another one waits for, and the other candidates. It returns nil for a root cause.
 func (a analysis) nextCause(object clustertree.Object, condition metav1.Condition, visited map[string]bool) (next *clustertree.Object, others []clustertree.Object) {
-	if condition.Type == clusterv1.PausedCondition || slices.ContainsFunc(object.Conditions, isMissingReference) {
+	if owner := a.ControllerOf(object); owner != nil && !visited[owner.String()] && lacksObject(object) && failedCreation(a, *owner, condition) != nil && !isReady(*owner) {
+		return owner, nil
+	}
+	if condition.Type == clusterv1.PausedCondition || slices.ContainsFunc(object.Conditions, isMissingReference) || failedCreation(a, object, condition) != nil {
 		return nil, nil
 	}
 	candidates := slices.DeleteFunc(a.children(object), func(child clustertree.Object) bool {
@@ -101,7 +104,7 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 
 // needsAction reports whether a problem of the object itself needs action.
 func (a analysis) needsAction(object clustertree.Object) bool {
-	return slices.ContainsFunc(problemsOf(a.Tree, object), func(p Problem) bool {
+	return failedCreation(a, object, metav1.Condition{}) != nil || slices.ContainsFunc(problemsOf(a.Tree, object), func(p Problem) bool {
 		// Most problems do not prevent a deletion.
 		return p.NeedsAction && (object.GetDeletionTimestamp() == nil || p.Condition.Type == clusterv1.DeletingCondition || p.Condition.Type == clusterv1.PausedCondition)
 	})
@@ -157,7 +160,7 @@ var evidenceRules = []func(a analysis, object clustertree.Object, given metav1.C
 	func(_ analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition {
 		return hookOwners(object, given)
 	},
-	pauseOrDeletion, failedTopology, missingReference, failedHealthCheck, specificProblem, specificUnknown,
+	pauseOrDeletion, failedTopology, failedCreation, missingReference, failedHealthCheck, specificProblem, specificUnknown,
 }
 
 func (a analysis) evidence(object clustertree.Object, given metav1.Condition) metav1.Condition {
@@ -179,6 +182,21 @@ func pauseOrDeletion(_ analysis, _ clustertree.Object, given metav1.Condition) *
 // failedTopology comes before missing references, because the topology would create the missing objects.
 func failedTopology(_ analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
 	return findCondition(object.Conditions, TopologyFailed)
+}
+
+// failedCreation explains why Machines lack the objects that their owner creates, for example because the provider's
+// webhook refuses them.
+func failedCreation(a analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
+	failed := findCondition(object.Conditions, func(c metav1.Condition) bool { return FailureEvent(a.Tree, object.GetUID(), c) != nil })
+	if failed == nil || !slices.ContainsFunc(a.children(object), lacksObject) {
+		return nil
+	}
+	return failed
+}
+
+func lacksObject(machine clustertree.Object) bool {
+	return machine.Kind == clustertree.MachineKind.Kind &&
+		slices.ContainsFunc(machine.Conditions, func(c metav1.Condition) bool { return c.Reason == clusterv1.ObjectDoesNotExistReason })
 }
 
 func missingReference(a analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {

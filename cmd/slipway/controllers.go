@@ -46,6 +46,7 @@ import (
 	"github.com/slipway-project/slipway/etcd"
 	"github.com/slipway-project/slipway/governor"
 	"github.com/slipway-project/slipway/indexes"
+	"github.com/slipway-project/slipway/providers/capacity"
 	"github.com/slipway-project/slipway/providers/docker/containers"
 	"github.com/slipway-project/slipway/providers/docker/dockercluster"
 	"github.com/slipway-project/slipway/providers/docker/dockermachine"
@@ -115,8 +116,13 @@ func dockerControllers(docker *containers.Connector) []registeredController {
 		register(dockercluster.DevController(docker)),
 		register(dockermachine.DevController(docker, network.Image())),
 		register(pools.DockerController()),
-		register(pools.DevController()), // also for hosts in memory
+		register(capacity.DockerController(docker)),
 	}
+}
+
+// devControllers returns the controllers for kinds that both providers use.
+func devControllers(docker *containers.Connector) []registeredController {
+	return []registeredController{register(pools.DevController()), register(capacity.DevController(docker))}
 }
 
 // memoryControllers returns the controllers of the in-memory provider.
@@ -129,7 +135,15 @@ func memoryControllers(fleet *clusters.Server) []registeredController {
 
 // enabledControllers returns the controllers that the options select.
 func enabledControllers(docker *containers.Connector, fleet *clusters.Server, options cli.ControllerOptions) []registeredController {
-	enabled := append(coreControllers(), dockerControllers(docker)...)
+	enabled, withDocker := coreControllers(), !options.Disabled.Has(cli.PartDocker)
+	if withDocker {
+		enabled = append(enabled, dockerControllers(docker)...)
+	} else {
+		docker = nil
+	}
+	if withDocker || options.InMemory {
+		enabled = append(enabled, devControllers(docker)...)
+	}
 	if options.InMemory {
 		enabled = append(enabled, memoryControllers(fleet)...)
 	}
@@ -141,9 +155,7 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, op
 
 // declarations returns the declarations of all controllers, for RBAC and the dependency graph.
 func declarations() []engine.Declaration {
-	all := append(coreControllers(), dockerControllers(nil)...)
-	all = append(all, memoryControllers(nil)...)
-	all = append(all, register(defaultnetwork.Controller()))
+	all := enabledControllers(nil, nil, cli.ControllerOptions{InMemory: true, DefaultNetwork: true})
 	declared := make([]engine.Declaration, len(all))
 	for i, registered := range all {
 		declared[i] = registered.declaration
@@ -172,22 +184,10 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	if err := mgr.Add(connections); err != nil {
 		return fmt.Errorf("add workload connections: %w", err)
 	}
-	isolated, err := containers.IsolatedFromEnvironment()
+	docker, err := newDockerConnector(mgr, options)
 	if err != nil {
 		return err
 	}
-	node, err := containers.NodeFromEnvironment()
-	if err != nil {
-		return err
-	}
-	shared, err := newEngineRecord(mgr, options)
-	if err != nil {
-		return err
-	}
-	docker := containers.NewConnector(containers.Options{
-		ManagementID: options.ManagementID, Isolated: isolated, RecordPath: options.EngineRecord, SharedRecord: shared, Node: node,
-		Claims: options.Claims, Place: options.Place, Policy: readDockerPolicy(mgr.GetAPIReader()), Logger: options.Log.WithName("docker"),
-	})
 	defer func() {
 		if err := docker.Close(); err != nil {
 			options.Log.Error(err, "cannot close the connection to the container engine")
@@ -210,16 +210,41 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 		operations.System: operations.NewOperator(docker, mgr.GetAPIReader()),
 		etcd.System:       workload.NewEtcdOperator(connections),
 	}
-	e := engine.New(mgr, engine.Options{Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding})
+	providers, err := addProviders(ctx, mgr, options)
+	if err != nil {
+		return err
+	}
+	e := engine.New(mgr, engine.Options{
+		Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers,
+	})
 	for _, registration := range enabledControllers(docker, fleet, options) {
 		if err := registration.add(e); err != nil {
 			return err
 		}
 	}
-	if err := reportReady(mgr, options.Ready); err != nil {
+	if err := errors.Join(addConversion(mgr, options), reportReady(mgr, options.Ready)); err != nil {
 		return err
 	}
 	return mgr.Start(ctx)
+}
+
+func newDockerConnector(mgr manager.Manager, options cli.ControllerOptions) (*containers.Connector, error) {
+	isolated, err := containers.IsolatedFromEnvironment()
+	if err != nil {
+		return nil, err
+	}
+	node, err := containers.NodeFromEnvironment()
+	if err != nil {
+		return nil, err
+	}
+	shared, err := newEngineRecord(mgr, options)
+	if err != nil {
+		return nil, err
+	}
+	return containers.NewConnector(containers.Options{
+		ManagementID: options.ManagementID, Isolated: isolated, RecordPath: options.EngineRecord, SharedRecord: shared, Node: node,
+		Claims: options.Claims, Place: options.Place, Policy: readDockerPolicy(mgr.GetAPIReader()), Logger: options.Log.WithName("docker"),
+	}), nil
 }
 
 // reportReady calls ready, which may be nil, when the caches are complete.

@@ -27,9 +27,10 @@ func TestRBACIsGenerated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkGeneratedObjects(t, "slipway-controllers", "Generated from the declarations of the controllers", objects)
-	checkGeneratedObjects(t, "slipway-controllers-namespaces", "Besides slipway-controllers.yaml, rights in all namespaces; docs/rights.md describes fewer. Generated", roleBindings())
-	checkGeneratedObjects(t, "slipway-controllers-sharing", "Besides slipway-controllers.yaml, for processes with --share (docs/scaling.md). Generated", sharingObjects())
+	checkGeneratedObjects(t, "rbac/slipway-controllers", "Generated from the declarations of the controllers", objects)
+	checkGeneratedObjects(t, "rbac/slipway-controllers-namespaces", "Besides slipway-controllers.yaml, rights in all namespaces; docs/rights.md describes fewer. Generated", roleBindings())
+	checkGeneratedObjects(t, "rbac/slipway-controllers-sharing", "Besides slipway-controllers.yaml, for processes with --share (docs/scaling.md). Generated", sharingObjects())
+	checkGeneratedObjects(t, "inventory/protection", "Keeps clusterctl from installing other controllers over the built-in providers. Generated", protectionObjects(nil))
 }
 
 func checkGeneratedObjects(t *testing.T, name, origin string, objects []client.Object) {
@@ -43,7 +44,7 @@ func checkGeneratedObjects(t *testing.T, name, origin string, objects []client.O
 		}
 		fmt.Fprintf(&text, "---\n%s", raw)
 	}
-	checkGenerated(t, "../../deploy/rbac/"+name+".yaml", text.String())
+	checkGenerated(t, "../../deploy/"+name+".yaml", text.String())
 }
 
 // marshalObject omits the fields that Go types encode although they are empty. Missing rules as null would empty an aggregated role

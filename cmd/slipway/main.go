@@ -45,7 +45,7 @@ func main() {
 	ctx, stop := signalContext(context.Background())
 	defer stop()
 	os.Exit(cli.Main(ctx, cli.Wiring{
-		RunControllers: runControllers, InstalledObjects: installedObjects, SharingObjects: sharingObjects, Version: programVersion(),
+		RunControllers: runControllers, InstalledObjects: objectsFor, SharingObjects: sharingObjects, Version: programVersion(),
 		SimulatedControllers: simulatedControllers, ConnectWorkloads: connectWorkloads,
 	}))
 }

@@ -55,7 +55,7 @@ func startTestManagement(t *testing.T) *testManagement {
 	}
 	log.SetLogger(logr.Discard())
 	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "none.sock"))
-	objects, err := installedObjects()
+	objects, err := objectsFor(cli.Installation{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/cli"
+	"github.com/slipway-project/slipway/components"
+	"github.com/slipway-project/slipway/conversion/webhook"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/providers/docker/policy"
@@ -24,22 +27,31 @@ const (
 	aggregateLabel = "cluster.x-k8s.io/aggregate-to-manager"
 )
 
-// installedObjects returns the objects that a management cluster needs before the controllers run. Without namespaces, the
-// controllers get their rights in all of them.
-func installedObjects(namespaces ...string) ([]client.Object, error) {
-	crds, err := deploy.CRDs()
+// objectsFor returns the objects that a management cluster needs before the controllers run.
+func objectsFor(installation cli.Installation) ([]client.Object, error) {
+	crds, err := enabledCRDs(installation.Disabled)
 	if err != nil {
 		return nil, err
 	}
-	var objects []client.Object
+	inventory, err := deploy.InventoryCRD()
+	if err != nil {
+		return nil, err
+	}
+	objects := []client.Object{inventory}
 	for _, crd := range crds {
+		if installation.Conversion != nil {
+			installation.Conversion.AddOldVersion(crd, !installation.Disabled.Has(cli.PartV1Beta1))
+		}
 		objects = append(objects, crd)
+	}
+	if installation.Conversion != nil {
+		objects = append(objects, installation.Conversion.Configuration(crds))
 	}
 	access, err := rbacObjects()
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(objects, access, roleBindings(namespaces...)), nil
+	return slices.Concat(objects, access, protectionObjects(installation.Disabled), roleBindings(installation.Namespaces...)), nil
 }
 
 // rbacObjects returns a role with the rules that the controllers declare, one that aggregates it with the roles of other
@@ -55,7 +67,8 @@ func rbacObjects() ([]client.Object, error) {
 	}
 	// Controllers use the namespace's UID as the id of the management cluster.
 	readID := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"namespaces"}, ResourceNames: []string{metav1.NamespaceSystem}, Verbs: []string{"get"}}
-	rules = append(rules, readID)
+	// The Deployments of providers show their health.
+	rules = append(rules, readID, rbacv1.PolicyRule{APIGroups: []string{"apps"}, Resources: []string{"deployments"}, Verbs: []string{"list", "watch"}})
 	typeMeta := metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: "ClusterRole"}
 	own := &rbacv1.ClusterRole{
 		TypeMeta:   typeMeta,
@@ -73,6 +86,11 @@ func rbacObjects() ([]client.Object, error) {
 	global := &rbacv1.ClusterRole{TypeMeta: typeMeta, ObjectMeta: metav1.ObjectMeta{Name: roleName + "-cluster"}, Rules: []rbacv1.PolicyRule{
 		{APIGroups: []string{"apiextensions.k8s.io"}, Resources: []string{"customresourcedefinitions"}, Verbs: []string{"get", "list", "watch"}}, readID,
 	}}
+	crds, err := deploy.CRDs()
+	if err != nil {
+		return nil, err
+	}
+	global.Rules = append(global.Rules, webhook.ClusterRules(crds)...)
 	account := &corev1.ServiceAccount{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"},
 		ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: roleName},
@@ -87,6 +105,9 @@ func rbacObjects() ([]client.Object, error) {
 		rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{engineRecordName}, Verbs: []string{"get", "update", "delete"}},
 		rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{policy.ConfigMapName}, Verbs: []string{"get"}},
 	)...)
+	objects = append(objects, systemRole(roleName+"-inventory", components.InventoryRules()...)...)
+	bundlePolicy, bundleBinding := webhook.Policy(controllerUsers())
+	objects = append(append(objects, systemRole(webhook.Name, webhook.SystemRules()...)...), bundlePolicy, bundleBinding)
 	return slices.Concat(objects, writePolicyObjects(), policy.Objects(controllerUsers()), admission.Objects()), nil
 }
 

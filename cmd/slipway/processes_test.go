@@ -27,6 +27,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
+	"github.com/slipway-project/slipway/cli"
 	"github.com/slipway-project/slipway/shards"
 	"github.com/slipway-project/slipway/standalone"
 )
@@ -78,7 +79,7 @@ type sharingProcesses struct {
 // startSharingManagement starts a management cluster that is ready for --share, without controllers.
 func startSharingManagement(t *testing.T, binaries string) *sharingProcesses {
 	t.Helper()
-	objects, err := installedObjects()
+	objects, err := objectsFor(cli.Installation{})
 	if err != nil {
 		t.Fatal(err)
 	}

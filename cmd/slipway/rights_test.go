@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/cli"
 	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/standalone"
 )
@@ -31,7 +32,7 @@ func TestRightsInOneNamespace(t *testing.T) {
 	if binaries == "" {
 		t.Skipf("set %s to a folder with etcd and the Kubernetes programs", binariesVariable)
 	}
-	objects, err := installedObjects("team")
+	objects, err := objectsFor(cli.Installation{Namespaces: []string{"team"}})
 	if err != nil {
 		t.Fatal(err)
 	}

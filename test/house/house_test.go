@@ -145,6 +145,8 @@ func TestPackageNamesAndDepth(t *testing.T) {
 var imports = map[string][]string{
 	"apistore": {}, "plan": {}, "conditions": {}, "backup": {}, "deploy": {}, "etcdmodel": {}, "files": {}, "manifest": {}, "nodeimage": {"proxies"}, "proxies": {}, "templates": {},
 	"contract":    {"api"},
+	"conversion":  {"api", "apistore", "contract", "credentials"},
+	"components":  {"api", "contract", "credentials", "files", "manifest", "standalone"},
 	"lifecycle":   {"api", "conditions", "plan"},
 	"topology":    {"api", "contract", "machines", "plan", "templates"},
 	"machines":    {"api", "conditions", "lifecycle", "plan", "templates"},
@@ -161,8 +163,8 @@ var imports = map[string][]string{
 	"providers":   {"api", "apistore", "bootstrap", "conditions", "contract", "credentials", "engine", "files", "indexes", "lifecycle", "machines", "plan", "proxies", "templates"},
 	"simulate":    {"api", "apistore", "authorities", "bootstrap", "conditions", "contract", "controllers", "credentials", "deploy", "engine", "etcd", "etcdmodel", "governor", "lifecycle", "machines", "plan", "topology"},
 	"standalone":  {"api", "backup", "conditions", "contract", "credentials", "engine", "files", "lifecycle", "machines", "plan", "proxies", "workload"},
-	"cli":         {"api", "apistore", "authorities", "backup", "bootstrap", "conditions", "contract", "credentials", "deploy", "engine", "lifecycle", "machines", "manifest", "nodeimage", "plan", "providers", "proxies", "simulate", "standalone", "topology"},
-	"cmd":         {"api", "cli", "controllers", "deploy", "engine", "etcd", "governor", "indexes", "providers", "shards", "simulate", "standalone", "topology", "workload"},
+	"cli":         {"api", "apistore", "authorities", "backup", "bootstrap", "components", "conditions", "contract", "conversion", "credentials", "deploy", "engine", "lifecycle", "machines", "manifest", "nodeimage", "plan", "providers", "proxies", "simulate", "standalone", "topology"},
+	"cmd":         {"api", "cli", "components", "controllers", "conversion", "deploy", "engine", "etcd", "governor", "indexes", "providers", "shards", "simulate", "standalone", "topology", "workload"},
 	"dist":        {"cli", "deploy", "nodeimage"},
 	"test": {"api", "apistore", "bootstrap", "cli", "conditions", "contract", "controllers", "credentials", "deploy", "engine", "etcd", "etcdmodel", "governor", "indexes", "lifecycle", "machines", "manifest", "nodeimage",
 		"plan", "providers", "shards", "simulate", "standalone", "topology", "workload"},
@@ -270,10 +272,10 @@ func TestPlansArePure(t *testing.T) {
 		if !isGo(path) || strings.HasSuffix(name, "_test.go") {
 			return false
 		}
-		if strings.HasPrefix(folder, "controllers/") || strings.HasPrefix(folder, "providers/docker/docker") || strings.HasPrefix(folder, "providers/memory/dev") || folder == "providers/pools" {
+		if strings.HasPrefix(folder, "controllers/") || strings.HasPrefix(folder, "providers/docker/docker") || strings.HasPrefix(folder, "providers/memory/dev") || folder == "providers/pools/" || folder == "providers/capacity/" {
 			return strings.HasPrefix(name, "plan") || strings.HasPrefix(name, "state") || strings.HasPrefix(name, "status")
 		}
-		return slices.Contains([]string{"plan/", "contract/", "conditions/", "etcd/", "machines/"}, folder)
+		return slices.Contains([]string{"plan/", "contract/", "conditions/", "conversion/", "etcd/", "machines/"}, folder)
 	})
 	impureImports := regexp.MustCompile(`^(os|net|net/http|math/rand|math/rand/v2|crypto/rand|k8s\.io/client-go|sigs\.k8s\.io/controller-runtime)$|^(os|k8s\.io/client-go|sigs\.k8s\.io/controller-runtime)/`)
 	impureCalls := []string{"time.Now", "time.Since", "time.Until", "time.Sleep", "time.After", "time.Tick", "metav1.Now"}

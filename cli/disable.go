@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// Parts that --disable switches off.
+const (
+	PartDocker  = providerDocker
+	PartMemory  = providerMemory
+	PartV1Beta1 = "v1beta1"
+
+	noParts = "none"
+)
+
+var optionalParts = []string{PartDocker, PartMemory, PartV1Beta1}
+
+// Disabled lists the parts of Slipway that are switched off.
+type Disabled []string
+
+// Has reports whether a part is switched off.
+func (d Disabled) Has(part string) bool { return slices.Contains(d, part) }
+
+// flagValue returns the argument of --disable for these parts.
+func (d Disabled) flagValue() string {
+	if len(d) == 0 {
+		return noParts
+	}
+	return strings.Join(d, ",")
+}
+
+func addDisableFlag(command *cobra.Command, into *[]string, defaultText string) {
+	command.Flags().StringSliceVar(into, "disable", nil, "switch off the built-in providers docker and memory, or the API version v1beta1; or none (default: "+defaultText+")")
+	_ = command.RegisterFlagCompletionFunc("disable", cobra.FixedCompletions(append(slices.Clone(optionalParts), noParts), cobra.ShellCompDirectiveNoFileComp))
+}
+
+// parseDisabled returns the sorted parts of --disable: nil without the flag, and an empty list for none.
+func parseDisabled(values []string) (Disabled, error) {
+	if values == nil {
+		return nil, nil
+	}
+	parts := Disabled{}
+	if slices.Equal(values, []string{noParts}) {
+		return parts, nil
+	}
+	for _, value := range values {
+		if !slices.Contains(optionalParts, value) {
+			return nil, usageErrorf("--disable: %q is not one of %s; use %s alone to enable all", value, strings.Join(optionalParts, ", "), noParts)
+		}
+		parts = append(parts, value)
+	}
+	slices.Sort(parts)
+	return slices.Compact(parts), nil
+}

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"slices"
+)
+
+// serverWarnings passes the API server's warnings to the collector in the context of a request, and drops the others.
+type serverWarnings struct{}
+
+type warningsKey struct{}
+
+// HandleWarningHeaderWithContext implements rest.WarningHandlerWithContext.
+func (serverWarnings) HandleWarningHeaderWithContext(ctx context.Context, _ int, _, text string) {
+	if collected, ok := ctx.Value(warningsKey{}).(*[]string); ok && !slices.Contains(*collected, text) {
+		*collected = append(*collected, text)
+	}
+}
+
+// collectWarnings returns a context for requests of one goroutine.
+func collectWarnings(ctx context.Context, into *[]string) context.Context {
+	return context.WithValue(ctx, warningsKey{}, into)
+}
