@@ -7,7 +7,7 @@ SHELL := bash
 .ONESHELL:
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build controllers-image prerequisites quickstart binaries images test check pins gen e2e e2e-long from-images test-containers test-e2e test-engines test-sharing sim sim-mutants dist test-dist test-install bench-quickstart bench-upgrade bench-scale clean clean-images
+.PHONY: help build controllers-image prerequisites quickstart binaries images test check pins gen e2e e2e-long e2e-aws from-images test-containers test-e2e test-engines test-sharing sim sim-mutants dist test-dist test-install bench-quickstart bench-upgrade bench-scale clean clean-images
 
 # All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
 # would then fail without -buildvcs=false.
@@ -139,7 +139,10 @@ e2e: images test-containers test-e2e ## run the tests on containers (20 minutes)
 
 # FROM is the version that the tests upgrade to VERSION; both are those of examples/talk.
 e2e-long: export SLIPWAY_E2E_UPGRADE := 1
-e2e-long: images from-images test-containers test-e2e test-engines ## run them with upgrades, faults during upgrades, and repair of five control planes (an hour)
+e2e-long: images from-images test-containers test-e2e test-engines e2e-aws ## run them with upgrades, faults during upgrades, repair of five control planes, clusterctl and AWS (90 minutes)
+
+e2e-aws: images from-images ## run the AWS provider against a simulated EC2, beside clusters of containers and in memory (10 minutes)
+	@test/aws/run $(FROM) $(VERSION)
 
 from-images: prerequisites build
 	@SLIPWAY_SOURCE=$$PWD bin/slipway image build --kubernetes-version $(FROM)
@@ -238,7 +241,7 @@ clean: ## remove the clusters, the management cluster, its data and bin/
 				[ "$$name" = settings.json ] || rm -f "$$name"
 				rm -f ".$$name".*
 			done
-			rm -rf lock pki etcd logs .restoring replaced-[0-9]*T[0-9]*Z*
+			rm -rf lock pki etcd logs providers .restoring replaced-[0-9]*T[0-9]*Z*
 			rm -f settings.json
 		)
 		rmdir "$$home" 2>/dev/null || echo "Kept $$home, because it contains other files."

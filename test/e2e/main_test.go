@@ -79,12 +79,14 @@ func buildBinaries(dir string) (err error) {
 	if repoRoot, err = filepath.Abs("../.."); err != nil {
 		return err
 	}
-	slipwayPath = filepath.Join(dir, "slipway")
-	// -buildvcs=false, because git fails in a repository that belongs to another user.
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", slipwayPath, "./cmd/slipway")
-	build.Dir, build.Env = repoRoot, append(os.Environ(), "CGO_ENABLED=0")
-	if output, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("build slipway: %w\n%s", err, output)
+	if slipwayPath = os.Getenv("SLIPWAY_E2E_PROGRAM"); slipwayPath == "" {
+		slipwayPath = filepath.Join(dir, "slipway")
+		// -buildvcs=false, because git fails in a repository that belongs to another user.
+		build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", slipwayPath, "./cmd/slipway")
+		build.Dir, build.Env = repoRoot, append(os.Environ(), "CGO_ENABLED=0")
+		if output, err := build.CombinedOutput(); err != nil {
+			return fmt.Errorf("build slipway: %w\n%s", err, output)
+		}
 	}
 	find := exec.Command(slipwayPath, "image", "binaries", "--kubernetes-version", version)
 	find.Env, find.Stderr = commandEnv(""), os.Stderr

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Command simulator answers the requests of the AWS provider on loopback: EC2, network load balancers and Secrets Manager.
+// Its instances are machines in memory, which carry out the kubeadm steps in their user data.
+//
+// GET /resources lists the resources that exist, one on each line. POST /terminate?id=ID ends an instance.
+package main
+
+import (
+	"errors"
+	"fmt"
+	"log"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/slipway-project/slipway/providers/memory/clusters"
+)
+
+const (
+	address         = "127.0.0.1:4566"
+	account, region = "000000000000", "us-east-1"
+	// Versions of the APIs of classic and of network load balancers.
+	classicBalancers, networkBalancers = "2012-06-01", "2015-12-01"
+)
+
+var zones = []string{"us-east-1a", "us-east-1b", "us-east-1c"}
+
+// cloud is one account in one region.
+type cloud struct {
+	mu      sync.Mutex
+	lastID  int
+	fleet   *clusters.Server
+	secrets map[string][]byte
+	// images has the names of images by their IDs.
+	images map[string]string
+
+	vpcs, subnets, gateways, addresses, nats, tables, groups, instances, interfaces collection
+	balancers, targets, listeners                                                   collection
+}
+
+func newCloud(fleet *clusters.Server) *cloud {
+	return &cloud{
+		fleet: fleet, images: map[string]string{}, secrets: map[string][]byte{},
+		vpcs:       collection{kind: "vpc", idField: "vpcId", listField: "vpcSet", notFound: "InvalidVpcID.NotFound"},
+		subnets:    collection{kind: "subnet", idField: "subnetId", listField: "subnetSet", notFound: "InvalidSubnetID.NotFound"},
+		gateways:   collection{kind: "internet-gateway", idField: "internetGatewayId", listField: "internetGatewaySet", notFound: "InvalidInternetGatewayID.NotFound"},
+		addresses:  collection{kind: "elastic-ip", idField: "allocationId", listField: "addressesSet", notFound: "InvalidAllocationID.NotFound"},
+		nats:       collection{kind: "natgateway", idField: "natGatewayId", listField: "natGatewaySet", notFound: "NatGatewayNotFound"},
+		tables:     collection{kind: "route-table", idField: "routeTableId", listField: "routeTableSet", notFound: "InvalidRouteTableID.NotFound"},
+		groups:     collection{kind: "security-group", idField: "groupId", listField: "securityGroupInfo", notFound: "InvalidGroup.NotFound"},
+		instances:  collection{kind: "instance", idField: "instanceId", listField: "instancesSet", notFound: "InvalidInstanceID.NotFound"},
+		interfaces: collection{kind: "network-interface", idField: "networkInterfaceId", listField: "networkInterfaceSet", notFound: "InvalidNetworkInterfaceID.NotFound"},
+		balancers:  collection{kind: "loadbalancer", idField: "LoadBalancerArn", notFound: "LoadBalancerNotFound"},
+		targets:    collection{kind: "targetgroup", idField: "TargetGroupArn", notFound: "TargetGroupNotFound"},
+		listeners:  collection{kind: "listener", idField: "ListenerArn", notFound: "ListenerNotFound"},
+	}
+}
+
+func (c *cloud) ec2Collections() []*collection {
+	return []*collection{&c.vpcs, &c.subnets, &c.gateways, &c.addresses, &c.nats, &c.tables, &c.groups, &c.instances, &c.interfaces}
+}
+
+func (c *cloud) newID(prefix string) string {
+	c.lastID++
+	return fmt.Sprintf("%s-%017x", prefix, c.lastID)
+}
+
+// action returns the fields of its response. It may panic with an apiError, which keeps lookups short.
+type action func(request) object
+
+func (c *cloud) serveAPI(w http.ResponseWriter, r *http.Request) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if target := r.Header.Get("X-Amz-Target"); target != "" {
+		c.serveJSON(w, r, target)
+		return
+	}
+	if err := r.ParseForm(); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	name, version := r.Form.Get("Action"), r.Form.Get("Version")
+	actions := c.ec2Actions()
+	switch version {
+	case classicBalancers:
+		actions = classicBalancerActions
+	case networkBalancers:
+		actions = c.balancerActions()
+	}
+	fields, err := run(actions[name], parseRequest(r.Form))
+	if err != nil {
+		log.Printf("%s: %v", name, err)
+	} else if !strings.HasPrefix(name, "Describe") {
+		log.Print(name)
+	}
+	writeXML(w, name, version == classicBalancers || version == networkBalancers, fields, err)
+}
+
+func run(a action, r request) (fields object, err *apiError) {
+	if a == nil {
+		return nil, &apiError{"InvalidAction", "the simulator does not have this action"}
+	}
+	defer func() {
+		if problem := recover(); problem != nil {
+			if cause, _ := problem.(error); !errors.As(cause, &err) {
+				err = &apiError{"InternalFailure", fmt.Sprint(problem)}
+			}
+		}
+	}()
+	return a(r), nil
+}
+
+func (c *cloud) serveResources(w http.ResponseWriter, _ *http.Request) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, all := range append(c.ec2Collections(), &c.balancers, &c.targets, &c.listeners) {
+		for _, item := range all.items {
+			if item["state"] != "deleted" && stateOf(item) != "terminated" {
+				fmt.Fprintln(w, all.kind, item[all.idField])
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.secrets)) {
+		fmt.Fprintln(w, "secret", name)
+	}
+}
+
+func (c *cloud) serveTerminate(w http.ResponseWriter, r *http.Request) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if instance := c.instances.find(r.FormValue("id")); instance != nil {
+		c.terminate(instance)
+	} else {
+		http.NotFound(w, r)
+	}
+}
+
+func main() {
+	fleet, err := clusters.NewServer()
+	if err != nil {
+		log.Fatal(err)
+	}
+	c, mux := newCloud(fleet), http.NewServeMux()
+	mux.HandleFunc("/", c.serveAPI)
+	mux.HandleFunc("GET /resources", c.serveResources)
+	mux.HandleFunc("POST /terminate", c.serveTerminate)
+	log.Fatal((&http.Server{Addr: address, Handler: mux, ReadHeaderTimeout: time.Minute}).ListenAndServe())
+}
