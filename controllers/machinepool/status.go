@@ -11,6 +11,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/conditions"
+	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/machines"
 	"github.com/slipway-project/slipway/plan"
 )
@@ -94,6 +95,9 @@ func status(s state, outcome plan.Outcome) clusterv1.MachinePoolStatus {
 	for _, node := range s.nodes {
 		shown.NodeRefs = append(shown.NodeRefs, corev1.ObjectReference{APIVersion: nodeKind.Version, Kind: nodeKind.Kind, Name: node.Name, UID: node.UID})
 	}
+	if failure := contract.FirstFailure(s.infrastructure, s.config); failure != nil {
+		shown.Deprecated = &clusterv1.MachinePoolDeprecatedStatus{V1Beta1: &clusterv1.MachinePoolV1Beta1DeprecatedStatus{FailureReason: &failure.Reason, FailureMessage: &failure.Message}}
+	}
 	shown.Phase = string(phase(s, shown.Initialization))
 	return shown
 }
@@ -109,6 +113,8 @@ func phase(s state, initialization clusterv1.MachinePoolInitializationStatus) cl
 	switch have, ready := int(s.counted.Replicas), int(s.counted.Ready); {
 	case s.Pool.DeletionTimestamp != nil:
 		return clusterv1.MachinePoolPhaseDeleting
+	case contract.FirstFailure(s.infrastructure, s.config) != nil:
+		return clusterv1.MachinePoolPhaseFailed
 	case !provisioned && !ptr.Deref(initialization.BootstrapDataSecretCreated, false):
 		return clusterv1.MachinePoolPhasePending
 	case !provisioned:

@@ -4,6 +4,7 @@
 package generated
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -89,6 +90,8 @@ func (g Generator) value(name string, schema *apiextensionsv1.JSONSchemaProps) a
 		return int64(1 + g.Random.IntN(90))
 	case schema.Format == "date-time":
 		return time.Unix(1_700_000_000+g.Random.Int64N(1e6), 0).UTC().Format(time.RFC3339)
+	case schema.Format == "byte":
+		return base64.StdEncoding.EncodeToString([]byte(g.word()))
 	case name == "startupDuration" || name == "bootstrapTimeout":
 		return "1m0s"
 	case durationName.MatchString(name):
