@@ -109,6 +109,7 @@ test: build ## run the tests that need no container engine
 	# -count=1: Go's cache does not notice changes in deploy/, which is outside these modules
 	(cd test/upstream && GOWORK=off $(FAST_GO) test -count=1 ./...)
 	(cd test/upstream/helm && GOWORK=off $(FAST_GO) test -count=1 ./...)
+	(cd test/upstream/v1beta1 && GOWORK=off $(FAST_GO) test -count=1 ./...)
 
 # SEED runs one seed and prints its log, SHRINK=1 with as few steps as violate the same invariant. SEEDS is the number of seeds,
 # FROM the first one.

@@ -4,8 +4,12 @@ package cli
 
 import (
 	"context"
+	"regexp"
 	"slices"
 )
+
+// versionWarning comes with every request in v1beta1. The warnings about its fields are more useful.
+var versionWarning = regexp.MustCompile(`^\S*cluster\.x-k8s\.io/v1beta1 \w+ is deprecated; use \S+/v1beta2$`)
 
 // serverWarnings passes the API server's warnings to the collector in the context of a request, and drops the others.
 type serverWarnings struct{}
@@ -14,7 +18,7 @@ type warningsKey struct{}
 
 // HandleWarningHeaderWithContext implements rest.WarningHandlerWithContext.
 func (serverWarnings) HandleWarningHeaderWithContext(ctx context.Context, _ int, _, text string) {
-	if collected, ok := ctx.Value(warningsKey{}).(*[]string); ok && !slices.Contains(*collected, text) {
+	if collected, ok := ctx.Value(warningsKey{}).(*[]string); ok && !slices.Contains(*collected, text) && !versionWarning.MatchString(text) {
 		*collected = append(*collected, text)
 	}
 }

@@ -66,10 +66,10 @@ func names(objects []clustertree.Object) []string {
 
 // nextCause returns the object that another one waits for, and the other candidates. It returns nil for a root cause.
 func (a analysis) nextCause(object clustertree.Object, condition metav1.Condition, visited map[string]bool) (next *clustertree.Object, others []clustertree.Object) {
-	if owner := a.ControllerOf(object); owner != nil && !visited[owner.String()] && lacksObject(object) && failedCreation(a, *owner, condition) != nil && !isReady(*owner) {
+	if owner := a.ControllerOf(object); owner != nil && !visited[owner.String()] && lacksObject(object) && failedWrite(a, *owner, condition) != nil && !isReady(*owner) {
 		return owner, nil
 	}
-	if condition.Type == clusterv1.PausedCondition || slices.ContainsFunc(object.Conditions, isMissingReference) || failedCreation(a, object, condition) != nil {
+	if condition.Type == clusterv1.PausedCondition || slices.ContainsFunc(object.Conditions, isMissingReference) || failedWrite(a, object, condition) != nil {
 		return nil, nil
 	}
 	candidates := slices.DeleteFunc(a.children(object), func(child clustertree.Object) bool {
@@ -104,7 +104,7 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 
 // needsAction reports whether a problem of the object itself needs action.
 func (a analysis) needsAction(object clustertree.Object) bool {
-	return failedCreation(a, object, metav1.Condition{}) != nil || slices.ContainsFunc(problemsOf(a.Tree, object), func(p Problem) bool {
+	return failedWrite(a, object, metav1.Condition{}) != nil || slices.ContainsFunc(problemsOf(a.Tree, object), func(p Problem) bool {
 		// Most problems do not prevent a deletion.
 		return p.NeedsAction && (object.GetDeletionTimestamp() == nil || p.Condition.Type == clusterv1.DeletingCondition || p.Condition.Type == clusterv1.PausedCondition)
 	})
@@ -160,7 +160,7 @@ var evidenceRules = []func(a analysis, object clustertree.Object, given metav1.C
 	func(_ analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition {
 		return hookOwners(object, given)
 	},
-	pauseOrDeletion, failedTopology, failedCreation, missingReference, failedHealthCheck, specificProblem, specificUnknown,
+	pauseOrDeletion, failedTopology, failedWrite, missingReference, failedHealthCheck, specificProblem, specificUnknown,
 }
 
 func (a analysis) evidence(object clustertree.Object, given metav1.Condition) metav1.Condition {
@@ -184,14 +184,13 @@ func failedTopology(_ analysis, object clustertree.Object, _ metav1.Condition) *
 	return findCondition(object.Conditions, TopologyFailed)
 }
 
-// failedCreation explains why Machines lack the objects that their owner creates, for example because the provider's
-// webhook refuses them.
-func failedCreation(a analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
-	failed := findCondition(object.Conditions, func(c metav1.Condition) bool { return FailureEvent(a.Tree, object.GetUID(), c) != nil })
-	if failed == nil || !slices.ContainsFunc(a.children(object), lacksObject) {
-		return nil
-	}
-	return failed
+// failedWrite returns the condition that reports a webhook which does not answer, or explains why Machines lack the
+// objects that their owner creates.
+func failedWrite(a analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
+	return findCondition(object.Conditions, func(c metav1.Condition) bool {
+		event := FailureEvent(a.Tree, object.GetUID(), c)
+		return event != nil && (event.Reason == clusterv1.WebhookUnavailableReason || slices.ContainsFunc(a.children(object), lacksObject))
+	})
 }
 
 func lacksObject(machine clustertree.Object) bool {
@@ -223,7 +222,7 @@ func failedHealthCheck(_ analysis, object clustertree.Object, _ metav1.Condition
 
 func specificProblem(a analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition {
 	list := ActionFirst(problemsOf(a.Tree, object))
-	if len(list) == 0 || summaryConditions[list[0].Condition.Type] || (!list[0].NeedsAction && !summaryConditions[given.Type]) {
+	if len(list) == 0 || !list[0].NeedsAction && (summaryConditions[list[0].Condition.Type] || !summaryConditions[given.Type]) {
 		return nil
 	}
 	return &list[0].Condition

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -62,9 +63,16 @@ func TestAWS(t *testing.T) {
 		t.Errorf("the control plane is in the zones %v", zones)
 	}
 
+	// Each command returns only when its control plane is upgraded.
+	var upgrades sync.WaitGroup
 	for name := range sizes {
-		m.mustSlipway("upgrade", "cluster", name, "--to", version)
+		upgrades.Go(func() {
+			if got := m.slipway("upgrade", "cluster", name, "--to", version); got.exitCode != 0 {
+				t.Errorf("upgrade %s: %s", name, got)
+			}
+		})
 	}
+	upgrades.Wait()
 	m.waitForMachines(sizes, version)
 	m.waitForCluster(keyOf("containers"), 1, 1)
 	m.step("terminated instance", func(t *testing.T) { m.replaceTerminatedInstance(sizes) })

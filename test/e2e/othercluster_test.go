@@ -40,6 +40,7 @@ func TestOtherManagementCluster(t *testing.T) {
 		m.waitForCluster(keyOf("one"), 1, 1)
 		m.mustKubectl("", "get", "configmap", "--namespace", "kube-system", "slipway-controllers-engine")
 	})
+	m.step("provider", func(t *testing.T) { m.installProviderAsPod(node) })
 	m.step("killed process", func(t *testing.T) {
 		m.mustKubectl("", "delete", "--namespace", "kube-system", "--force", "--grace-period=0", "pod/"+m.controllerPods()[0].Name)
 		m.mustKubectl("", "scale", "machinedeployment/one-workers", "--replicas=2")
@@ -53,7 +54,8 @@ func TestOtherManagementCluster(t *testing.T) {
 		}
 		m.mustKubectl("", "apply", "--server-side", "-k", writeOverlay(t, files, group))
 		m.waitForControllers()
-		m.mustKubectl("", "scale", "machinedeployment/one-workers", "--replicas=1")
+		m.expectProvisionedRack("second")
+		m.mustKubectl("", "scale", "machinedeployments.v1beta1.cluster.x-k8s.io/one-workers", "--replicas=1")
 		m.waitForCluster(keyOf("one"), 1, 1)
 		m.mustSlipway("delete", "cluster", "one", "--wait")
 		if left, err := m.listResources(t.Context()); err != nil || left.String() != "" {
@@ -63,6 +65,20 @@ func TestOtherManagementCluster(t *testing.T) {
 			t.Errorf("the record of the engine remains without a container: %s", got)
 		}
 	})
+}
+
+// installProviderAsPod installs test/provider without cert-manager. It needs v1beta1 from the Service of the controllers.
+func (m *managementCluster) installProviderAsPod(node string) {
+	m.t.Setenv("RACK_TOKEN", "valid")
+	m.expectRefusal(m.slipway("provider", "install", rackComponents, "--arg=--webhook-host="), "is installed, but not ready", "ErrImageNeverPull")
+	const image = "slipway.dev/rack:v0.1.0"
+	m.t.Cleanup(func() { m.mustRun("docker", "rmi", image) })
+	m.mustRun("bash", "-c", `set -o pipefail; tar -C "$0" -c manager | docker import - "$1" && docker save "$1" | docker exec -i "$2" ctr --namespace k8s.io images import -`,
+		filepath.Dir(buildRackProvider(m.t)), image, node)
+	m.mustKubectl("", "delete", "pods", "--namespace", "rack-system", "--all")
+	m.mustSlipway("provider", "upgrade", rackComponents)
+	m.expectOutput("provider list", "infrastructure-rack v0.1.0 v1beta1 rack-system Ready")
+	m.expectProvisionedRack("first")
 }
 
 // startKubeadmCluster starts a cluster with plain kubeadm and connects to it. It returns the container of its node, which has the

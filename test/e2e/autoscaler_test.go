@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	autoscalingv1 "k8s.io/api/autoscaling/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// autoscaler makes the API calls of the cluster autoscaler's provider for Cluster API. Like that, it has no Go types of
+// ours, and uses one API version.
+type autoscaler struct {
+	*testing.T
+	management, workload client.Client
+	version              string
+}
+
+func (a autoscaler) must(err error) {
+	a.Helper()
+	if err != nil {
+		a.Fatal(err)
+	}
+}
+
+func (a autoscaler) list(kind string) []unstructured.Unstructured {
+	a.Helper()
+	list := &unstructured.UnstructuredList{}
+	list.SetGroupVersionKind(schema.GroupVersionKind{Group: "cluster.x-k8s.io", Version: a.version, Kind: kind + "List"})
+	a.must(a.management.List(a.Context(), list))
+	return list.Items
+}
+
+func (a autoscaler) get(apiVersion, kind, name string) *unstructured.Unstructured {
+	a.Helper()
+	object := &unstructured.Unstructured{Object: map[string]any{"apiVersion": apiVersion, "kind": kind}}
+	a.must(a.management.Get(a.Context(), keyOf(name), object))
+	return object
+}
+
+func (a autoscaler) owner(of *unstructured.Unstructured) *unstructured.Unstructured {
+	a.Helper()
+	owner := metav1.GetControllerOf(of)
+	return a.get("cluster.x-k8s.io/"+a.version, owner.Kind, owner.Name)
+}
+
+// resize changes the size of a group through its scale subresource, within the limits in its annotations.
+func (a autoscaler) resize(group *unstructured.Unstructured, change int32) {
+	a.Helper()
+	answer, scale := &unstructured.Unstructured{}, &autoscalingv1.Scale{}
+	a.must(a.management.SubResource("scale").Get(a.Context(), group, answer))
+	a.must(runtime.DefaultUnstructuredConverter.FromUnstructured(answer.Object, scale))
+	const prefix = "cluster.x-k8s.io/cluster-api-autoscaler-node-group-"
+	least, _ := strconv.Atoi(group.GetAnnotations()[prefix+"min-size"])
+	most, _ := strconv.Atoi(group.GetAnnotations()[prefix+"max-size"])
+	size := int(scale.Spec.Replicas + change)
+	if size < least || size > most {
+		a.Fatalf("%d replicas are outside of %d to %d", size, least, most)
+	}
+	patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, size))
+	a.must(a.management.SubResource("scale").Patch(a.Context(), group, patch, client.WithSubResourceBody(answer)))
+}
+
+// newNode predicts the capacity, the architecture and the system of a group's next Node from its template.
+func (a autoscaler) newNode(group *unstructured.Unstructured) (capacity, info map[string]string) {
+	a.Helper()
+	reference, _, _ := unstructured.NestedStringMap(group.Object, "spec", "template", "spec", "infrastructureRef")
+	apiVersion := reference["apiVersion"]
+	if apiVersion == "" {
+		preferred, err := a.management.RESTMapper().RESTMapping(schema.GroupKind{Group: reference["apiGroup"], Kind: reference["kind"]})
+		a.must(err)
+		apiVersion = preferred.GroupVersionKind.GroupVersion().String()
+	}
+	template := a.get(apiVersion, reference["kind"], reference["name"])
+	capacity, _, _ = unstructured.NestedStringMap(template.Object, "status", "capacity")
+	info, _, _ = unstructured.NestedStringMap(template.Object, "status", "nodeInfo")
+	return capacity, info
+}
+
+// remove deletes the Machine of a Node: it marks the Machine, and shrinks the group that owns it.
+func (a autoscaler) remove(node *corev1.Node) {
+	a.Helper()
+	tainted := node.DeepCopy()
+	tainted.Spec.Taints = append(tainted.Spec.Taints, corev1.Taint{Key: "ToBeDeletedByClusterAutoscaler", Effect: corev1.TaintEffectNoSchedule})
+	a.must(a.workload.Patch(a.Context(), tainted, client.MergeFrom(node)))
+	var machine *unstructured.Unstructured
+	a.must(retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+		all := a.list("Machine")
+		i := slices.IndexFunc(all, func(m unstructured.Unstructured) bool {
+			id, _, _ := unstructured.NestedString(m.Object, "spec", "providerID")
+			return id == node.Spec.ProviderID
+		})
+		if i < 0 {
+			return fmt.Errorf("no Machine has the provider ID %q", node.Spec.ProviderID)
+		}
+		machine = &all[i]
+		a.must(unstructured.SetNestedField(machine.Object, time.Now().String(), "metadata", "annotations", "cluster.x-k8s.io/delete-machine"))
+		return a.management.Update(a.Context(), machine)
+	}))
+	a.resize(a.owner(a.owner(machine)), -1)
+}
+
+// addNodeFor creates a Pod that needs most of a Node, grows the group when the Pod does not fit, and returns its Node.
+func (a autoscaler) addNodeFor(name, image string) *corev1.Node {
+	a.Helper()
+	group := &a.list("MachineDeployment")[0]
+	capacity, info := a.newNode(group)
+	processors, err := resource.ParseQuantity(capacity["cpu"])
+	a.must(err)
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}, Spec: corev1.PodSpec{
+		NodeSelector: map[string]string{corev1.LabelArchStable: info["architecture"], corev1.LabelOSStable: info["operatingSystem"]},
+		Containers: []corev1.Container{{Name: "pause", Image: image, Resources: corev1.ResourceRequirements{
+			Requests: corev1.ResourceList{corev1.ResourceCPU: *resource.NewMilliQuantity(processors.MilliValue()*6/10, resource.DecimalSI)},
+		}}},
+	}}
+	a.must(a.workload.Create(a.Context(), pod))
+	eventually(a.T, time.Minute, "Pod "+name+" does not fit", func() string {
+		a.must(a.workload.Get(a.Context(), keyOf(name), pod))
+		if !slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Reason == corev1.PodReasonUnschedulable }) {
+			return fmt.Sprint(pod.Status.Conditions)
+		}
+		return ""
+	})
+	a.resize(group, 1)
+	node := &corev1.Node{}
+	eventually(a.T, creationTimeout, "Pod "+name+" has a Ready node", func() string {
+		a.must(a.workload.Get(a.Context(), keyOf(name), pod))
+		if pod.Spec.NodeName == "" || a.workload.Get(a.Context(), client.ObjectKey{Name: pod.Spec.NodeName}, node) != nil || !isReady(*node) {
+			return fmt.Sprint(pod.Status.Conditions)
+		}
+		return ""
+	})
+	for name, predicted := range capacity {
+		if actual := node.Status.Capacity[corev1.ResourceName(name)]; actual.Cmp(resource.MustParse(predicted)) != 0 {
+			a.Errorf("the template has %s %s, and the Node %s", predicted, name, &actual)
+		}
+	}
+	return node
+}
+
+// testAutoscaler grows a group from zero for two Pods, and shrinks it to zero again, once in each API version.
+func (w *workloadCluster) testAutoscaler(t *testing.T) {
+	m, image := w.management, w.imageInNodes(t, "registry.k8s.io/pause:")
+	versions := []string{"v1beta1", "v1beta2"}
+	var nodes []*corev1.Node
+	for _, version := range versions {
+		nodes = append(nodes, autoscaler{t, m.api, w.api, version}.addNodeFor(version, image))
+	}
+	m.waitForCluster(w.key, 1, 2)
+	// Without the mark, this order would delete the newer Machine first.
+	m.mustKubectl("", "patch", "machinedeployment", "old-workers", "--type=merge", "-p", `{"spec":{"deletion":{"order":"Newest"}}}`)
+	for i, version := range versions {
+		w.mustKubectl(t, "", "delete", "pod", version, "--now")
+		autoscaler{t, m.api, w.api, version}.remove(nodes[i])
+		m.waitForCluster(w.key, 1, 1-i)
+		if got := w.kubectl("", "get", "node", nodes[i].Name); !strings.Contains(got.stderr, "NotFound") {
+			t.Errorf("the marked node is not deleted: %s", got)
+		}
+	}
+}
