@@ -59,7 +59,7 @@ func errorText(err error) string {
 	case errors.Is(err, context.Canceled):
 		return "interrupted"
 	case meta.IsNoMatchError(err):
-		return keepContext(err, "the management cluster does not serve this kind; install Slipway's kinds with: slipway controllers --install")
+		return keepContext(err, "the management cluster does not serve this kind; install Slipway's kinds with: slipway controllers --install; or, if --disable has switched off its provider, start with --disable=none")
 	case errors.As(err, &request):
 		return keepContext(err, fmt.Sprintf("%s does not answer (%s)", request.URL, innermostText(request)))
 	}

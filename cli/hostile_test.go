@@ -36,7 +36,14 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 	if err := os.WriteFile(manifest, document, 0o600); err != nil {
 		t.Fatal(err)
 	}
+	t.Setenv("RACK_TOKEN", hostileText)
+	const components = "../test/provider/infrastructure-components.yaml"
 	lines := map[string][][]string{
+		"slipway create":             {{"-f", manifest}},
+		"slipway provider install":   {{manifest}, {components, "--name", hostileText}},
+		"slipway provider upgrade":   {{components, "--version", hostileText}},
+		"slipway provider list":      {{}, {"-o", "yaml"}},
+		"slipway provider remove":    {{hostileName}},
 		"slipway get clusters":       {{}, {"-A"}, {"-o", "json"}, {"-o", "yaml"}},
 		"slipway get kubeconfig":     {{hostileName}, {"other"}},
 		"slipway get classes":        {{}, {"-A"}, {"-o", "yaml"}},

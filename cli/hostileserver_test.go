@@ -63,6 +63,8 @@ func newHostileServer(t *testing.T) *hostileServer {
 		"/v1/namespaces": {schema.GroupVersionKind{Version: "v1", Kind: "Namespace"}, nil}, "/v1/secrets": {schema.GroupVersionKind{Version: "v1", Kind: "Secret"}, nil},
 		"/v1/configmaps": {schema.GroupVersionKind{Version: "v1", Kind: "ConfigMap"}, nil}, "events.k8s.io/v1/events": {clustertree.EventKind, nil},
 		"apiextensions.k8s.io/v1/customresourcedefinitions": {apiextensionsv1.SchemeGroupVersion.WithKind("CustomResourceDefinition"), nil},
+		"apps/v1/deployments":                               {schema.GroupVersionKind{Group: "apps", Version: "v1", Kind: "Deployment"}, nil},
+		"clusterctl.cluster.x-k8s.io/v1alpha3/providers":    {schema.GroupVersionKind{Group: "clusterctl.cluster.x-k8s.io", Version: "v1alpha3", Kind: "Provider"}, nil},
 	}}
 	definitions, err := deploy.CRDs()
 	if err != nil {
@@ -197,6 +199,10 @@ func (s *hostileServer) object(kind hostileKind) map[string]any {
 		delete(metadata, "deletionTimestamp")
 	case "Secret":
 		object["data"] = map[string]any{"value": []byte(hostileText)}
+	case "Provider":
+		object["version"] = hostileText
+	case "Deployment":
+		object["status"] = map[string]any{"observedGeneration": 1, "conditions": []any{map[string]any{"type": "ReplicaFailure", "status": "True", "message": hostileText}}}
 	case clustertree.EventKind.Kind:
 		maps.Copy(object, map[string]any{"type": "Warning", "action": "Plan", "reason": "InvalidConfiguration", "note": hostileText, "regarding": map[string]any{"uid": "uid-KubeadmConfig"}})
 	}

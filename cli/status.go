@@ -279,6 +279,7 @@ func writeManagementCluster(out io.Writer, state standalone.State, now time.Time
 	if state.Database != nil {
 		lines = append(lines, [2]string{"database", databaseText(*state.Database)})
 	}
+	lines = append(lines, [2]string{"disabled", strings.Join(state.Disabled, ", ")})
 	if log := state.AuditLog; log != nil && log.Problem != "" {
 		lines = append(lines, [2]string{"audit log", log.Path + " is not written: " + log.Problem})
 	} else if log != nil {

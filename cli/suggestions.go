@@ -55,6 +55,7 @@ var advisersByReason = map[string]adviser{
 	clusterv1.ProviderUnavailableReason:   advisor.forProvider,
 	clusterv1.WebhookUnavailableReason:    advisor.forProvider,
 	clusterv1.TerminalFailureReason:       advisor.forTerminalFailure,
+	"NotReported":                         advisor.forSilentProvider,
 	machines.TemplateChangedReason:        advisor.forChangedTemplate,
 	"ContainerEngineUnavailable":          advisor.forContainerEngine,
 	"ImageNotAvailable":                   advisor.forMissingImage,
@@ -152,6 +153,10 @@ func (a advisor) forFailedUpdate(cause diagnosis.Problem) []suggestion {
 
 func (advisor) forProvider(diagnosis.Problem) []suggestion {
 	return []suggestion{advice("check the providers:"), run("slipway provider list")}
+}
+
+func (advisor) forSilentProvider(diagnosis.Problem) []suggestion {
+	return []suggestion{advice("if this lasts, check that its provider runs and is not switched off with --disable:"), run("slipway provider list"), run("slipway status")}
 }
 
 func (a advisor) forTerminalFailure(cause diagnosis.Problem) []suggestion {

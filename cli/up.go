@@ -340,8 +340,11 @@ func ignoreCanceledStart(ctx context.Context, err error) error {
 func (t *tool) printNextSteps(ctx context.Context, home, kubeconfig, version string) {
 	next := `create cluster demo --worker-machine-count 2 --wait
   slipway create cluster tryout --provider memory --wait    # without a container engine`
+	disabled, _ := standalone.RecordedDisabled(home) // the start has just read the same file
 	if t.hasCluster(ctx, kubeconfig, "demo") {
 		next = "describe cluster demo"
+	} else if Disabled(disabled).Has(PartDocker) || Disabled(disabled).Has(PartMemory) {
+		next = "provider list    # switched off: --disable=" + Disabled(disabled).flagValue()
 	}
 	fmt.Fprintf(t.out, `
 Kubeconfig: %s

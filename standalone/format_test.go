@@ -4,6 +4,7 @@ package standalone
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -13,7 +14,7 @@ import (
 
 func TestNewerFormatIsRejectedAndUnchanged(t *testing.T) {
 	home := newHome(t)
-	for path, text := range map[string]string{home.path(formatFile): "3\n", home.settingsPath(): `{"kubernetesVersion":"v1.37.1"}`} {
+	for path, text := range map[string]string{home.path(formatFile): fmt.Sprintln(Format + 1), home.settingsPath(): `{"kubernetesVersion":"v1.37.1"}`} {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -31,7 +32,7 @@ func TestNewerFormatIsRejectedAndUnchanged(t *testing.T) {
 		"recorded version": func() error { _, err := RecordedVersion(string(home)); return err },
 	} {
 		err := use()
-		if !errors.Is(err, ErrNewerFormat) || !strings.Contains(err.Error(), "format 3") || !strings.Contains(err.Error(), string(home)) {
+		if !errors.Is(err, ErrNewerFormat) || !strings.Contains(err.Error(), fmt.Sprint("format ", Format+1)) || !strings.Contains(err.Error(), string(home)) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

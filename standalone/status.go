@@ -35,6 +35,8 @@ type State struct {
 	Phases              []Phase   `json:"phases,omitempty"`
 	Processes           []Process `json:"processes,omitempty"`
 	Database            *Database `json:"database,omitempty"`
+	// Disabled is the recorded value of Options.Disabled.
+	Disabled []string `json:"disabled,omitempty"`
 	// AuditLog is nil if the audit log is off.
 	AuditLog *AuditLogState `json:"auditLog,omitempty"`
 }
@@ -98,7 +100,7 @@ func Status(ctx context.Context, home string) (State, error) {
 		return state, nil
 	}
 	state.Ready, state.Detached, state.Phases = record.Ready, record.Detached, record.Phases
-	state.URL, state.AuditLog = record.URL, record.AuditLog
+	state.URL, state.AuditLog, state.Disabled = record.URL, record.AuditLog, record.Settings.Disabled
 	if record.ID != "" {
 		state.ManagementClusterID = record.ID
 	}
