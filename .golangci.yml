@@ -44,6 +44,10 @@ linters:
       - linters: [errcheck]
         path: _test\.go
         source: '<-|Close\('
+      # These tests are about the deprecated API version.
+      - linters: [staticcheck]
+        path: test/upstream/v1beta1/
+        text: SA1019
       # The type of a device number is not the same on every architecture.
       - linters: [unconvert]
         source: 'uint64\(\w+\.Dev\)'

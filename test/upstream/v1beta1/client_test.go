@@ -84,7 +84,9 @@ func watchUntil[T client.Object](t *testing.T, c client.WithWatch, list client.O
 }
 
 func isTrue(conditions clusterv1beta1.Conditions, conditionType clusterv1beta1.ConditionType) bool {
-	return slices.ContainsFunc(conditions, func(c clusterv1beta1.Condition) bool { return c.Type == conditionType && c.Status == corev1.ConditionTrue })
+	return slices.ContainsFunc(conditions, func(c clusterv1beta1.Condition) bool {
+		return c.Type == conditionType && c.Status == corev1.ConditionTrue
+	})
 }
 
 // A program with upstream's types of v1beta1 lists, watches, patches and updates objects, and writes a condition.
