@@ -6,20 +6,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/slipway-project/slipway/conversion"
-	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/simulate"
 )
-
-var loadConverter = sync.OnceValues(func() (*conversion.Converter, error) {
-	crds, err := deploy.CRDs()
-	return conversion.New(crds), err
-})
 
 // inStoredVersion converts the result of a dry run in v1beta1, because the controllers read v1beta2.
 func inStoredVersion(result simulate.DryRunResult) (simulate.DryRunResult, error) {
@@ -27,7 +20,7 @@ func inStoredVersion(result simulate.DryRunResult) (simulate.DryRunResult, error
 	if kind.Version != conversion.Old {
 		return result, nil
 	}
-	converter, err := loadConverter()
+	converter, err := conversion.BuiltIn()
 	if err != nil || !converter.Converts(kind.GroupKind()) {
 		return result, err
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"sync"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -13,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/deploy"
 )
 
 // The two API versions.
@@ -55,6 +57,12 @@ func New(crds []*apiextensionsv1.CustomResourceDefinition) *Converter {
 	}
 	return c
 }
+
+// BuiltIn returns the converter for the CRDs of this program. The first call parses them, which takes some time.
+var BuiltIn = sync.OnceValues(func() (*Converter, error) {
+	crds, err := deploy.CRDs()
+	return New(crds), err
+})
 
 // Converts reports whether a kind has both versions.
 func (c *Converter) Converts(kind schema.GroupKind) bool {

@@ -24,9 +24,12 @@ func withBuiltins(values map[string]any, cluster map[string]any, part string, pa
 func clusterBuiltins(cluster *clusterv1.Cluster) map[string]any {
 	topology := cluster.Spec.Topology
 	namespace := classNamespace(cluster)
-	// These change with each revision or apply, so a patch that copies all annotations would replace machines each time.
+	// These change with each revision, rotation or apply, so a patch that copies all annotations would replace machines each time.
 	annotations := maps.Clone(cluster.Annotations)
-	for _, name := range []string{RevisionAnnotation, DoneRevisionAnnotation, clusterv1.V1Beta1FieldsAnnotation, corev1.LastAppliedConfigAnnotation} {
+	for _, name := range []string{
+		RevisionAnnotation, DoneRevisionAnnotation, clusterv1.AuthorityRotationAnnotation, clusterv1.RotateAuthoritiesAnnotation,
+		clusterv1.V1Beta1FieldsAnnotation, corev1.LastAppliedConfigAnnotation,
+	} {
 		delete(annotations, name)
 	}
 	values := map[string]any{

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
@@ -110,6 +111,10 @@ func (w ExistingWorkers) IsUpgrading() bool {
 func (w ExistingWorkers) IsComplete() bool {
 	if pool := w.Pool; pool != nil {
 		status, desired := pool.Status, ptr.Deref(pool.Spec.Replicas, 1)
+		// Hosts become outdated only when their new bootstrap data exists.
+		if meta.IsStatusConditionFalse(status.Conditions, clusterv1.BootstrapConfigReadyCondition) {
+			return false
+		}
 		// Without Machines, the number of up-to-date hosts can be unknown.
 		return status.ObservedGeneration >= pool.Generation && ptr.Deref(status.Replicas, 0) == desired &&
 			ptr.Deref(status.UpToDateReplicas, desired) == desired && ptr.Deref(status.AvailableReplicas, 0) == desired && !w.IsUpgrading()

@@ -143,7 +143,7 @@ func (b *builder) template(ref clusterv1.ClusterClassTemplateReference, of use, 
 	if template == nil {
 		return nil, &MissingTemplateError{Ref: ref, Namespace: b.Class.Namespace, Class: b.Class.Name}
 	}
-	result, err := b.patched(b.Class, template.Unstructured, of, values)
+	result, err := b.patched(b.Class, template.Unstructured, ref.APIVersion, of, values)
 	if err != nil {
 		return nil, err
 	}

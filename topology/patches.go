@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/conversion"
 	"github.com/slipway-project/slipway/templates"
 )
 
@@ -33,7 +34,11 @@ const (
 )
 
 // patcher applies the patches for one Cluster.
-type patcher struct{ work int }
+type patcher struct {
+	work int
+	// converted is true while the template is in another API version than the stored one.
+	converted bool
+}
 
 func (p *patcher) addWork(steps int) error {
 	if p.work += steps; p.work > maxWork {
@@ -42,8 +47,8 @@ func (p *patcher) addWork(steps int) error {
 	return nil
 }
 
-// patched returns a copy of a template with the patches of the class.
-func (p *patcher) patched(class *clusterv1.ClusterClass, template *unstructured.Unstructured, of use, values map[string]any) (*unstructured.Unstructured, error) {
+// patched returns a copy of a template with the patches of the class, which refers to it in an API version.
+func (p *patcher) patched(class *clusterv1.ClusterClass, template *unstructured.Unstructured, referenced string, of use, values map[string]any) (*unstructured.Unstructured, error) {
 	// Only the spec can change, and the managed fields are often larger.
 	result := &unstructured.Unstructured{Object: map[string]any{}}
 	result.SetGroupVersionKind(template.GroupVersionKind())
@@ -52,16 +57,24 @@ func (p *patcher) patched(class *clusterv1.ClusterClass, template *unstructured.
 	if spec, exists := template.Object["spec"]; exists {
 		result.Object["spec"] = copyJSON(spec)
 	}
-	if err := p.addWork(sizeOf(result.Object) / bytesPerStep); err != nil {
+	err := p.addWork(sizeOf(result.Object) / bytesPerStep)
+	if err == nil {
+		result, err = convertTemplate(result, patchVersion(class, template, referenced, of))
+	}
+	if err != nil {
 		return nil, fmt.Errorf("ClusterClass %s: %w", class.Name, err)
 	}
+	p.converted = result.GetAPIVersion() != template.GetAPIVersion()
 	for i := range class.Spec.Patches {
 		patch := &class.Spec.Patches[i]
 		if err := p.applyPatch(patch, result, of, values); err != nil {
 			return nil, fmt.Errorf("patch %s of ClusterClass %s: %w", patch.Name, class.Name, err)
 		}
 	}
-	return result, nil
+	if result, err = convertTemplate(result, template.GetAPIVersion()); err == nil {
+		conversion.DropKept(result)
+	}
+	return result, err
 }
 
 func (p *patcher) applyPatch(patch *clusterv1.ClusterClassPatch, template *unstructured.Unstructured, of use, values map[string]any) error {
@@ -93,9 +106,10 @@ func (p *patcher) applyPatch(patch *clusterv1.ClusterClassPatch, template *unstr
 
 // selects reports whether a selector matches a template by kind and use.
 func selects(selector clusterv1.PatchSelector, template *unstructured.Unstructured, of use) bool {
-	if selector.APIVersion != template.GetAPIVersion() || selector.Kind != template.GetKind() {
-		return false
-	}
+	return selector.APIVersion == template.GetAPIVersion() && selector.Kind == template.GetKind() && selectsUse(selector, of)
+}
+
+func selectsUse(selector clusterv1.PatchSelector, of use) bool {
 	match := selector.MatchResources
 	switch {
 	case of.infrastructureCluster:
@@ -136,6 +150,11 @@ func (p *patcher) isEnabled(condition string, values map[string]any) (bool, erro
 
 func (p *patcher) applyOperation(operation clusterv1.JSONPatch, template *unstructured.Unstructured, values map[string]any) error {
 	pointer, err := parsePointer(operation.Path)
+	if err == nil && p.converted {
+		if operation.Op, err = allowForDropped(template.Object, pointer, operation.Op); operation.Op == "" {
+			return nil
+		}
+	}
 	if err != nil {
 		return err
 	}

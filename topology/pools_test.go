@@ -92,3 +92,15 @@ func TestEqualNamesAreRefused(t *testing.T) {
 		t.Errorf("error is %v", err)
 	}
 }
+
+func TestPoolWithoutBootstrapDataIsIncomplete(t *testing.T) {
+	for status, want := range map[string]bool{"True": true, "False": false} {
+		pool := &clusterv1.MachinePool{}
+		if err := yaml.Unmarshal([]byte(`status: {replicas: 1, availableReplicas: 1, conditions: [{type: BootstrapConfigReady, status: "`+status+`"}]}`), pool); err != nil {
+			t.Fatal(err)
+		}
+		if got := (ExistingWorkers{Pool: pool}).IsComplete(); got != want {
+			t.Errorf("BootstrapConfigReady is %s: complete is %t", status, got)
+		}
+	}
+}

@@ -130,7 +130,7 @@ func FuzzPatch(f *testing.F) {
 		values := map[string]any{"image": "node", "builtin": map[string]any{"controlPlane": map[string]any{"version": "v1.37.3"}}}
 		before, beforeValues := template.DeepCopy(), copyJSON(values)
 		began := time.Now()
-		result, err := new(patcher).patched(class, template, use{controlPlane: true}, values)
+		result, err := new(patcher).patched(class, template, template.GetAPIVersion(), use{controlPlane: true}, values)
 		if took := time.Since(began); took > 5*time.Second {
 			t.Errorf("took %s", took)
 		}

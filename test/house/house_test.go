@@ -145,10 +145,10 @@ func TestPackageNamesAndDepth(t *testing.T) {
 var imports = map[string][]string{
 	"apistore": {}, "plan": {}, "conditions": {}, "backup": {}, "deploy": {}, "etcdmodel": {}, "files": {}, "manifest": {}, "nodeimage": {"proxies"}, "proxies": {}, "templates": {},
 	"contract":    {"api"},
-	"conversion":  {"api", "apistore", "contract", "credentials"},
+	"conversion":  {"api", "apistore", "contract", "credentials", "deploy"},
 	"components":  {"api", "contract", "credentials", "files", "manifest", "standalone"},
 	"lifecycle":   {"api", "conditions", "plan"},
-	"topology":    {"api", "contract", "machines", "plan", "templates"},
+	"topology":    {"api", "contract", "conversion", "machines", "plan", "templates"},
 	"machines":    {"api", "conditions", "lifecycle", "plan", "templates"},
 	"bootstrap":   {"api", "templates"},
 	"credentials": {"api"},
