@@ -29,7 +29,7 @@ func (s *Simulator) addPoolMachines(effect *ClusterEffect, written map[plan.Ref]
 		differs := func(prefix string) bool {
 			return slices.ContainsFunc(Diff(before, after).Fields, func(change FieldChange) bool { return strings.HasPrefix(change.Path, prefix) })
 		}
-		if ref.GroupKind() == kind && (differs("spec.template.spec.version") || differs("spec.template.spec.bootstrap")) {
+		if ref.GroupKind() == kind && (differs("spec.template.spec.version") || differs("spec.template.spec.bootstrap") || leavesFailureDomain(before, after)) {
 			pools[key] = true
 		} else if owners := engine.OwnerKeys(after, kind); len(owners) > 0 && differs("spec") {
 			pools[owners[0]] = true
@@ -42,6 +42,13 @@ func (s *Simulator) addPoolMachines(effect *ClusterEffect, written map[plan.Ref]
 			effect.rollingOut = append(effect.rollingOut, pool.GetUID())
 		}
 	}
+}
+
+// leavesFailureDomain reports whether hosts of a MachinePool can be in a failure domain that it no longer allows.
+func leavesFailureDomain(before, after *unstructured.Unstructured) bool {
+	old, _, _ := unstructured.NestedStringSlice(before.Object, "spec", "failureDomains")
+	allowed, _, _ := unstructured.NestedStringSlice(after.Object, "spec", "failureDomains")
+	return len(allowed) > 0 && (len(old) == 0 || slices.ContainsFunc(old, func(domain string) bool { return !slices.Contains(allowed, domain) }))
 }
 
 // deletions describes the deleted workers and health checks. Unused templates are of no interest.

@@ -3,6 +3,7 @@
 package simulate
 
 import (
+	"strings"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -92,4 +93,17 @@ func TestForecastRebase(t *testing.T) {
 		t.Fatal(err)
 	}
 	golden(t, "rebase", forecast.Text())
+}
+
+func TestLeavesFailureDomain(t *testing.T) {
+	pool := func(domains string) *unstructured.Unstructured {
+		object := &unstructured.Unstructured{Object: map[string]any{}}
+		_ = unstructured.SetNestedStringSlice(object.Object, strings.Fields(domains), "spec", "failureDomains")
+		return object
+	}
+	for change, want := range map[[2]string]bool{{"a", "b"}: true, {"a b", "a"}: true, {"", "a"}: true, {"a", "b a"}: false, {"a", ""}: false} {
+		if got := leavesFailureDomain(pool(change[0]), pool(change[1])); got != want {
+			t.Errorf("%q: got %t", change, got)
+		}
+	}
 }

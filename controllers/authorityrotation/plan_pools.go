@@ -5,6 +5,7 @@ package authorityrotation
 import (
 	"fmt"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
@@ -49,6 +50,9 @@ func deletePoolMachines(s Snapshot) (actions []plan.Action, tasks map[types.UID]
 func poolProblem(s Snapshot, pool *clusterv1.MachinePool) *plan.Decision {
 	if metav1.HasAnnotation(pool.ObjectMeta, clusterv1.PausedAnnotation) {
 		return new(block(s, fmt.Sprintf("resume MachinePool %s, which is paused", pool.Name)))
+	}
+	if bootstrap := meta.FindStatusCondition(pool.Status.Conditions, clusterv1.BootstrapConfigReadyCondition); bootstrap != nil && bootstrap.Status != metav1.ConditionTrue {
+		return new(block(s, fmt.Sprintf("correct the bootstrap configuration of MachinePool %s, which gets no new hosts: %s", pool.Name, bootstrap.Message)))
 	}
 	template, ref := &pool.Spec.Template.Spec, s.Cluster.Spec.ControlPlaneRef
 	return machines.Preflight{

@@ -69,7 +69,9 @@ func (c *changes) applyWorkers(wanted topology.Workers) {
 func (c *changes) applyPool(existing Workers, wanted topology.Workers) {
 	if live := existing.Infrastructure; live != nil {
 		changed := live.GetAnnotations()[changedAnnotation]
-		if topology.SpecHash(live.Unstructured) != topology.SpecHash(wanted.Infrastructure) || existing.MachineSpec().Bootstrap.ConfigRef.Name != wanted.Bootstrap.GetName() {
+		domains, _, _ := unstructured.NestedStringSlice(wanted.Object.Object, "spec", "failureDomains")
+		if topology.SpecHash(live.Unstructured) != topology.SpecHash(wanted.Infrastructure) || existing.MachineSpec().Bootstrap.ConfigRef.Name != wanted.Bootstrap.GetName() ||
+			len(domains) > 0 && !slices.Equal(domains, existing.Pool.Spec.FailureDomains) {
 			changed = c.Now.UTC().Format(time.RFC3339)
 		}
 		if changed != "" {

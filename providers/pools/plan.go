@@ -66,6 +66,10 @@ func reconcileReplicas(s state) plan.Decision {
 	if problem := machines.AboveMaximum(s.replicas, clusterv1.MaxReplicas); problem != "" {
 		return plan.Block("TooManyReplicas", fmt.Sprintf("MachinePool %s: %s", s.MachinePool.Name, problem))
 	}
+	if pool := s.MachinePool; !machines.ReplicasManagedExternally(pool) &&
+		machines.SetAutoscalerReplicas(machinePoolKind, pool, pool.Spec.Replicas, pool.Status.Replicas, pool.Status.ObservedGeneration) != nil {
+		return plan.Wait("WaitingForMachinePool", fmt.Sprintf("spec.replicas of MachinePool %s is a default, which its controller replaces", pool.Name))
+	}
 	if surplus := surplusHosts(s); len(surplus) > 0 {
 		return plan.Act(clusterv1.ScalingDownReason, "", append(recordOrdinal(s, surplus), deleteHosts(s, surplus, "the pool has enough other machines")...)...)
 	}
