@@ -5,6 +5,8 @@ package webhook
 import (
 	"encoding/json"
 	"fmt"
+	"io"
+	"maps"
 	"net/http"
 	"strings"
 	"sync"
@@ -16,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	"github.com/slipway-project/slipway/apistore/rules"
 	"github.com/slipway-project/slipway/conversion"
@@ -49,7 +52,11 @@ func Handler(crds []*apiextensionsv1.CustomResourceDefinition, versions conversi
 func reviewHandler[Review any](respond func(*Review) bool) http.HandlerFunc {
 	return func(w http.ResponseWriter, request *http.Request) {
 		var review Review
-		if err := json.NewDecoder(http.MaxBytesReader(w, request.Body, maxRequestBytes)).Decode(&review); err != nil {
+		body, err := io.ReadAll(http.MaxBytesReader(w, request.Body, maxRequestBytes))
+		if err == nil {
+			err = utiljson.Unmarshal(body, &review) // keeps integers
+		}
+		if err != nil {
 			http.Error(w, "read the review: "+err.Error(), http.StatusBadRequest)
 			return
 		}
@@ -62,31 +69,71 @@ func reviewHandler[Review any](respond func(*Review) bool) http.HandlerFunc {
 	}
 }
 
-func (h *handler) convert(review *apiextensionsv1.ConversionReview) bool {
-	request := review.Request
+// conversionReview is a ConversionReview that is decoded in one pass, because the API server sends one for each write.
+type conversionReview struct {
+	metav1.TypeMeta `json:",inline"`
+	Request         *struct {
+		UID               string         `json:"uid"`
+		DesiredAPIVersion string         `json:"desiredAPIVersion"`
+		Objects           []reviewObject `json:"objects"`
+	} `json:"request,omitempty"`
+	Response struct {
+		UID              string           `json:"uid"`
+		Result           metav1.Status    `json:"result"`
+		ConvertedObjects []map[string]any `json:"convertedObjects"`
+	} `json:"response"`
+}
+
+// reviewObject omits the metadata that the API server restores, above all the managed fields.
+type reviewObject struct {
+	metav1.TypeMeta `json:",inline"`
+	Metadata        struct {
+		Name        string         `json:"name"`
+		Namespace   string         `json:"namespace"`
+		UID         string         `json:"uid"`
+		Labels      map[string]any `json:"labels"`
+		Annotations map[string]any `json:"annotations"`
+	} `json:"metadata"`
+	Spec   any `json:"spec"`
+	Status any `json:"status"`
+}
+
+func (o reviewObject) unstructured() *unstructured.Unstructured {
+	metadata := map[string]any{"name": o.Metadata.Name, "namespace": o.Metadata.Namespace, "uid": o.Metadata.UID}
+	for name, values := range map[string]map[string]any{"labels": o.Metadata.Labels, "annotations": o.Metadata.Annotations} {
+		if values != nil {
+			metadata[name] = values
+		}
+	}
+	content := map[string]any{"apiVersion": o.APIVersion, "kind": o.Kind, "metadata": metadata, "spec": o.Spec, "status": o.Status}
+	maps.DeleteFunc(content, func(_ string, value any) bool { return value == nil })
+	return &unstructured.Unstructured{Object: content}
+}
+
+func (h *handler) convert(review *conversionReview) bool {
+	request, response := review.Request, &review.Response
 	if request == nil {
 		return false
 	}
-	response := &apiextensionsv1.ConversionResponse{UID: request.UID, Result: metav1.Status{Status: metav1.StatusSuccess}}
-	review.Request, review.Response = nil, response
+	review.Request, response.UID, response.Result = nil, request.UID, metav1.Status{Status: metav1.StatusSuccess}
 	_, version, _ := strings.Cut(request.DesiredAPIVersion, "/")
-	for _, raw := range request.Objects {
-		_, converted, err := h.decodeAndConvert(raw, version)
+	for _, given := range request.Objects {
+		converted, err := h.converter.Convert(given.unstructured(), version, h.versions)
 		if err != nil {
 			response.ConvertedObjects, response.Result = nil, metav1.Status{Status: metav1.StatusFailure, Message: err.Error()}
 			break
 		}
-		response.ConvertedObjects = append(response.ConvertedObjects, runtime.RawExtension{Object: converted})
+		response.ConvertedObjects = append(response.ConvertedObjects, converted.Object)
 	}
 	return true
 }
 
-func (h *handler) decodeAndConvert(raw runtime.RawExtension, version string) (given, converted *unstructured.Unstructured, err error) {
+func (h *handler) decodeAndConvert(raw runtime.RawExtension) (given, converted *unstructured.Unstructured, err error) {
 	given = &unstructured.Unstructured{}
 	if err := given.UnmarshalJSON(raw.Raw); err != nil {
 		return nil, nil, fmt.Errorf("decode an object: %w", err)
 	}
-	converted, err = h.converter.Convert(given, version, h.versions)
+	converted, err = h.converter.Convert(given, conversion.Stored, h.versions)
 	return given, converted, err
 }
 
@@ -105,10 +152,10 @@ func (h *handler) validate(review *admissionv1.AdmissionReview) bool {
 
 // check applies the rules of the stored version to a write, and names the fields as the client wrote them.
 func (h *handler) check(request *admissionv1.AdmissionRequest) (warnings []string, refusal *apierrors.StatusError) {
-	after, storedAfter, err := h.decodeAndConvert(request.Object, conversion.Stored)
+	after, storedAfter, err := h.decodeAndConvert(request.Object)
 	var before, storedBefore *unstructured.Unstructured
 	if err == nil && len(request.OldObject.Raw) > 0 {
-		before, storedBefore, err = h.decodeAndConvert(request.OldObject, conversion.Stored)
+		before, storedBefore, err = h.decodeAndConvert(request.OldObject)
 	}
 	if err != nil {
 		return nil, apierrors.NewBadRequest(err.Error())
