@@ -29,8 +29,9 @@ func (t *tool) addCreateFiles(command *cobra.Command) {
 	var flags createFilesFlags
 	command.Long = `Create a cluster from flags, or the objects of files in v1beta2 or v1beta1.
 
-With -f, the management cluster validates all objects before the first is created. Objects that exist
-stay as they are, so the command can be repeated; change them with kubectl apply --server-side.`
+With -f, the management cluster validates all objects before the first is created, except in a
+namespace that the files create. Objects that exist stay as they are, so the command can be repeated;
+change them with kubectl apply --server-side.`
 	command.Example += "\n  clusterctl generate cluster demo --infrastructure aws | slipway create -f -"
 	withoutFiles := command.RunE
 	command.RunE = func(command *cobra.Command, arguments []string) error {

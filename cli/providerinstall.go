@@ -105,7 +105,7 @@ func (t *tool) installProvider(ctx context.Context, in io.Reader, argument strin
 	state := "is installed; see its health with: slipway provider list"
 	if flags.timeout > 0 {
 		p.start("Starting the provider")
-		if err := waitForProvider(ctx, installer, prepared.Name, flags.timeout, p); err != nil {
+		if err := waitForProvider(ctx, installer, components.Provider{Name: prepared.Name, Namespace: prepared.Namespace}, flags.timeout, p); err != nil {
 			return err
 		}
 		p.done("")
@@ -170,15 +170,14 @@ func download(ctx context.Context, source components.Source) ([]byte, error) {
 	return raw, err
 }
 
-func waitForProvider(ctx context.Context, installer components.Installer, name string, timeout time.Duration, p *progress) error {
-	provider := components.Provider{Name: name}
+func waitForProvider(ctx context.Context, installer components.Installer, provider components.Provider, timeout time.Duration, p *progress) error {
 	for deadline := time.Now().Add(timeout); ; {
 		if err := provider.ReadHealth(ctx, installer.Client); err != nil || provider.Health == components.Ready {
 			return err
 		}
 		if provider.Health == components.Failed || time.Now().After(deadline) {
-			return withHint(fmt.Errorf("provider %s is installed, but not ready: %s", name, describeHealth(provider)),
-				"Correct the cause and run slipway provider upgrade, or undo the installation with: slipway provider remove %s", name)
+			return withHint(fmt.Errorf("provider %s is installed, but not ready: %s", provider.Name, describeHealth(provider)),
+				"Correct the cause and run slipway provider upgrade, or undo the installation with: slipway provider remove %s", provider.Name)
 		}
 		p.setDetail(provider.Message)
 		select {

@@ -4,6 +4,8 @@ package components
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -65,7 +67,7 @@ func (i Installer) Prepare(ctx context.Context, request Request, now time.Time) 
 	if err := errors.Join(p.checkInstalled(installed, request.Upgrade), i.checkOwners(ctx, p.Components)); err != nil {
 		return nil, err
 	}
-	running, err := deploymentsOf(ctx, i.Client, p.Name)
+	running, err := deploymentsOf(ctx, i.Client, p.Namespace, p.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -88,11 +90,21 @@ func (i Installer) Prepare(ctx context.Context, request Request, now time.Time) 
 	} else {
 		p.dropPlaceholderBundles()
 	}
+	if err == nil {
+		err = p.editManager(p.recordSettings)
+	}
 	if err != nil {
 		return nil, err
 	}
 	p.kinds = kindsOf(installed, p.Objects)
 	return p, i.checkServed(p.Components)
+}
+
+// recordSettings changes the Pod template with the Secrets and ConfigMaps, because a process reads them only at its start.
+func (p *Prepared) recordSettings(deployment *appsv1.Deployment, _ *corev1.Container) error {
+	text, err := json.Marshal(slices.Concat(p.ofKind("Secret"), p.ofKind("ConfigMap")))
+	metav1.SetMetaDataAnnotation(&deployment.Spec.Template.ObjectMeta, "slipway.dev/settings", fmt.Sprintf("%.8x", sha256.Sum256(text)))
+	return err
 }
 
 func (p *Prepared) checkInstalled(installed *entry, upgrade bool) error {
@@ -226,7 +238,7 @@ func (i Installer) Apply(ctx context.Context, p *Prepared) error {
 	if err := install.Apply(ctx, i.Config, ordered); err != nil {
 		return err
 	}
-	if err := i.deleteObjects(ctx, p.Name, p.kinds, p.Objects); err != nil {
+	if err := i.deleteObjects(ctx, p.Namespace, p.Name, p.kinds, p.Objects); err != nil {
 		return err
 	}
 	if err := install.Apply(ctx, i.Config, []*unstructured.Unstructured{finished.Unstructured}); err != nil || p.program == nil {
@@ -239,9 +251,10 @@ func (i Installer) Apply(ctx context.Context, p *Prepared) error {
 // the other objects until it runs.
 var applyOrder = map[string]int{deploymentKind: 1, "MutatingWebhookConfiguration": 2, "ValidatingWebhookConfiguration": 2}
 
-func deploymentsOf(ctx context.Context, reader client.Reader, name string) ([]appsv1.Deployment, error) {
+// deploymentsOf ignores other namespaces, in which any user may set the label.
+func deploymentsOf(ctx context.Context, reader client.Reader, namespace, name string) ([]appsv1.Deployment, error) {
 	list := &appsv1.DeploymentList{}
-	if err := reader.List(ctx, list, client.MatchingLabels{clusterv1.ProviderNameLabel: name}); err != nil {
+	if err := reader.List(ctx, list, client.InNamespace(namespace), client.MatchingLabels{clusterv1.ProviderNameLabel: name}); err != nil {
 		return nil, fmt.Errorf("list the Deployments of %s: %w", name, err)
 	}
 	return list.Items, nil

@@ -89,7 +89,7 @@ func List(ctx context.Context, c client.Client, now time.Time) ([]Provider, erro
 
 // ReadHealth sets Health, Message and Output from the provider's Deployments and Pods.
 func (p *Provider) ReadHealth(ctx context.Context, reader client.Reader) error {
-	deployments, err := deploymentsOf(ctx, reader, p.Name)
+	deployments, err := deploymentsOf(ctx, reader, p.Namespace, p.Name)
 	if err != nil {
 		return err
 	}

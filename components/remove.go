@@ -67,8 +67,8 @@ func listMetadata(ctx context.Context, c client.Client, kind schema.GroupKind, v
 	return list.Items, nil
 }
 
-// deleteObjects deletes the labeled objects of a provider, except the kept ones.
-func (i Installer) deleteObjects(ctx context.Context, name string, kinds []schema.GroupKind, kept []*unstructured.Unstructured) error {
+// deleteObjects deletes the labeled objects of a provider, except the kept ones and copies in the namespaces of users.
+func (i Installer) deleteObjects(ctx context.Context, namespace, name string, kinds []schema.GroupKind, kept []*unstructured.Unstructured) error {
 	for _, kind := range kinds {
 		found, err := listMetadata(ctx, i.Client, kind, "", client.MatchingLabels(providerLabels(name)))
 		if err != nil {
@@ -78,7 +78,7 @@ func (i Installer) deleteObjects(ctx context.Context, name string, kinds []schem
 			isKept := slices.ContainsFunc(kept, func(other *unstructured.Unstructured) bool {
 				return other.GetKind() == kind.Kind && other.GetName() == object.Name && (object.Namespace == "" || other.GetNamespace() == object.Namespace)
 			})
-			if isKept || len(object.OwnerReferences) > 0 {
+			if isKept || len(object.OwnerReferences) > 0 || !slices.Contains([]string{"", namespace, metav1.NamespaceSystem}, object.Namespace) {
 				continue
 			}
 			if err := i.Client.Delete(ctx, &object); client.IgnoreNotFound(err) != nil {
@@ -132,7 +132,7 @@ func (i Installer) Remove(ctx context.Context, name string, force bool) error {
 			return fmt.Errorf("mark CRD %s: %w", crd.GetName(), err)
 		}
 	}
-	if err := i.deleteObjects(ctx, name, kindsOf(installed, nil), nil); err != nil {
+	if err := i.deleteObjects(ctx, installed.GetNamespace(), name, kindsOf(installed, nil), nil); err != nil {
 		return err
 	}
 	if i.Store != nil {

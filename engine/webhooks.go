@@ -21,11 +21,13 @@ func (e webhookError) Unwrap() error { return e.error }
 // FailureReason provides the reason for conditions.
 func (webhookError) FailureReason() string { return contract.WebhookUnavailableReason }
 
+const conversionFailure = "conversion webhook for"
+
 // isWebhookFailure has only the text to go by: the API server reports it as any internal error.
 func isWebhookFailure(err error) bool {
 	var status *apierrors.StatusError
 	return errors.As(err, &status) && status.Status().Code >= 500 &&
-		(strings.Contains(status.Error(), "failed calling webhook") || strings.Contains(status.Error(), "conversion webhook for"))
+		(strings.Contains(status.Error(), "failed calling webhook") || strings.Contains(status.Error(), conversionFailure))
 }
 
 // webhookBreaker keeps a webhook that does not answer from occupying all workers, which the clusters of other providers
@@ -35,8 +37,8 @@ type webhookBreaker struct {
 	failed map[webhookTarget]*failedWebhook
 }
 
-// webhookTarget is a kind in the management cluster or in a workload cluster.
-type webhookTarget struct{ cluster, group, kind string }
+// webhookTarget is a kind in a namespace of the management cluster or of a workload cluster.
+type webhookTarget struct{ cluster, namespace, group, kind string }
 
 type failedWebhook struct {
 	err     error
@@ -44,7 +46,7 @@ type failedWebhook struct {
 }
 
 func (b *webhookBreaker) guard(ref plan.Ref, write func() error) error {
-	target := webhookTarget{ref.Cluster.String(), ref.Group, ref.Kind}
+	target := webhookTarget{ref.Cluster.String(), ref.Namespace, ref.Group, ref.Kind}
 	b.mu.Lock()
 	if last := b.failed[target]; last != nil {
 		if last.probing {
@@ -60,6 +62,11 @@ func (b *webhookBreaker) guard(ref plan.Ref, write func() error) error {
 	if !isWebhookFailure(err) {
 		delete(b.failed, target)
 		return err
+	}
+	// A conversion is needed only for some objects of a kind, so its failure must not hold up the others.
+	if strings.Contains(err.Error(), conversionFailure) {
+		delete(b.failed, target)
+		return webhookError{err}
 	}
 	if b.failed == nil {
 		b.failed = map[webhookTarget]*failedWebhook{}

@@ -67,8 +67,7 @@ func rbacObjects() ([]client.Object, error) {
 	}
 	// Controllers use the namespace's UID as the id of the management cluster.
 	readID := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"namespaces"}, ResourceNames: []string{metav1.NamespaceSystem}, Verbs: []string{"get"}}
-	// The Deployments of providers show their health.
-	rules = append(rules, readID, rbacv1.PolicyRule{APIGroups: []string{"apps"}, Resources: []string{"deployments"}, Verbs: []string{"list", "watch"}})
+	rules = append(append(rules, readID), components.MonitorRules()...)
 	typeMeta := metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: "ClusterRole"}
 	own := &rbacv1.ClusterRole{
 		TypeMeta:   typeMeta,

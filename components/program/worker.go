@@ -47,7 +47,7 @@ type worker struct {
 	provider string
 
 	process *standalone.Program
-	// uid and template are the ones that the process was started with.
+	// uid and template are the ones that the files and the process were made for.
 	uid      types.UID
 	template corev1.PodTemplateSpec
 	// refreshed and tokenIssued have no monotonic reading, which would stop while the machine sleeps.
@@ -89,10 +89,14 @@ func (w *worker) root() string { return filepath.Join(w.Store.folder(w.provider)
 
 // stop also removes the credentials of the process.
 func (w *worker) stop(ctx context.Context) {
-	if w.process == nil {
+	if w.uid == "" {
 		return
 	}
-	if err := cmp.Or(w.process.Stop(context.WithoutCancel(ctx)), os.RemoveAll(w.root())); err != nil {
+	var err error
+	if w.process != nil {
+		err = w.process.Stop(context.WithoutCancel(ctx))
+	}
+	if err := cmp.Or(err, os.RemoveAll(w.root())); err != nil {
 		w.Log.Error(err, "cannot stop a provider", "provider", w.provider)
 	}
 	*w = worker{Runner: w.Runner, provider: w.provider}
@@ -125,7 +129,8 @@ func (w *worker) start(ctx context.Context, p pod, path string) error {
 		return nil
 	}
 	w.refreshed = now
-	if w.process == nil || now.Sub(w.tokenIssued).Abs() > tokenLifetime/4 {
+	w.uid, w.template = p.deployment.UID, *p.deployment.Spec.Template.DeepCopy()
+	if now.Sub(w.tokenIssued).Abs() > tokenLifetime/4 {
 		if err := p.writeCredentials(ctx, w.Config); err != nil {
 			return err
 		}
@@ -138,7 +143,6 @@ func (w *worker) start(ctx context.Context, p pod, path string) error {
 	if err != nil {
 		return err
 	}
-	w.uid, w.template = p.deployment.UID, *p.deployment.Spec.Template.DeepCopy()
 	w.process, err = w.Start(standalone.ProgramOptions{Name: w.provider, Path: path, Dir: p.root, Arguments: arguments, Environment: environment})
 	return err
 }

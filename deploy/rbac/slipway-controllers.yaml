@@ -513,6 +513,13 @@ rules:
   verbs:
   - list
   - watch
+- apiGroups:
+  - clusterctl.cluster.x-k8s.io
+  resources:
+  - providers
+  verbs:
+  - list
+  - watch
 ---
 aggregationRule:
   clusterRoleSelectors:

@@ -25,6 +25,7 @@ func (c *Client) Read(ctx context.Context, address string, official bool, limit 
 	}
 	content, err := c.read(ctx, from, limit)
 	if err != nil {
+		from.RawQuery = "" // it may be a token
 		return nil, fmt.Errorf("download %s: %w", from.Redacted(), err)
 	}
 	return content, nil

@@ -67,6 +67,7 @@ func Objects(ctx context.Context, config *rest.Config, objects []client.Object) 
 	if err := checkNoProvider(installed.Items, definitions); err != nil {
 		return err
 	}
+	clearProviderState(installed.Items, definitions)
 	if err := keepConvertedVersions(installed.Items, definitions); err != nil {
 		return err
 	}

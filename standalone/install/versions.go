@@ -27,6 +27,16 @@ func checkNoProvider(installed []apiextensionsv1.CustomResourceDefinition, defin
 	return nil
 }
 
+// clearProviderState takes over the annotation that the removal of another provider has left on a CRD.
+func clearProviderState(installed []apiextensionsv1.CustomResourceDefinition, definitions []*unstructured.Unstructured) {
+	for _, crd := range installed {
+		i := slices.IndexFunc(definitions, func(d *unstructured.Unstructured) bool { return d.GetName() == crd.Name })
+		if i >= 0 && crd.Annotations[clusterv1.ProviderStateAnnotation] == clusterv1.ProviderRemoved {
+			definitions[i].SetAnnotations(labels.Merge(labels.Set{clusterv1.ProviderStateAnnotation: ""}, definitions[i].GetAnnotations()))
+		}
+	}
+}
+
 func checkStoredVersions(installed []apiextensionsv1.CustomResourceDefinition, definitions []*unstructured.Unstructured) error {
 	var problems []string
 	for _, definition := range definitions {

@@ -16,6 +16,19 @@ import (
 
 const rackComponents = "../provider/infrastructure-components.yaml"
 
+const foreignDeployment = `
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: foreign
+  labels: {cluster.x-k8s.io/provider: infrastructure-rack, clusterctl.cluster.x-k8s.io: ""}
+  annotations: {slipway.dev/overrides: '{"arguments": ["--unknown"]}'}
+spec:
+  replicas: 0
+  selector: {matchLabels: {a: b}}
+  template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: a}]}}
+`
+
 // buildRackProvider builds test/provider as manager in a folder of its own.
 func buildRackProvider(t *testing.T) string {
 	t.Helper()
@@ -77,6 +90,9 @@ func TestProvider(t *testing.T) {
 	t.Setenv("RACK_TOKEN", "wrong")
 	m.expectRefusal(m.slipway("provider", "install", rackComponents, "--program", program), "is installed, but not ready", "the racks refuse RACK_TOKEN")
 	t.Setenv("RACK_TOKEN", "valid")
+	m.mustSlipway("provider", "upgrade", rackComponents)
+	// The objects of a user with the provider's label affect nothing, and stay.
+	m.mustKubectl(foreignDeployment, "apply", "-f", "-")
 	t.Setenv("RACK_SECRET", "renamed")
 	server := httptest.NewServer(http.StripPrefix("/v0.2.0/", http.FileServer(http.Dir(filepath.Dir(rackComponents)))))
 	defer server.Close()
@@ -86,6 +102,7 @@ func TestProvider(t *testing.T) {
 	m.expectRefusal(m.kubectl(strings.Replace(rackCluster("none"), `rack: "none", `, "", 1), "apply", "--dry-run=server", "-f", "-"), "spec.rack is required")
 	m.expectRefusal(m.slipway("provider", "install", rackComponents, "--name", "other", "--program", program), "belongs to provider infrastructure-rack")
 	m.expectProvisionedRack("first")
+	m.mustKubectl(foreignDeployment, "delete", "-f", "-")
 
 	m.step("faults", func(t *testing.T) { m.reportProviderFaults() })
 	m.step("restart", func(t *testing.T) {
