@@ -99,7 +99,7 @@ func (a *acquisition) fits(p part, record partRecord) (bool, error) {
 	if released && a.from == FromRelease {
 		return false, nil
 	}
-	if p.notInSources || (p.version != "" && a.from != FromSource) {
+	if p.otherPatch != nil || (p.version != "" && a.from != FromSource) {
 		return version, nil
 	}
 	inputs, err := p.inputs()

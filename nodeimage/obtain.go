@@ -89,13 +89,13 @@ func (a *acquisition) probe(ctx context.Context, parts []part) error {
 func (a *acquisition) origins(p part) []string {
 	_, packaged := a.packaged.find(a, p)
 	_, released := a.official(p)
-	return originOrder(a.from, packaged, released, !p.notInSources)
+	return originOrder(a.from, packaged, released)
 }
 
-// originOrder returns the origins to try for a part that the installed package contains, that has an
-// official release and that can be compiled. With FromRelease, parts with an official release have no
+// originOrder returns the origins to try for a part that the installed package contains and that has an
+// official release. With FromRelease, parts with an official release have no
 // other origin; the others are small.
-func originOrder(from string, packaged, released, compiled bool) []string {
+func originOrder(from string, packaged, released bool) []string {
 	var order []string
 	if packaged && !(from == FromRelease && released) {
 		order = append(order, fromPackage)
@@ -103,7 +103,7 @@ func originOrder(from string, packaged, released, compiled bool) []string {
 	if released && from != FromSource {
 		order = append(order, fromRelease)
 	}
-	if compiled && !(from == FromRelease && released) {
+	if !(from == FromRelease && released) {
 		order = append(order, fromSource)
 	}
 	return order
@@ -149,15 +149,12 @@ func (a *acquisition) explain(p part, problems []error) error {
 	}
 	_, noGo := findGo()
 	switch {
-	case len(origins) == 0 && p.exact:
-		reason = []string{fmt.Sprintf("this slipway does not contain the sources of %s", p)}
-		next = append(next, "use --from release")
 	case noGo != nil && slices.Contains(origins, fromSource):
 		next = append(next, "install "+requiredGo)
 		if p.project == "" {
 			next = append(next, "install the package of slipway, which contains "+p.String())
 		}
-	case noGo == nil && a.from == FromRelease && slices.Contains(origins, fromRelease) && !p.notInSources:
+	case noGo == nil && a.from == FromRelease && slices.Contains(origins, fromRelease):
 		next = append(next, "compile it with --from source")
 	}
 	text := fmt.Sprintf("obtain %s: %s", p, strings.Join(reason, "; "))
@@ -347,6 +344,9 @@ func (a *acquisition) compile(ctx context.Context, p part, dir string) (partReco
 	}, measureFree)
 	if err != nil {
 		return partRecord{}, err
+	}
+	if p.otherPatch != nil {
+		return compileOtherPatch(ctx, a.options, *a.tools, *p.otherPatch, dir)
 	}
 	return p.compile(ctx, a.options, *a.tools, dir)
 }

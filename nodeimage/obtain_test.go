@@ -24,23 +24,21 @@ import (
 
 func TestOriginOrder(t *testing.T) {
 	for _, c := range []struct {
-		from                         string
-		packaged, released, compiled bool
-		want                         string
+		from               string
+		packaged, released bool
+		want               string
 	}{
-		{"", true, true, true, "package release source"},
-		{"", false, true, true, "release source"},
-		{"", true, false, true, "package source"},
-		{"", false, true, false, "release"}, // another patch release than that of the sources
-		{"", false, false, true, "source"},
-		{FromRelease, true, true, true, "release"}, // never compiles a part with an official release
-		{FromRelease, true, false, true, "package source"},
-		{FromRelease, false, false, true, "source"},
-		{FromSource, true, true, true, "package source"}, // the package was compiled from the same sources
-		{FromSource, false, true, true, "source"},
-		{FromSource, false, true, false, ""},
+		{"", true, true, "package release source"},
+		{"", false, true, "release source"},
+		{"", true, false, "package source"},
+		{"", false, false, "source"},
+		{FromRelease, true, true, "release"}, // never compiles a part with an official release
+		{FromRelease, true, false, "package source"},
+		{FromRelease, false, false, "source"},
+		{FromSource, true, true, "package source"}, // the package was compiled from the same sources
+		{FromSource, false, true, "source"},
 	} {
-		if got := strings.Join(originOrder(c.from, c.packaged, c.released, c.compiled), " "); got != c.want {
+		if got := strings.Join(originOrder(c.from, c.packaged, c.released), " "); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}

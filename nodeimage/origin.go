@@ -24,21 +24,11 @@ const (
 // network nor a Go toolchain and writes nothing, so commands can call it before they change anything. It
 // does not check whether a release exists.
 func CheckVersion(o Options) error {
-	from, err := o.from()
-	if err != nil {
+	if _, err := o.from(); err != nil {
 		return err
 	}
-	found, err := findRelease(o.SourceDir, o.Version)
-	if err != nil {
-		return err
-	}
-	if from != FromSource || found.version == found.pinned {
-		return nil
-	}
-	if _, built, err := BuiltBinaries(Options{CacheDir: o.CacheDir, Version: found.version}); built || err != nil {
-		return err
-	}
-	return fmt.Errorf("this slipway can compile Kubernetes %s only; use that version, or official binaries of %s with --from %s", found.pinned, found.version, FromRelease)
+	_, err := findRelease(o.SourceDir, o.Version)
+	return err
 }
 
 // from returns the validated value of From or its default, which can be empty. It also validates

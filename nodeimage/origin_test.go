@@ -42,11 +42,7 @@ func TestCheckVersion(t *testing.T) {
 	}
 	expectError(t, CheckVersion(Options{SourceDir: source, Version: "v1.30.0"}), "v1.30.0", "v1.37.1")
 	expectError(t, CheckVersion(Options{SourceDir: source, Version: "v1.37.1", From: "x"}), "--from")
-
-	// Other patch releases have official binaries only.
-	cache := t.TempDir()
-	if err := CheckVersion(Options{SourceDir: source, CacheDir: cache, Version: "v1.37.9"}); err != nil {
+	if err := CheckVersion(Options{SourceDir: source, Version: "v1.37.9", From: FromSource}); err != nil {
 		t.Error(err)
 	}
-	expectError(t, CheckVersion(Options{SourceDir: source, CacheDir: cache, Version: "v1.37.9", From: FromSource}), "v1.37.1", "--from release")
 }

@@ -29,8 +29,8 @@ type part struct {
 	// sources are the files and folders that determine the compiled programs.
 	sources  []string
 	programs []program
-	// notInSources is true if the sources compile another version.
-	notInSources bool
+	// otherPatch is the release of Kubernetes if the sources pin another one.
+	otherPatch *release
 	// links are symbolic links to a compiled program.
 	links map[string][]string
 
@@ -69,7 +69,7 @@ func (p part) compiledFrom(module string, folders ...string) part {
 
 func kubernetesPart(r release) part {
 	p := part{
-		name: "kubernetes", version: r.version, exact: true, module: kubernetesModule, notInSources: r.version != r.pinned,
+		name: "kubernetes", version: r.version, exact: true, module: kubernetesModule,
 		links:   map[string][]string{"kubernetes": componentNames},
 		project: releases.KubernetesServer,
 		archived: func(string, string) map[string]string {
@@ -83,6 +83,9 @@ func kubernetesPart(r release) part {
 		}
 		return kubernetesVersionFlags(facts)
 	}}}
+	if r.version != r.pinned {
+		p.otherPatch = &r
+	}
 	return p.compiledFrom(r.dir, "kubernetes")
 }
 

@@ -34,7 +34,7 @@ const (
 // release is a Kubernetes version of a supported minor version.
 type release struct {
 	version string // v1.37.1
-	pinned  string // the version that the sources compile; other patch releases have official binaries only
+	pinned  string // the version in go.mod
 	dir     string // path of v1.37/
 	etcd    string // v3.7.0
 	coreDNS string // v1.14.6
