@@ -107,11 +107,14 @@ func TestChartEqualsManifests(t *testing.T) {
 			continue
 		}
 		definitions++
-		annotations := object.(map[string]any)["metadata"].(map[string]any)["annotations"].(map[string]any)
+		metadata := object.(map[string]any)["metadata"].(map[string]any)
+		annotations := metadata["annotations"].(map[string]any)
 		if annotations["helm.sh/resource-policy"] != "keep" {
 			t.Errorf("helm uninstall would delete %s with all its objects", key)
 		}
-		delete(annotations, "helm.sh/resource-policy")
+		if delete(annotations, "helm.sh/resource-policy"); len(annotations) == 0 {
+			delete(metadata, "annotations")
+		}
 	}
 	if definitions == 0 {
 		t.Error("the chart has no CRDs")

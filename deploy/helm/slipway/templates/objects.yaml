@@ -3,8 +3,12 @@
 {{- include "slipway.checks" . -}}
 {{- $devKinds := or .Values.docker.enabled .Values.controllers.inMemoryClusters }}
 {{- if .Values.crds.install }}
-{{- range $path, $content := .Files.Glob "files/{crds/*,inventory/providers}.yaml" }}
-{{- $crd := toString $content | fromYaml }}
+{{- $paths := list "files/inventory/providers.yaml" }}
+{{- range $path, $_ := .Files.Glob "files/crds/*.yaml" }}
+{{- $paths = append $paths $path }}
+{{- end }}
+{{- range $path := $paths }}
+{{- $crd := $.Files.Get $path | fromYaml }}
 {{- $kind := $crd.spec.names.kind }}
 {{- if and (or $.Values.docker.enabled (not (hasPrefix "Docker" $kind))) (or $devKinds (not (hasPrefix "Dev" $kind))) }}
 {{- $_ := set $crd.metadata "annotations" (merge (dict "helm.sh/resource-policy" "keep") (default dict $crd.metadata.annotations)) }}
