@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -79,7 +80,25 @@ func startConvertingManagement(t *testing.T) *convertingManagement {
 
 func (m *convertingManagement) startConverter() {
 	m.Helper()
-	m.converter = m.processes.startController("controllers", "--conversion-bind-address", m.address, "--conversion-url", "https://"+m.address)
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	m.must(err)
+	m.must(listener.Close())
+	probes := listener.Addr().String()
+	m.converter = m.processes.startController("controllers", "--conversion-bind-address", m.address, "--conversion-url", "https://"+m.address,
+		"--health-probe-bind-address", probes)
+	m.waitUntil("the converter is ready", func() string {
+		request, err := http.NewRequestWithContext(m.Context(), http.MethodGet, "http://"+probes+"/readyz/conversion", nil)
+		m.must(err)
+		answer, err := http.DefaultClient.Do(request)
+		if err != nil {
+			return err.Error()
+		}
+		defer answer.Body.Close()
+		if answer.StatusCode != http.StatusOK {
+			return answer.Status
+		}
+		return ""
+	})
 }
 
 // applyOld applies the YAML of an object in v1beta1, with defaults for its version and namespace.

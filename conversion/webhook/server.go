@@ -53,17 +53,28 @@ type Server struct {
 	certificate atomic.Pointer[tls.Certificate]
 	// published has the last generation and bundle of each CRD that needed no change, because CRDs are large.
 	published map[string]string
+	synced    atomic.Bool
 }
 
 // NeedLeaderElection is false, because the Service also selects processes that stand by.
 func (s *Server) NeedLeaderElection() bool { return false }
 
-// Ready is a readiness check.
+// Ready is a readiness check. It waits for the bundle in all CRDs, so that v1beta1 can be applied once an installation is ready.
 func (s *Server) Ready(*http.Request) error {
-	if s.certificate.Load() == nil {
-		return errors.New("the conversion webhook has no certificate yet")
+	if _, err := s.servingCertificate(nil); err != nil {
+		return err
+	}
+	if !s.synced.Load() {
+		return errors.New("the conversion webhook is publishing its certificate")
 	}
 	return nil
+}
+
+func (s *Server) servingCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+	if certificate := s.certificate.Load(); certificate != nil {
+		return certificate, nil
+	}
+	return nil, errors.New("the conversion webhook has no certificate yet")
 }
 
 // Start serves until the context ends.
@@ -84,9 +95,7 @@ func (s *Server) Start(ctx context.Context) error {
 	s.published = map[string]string{}
 	server := &http.Server{
 		Handler: Handler(s.CRDs, s.installed.Version), ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, WriteTimeout: time.Minute,
-		TLSConfig: &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return s.certificate.Load(), s.Ready(nil)
-		}},
+		TLSConfig: &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: s.servingCertificate},
 		// The API server retries each kind every second until the bundle is published.
 		ErrorLog: slog.NewLogLogger(logr.ToSlogHandler(s.Log), slog.LevelDebug),
 	}
@@ -96,8 +105,12 @@ func (s *Server) Start(ctx context.Context) error {
 		pause := syncInterval
 		if err := s.sync(ctx, time.Now()); apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) {
 			pause = 200 * time.Millisecond // another process was faster
-		} else if err != nil && ctx.Err() == nil {
-			s.Log.Error(err, "cannot publish the certificate of the conversion webhook; requests in v1beta1 may fail")
+		} else {
+			// One CRD that cannot be patched must not take the server of the others out of the Service.
+			s.synced.Store(true)
+			if err != nil && ctx.Err() == nil {
+				s.Log.Error(err, "cannot publish the certificate of the conversion webhook; requests in v1beta1 may fail")
+			}
 		}
 		select {
 		case err := <-failed:
