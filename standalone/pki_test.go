@@ -14,15 +14,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var allFiles = []string{"ca", "etcd-ca", "kube-apiserver", "etcd", "kube-apiserver-etcd-client", "slipway-etcd-client",
-
-	"admin", "slipway-controllers", "kube-controller-manager", "service-account"}
+var allFiles = []string{"ca", "etcd-ca", "kube-apiserver", "slipway-webhook", "etcd", "kube-apiserver-etcd-client",
+	"slipway-etcd-client", "admin", "slipway-controllers", "kube-controller-manager", "service-account"}
 
 func TestPKIIsRenewedBeforeExpiration(t *testing.T) {
 	home := newHome(t)
 	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	specs := certificateSpecs(apiServerHosts(net.IPv4(127, 0, 0, 1)))
-	leaves := allFiles[2:9]
+	leaves := allFiles[2:10]
 	steps := []struct {
 		name  string
 		at    time.Duration
@@ -36,7 +35,7 @@ func TestPKIIsRenewedBeforeExpiration(t *testing.T) {
 		{"after expiration", 3 * certificateLifetime, true, leaves},
 		{"authority expires soon, cluster running", authorityLifetime - renewBefore + time.Hour, false, leaves},
 		{"authority expires soon, cluster still running", authorityLifetime - renewBefore + 2*time.Hour, false, nil},
-		{"authority expires soon, at a start", authorityLifetime - renewBefore + time.Hour, true, allFiles[:9]},
+		{"authority expires soon, at a start", authorityLifetime - renewBefore + time.Hour, true, allFiles[:10]},
 	}
 	for _, step := range steps {
 		got, err := ensurePKI(home, specs, now.Add(step.at), step.start)

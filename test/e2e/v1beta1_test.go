@@ -37,4 +37,5 @@ func TestV1Beta1(t *testing.T) {
 			t.Errorf("plan: %s", got)
 		}
 	})
+	m.deleteCluster(w.key)
 }
