@@ -36,7 +36,7 @@ func (t *tool) imageBuildCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "build",
 		Short: "Build the images for a Kubernetes version",
-		Long: `Build the node image slipway/node:<version> from pinned Go modules and Debian packages, without an image
+		Long: `Build the node image slipway/node:<version> from Go modules and Debian packages, without an image
 registry. Also build the images of the load balancer, slipway/haproxy, and of the pod network,
 slipway.dev/network, if they are missing: clusters need them with any node image.
 

@@ -99,6 +99,7 @@ func (a *acquisition) fits(p part, record partRecord) (bool, error) {
 	if released && a.from == FromRelease {
 		return false, nil
 	}
+	// A formerly pinned release stays usable after the pin has moved, also without a network.
 	if p.otherPatch != nil || (p.version != "" && a.from != FromSource) {
 		return version, nil
 	}

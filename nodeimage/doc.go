@@ -9,7 +9,8 @@
 // that works: the installed package of slipway, the official release (package releases), or its sources.
 // The sources are Go modules, pinned in go.sum: one for each Kubernetes minor version (v1.37/) with a
 // separate module for CoreDNS, one for the container runtime (runtime/: containerd, network plugins, pause)
-// and one for the pod network's agent (network/). Everything else comes from Debian packages.
+// and one for the pod network's agent (network/). Go's checksum database verifies patch releases of Kubernetes
+// other than the pinned one. Everything else comes from Debian packages.
 //
 // The package owns the build cache (Options.CacheDir). Programs of the requested version in the cache stay
 // in use whatever their origin is, so builds need a network only for missing parts, and a Go toolchain only

@@ -28,10 +28,13 @@ func compileOtherPatch(ctx context.Context, o Options, t toolchain, r release, d
 		return partRecord{}, err
 	}
 	p := kubernetesPart(copied)
+	if t.user["GOSUMDB"] == "off" {
+		o.notice("The sources of %s are not verified, because GOSUMDB is off. Slipway has the checksums of %s.", p, r.pinned)
+	}
 	done := o.phase("Downloading the sources of "+p.String(), "as Go modules")
 	list := command{dir: copied.dir, env: t.environment(), program: t.path, args: append([]string{"list", "-mod=mod", "-deps"}, p.programs[0].pkgs...)}
 	if _, err := list.run(ctx); err != nil {
-		return partRecord{}, fmt.Errorf("download its sources (check that the release exists, or use %s): %w", r.pinned, err)
+		return partRecord{}, fmt.Errorf("download its sources (check that the release exists and that Go reaches its checksum database, or use %s): %w", r.pinned, err)
 	}
 	done("")
 	return p.compile(ctx, o, t, dir)

@@ -64,7 +64,12 @@ func TestOtherPatchReleaseIsCompiled(t *testing.T) {
 	if text, err := os.ReadFile(filepath.Join(source, "go.mod")); err != nil || string(text) != pins {
 		t.Errorf("the sources are changed (%v):\n%s", err, text)
 	}
+	for version, want := range map[string]bool{"v1.37.1": true, "v1.37.2": false, "v1.37.3": false} {
+		if got, err := a.fits(kubernetesPart(release{version: version, pinned: "v1.37.3", dir: source}), record); got != want || err != nil {
+			t.Errorf("the programs fit %s: %t, %v", version, got, err)
+		}
+	}
 
 	_, err = a.obtain(t.Context(), kubernetesPart(release{version: "v1.37.99", pinned: "v1.37.3", dir: source}), t.TempDir())
-	expectError(t, err, "Kubernetes v1.37.99", "check that the release exists, or use v1.37.3")
+	expectError(t, err, "Kubernetes v1.37.99", "check that the release exists", "or use v1.37.3")
 }
