@@ -14,7 +14,7 @@ import (
 )
 
 // patchVersion returns the API version in which the class patches a template. A class can have definitions for several;
-// then the version of its reference decides.
+// then the version of its reference decides, if the template can be converted to it.
 func patchVersion(class *clusterv1.ClusterClass, template *unstructured.Unstructured, referenced string, of use) string {
 	var selected []string
 	for _, patch := range class.Spec.Patches {
@@ -26,13 +26,18 @@ func patchVersion(class *clusterv1.ClusterClass, template *unstructured.Unstruct
 		}
 	}
 	switch {
-	case slices.Contains(selected, referenced):
+	case referenced != template.GetAPIVersion() && slices.Contains(selected, referenced) && isConvertible(template):
 		return referenced
 	case len(selected) == 0 || slices.Contains(selected, template.GetAPIVersion()):
 		return template.GetAPIVersion()
 	default:
 		return selected[0]
 	}
+}
+
+func isConvertible(template *unstructured.Unstructured) bool {
+	converter, err := conversion.BuiltIn()
+	return err == nil && converter.Converts(template.GroupVersionKind().GroupKind())
 }
 
 // convertTemplate converts templates of Slipway's kinds. Only their providers can convert the others.

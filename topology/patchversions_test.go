@@ -27,7 +27,7 @@ const patchesOfBothVersions = `
 `
 
 func TestPatchesInTheVersionOfTheReference(t *testing.T) {
-	patch := func(group, version string) (string, error) {
+	patch := func(group, version string, definitions int) (string, error) {
 		class, template := &clusterv1.ClusterClass{Spec: clusterv1.ClusterClassSpec{Patches: make([]clusterv1.ClusterClassPatch, 1)}}, &unstructured.Unstructured{}
 		if err := yaml.Unmarshal(fmt.Appendf(nil, patchesOfBothVersions, group), &class.Spec.Patches[0].Definitions); err != nil {
 			t.Fatal(err)
@@ -36,6 +36,7 @@ func TestPatchesInTheVersionOfTheReference(t *testing.T) {
   spec: {template: {spec: {joinConfiguration: {nodeRegistration: {kubeletExtraArgs: [{name: v, value: "2"}]}}}}}}`), template); err != nil {
 			t.Fatal(err)
 		}
+		class.Spec.Patches[0].Definitions = class.Spec.Patches[0].Definitions[:definitions]
 		result, err := new(patcher).patched(class, template, group+"/"+version, use{controlPlane: true}, nil)
 		if err != nil {
 			return "", err
@@ -48,12 +49,15 @@ func TestPatchesInTheVersionOfTheReference(t *testing.T) {
 		"v1beta1": "map[format:cloud-config joinConfiguration:map[nodeRegistration:map[kubeletExtraArgs:[map[name:max-pods value:50] map[name:v value:2]]]] preKubeadmCommands:[old]]",
 		"v1beta2": "map[joinConfiguration:map[nodeRegistration:map[kubeletExtraArgs:[map[name:v value:2]]]] preKubeadmCommands:[new]]",
 	} {
-		got, err := patch(group, version)
+		got, err := patch(group, version, 2)
 		if diff := cmp.Diff(group+"/v1beta2 map[] "+want, got); err != nil || diff != "" {
 			t.Errorf("%s: %v\n%s", version, err, diff)
 		}
 	}
-	if _, err := patch("example.com", "v1beta1"); err == nil || !strings.Contains(err.Error(), "its provider serves it in example.com/v1beta2") {
+	if got, err := patch("example.com", "v1beta1", 2); err != nil || !strings.Contains(got, "preKubeadmCommands:[new]") {
+		t.Errorf("a kind of another provider with patches for both versions: %s, %v", got, err)
+	}
+	if _, err := patch("example.com", "v1beta1", 1); err == nil || !strings.Contains(err.Error(), "its provider serves it in example.com/v1beta2") {
 		t.Errorf("a kind of another provider: %v", err)
 	}
 }
