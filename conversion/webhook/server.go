@@ -107,7 +107,7 @@ func (s *Server) Start(ctx context.Context) error {
 			pause = 200 * time.Millisecond // another process was faster
 		} else {
 			// One CRD that cannot be patched must not take the server of the others out of the Service.
-			s.synced.Store(true)
+			s.synced.Store(s.certificate.Load() != nil)
 			if err != nil && ctx.Err() == nil {
 				s.Log.Error(err, "cannot publish the certificate of the conversion webhook; requests in v1beta1 may fail")
 			}
