@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"time"
 
 	"github.com/go-logr/logr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -31,5 +32,14 @@ func connectWorkloads(ctx context.Context, secrets client.Reader) engine.Workloa
 		// Start only fails with a cache of Clusters.
 		_ = connections.Start(ctx)
 	}()
-	return connections
+	return briefConnections{connections}
+}
+
+// briefConnections are those of a command. They have not observed an outage, although they have only just begun.
+type briefConnections struct{ engine.Workloads }
+
+func (c briefConnections) Probe(cluster engine.Key) engine.Probe {
+	probe := c.Workloads.Probe(cluster)
+	probe.ReachableSince, probe.PreviousSuccess = time.Time{}, time.Time{}
+	return probe
 }
