@@ -75,6 +75,9 @@ func (t *tool) deleteCluster(ctx context.Context, flags targetFlags, name string
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("delete Cluster %s: %w", key, err)
 	}
+	if resume := resumeCommand(cluster); resume != "" {
+		p.println("Cluster %s is paused; its deletion begins after: %s", key, resume)
+	}
 	if wait == 0 {
 		message := "Cluster %s is being deleted; see the remaining objects with: slipway describe cluster %s%s"
 		if again {

@@ -33,3 +33,27 @@ func TestDeleteIgnoresWaitTimeout(t *testing.T) {
 		t.Error("the Cluster was not deleted")
 	}
 }
+
+func TestPausedClusterIsReported(t *testing.T) {
+	running, m := startManagementCluster(t)
+	cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "held"}}
+	cluster.Spec.Paused = new(true)
+	cluster.Spec.InfrastructureRef = clusterv1.ContractVersionedObjectReference{APIGroup: "infrastructure.cluster.x-k8s.io", Kind: "DockerCluster", Name: "held"}
+	if err := m.client.Create(t.Context(), cluster); err != nil {
+		t.Fatal(err)
+	}
+	const resume = `kubectl patch cluster held --type merge -p '{"spec":{"paused":null}}'`
+	if got := summarizeCluster(*cluster).Message; !strings.HasPrefix(got, "paused") || !strings.HasSuffix(got, resume) {
+		t.Errorf("status: %q", got)
+	}
+	tool, _, stderr := newTool()
+	tool.printNextSteps(t.Context(), "", running.KubeconfigPath(), "unknown")
+	if err := tool.deleteCluster(t.Context(), targetFlags{kubeconfig: running.KubeconfigPath(), namespace: "default"}, "held", 0); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"does not reconcile 1 paused cluster", "its deletion begins after: " + resume} {
+		if !strings.Contains(stderr.String(), want) {
+			t.Errorf("%q is missing in:\n%s", want, stderr)
+		}
+	}
+}

@@ -158,8 +158,7 @@ func pausedBy(object *unstructured.Unstructured, cluster *clusterv1.Cluster) (ca
 	kind := strings.ToLower(object.GetKind())
 	switch {
 	case cluster != nil && ptr.Deref(cluster.Spec.Paused, false):
-		return "spec.paused of Cluster " + cluster.Name,
-			shellCommand(`kubectl patch cluster %s%s --type merge -p '{"spec":{"paused":null}}'`, cluster.Name, namespace)
+		return "spec.paused of Cluster " + cluster.Name, resumeCommand(cluster)
 	case annotated && kind != "kubeadmcontrolplane":
 		return "annotation " + clusterv1.PausedAnnotation,
 			shellCommand("kubectl annotate %s.%s %s%s %s-", kind, object.GroupVersionKind().Group, object.GetName(), namespace, clusterv1.PausedAnnotation)

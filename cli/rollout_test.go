@@ -24,7 +24,7 @@ func TestRolloutChanges(t *testing.T) {
 	truth := true
 	well, paused := &clusterv1.Cluster{}, &clusterv1.Cluster{}
 	well.Name, paused.Name = "demo", "demo"
-	paused.Spec.Paused = &truth
+	paused.Namespace, paused.Spec.Paused = "team", &truth
 	var out strings.Builder
 	for _, kind := range []schema.GroupVersionKind{clustertree.MachineDeploymentKind, clustertree.KubeadmControlPlaneKind} {
 		for _, state := range []struct {

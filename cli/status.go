@@ -149,6 +149,9 @@ func summarizeCluster(cluster clusterv1.Cluster) clusterSummary {
 			s.Message = found.Message
 		}
 	}
+	if resume := resumeCommand(&cluster); resume != "" {
+		s.Message = "paused, so its status may be outdated; to resume: " + resume
+	}
 	return s
 }
 

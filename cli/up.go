@@ -341,7 +341,8 @@ func (t *tool) printNextSteps(ctx context.Context, home, kubeconfig, version str
 	next := `create cluster demo --worker-machine-count 2 --wait
   slipway create cluster tryout --provider memory --wait    # without a container engine`
 	disabled, _ := standalone.RecordedDisabled(home) // the start has just read the same file
-	if t.hasCluster(ctx, kubeconfig, "demo") {
+	clusters := t.existingClusters(ctx, kubeconfig)
+	if slices.ContainsFunc(clusters, func(c clusterv1.Cluster) bool { return c.Namespace == "default" && c.Name == "demo" }) {
 		next = "describe cluster demo"
 	} else if Disabled(disabled).Has(PartDocker) || Disabled(disabled).Has(PartMemory) {
 		next = "provider list    # switched off: --disable=" + Disabled(disabled).flagValue()
@@ -360,12 +361,18 @@ Try next:
   slipway %s
   slipway status%s
 `, next, homeFlag(home))
+	if paused := slices.DeleteFunc(clusters, func(c clusterv1.Cluster) bool { return resumeCommand(&c) == "" }); len(paused) > 0 {
+		fmt.Fprintf(t.err, "\nWarning: Slipway does not reconcile %s; see: slipway status%s\n", plural(len(paused), "paused cluster"), homeFlag(home))
+	}
 }
 
-// hasCluster reports whether the default namespace has the Cluster. It returns false if the server answers slowly.
-func (t *tool) hasCluster(ctx context.Context, kubeconfig, name string) bool {
+// existingClusters returns the Clusters of all namespaces, or none if the server answers slowly.
+func (t *tool) existingClusters(ctx context.Context, kubeconfig string) []clusterv1.Cluster {
 	asking, done := context.WithTimeout(ctx, 2*time.Second)
 	defer done()
-	m, err := t.connect(asking, targetFlags{kubeconfig: kubeconfig})
-	return err == nil && m.client.Get(asking, client.ObjectKey{Namespace: "default", Name: name}, &clusterv1.Cluster{}) == nil
+	clusters := &clusterv1.ClusterList{}
+	if m, err := t.connect(asking, targetFlags{kubeconfig: kubeconfig}); err != nil || m.client.List(asking, clusters) != nil {
+		return nil
+	}
+	return clusters.Items
 }
