@@ -36,10 +36,10 @@ func connectWorkloads(ctx context.Context, secrets client.Reader) engine.Workloa
 }
 
 // briefConnections are those of a command. They have not observed an outage, although they have only just begun.
-type briefConnections struct{ engine.Workloads }
+type briefConnections struct{ *workload.Connections }
 
 func (c briefConnections) Probe(cluster engine.Key) engine.Probe {
-	probe := c.Workloads.Probe(cluster)
+	probe := c.Connections.Probe(cluster)
 	probe.ReachableSince, probe.PreviousSuccess = time.Time{}, time.Time{}
 	return probe
 }

@@ -5,7 +5,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -31,6 +30,7 @@ import (
 	"github.com/slipway-project/slipway/conversion/webhook"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/standalone"
+	"github.com/slipway-project/slipway/workload/workloadtest"
 )
 
 // convertingManagement has one process that reconciles, and another that only converts, because it stands by.
@@ -47,12 +47,7 @@ func startConvertingManagement(t *testing.T) *convertingManagement {
 	if binaries == "" {
 		t.Skipf("set %s to a folder with etcd and the Kubernetes programs", binariesVariable)
 	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close() // until then no other server takes the port
-	m := &convertingManagement{address: listener.Addr().String()}
+	m := &convertingManagement{address: fmt.Sprintf("127.0.0.1:%d", workloadtest.FreePort(t))}
 	objects, err := objectsFor(cli.Installation{Conversion: &webhook.Endpoint{URL: "https://" + m.address}})
 	if err != nil {
 		t.Fatal(err)
@@ -80,10 +75,7 @@ func startConvertingManagement(t *testing.T) *convertingManagement {
 
 func (m *convertingManagement) startConverter() {
 	m.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	m.must(err)
-	m.must(listener.Close())
-	probes := listener.Addr().String()
+	probes := fmt.Sprintf("127.0.0.1:%d", workloadtest.FreePort(m.T))
 	m.converter = m.processes.startController("controllers", "--conversion-bind-address", m.address, "--conversion-url", "https://"+m.address,
 		"--health-probe-bind-address", probes)
 	m.waitUntil("the converter is ready", func() string {

@@ -66,7 +66,7 @@ func (s *steppedManagement) start() {
 		cancel()
 		fleet.Close()
 	}
-	connections := connectWorkloads(ctx, s.store).(*workload.Connections)
+	connections := connectWorkloads(ctx, s.store).(briefConnections).Connections
 	bench := engine.StepperOptions{
 		Scheme: s.store.Scheme(), Cache: s.store, APIReader: s.store, Writer: s.store, Now: time.Now, Workloads: connections,
 		Operators: map[string]engine.Operator{memory.System: memory.NewOperator(fleet, s.store), etcd.System: workload.NewEtcdOperator(connections)},

@@ -10,10 +10,12 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
+	mathrand "math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"k8s.io/client-go/tools/clientcmd"
@@ -75,6 +77,9 @@ func (s *Server) run(name string, arguments ...string) *exec.Cmd {
 		_ = command.Process.Kill()
 		_ = command.Wait()
 		_ = log.Close()
+		if text, err := os.ReadFile(log.Name()); err == nil && s.t.Failed() {
+			s.t.Logf("last output of %s:\n%s", name, text[max(len(text)-2000, 0):])
+		}
 	})
 	return command
 }
@@ -119,13 +124,23 @@ func (s *Server) KubeconfigFor(address string) []byte {
 	return text
 }
 
-// FreePort returns a currently unused TCP port.
+// givenPorts are the results of FreePort, whose servers may not listen yet.
+var givenPorts sync.Map
+
+// FreePort returns a currently unused TCP port. It is below the ports that the kernel assigns, so that no connection takes it
+// before the server starts.
 func FreePort(t *testing.T) int {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+	for range 100 {
+		port := 10000 + mathrand.IntN(10000)
+		if _, given := givenPorts.LoadOrStore(port, true); given {
+			continue
+		}
+		if listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
+			_ = listener.Close()
+			return port
+		}
 	}
-	defer func() { _ = listener.Close() }()
-	return listener.Addr().(*net.TCPAddr).Port
+	t.Fatal("found no free port")
+	return 0
 }
