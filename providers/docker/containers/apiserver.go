@@ -9,14 +9,16 @@ import (
 
 // stopAPIServerScript removes the API server's static pod and stops the process. On SIGTERM the API server finishes
 // open requests and asks HTTP/2 clients to reconnect (GOAWAY), which takes a moment. It would then wait half a minute
-// for watches, which clients reopen anyway, so the script kills it after three seconds.
+// for watches, which clients reopen anyway, so the script kills it after three seconds. It looks once more after
+// the end, because a kubelet that has not yet noticed the removal starts the server again.
 const stopAPIServerScript = `cd /etc/kubernetes || exit 1
 [ ! -e manifests/kube-apiserver.yaml ] || mv -f manifests/kube-apiserver.yaml kube-apiserver.yaml.ended || exit 1
+running() { pgrep -f '^kube-apiserver ' >/dev/null; }
 i=0
-while pgrep -f '^kube-apiserver ' >/dev/null; do
+while running || { [ $i -gt 0 ] && sleep 0.5 && running; }; do
   case $i in
   5) pkill -TERM -f '^kube-apiserver ' ;;
-  35|45) pkill -KILL -f '^kube-apiserver ' ;;
+  3[5-9]|[45]?) pkill -KILL -f '^kube-apiserver ' ;;
   60) echo "it does not end" >&2; exit 1 ;;
   esac
   i=$((i+1)); sleep 0.1

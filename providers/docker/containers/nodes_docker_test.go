@@ -10,9 +10,11 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/slipway-project/slipway/nodeimage"
 )
 
-// These tests need real nodes: SLIPWAY_TEST_DOCKER and the image slipway/node:v1.37.1 or SLIPWAY_TEST_NODE_IMAGE.
+// These tests need real nodes: SLIPWAY_TEST_DOCKER and the newest node image or SLIPWAY_TEST_NODE_IMAGE.
 func newTestNode(t *testing.T, c *Client, name string, role Role) Machine {
 	t.Helper()
 	spec := testSpec(name)
@@ -25,7 +27,7 @@ func newTestNodeOf(t *testing.T, c *Client, spec MachineSpec) Machine {
 	t.Helper()
 	spec.Image = os.Getenv("SLIPWAY_TEST_NODE_IMAGE")
 	if spec.Image == "" {
-		spec.Image = NodeImage("v1.37.1")
+		spec.Image = NodeImage(nodeimage.PinnedVersions()[0])
 	}
 	if image, err := c.Image(t.Context(), spec.Image); err != nil || !image.Exists {
 		t.Skipf("needs the node image %s (%v): slipway image build", spec.Image, err)
@@ -147,7 +149,7 @@ func TestStopAPIServerInDocker(t *testing.T) {
 	// The stop is permanent: otherwise the kubelet would restart the API server within seconds. Other pods keep
 	// running.
 	for range 2 {
-		if running := runInNode(t, c, node, "pgrep -f '^kube-apiserver ' || true"); running != "" {
+		if running := runInNode(t, c, node, "pgrep -a -f '^kube-apiserver ' | cut -c1-80"); running != "" {
 			t.Errorf("the API server still runs: process %s", running)
 		}
 		runInNode(t, c, node, "pgrep -f '^etcd ' && pgrep -x kubelet")
