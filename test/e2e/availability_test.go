@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -21,6 +22,8 @@ type probe struct {
 	name string
 	// sent counts all requests of a client that retries; nil if it does not.
 	sent func() int
+	// explain returns logs that show why requests failed; nil if there are none.
+	explain func() string
 }
 
 func startProbe(t *testing.T, name string, interval time.Duration, send func(context.Context) error) *probe {
@@ -59,6 +62,9 @@ func (p *probe) expectAvailable() {
 	}
 	if failed := len(got.Failures) - got.Timeouts; failed > 0 {
 		p.t.Errorf("%s: %d of %d requests failed", p.name, failed, got.Requests)
+		if p.explain != nil {
+			p.t.Log(p.explain())
+		}
 	}
 	if got.LongestGap > maxGap {
 		p.t.Errorf("%s: the longest gap is %.2f s; want at most %s", p.name, got.LongestGap.Seconds(), maxGap)
@@ -86,5 +92,9 @@ func (w *workloadCluster) startAPIProbe(t *testing.T, name string, newClient fun
 	t.Cleanup(client.Close)
 	p := startProbe(t, name, 100*time.Millisecond, client.Get)
 	p.sent = client.Sent
+	p.explain = func() string {
+		m := w.management
+		return fmt.Sprintf("load balancer: %s", m.run(nil, "", "docker", "logs", "--timestamps", "--tail=100", m.docker.LoadBalancerName(w.key)))
+	}
 	return p
 }
