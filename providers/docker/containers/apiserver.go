@@ -10,7 +10,7 @@ import (
 // stopAPIServerScript removes the API server's static pod and stops the process. On SIGTERM the API server finishes
 // open requests and asks HTTP/2 clients to reconnect (GOAWAY), which takes a moment. It would then wait half a minute
 // for watches, which clients reopen anyway, so the script kills it after three seconds. It looks once more after
-// the end, because a kubelet that has not yet noticed the removal starts the server again.
+// the end, because a kubelet that has not yet noticed the removal may start the server again.
 const stopAPIServerScript = `cd /etc/kubernetes || exit 1
 [ ! -e manifests/kube-apiserver.yaml ] || mv -f manifests/kube-apiserver.yaml kube-apiserver.yaml.ended || exit 1
 running() { pgrep -f '^kube-apiserver ' >/dev/null; }
