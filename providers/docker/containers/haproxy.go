@@ -42,6 +42,8 @@ const defaultWeight = 100
 //   - inter, downinter, rise: a new control plane gets connections within half a second.
 //   - timeout connect, redispatch: a connection that one control plane does not accept goes to another at once. On
 //     the same host the kernel accepts it, however busy the API server is.
+//   - no timeout check: a whole check then has the time of inter. With that setting, its TLS handshake would have to
+//     end within timeout connect, which a busy API server exceeds. After a reload, one failed check marks a server down.
 //   - observe, on-error: a failed connection triggers a check at once, and one failed check then counts as three.
 //   - shutdown-sessions: clients of a failed control plane reconnect at once instead of waiting for a timeout.
 //   - backup: a terminating control plane still serves while no other does, and HAProxy is the first to notice that.
@@ -60,7 +62,6 @@ defaults
   timeout connect 500ms
   timeout client 24h
   timeout server 24h
-  timeout check 3s
   retries 3
   option redispatch 1
 
@@ -78,6 +79,7 @@ frontend control-plane
 
 backend kube-apiservers
   balance roundrobin
+  option log-health-checks
   option httpchk GET /readyz
   http-check expect rstatus ^(200|401|403)$
   default-server check check-ssl verify none inter 2s downinter 500ms fastinter 500ms rise 1 fall 3 observe layer4 error-limit 1 on-error sudden-death on-marked-down shutdown-sessions
