@@ -141,7 +141,7 @@ e2e: images test-containers test-e2e ## run the tests on containers (20 minutes)
 
 # FROM is the version that the tests upgrade to VERSION; both are those of examples/talk.
 e2e-long: export SLIPWAY_E2E_UPGRADE := 1
-e2e-long: images from-images test-containers test-e2e test-engines e2e-aws ## run them with upgrades, faults during upgrades, repair of five control planes, clusterctl and AWS (90 minutes)
+e2e-long: images from-images test-containers test-e2e test-engines e2e-aws ## run them with upgrades, faults during upgrades, repair of five control planes, clusterctl and AWS (100 minutes)
 
 e2e-aws: images from-images ## run the AWS provider against a simulated EC2, beside clusters of containers and in memory (10 minutes)
 	@test/aws/run $(FROM) $(VERSION)

@@ -40,7 +40,7 @@ func (t *tool) imageBuildCommand() *cobra.Command {
 registry. Also build the images of the load balancer, slipway/haproxy, and of the pod network,
 slipway.dev/network, if they are missing: clusters need them with any node image.
 
-The first build of a minor version takes about twenty minutes on two cores, an unchanged one seconds.
+The first build of a minor version takes ten to twenty minutes on two cores, an unchanged one seconds.
 
 The Debian packages come from the package sources of this host. For later security fixes, build again
 with --no-cache.`,

@@ -44,6 +44,8 @@ const defaultWeight = 100
 //     the same host the kernel accepts it, however busy the API server is.
 //   - no timeout check: a whole check then has the time of inter. With that setting, its TLS handshake would have to
 //     end within timeout connect, which a busy API server exceeds. After a reload, one failed check marks a server down.
+//     The price is that a frozen server is noticed only after seven to nine seconds.
+//   - log-health-checks: the container's log explains each change of a server's health.
 //   - observe, on-error: a failed connection triggers a check at once, and one failed check then counts as three.
 //   - shutdown-sessions: clients of a failed control plane reconnect at once instead of waiting for a timeout.
 //   - backup: a terminating control plane still serves while no other does, and HAProxy is the first to notice that.
