@@ -19,14 +19,7 @@ import (
 // A busy API server needs longer for a TLS handshake than HAProxy waits for a connection. Its clients must stay
 // connected, unlike those of a server that does not answer at all.
 func TestHealthCheckInDocker(t *testing.T) {
-	c := newTestClient(t)
-	if image, err := c.Image(t.Context(), DefaultLoadBalancerImage); err != nil || !image.Exists {
-		t.Skipf("needs %s (%v)", DefaultLoadBalancerImage, err)
-	}
-	network, err := ensureNetwork(t, c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c, network := setUpRealLoadBalancer(t)
 	var frozen atomic.Bool
 	port := serveWithSlowHandshakes(t, network.Gateway.String(), func() {
 		time.Sleep(800 * time.Millisecond)

@@ -108,8 +108,9 @@ func eventually(answer func() bool) error {
 	return errors.New("not within five seconds")
 }
 
-// Tests the real HAProxy if its image exists: it forwards connections, and they survive a reload.
-func TestRealLoadBalancerInDocker(t *testing.T) {
+// setUpRealLoadBalancer returns a client and its network. It skips the test if the image of HAProxy is missing.
+func setUpRealLoadBalancer(t *testing.T) (*Client, Network) {
+	t.Helper()
 	c := newTestClient(t)
 	if image, err := c.Image(t.Context(), DefaultLoadBalancerImage); err != nil || !image.Exists {
 		t.Skipf("needs %s (%v)", DefaultLoadBalancerImage, err)
@@ -118,6 +119,12 @@ func TestRealLoadBalancerInDocker(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return c, network
+}
+
+// Tests the real HAProxy if its image exists: it forwards connections, and they survive a reload.
+func TestRealLoadBalancerInDocker(t *testing.T) {
+	c, network := setUpRealLoadBalancer(t)
 	// The backend is an echo server on this host, without health checks because it is no API server.
 	listener, err := net.Listen("tcp", net.JoinHostPort(network.Gateway.String(), "0"))
 	if err != nil {
