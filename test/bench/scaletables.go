@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 )
 
 func (b *benchmark) scaleTables(r scaleResults) string {
@@ -16,8 +15,8 @@ func (b *benchmark) scaleTables(r scaleResults) string {
 	minutes := creation.Seconds / 60
 	// The creation did not include the first cluster.
 	clusters, machines := float64(r.Clusters-1), float64((r.Clusters-1)*machinesPerCluster)
-	text.line("Measured with `make bench-scale N=%d` on %s: %s; load average %s before, %s after. Kubernetes %s; 1 control plane and %d workers per cluster, no simulated delays.\n",
-		r.Clusters, time.Now().UTC().Format(time.DateOnly), describeHost(), b.initialLoad, loadAverage(), b.version, machinesPerCluster-1)
+	text.line("Measured with `make bench-scale N=%d` on %s; load average %s before, %s after. Kubernetes %s; 1 control plane and %d workers per cluster, no simulated delays.\n",
+		r.Clusters, describeHost(), b.initialLoad, loadAverage(), b.version, machinesPerCluster-1)
 	text.line("| %d clusters | |", r.Clusters)
 	text.line("|---|---:|")
 	text.line("| creation of the first cluster | %.1f s |", r.SingleSeconds)

@@ -15,14 +15,14 @@ type tableWriter struct{ strings.Builder }
 // line adds a line.
 func (w *tableWriter) line(format string, values ...any) { fmt.Fprintf(w, format+"\n", values...) }
 
-// introduction describes when, where and how often the figures were measured.
+// introduction describes where and how often the figures were measured.
 func (b *benchmark) introduction(makeTarget, setup string) string {
 	runs := "one run each"
 	if b.runs > 1 {
 		runs = fmt.Sprintf("medians of %d runs each, alternating", b.runs)
 	}
-	return fmt.Sprintf("Measured with `make %s` on %s: %s; load average %s before. Kubernetes %s, %s.\n",
-		makeTarget, time.Now().UTC().Format(time.DateOnly), describeHost(), b.initialLoad, setup, runs)
+	return fmt.Sprintf("Measured with `make %s` on %s; load average %s before. Kubernetes %s, %s.\n",
+		makeTarget, describeHost(), b.initialLoad, setup, runs)
 }
 
 // compare adds a table of phases, and the ratio of the last phase with its aim.
