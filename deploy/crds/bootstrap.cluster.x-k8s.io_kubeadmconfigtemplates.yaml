@@ -1483,15 +1483,16 @@ spec:
                       format:
                         default: cloud-config
                         description: |-
-                          format is the format of the user data. Defaults to cloud-config. The value ignition is accepted but has no effect
-                          yet.
+                          format is the format of the user data. Defaults to cloud-config. The value ignition is stored but not supported:
+                          the machine gets no user data, and DataSecretAvailable reports it.
                         enum:
                         - cloud-config
                         - ignition
                         type: string
                       ignition:
-                        description: ignition is configuration for user data in the
-                          format ignition. It has no effect yet.
+                        description: |-
+                          ignition is configuration for user data in the format ignition. It has no effect, because that format is not
+                          supported.
                         minProperties: 1
                         properties:
                           containerLinuxConfig:

@@ -691,8 +691,9 @@ spec:
                       minLength: 1
                       type: string
                     external:
-                      description: external configures a runtime extension that makes
-                        the changes.
+                      description: |-
+                        external configures a runtime extension that makes the changes. Runtime extensions are not supported: the
+                        Clusters of the class report it in TopologyReconciled. Use definitions.
                       properties:
                         discoverVariablesExtension:
                           description: discoverVariablesExtension is the name of the
@@ -735,8 +736,9 @@ spec:
                 minProperties: 1
                 properties:
                   external:
-                    description: external configures upgrades by a runtime extension.
-                      It has no effect yet.
+                    description: |-
+                      external configures upgrades by a runtime extension. Runtime extensions are not supported: with it, a Cluster keeps
+                      its version and reports this in TopologyReconciled. Use kubernetesVersions.
                     minProperties: 1
                     properties:
                       generateUpgradePlanExtension:

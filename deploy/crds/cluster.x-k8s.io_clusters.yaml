@@ -303,8 +303,8 @@ spec:
                 type: boolean
               topology:
                 description: |-
-                  topology describes the whole cluster based on a ClusterClass. It has no effect yet: set controlPlaneRef and
-                  infrastructureRef, and create MachineDeployments, instead.
+                  topology describes the whole cluster based on a ClusterClass. The controllers create the infrastructure, the
+                  control plane and the workers from it, and set controlPlaneRef and infrastructureRef.
                 properties:
                   classRef:
                     description: classRef refers to the ClusterClass.
@@ -1614,7 +1614,7 @@ spec:
                   upgradePlan:
                     description: |-
                       upgradePlan lists the remaining versions in the upgrade of a managed topology, next version first. No controller
-                      sets it yet.
+                      sets it.
                     items:
                       description: StatusUpgradePlanVersion is one remaining version
                         in an upgrade.
@@ -1808,7 +1808,7 @@ spec:
                   upgradePlan:
                     description: |-
                       upgradePlan lists the remaining versions in the upgrade of a managed topology, next version first. No controller
-                      sets it yet.
+                      sets it.
                     items:
                       description: StatusUpgradePlanVersion is one remaining version
                         in an upgrade.

@@ -28,8 +28,8 @@ spec:
     name: v1beta2
     schema:
       openAPIV3Schema:
-        description: DevClusterTemplate is the template for the DevClusters of managed
-          topologies. It has no effect yet.
+        description: DevClusterTemplate is the template for the DevClusters of the
+          Clusters of a ClusterClass.
         properties:
           apiVersion:
             description: |-

@@ -29,7 +29,7 @@ spec:
     schema:
       openAPIV3Schema:
         description: DockerClusterTemplate is the template for the DockerClusters
-          of managed topologies. It has no effect yet.
+          of the Clusters of a ClusterClass.
         properties:
           apiVersion:
             description: |-

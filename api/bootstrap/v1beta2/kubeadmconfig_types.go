@@ -206,8 +206,8 @@ type KubeadmConfigSpec struct {
 	// +optional
 	NTP NTP `json:"ntp,omitempty,omitzero"`
 
-	// format is the format of the user data. Defaults to cloud-config. The value ignition is accepted but has no effect
-	// yet.
+	// format is the format of the user data. Defaults to cloud-config. The value ignition is stored but not supported:
+	// the machine gets no user data, and DataSecretAvailable reports it.
 	// +optional
 	// +kubebuilder:default="cloud-config"
 	Format Format `json:"format,omitempty"`
@@ -216,7 +216,8 @@ type KubeadmConfigSpec struct {
 	// +optional
 	Verbosity *int32 `json:"verbosity,omitempty"`
 
-	// ignition is configuration for user data in the format ignition. It has no effect yet.
+	// ignition is configuration for user data in the format ignition. It has no effect, because that format is not
+	// supported.
 	// +optional
 	Ignition IgnitionSpec `json:"ignition,omitempty,omitzero"`
 }

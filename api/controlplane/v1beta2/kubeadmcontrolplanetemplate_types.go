@@ -9,7 +9,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
-// KubeadmControlPlaneTemplate is the template for the KubeadmControlPlanes of managed topologies. It has no effect yet.
+// KubeadmControlPlaneTemplate is the template for the KubeadmControlPlanes of the Clusters of a ClusterClass.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=kubeadmcontrolplanetemplates,scope=Namespaced,categories=cluster-api

@@ -118,8 +118,8 @@ type ClusterSpec struct {
 	// +optional
 	InfrastructureRef ContractVersionedObjectReference `json:"infrastructureRef,omitempty,omitzero"`
 
-	// topology describes the whole cluster based on a ClusterClass. It has no effect yet: set controlPlaneRef and
-	// infrastructureRef, and create MachineDeployments, instead.
+	// topology describes the whole cluster based on a ClusterClass. The controllers create the infrastructure, the
+	// control plane and the workers from it, and set controlPlaneRef and infrastructureRef.
 	// +optional
 	Topology Topology `json:"topology,omitempty,omitzero"`
 
@@ -274,7 +274,7 @@ type ClusterControlPlaneStatus struct {
 	Versions []StatusVersion `json:"versions,omitempty"`
 
 	// upgradePlan lists the remaining versions in the upgrade of a managed topology, next version first. No controller
-	// sets it yet.
+	// sets it.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -312,7 +312,7 @@ type WorkersStatus struct {
 	Versions []StatusVersion `json:"versions,omitempty"`
 
 	// upgradePlan lists the remaining versions in the upgrade of a managed topology, next version first. No controller
-	// sets it yet.
+	// sets it.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1

@@ -28,7 +28,8 @@ type ClusterClassPatch struct {
 	// +kubebuilder:validation:MaxItems=100
 	Definitions []PatchDefinition `json:"definitions,omitempty"`
 
-	// external configures a runtime extension that makes the changes.
+	// external configures a runtime extension that makes the changes. Runtime extensions are not supported: the
+	// Clusters of the class report it in TopologyReconciled. Use definitions.
 	// +optional
 	External *ExternalPatchDefinition `json:"external,omitempty"`
 }

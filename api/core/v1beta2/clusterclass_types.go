@@ -413,7 +413,8 @@ type MachinePoolClassInfrastructureTemplate struct {
 //
 // +kubebuilder:validation:MinProperties=1
 type ClusterClassUpgrade struct {
-	// external configures upgrades by a runtime extension. It has no effect yet.
+	// external configures upgrades by a runtime extension. Runtime extensions are not supported: with it, a Cluster keeps
+	// its version and reports this in TopologyReconciled. Use kubernetesVersions.
 	// +optional
 	External ClusterClassUpgradeExternal `json:"external,omitempty,omitzero"`
 }

@@ -8,9 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-// The types in this file define a Cluster's spec.topology. The API server accepts and stores them, but they have no
-// effect yet.
-
 // Topology describes a whole cluster based on a ClusterClass.
 type Topology struct {
 	// classRef refers to the ClusterClass.

@@ -54,7 +54,7 @@ type DevClusterList struct {
 	Items []DevCluster `json:"items"`
 }
 
-// DevClusterTemplate is the template for the DevClusters of managed topologies. It has no effect yet.
+// DevClusterTemplate is the template for the DevClusters of the Clusters of a ClusterClass.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=devclustertemplates,scope=Namespaced,categories=cluster-api

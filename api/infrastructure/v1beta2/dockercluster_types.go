@@ -57,7 +57,7 @@ type DockerClusterList struct {
 	Items []DockerCluster `json:"items"`
 }
 
-// DockerClusterTemplate is the template for the DockerClusters of managed topologies. It has no effect yet.
+// DockerClusterTemplate is the template for the DockerClusters of the Clusters of a ClusterClass.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=dockerclustertemplates,scope=Namespaced,categories=cluster-api
