@@ -43,7 +43,7 @@ type Mirrors struct {
 	fallback *Mirrors
 }
 
-// FindMirrors returns the mirrors of the environment, else those of the host's apt sources, else Debian's servers.
+// FindMirrors returns the mirrors of the environment, else the mirrors in the host's apt sources, else Debian's servers.
 func FindMirrors() (Mirrors, error) { return findMirrors("/etc/apt", os.Getenv) }
 
 func findMirrors(aptDir string, getenv func(string) string) (Mirrors, error) {
