@@ -15,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/cli/clustertree"
+	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/plan"
 	"github.com/slipway-project/slipway/simulate"
 )
@@ -122,7 +123,7 @@ func adoptionManifests(tree clustertree.Tree, class *clusterv1.ClusterClass, fla
 		return nil, err
 	}
 	topology := clusterv1.Topology{
-		ClassRef: clusterv1.ClusterClassRef{Name: class.Name}, Version: tree.ControlPlane.DesiredVersion(), Variables: variables,
+		ClassRef: clusterv1.ClusterClassRef{Name: class.Name}, Version: contract.FullVersion(tree.ControlPlane.DesiredVersion()), Variables: variables,
 		ControlPlane: clusterv1.ControlPlaneTopology{Replicas: tree.ControlPlane.Replicas().Desired},
 	}
 	if class.Namespace != cluster.Namespace {

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/slipway-project/slipway/cli/clustertree"
+	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/nodeimage"
 )
 
@@ -19,7 +20,7 @@ import (
 // each minor version in between, and the version itself. If one of them is not known, it returns only the version, which
 // is then refused because it skips a minor version.
 func upgradePath(from, to string, known []string) []string {
-	have, err := version.ParseSemantic(from)
+	have, err := contract.ParseVersion(from)
 	want, wantErr := version.ParseSemantic(to)
 	if err != nil || wantErr != nil || have.Major() != want.Major() {
 		return []string{to}
@@ -56,7 +57,7 @@ func (m *managementCluster) upgradePath(ctx context.Context, flags upgradeFlags,
 	if tree.Cluster == nil || tree.ControlPlane == nil || tree.Cluster.Spec.Topology.IsDefined() {
 		return []string{request.Version}, nil // planUpgrade explains the problem
 	}
-	from := tree.ControlPlane.DesiredVersion()
+	from := contract.FullVersion(tree.ControlPlane.DesiredVersion())
 	known, _ := nodeimage.Versions("")
 	path := upgradePath(from, request.Version, known)
 	if len(path) > 1 && (request.Image != "" || request.ControlPlaneTemplate != "") {
@@ -72,7 +73,7 @@ func (m *managementCluster) upgradePath(ctx context.Context, flags upgradeFlags,
 // isRollingOut reports whether a control plane still replaces machines of an older version.
 func isRollingOut(tree clustertree.Tree, version string) bool {
 	for _, machine := range tree.ControlPlaneMachines() {
-		if machine.Spec.Version != version && validateVersionStep("", machine.Spec.Version, version) == nil {
+		if !contract.VersionReached(machine.Spec.Version, version) && validateVersionStep("", machine.Spec.Version, version) == nil {
 			return true
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/cli/clustertree"
 	"github.com/slipway-project/slipway/conditions"
+	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/plan"
 	"github.com/slipway-project/slipway/providers/docker/containers"
 )
@@ -50,7 +51,7 @@ func (r upgradeRequest) validateCluster(tree clustertree.Tree) error {
 	if cause, resume := pausedBy(tree.ControlPlane.Unstructured, tree.Cluster); cause != "" {
 		return fmt.Errorf("%s is paused by %s; resume it first with: %s", controlPlaneName(tree), cause, resume)
 	}
-	from := tree.ControlPlane.DesiredVersion()
+	from := contract.FullVersion(tree.ControlPlane.DesiredVersion())
 	if from == "" || from == r.Version {
 		return nil
 	}
@@ -123,7 +124,7 @@ func validateControlPlaneSettled(tree clustertree.Tree, from string) error {
 	list := tree.ControlPlaneMachines()
 	other := 0
 	for _, machine := range list {
-		if machine.Spec.Version != from {
+		if !contract.SameVersion(machine.Spec.Version, from) {
 			other++
 		}
 	}
@@ -153,7 +154,7 @@ func validateControlPlaneSettled(tree clustertree.Tree, from string) error {
 
 // validateVersionStep rejects downgrades and steps over a minor version.
 func validateVersionStep(title, from, to string) error {
-	have, err := version.ParseSemantic(from)
+	have, err := contract.ParseVersion(from)
 	if err != nil {
 		return fmt.Errorf("%s has version %q, which is not a version of Kubernetes; correct it first", title, from)
 	}
@@ -162,7 +163,7 @@ func validateVersionStep(title, from, to string) error {
 		return usageErrorf("--to: %q is not a complete version of Kubernetes, such as %s", to, defaultKubernetesVersion)
 	}
 	switch {
-	case want.LessThan(have):
+	case contract.IsOlder(to, from):
 		return fmt.Errorf("%s is at %s, and %s is older: Kubernetes does not support downgrades; choose %s or newer", title, from, to, from)
 	case want.Major() != have.Major():
 		return fmt.Errorf("%s is at %s, and %s has another major version, which is not supported; choose one of v%d.%d", title, from, to, have.Major(), have.Minor()+1)

@@ -9,13 +9,13 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/cli/clustertree"
 	"github.com/slipway-project/slipway/cli/diagnosis"
 	"github.com/slipway-project/slipway/conditions"
+	"github.com/slipway-project/slipway/contract"
 )
 
 // upgradeSteps returns the phases of an upgrade.
@@ -69,7 +69,7 @@ func controlPlaneUpgradeStep(tree clustertree.Tree, to string) step {
 		return step{Title: title, Detail: "it does not exist"}
 	}
 	counters := tree.ControlPlane.Replicas()
-	settled := tree.ControlPlane.DesiredVersion() == to
+	settled := contract.SameVersion(tree.ControlPlane.DesiredVersion(), to)
 	if observed, found, _ := unstructured.NestedInt64(tree.ControlPlane.Object, "status", "observedGeneration"); found {
 		settled = settled && observed >= tree.ControlPlane.GetGeneration()
 	}
@@ -126,7 +126,7 @@ func hostedUpgradeStep(tree clustertree.Tree, title, to string, settled bool) st
 	versions := tree.ControlPlane.Versions()
 	reported := len(versions) > 0
 	for _, version := range versions {
-		if !versionReached(version.Version, to) {
+		if !contract.VersionReached(version.Version, to) {
 			return step{Title: title, Detail: fmt.Sprintf("its provider still reports %s, not %s", version.Version, to)}
 		}
 	}
@@ -144,21 +144,6 @@ func hostedUpgradeStep(tree clustertree.Tree, title, to string, settled bool) st
 		return step{Title: title + " (its provider reports no version or condition, so its upgrade is not awaited)", Done: true}
 	}
 	return step{Title: title, Done: true}
-}
-
-// versionReached reports whether the reported version is at least the wanted one. It compares only the reported
-// numbers: some providers omit the patch version or append a suffix.
-func versionReached(reported, wanted string) bool {
-	have, err := version.ParseGeneric(reported)
-	if err != nil {
-		return reported == wanted
-	}
-	want, err := version.ParseGeneric(wanted)
-	if err != nil {
-		return reported == wanted
-	}
-	has, needs := have.Components(), want.Components()
-	return slices.Compare(has, needs[:min(len(has), len(needs))]) >= 0
 }
 
 func workersUpgradeStep(tree clustertree.Tree, deployment clusterv1.MachineDeployment, to string) step {

@@ -20,6 +20,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/conditions"
+	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/templates/names"
 )
 
@@ -96,7 +97,7 @@ func Count(list []*clusterv1.Machine) Counters {
 	return counters
 }
 
-// Versions counts Machines by their Kubernetes version.
+// Versions counts Machines by their Kubernetes version, from old to new.
 func Versions(list []*clusterv1.Machine) []clusterv1.StatusVersion {
 	counts := map[string]int32{}
 	for _, machine := range list {
@@ -108,7 +109,7 @@ func Versions(list []*clusterv1.Machine) []clusterv1.StatusVersion {
 	for version, count := range counts {
 		versions = append(versions, clusterv1.StatusVersion{Version: version, Replicas: count})
 	}
-	slices.SortFunc(versions, func(a, b clusterv1.StatusVersion) int { return cmp.Compare(a.Version, b.Version) })
+	slices.SortFunc(versions, func(a, b clusterv1.StatusVersion) int { return contract.CompareVersions(a.Version, b.Version) })
 	return versions
 }
 
@@ -118,7 +119,7 @@ func LowestVersion(versions []string) string {
 	var lowest *version.Version
 	text := ""
 	for _, candidate := range versions {
-		parsed, err := version.ParseSemantic(candidate)
+		parsed, err := contract.ParseVersion(candidate)
 		if err == nil && (lowest == nil || parsed.LessThan(lowest)) {
 			lowest, text = parsed, candidate
 		}

@@ -3,10 +3,10 @@
 package machines
 
 import (
-	"cmp"
 	"slices"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/contract"
 )
 
 // InPool reports whether a Machine represents a host of a MachinePool, which boots from the pool's bootstrap data. The label
@@ -29,7 +29,7 @@ func ReplicasManagedExternally(pool *clusterv1.MachinePool) bool {
 // AddVersions adds numbers of machines to a list that is sorted like the result of Versions. It changes that list.
 func AddVersions(versions []clusterv1.StatusVersion, more ...clusterv1.StatusVersion) []clusterv1.StatusVersion {
 	for _, added := range more {
-		at, found := slices.BinarySearchFunc(versions, added, func(a, b clusterv1.StatusVersion) int { return cmp.Compare(a.Version, b.Version) })
+		at, found := slices.BinarySearchFunc(versions, added, func(a, b clusterv1.StatusVersion) int { return contract.CompareVersions(a.Version, b.Version) })
 		if found {
 			versions[at].Replicas += added.Replicas
 		} else {

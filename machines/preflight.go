@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/plan"
 )
 
@@ -112,8 +113,8 @@ func (p Preflight) kubernetesVersionSkew() *plan.Decision {
 		return new(plan.Block("KubernetesVersionSkew", fmt.Sprintf("spec.template.spec.version of %s, v%s, is newer than %s at v%s; upgrade the control plane first, or set the version to v%s",
 			p.TemplateOwner, wanted, p.controlPlaneName(), lowest, lowest)))
 	case wanted.Major() == desired.Major() && wanted.Minor()+maxKubeletMinorSkew < desired.Minor():
-		return new(plan.Block("KubernetesVersionSkew", fmt.Sprintf("spec.template.spec.version of %s, v%s, is more than %d minor versions older than %s at v%s; set it to v%s",
-			p.TemplateOwner, wanted, maxKubeletMinorSkew, p.controlPlaneName(), desired, desired)))
+		return new(plan.Block("KubernetesVersionSkew", fmt.Sprintf("spec.template.spec.version of %s, v%s, is more than %d minor versions older than %s at v%s; set it to %s",
+			p.TemplateOwner, wanted, maxKubeletMinorSkew, p.controlPlaneName(), desired, contract.FullVersion(p.ControlPlane.DesiredVersion()))))
 	default:
 		return nil
 	}
@@ -130,8 +131,8 @@ func (p Preflight) kubeadmVersionSkew() *plan.Decision {
 		return problem
 	}
 	if wanted.Major() != desired.Major() || wanted.Minor() != desired.Minor() {
-		return new(plan.Block("KubeadmVersionSkew", fmt.Sprintf("spec.template.spec.version of %s, v%s, has another minor version than %s at v%s, and kubeadm cannot join it; set the version to v%s",
-			p.TemplateOwner, wanted, p.controlPlaneName(), desired, desired)))
+		return new(plan.Block("KubeadmVersionSkew", fmt.Sprintf("spec.template.spec.version of %s, v%s, has another minor version than %s at v%s, and kubeadm cannot join it; set the version to %s",
+			p.TemplateOwner, wanted, p.controlPlaneName(), desired, contract.FullVersion(p.ControlPlane.DesiredVersion()))))
 	}
 	return nil
 }
@@ -147,7 +148,7 @@ func (p Preflight) controlPlaneVersionSkew() *plan.Decision {
 	if problem != nil {
 		return problem
 	}
-	if wanted.LessThan(desired) || desired.LessThan(wanted) {
+	if text := p.ControlPlane.DesiredVersion(); contract.IsOlder(p.Version, text) || contract.IsOlder(text, p.Version) {
 		return new(plan.Wait("ControlPlaneVersionSkew", fmt.Sprintf("%s has version v%s and %s has v%s; Machines are created after the topology has updated the version",
 			p.TemplateOwner, wanted, p.controlPlaneName(), desired)))
 	}
@@ -167,16 +168,19 @@ func (p Preflight) templateVersion() (*version.Version, *plan.Decision) {
 	return parsed, nil
 }
 
-// controlPlaneVersions returns the desired version of a control plane and the lowest running one. If none runs yet, both are
+// controlPlaneVersions returns the desired version of a control plane and the lowest running one. If none is older, both are
 // the same.
 func (p Preflight) controlPlaneVersions() (desired, lowest *version.Version, problem *plan.Decision) {
-	desired, err := version.ParseSemantic(p.ControlPlane.DesiredVersion())
+	desired, err := contract.ParseVersion(p.ControlPlane.DesiredVersion())
 	if err != nil {
 		return nil, nil, new(plan.Block("InvalidControlPlaneVersion", fmt.Sprintf("spec.version of %s, %q, is not a Kubernetes version; correct it there", p.controlPlaneName(), p.ControlPlane.DesiredVersion())))
 	}
 	lowest = desired
 	for _, text := range slices.Concat(p.ControlPlane.RunningVersions(), p.MachineVersions) {
-		if parsed, err := version.ParseSemantic(text); err == nil && parsed.LessThan(lowest) {
+		if !contract.IsOlder(text, p.ControlPlane.DesiredVersion()) {
+			continue
+		}
+		if parsed, err := contract.ParseVersion(text); err == nil && parsed.LessThan(lowest) {
 			lowest = parsed
 		}
 	}

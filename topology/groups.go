@@ -100,10 +100,9 @@ func (w ExistingWorkers) IsUpgrading() bool {
 	if w.Pool == nil {
 		return slices.ContainsFunc(w.Deployment.Status.Versions, differs)
 	}
-	// These versions can be the kubelets', to which clouds add a suffix.
-	release := func(version string) string { return version[:strings.IndexAny(version+"-", "-+")] }
+	// These versions can be the kubelets', for which clouds choose the patch version and a suffix.
 	return slices.ContainsFunc(w.Pool.Status.Versions, func(running clusterv1.StatusVersion) bool {
-		return release(running.Version) != release(w.MachineSpec().Version)
+		return contract.IsOlder(running.Version, w.MachineSpec().Version)
 	})
 }
 

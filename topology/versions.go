@@ -47,15 +47,19 @@ func (u Upgrade) Complete() bool {
 // one.
 func NextVersions(cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, existing Existing) (Upgrade, error) {
 	topology := cluster.Spec.Topology
-	upgrade := Upgrade{Versions: Versions{ControlPlane: topology.Version, Workers: map[Group]string{}}}
+	target := contract.FullVersion(topology.Version)
+	upgrade := Upgrade{Versions: Versions{ControlPlane: target, Workers: map[Group]string{}}}
 	if existing.ControlPlane == nil || existing.ControlPlane.DesiredVersion() == "" {
 		return upgrade, nil
 	}
 	current := existing.ControlPlane.DesiredVersion()
-	if extension := class.Spec.Upgrade.External.GenerateUpgradePlanExtension; extension != "" && current != topology.Version {
+	if current != contract.FullVersion(current) && contract.SameVersion(current, target) {
+		current = target // the provider has shortened it
+	}
+	if extension := class.Spec.Upgrade.External.GenerateUpgradePlanExtension; extension != "" && current != target {
 		return upgrade, fmt.Errorf("ClusterClass %s plans upgrades by %s, but runtime extensions are not supported: replace spec.upgrade by spec.kubernetesVersions", class.Name, extension)
 	}
-	path, err := upgradePath(current, topology.Version, class.Spec.KubernetesVersions)
+	path, err := upgradePath(current, target, class.Spec.KubernetesVersions)
 	if err != nil {
 		return upgrade, err
 	}
@@ -64,7 +68,7 @@ func NextVersions(cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, exi
 		return upgrade, err
 	}
 	upgrade.Versions.ControlPlane = current
-	step := nextStep{current: current, existing: existing, busy: controlPlaneBusy(existing.ControlPlane), sequence: upgradeSequence(topology.Workers)}
+	step := nextStep{current: contract.FullVersion(current), existing: existing, busy: controlPlaneBusy(existing.ControlPlane), sequence: upgradeSequence(topology.Workers)}
 	if len(path) > 0 {
 		step.next = path[0]
 	}
@@ -80,8 +84,8 @@ func NextVersions(cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, exi
 		upgrade.ControlPlanePending = fmt.Sprintf("the control plane gets %s after the upgrade of %s", step.next, GroupsText(workers))
 	default:
 		upgrade.Versions.ControlPlane = step.next
-		if step.next != topology.Version {
-			upgrade.ControlPlanePending = fmt.Sprintf("the control plane reaches %s through %s", topology.Version, step.next)
+		if step.next != target {
+			upgrade.ControlPlanePending = fmt.Sprintf("the control plane reaches %s through %s", target, step.next)
 		}
 	}
 	return upgrade, nil
@@ -89,13 +93,13 @@ func NextVersions(cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, exi
 
 // upgradePath returns the next versions of a control plane, without the current one.
 func upgradePath(from, to string, known []string) ([]string, error) {
-	have, err := version.ParseSemantic(from)
+	have, err := contract.ParseVersion(from)
 	if err != nil {
-		return nil, fmt.Errorf("the control plane's version %q is invalid: %w", from, err)
+		return nil, fmt.Errorf("the control plane's version: %w", err)
 	}
-	want, err := version.ParseSemantic(to)
+	want, err := contract.ParseVersion(to)
 	if err != nil {
-		return nil, fmt.Errorf("spec.topology.version %q is invalid: %w", to, err)
+		return nil, fmt.Errorf("spec.topology.version: %w", err)
 	}
 	switch {
 	case from == to:
@@ -121,9 +125,9 @@ func newestOf(known []string, major, minor uint) string {
 	var newest *version.Version
 	name := ""
 	for _, text := range known {
-		candidate, err := version.ParseSemantic(text)
-		if err == nil && candidate.Major() == major && candidate.Minor() == minor && (newest == nil || newest.LessThan(candidate)) {
-			newest, name = candidate, text
+		candidate, err := contract.ParseVersion(text)
+		if err == nil && candidate.Major() == major && candidate.Minor() == minor && (newest == nil || !candidate.LessThan(newest)) {
+			newest, name = candidate, contract.FullVersion(text)
 		}
 	}
 	return name
@@ -136,13 +140,16 @@ func controlPlaneBusy(controlPlane *contract.Object) string {
 		return "it is not initialized"
 	}
 	for _, running := range controlPlane.RunningVersions() {
-		if running != desired {
+		if !contract.VersionReached(running, desired) {
 			return fmt.Sprintf("some of its machines have %s, not %s", running, desired)
 		}
 	}
 	counts := controlPlane.Replicas()
 	if counts.Desired == nil {
 		return ""
+	}
+	if controlPlane.ExternallyManagedControlPlane() {
+		counts.Ready = nil // k0s counts Machines, which have no Nodes then and are never Ready
 	}
 	for _, count := range []struct {
 		name  string
@@ -252,13 +259,15 @@ func (n nextStep) blockingWorkers() []Group {
 
 // tooOld reports whether workers of a version may not run beside a control plane of another one.
 func tooOld(workers, controlPlane string) bool {
-	have, err := version.ParseSemantic(workers)
-	want, wantErr := version.ParseSemantic(controlPlane)
+	have, err := contract.ParseVersion(workers)
+	want, wantErr := contract.ParseVersion(controlPlane)
 	return err == nil && wantErr == nil && have.Minor()+maxSkew < want.Minor()
 }
 
 func isUpgrading(controlPlane *contract.Object) bool {
-	return slices.ContainsFunc(controlPlane.RunningVersions(), func(running string) bool { return running != controlPlane.DesiredVersion() })
+	return slices.ContainsFunc(controlPlane.RunningVersions(), func(running string) bool {
+		return !contract.VersionReached(running, controlPlane.DesiredVersion())
+	})
 }
 
 func upgradeConcurrency(cluster *clusterv1.Cluster) (int, error) {

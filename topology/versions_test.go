@@ -74,3 +74,32 @@ func setState(workers ExistingWorkers, metadata *clusterv1.ObjectMeta, state str
 		workers.Deployment.Status.Versions = old
 	}
 }
+
+// Providers shorten versions, add suffixes, and upgrade by themselves. The workers have v1.36.3.
+func TestVersionsOfProviders(t *testing.T) {
+	for _, test := range []struct{ name, target, spec, status, controlPlane, workers string }{
+		{"no v", "v1.37.3", "v1.37.3", "1.37.3", "v1.37.3", "v1.37.3"},
+		{"no patch version", "v1.37.0", "v1.37.0", "1.37", "v1.37.0", "v1.37.0"},
+		{"a short spec", "v1.37.3", "v1.37", "1.37", "v1.37.3", "v1.37.3"},
+		{"an upgrade from a short spec", "v1.38.0", "v1.37", "1.37", "v1.38.0", "v1.36.3"},
+		{"a newer status", "v1.37.3", "v1.37.3", "v1.37.5", "v1.37.3", "v1.37.3"},
+		{"a suffix", "v1.37.3", "v1.37.3", "v1.37.3+k0s.0", "v1.37.3", "v1.37.3"},
+		{"an older status", "v1.37.3", "v1.37.3", "1.36", "v1.37.3", "v1.36.3"},
+		{"an older build", "v1.37.3+rke2r2", "v1.37.3+rke2r2", "v1.37.3+rke2r1", "v1.37.3+rke2r2", "v1.36.3"},
+	} {
+		input := readPoolInput(t)
+		existing := existingObjects(t, mustCompute(t, input))
+		existing.ControlPlane.Object["spec"] = map[string]any{"version": test.spec, "replicas": int64(1)}
+		existing.ControlPlane.Object["status"] = map[string]any{
+			"initialization": map[string]any{"controlPlaneInitialized": true}, "version": test.status, "externalManagedControlPlane": true, "readyReplicas": int64(0),
+		}
+		input.Cluster.Spec.Topology.Version = test.target
+		existing.Workers[DeploymentGroup("a")].MachineSpec().Version = "v1.36.3"
+		// A managed node group has the patch version that its cloud has chosen.
+		existing.Workers[PoolGroup("a")].Pool.Status.Versions = []clusterv1.StatusVersion{{Version: "v1.37.9-eks-5e0fdde"}}
+		upgrade, err := NextVersions(input.Cluster, input.Class, existing)
+		if got := upgrade.Versions; err != nil || got.ControlPlane != test.controlPlane || got.Workers[DeploymentGroup("a")] != test.workers {
+			t.Errorf("%s: got %+v, %v", test.name, upgrade, err)
+		}
+	}
+}

@@ -95,7 +95,7 @@ func controlPlaneCounters(s state) *clusterv1.ClusterControlPlaneStatus {
 	}
 	for _, version := range s.controlPlane.Versions() {
 		if version.Replicas != nil && *version.Replicas > 0 {
-			shown.Versions = append(shown.Versions, clusterv1.StatusVersion{Version: version.Version, Replicas: *version.Replicas})
+			shown.Versions = machines.AddVersions(shown.Versions, clusterv1.StatusVersion{Version: contract.FullVersion(version.Version), Replicas: *version.Replicas})
 		}
 	}
 	return shown

@@ -141,7 +141,8 @@ func machineUpdates(s state) []plan.Action {
 }
 
 func upToDateCondition(s state, machine *clusterv1.Machine) metav1.Condition {
-	if running := machineVersion(s, machine); s.template.Version != "" && running != s.template.Version {
+	running, stated := machineVersion(s, machine), annotatedVersion(s, s.infraMachines[machine.Spec.InfrastructureRef])
+	if !s.hasVersion(running) || stated != "" && s.template.Version != "" && stated != s.template.Version {
 		return conditions.False(clusterv1.UpToDateCondition, clusterv1.NotUpToDateReason, fmt.Sprintf("version %s, %s required", cmp.Or(running, "unknown"), s.template.Version))
 	}
 	if object := s.infraMachines[machine.Spec.InfrastructureRef]; object != nil {

@@ -107,6 +107,11 @@ func (s state) normalizedVersion(reported string) string {
 	return "v" + parsed.String()
 }
 
+// hasVersion reports whether a kubelet is up to date. Managed node groups choose the patch version, which can be newer.
+func (s state) hasVersion(running string) bool {
+	return s.template.Version == "" || running != "" && !contract.IsOlder(running, s.template.Version)
+}
+
 // readySince returns when a Node became Ready.
 func readySince(node *corev1.Node) (since time.Time, ready bool) {
 	for _, condition := range node.Status.Conditions {

@@ -68,7 +68,7 @@ func countNodes(s state) hostCounts {
 		}
 	}
 	for _, running := range counted.versions {
-		if s.template.Version == "" || running.Version == s.template.Version {
+		if s.hasVersion(running.Version) {
 			counted.UpToDate += running.Replicas
 		} else {
 			counted.outdated += int(running.Replicas)
