@@ -158,7 +158,7 @@ func (r *reconciler) applyAction(ctx context.Context, state *objectState, action
 	if err == nil && r.onApplied != nil {
 		r.onApplied(action)
 	}
-	return err
+	return plan.WithoutSecrets(err, action)
 }
 
 // write sends an action to the API server or the operator that carries it out, and adds it to the

@@ -79,6 +79,8 @@ type Apply struct {
 	MayCreate bool
 	Cluster   types.NamespacedName
 	Reason    string
+	// Secrets are texts in Object that the error of a refused request must not repeat.
+	Secrets []string `json:"-"`
 }
 
 // Patch is a JSON patch (RFC 6902). It needs at least one "test" operation as a precondition.
@@ -93,6 +95,8 @@ type PatchOperation struct {
 	Op    string `json:"op"`
 	Path  string `json:"path"`
 	Value any    `json:"value,omitempty"`
+	// Secret keeps the value out of logs, events and printed plans.
+	Secret bool `json:"-"`
 }
 
 // Delete deletes the object with the UID in Ref, and no other object of the same name.
@@ -210,7 +214,7 @@ func (a Patch) String() string {
 		}
 		value := ""
 		switch {
-		case operation.Value != nil && a.Ref.Kind == "Secret" && a.Ref.Group == "" && !strings.HasPrefix(operation.Path, "/metadata"):
+		case operation.Secret, operation.Value != nil && a.Ref.Kind == "Secret" && a.Ref.Group == "" && !strings.HasPrefix(operation.Path, "/metadata"):
 			value = " " + redacted
 		case operation.Value != nil:
 			raw, err := json.Marshal(operation.Value)
