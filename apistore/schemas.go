@@ -247,6 +247,10 @@ func (s *schemas) recordUpdate(before, after *unstructured.Unstructured, manager
 	if err != nil {
 		return nil, err
 	}
+	// A request can remove entries. Other edits of them are ignored, because decoding them in each update is slow.
+	if stated := managedFields(after); subresource == "" && len(stated) > 0 && len(stated) < len(exists) {
+		exists = stated
+	}
 	changed, err := s.fieldSets.split(after, exists)
 	if err != nil {
 		return nil, err

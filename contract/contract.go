@@ -4,6 +4,7 @@ package contract
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -27,6 +28,8 @@ const (
 // Ref refers to an object of a provider in the same namespace. The labels of the CRD determine the version.
 type Ref struct {
 	APIGroup, Kind, Name string
+	// Version is the preferred API version; may be empty. It has no effect unless the labels list it.
+	Version string `json:",omitempty"`
 }
 
 func (r Ref) String() string { return fmt.Sprintf("%s.%s %s", r.Kind, r.APIGroup, r.Name) }
@@ -77,6 +80,16 @@ func ServedVersion(crdLabels map[string]string) (contractVersion, apiVersion str
 		}
 	}
 	return "", "", false
+}
+
+// ContractOf returns the newest contract version for which the labels of a CRD list an API version; empty if there is none.
+func ContractOf(crdLabels map[string]string, apiVersion string) string {
+	for _, contractVersion := range []string{V1Beta2, V1Beta1} {
+		if apiVersion != "" && slices.Contains(strings.Split(crdLabels[labelPrefix+contractVersion], "_"), apiVersion) {
+			return contractVersion
+		}
+	}
+	return ""
 }
 
 // ProviderOf returns the provider of a CRD, such as infrastructure-aws, and whether slipway provider remove has removed it.

@@ -60,7 +60,8 @@ type kindRole struct {
 
 var crdKind = schema.GroupVersionKind{Group: "apiextensions.k8s.io", Version: "v1", Kind: "CustomResourceDefinition"}
 
-func (k *providerKinds) resolve(ctx context.Context, role string, kind schema.GroupKind) (schema.GroupVersionKind, string, error) {
+func (k *providerKinds) resolve(ctx context.Context, role string, ref contract.Ref) (schema.GroupVersionKind, string, error) {
+	kind := ref.GroupKind()
 	crd := &metav1.PartialObjectMetadata{}
 	crd.SetGroupVersionKind(crdKind)
 	name := contract.CRDName(kind)
@@ -74,6 +75,9 @@ func (k *providerKinds) resolve(ctx context.Context, role string, kind schema.Gr
 	if !ok {
 		return schema.GroupVersionKind{}, "", fmt.Errorf("%w: CRD %s lacks the label cluster.x-k8s.io/%s of a supported contract version", ErrNoProvider, name, contract.V1Beta2)
 	}
+	if preferred := contract.ContractOf(crd.Labels, ref.Version); preferred != "" && k.isServed(kind.WithVersion(ref.Version)) {
+		contractVersion, apiVersion = preferred, ref.Version
+	}
 	if k.mapper != nil {
 		// Kinds that differ in upper and lower case have the same CRD name.
 		if _, err := k.mapper.RESTMapping(kind, apiVersion); meta.IsNoMatchError(err) {
@@ -86,6 +90,15 @@ func (k *providerKinds) resolve(ctx context.Context, role string, kind schema.Gr
 	k.roles[kindRole{role, kind}] = true
 	k.mu.Unlock()
 	return kind.WithVersion(apiVersion), contractVersion, nil
+}
+
+// isServed is needed because providers keep versions in the labels that they have stopped serving.
+func (k *providerKinds) isServed(kind schema.GroupVersionKind) bool {
+	if k.mapper == nil {
+		return true
+	}
+	_, err := k.mapper.RESTMapping(kind.GroupKind(), kind.Version)
+	return !meta.IsNoMatchError(err)
 }
 
 // providerOf returns the provider of a kind by the label of its CRD, and whether it was removed.

@@ -90,7 +90,7 @@ func (r *reader) Contract(ctx context.Context, role string, ref contract.Ref, na
 	if r.reconciler.watchedKinds[ref.GroupKind()] {
 		return nil, noKindError{fmt.Errorf("%w: %s.%s is not a kind of a provider; correct the reference", ErrNoProvider, ref.Kind, ref.APIGroup)}
 	}
-	kind, contractVersion, err := r.resolve(ctx, role, ref.GroupKind())
+	kind, contractVersion, err := r.resolve(ctx, role, ref)
 	if err != nil {
 		return nil, err
 	}
@@ -112,12 +112,12 @@ func (r *reader) Contract(ctx context.Context, role string, ref contract.Ref, na
 
 // resolve finds the version of a provider's kind. The key is registered for the CRD beforehand, so that
 // it also gets the event of a CRD that is created in the meantime.
-func (r *reader) resolve(ctx context.Context, role string, kind schema.GroupKind) (schema.GroupVersionKind, string, error) {
-	waits := r.key != (Key{})
+func (r *reader) resolve(ctx context.Context, role string, ref contract.Ref) (schema.GroupVersionKind, string, error) {
+	kind, waits := ref.GroupKind(), r.key != (Key{})
 	if waits {
 		r.reconciler.waitForCRD(kind, r.key)
 	}
-	found, contractVersion, err := r.reconciler.engine.providerKinds.resolve(ctx, role, kind)
+	found, contractVersion, err := r.reconciler.engine.providerKinds.resolve(ctx, role, ref)
 	if errors.Is(err, ErrNoProvider) {
 		r.providerMissing = true
 	} else if waits {
