@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -59,10 +60,10 @@ type Recipients []age.Recipient
 func ParseRecipients(texts []string) (Recipients, error) {
 	var recipients Recipients
 	for _, text := range texts {
-		if strings.HasPrefix(strings.TrimSpace(text), "AGE-SECRET-KEY-") {
+		if secretKey.MatchString(text) {
 			return nil, errors.New("this is a secret key, which you should keep elsewhere: pass the public key, which starts with age1")
 		}
-		found, err := age.ParseRecipients(strings.NewReader(text))
+		found, err := age.ParseRecipients(strings.NewReader(strings.TrimFunc(text, isInvisible)))
 		if err != nil || len(found) != 1 {
 			return nil, fmt.Errorf("%.80q is not a public key: pass the text in the key file that starts with age1", text)
 		}
@@ -77,23 +78,43 @@ func ParseRecipients(texts []string) (Recipients, error) {
 // Key has one or more secret keys.
 type Key []age.Identity
 
-// ReadKey reads the secret keys from a file of CreateKey or age-keygen.
+// secretKey matches a key also if it is damaged, or in lower case.
+var secretKey = regexp.MustCompile(`(?i)AGE-SECRET-KEY-[-A-Z0-9]+`)
+
+// isInvisible matches white space, byte order marks and whatever else is not in a key.
+func isInvisible(letter rune) bool { return letter <= ' ' || letter > '~' }
+
+// ReadKey reads the secret keys from a file of CreateKey or age-keygen. Keys are restored in emergencies, from password
+// managers, mails and editors, so it accepts any text around them, and UTF-16.
 func ReadKey(from io.Reader) (Key, error) {
-	text, err := io.ReadAll(io.LimitReader(from, maxKeyBytes))
+	raw, err := io.ReadAll(io.LimitReader(from, maxKeyBytes))
 	if err != nil {
 		return nil, fmt.Errorf("read key: %w", err)
 	}
-	identities, err := age.ParseIdentities(strings.NewReader(string(text)))
-	if err == nil {
-		return identities, nil
+	// A key is ASCII, to which UTF-16 adds only zero bytes.
+	text := strings.NewReplacer("\x00", "", "\r", "\n").Replace(string(raw))
+	var key Key
+	for line := range strings.Lines(text) {
+		if strings.HasPrefix(strings.TrimFunc(line, isInvisible), "#") {
+			continue
+		}
+		for _, found := range secretKey.FindAllString(line, -1) {
+			identities, err := age.ParseIdentities(strings.NewReader(strings.ToUpper(found)))
+			if err != nil {
+				// Do not wrap the library's error, which may quote the key.
+				return nil, errors.New("the key is incomplete or has a wrong character: copy the whole line AGE-SECRET-KEY-... again, without a line break in it")
+			}
+			key = append(key, identities...)
+		}
 	}
-	switch content := strings.TrimSpace(string(text)); {
+	switch content := strings.TrimFunc(text, isInvisible); {
+	case len(key) > 0:
+		return key, nil
 	case strings.HasPrefix(content, ageHeader), strings.HasPrefix(content, "-----BEGIN AGE ENCRYPTED FILE-----"):
 		return nil, errors.New("this is a backup or an encrypted key: pass a key file with a line AGE-SECRET-KEY-..., and decrypt it first with age -d if necessary")
 	case strings.HasPrefix(content, "age1"):
 		return nil, errors.New("this is a public key, which cannot decrypt: pass the key file with the line AGE-SECRET-KEY-...")
 	}
-	// Do not wrap the library's error, which may quote the key.
 	return nil, errors.New("this is not a key: pass the file that slipway backup key wrote, with a line AGE-SECRET-KEY-...")
 }
 
