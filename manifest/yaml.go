@@ -14,9 +14,22 @@ import (
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 )
 
-// yaml decodes a document with one YAML value. The syntax tree provides line numbers, duplicate keys and the size of
-// expanded aliases. The value itself comes from Kubernetes' library, as in kubectl, which implements YAML 1.1.
+// yaml decodes a document with one YAML value. The value comes from Kubernetes' library, as in kubectl, which implements
+// YAML 1.1.
 func (r *reader) yaml(d document) ([]value, error) {
+	root, err := r.syntax(d)
+	if err != nil {
+		return nil, err
+	}
+	one := value{document: r.documents, line: d.line + root.Line - 1}
+	if err := utilyaml.Unmarshal([]byte(d.text), &one.content); err != nil {
+		return nil, &Error{Document: one.document, Line: one.line, Problem: "invalid YAML or JSON: " + messageWithoutLine(err)}
+	}
+	return []value{one}, nil
+}
+
+// syntax parses a document. Its tree provides line numbers, duplicate keys and the size of expanded aliases.
+func (r *reader) syntax(d document) (*yaml.Node, error) {
 	r.documents++
 	wrong := func(line int, format string, values ...any) error {
 		return &Error{Document: r.documents, Line: d.line + line - 1, Problem: fmt.Sprintf(format, values...)}
@@ -31,14 +44,8 @@ func (r *reader) yaml(d document) ([]value, error) {
 		return nil, wrong(line, "invalid YAML or JSON: %s%s", messageWithoutLine(err), syntaxHint(d.text, line))
 	}
 	t := syntaxTree{reader: r, lineOffset: d.line - 1, measured: map[*yaml.Node]expandedSize{}, maxSize: 4*len(d.text) + 4<<20}
-	if _, err := t.measure(root, 0); err != nil {
-		return nil, err
-	}
-	one := value{document: r.documents, line: d.line + root.Line - 1}
-	if err := utilyaml.Unmarshal([]byte(d.text), &one.content); err != nil {
-		return nil, wrong(root.Line, "invalid YAML or JSON: %s", messageWithoutLine(err))
-	}
-	return []value{one}, nil
+	_, err = t.measure(root, 0)
+	return root, err
 }
 
 // parseYAML parses a text that must contain only one value.
