@@ -47,6 +47,11 @@ the backup: they keep running without the management cluster.`,
   slipway backup /mnt/backups/before-upgrade.age
   slipway backup schedule /mnt/backups --every 24h --keep 14`,
 		Args: func(command *cobra.Command, arguments []string) error {
+			if len(arguments) > 0 {
+				if err := checkNoSubcommand(command, arguments[0]); err != nil {
+					return err
+				}
+			}
 			if len(arguments) != 1 {
 				return usageErrorf("%s needs one file to write, such as slipway.age, or a subcommand: %s", command.CommandPath(), strings.Join(subcommandNames(command), ", "))
 			}
@@ -148,7 +153,12 @@ manager. Only the public key stays here, to encrypt later backups.
 You can also use a key of age-keygen: pass its public key, age1..., to slipway backup with --recipient.`,
 		Example: `  slipway backup key slipway.key`,
 		Args:    oneFile("for the key, such as slipway.key"),
-		RunE:    func(_ *cobra.Command, arguments []string) error { return t.backupKey(arguments[0], home) },
+		RunE: func(command *cobra.Command, arguments []string) error {
+			if err := checkNoSubcommand(command, arguments[0]); err != nil {
+				return err
+			}
+			return t.backupKey(arguments[0], home)
+		},
 	}
 	addHomeFlag(command, &home)
 	return command
@@ -218,6 +228,11 @@ Without a folder, print the schedule.`,
 			return nil
 		},
 		RunE: func(command *cobra.Command, arguments []string) error {
+			for _, name := range []string{"every", "keep", "recipient"} {
+				if len(arguments) == 0 && command.Flags().Changed(name) {
+					return usageErrorf("--%[1]s has no effect without a folder; to set or change the schedule: slipway backup schedule FOLDER --%[1]s ...", name)
+				}
+			}
 			switch {
 			case flags.off:
 				return t.disableSchedule(flags.home)
@@ -277,7 +292,7 @@ func (t *tool) schedule(ctx context.Context, folder string, flags scheduleFlags)
 		return err
 	}
 	p := newProgress(t.err, t.now)
-	if !running.Ready {
+	if !running.Ready && !running.Suspended {
 		p.println("The first backup follows when the management cluster runs; start it with: slipway up --detach%s", homeFlag(flags.home))
 		return t.showSchedule(flags)
 	}
@@ -289,7 +304,7 @@ func (t *tool) schedule(ctx context.Context, folder string, flags scheduleFlags)
 	}
 	p.done("")
 	if !running.SameBuild() {
-		p.println("Another build of slipway runs the management cluster and may not support schedules; to use this one: slipway down%[1]s, then slipway up --detach%[1]s", homeFlag(flags.home))
+		p.println("Another build of slipway runs the management cluster and may not support schedules; to use this one: %s", restartCommand(running))
 	}
 	return t.showSchedule(flags)
 }

@@ -20,7 +20,9 @@ func (t *tool) downCommand() *cobra.Command {
 manage them again, run slipway up.
 
 Clusters in memory stop too. The next slipway up restores their machines, but not the objects that you
-created in them.`,
+created in them.
+
+A service slipway@USER stays stopped until systemctl start, or until the next boot if it is enabled.`,
 		Example: `  slipway down`,
 		Args:    noArguments,
 		RunE:    func(command *cobra.Command, _ []string) error { return t.down(command.Context(), home) },
@@ -38,6 +40,12 @@ func (t *tool) down(ctx context.Context, home string) error {
 		return err
 	}
 	p.done(downDetail(done))
+	if done.Service != "" {
+		p.println("It was the service %s. To start it again: %s", done.Service, shellCommand("sudo systemctl start %s", done.Service))
+	}
+	if done.Note != "" {
+		p.println("Note: %s", done.Note)
+	}
 	return nil
 }
 
@@ -50,6 +58,9 @@ func downDetail(done standalone.DownResult) string {
 		details = append(details, "it had already ended")
 	case done.Killed:
 		details = append(details, "it did not stop in time and was killed; no data is lost")
+	}
+	if len(done.Continued) > 0 {
+		details = append(details, "continued suspended processes first: "+strings.Join(done.Continued, ", "))
 	}
 	if len(done.Leftovers) > 0 {
 		details = append(details, "stopped remaining processes: "+strings.Join(done.Leftovers, ", "))

@@ -54,6 +54,9 @@ only replaced with --replace, and moved to a folder beside the new data.`,
 }
 
 func (t *tool) restore(ctx context.Context, path string, flags restoreFlags) error {
+	if flags.check && flags.replace {
+		return usageErrorf("--replace has no effect with --check, which writes nothing; omit one of them")
+	}
 	key, err := readKey(flags.key)
 	if err != nil {
 		return err

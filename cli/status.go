@@ -90,7 +90,7 @@ func (t *tool) status(ctx context.Context, home string, output format) error {
 	if from, restored, _ := standalone.ReadRestoreRecord(home); restored {
 		report.Restored = &from
 	}
-	if state.Running && state.Kubeconfig != "" {
+	if state.Running && !state.Suspended && state.Kubeconfig != "" {
 		if err := fillStatus(ctx, &report); err != nil {
 			report.Problem = errorText(err)
 		}
@@ -222,7 +222,7 @@ func writeStatus(out io.Writer, report statusReport, now time.Time) error {
 	if report.Problem != "" {
 		fmt.Fprintf(out, "\nIncomplete: %s\n", report.Problem)
 	}
-	if !report.ManagementCluster.Running {
+	if !report.ManagementCluster.Running || report.ManagementCluster.Suspended {
 		return nil
 	}
 	if engine := report.ContainerEngine; engine.Problem != "" {
@@ -231,7 +231,9 @@ func writeStatus(out io.Writer, report statusReport, now time.Time) error {
 		fmt.Fprintf(out, "\nContainer engine: %s %s at %s\n", engine.Name, engine.Version, engine.Host)
 	}
 	fmt.Fprintln(out)
-	if len(report.Clusters) == 0 {
+	if len(report.Clusters) == 0 && !report.ManagementCluster.Healthy {
+		fmt.Fprintln(out, "No clusters could be read.")
+	} else if len(report.Clusters) == 0 {
 		fmt.Fprintln(out, "No clusters; create one with: slipway create cluster demo")
 	} else {
 		rows := [][]string{{"NAMESPACE", "CLUSTER", "PHASE", "AVAILABLE", "AGE", "MESSAGE"}}
@@ -263,10 +265,15 @@ func writeManagementCluster(out io.Writer, state standalone.State, now time.Time
 	}
 	how := "ready"
 	switch {
+	case state.Suspended:
+		how = "suspended"
 	case !state.Ready:
 		how = "starting"
 	case !state.Healthy:
 		how = "not healthy"
+	}
+	if state.NoControllers {
+		how += ", without controllers"
 	}
 	if !state.Since.IsZero() {
 		how += ", running for " + age(now, state.Since)
@@ -275,8 +282,11 @@ func writeManagementCluster(out io.Writer, state standalone.State, now time.Time
 	if state.Message != "" {
 		fmt.Fprintf(out, "  problem:    %s\n", state.Message)
 	}
+	if state.NoControllers {
+		fmt.Fprintf(out, "  note:       no cluster is reconciled, and statuses may be outdated; to start the controllers: %s\n", restartCommand(standalone.State{Home: state.Home}))
+	}
 	lines := [][2]string{
-		{"URL", state.URL}, {"kubeconfig", state.Kubeconfig}, {"data", state.Home}, {"id", state.ManagementClusterID},
+		{"URL", state.URL}, {"kubeconfig", state.Kubeconfig}, {"data", state.Home}, {"service", state.Service}, {"id", state.ManagementClusterID},
 		{"versions", fmt.Sprintf("Kubernetes %s, etcd %s", orDash(state.KubernetesVersion), orDash(state.EtcdVersion))},
 	}
 	if state.Database != nil {
@@ -293,16 +303,22 @@ func writeManagementCluster(out io.Writer, state standalone.State, now time.Time
 			fmt.Fprintf(out, "  %-11s %s\n", line[0]+":", line[1])
 		}
 	}
-	if len(state.Processes) == 0 {
+	return writeProcesses(out, state.Processes, now)
+}
+
+func writeProcesses(out io.Writer, processes []standalone.Process, now time.Time) error {
+	if len(processes) == 0 {
 		return nil
 	}
 	fmt.Fprintln(out)
 	rows := [][]string{{"PROCESS", "PID", "MEMORY", "RUNNING FOR", "RESTARTS"}}
 	var total int64
-	for _, p := range state.Processes {
+	for _, p := range processes {
 		since := age(now, p.Since)
 		if !p.Running {
 			since = "not running: " + p.LastExit
+		} else if p.Suspended {
+			since += ", suspended"
 		}
 		total += p.ResidentBytes
 		rows = append(rows, []string{p.Name, fmt.Sprint(p.PID), mebibytes(p.ResidentBytes), since, fmt.Sprint(p.Restarts)})

@@ -3,7 +3,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -29,6 +29,14 @@ var defaultKubernetesVersion = nodeimage.PinnedVersions()[0]
 const stopTimeout = 45 * time.Second
 
 const phaseControllers = "controllers"
+
+const (
+	flagKubernetesVersion = "kubernetes-version"
+	flagNoControllers     = "no-controllers"
+	flagMetricsAddress    = "metrics-bind-address"
+	flagProfilerAddress   = "profiler-address"
+	flagRunawayLimit      = "runaway-limit"
+)
 
 // startReporter reports the phases of a start, without details on credentials.
 func startReporter(p *progress) func(phase string, done bool, detail string) {
@@ -69,6 +77,9 @@ type upFlags struct {
 	replacedClaims    []string
 	verbose           bool
 	disable           []string
+	noControllers     bool
+	// given reports whether the user passed a flag.
+	given func(name string) bool
 }
 
 func (t *tool) upCommand() *cobra.Command {
@@ -80,7 +91,9 @@ func (t *tool) upCommand() *cobra.Command {
 $SLIPWAY_HOME (default ~/.slipway); the next start continues with it, even after a crash. Without --detach it
 runs until Ctrl-C.
 
-Without --kubernetes-version, it uses the newest available patch release of the same minor version.`,
+Without --kubernetes-version, it uses the newest available patch release of the same minor version.
+
+The packages can also start it at boot: sudo systemctl enable --now slipway@$USER`,
 		Example: `  # until Ctrl-C
   slipway up
 
@@ -89,13 +102,24 @@ Without --kubernetes-version, it uses the newest available patch release of the 
   export KUBECONFIG=~/.slipway/kubeconfig`,
 		Args: noArguments,
 		RunE: func(command *cobra.Command, _ []string) error {
-			given := command.Flags().Changed("kubernetes-version")
-			return t.up(command.Context(), flags, given)
+			err := t.up(command.Context(), flags)
+			if err != nil && command.Context().Err() != nil && standalone.ServiceName() != "" {
+				// After a failure, systemd would start the service again that slipway down has just stopped.
+				t.reportError(command, err)
+				return nil
+			}
+			return err
 		},
 	}
+	flags.addFlags(command)
+	return command
+}
+
+func (flags *upFlags) addFlags(command *cobra.Command) {
 	f := command.Flags()
+	flags.given = f.Changed
 	f.BoolVar(&flags.detach, "detach", false, "run in the background, and return when it is ready")
-	f.StringVar(&flags.listenAddress, standalone.FlagListenAddress, "", "IP address of the API server (default: the previous one, else 127.0.0.1)")
+	f.StringVar(&flags.listenAddress, standalone.FlagListenAddress, "", "IP address of the API server; 0.0.0.0: all (default: the previous one, else 127.0.0.1)")
 	f.IntVar(&flags.apiServerPort, standalone.FlagAPIServerPort, 0, "port of the API server; 0: the previous one, or a free port")
 	f.IntVar(&flags.etcdPort, standalone.FlagEtcdPort, 0, "port of etcd; 0: the previous one, or a free port")
 	addHomeFlag(command, &flags.home)
@@ -106,35 +130,48 @@ Without --kubernetes-version, it uses the newest available patch release of the 
 	flags.from.addFlags(command)
 	f.StringVar(&flags.binaries, "binaries", "", "directory with the binaries; for the background process")
 	_ = f.MarkHidden("binaries")
-	f.StringVar(&flags.metricsAddress, "metrics-bind-address", "0", "address for metrics, such as 127.0.0.1:8080; 0: disabled")
+	f.StringVar(&flags.metricsAddress, flagMetricsAddress, "0", "address for metrics, such as 127.0.0.1:8080; 0: disabled")
 	addProfilerFlag(command, &flags.profiler)
 	addRunawayLimitFlag(command, &flags.runawayLimit)
 	addDisableFlag(command, &flags.disable, "the previous value")
+	f.BoolVar(&flags.noControllers, flagNoControllers, false, "start only the API, to repair an object that crashes the controllers; not kept for later starts")
 	f.BoolVarP(&flags.verbose, "verbose", "v", false, "print the controllers' log to standard error")
 	addVersionFlag(command, &flags.kubernetesVersion)
-	version := f.Lookup("kubernetes-version")
+	version := f.Lookup(flagKubernetesVersion)
 	version.Usage, version.DefValue = "version of Kubernetes (default: that of the data, else "+defaultKubernetesVersion+")", ""
-	return command
 }
 
-func (t *tool) up(ctx context.Context, flags upFlags, versionGiven bool) error {
+// check normalizes the flags and rejects wrong ones, copies and foreign directories. It runs before the build, which
+// takes minutes.
+func (flags *upFlags) check() (err error) {
 	if err := checkRunawayLimit(flags.runawayLimit); err != nil {
 		return err
 	}
-	version, err := parseKubernetesVersion(flags.kubernetesVersion)
-	if err != nil {
+	for _, name := range []string{flagMetricsAddress, flagProfilerAddress, flagRunawayLimit} {
+		if flags.noControllers && flags.given(name) {
+			return usageErrorf("--%s is for the controllers and has no effect with --%s; omit one of them", name, flagNoControllers)
+		}
+	}
+	if flags.kubernetesVersion, err = parseKubernetesVersion(flags.kubernetesVersion); err != nil {
 		return err
 	}
 	if flags.disable, err = parseDisabled(flags.disable); err != nil {
 		return err
 	}
-	// Check before the build, which takes minutes: reject copies and foreign directories.
+	if err := standalone.CheckAddress(flags.listenAddress, flags.apiServerPort, flags.etcdPort); err != nil {
+		return err
+	}
 	if err := standalone.CheckHome(flags.home, flags.takeOver); err != nil {
 		return err
 	}
-	if err := standalone.CheckAuditPolicy(flags.auditPolicy); err != nil {
+	return standalone.CheckAuditPolicy(flags.auditPolicy)
+}
+
+func (t *tool) up(ctx context.Context, flags upFlags) error {
+	if err := flags.check(); err != nil {
 		return err
 	}
+	version, versionGiven := flags.kubernetesVersion, flags.given(flagKubernetesVersion)
 	other, err := otherOwner(ctx, flags.home)
 	if err != nil {
 		return err
@@ -160,7 +197,7 @@ func (t *tool) up(ctx context.Context, flags upFlags, versionGiven bool) error {
 	flags.kubernetesVersion = version
 	p := newProgress(t.err, t.now)
 	if flags.detach {
-		if runs, err := t.reportIfRunning(ctx, flags, versionGiven, p); runs || err != nil {
+		if runs, err := t.reportIfRunning(ctx, flags, p); runs || err != nil {
 			return err
 		}
 	}
@@ -190,34 +227,6 @@ func (t *tool) up(ctx context.Context, flags upFlags, versionGiven bool) error {
 	return t.upForeground(ctx, flags, p, began)
 }
 
-// reportIfRunning prints how to use the management cluster if it already runs.
-func (t *tool) reportIfRunning(ctx context.Context, flags upFlags, versionGiven bool, p *progress) (bool, error) {
-	state, err := standalone.Status(ctx, flags.home)
-	if err != nil || !state.Running || !state.Ready {
-		return false, err
-	}
-	if len(flags.replacedClaims) > 0 {
-		return true, fmt.Errorf("the management cluster in %s runs; to replace another copy, stop it first with: slipway down%s", state.Home, homeFlag(flags.home))
-	}
-	if versionGiven && state.KubernetesVersion != flags.kubernetesVersion {
-		return true, fmt.Errorf("the management cluster in %s already runs Kubernetes %s; to use %s, stop it first with: slipway down%s",
-			state.Home, state.KubernetesVersion, flags.kubernetesVersion, homeFlag(flags.home))
-	}
-	if same, err := standalone.UsesAuditPolicy(flags.home, flags.auditPolicy); err != nil || !same {
-		return true, cmp.Or(err, fmt.Errorf("the management cluster in %s already runs; to change its audit policy, stop it first with: slipway down%s", state.Home, homeFlag(flags.home)))
-	}
-	if recorded, err := standalone.RecordedDisabled(flags.home); err != nil || flags.disable != nil && !slices.Equal(recorded, flags.disable) {
-		return true, cmp.Or(err, fmt.Errorf("the management cluster in %s already runs with --disable=%s; to change that, stop it first with: slipway down%s",
-			state.Home, Disabled(recorded).flagValue(), homeFlag(flags.home)))
-	}
-	p.println("The management cluster already runs, since %s.", state.Since.Local().Format(time.DateTime))
-	if !state.SameBuild() {
-		p.println("Another build of slipway runs it; to use this one: slipway down%[1]s, then slipway up --detach%[1]s", homeFlag(flags.home))
-	}
-	t.printNextSteps(ctx, flags.home, state.Kubeconfig, state.KubernetesVersion)
-	return true, nil
-}
-
 // upDetached starts the management cluster in a background process.
 func (t *tool) upDetached(ctx context.Context, flags upFlags, p *progress, began time.Time) error {
 	state, err := standalone.Detach(ctx, standalone.Options{Home: flags.home, TakeOver: flags.takeOver, Progress: startReporter(p)}, detachedArguments(flags))
@@ -226,7 +235,10 @@ func (t *tool) upDetached(ctx context.Context, flags upFlags, p *progress, began
 		return err
 	}
 	p.println("The management cluster is ready after %s and runs in the background; stop it with: slipway down%s", formatDuration(t.now().Sub(began)), homeFlag(flags.home))
-	t.printNextSteps(ctx, flags.home, state.Kubeconfig, flags.kubernetesVersion)
+	if flags.verbose {
+		p.println("The controllers' log is in %s.", state.LogPath())
+	}
+	t.printReady(ctx, flags, state.Kubeconfig, flags.kubernetesVersion)
 	return nil
 }
 
@@ -235,14 +247,17 @@ func detachedArguments(flags upFlags) []string {
 	arguments := []string{"up", "--verbose", "--kubernetes-version", flags.kubernetesVersion, "--binaries", flags.binaries,
 		"--" + standalone.FlagListenAddress, flags.listenAddress,
 		"--" + standalone.FlagAPIServerPort, strconv.Itoa(flags.apiServerPort),
-		"--" + standalone.FlagEtcdPort, strconv.Itoa(flags.etcdPort),
-		"--metrics-bind-address", flags.metricsAddress,
-		"--runaway-limit", strconv.FormatFloat(flags.runawayLimit, 'g', -1, 64)}
+		"--" + standalone.FlagEtcdPort, strconv.Itoa(flags.etcdPort)}
+	if flags.noControllers {
+		arguments = append(arguments, "--"+flagNoControllers)
+	} else {
+		arguments = append(arguments, "--"+flagMetricsAddress, flags.metricsAddress, "--"+flagRunawayLimit, strconv.FormatFloat(flags.runawayLimit, 'g', -1, 64))
+	}
 	if flags.home != "" {
 		arguments = append(arguments, "--home", flags.home)
 	}
 	if flags.profiler != "" {
-		arguments = append(arguments, "--profiler-address", flags.profiler)
+		arguments = append(arguments, "--"+flagProfilerAddress, flags.profiler)
 	}
 	if flags.from.source != "" {
 		arguments = append(arguments, "--source", flags.from.source)
@@ -269,7 +284,7 @@ func (t *tool) upForeground(ctx context.Context, flags upFlags, p *progress, beg
 	m, err := standalone.Start(ctx, standalone.Options{
 		Home: flags.home, TakeOver: flags.takeOver, ReplacedClaims: flags.replacedClaims, BinariesDir: flags.binaries, Log: log.WithName("standalone"),
 		ListenAddress: flags.listenAddress, APIServerPort: flags.apiServerPort, EtcdPort: flags.etcdPort, AuditPolicy: flags.auditPolicy,
-		Progress: startReporter(p), Disabled: flags.disable, Webhook: newWebhookHandler,
+		Progress: startReporter(p), Disabled: flags.disable, NoControllers: flags.noControllers, Webhook: newWebhookHandler,
 		ObjectsFor: func(facts standalone.Facts) ([]client.Object, error) {
 			return t.wiring.InstalledObjects(Installation{Disabled: facts.Disabled, Conversion: &webhook.Endpoint{URL: facts.WebhookURL, CABundle: facts.CABundle}})
 		},
@@ -299,6 +314,28 @@ func (t *tool) upForeground(ctx context.Context, flags upFlags, p *progress, beg
 		return err
 	}
 	defer stopPrograms()
+	ready := func() {
+		if err := m.MarkReady(); err != nil {
+			log.Error(err, "record readiness")
+		}
+		if standalone.ServiceName() != "" {
+			p.println("The management cluster is ready after %s.", formatDuration(t.now().Sub(began)))
+			return
+		}
+		p.println("The management cluster is ready after %s and runs until Ctrl-C.", formatDuration(t.now().Sub(began)))
+		t.printReady(ctx, flags, m.KubeconfigPath(), flags.kubernetesVersion)
+	}
+	// The programs of providers run in any case: without their webhooks, the API refuses changes of their objects.
+	if flags.noControllers {
+		ready()
+		<-ctx.Done()
+		return nil
+	}
+	return t.runUpControllers(ctx, flags, m, log, ready)
+}
+
+// runUpControllers runs the controllers until the context ends.
+func (t *tool) runUpControllers(ctx context.Context, flags upFlags, m *standalone.ManagementCluster, log logr.Logger, ready func()) error {
 	if err := m.Report(phaseControllers, false, ""); err != nil {
 		return err
 	}
@@ -311,11 +348,10 @@ func (t *tool) upForeground(ctx context.Context, flags upFlags, p *progress, beg
 		InMemory: !Disabled(m.Disabled()).Has(PartMemory), Disabled: m.Disabled(),
 		MetricsAddress: flags.metricsAddress, HealthAddress: "0", ProfilerAddress: flags.profiler, Log: log,
 		Ready: func() {
-			if err := errors.Join(m.Report(phaseControllers, true, ""), m.MarkReady()); err != nil {
+			if err := m.Report(phaseControllers, true, ""); err != nil {
 				log.Error(err, "record readiness")
 			}
-			p.println("The management cluster is ready after %s and runs until Ctrl-C.", formatDuration(t.now().Sub(began)))
-			t.printNextSteps(ctx, flags.home, m.KubeconfigPath(), flags.kubernetesVersion)
+			ready()
 		},
 	})
 	switch {
@@ -336,6 +372,28 @@ func ignoreCanceledStart(ctx context.Context, err error) error {
 	return err
 }
 
+// printReady prints the next steps for a management cluster with or without controllers.
+func (t *tool) printReady(ctx context.Context, flags upFlags, kubeconfig, version string) {
+	if !flags.noControllers {
+		t.printNextSteps(ctx, flags.home, kubeconfig, version)
+		return
+	}
+	t.printKubeconfigUse(kubeconfig, version)
+	fmt.Fprintf(t.out, "\nNo controllers run. Correct or delete objects with kubectl; afterwards: %s\n", restartCommand(standalone.State{Home: flags.home}))
+}
+
+func (t *tool) printKubeconfigUse(kubeconfig, version string) {
+	fmt.Fprintf(t.out, `
+Kubeconfig: %s
+To use it:  export KUBECONFIG=%s
+`, kubeconfig, shellQuote(kubeconfig))
+	if _, err := exec.LookPath("kubectl"); err != nil {
+		if binaries, built, _ := nodeimage.BuiltBinaries(nodeimage.Options{Version: version}); built {
+			fmt.Fprintf(t.out, "kubectl:    export PATH=%s:$PATH\n", shellQuote(binaries))
+		}
+	}
+}
+
 // printNextSteps prints how to use the management cluster.
 func (t *tool) printNextSteps(ctx context.Context, home, kubeconfig, version string) {
 	next := `create cluster demo --worker-machine-count 2 --wait
@@ -347,15 +405,7 @@ func (t *tool) printNextSteps(ctx context.Context, home, kubeconfig, version str
 	} else if Disabled(disabled).Has(PartDocker) || Disabled(disabled).Has(PartMemory) {
 		next = "provider list    # switched off: --disable=" + Disabled(disabled).flagValue()
 	}
-	fmt.Fprintf(t.out, `
-Kubeconfig: %s
-To use it:  export KUBECONFIG=%s
-`, kubeconfig, shellQuote(kubeconfig))
-	if _, err := exec.LookPath("kubectl"); err != nil {
-		if binaries, built, _ := nodeimage.BuiltBinaries(nodeimage.Options{Version: version}); built {
-			fmt.Fprintf(t.out, "kubectl:    export PATH=%s:$PATH\n", shellQuote(binaries))
-		}
-	}
+	t.printKubeconfigUse(kubeconfig, version)
 	fmt.Fprintf(t.out, `
 Try next:
   slipway %s

@@ -110,7 +110,7 @@ func (m *ManagementCluster) ensureAuditPolicy() error {
 			return err
 		}
 		m.settings.AuditPolicy = ownAuditPolicy
-		return m.home.writeSettings(m.settings)
+		return m.saveSettings()
 	}
 	switch m.options.AuditPolicy {
 	case AuditPolicyNone:
@@ -118,7 +118,7 @@ func (m *ManagementCluster) ensureAuditPolicy() error {
 	case AuditPolicyDefault:
 		m.settings.AuditPolicy = ""
 	}
-	if err := m.home.writeSettings(m.settings); err != nil {
+	if err := m.saveSettings(); err != nil {
 		return err
 	}
 	switch m.settings.AuditPolicy {

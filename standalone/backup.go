@@ -52,12 +52,18 @@ func Backup(ctx context.Context, options BackupOptions) (int64, error) {
 	if err := dir.checkNoForeignFiles(); err != nil {
 		return 0, err
 	}
+	if err := dir.checkNoUnfinishedRestore(); err != nil {
+		return 0, err
+	}
 	if !dir.hasData() {
 		return 0, fmt.Errorf("%s contains no management cluster: choose another directory with --home", string(dir))
 	}
 	ctx, cancel := context.WithTimeout(ctx, backupTimeout)
 	defer cancel()
-	if _, running := findRunningCluster(dir); running {
+	if holder, running := findRunningCluster(dir); running {
+		if err := checkNotSuspended(dir, holder.Identity); err != nil {
+			return 0, err
+		}
 		var record runState
 		if err := readJSON(dir.statePath(), &record); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return 0, err

@@ -214,6 +214,7 @@ func (c *child) stop(ctx context.Context) error {
 		close(c.stopping)
 		if c.process != nil {
 			_ = c.process.Signal(syscall.SIGTERM)
+			_ = c.process.Signal(syscall.SIGCONT) // a suspended process handles no other signal
 		}
 	}
 	c.mu.Unlock()

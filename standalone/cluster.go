@@ -38,8 +38,8 @@ type Options struct {
 	// ListenAddress is the IP address of kube-apiserver. The default is the recorded one, else
 	// 127.0.0.1. etcd always listens on loopback.
 	ListenAddress string
-	// APIServerPort and EtcdPort default to the recorded ports, else to free ones. A start records the
-	// ports that it uses.
+	// APIServerPort and EtcdPort default to the recorded ports, else to free ones. A successful start
+	// records the address and the ports.
 	APIServerPort int
 	EtcdPort      int
 	// TakeOver continues with this copy of a data directory instead of the original or another copy;
@@ -57,9 +57,11 @@ type Options struct {
 	// Webhook returns a handler that the API server can call on loopback. The context ends when the
 	// cluster begins to stop. Optional.
 	Webhook func(ctx context.Context, admin *rest.Config) (http.Handler, error)
-	// Disabled names the parts that the caller leaves out. A start records it; nil means the recorded
-	// value.
+	// Disabled names the parts that the caller leaves out. A successful start records it; nil means
+	// the recorded value.
 	Disabled []string
+	// NoControllers reports in State that the caller runs no controllers. Later starts do not keep it.
+	NoControllers bool
 	// Log receives events after the start, such as the exit of a child process.
 	Log logr.Logger
 	// Progress is called at the start and the end of each phase, never concurrently. Optional.
@@ -78,6 +80,8 @@ type ManagementCluster struct {
 	home     dataDir
 	listen   net.IP
 	settings settings
+	// previous are the settings before this start; nil after it has succeeded. See saveSettings.
+	previous *settings
 	url      string
 	id       types.UID
 	// kubernetesVersion is the version of the binaries; settings has the version that wrote the data.
@@ -114,7 +118,10 @@ func Start(ctx context.Context, options Options) (*ManagementCluster, error) {
 	if m.lock, err = lockForCluster(ctx, m.home, lockTimeout); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(m.home.checkNoUnfinishedRestore(), m.home.removeTemporaryFiles()); err != nil {
+	if err = m.home.checkNoUnfinishedRestore(); err == nil {
+		err = m.home.removeTemporaryFiles()
+	}
+	if err != nil {
 		m.lock.release()
 		return nil, err
 	}
@@ -149,17 +156,8 @@ func prepare(options Options) (*ManagementCluster, error) {
 		}
 		options.ListenAddress = cmp.Or(recorded.ListenAddress, "127.0.0.1")
 	}
-	listen := net.ParseIP(options.ListenAddress)
-	if listen == nil {
-		return nil, fmt.Errorf("--%s: %q is not an IP address: use an address of this machine, such as 127.0.0.1", FlagListenAddress, options.ListenAddress)
-	}
-	for flag, port := range map[string]int{FlagAPIServerPort: options.APIServerPort, FlagEtcdPort: options.EtcdPort} {
-		if port < 0 || port > 65535 {
-			return nil, fmt.Errorf("--%s: %d is not a port: use 1 to 65535, or 0 for a free one", flag, port)
-		}
-	}
-	if options.APIServerPort != 0 && options.APIServerPort == options.EtcdPort {
-		return nil, fmt.Errorf("--%s and --%s are both %d: use different ports", FlagAPIServerPort, FlagEtcdPort, options.EtcdPort)
+	if err := CheckAddress(options.ListenAddress, options.APIServerPort, options.EtcdPort); err != nil {
+		return nil, err
 	}
 	if options.BinariesDir, err = filepath.Abs(options.BinariesDir); err != nil {
 		return nil, fmt.Errorf("find the binaries: %w", err)
@@ -182,7 +180,7 @@ func prepare(options Options) (*ManagementCluster, error) {
 	if err := home.checkFreeSpace(minFreeBytes); err != nil {
 		return nil, err
 	}
-	return &ManagementCluster{options: options, home: home, listen: listen, ownAuditPolicy: auditPolicy}, nil
+	return &ManagementCluster{options: options, home: home, listen: net.ParseIP(options.ListenAddress), ownAuditPolicy: auditPolicy}, nil
 }
 
 func (m *ManagementCluster) start(ctx context.Context) error {
@@ -196,6 +194,7 @@ func (m *ManagementCluster) start(ctx context.Context) error {
 	if m.settings, err = m.home.readSettings(); err != nil {
 		return err
 	}
+	m.previous = new(m.settings)
 	if m.kubernetesVersion, err = checkBinaries(ctx, m.settings, m.options.BinariesDir); err != nil {
 		return err
 	}
@@ -235,6 +234,10 @@ func (m *ManagementCluster) start(ctx context.Context) error {
 			return err
 		}
 	}
+	m.previous = nil
+	if err := m.saveSettings(); err != nil {
+		return err
+	}
 	m.startHousekeeping()
 	return nil
 }
@@ -264,8 +267,10 @@ func (m *ManagementCluster) Report(phase string, done bool, detail string) error
 	return m.report.setPhase(phase, done, detail)
 }
 
-// MarkReady reports that slipway up has started everything. Detach then returns.
-func (m *ManagementCluster) MarkReady() error { return m.report.setReady() }
+// MarkReady reports that slipway up has started everything. Detach and systemctl start then return.
+func (m *ManagementCluster) MarkReady() error {
+	return errors.Join(m.report.setReady(m.options.NoControllers), notifyReady())
+}
 
 // Stop stops kube-controller-manager, kube-apiserver and etcd, in this order. It kills a process that
 // does not end within 10 seconds, which loses no data. The caller stops its controllers before. It can

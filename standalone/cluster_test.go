@@ -3,6 +3,8 @@
 package standalone
 
 import (
+	"net"
+	"reflect"
 	"strings"
 	"testing"
 )
@@ -35,4 +37,30 @@ func TestListenAddressIsKept(t *testing.T) {
 			t.Errorf("recorded %q, given %q: %v, %v; want %s", step.recorded, step.given, m, err, step.want)
 		}
 	}
+}
+
+func TestFailedStartKeepsSettings(t *testing.T) {
+	home := newHome(t)
+	before := settings{ListenAddress: "127.0.0.1", APIServerPort: 1, Disabled: []string{"docker"}}
+	if err := home.writeSettings(before); err != nil {
+		t.Fatal(err)
+	}
+	port, err := choosePort(net.IPv4(127, 0, 0, 2), home)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Read the file during the start too: the process may be killed then.
+	check := func(phase string, _ bool, _ string) {
+		if got, err := home.readSettings(); err != nil || !reflect.DeepEqual(got, before) {
+			t.Errorf("settings at %s: %+v, %v", phase, got, err)
+		}
+	}
+	_, err = Start(t.Context(), Options{
+		Home: string(home), BinariesDir: programs(t, map[string]string{etcdName: "exit 1"}),
+		ListenAddress: "127.0.0.2", APIServerPort: port, Disabled: []string{}, Progress: check,
+	})
+	if err == nil || !strings.Contains(err.Error(), "etcd: exit status 1") {
+		t.Fatalf("start: %v", err)
+	}
+	check("the end", true, "")
 }

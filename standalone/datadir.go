@@ -186,6 +186,9 @@ func temporaryFileTarget(name string) string {
 // removeTemporaryFiles deletes the temporary files of killed processes. The caller holds the lock, so
 // no write is in progress.
 func (d dataDir) removeTemporaryFiles() error {
+	if err := os.RemoveAll(d.path(stagingFolder)); err != nil {
+		return explainWriteError(fmt.Errorf("delete the files of an interrupted restore: %w", err))
+	}
 	for _, dir := range []string{string(d), d.pkiPath()} {
 		entries, err := os.ReadDir(dir)
 		if err != nil {

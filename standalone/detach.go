@@ -164,3 +164,6 @@ func detachedStartError(home dataDir, exit error, record runState, isOwnState bo
 	}
 	return fmt.Errorf("the background process ended before it was ready (%s); last lines of %s:\n%s", status, home.logPath(slipwayLogName), strings.Join(lines, "\n"))
 }
+
+// LogPath returns the log of the background process.
+func (s State) LogPath() string { return dataDir(s.Home).logPath(slipwayLogName) }

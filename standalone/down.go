@@ -22,6 +22,12 @@ type DownResult struct {
 	Killed bool
 	// Leftovers are the names of stopped child processes without a parent.
 	Leftovers []string
+	// Continued are the names of the processes that were suspended.
+	Continued []string
+	// Service is the systemd unit that ran the cluster, if any.
+	Service string
+	// Note describes a state that needs a further step.
+	Note string
 }
 
 // downTimeout is longer than Stop takes. After it, Down kills the process.
@@ -49,9 +55,16 @@ func Down(ctx context.Context, home string) (DownResult, error) {
 	}
 	if running {
 		result.Running, result.PID = true, holder.PID
+		var record runState
+		if readJSON(dir.statePath(), &record) == nil && record.Identity == holder.Identity {
+			result.Service = record.Service
+		}
+		result.Continued = continueSuspended(dir, holder.Identity)
 		if result.Killed, err = terminateProcess(ctx, holder.Identity, downTimeout); err != nil {
 			return result, err
 		}
+	} else if result.Note = dir.restoreMessage(); result.Note != "" {
+		return result, nil // the restore has stopped the remaining processes
 	} else if err := dir.checkNotCopy(false); err != nil {
 		return result, err
 	}
@@ -96,6 +109,11 @@ func terminateProcess(ctx context.Context, id process.Identity, limit time.Durat
 	for id.IsAlive() {
 		if sleep(ctx, 25*time.Millisecond) == nil {
 			continue
+		}
+		// SIGHUP ends a Go program at once too, and systemd restarts a service after SIGKILL.
+		_ = id.Signal(syscall.SIGHUP)
+		for deadline := time.Now().Add(time.Second); id.IsAlive() && time.Now().Before(deadline); {
+			time.Sleep(10 * time.Millisecond)
 		}
 		if err := id.Signal(os.Kill); err != nil && !errors.Is(err, os.ErrProcessDone) {
 			return false, fmt.Errorf("kill process %d: %w", id.PID, err)

@@ -71,7 +71,7 @@ func (m *ManagementCluster) encryptStoredObjects(ctx context.Context) error {
 		m.options.Log.Info("encrypted objects that an older slipway stored without encryption", "objects", encrypted)
 	}
 	m.settings.EncryptedResources = append(m.settings.EncryptedResources, finished...)
-	return m.home.writeSettings(m.settings)
+	return m.saveSettings()
 }
 
 // encryptingKey returns the key that encrypts new objects of a resource, or nil if they are stored

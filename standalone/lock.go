@@ -90,6 +90,9 @@ func lockedError(home dataDir, holder lockHolder, known bool) error {
 	if !known || holder.PID == 0 {
 		return fmt.Errorf("%w in %s (unknown process): stop it with: %s", ErrLocked, string(home), home.command("down"))
 	}
+	if err := checkNotSuspended(home, holder.Identity); err != nil {
+		return fmt.Errorf("%w in %s, but %w", ErrLocked, string(home), err)
+	}
 	return fmt.Errorf("%w in %s (process %d, since %s): stop it with: %s",
 		ErrLocked, string(home), holder.PID, holder.Since.Local().Format(time.DateTime), home.command("down"))
 }
@@ -117,6 +120,16 @@ func (l *lock) writeHolder() error {
 func (l *lock) release() {
 	_ = l.file.Truncate(0)
 	_ = l.file.Close()
+}
+
+// isLocked also detects holders that the lock file does not name, such as a restore.
+func isLocked(home dataDir) bool {
+	file, err := os.Open(home.lockPath())
+	if err != nil {
+		return false
+	}
+	defer func() { _ = file.Close() }()
+	return errors.Is(syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB), syscall.EWOULDBLOCK)
 }
 
 // readLockHolder returns false if the lock file names no process.

@@ -290,7 +290,7 @@ func ensureServiceAccountKey(home dataDir) (bool, error) {
 func apiServerHosts(listen net.IP) []string {
 	hosts := []string{"127.0.0.1", "::1", "localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc",
 		"kubernetes.default.svc.cluster.local", apiServerServiceIP}
-	if !listen.IsLoopback() && !listen.IsUnspecified() {
+	if !listen.IsUnspecified() {
 		hosts = append(hosts, listen.String())
 	}
 	if listen.IsUnspecified() {

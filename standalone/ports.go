@@ -3,10 +3,12 @@
 package standalone
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/fnv"
 	"net"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -27,6 +29,48 @@ const (
 	minPort = 20000
 	maxPort = 29999
 )
+
+// CheckAddress returns an error if the API server and etcd cannot use an address and ports. It skips empty values.
+func CheckAddress(address string, apiServerPort, etcdPort int) error {
+	for flag, port := range map[string]int{FlagAPIServerPort: apiServerPort, FlagEtcdPort: etcdPort} {
+		if port < 0 || port > 65535 {
+			return fmt.Errorf("--%s: %d is not a port: use 1 to 65535, or 0 for a free one", flag, port)
+		}
+	}
+	if apiServerPort != 0 && apiServerPort == etcdPort {
+		return fmt.Errorf("--%s and --%s are both %d: use different ports", FlagAPIServerPort, FlagEtcdPort, etcdPort)
+	}
+	if address == "" {
+		return nil
+	}
+	const advice = "use an address of this machine, such as 127.0.0.1, or 0.0.0.0 for all"
+	listen := net.ParseIP(address)
+	if listen == nil {
+		return fmt.Errorf("--%s: %q is not an IP address: %s", FlagListenAddress, address, advice)
+	}
+	if listen.IsMulticast() || isBroadcast(listen) {
+		// Linux allows a listener there, which then gets no connections.
+		return fmt.Errorf("--%s: %s is a multicast or broadcast address: %s", FlagListenAddress, listen, advice)
+	}
+	if err := tryListen(listen, 0); err != nil {
+		return fmt.Errorf("this machine does not have the address %s (%w): choose another one with --%s", listen, errors.Unwrap(err), FlagListenAddress)
+	}
+	return nil
+}
+
+// isBroadcast reports whether an address is the last one of all IPv4 networks, or of a network of this machine.
+func isBroadcast(address net.IP) bool {
+	own, _ := net.InterfaceAddrs()
+	return address.Equal(net.IPv4bcast) || slices.ContainsFunc(own, func(a net.Addr) bool {
+		network, ok := a.(*net.IPNet)
+		if !ok || address.To4() == nil || !network.Contains(address) {
+			return false
+		}
+		ones, bits := network.Mask.Size()
+		hosts := uint32(1<<(bits-ones) - 1)
+		return bits-ones > 1 && binary.BigEndian.Uint32(address.To4())&hosts == hosts
+	})
+}
 
 // choosePort returns a free port. The search starts at a port that depends on the data directory, so
 // that clusters that start at the same time choose different ports.
@@ -74,8 +118,6 @@ func checkPort(address net.IP, port int, flag string, timeout time.Duration) err
 				by = holder
 			}
 			return fmt.Errorf("port %d of %s is in use by %s: stop it, or choose another port with --%s", port, address, by, flag)
-		case errors.Is(err, syscall.EADDRNOTAVAIL):
-			return fmt.Errorf("this machine does not have the address %s: choose another one with --%s", address, FlagListenAddress)
 		case errors.Is(err, syscall.EACCES):
 			return fmt.Errorf("listening on port %d of %s is not allowed: choose a port above 1023 with --%s", port, address, flag)
 		default:

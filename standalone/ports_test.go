@@ -34,7 +34,7 @@ func TestPorts(t *testing.T) {
 			t.Errorf("%q is missing in: %v", part, err)
 		}
 	}
-	if err := checkPort(net.ParseIP("192.0.2.1"), first, FlagEtcdPort, 0); err == nil || !strings.Contains(err.Error(), "--listen-address") {
+	if err := CheckAddress("192.0.2.1", 0, 0); err == nil || !strings.Contains(err.Error(), "--listen-address") {
 		t.Errorf("foreign address: %v", err)
 	}
 }

@@ -148,7 +148,25 @@ func (d dataDir) checkNoUnfinishedRestore() error {
 	if progress.PreviousData != "" && exists(d.path(progress.PreviousData)) {
 		previous = fmt.Sprintf(" (the previous data is in %s)", d.path(progress.PreviousData))
 	}
-	return fmt.Errorf("a restore to %s was interrupted%s: repeat it with: %s", string(d), previous, d.command("restore FILE"))
+	return fmt.Errorf("a restore to %s was interrupted%s: repeat it with: %s", string(d), previous, d.command(repeatRestore))
+}
+
+const repeatRestore = "restore FILE --key KEY-FILE --replace"
+
+// restoreMessage describes a restore that runs or was interrupted, with the next step; empty if there is none.
+func (d dataDir) restoreMessage() string {
+	unfinished := d.checkNoUnfinishedRestore()
+	switch {
+	case unfinished == nil && !exists(d.path(stagingFolder)):
+		return ""
+	case isLocked(d):
+		return fmt.Sprintf("a restore to %s is in progress; when it has ended, start with: %s", string(d), d.command("up"))
+	case unfinished != nil:
+		return unfinished.Error()
+	case d.hasData():
+		return fmt.Sprintf("a restore to %s was interrupted before it changed the data: repeat it with `%s`, or start with the present data: %s", string(d), d.command(repeatRestore), d.command("up"))
+	}
+	return fmt.Sprintf("a restore to %s was interrupted: repeat it with: %s", string(d), d.command(repeatRestore))
 }
 
 // syncTree makes all files and folders below a path durable.

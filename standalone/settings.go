@@ -66,3 +66,13 @@ func (d dataDir) readSettings() (settings, error) {
 func (d dataDir) writeSettings(s settings) error {
 	return explainWriteError(files.ReplaceJSON(d.settingsPath(), s))
 }
+
+// saveSettings records the settings. Until the start has succeeded, the file keeps the previous address, ports and
+// disabled parts: a start without flags must not repeat a failure, also if the process is killed.
+func (m *ManagementCluster) saveSettings() error {
+	s := m.settings
+	if p := m.previous; p != nil {
+		s.ListenAddress, s.APIServerPort, s.EtcdPort, s.Disabled = p.ListenAddress, p.APIServerPort, p.EtcdPort, p.Disabled
+	}
+	return m.home.writeSettings(s)
+}

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-project/slipway/standalone/install"
 )
 
-// choosePorts records all ports before any process uses them.
+// choosePorts checks all ports before any process uses them.
 func (m *ManagementCluster) choosePorts() error {
 	loopback := net.IPv4(127, 0, 0, 1)
 	s := m.settings
@@ -61,7 +61,7 @@ func (m *ManagementCluster) choosePorts() error {
 	}
 	m.settings = s
 	m.url = apiServerURL(m.listen, s.APIServerPort)
-	return m.home.writeSettings(s)
+	return m.saveSettings()
 }
 
 func (m *ManagementCluster) ensureCredentials(context.Context) (string, error) {
@@ -106,7 +106,7 @@ func (m *ManagementCluster) startEtcd(ctx context.Context) (string, error) {
 	if m.etcd, err = newEtcdClient(m.home, m.settings.EtcdPort); err != nil {
 		return "", err
 	}
-	if err := m.etcdChild.awaitReady(ctx, etcdReadyTimeout, m.etcd.checkReady); err != nil {
+	if err := m.etcdChild.awaitReady(ctx, startLimit(etcdReadyTimeout), m.etcd.checkReady); err != nil {
 		return "", err
 	}
 	// Maintain etcd now, because there are no writes yet.
@@ -129,14 +129,14 @@ func (m *ManagementCluster) startEtcd(ctx context.Context) (string, error) {
 		m.options.Log.Error(err, "encrypt the objects that an older slipway stored; the next start continues")
 	}
 	m.settings.EtcdVersion = status.Version
-	return "v" + status.Version, m.home.writeSettings(m.settings)
+	return "v" + status.Version, m.saveSettings()
 }
 
 func (m *ManagementCluster) startAPIServer(ctx context.Context) (string, error) {
 	// Record the new version only now, when it may write data. After an earlier failure, the old
 	// version can still be started.
 	m.settings.KubernetesVersion = m.kubernetesVersion
-	err := m.home.writeSettings(m.settings)
+	err := m.saveSettings()
 	if err != nil {
 		return "", err
 	}
@@ -147,7 +147,7 @@ func (m *ManagementCluster) startAPIServer(ctx context.Context) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	if err := m.apiServerChild.awaitReady(ctx, apiServerReadyTimeout, probe.check); err != nil {
+	if err := m.apiServerChild.awaitReady(ctx, startLimit(apiServerReadyTimeout), probe.check); err != nil {
 		return "", err
 	}
 	c, err := client.New(m.AdminConfig(), client.Options{})
@@ -155,7 +155,7 @@ func (m *ManagementCluster) startAPIServer(ctx context.Context) (string, error) 
 		return "", fmt.Errorf("create client: %w", err)
 	}
 	// The API server creates kube-system shortly after it is ready.
-	err = m.apiServerChild.awaitReady(ctx, time.Minute, func(ctx context.Context) error {
+	err = m.apiServerChild.awaitReady(ctx, startLimit(time.Minute), func(ctx context.Context) error {
 		var system corev1.Namespace
 		if err := c.Get(ctx, client.ObjectKey{Name: "kube-system"}, &system); err != nil {
 			return fmt.Errorf("read namespace kube-system: %w", err)
@@ -167,7 +167,7 @@ func (m *ManagementCluster) startAPIServer(ctx context.Context) (string, error) 
 		return "", err
 	}
 	m.settings.ManagementClusterID = string(m.id)
-	if err := m.home.writeSettings(m.settings); err != nil {
+	if err := m.saveSettings(); err != nil {
 		return "", err
 	}
 	m.report.setCluster(string(m.id), m.url, m.settings)

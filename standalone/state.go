@@ -22,16 +22,18 @@ type Phase struct {
 // runState is the content of state.json, for other processes.
 type runState struct {
 	process.Identity
-	Since     time.Time       `json:"since"`
-	Detached  bool            `json:"detached"`
-	Ready     bool            `json:"ready"`
-	Error     string          `json:"error,omitempty"`
-	ID        string          `json:"managementClusterID,omitempty"`
-	URL       string          `json:"url,omitempty"`
-	Settings  settings        `json:"settings"`
-	Phases    []Phase         `json:"phases"`
-	Processes []processRecord `json:"processes"`
-	AuditLog  *AuditLogState  `json:"auditLog,omitempty"`
+	Since         time.Time       `json:"since"`
+	Detached      bool            `json:"detached"`
+	Ready         bool            `json:"ready"`
+	Error         string          `json:"error,omitempty"`
+	ID            string          `json:"managementClusterID,omitempty"`
+	URL           string          `json:"url,omitempty"`
+	Settings      settings        `json:"settings"`
+	Phases        []Phase         `json:"phases"`
+	Processes     []processRecord `json:"processes"`
+	AuditLog      *AuditLogState  `json:"auditLog,omitempty"`
+	Service       string          `json:"service,omitempty"`
+	NoControllers bool            `json:"noControllers,omitempty"`
 }
 
 // stateReporter writes state.json and reports the progress. The caller holds the lock.
@@ -54,7 +56,7 @@ func newStateReporter(home dataDir, progress func(string, bool, string)) (*state
 	}
 	r := &stateReporter{home: home, progress: progress, record: runState{
 		Identity: self, Since: time.Now().UTC().Truncate(time.Second), Detached: os.Getenv(detachedVariable) != "",
-		Phases: []Phase{}, Processes: []processRecord{},
+		Service: ServiceName(), Phases: []Phase{}, Processes: []processRecord{},
 	}}
 	if err := r.update(func(*runState) {}); err != nil {
 		r.close()
@@ -108,8 +110,8 @@ func (r *stateReporter) setPhase(name string, done bool, detail string) error {
 	return err
 }
 
-func (r *stateReporter) setReady() error {
-	return r.update(func(record *runState) { record.Ready = true })
+func (r *stateReporter) setReady(noControllers bool) error {
+	return r.update(func(record *runState) { record.Ready, record.NoControllers = true, noControllers })
 }
 
 // The following methods ignore errors, because a full disk must not stop a running cluster. The write

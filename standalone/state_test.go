@@ -22,7 +22,7 @@ func TestStateWriteIsRetried(t *testing.T) {
 	if err := os.MkdirAll(home.path("state.json", "in the way"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.setReady(); err == nil {
+	if err := r.setReady(false); err == nil {
 		t.Fatal("state replaced a directory")
 	}
 	if err := os.RemoveAll(home.statePath()); err != nil {

@@ -3,6 +3,7 @@
 package standalone
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,8 @@ type State struct {
 	Running bool `json:"running"`
 	Ready   bool `json:"ready"`
 	Healthy bool `json:"healthy"`
+	// Suspended is true if a signal has stopped one of the processes. The cluster is then not ready.
+	Suspended bool `json:"suspended,omitempty"`
 	// Message describes the problem, or explains why nothing runs; empty if the cluster is healthy.
 	Message string `json:"message,omitempty"`
 	// CopyOf is the path of the data directory that may run instead of this copy.
@@ -39,6 +42,15 @@ type State struct {
 	Disabled []string `json:"disabled,omitempty"`
 	// AuditLog is nil if the audit log is off.
 	AuditLog *AuditLogState `json:"auditLog,omitempty"`
+	// NoControllers is Options.NoControllers.
+	NoControllers bool `json:"noControllers,omitempty"`
+	// Service is the systemd unit that runs the cluster, if any.
+	Service       string `json:"service,omitempty"`
+	ListenAddress string `json:"listenAddress,omitempty"`
+	APIServerPort int    `json:"apiServerPort,omitempty"`
+	EtcdPort      int    `json:"etcdPort,omitempty"`
+	// Arguments are the command line of the process.
+	Arguments []string `json:"-"`
 }
 
 type AuditLogState struct {
@@ -52,8 +64,9 @@ type Process struct {
 	PID   int       `json:"pid,omitempty"`
 	Since time.Time `json:"since,omitzero"`
 	// Running is false between an unexpected exit and the restart.
-	Running  bool `json:"running"`
-	Restarts int  `json:"restarts"`
+	Running   bool `json:"running"`
+	Suspended bool `json:"suspended,omitempty"`
+	Restarts  int  `json:"restarts"`
 	// LastExit describes the last unexpected exit, if any.
 	LastExit string `json:"lastEnd,omitempty"`
 	// ResidentBytes is the memory in RAM; 0 if it is unknown.
@@ -87,52 +100,81 @@ func Status(ctx context.Context, home string) (State, error) {
 	if !running {
 		state.Message = notRunningMessage(dir, holder, record)
 		var copyErr *CopyError
-		if errors.As(dir.checkNotCopy(false), &copyErr) {
+		if message := dir.restoreMessage(); message != "" {
+			state.Message = "not running: " + message
+		} else if errors.As(dir.checkNotCopy(false), &copyErr) {
 			state.Message, state.CopyOf = "not running: "+copyErr.Error(), copyErr.Other
 		} else if err := dir.checkNotDeletedWhileRunning(); err != nil {
 			state.Message = err.Error()
 		}
 		return state, nil
 	}
-	state.Running, state.PID, state.Since = true, holder.PID, holder.Since
-	if record.Identity != holder.Identity { // it has just started and not yet written its state
+	state.Running, state.PID, state.Since, state.Arguments = true, holder.PID, holder.Since, process.CommandLine(holder.PID)
+	if record.Identity == holder.Identity { // else it has just started and not yet written its state
+		state.addRecord(dir, holder, record)
+	}
+	if err := checkNotSuspended(dir, holder.Identity); err != nil {
+		state.Ready, state.Suspended, state.Message = false, true, err.Error()
+		return state, nil
+	}
+	if state.URL == "" {
 		state.Message = "starting"
 		return state, nil
 	}
-	state.Ready, state.Detached, state.Phases = record.Ready, record.Detached, record.Phases
-	state.URL, state.AuditLog, state.Disabled = record.URL, record.AuditLog, record.Settings.Disabled
-	if record.ID != "" {
-		state.ManagementClusterID = record.ID
+	err = state.checkHealth(ctx, dir)
+	return state, err
+}
+
+// AwaitStart is Status, but waits for the end of a start that is in progress. It calls waiting before each pause.
+func AwaitStart(ctx context.Context, home string, waiting func()) (State, error) {
+	for {
+		state, err := Status(ctx, home)
+		if err != nil || !state.Running || state.Ready || state.Suspended {
+			return state, err
+		}
+		waiting()
+		if err := sleep(ctx, 250*time.Millisecond); err != nil {
+			return state, err
+		}
 	}
-	state.KubernetesVersion, state.EtcdVersion = record.Settings.KubernetesVersion, record.Settings.EtcdVersion
-	state.Processes = describeProcesses(holder, record.Processes)
-	if record.URL == "" {
-		state.Message = "starting"
-		return state, nil
+}
+
+// addRecord adds the facts that the running process has written.
+func (s *State) addRecord(dir dataDir, holder lockHolder, record runState) {
+	s.Ready, s.Detached, s.Service, s.NoControllers, s.Phases = record.Ready, record.Detached, record.Service, record.NoControllers, record.Phases
+	s.URL, s.AuditLog, s.Disabled = record.URL, record.AuditLog, record.Settings.Disabled
+	s.ListenAddress, s.APIServerPort, s.EtcdPort = record.Settings.ListenAddress, record.Settings.APIServerPort, record.Settings.EtcdPort
+	s.ManagementClusterID = cmp.Or(record.ID, s.ManagementClusterID)
+	s.KubernetesVersion, s.EtcdVersion = record.Settings.KubernetesVersion, record.Settings.EtcdVersion
+	s.Processes = describeProcesses(holder, record.Processes)
+	if s.URL != "" {
+		s.Kubeconfig = dir.kubeconfigPath()
 	}
-	state.Kubeconfig = dir.kubeconfigPath()
-	probe, err := newReadinessProbe(dir, record.URL)
+}
+
+// checkHealth sends requests to the API server and to etcd.
+func (s *State) checkHealth(ctx context.Context, dir dataDir) error {
+	probe, err := newReadinessProbe(dir, s.URL)
 	if err != nil {
-		return state, err
+		return err
 	}
 	probeCtx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	if err := probe.check(probeCtx); err != nil {
-		state.Message = fmt.Sprintf("kube-apiserver is not ready: %v; see %s", err, dir.logPath(apiServerName))
+		s.Message = fmt.Sprintf("kube-apiserver is not ready: %v; see %s", err, dir.logPath(apiServerName))
 	}
-	state.Database, err = readDatabase(ctx, dir, record.Settings.EtcdPort)
-	if err != nil {
-		state.Message = fmt.Sprintf("etcd is not ready: %v; see %s", err, dir.logPath(etcdName))
+	if s.Database, err = readDatabase(ctx, dir, s.EtcdPort); err != nil {
+		s.Message = fmt.Sprintf("etcd is not ready: %v; see %s", err, dir.logPath(etcdName))
 	}
-	if reason := unhealthyMessage(dir, state.Processes); reason != "" {
-		state.Message = reason
-	}
-	state.Healthy = state.Message == ""
-	return state, nil
+	s.Message = cmp.Or(unhealthyMessage(dir, s.Processes), s.Message)
+	s.Healthy = s.Message == ""
+	return nil
 }
 
 func notRunningMessage(dir dataDir, holder lockHolder, record runState) string {
 	switch {
+	case record.Service != "" && record.Error == "":
+		return fmt.Sprintf("not running: the service %[1]s ended without a clean stop; no data is lost; see whether systemd starts it again with: systemctl status %[1]s", record.Service)
 	case record.Error != "":
 		return "not running: the last start failed: " + record.Error
 	case holder.PID != 0 && record.PID != 0:
@@ -159,11 +201,11 @@ func unhealthyMessage(dir dataDir, processes []Process) string {
 }
 
 func describeProcesses(holder lockHolder, records []processRecord) []Process {
-	own := Process{Name: "slipway", PID: holder.PID, Since: holder.Since, Running: true}
+	own := Process{Name: "slipway", PID: holder.PID, Since: holder.Since, Running: true, Suspended: holder.IsSuspended()}
 	own.ResidentBytes, _ = process.ResidentBytes(holder.PID)
 	processes := []Process{own}
 	for _, record := range records {
-		p := Process{Name: record.Name, PID: record.PID, Since: record.Since, Restarts: record.Restarts, LastExit: record.LastExit, Running: record.IsAlive()}
+		p := Process{Name: record.Name, PID: record.PID, Since: record.Since, Restarts: record.Restarts, LastExit: record.LastExit, Running: record.IsAlive(), Suspended: record.IsSuspended()}
 		if p.Running {
 			p.ResidentBytes, _ = process.ResidentBytes(record.PID)
 		}

@@ -3,6 +3,7 @@
 package standalone
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -32,4 +33,32 @@ func TestStatusHasIDOfStoppedCluster(t *testing.T) {
 	if state, err := Status(t.Context(), string(home)); err != nil || state.Running || state.ManagementClusterID != "an-id" {
 		t.Errorf("status: %+v %v", state, err)
 	}
+}
+
+func TestStatusAfterInterruptedRestore(t *testing.T) {
+	home := newHome(t)
+	expect := func(parts ...string) {
+		t.Helper()
+		state, err := Status(t.Context(), string(home))
+		stopped, downErr := Down(t.Context(), string(home))
+		for _, part := range parts {
+			if err != nil || downErr != nil || !strings.Contains(state.Message, part) || !strings.Contains(stopped.Note, part) {
+				t.Errorf("%q is missing: status: %q, %v; down: %q, %v", part, state.Message, err, stopped.Note, downErr)
+			}
+		}
+	}
+	if err := errors.Join(os.Mkdir(home.path(stagingFolder), 0o700), os.Mkdir(home.path("etcd", "member"), 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	expect("interrupted before it changed the data", "slipway restore FILE --key KEY-FILE --replace", "slipway up")
+	if err := home.movePreviousData(unfinishedRestore{PreviousData: previousDataPrefix + "1"}); err != nil {
+		t.Fatal(err)
+	}
+	expect("was interrupted (the previous data is in", "slipway restore FILE --key KEY-FILE --replace")
+	lock, err := acquireLock(t.Context(), home, lockTimeout)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lock.release()
+	expect("is in progress")
 }

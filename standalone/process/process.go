@@ -43,6 +43,12 @@ func (i Identity) IsAlive() bool {
 	return err == nil && now == i
 }
 
+// IsSuspended reports whether a signal such as SIGSTOP, or a debugger, has stopped the process.
+func (i Identity) IsSuspended() bool {
+	stat, err := readStat(i.PID)
+	return err == nil && (stat.state == 'T' || stat.state == 't') && i.IsAlive()
+}
+
 // Signal returns os.ErrProcessDone if the process has ended. It never signals another process that got the same PID,
 // because it opens the process before it compares the identity.
 func (i Identity) Signal(signal os.Signal) error {
