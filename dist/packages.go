@@ -29,8 +29,24 @@ const (
 	homepage      = "https://github.com/slipway-project/slipway"
 )
 
-//go:embed postinst
-var postInstall string
+var (
+	//go:embed postinst
+	postInstall string
+	//go:embed prerm
+	preRemove string
+	//go:embed postrm
+	postRemove string
+	//go:embed slipway@.service
+	serviceTemplate string
+)
+
+// servicePath is the unit's place below /usr and /usr/local; systemd reads both.
+const servicePath = "lib/systemd/system/slipway@.service"
+
+// serviceUnit returns the systemd unit for a package that is installed below prefix.
+func serviceUnit(prefix string) file {
+	return file{content: []byte(strings.ReplaceAll(serviceTemplate, "PREFIX", prefix))}
+}
 
 // writePackages writes the packages of an architecture and their bills of materials.
 func (b build) writePackages(ctx context.Context, folder string) error {
@@ -43,7 +59,8 @@ func (b build) writePackages(ctx context.Context, folder string) error {
 		return err
 	}
 	deb := debianPackage{
-		fields: b.controlFields(), description: description, date: b.date, scripts: map[string]string{"postinst": postInstall},
+		fields: b.controlFields(), description: description, date: b.date,
+		scripts: map[string]string{"postinst": postInstall, "prerm": preRemove, "postrm": postRemove},
 	}
 	if deb.files, err = b.debianFiles(program, common); err != nil {
 		return err
@@ -53,7 +70,7 @@ func (b build) writePackages(ctx context.Context, folder string) error {
 	}
 	// The archive has the layout of /usr/local.
 	top := "slipway-" + b.packages + "-linux-" + b.arch
-	files := tree{}
+	files := tree{servicePath: serviceUnit("/usr/local")}
 	maps.Copy(files, program)
 	maps.Copy(files, common)
 	return b.writePackage(folder, top+".tar.gz", top+"/", func(to *os.File) error { return files.writeTar(to, top+"/", b.date) })
@@ -138,6 +155,7 @@ func (b build) debianFiles(program, documents tree) (tree, error) {
 	files := tree{
 		"usr/share/doc/slipway/copyright":     {content: fmt.Appendf(nil, copyright, b.date.Year())},
 		"usr/share/lintian/overrides/slipway": {content: []byte(lintianOverrides)},
+		"usr/" + servicePath:                  serviceUnit("/usr"),
 		// A file with a higher number overrides the limit.
 		"usr/lib/sysctl.d/10-slipway.conf": {content: []byte(inotifyLimit)},
 	}

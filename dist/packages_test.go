@@ -65,6 +65,12 @@ func TestPackages(t *testing.T) {
 			t.Errorf("the archive has no %s", name)
 		}
 	}
+	if unit := files[top+"/lib/systemd/system/slipway@.service"]; !strings.Contains(unit, "\nExecStart=/usr/local/bin/slipway up ") {
+		t.Errorf("the unit in the archive:\n%s", unit)
+	}
+	if deb, err := b.debianFiles(nil, nil); err != nil || !strings.Contains(string(deb["usr/lib/systemd/system/slipway@.service"].content), "\nExecStart=/usr/bin/slipway up ") {
+		t.Errorf("the .deb has no unit for /usr/bin/slipway: %v", err)
+	}
 	licenses := files[top+"/share/doc/slipway/third-party-licenses.txt"]
 	for _, expected := range []string{"\nGo standard library\n", "\ngithub.com/spf13/cobra v", "Redistribution and use in source and binary forms"} {
 		if !strings.Contains(licenses, expected) {
