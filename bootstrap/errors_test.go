@@ -63,7 +63,7 @@ func TestRenderErrors(t *testing.T) {
 		"template blow-up":     {file(`path: /x, content: '{{ $x := "xxxxxxxxxxxxxxxx" }}` + strings.Repeat(`{{ $x = printf "%s%s" $x $x }}`, 60) + `', contentFormat: Template`), "spec.files[0].content: its template cannot", "grows beyond"},
 		"template too long":    {file(`path: /x, content: '{{ $x := "xxxxxxxxxxxxxxxx" }}` + strings.Repeat(`{{ $x }}`, 4097) + `', contentFormat: Template`), "spec.files[0].content: its template cannot", "writes more than"},
 		"template of 64 KiB":   {file(`path: /x, content: '` + strings.Repeat("x", 64<<10+1) + `', contentFormat: Template`), "spec.files[0].content: its template has 65537 bytes", "make it shorter"},
-		"template width":       {file(`path: /x, content: '{{ printf "%999999[1]d" 1 }}', contentFormat: Template`), "spec.files[0].content: its template cannot", "printf accepts only"},
+		"template width":       {file(`path: /x, content: '{{ printf "%999999[1]d" 1 }}', contentFormat: Template`), "spec.files[0].content: its template cannot", "grows beyond"},
 		"template in secret":   {secret(`{{ .hush }}`), "spec.files[0].contentFrom.secret: its template cannot be rendered (line 1)", ""},
 		"secret syntax":        {secret(`\n{{ hush }}`), "spec.files[0].contentFrom.secret: it is not a Go template (line 2)", ""},
 		"secret loop":          {secret(`{{ range 9 }}hush{{ end }}`), "spec.files[0].contentFrom.secret: its template uses range in line 1", ""},

@@ -159,7 +159,7 @@ func (m *managementCluster) computeObjects(ctx context.Context, class *clusterv1
 	if err != nil {
 		return topology.Objects{}, err
 	}
-	return topology.Compute(topology.Input{Cluster: cluster, Class: class, Templates: templates, Versions: upgrade.Versions})
+	return topology.Compute(topology.Input{Cluster: cluster, Class: class, Templates: templates, Versions: upgrade.Versions, Cancel: ctx.Done()})
 }
 
 // buildClassImages builds the missing images of the machines.

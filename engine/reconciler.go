@@ -109,6 +109,9 @@ func decide[Snapshot, Status any](ctx context.Context, r *reconciler, c Controll
 		return nil, nil
 	}
 	decided := c.Plan(snapshot)
+	if err := ctx.Err(); err != nil {
+		return nil, err // a long plan may have ended early
+	}
 	violations := plan.Validate(decided)
 	if c.Invariants != nil {
 		violations = append(violations, c.Invariants(snapshot, decided)...)

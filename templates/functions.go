@@ -4,84 +4,103 @@ package templates
 
 import (
 	"fmt"
-	"regexp"
-	"strconv"
-	"strings"
+	"reflect"
 	"text/template"
 )
 
-// functions replaces the string functions of the template language with versions that check the size of a
-// string before they build it.
-func (t *Template) functions(others map[string]func(a, b string) string) template.FuncMap {
-	all := template.FuncMap{
-		stepsFunction: t.addSteps,
-		"print":       t.limited(fmt.Sprint),
-		"println":     t.limited(fmt.Sprintln),
-		"html":        t.limited(template.HTMLEscaper),
-		"js":          t.limited(template.JSEscaper),
-		"urlquery":    t.limited(template.URLQueryEscaper),
-		"printf": func(format string, arguments ...any) (string, error) {
-			widths, err := formatWidths(format)
-			if err != nil {
-				return "", err
+// function is a function for templates. The parser refuses all others, except the constantFunctions.
+type function struct {
+	call any
+	cost rule
+	// problem describes its errors, whose own texts can contain the arguments; may be empty.
+	problem string
+}
+
+// constantFunctions belong to the language and take constant time. The keys of index are charged as operands, and no data
+// contains a function for call.
+var constantFunctions = []string{"and", "call", "index", "len", "not", "or", "slice"}
+
+// languageFunctions replace the other functions of the language.
+var languageFunctions = map[string]function{
+	"print":    {call: fmt.Sprint, cost: linear},
+	"println":  {call: fmt.Sprintln, cost: linear},
+	"printf":   {call: printf, cost: formatting},
+	"html":     {call: template.HTMLEscaper, cost: escaping},
+	"js":       {call: template.JSEscaper, cost: escaping},
+	"urlquery": {call: template.URLQueryEscaper, cost: escaping},
+	"eq":       {call: equalsAny, cost: comparing},
+	"ne":       {call: negated(equals), cost: comparing},
+	"lt":       {call: isLess, cost: comparing},
+	"le":       {call: isLessOrEqual, cost: comparing},
+	"gt":       {call: negated(isLessOrEqual), cost: comparing},
+	"ge":       {call: negated(isLess), cost: comparing},
+}
+
+var errorType = reflect.TypeFor[error]()
+
+// charged returns a function with the same parameters that runs only if the evaluation can afford it.
+func (t *Template) charged(name string, f function) any {
+	signature := reflect.TypeOf(f.call)
+	parameters := make([]reflect.Type, signature.NumIn())
+	for i := range parameters {
+		parameters[i] = signature.In(i)
+	}
+	charged := reflect.FuncOf(parameters, []reflect.Type{signature.Out(0), errorType}, signature.IsVariadic())
+	return reflect.MakeFunc(charged, func(values []reflect.Value) []reflect.Value {
+		arguments := flatten(values, signature.IsVariadic())
+		result, err := t.meter.run(f, values, arguments)
+		if err != nil {
+			err = &functionError{name, t.describe(err, f, arguments)}
+			return []reflect.Value{reflect.Zero(signature.Out(0)), reflect.ValueOf(&err).Elem()}
+		}
+		return []reflect.Value{result, reflect.Zero(errorType)}
+	}).Interface()
+}
+
+func flatten(values []reflect.Value, variadic bool) []any {
+	arguments := make([]any, 0, len(values))
+	for i, value := range values {
+		if !variadic || i < len(values)-1 {
+			arguments = append(arguments, value.Interface())
+			continue
+		}
+		for j := range value.Len() {
+			arguments = append(arguments, value.Index(j).Interface())
+		}
+	}
+	return arguments
+}
+
+// run charges for a function and calls it.
+func (m *meter) run(f function, values []reflect.Value, arguments []any) (result reflect.Value, err error) {
+	defer func() {
+		// Many functions of sprig report errors this way.
+		if failure := recover(); failure != nil {
+			if err, _ = failure.(error); err == nil {
+				err = fmt.Errorf("%v", failure)
 			}
-			if widths > MaxTextBytes {
-				return "", limitError("a string grows beyond %d bytes", MaxTextBytes)
-			}
-			return t.limited(func(a ...any) string { return fmt.Sprintf(a[0].(string), a[1:]...) })(append([]any{format}, arguments...)...)
-		},
-	}
-	for name, function := range others {
-		all[name] = func(a, b string) (string, error) {
-			return t.limited(func(...any) string { return function(a, b) })(a, b)
 		}
+	}()
+	if m.charge(callSteps + len(arguments)) {
+		f.cost(m, arguments)
 	}
-	return all
-}
-
-func (t *Template) limited(function func(...any) string) func(...any) (string, error) {
-	return func(arguments ...any) (string, error) {
-		size := 0
-		for _, argument := range arguments {
-			size += argumentBytes(argument)
-		}
-		if size > MaxTextBytes {
-			return "", limitError("a string grows beyond %d bytes", MaxTextBytes)
-		}
-		out := function(arguments...)
-		if t.usage.stringBytes += size + len(out); t.usage.stringBytes > maxStringWorkBytes {
-			return "", limitError("it builds strings of more than %d bytes in total", maxStringWorkBytes)
-		}
-		if len(out) > MaxTextBytes {
-			return "", limitError("a string grows beyond %d bytes", MaxTextBytes)
-		}
-		return out, nil
+	if m.err != nil {
+		return result, m.err
 	}
-}
-
-// argumentBytes estimates the size of an argument.
-func argumentBytes(argument any) int {
-	if text, ok := argument.(string); ok {
-		return len(text)
+	var results []reflect.Value
+	if call := reflect.ValueOf(f.call); call.Type().IsVariadic() {
+		results = call.CallSlice(values)
+	} else {
+		results = call.Call(values)
 	}
-	return 64 // a number, a boolean, or data of the caller
-}
-
-// verbPattern matches the verbs that printf accepts here: argument numbers and wide columns could build much
-// text from little.
-var verbPattern = regexp.MustCompile(`%[-+ #0]*([0-9]{0,3})(?:\.([0-9]{0,3}))?([a-zA-Z%])`)
-
-// formatWidths returns how many bytes the widths in a format may add to its arguments.
-func formatWidths(format string) (int, error) {
-	if strings.Contains(verbPattern.ReplaceAllString(format, ""), "%") {
-		return 0, limitError("printf accepts only verbs without argument numbers here, and widths of up to three digits")
+	if len(results) > 1 && !results[1].IsNil() {
+		return result, results[1].Interface().(error)
 	}
-	total := 0
-	for _, found := range verbPattern.FindAllStringSubmatch(format, -1) {
-		for _, digits := range found[1:3] {
-			width, _ := strconv.Atoi(digits) // an empty width is 0
-			total += width
+	if results[0].Kind() == reflect.String {
+		if results[0].Len() > MaxTextBytes {
+			m.fail(errTooLong)
 		}
+		m.charge(results[0].Len() / bytesPerStep)
 	}
-	return total, nil
+	return results[0], m.err
 }

@@ -4,84 +4,99 @@ package templates
 
 import (
 	"errors"
-	"fmt"
+	"maps"
 	"strings"
 	"text/template"
+	"unicode"
 )
-
-const (
-	// MaxTextBytes limits a template, its output, and each string that it builds.
-	MaxTextBytes = 64 << 10
-	// maxStringWorkBytes limits the input and output of all string functions in one evaluation.
-	maxStringWorkBytes = 16 * MaxTextBytes
-	// maxSteps limits the nodes that one evaluation visits. A configuration of a thousand lines needs a few
-	// thousand.
-	maxSteps = 100_000
-)
-
-// LimitError reports that a template exceeds a limit.
-type LimitError struct{ Problem string }
-
-func (e *LimitError) Error() string { return e.Problem }
-
-func limitError(format string, values ...any) error {
-	return &LimitError{fmt.Sprintf(format, values...)}
-}
 
 // Template is a parsed template. It is not safe for concurrent use.
 type Template struct {
-	// Parsed is the template as the user wrote it, for callers that restrict the language further.
+	// Parsed is the template with the calls that charge its work, for callers that restrict the language further.
 	Parsed *template.Template
-	usage  usage
+	text   string
+	// general is true for templates of ParseGeneral.
+	general bool
+	meter   meter
 }
 
-// usage counts the steps and bytes of the current evaluation.
-type usage struct{ steps, stringBytes int }
-
-// Parse parses a template. functions extend the functions of the language. A missing map key causes an error at
-// evaluation.
+// Parse parses a template. functions extend the functions of the language, and take time in proportion to their
+// arguments. A missing map key causes an error at evaluation.
 func Parse(name, text string, functions map[string]func(a, b string) string) (*Template, error) {
-	return newTemplate(name, text, "missingkey=error", func(t *Template) template.FuncMap { return t.functions(functions) })
+	offered := maps.Clone(languageFunctions)
+	for name, call := range functions {
+		offered[name] = function{call: call, cost: linear}
+	}
+	t := &Template{text: text}
+	return t.parse(template.New(name).Option("missingkey=error"), offered)
 }
 
-func newTemplate(name, text, option string, functions func(*Template) template.FuncMap) (*Template, error) {
-	if len(text) > MaxTextBytes {
-		return nil, limitError("it has %d bytes; the maximum is %d", len(text), MaxTextBytes)
+// ParseGeneral parses a template of a ClusterClass, which can use the functions of sprig. A missing map key evaluates to
+// nothing. The data may be secret: errors of the evaluation quote only the template.
+func ParseGeneral(name, text string) (*Template, error) {
+	t := &Template{text: text, general: true}
+	return t.parse(template.New(name), generalFunctions())
+}
+
+func (t *Template) parse(empty *template.Template, offered map[string]function) (*Template, error) {
+	if len(t.text) > MaxTextBytes {
+		return nil, limitError("it has %d bytes; the maximum is %d", len(t.text), MaxTextBytes)
 	}
-	t := &Template{}
-	parsed, err := template.New(name).Option(option).Funcs(functions(t)).Parse(text)
+	// Wrapping hundreds of functions takes longer than most evaluations.
+	used := template.FuncMap{}
+	for word := range strings.FieldsFuncSeq(t.text, func(r rune) bool { return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
+		if function, exists := offered[word]; exists && used[word] == nil {
+			used[word] = t.charged(word, function)
+		}
+	}
+	parsed, err := empty.Funcs(used).Parse(t.text)
 	if err != nil {
 		return nil, err
 	}
-	t.Parsed = parsed
+	// These functions come after the parser, so that the text cannot call them.
+	t.Parsed = parsed.Funcs(t.meter.insertedFunctions())
+	inserter := &inserter{functions: used, methods: t.general, variables: 2 * strings.Count(t.text, ":=")}
 	for _, defined := range parsed.Templates() {
 		if defined.Tree != nil && defined.Root != nil {
-			insertStepCounter(defined.Root, stepsPerCall)
+			inserter.block(defined.Root, nodesPerCall)
 		}
+	}
+	if inserter.err != nil {
+		return nil, inserter.err
 	}
 	return t, nil
 }
 
-// Execute evaluates the template. It returns a *LimitError if the template exceeds a limit.
-func (t *Template) Execute(data any) (string, error) {
+// Execute evaluates the template. The error is a *LimitError if the template exceeds a limit.
+func (t *Template) Execute(data any) (string, error) { return t.ExecuteUntil(nil, data) }
+
+// ExecuteUntil is Execute, and fails with ErrCanceled when cancel is closed. Functions can change maps in the data until
+// it returns, so nothing else may use the data during that time.
+func (t *Template) ExecuteUntil(cancel <-chan struct{}, data any) (string, error) {
+	t.meter = meter{cancel: cancel}
 	if t.Parsed.Tree == nil { // only comments and definitions
 		return "", nil
 	}
-	t.usage = usage{}
+	defer t.meter.finish()
 	var out limitedBuffer
-	if err := t.Parsed.Execute(&out, data); err != nil {
-		if limit := (*LimitError)(nil); errors.As(err, &limit) {
-			return "", limit
-		}
-		return "", err
+	err := t.Parsed.Execute(&out, data)
+	var limit *LimitError
+	switch {
+	case err == nil:
+		return out.String(), nil
+	case errors.Is(err, ErrCanceled):
+		return "", ErrCanceled
+	case t.general:
+		return "", t.withoutValues(err)
+	case errors.As(err, &limit):
+		return "", limit
+	default:
+		return "", errors.New(withoutInsertedCalls.Replace(err.Error()))
 	}
-	return out.String(), nil
 }
 
 // Work returns the cost of the last evaluation in steps, for callers that limit many evaluations together.
-func (t *Template) Work() int {
-	return t.usage.steps + t.usage.stringBytes/(maxStringWorkBytes/maxSteps)
-}
+func (t *Template) Work() int { return t.meter.steps }
 
 // limitedBuffer is a strings.Builder that refuses to grow beyond MaxTextBytes.
 type limitedBuffer struct{ strings.Builder }

@@ -52,7 +52,7 @@ var expensiveTemplates = map[string]string{
 	"a wide loop":                   `{{ range 99999 }}` + strings.Repeat(`{{ eq 1 2 }}`, 5000) + `{{ end }}`,
 	"recursion":                     `{{ define "a" }}{{ template "a" }}{{ end }}{{ template "a" }}`,
 	"recursive templates":           `{{ define "a" }}x{{ end }}{{ define "b" }}` + strings.Repeat(`{{ template "a" }}`, 1000) + `{{ end }}{{ define "c" }}` + strings.Repeat(`{{ template "b" }}`, 1000) + `{{ end }}` + strings.Repeat(`{{ template "c" }}`, 100),
-	"reset of the step counter":     `{{ range 2000000000 }}{{ evaluationSteps -1000 }}{{ end }}`,
+	"reset of the step counter":     `{{ range 2000000000 }}{{ evaluationBlock -1000 0 }}{{ end }}`,
 	"a width":                       `{{ printf "%999999d" 1 }}`,
 	"width as argument":             `{{ printf "%*d" 999999999 1 }}`,
 	"many widths":                   `{{ printf "` + strings.Repeat("%999d", 5000) + `"` + strings.Repeat(" 1", 5000) + ` }}`,
@@ -86,7 +86,7 @@ func TestExpensiveTemplates(t *testing.T) {
 		})
 	}
 	var bound *LimitError
-	if _, err := render(expensiveTemplates["a long loop"], nil); !errors.As(err, &bound) || strings.Contains(err.Error(), stepsFunction) {
+	if _, err := render(expensiveTemplates["a long loop"], nil); !errors.As(err, &bound) || strings.Contains(err.Error(), blockFunction) {
 		t.Errorf("error = %v, want a readable LimitError", err)
 	}
 }

@@ -34,6 +34,8 @@ type Input struct {
 	Existing Existing
 	// Versions are the versions of the next step; see NextVersions.
 	Versions Versions
+	// Cancel is closed when the result is no longer needed; Compute then fails soon. May be nil.
+	Cancel <-chan struct{}
 }
 
 // Existing are the current objects of a Cluster.
@@ -120,7 +122,7 @@ func newBuilder(input Input) (*builder, error) {
 		return nil, variablesError(input.Class.Name, errs, input.Cluster.Spec.Topology.Variables)
 	}
 	return &builder{
-		Input: input, variables: values, builtins: clusterBuiltins(input.Cluster),
+		Input: input, patcher: patcher{evaluator: evaluator{cancel: input.Cancel}}, variables: values, builtins: clusterBuiltins(input.Cluster),
 		owner: *plan.OwnerReference(clusterKind, input.Cluster, false), controller: *plan.OwnerReference(clusterKind, input.Cluster, true),
 	}, nil
 }

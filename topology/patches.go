@@ -3,6 +3,7 @@
 package topology
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -12,7 +13,6 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/conversion"
-	"github.com/slipway-project/slipway/templates"
 )
 
 // use is the part of a cluster that a template is for.
@@ -25,26 +25,13 @@ type use struct {
 // maxPatchedBytes limits a template after its patches. An API server accepts objects of about that size.
 const maxPatchedBytes = 1 << 20
 
-const (
-	// maxWork limits all patches of one Cluster together, in steps of templates. The limits of single templates would allow hours
-	// for a thousand patches and a thousand groups of workers.
-	maxWork = 20_000_000
-	// bytesPerStep converts the size of processed values to steps, and parseSteps is the cost of preparing a template.
-	bytesPerStep, parseSteps = 16, 100
-)
-
 // patcher applies the patches for one Cluster.
 type patcher struct {
-	work int
+	evaluator
+	// size is at least the size of the template that is being patched.
+	size int
 	// converted is true while the template is in another API version than the stored one.
 	converted bool
-}
-
-func (p *patcher) addWork(steps int) error {
-	if p.work += steps; p.work > maxWork {
-		return fmt.Errorf("all patches for this Cluster together take more than %d steps: simplify them, or use fewer groups of workers", maxWork)
-	}
-	return nil
 }
 
 // patched returns a copy of a template with the patches of the class, which refers to it in an API version.
@@ -57,7 +44,7 @@ func (p *patcher) patched(class *clusterv1.ClusterClass, template *unstructured.
 	if spec, exists := template.Object["spec"]; exists {
 		result.Object["spec"] = copyJSON(spec)
 	}
-	err := p.addWork(sizeOf(result.Object) / bytesPerStep)
+	err := cmp.Or(p.addSelection(class), p.addCopy(result.Object))
 	if err == nil {
 		result, err = convertTemplate(result, patchVersion(class, template, referenced, of))
 	}
@@ -65,6 +52,7 @@ func (p *patcher) patched(class *clusterv1.ClusterClass, template *unstructured.
 		return nil, fmt.Errorf("ClusterClass %s: %w", class.Name, err)
 	}
 	p.converted = result.GetAPIVersion() != template.GetAPIVersion()
+	p.size = sizeOf(result.Object)
 	for i := range class.Spec.Patches {
 		patch := &class.Spec.Patches[i]
 		if err := p.applyPatch(patch, result, of, values); err != nil {
@@ -149,6 +137,9 @@ func (p *patcher) isEnabled(condition string, values map[string]any) (bool, erro
 }
 
 func (p *patcher) applyOperation(operation clusterv1.JSONPatch, template *unstructured.Unstructured, values map[string]any) error {
+	if err := p.addWork(20+len(operation.Path)/4+5*strings.Count(operation.Path, "/"), stepsPerOperation); err != nil {
+		return err
+	}
 	pointer, err := parsePointer(operation.Path)
 	if err == nil && p.converted {
 		if operation.Op, err = allowForDropped(template.Object, pointer, operation.Op); operation.Op == "" {
@@ -165,17 +156,24 @@ func (p *patcher) applyOperation(operation clusterv1.JSONPatch, template *unstru
 	if err != nil {
 		return err
 	}
-	if err := set(template.Object, pointer, value, operation.Op == "replace"); err != nil {
+	if err := p.addCopy(value); err != nil {
 		return err
 	}
-	size := sizeOf(template.Object)
-	if size > maxPatchedBytes {
-		return fmt.Errorf("the template has %d bytes after it; the maximum is %d", size, maxPatchedBytes)
+	if err := set(template.Object, pointer, copyJSON(value), operation.Op == "replace"); err != nil {
+		return err
 	}
-	return p.addWork(size / bytesPerStep)
+	// Measuring the whole template after each operation would take quadratic time.
+	if p.size += sizeOf(value) + 6*len(operation.Path); p.size <= maxPatchedBytes {
+		return nil
+	}
+	if p.size = sizeOf(template.Object); p.size > maxPatchedBytes {
+		return fmt.Errorf("the template has %d bytes after it; the maximum is %d", p.size, maxPatchedBytes)
+	}
+	return p.addWork(p.size/16, 0)
 }
 
-// newValue returns the value of an operation, which is static, a variable, or computed by a template.
+// newValue returns the value of an operation, which is static, a variable, or computed by a template. The caller
+// must not change it.
 func (p *patcher) newValue(operation clusterv1.JSONPatch, values map[string]any) (any, error) {
 	switch from := operation.ValueFrom; {
 	case operation.Value != nil && from != nil:
@@ -185,14 +183,13 @@ func (p *patcher) newValue(operation clusterv1.JSONPatch, values map[string]any)
 		return value, decodeInto(&value, operation.Value.Raw)
 	case from != nil && (from.Variable == "") != (from.Template == ""):
 		if from.Variable != "" {
-			value, err := variableAt(values, from.Variable)
-			return copyJSON(value), err
+			return variableAt(values, from.Variable)
 		}
 		text, err := p.evaluate("valueFrom.template", from.Template, values)
 		if err != nil {
 			return nil, err
 		}
-		return parseValue(text)
+		return p.decode(text)
 	default:
 		return nil, fmt.Errorf("there is no value: set value, valueFrom.variable or valueFrom.template")
 	}
@@ -210,16 +207,16 @@ const missingValue = "<no value>"
 
 // parseValue parses the output of a template.
 func parseValue(text string) (any, error) {
-	if strings.Contains(text, missingValue) {
-		return nil, fmt.Errorf("the template uses a variable that has no value: it returns %q", shorten(text))
+	if before, _, found := strings.Cut(text, missingValue); found {
+		return nil, fmt.Errorf("the template uses a variable that has no value: its output contains %q in line %d", missingValue, 1+strings.Count(before, "\n"))
 	}
 	asJSON, err := yaml.YAMLToJSON([]byte(text))
 	if err != nil {
-		return nil, fmt.Errorf("the template returns text that is not valid YAML (%w): %q", err, shorten(text))
+		return nil, invalidYAML(err)
 	}
 	var value any
 	if err := decodeInto(&value, asJSON); err != nil {
-		return nil, err
+		return nil, invalidYAML(err)
 	}
 	if value == nil {
 		return nil, fmt.Errorf("the template returns no value")
@@ -233,17 +230,4 @@ func shorten(text string) string {
 		return text
 	}
 	return strings.ToValidUTF8(text[:most], "") + " ..."
-}
-
-// evaluate evaluates a template. Functions can change their arguments, so it works on a copy of the values.
-func (p *patcher) evaluate(name, text string, values map[string]any) (string, error) {
-	parsed, err := templates.ParseGeneral(name, text, functions)
-	if err != nil {
-		return "", fmt.Errorf("parse %s: %w", name, err)
-	}
-	result, err := parsed.Execute(copyJSON(values))
-	if err != nil {
-		return "", fmt.Errorf("evaluate %s: %w", name, err)
-	}
-	return result, p.addWork(parseSteps + parsed.Work() + (len(text)+len(result)+sizeOf(values))/bytesPerStep)
 }

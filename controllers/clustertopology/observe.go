@@ -52,6 +52,8 @@ type Snapshot struct {
 	// Err explains why a provider's kind cannot be read; empty if all can.
 	Err         string
 	LastFailure *plan.Failure
+	// Cancel is closed when the engine will discard the plan.
+	Cancel <-chan struct{} `json:"-"`
 }
 
 // Template is a template of the class. Object is nil if it does not exist.
@@ -64,7 +66,7 @@ type Template struct {
 type Workers = topology.ExistingWorkers
 
 func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
-	snapshot := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure()}
+	snapshot := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure(), Cancel: ctx.Done()}
 	cluster := &clusterv1.Cluster{}
 	if err := reader.Get(ctx, key, cluster); err != nil {
 		return snapshot, client.IgnoreNotFound(err)

@@ -93,7 +93,7 @@ func decide(s Snapshot) (plan.Decision, topology.Upgrade) {
 
 func newInput(s Snapshot) topology.Input {
 	input := topology.Input{
-		Cluster: s.Cluster, Class: s.Class, Templates: map[clusterv1.ClusterClassTemplateReference]*contract.Object{},
+		Cluster: s.Cluster, Class: s.Class, Cancel: s.Cancel, Templates: map[clusterv1.ClusterClassTemplateReference]*contract.Object{},
 		Existing: topology.Existing{ControlPlane: s.ControlPlane, ControlPlaneMachines: s.ControlPlaneMachines, Workers: map[topology.Group]Workers{}, Replaced: s.Replaced},
 	}
 	for _, template := range s.Templates {

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package templates
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"runtime"
+	"strconv"
+	"strings"
+)
+
+// ErrCanceled reports that the caller no longer needs the result.
+var ErrCanceled = errors.New("the evaluation was canceled")
+
+// LimitError reports that a template exceeds a limit.
+type LimitError struct{ Problem string }
+
+func (e *LimitError) Error() string { return e.Problem }
+
+func limitError(format string, values ...any) error {
+	return &LimitError{fmt.Sprintf(format, values...)}
+}
+
+// harmless is an error that contains no data.
+type harmless string
+
+func (e harmless) Error() string { return string(e) }
+
+// failure is the text that a template passes to fail.
+type failure string
+
+func (e failure) Error() string { return string(e) }
+
+// functionError is the error of a function. It contains no data.
+type functionError struct {
+	name    string
+	problem error
+}
+
+func (e *functionError) Error() string { return e.problem.Error() }
+func (e *functionError) Unwrap() error { return e.problem }
+
+// describe replaces the error of a function by one that contains no data.
+func (t *Template) describe(err error, f function, arguments []any) error {
+	var (
+		known  harmless
+		limit  *LimitError
+		failed failure
+		fault  runtime.Error
+	)
+	switch {
+	case errors.As(err, &known), errors.As(err, &limit), errors.Is(err, ErrCanceled):
+		return err
+	case errors.As(err, &failed):
+		if text := string(failed); strings.Contains(t.text, strconv.Quote(text)) || strings.Contains(t.text, "`"+text+"`") {
+			return harmless(text)
+		}
+		return harmless("its computed message is not shown, because it can contain secrets")
+	case errors.As(err, &fault) && strings.Contains(fault.Error(), "divide by zero"):
+		return harmless("division by zero")
+	case errors.As(err, &fault) && strings.Contains(fault.Error(), "out of range"):
+		return harmless("a position or size is out of range")
+	case f.problem != "":
+		return harmless(f.problem)
+	}
+	types := make([]string, min(len(arguments), 8))
+	for i := range types {
+		types[i] = typeName(arguments[i])
+	}
+	return harmless("it cannot use these arguments, of the types " + strings.Join(types, ", "))
+}
+
+func typeName(value any) string {
+	switch value.(type) {
+	case nil:
+		return "no value"
+	case map[string]any:
+		return "object"
+	case []any:
+		return "list"
+	default:
+		return fmt.Sprintf("%T", value)
+	}
+}
+
+// goType matches the names of types in the errors of text/template.
+const goType = `(?:[\w.*\[\]]| \{\})+`
+
+var (
+	positionPattern = regexp.MustCompile(`^template: [^:]*:(\d+):(\d+): executing `)
+	// problemPattern matches the part of each error of text/template that comes before any data.
+	problemPattern = regexp.MustCompile(`>: (` + strings.Join([]string{
+		`wrong type for value; expected ` + goType + `; got ` + goType,
+		`invalid value; expected ` + goType,
+		`wrong number of args for \w+: want (?:at least )?\d+ got \d+`,
+		`can't evaluate field \w+ in type ` + goType,
+		`nil pointer evaluating ` + goType,
+		`\w+ is not a method but has arguments`,
+		`can't give argument to non-function`,
+		`expected (?:bool|string|integer|unsigned integer|float)`,
+		`cannot assign nil to ` + goType,
+		`nil is not a command`,
+		`template "[^"]*" not defined`,
+		`range can't iterate over`,
+		`can't use`,
+		`error calling \w+(?:: (?:index out of range|reflect: \w+ index out of range|index of untyped nil|index of nil pointer|len of nil pointer|value is nil|` +
+			`(?:can't index item of|cannot index slice/array with|len of|value has) type ` + goType + `))?`,
+	}, "|") + `)`)
+	completions = map[string]string{
+		"range can't iterate over": "range can't iterate over this value: it needs a list, an object or an integer",
+		"can't use":                "range over an integer has only one variable",
+	}
+)
+
+// withoutValues returns an error of text/template as a position, the action there, and the kind of mistake.
+func (t *Template) withoutValues(err error) error {
+	var (
+		problem  error = harmless("it cannot be evaluated with these values")
+		function *functionError
+		limit    *LimitError
+	)
+	switch found := problemPattern.FindStringSubmatch(err.Error()); {
+	case errors.As(err, &function):
+		problem = fmt.Errorf("%s: %w", function.name, function.problem)
+	case errors.As(err, &limit):
+		problem = limit
+	case found != nil && completions[found[1]] != "":
+		problem = harmless(completions[found[1]])
+	case found != nil:
+		problem = harmless(found[1])
+	}
+	position := positionPattern.FindStringSubmatch(err.Error())
+	if position == nil {
+		return problem
+	}
+	line, _ := strconv.Atoi(position[1])
+	column, _ := strconv.Atoi(position[2])
+	return fmt.Errorf("line %d, column %d, in %s: %w", line, column+1, t.actionAt(line, column), problem)
+}
+
+// actionAt returns the text from {{ to }} around a position, or before it.
+func (t *Template) actionAt(line, column int) string {
+	const most = 120
+	lines := strings.SplitAfterN(t.text, "\n", line)
+	at := min(len(t.text)-len(lines[len(lines)-1])+column, len(t.text))
+	text := t.text[max(strings.LastIndex(t.text[:at], "{{"), 0):]
+	if end := strings.Index(text, "}}"); end >= 0 {
+		text = text[:end+len("}}")]
+	}
+	if text = strings.Join(strings.Fields(text), " "); len(text) > most {
+		return strings.ToValidUTF8(text[:most], "") + " ..."
+	}
+	return text
+}
