@@ -126,6 +126,7 @@ spec:
                                   merge patch.
                                 items:
                                   maxLength: 63
+                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                   type: string
                                 maxItems: 400
                                 type: array
@@ -195,6 +196,7 @@ spec:
                                   merge patch.
                                 items:
                                   maxLength: 63
+                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                   type: string
                                 maxItems: 400
                                 type: array
@@ -282,6 +284,7 @@ spec:
                                   merge patch.
                                 items:
                                   maxLength: 63
+                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                   type: string
                                 maxItems: 400
                                 type: array
@@ -351,6 +354,7 @@ spec:
                                   merge patch.
                                 items:
                                   maxLength: 63
+                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                   type: string
                                 maxItems: 400
                                 type: array

@@ -341,6 +341,16 @@ spec:
             - clusterName
             - selector
             type: object
+            x-kubernetes-validations:
+            - fieldPath: .selector
+              message: 'the selector names another cluster than clusterName, so it
+                would pick no Machine: remove cluster.x-k8s.io/cluster-name from it,
+                or correct clusterName'
+              optionalOldSelf: true
+              rule: '!has(self.selector.matchLabels) || !(''cluster.x-k8s.io/cluster-name''
+                in self.selector.matchLabels) || self.selector.matchLabels[''cluster.x-k8s.io/cluster-name'']
+                == self.clusterName || (oldSelf.hasValue() && oldSelf.value().selector
+                == self.selector)'
           status:
             description: status is the observed state of the MachineHealthCheck.
             minProperties: 1

@@ -421,14 +421,15 @@ spec:
                           rule: self.all(t, !format.qualifiedName().validate(t.key).hasValue())
                       version:
                         description: version is the Kubernetes version of the node,
-                          for example v1.37.1.
+                          for example v1.37.1. The v is optional.
                         maxLength: 256
                         minLength: 1
                         type: string
                         x-kubernetes-validations:
-                        - message: 'not a version of Kubernetes: write all three numbers
-                            with a v before them, such as v1.37.1'
-                          rule: self.startsWith('v') && isSemver(self.substring(1))
+                        - message: 'not a version of Kubernetes: write all three numbers,
+                            such as v1.37.1'
+                          rule: 'self.startsWith(''v'') ? isSemver(self.substring(1))
+                            : isSemver(self)'
                     required:
                     - bootstrap
                     - clusterName

@@ -2691,7 +2691,8 @@ spec:
                             x-kubernetes-validations:
                             - message: 'maxSurge of a control plane is 0 or 1: etcd
                                 bears one change at a time'
-                              rule: self == 0 || self == 1
+                              rule: self == 0 || self == 1 || self == '0' || self
+                                == '1'
                         type: object
                       type:
                         default: RollingUpdate
@@ -2707,13 +2708,14 @@ spec:
                 description: |-
                   version is the Kubernetes version, for example v1.37.1. It can be at most one minor version above the running
                   version (see status.version) and never below it. You can revert a version that no Machine runs yet.
+                  The v is optional.
                 maxLength: 256
                 minLength: 1
                 type: string
                 x-kubernetes-validations:
-                - message: 'not a version of Kubernetes: write all three numbers with
-                    a v before them, such as v1.37.1'
-                  rule: self.startsWith('v') && isSemver(self.substring(1))
+                - message: 'not a version of Kubernetes: write all three numbers,
+                    such as v1.37.1'
+                  rule: 'self.startsWith(''v'') ? isSemver(self.substring(1)) : isSemver(self)'
             required:
             - machineTemplate
             - version
@@ -2727,8 +2729,8 @@ spec:
                 removed before the new one is there, which needs at least 3 replicas:
                 raise replicas, or set maxSurge to 1'
               rule: '!self.?rollout.?strategy.?rollingUpdate.?maxSurge.hasValue()
-                || self.rollout.strategy.rollingUpdate.maxSurge != 0 || (has(self.replicas)
-                && self.replicas >= 3)'
+                || (self.rollout.strategy.rollingUpdate.maxSurge != 0 && self.rollout.strategy.rollingUpdate.maxSurge
+                != ''0'') || (has(self.replicas) && self.replicas >= 3)'
             - message: 'etcd cannot be moved between the machines of the control plane
                 and elsewhere: restore the previous value of kubeadmConfigSpec.clusterConfiguration.etcd'
               rule: self.?kubeadmConfigSpec.?clusterConfiguration.?etcd.?external.hasValue()

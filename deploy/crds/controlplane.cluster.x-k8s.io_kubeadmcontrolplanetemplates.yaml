@@ -2732,7 +2732,8 @@ spec:
                                     x-kubernetes-validations:
                                     - message: 'maxSurge of a control plane is 0 or
                                         1: etcd bears one change at a time'
-                                      rule: self == 0 || self == 1
+                                      rule: self == 0 || self == 1 || self == '0'
+                                        || self == '1'
                                 type: object
                               type:
                                 default: RollingUpdate

@@ -137,9 +137,9 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: 'a backend is either docker or inMemory: give exactly one
-                    of them'
-                  rule: has(self.docker) != has(self.inMemory)
+                - message: 'a backend is either docker or inMemory: remove one of
+                    them'
+                  rule: '!has(self.docker) || !has(self.inMemory)'
                 - message: 'a backend cannot be changed for another one: make another
                     cluster'
                   rule: has(self.inMemory) == has(oldSelf.inMemory)

@@ -214,17 +214,17 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: 'a backend is either docker or inMemory: give exactly one
-                    of them'
-                  rule: has(self.docker) != has(self.inMemory)
+                - message: 'a backend is either docker or inMemory: remove one of
+                    them'
+                  rule: '!has(self.docker) || !has(self.inMemory)'
                 - message: 'a backend cannot be changed for another one: have the
                     Machine replaced'
                   rule: has(self.inMemory) == has(oldSelf.inMemory)
                 - message: 'docker.customImage cannot be changed once the machine
                     is made from it: set it back, or have the Machine replaced by
                     one with another image'
-                  rule: '!has(self.docker) || !has(oldSelf.docker) || (has(self.docker.customImage)
-                    ? self.docker.customImage : "") == (has(oldSelf.docker.customImage)
+                  rule: '(has(self.docker) && has(self.docker.customImage) ? self.docker.customImage
+                    : "") == (has(oldSelf.docker) && has(oldSelf.docker.customImage)
                     ? oldSelf.docker.customImage : "")'
               providerID:
                 description: providerID is the ID of the machine. The provider sets

@@ -134,6 +134,9 @@ spec:
             - message: 'the spec of an IPAddress cannot be changed: delete its IPAddressClaim
                 and create another one'
               rule: self == oldSelf
+            - fieldPath: .prefix
+              message: 'an IPv4 address has 32 bits: set prefix to at most 32'
+              rule: self.prefix <= 32 || self.address.contains(':')
         required:
         - spec
         type: object

@@ -60,6 +60,7 @@
                               values:
                                 items:
                                   maxLength: 63
+                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                   type: string
                                 maxItems: 400
                                 type: array
@@ -90,6 +91,7 @@
                               values:
                                 items:
                                   maxLength: 63
+                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                   type: string
                                 maxItems: 400
                                 type: array
@@ -127,6 +129,7 @@
                               values:
                                 items:
                                   maxLength: 63
+                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                   type: string
                                 maxItems: 400
                                 type: array
@@ -157,6 +160,7 @@
                               values:
                                 items:
                                   maxLength: 63
+                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                   type: string
                                 maxItems: 400
                                 type: array

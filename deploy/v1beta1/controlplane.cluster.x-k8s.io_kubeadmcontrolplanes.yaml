@@ -1279,8 +1279,8 @@
                 removed before the new one is there, which needs at least 3 replicas:
                 raise replicas, or set maxSurge to 1'
               rule: '!self.?rolloutStrategy.?rollingUpdate.?maxSurge.hasValue() ||
-                self.rolloutStrategy.rollingUpdate.maxSurge != 0 || (has(self.replicas)
-                && self.replicas >= 3)'
+                (self.rolloutStrategy.rollingUpdate.maxSurge != 0 && self.rolloutStrategy.rollingUpdate.maxSurge
+                != ''0'') || (has(self.replicas) && self.replicas >= 3)'
           status:
             properties:
               conditions:

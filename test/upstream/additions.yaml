@@ -56,6 +56,7 @@
 - {crds: [clusterresourcesets], path: "spec.clusterSelector.matchExpressions[].key", kind: bound, what: "maxLength: 317", reason: "As spec.selector of a MachineSet."}
 - {crds: [clusterresourcesets], path: "spec.clusterSelector.matchExpressions[].values", kind: bound, what: "maxItems: 400", reason: "As spec.selector of a MachineSet."}
 - {crds: [clusterresourcesets], path: "spec.clusterSelector.matchExpressions[].values[]", kind: bound, what: "maxLength: 63", reason: "As spec.selector of a MachineSet."}
+- {crds: [machinedrainrules], path: "**.matchExpressions[].values[]", kind: bound, what: "pattern", reason: "Values are those of labels; a rule over them would cost too much."}
 - {crds: [machinedrainrules], path: "**.selector.matchLabels", kind: bound, what: "maxProperties: 100", reason: "As spec.selector of a MachineSet."}
 - {crds: [machinedrainrules], path: "**.selector.matchLabels{}", kind: bound, what: "maxLength: 63", reason: "As spec.selector of a MachineSet."}
 - {crds: [machinedrainrules], path: "**.selector.matchExpressions", kind: bound, what: "maxItems: 20", reason: "As spec.selector of a MachineSet."}
@@ -96,7 +97,7 @@
 - {crds: [clusters], path: spec, kind: rule, what: "!has(oldSelf.topology)", reason: "A topology is not removed."}
 - {crds: [clusters], path: spec, kind: rule, what: self.clusterNetwork, reason: "kubeadm refuses such networks on the machine. Control planes of others may accept them."}
 - {crds: [clusters], path: "**.cidrBlocks[]", kind: rule, what: isCIDR, reason: "Networks have to be in CIDR notation."}
-- {path: "**.version", kind: rule, what: "self.startsWith('v') && isSemver(", reason: "Versions are semantic, with a v. Upstream's webhooks put a missing v there; a rule can only ask for it."}
+- {path: "**.version", kind: rule, what: "self.startsWith('v') ? isSemver(", reason: "Versions are semantic. Upstream's webhooks add a missing v; our controllers add it when they read."}
 - {path: "**.taints[].key", kind: rule, what: node.cluster.x-k8s.io/uninitialized, reason: "These keys belong to controllers."}
 - {crds: [machines, machinesets, machinedeployments, machinepools, kubeadmcontrolplanes, kubeadmcontrolplanetemplates], path: "**.taints", kind: rule, what: qualifiedName, reason: "The key of a taint has to be one of Kubernetes; upstream's pattern does not bound its two parts."}
 - {path: "**.taints[].key", kind: rule, what: node-role.kubernetes.io/master, reason: "This key has gone out of use."}
@@ -137,7 +138,7 @@
 - {crds: [kubeadmcontrolplanes], path: spec, kind: rule, what: advertiseAddress.matches, reason: "kubeadm refuses a DNS name as an address."}
 - {crds: [kubeadmcontrolplanes], path: spec, kind: rule, what: clusterConfiguration.controlPlaneEndpoint, reason: "Not in upstream's list of what can change."}
 - {crds: [kubeadmcontrolplanes], path: "", kind: rule, what: minor(), reason: "One minor at a time."}
-- {path: "**.rollout.strategy.rollingUpdate.maxSurge", kind: rule, what: self == 0 || self == 1, reason: "A control plane changes one machine at a time. Text, which upstream reads as 0 unless it is a number, is refused."}
+- {path: "**.rollout.strategy.rollingUpdate.maxSurge", kind: rule, what: self == 0 || self == 1, reason: "A control plane changes one machine at a time. Other text than these numbers, which upstream reads as 0, is refused."}
 - {crds: [kubeadmcontrolplanes, kubeadmcontrolplanetemplates], path: "**.kubeadmConfigSpec", kind: rule, what: certificateValidityPeriodDays, reason: "No certificate outlives its CA."}
 - {crds: [kubeadmcontrolplanes], path: spec, kind: rule, what: "rollout.?before", reason: "A new machine must not be due for replacement."}
 - {crds: [kubeadmcontrolplanetemplates], path: spec.template.spec, kind: rule, what: "rollout.?before", reason: "A new machine must not be due for replacement."}
@@ -148,8 +149,7 @@
 - {crds: [dockermachines], path: "", kind: rule, what: customImage, reason: "A container does not change its image."}
 - {crds: [devmachines, devmachinetemplates], path: "**.backend", kind: rule, what: customImage, reason: "A container does not change its image."}
 - {crds: [dockerclusters, dockerclustertemplates, devclusters, devclustertemplates], path: "**.failureDomains", kind: rule, what: d.name, reason: "Failure domains are sorted by name."}
-- {path: "**.backend", kind: rule, what: "!has(self.docker) || !has(self.inMemory)", reason: "A pool has at most one of the two."}
-- {path: "**.backend", kind: rule, what: "has(self.docker) != has(self.inMemory)", reason: "One of the two."}
+- {path: "**.backend", kind: rule, what: "!has(self.docker) || !has(self.inMemory)", reason: "At most one of the two."}
 - {path: "**.backend", kind: rule, what: "has(self.inMemory) == has(oldSelf.inMemory)", reason: "What is made of one thing does not become another."}
 - {path: "**.files", kind: rule, what: g.path == f.path, reason: "No path twice."}
 - {path: "**.files[]", kind: rule, what: self.contentFrom, reason: "One of the two."}
@@ -184,10 +184,12 @@
 - {crds: [machinedrainrules], path: "**.namespaceSelector", kind: rule, what: qualifiedName, reason: "As above."}
 - {crds: [machinehealthchecks], path: spec.clusterName, kind: rule, what: self == oldSelf, reason: "Nothing changes its cluster."}
 - {crds: [machinehealthchecks], path: spec.selector, kind: rule, what: self.matchLabels.size(), reason: "Upstream's webhook refuses an empty selector."}
+- {crds: [machinehealthchecks], path: spec, kind: rule, what: self.clusterName, reason: "Upstream's webhook refuses a selector for another cluster."}
 - {crds: [machinehealthchecks], path: spec.selector, kind: rule, what: e.operator, reason: "A selector has to be one that Kubernetes can evaluate."}
 - {crds: [machinehealthchecks], path: spec.selector, kind: rule, what: qualifiedName, reason: "As above."}
 - {crds: [machinehealthchecks], path: spec.remediation.triggerIf.unhealthyLessThanOrEqualTo, kind: rule, what: type(self) == int, reason: "A number or a percentage."}
 - {crds: [ipaddresses, ipaddressclaims], path: spec, kind: rule, what: self == oldSelf, reason: "It does not change."}
+- {crds: [ipaddresses], path: spec, kind: rule, what: self.prefix, reason: "The prefix has to fit the address."}
 - {crds: [ipaddresses], path: spec.address, kind: rule, what: isIP, reason: "An address has to be one."}
 - {crds: [ipaddresses], path: spec.gateway, kind: rule, what: isIP, reason: "As above."}
 

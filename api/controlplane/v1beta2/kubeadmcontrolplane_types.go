@@ -80,7 +80,7 @@ type KubeadmControlPlaneList struct {
 // KubeadmControlPlaneSpec is the desired state of a control plane.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.replicas) || self.replicas % 2 == 1 || self.?kubeadmConfigSpec.?clusterConfiguration.?etcd.?external.hasValue()",message="replicas has to be odd while etcd runs on the machines of the control plane, or a member more would not bear a failure more: use 1, 3, 5 or 7"
-// +kubebuilder:validation:XValidation:rule="!self.?rollout.?strategy.?rollingUpdate.?maxSurge.hasValue() || self.rollout.strategy.rollingUpdate.maxSurge != 0 || (has(self.replicas) && self.replicas >= 3)",message="with rollout.strategy.rollingUpdate.maxSurge 0 a machine is removed before the new one is there, which needs at least 3 replicas: raise replicas, or set maxSurge to 1"
+// +kubebuilder:validation:XValidation:rule="!self.?rollout.?strategy.?rollingUpdate.?maxSurge.hasValue() || (self.rollout.strategy.rollingUpdate.maxSurge != 0 && self.rollout.strategy.rollingUpdate.maxSurge != '0') || (has(self.replicas) && self.replicas >= 3)",message="with rollout.strategy.rollingUpdate.maxSurge 0 a machine is removed before the new one is there, which needs at least 3 replicas: raise replicas, or set maxSurge to 1"
 // +kubebuilder:validation:XValidation:rule="self.?kubeadmConfigSpec.?clusterConfiguration.?etcd.?external.hasValue() == oldSelf.?kubeadmConfigSpec.?clusterConfiguration.?etcd.?external.hasValue()",message="etcd cannot be moved between the machines of the control plane and elsewhere: restore the previous value of kubeadmConfigSpec.clusterConfiguration.etcd"
 // +kubebuilder:validation:XValidation:rule=`(has(self.kubeadmConfigSpec) && has(self.kubeadmConfigSpec.clusterConfiguration) && has(self.kubeadmConfigSpec.clusterConfiguration.certificatesDir) ? self.kubeadmConfigSpec.clusterConfiguration.certificatesDir : "") == (has(oldSelf.kubeadmConfigSpec) && has(oldSelf.kubeadmConfigSpec.clusterConfiguration) && has(oldSelf.kubeadmConfigSpec.clusterConfiguration.certificatesDir) ? oldSelf.kubeadmConfigSpec.clusterConfiguration.certificatesDir : "")`,message="kubeadmConfigSpec.clusterConfiguration.certificatesDir cannot be changed once machines may have been made with it: restore the previous value, or create another cluster"
 // +kubebuilder:validation:XValidation:rule="self.?kubeadmConfigSpec.?clusterConfiguration.?caCertificateValidityPeriodDays == oldSelf.?kubeadmConfigSpec.?clusterConfiguration.?caCertificateValidityPeriodDays",message="kubeadmConfigSpec.clusterConfiguration.caCertificateValidityPeriodDays cannot be changed once machines may have been made with it: restore the previous value, or create another cluster"
@@ -103,10 +103,11 @@ type KubeadmControlPlaneSpec struct {
 
 	// version is the Kubernetes version, for example v1.37.1. It can be at most one minor version above the running
 	// version (see status.version) and never below it. You can revert a version that no Machine runs yet.
+	// The v is optional.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
-	// +kubebuilder:validation:XValidation:rule="self.startsWith('v') && isSemver(self.substring(1))",message="not a version of Kubernetes: write all three numbers with a v before them, such as v1.37.1"
+	// +kubebuilder:validation:XValidation:rule="self.startsWith('v') ? isSemver(self.substring(1)) : isSemver(self)",message="not a version of Kubernetes: write all three numbers, such as v1.37.1"
 	Version string `json:"version,omitempty"`
 
 	// machineTemplate is the template for the machines.
@@ -249,7 +250,7 @@ type KubeadmControlPlaneRolloutStrategyRollingUpdate struct {
 	// With 0, the old machine is deleted first; this requires at least three replicas.
 	// +optional
 	// +kubebuilder:default=1
-	// +kubebuilder:validation:XValidation:rule="self == 0 || self == 1",message="maxSurge of a control plane is 0 or 1: etcd bears one change at a time"
+	// +kubebuilder:validation:XValidation:rule="self == 0 || self == 1 || self == '0' || self == '1'",message="maxSurge of a control plane is 0 or 1: etcd bears one change at a time"
 	MaxSurge *intstr.IntOrString `json:"maxSurge,omitempty"`
 }
 

@@ -99,11 +99,11 @@ type MachineSpec struct {
 	// +required
 	InfrastructureRef ContractVersionedObjectReference `json:"infrastructureRef,omitempty,omitzero"`
 
-	// version is the Kubernetes version of the node, for example v1.37.1.
+	// version is the Kubernetes version of the node, for example v1.37.1. The v is optional.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
-	// +kubebuilder:validation:XValidation:rule="self.startsWith('v') && isSemver(self.substring(1))",message="not a version of Kubernetes: write all three numbers with a v before them, such as v1.37.1"
+	// +kubebuilder:validation:XValidation:rule="self.startsWith('v') ? isSemver(self.substring(1)) : isSemver(self)",message="not a version of Kubernetes: write all three numbers, such as v1.37.1"
 	Version string `json:"version,omitempty"`
 
 	// providerID is the ID of the host at its provider, copied from the infrastructure object. The controller finds the

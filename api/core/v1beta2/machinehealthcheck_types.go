@@ -80,6 +80,8 @@ type MachineHealthCheckList struct {
 }
 
 // MachineHealthCheckSpec defines the Machines to check, the checks, and the remediation of unhealthy Machines.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.selector.matchLabels) || !('cluster.x-k8s.io/cluster-name' in self.selector.matchLabels) || self.selector.matchLabels['cluster.x-k8s.io/cluster-name'] == self.clusterName || (oldSelf.hasValue() && oldSelf.value().selector == self.selector)",optionalOldSelf=true,fieldPath=".selector",message="the selector names another cluster than clusterName, so it would pick no Machine: remove cluster.x-k8s.io/cluster-name from it, or correct clusterName"
 type MachineHealthCheckSpec struct {
 	// clusterName is the name of the Machines' Cluster, in the same namespace.
 	// +required

@@ -14,11 +14,11 @@ type Topology struct {
 	// +required
 	ClassRef ClusterClassRef `json:"classRef,omitempty,omitzero"`
 
-	// version is the Kubernetes version of the whole cluster, for example v1.37.1.
+	// version is the Kubernetes version of the whole cluster, for example v1.37.1. The v is optional.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
-	// +kubebuilder:validation:XValidation:rule="self.startsWith('v') && isSemver(self.substring(1))",message="not a version of Kubernetes: write all three numbers with a v before them, such as v1.37.1"
+	// +kubebuilder:validation:XValidation:rule="self.startsWith('v') ? isSemver(self.substring(1)) : isSemver(self)",message="not a version of Kubernetes: write all three numbers, such as v1.37.1"
 	Version string `json:"version,omitempty"`
 
 	// controlPlane configures the control plane.

@@ -23,7 +23,7 @@ type object = map[string]any
 type bound struct {
 	path  string // names of properties, separated by dots; {} for the values of a map, [] for the items of a list
 	name  string
-	value int
+	value any
 }
 
 // bounds are the limits to add. A label value has at most 63 characters and a key at most 317: a prefix of 253, a slash
@@ -31,9 +31,14 @@ type bound struct {
 var bounds = slices.Concat(
 	[]bound{{"metadata.labels.{}", "maxLength", 63}},
 	selector("spec.selector"), selector("spec.clusterSelector"),
-	selector("spec.machines.[].selector"), selector("spec.machines.[].clusterSelector"),
-	selector("spec.pods.[].selector"), selector("spec.pods.[].namespaceSelector"),
+	listedSelector("spec.machines.[].selector"), listedSelector("spec.machines.[].clusterSelector"),
+	listedSelector("spec.pods.[].selector"), listedSelector("spec.pods.[].namespaceSelector"),
 )
+
+// listedSelector is for the selectors in a list, for which a rule over all values would cost too much.
+func listedSelector(path string) []bound {
+	return append(selector(path), bound{path + ".matchExpressions.[].values.[]", "pattern", `^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$`})
+}
 
 func selector(path string) []bound {
 	return []bound{

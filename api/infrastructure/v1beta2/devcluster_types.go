@@ -115,12 +115,12 @@ type DevClusterSpec struct {
 
 	// backend selects the type of the infrastructure. The type is immutable.
 	// +required
-	// +kubebuilder:validation:XValidation:rule="has(self.docker) != has(self.inMemory)",message="a backend is either docker or inMemory: give exactly one of them"
+	// +kubebuilder:validation:XValidation:rule="!has(self.docker) || !has(self.inMemory)",message="a backend is either docker or inMemory: remove one of them"
 	// +kubebuilder:validation:XValidation:rule="has(self.inMemory) == has(oldSelf.inMemory)",message="a backend cannot be changed for another one: make another cluster"
 	Backend DevClusterBackendSpec `json:"backend"`
 }
 
-// DevClusterBackendSpec configures the infrastructure of a cluster. Exactly one field must be set.
+// DevClusterBackendSpec configures the infrastructure of a cluster. Without a field, it is docker.
 type DevClusterBackendSpec struct {
 	// docker creates containers, as a DockerCluster does. The cluster's machines must be DevMachines with the same
 	// backend.

@@ -140,13 +140,13 @@ type DevMachineSpec struct {
 
 	// backend selects the type of the machine. The type is immutable.
 	// +required
-	// +kubebuilder:validation:XValidation:rule="has(self.docker) != has(self.inMemory)",message="a backend is either docker or inMemory: give exactly one of them"
+	// +kubebuilder:validation:XValidation:rule="!has(self.docker) || !has(self.inMemory)",message="a backend is either docker or inMemory: remove one of them"
 	// +kubebuilder:validation:XValidation:rule="has(self.inMemory) == has(oldSelf.inMemory)",message="a backend cannot be changed for another one: have the Machine replaced"
-	// +kubebuilder:validation:XValidation:rule=`!has(self.docker) || !has(oldSelf.docker) || (has(self.docker.customImage) ? self.docker.customImage : "") == (has(oldSelf.docker.customImage) ? oldSelf.docker.customImage : "")`,message="docker.customImage cannot be changed once the machine is made from it: set it back, or have the Machine replaced by one with another image"
+	// +kubebuilder:validation:XValidation:rule=`(has(self.docker) && has(self.docker.customImage) ? self.docker.customImage : "") == (has(oldSelf.docker) && has(oldSelf.docker.customImage) ? oldSelf.docker.customImage : "")`,message="docker.customImage cannot be changed once the machine is made from it: set it back, or have the Machine replaced by one with another image"
 	Backend DevMachineBackendSpec `json:"backend"`
 }
 
-// DevMachineBackendSpec configures a machine. Exactly one field must be set.
+// DevMachineBackendSpec configures a machine. Without a field, it is docker.
 type DevMachineBackendSpec struct {
 	// docker creates a container, as a DockerMachine does. The machine's cluster must be a DevCluster with the same
 	// backend.

@@ -44,6 +44,8 @@ type IPAddressList struct {
 }
 
 // IPAddressSpec describes an allocated address.
+//
+// +kubebuilder:validation:XValidation:rule="self.prefix <= 32 || self.address.contains(':')",fieldPath=".prefix",message="an IPv4 address has 32 bits: set prefix to at most 32"
 type IPAddressSpec struct {
 	// claimRef names the IPAddressClaim that requested the address.
 	// +required

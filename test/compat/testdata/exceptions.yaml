@@ -74,3 +74,30 @@
 - reason: Clusters with spec.topology reported that Slipway does not support it. Now they are created from their ClusterClass.
   broken:
   - "reason TopologyNotServed is gone"
+
+- reason: These rules accept more than those that they replace, such as versions without v and an empty backend.
+  broken:
+  - "clusters.cluster.x-k8s.io v1beta2.spec.topology.version: new rule self.startsWith('v') ?"
+  - "machines.cluster.x-k8s.io v1beta2.spec.version: new rule self.startsWith('v') ?"
+  - "machinesets.cluster.x-k8s.io v1beta2.spec.template.spec.version: new rule self.startsWith('v') ?"
+  - "machinedeployments.cluster.x-k8s.io v1beta2.spec.template.spec.version: new rule self.startsWith('v') ?"
+  - "machinepools.cluster.x-k8s.io v1beta2.spec.template.spec.version: new rule self.startsWith('v') ?"
+  - "kubeadmcontrolplanes.controlplane.cluster.x-k8s.io v1beta2.spec.version: new rule self.startsWith('v') ?"
+  - "kubeadmcontrolplanes.controlplane.cluster.x-k8s.io v1beta2.spec: new rule !self.?rollout.?strategy.?rollingUpdate.?maxSurge"
+  - "kubeadmcontrolplanes.controlplane.cluster.x-k8s.io v1beta2.spec.rollout.strategy.rollingUpdate.maxSurge: new rule self == 0 || self == 1 ||"
+  - "kubeadmcontrolplanetemplates.controlplane.cluster.x-k8s.io v1beta2.spec.template.spec.rollout.strategy.rollingUpdate.maxSurge: new rule self == 0 || self == 1 ||"
+  - "devclusters.infrastructure.cluster.x-k8s.io v1beta2.spec.backend: new rule !has(self.docker) || !has(self.inMemory)"
+  - "devclustertemplates.infrastructure.cluster.x-k8s.io v1beta2.spec.template.spec.backend: new rule !has(self.docker) || !has(self.inMemory)"
+  - "devmachines.infrastructure.cluster.x-k8s.io v1beta2.spec.backend: new rule !has(self.docker) || !has(self.inMemory)"
+  - "devmachinetemplates.infrastructure.cluster.x-k8s.io v1beta2.spec.template.spec.backend: new rule !has(self.docker) || !has(self.inMemory)"
+  - "devmachines.infrastructure.cluster.x-k8s.io v1beta2.spec.backend: new rule (has(self.docker) && has(self.docker.customImage)"
+  - "devmachinetemplates.infrastructure.cluster.x-k8s.io v1beta2.spec.template.spec.backend: new rule (has(self.docker) && has(self.docker.customImage)"
+
+- reason: Such a health check never checked a Machine, such a drain rule blocked drains, and no host can use such an address. What is stored stays editable.
+  broken:
+  - "machinehealthchecks.cluster.x-k8s.io v1beta2.spec: new rule !has(self.selector.matchLabels) || !('cluster.x-k8s.io/cluster-name'"
+  - "ipaddresses.ipam.cluster.x-k8s.io v1beta2.spec: new rule self.prefix <= 32"
+  - "machinedrainrules.cluster.x-k8s.io v1beta2.spec.machines[].selector.matchExpressions[].values[]: pattern was"
+  - "machinedrainrules.cluster.x-k8s.io v1beta2.spec.machines[].clusterSelector.matchExpressions[].values[]: pattern was"
+  - "machinedrainrules.cluster.x-k8s.io v1beta2.spec.pods[].selector.matchExpressions[].values[]: pattern was"
+  - "machinedrainrules.cluster.x-k8s.io v1beta2.spec.pods[].namespaceSelector.matchExpressions[].values[]: pattern was"
