@@ -26,11 +26,10 @@ func nodeImagePath(object *unstructured.Unstructured) []string {
 	default:
 		return nil
 	}
-	docker := append(spec, "backend", "docker")
-	if _, found, _ := unstructured.NestedFieldNoCopy(object.Object, docker...); !found {
+	if _, inMemory, _ := unstructured.NestedFieldNoCopy(object.Object, append(spec, "backend", "inMemory")...); inMemory {
 		return nil
 	}
-	return append(docker, "customImage")
+	return append(spec, "backend", "docker", "customImage")
 }
 
 // usesContainers reports whether the infrastructure object is a container.
@@ -39,8 +38,8 @@ func usesContainers(object clustertree.Object) bool {
 	case clustertree.DockerClusterKind.Kind, clustertree.DockerMachineKind.Kind:
 		return true
 	case clustertree.DevClusterKind.Kind, clustertree.DevMachineKind.Kind:
-		_, found, _ := unstructured.NestedFieldNoCopy(object.Content(), "spec", "backend", "docker")
-		return found
+		_, inMemory, _ := unstructured.NestedFieldNoCopy(object.Content(), "spec", "backend", "inMemory")
+		return !inMemory
 	}
 	return false
 }

@@ -11,6 +11,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	"github.com/slipway-project/slipway/cli/clustertree"
+	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/plan"
 )
 
@@ -85,7 +86,7 @@ func (r objectReference) exampleManifest() string {
 	if version == "" {
 		version = defaultKubernetesVersion
 	}
-	spec := clusterSpec{Namespace: r.from.GetNamespace(), Version: version}
+	spec := clusterSpec{Namespace: r.from.GetNamespace(), Version: contract.FullVersion(version)}
 	var object *unstructured.Unstructured
 	switch r.kind {
 	case dockerMachineTemplateKind.GroupKind():

@@ -18,6 +18,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/cli/clustertree"
 	"github.com/slipway-project/slipway/cli/diagnosis"
+	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/nodeimage"
 )
 
@@ -293,7 +294,7 @@ func (m *managementCluster) applyEdit(ctx context.Context, edit upgradeEdit, reh
 
 // changedSince reports whether the object has changed since the edit was computed.
 func (e upgradeEdit) changedSince(live *unstructured.Unstructured) bool {
-	version, _, _ := unstructured.NestedString(live.Object, e.versionPath...)
+	version, _, _ := unstructured.NestedString(contract.WithNormalVersion(live).Object, e.versionPath...)
 	template := ""
 	if e.refPath != nil {
 		template, _, _ = unstructured.NestedString(live.Object, append(slices.Clone(e.refPath), "name")...)

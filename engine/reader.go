@@ -21,7 +21,7 @@ import (
 )
 
 // Reader gives Observe access to the cluster. Get and List read from the cache. All reads are limited
-// to the inputs of the controller.
+// to the inputs of the controller. Kubernetes versions in specs start with v, also if they are stored without.
 type Reader interface {
 	client.Reader
 	// Contract reads an object of a provider. The labels of the CRD determine the API version. The error
@@ -65,6 +65,7 @@ func (r *reader) Get(ctx context.Context, key client.ObjectKey, object client.Ob
 		// The controllers are limited to other namespaces. An object can refer to this one, and must still be deletable.
 		return apierrors.NewNotFound(schema.GroupResource{Group: r.reconciler.engine.kindOf(object).Group, Resource: r.reconciler.engine.kindOf(object).Kind}, key.String())
 	}
+	contract.NormalizeVersions(object)
 	return err
 }
 
@@ -75,7 +76,9 @@ func (r *reader) List(ctx context.Context, list client.ObjectList, options ...cl
 	if untyped, ok := list.(*unstructured.UnstructuredList); ok && !r.reconciler.engine.withoutManager {
 		return r.Reader.List(ctx, list, r.reconciler.engine.resolveProviderHint(r.reconciler.engine.kindOf(untyped), options)...)
 	}
-	return r.Reader.List(ctx, list, r.reconciler.engine.resolveHints(r.reconciler.engine.kindOf(list), options)...)
+	err := r.Reader.List(ctx, list, r.reconciler.engine.resolveHints(r.reconciler.engine.kindOf(list), options)...)
+	contract.NormalizeVersions(list)
+	return err
 }
 
 func (r *reader) APIReader() client.Reader {
@@ -107,7 +110,7 @@ func (r *reader) Contract(ctx context.Context, role string, ref contract.Ref, na
 		}
 		return nil, err
 	}
-	return &contract.Object{Unstructured: object, Contract: contractVersion, ProviderProblem: r.reconciler.engine.providerKinds.problem(ctx, ref.GroupKind())}, nil
+	return &contract.Object{Unstructured: contract.WithNormalVersion(object), Contract: contractVersion, ProviderProblem: r.reconciler.engine.providerKinds.problem(ctx, ref.GroupKind())}, nil
 }
 
 // resolve finds the version of a provider's kind. The key is registered for the CRD beforehand, so that
@@ -178,14 +181,18 @@ func (r declaredReader) Get(ctx context.Context, key client.ObjectKey, object cl
 	if err := r.check(object); err != nil {
 		return err
 	}
-	return r.Reader.Get(ctx, key, object, options...)
+	err := r.Reader.Get(ctx, key, object, options...)
+	contract.NormalizeVersions(object)
+	return err
 }
 
 func (r declaredReader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	if err := r.check(list); err != nil {
 		return err
 	}
-	return r.Reader.List(ctx, list, options...)
+	err := r.Reader.List(ctx, list, options...)
+	contract.NormalizeVersions(list)
+	return err
 }
 
 func (r declaredReader) check(object runtime.Object) error {

@@ -52,7 +52,7 @@ func New(objects []*unstructured.Unstructured, name string) (Tree, error) {
 		byReference: map[contract.Ref]*contract.Object{},
 	}
 	for _, object := range objects {
-		if err := c.add(object); err != nil {
+		if err := c.add(contract.WithNormalVersion(object)); err != nil {
 			return Tree{}, fmt.Errorf("read %s %s: %w", object.GetKind(), object.GetName(), err)
 		}
 	}
