@@ -100,3 +100,12 @@ func TestClusterRoundTrip(t *testing.T) {
 		t.Errorf("the list is %+v, %v", list.Items, err)
 	}
 }
+
+func TestEmptyBackendIsDocker(t *testing.T) {
+	reader := Dev.ClientReader(newReader(t, &infrav1.DevCluster{ObjectMeta: meta("a")}, &infrav1.DevMachine{ObjectMeta: meta("a")}))
+	for _, object := range []client.Object{&infrav1.DockerCluster{}, &infrav1.DockerMachine{}} {
+		if err := reader.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "a"}, object); err != nil {
+			t.Errorf("%T: %v", object, err)
+		}
+	}
+}

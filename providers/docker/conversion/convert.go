@@ -3,14 +3,16 @@
 package conversion
 
 import (
+	"k8s.io/utils/ptr"
+
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 )
 
 // Converted objects share memory with the originals: do not change either.
 
-// toDockerCluster converts a DevCluster with backend.docker.
+// toDockerCluster converts a DevCluster with backend.docker, which is the default.
 func toDockerCluster(dev *infrav1.DevCluster) infrav1.DockerCluster {
-	backend := dev.Spec.Backend.Docker
+	backend := ptr.Deref(dev.Spec.Backend.Docker, infrav1.DockerClusterBackendSpec{})
 	return infrav1.DockerCluster{
 		ObjectMeta: dev.ObjectMeta,
 		Spec: infrav1.DockerClusterSpec{
@@ -45,9 +47,9 @@ func ToDevClusterStatus(docker infrav1.DockerClusterStatus) infrav1.DevClusterSt
 	}
 }
 
-// ToDockerMachine converts a DevMachine with backend.docker.
+// ToDockerMachine converts a DevMachine with backend.docker, which is the default.
 func ToDockerMachine(dev *infrav1.DevMachine) infrav1.DockerMachine {
-	backend := dev.Spec.Backend.Docker
+	backend := ptr.Deref(dev.Spec.Backend.Docker, infrav1.DockerMachineBackendSpec{})
 	return infrav1.DockerMachine{
 		ObjectMeta: dev.ObjectMeta,
 		Spec: infrav1.DockerMachineSpec{

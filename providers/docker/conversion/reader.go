@@ -30,7 +30,7 @@ func (k Kinds) For(object client.Object) engine.Input {
 	return engine.Watches(object, func(_ context.Context, _ engine.Reader, object client.Object) []engine.Key {
 		cluster, isCluster := object.(*infrav1.DevCluster)
 		machine, isMachine := object.(*infrav1.DevMachine)
-		if isCluster && cluster.Spec.Backend.Docker != nil || isMachine && machine.Spec.Backend.Docker != nil {
+		if isCluster && cluster.Spec.Backend.InMemory == nil || isMachine && machine.Spec.Backend.InMemory == nil {
 			return []engine.Key{client.ObjectKeyFromObject(object)}
 		}
 		return nil
@@ -73,7 +73,7 @@ func (r convertingReader) Get(ctx context.Context, key client.ObjectKey, object 
 		if err := r.Reader.Get(ctx, key, dev, options...); err != nil {
 			return err
 		}
-		if dev.Spec.Backend.Docker == nil {
+		if dev.Spec.Backend.InMemory != nil {
 			return notFound(Dev.ClusterGVK(), key)
 		}
 		*object = toDockerCluster(dev)
@@ -83,7 +83,7 @@ func (r convertingReader) Get(ctx context.Context, key client.ObjectKey, object 
 		if err := r.Reader.Get(ctx, key, dev, options...); err != nil {
 			return err
 		}
-		if dev.Spec.Backend.Docker == nil {
+		if dev.Spec.Backend.InMemory != nil {
 			return notFound(Dev.MachineGVK(), key)
 		}
 		*object = ToDockerMachine(dev)
@@ -106,7 +106,7 @@ func (r convertingReader) List(ctx context.Context, list client.ObjectList, opti
 		}
 		list.ListMeta, list.Items = found.ListMeta, nil
 		for i := range found.Items {
-			if found.Items[i].Spec.Backend.Docker != nil {
+			if found.Items[i].Spec.Backend.InMemory == nil {
 				list.Items = append(list.Items, toDockerCluster(&found.Items[i]))
 			}
 		}
@@ -118,7 +118,7 @@ func (r convertingReader) List(ctx context.Context, list client.ObjectList, opti
 		}
 		list.ListMeta, list.Items = found.ListMeta, nil
 		for i := range found.Items {
-			if found.Items[i].Spec.Backend.Docker != nil {
+			if found.Items[i].Spec.Backend.InMemory == nil {
 				list.Items = append(list.Items, ToDockerMachine(&found.Items[i]))
 			}
 		}

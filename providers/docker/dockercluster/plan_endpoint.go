@@ -20,9 +20,12 @@ import (
 // planEndpoint publishes the load balancer's address as the endpoint. It is ready when clients reach the load balancer
 // there.
 func planEndpoint(s state) (decided plan.Decision, ready bool) {
-	if s.DockerCluster.Spec.ControlPlaneEndpoint != (infrav1.APIEndpoint{}) {
+	if given := s.DockerCluster.Spec.ControlPlaneEndpoint; given != (infrav1.APIEndpoint{}) {
 		if isEndpointMismatched(s) {
 			return plan.Block(operations.EndpointNotAvailableReason, endpointMismatchMessage(s)), false
+		}
+		if isEndpointIncomplete(s) {
+			return completeEndpoint(s, given), false
 		}
 		return plan.Decision{}, true
 	}
@@ -38,6 +41,28 @@ func planEndpoint(s state) (decided plan.Decision, ready bool) {
 		"host": s.balancer.Address.String(), "port": int64(s.balancer.Port),
 	}}
 	return plan.Act("SettingEndpoint", "", plan.Apply{Object: intent, Reason: "it is the load balancer's address"}), false
+}
+
+// isEndpointIncomplete reports whether the host or the port is missing, and the Cluster has no endpoint of its own.
+func isEndpointIncomplete(s state) bool {
+	given := s.DockerCluster.Spec.ControlPlaneEndpoint
+	return (given.Host == "" || given.Port == 0) && (s.Cluster == nil || !s.Cluster.Spec.ControlPlaneEndpoint.IsValid())
+}
+
+// completeEndpoint adds the host or the port that the user has left out.
+func completeEndpoint(s state, given infrav1.APIEndpoint) plan.Decision {
+	missing := map[string]any{"port": int64(s.balancer.Port)}
+	if given.Host == "" {
+		if int(given.Port) != s.balancer.Port {
+			return plan.Block(operations.EndpointNotAvailableReason, fmt.Sprintf(
+				"spec.controlPlaneEndpoint.port is %d, but the load balancer listens on port %d: remove it, or set spec.clusterNetwork.apiServerPort of Cluster %s to it",
+				given.Port, s.balancer.Port, s.Cluster.Name))
+		}
+		missing = map[string]any{"host": s.balancer.Address.String()}
+	}
+	intent := plan.IntentFor(s.kind, s.DockerCluster)
+	intent.Object["spec"] = map[string]any{"controlPlaneEndpoint": missing}
+	return plan.Act("SettingEndpoint", "", plan.Apply{Object: intent, Reason: "it is the load balancer's address"})
 }
 
 // desiredAddress returns the load balancer's desired address, which applies if it is on the network: the

@@ -16,7 +16,7 @@ import (
 // status returns the DockerCluster's status.
 func status(s state, outcome plan.Outcome) infrav1.DockerClusterStatus {
 	next := infrav1.DockerClusterStatus{FailureDomains: s.DockerCluster.Spec.FailureDomains, Initialization: s.DockerCluster.Status.Initialization}
-	if s.ownsBalancer && s.balancer.Running() && s.DockerCluster.Spec.ControlPlaneEndpoint != (infrav1.APIEndpoint{}) {
+	if s.ownsBalancer && s.balancer.Running() && s.DockerCluster.Spec.ControlPlaneEndpoint != (infrav1.APIEndpoint{}) && !isEndpointIncomplete(s) {
 		next.Initialization.Provisioned = ptr.To(true)
 	}
 	available := loadBalancerAvailableCondition(s, outcome)
