@@ -28,6 +28,7 @@ func TestCRDs(t *testing.T) {
 	t.Run("versions", func(t *testing.T) { testControlPlaneVersions(t, s) })
 	t.Run("examples", func(t *testing.T) { testExamples(t, s) })
 	t.Run("edited arguments", func(t *testing.T) { testEditedArguments(t, s) })
+	t.Run("rules of webhooks", func(t *testing.T) { testWebhookRules(t, s) })
 }
 
 func testDefaults(t *testing.T, s *server) {
@@ -37,22 +38,14 @@ func testDefaults(t *testing.T, s *server) {
 		path string
 		want string // as YAML; empty if the field is not set
 	}{
-		{kind: "MachineSet", path: "spec.replicas", want: "1"},
 		{kind: "MachineSet", path: "spec.deletion", want: "{order: Random}"},
-		{kind: "MachineDeployment", path: "spec.replicas", want: "1"},
-		{kind: "MachineDeployment", path: "spec.rollout", want: "{strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}}"},
 		{kind: "MachineDeployment", set: []string{`spec.rollout={after: "2030-01-01T00:00:00Z"}`}, path: "spec.rollout.strategy", want: "{type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}"},
 		{kind: "MachineDeployment", set: []string{"spec.rollout={strategy: {rollingUpdate: {maxUnavailable: 1}}}"}, path: "spec.rollout.strategy", want: "{type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 1}}"},
 		{kind: "MachineDeployment", set: []string{"spec.rollout={strategy: {type: OnDelete}}"}, path: "spec.rollout.strategy", want: "{type: OnDelete}"},
 		{kind: "MachineHealthCheck", set: []string{"spec.checks="}, path: "spec.checks", want: "{nodeStartupTimeoutSeconds: 600}"},
-		{kind: "MachineHealthCheck", path: "spec.checks.nodeStartupTimeoutSeconds", want: "600"},
-		{kind: "Machine", path: "spec.deletion", want: "{nodeDeletionTimeoutSeconds: 10}"},
 		{kind: "Machine", set: []string{"spec.deletion={nodeDrainTimeoutSeconds: 5}"}, path: "spec.deletion", want: "{nodeDrainTimeoutSeconds: 5, nodeDeletionTimeoutSeconds: 10}"},
-		{kind: "KubeadmControlPlane", set: []string{"spec.replicas="}, path: "spec.replicas", want: "1"},
-		{kind: "KubeadmControlPlane", path: "spec.rollout", want: "{strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1}}}"},
 		{kind: "KubeadmControlPlane", path: "spec.kubeadmConfigSpec.format", want: "cloud-config"},
 		{kind: "KubeadmConfig", path: "spec.format", want: "cloud-config"},
-		{kind: "ClusterResourceSet", path: "spec.strategy", want: "ApplyOnce"},
 		{kind: "DockerMachine", path: "spec.bootstrapTimeout", want: ""},
 	} {
 		t.Run(strings.TrimSpace(test.kind+" "+test.path+" "+strings.Join(test.set, ", ")), func(t *testing.T) {
@@ -175,6 +168,9 @@ func testControlPlaneVersions(t *testing.T, s *server) {
 		{"v1.36.3", "v1.37.1", "v1.36.4", ""},
 		{"v1.36.3", "v1.37.1", "v1.38.0", skippedMinorError}, // also in two steps
 		{"v1.36.3", "v1.37.1", "v1.36.2", downgradeError},
+		{"v1.36.3", "v1.36.3", "1.37.1", ""},
+		{"v1.36.3", "1.36.3", "1.38.0", skippedMinorError},
+		{"v1.36.3", "1.36.3", "1.36.2", downgradeError},
 		{"v1.37.1", "v1.36.3", "v1.36.3", ""}, // stored before the rule existed
 	} {
 		t.Run(fmt.Sprintf("%s runs, from %s to %s", test.running, test.from, test.to), func(t *testing.T) {

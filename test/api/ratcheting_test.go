@@ -35,6 +35,7 @@ func testRatcheting(t *testing.T, s *server) {
 		{"Cluster", `spec.controlPlaneEndpoint={host: "https://api.example.com", port: 6443}`, "spec.paused=true", `spec.controlPlaneEndpoint.host="https://b.example.com"`, "spec.controlPlaneEndpoint.host=api.example.com"},
 		{"Cluster", "spec.clusterNetwork={serviceDomain: cluster.local.}", "spec.paused=true", "spec.clusterNetwork.serviceDomain=other.", "spec.clusterNetwork.serviceDomain=cluster.local"},
 		{"KubeadmControlPlane", `spec.kubeadmConfigSpec.clusterConfiguration.apiServer={certSANs: ["https://a"]}`, "spec.version=v1.37.2", `spec.kubeadmConfigSpec.clusterConfiguration.apiServer={certSANs: ["https://b"]}`, "spec.kubeadmConfigSpec.clusterConfiguration.apiServer={certSANs: [b]}"},
+		{"MachineHealthCheck", "spec.selector={matchLabels: {cluster.x-k8s.io/cluster-name: other}}", "spec.checks.nodeStartupTimeoutSeconds=60", "spec.selector={matchLabels: {cluster.x-k8s.io/cluster-name: third}}", "spec.selector={matchLabels: {a: b}}"},
 		{"KubeadmControlPlane", "spec.rollout={before: {certificatesExpiryDays: 400}}", "spec.version=v1.37.2", "spec.rollout.before.certificatesExpiryDays=500", "spec.rollout.before.certificatesExpiryDays=30"},
 	} {
 		t.Run(fmt.Sprintf("%s %s", test.kind, test.stored), func(t *testing.T) {

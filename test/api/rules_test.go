@@ -9,6 +9,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/slipway-project/slipway/deploy"
 )
@@ -49,32 +50,38 @@ func (c ruleCase) name() string {
 }
 
 func testRules(t *testing.T, s *server) {
-	for _, test := range slices.Concat(kindRuleCases, sharedRuleCases()) {
-		t.Run(test.name(), func(t *testing.T) {
-			object := baseObject(t, test.kind)
-			client := s.clientFor(t, object, "default")
-			setFields(t, object, test.initial)
-			if test.update {
-				created, err := client.Create(t.Context(), object, metav1.CreateOptions{})
-				if err != nil {
-					t.Fatalf("the API server rejects the initial object: %v", err)
-				}
-				object = created
-				t.Cleanup(func() { deleteObject(t, client, object.GetName()) })
-			}
-			setFields(t, object, test.set)
-			var err error
-			if test.update {
-				_, err = client.Update(t.Context(), object, metav1.UpdateOptions{})
-			} else {
-				_, err = client.Create(t.Context(), object, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
-			}
-			if test.want != "" && err != nil && !apierrors.IsInvalid(err) {
-				t.Errorf("want an invalid object, got: %v", err)
-			}
-			expectError(t, err, test.want)
-		})
+	for _, test := range slices.Concat(kindRuleCases, cloudConfigCases()) {
+		t.Run(test.name(), func(t *testing.T) { s.request(t, test) })
 	}
+}
+
+// request sends a case and checks the error. It returns the object as it would be stored, and leaves the warnings in s.
+func (s *server) request(t *testing.T, test ruleCase) (stored *unstructured.Unstructured) {
+	t.Helper()
+	object := baseObject(t, test.kind)
+	client := s.clientFor(t, object, "default")
+	setFields(t, object, test.initial)
+	if test.update {
+		created, err := client.Create(t.Context(), object, metav1.CreateOptions{})
+		if err != nil {
+			t.Fatalf("the API server rejects the initial object: %v", err)
+		}
+		object = created
+		t.Cleanup(func() { deleteObject(t, client, object.GetName()) })
+	}
+	setFields(t, object, test.set)
+	s.warnings = nil
+	var err error
+	if test.update {
+		stored, err = client.Update(t.Context(), object, metav1.UpdateOptions{})
+	} else {
+		stored, err = client.Create(t.Context(), object, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+	}
+	if test.want != "" && err != nil && !apierrors.IsInvalid(err) {
+		t.Errorf("want an invalid object, got: %v", err)
+	}
+	expectError(t, err, test.want)
+	return stored
 }
 
 // expectError fails the test if the error does not contain a text, or if there is an error and the text is empty.
@@ -91,6 +98,7 @@ func expectError(t *testing.T, err error, want string) {
 // schemaErrors are parts of errors for values that do not match the schema. The API server writes their text.
 var schemaErrors = []string{
 	"greater than or equal to ", "less than or equal to ", "at least 1 ", "may not be more than ", "Unsupported value", "spec.remediation.templateRef.apiVersion",
+	"Required value", "should match", "spec.machineTemplate.",
 }
 
 // TestExpectedMessages checks without an API server that each expected error is a message of a rule in the CRDs.
@@ -101,8 +109,11 @@ func TestExpectedMessages(t *testing.T) {
 	}
 	text := toJSON(t, crds)
 	expected := []string{downgradeError, skippedMinorError}
-	for _, test := range slices.Concat(kindRuleCases, sharedRuleCases()) {
+	for _, test := range kindRuleCases {
 		expected = append(expected, test.want)
+	}
+	for _, rule := range webhookRules() {
+		expected = append(expected, rule.want)
 	}
 	for _, test := range scaleCases {
 		expected = append(expected, test.want)

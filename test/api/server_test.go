@@ -39,10 +39,15 @@ const token = "for-this-test-only"
 
 // server is a kube-apiserver with Slipway's CRDs.
 type server struct {
+	config     *rest.Config
 	client     dynamic.Interface
 	extensions apiextensions.Interface
 	resources  map[string]schema.GroupVersionResource // by kind
+	// warnings are those of client.
+	warnings []string
 }
+
+func (s *server) HandleWarningHeader(_ int, _, text string) { s.warnings = append(s.warnings, text) }
 
 // startServer starts etcd and kube-apiserver, and installs the CRDs. It skips the test if there are no binaries.
 func startServer(t *testing.T) *server {
@@ -80,15 +85,18 @@ func startServer(t *testing.T) *server {
 		TLSClientConfig: rest.TLSClientConfig{CAFile: filepath.Join(dir, "apiserver.crt")},
 	}
 	waitUntilReady(t, config, dir)
-	client, err := dynamic.NewForConfig(config)
-	if err != nil {
+	s := &server{config: config}
+	if s.extensions, err = apiextensions.NewForConfig(config); err != nil {
 		t.Fatal(err)
 	}
-	extensions, err := apiextensions.NewForConfig(config)
-	if err != nil {
+	warned := rest.CopyConfig(config)
+	warned.WarningHandler = s
+	if s.client, err = dynamic.NewForConfig(warned); err != nil {
 		t.Fatal(err)
 	}
-	return &server{client: client, extensions: extensions, resources: installCRDs(t, extensions)}
+	s.resources = installCRDs(t, s.extensions)
+	installPolicies(t, s)
+	return s
 }
 
 // apiserverPath returns the path of kube-apiserver. The binary kubernetes selects the program by the name of its file.

@@ -2,38 +2,7 @@
 
 package api_test
 
-import (
-	"fmt"
-	"slices"
-)
-
-// sharedRuleCases test rules that several kinds have.
-func sharedRuleCases() []ruleCase {
-	var cases []ruleCase
-	for _, kind := range []string{"MachineSet", "MachineDeployment"} {
-		cases = append(cases, invalidSelectorCases(kind, "selector")...)
-		cases = append(cases, selectorMatchCases(kind)...)
-		cases = append(cases, machineNamingCases(kind, "spec")...)
-		cases = append(cases, metadataCases(kind, "spec.template.metadata", "pool: a, ")...)
-	}
-	cases = append(cases, invalidSelectorCases("ClusterResourceSet", "clusterSelector")...)
-	for _, kind := range []string{"KubeadmControlPlaneTemplate", "KubeadmConfigTemplate", "DockerMachineTemplate", "DockerClusterTemplate"} {
-		cases = append(cases, metadataCases(kind, "spec.template.metadata", "")...)
-	}
-	return slices.Concat(cases,
-		drainRuleSelectorCases(),
-		metadataCases("KubeadmControlPlane", "spec.machineTemplate.metadata", ""),
-		metadataCases("KubeadmControlPlaneTemplate", "spec.template.spec.machineTemplate.metadata", ""),
-		machineNamingCases("KubeadmControlPlane", "spec"),
-		machineNamingCases("KubeadmControlPlaneTemplate", "spec.template.spec"),
-		controlPlaneCases("KubeadmControlPlane", "spec"),
-		controlPlaneCases("KubeadmControlPlaneTemplate", "spec.template.spec"),
-		ignitionCases("KubeadmControlPlane", "spec.kubeadmConfigSpec"),
-		ignitionCases("KubeadmConfigTemplate", "spec.template.spec"),
-		ignitionCases("KubeadmConfig", "spec"),
-		cloudConfigCases(),
-	)
-}
+import "fmt"
 
 func invalidSelectorCases(kind, field string) []ruleCase {
 	var cases []ruleCase
@@ -69,6 +38,8 @@ func drainRuleSelectorCases() []ruleCase {
 		cases = append(cases,
 			rejected("MachineDrainRule", invalidExpression, set("matchExpressions: [{key: pool, operator: Is, values: [a]}]")),
 			rejected("MachineDrainRule", invalidExpression, set("matchExpressions: [{key: pool, operator: In}]")),
+			rejected("MachineDrainRule", "should match", set("matchExpressions: [{key: pool, operator: In, values: [a b]}]")),
+			accepted("MachineDrainRule", set("matchExpressions: [{key: pool, operator: In, values: [a_B.c-1, '']}]")),
 			rejected("MachineDrainRule", selector.field+" asks for a label that cannot be", set("matchLabels: {pool: a b}")))
 	}
 	return cases
@@ -129,13 +100,14 @@ func metadataCases(kind, path, requiredLabels string) []ruleCase {
 	}
 }
 
+const differentTimeouts = "the same value in initConfiguration and joinConfiguration"
+
 func controlPlaneCases(kind, spec string) []ruleCase {
 	clusterConfiguration := spec + ".kubeadmConfigSpec.clusterConfiguration="
 	timeout := func(configuration string, seconds int) string {
 		return fmt.Sprintf("%s.kubeadmConfigSpec.%s={timeouts: {controlPlaneComponentHealthCheckSeconds: %d}}", spec, configuration, seconds)
 	}
 	rollout := spec + ".rollout={before: {certificatesExpiryDays: 30}}"
-	const differentTimeouts = "the same value in initConfiguration and joinConfiguration"
 	return []ruleCase{
 		rejected(kind, "no certificate outlives the CA that signs it", clusterConfiguration+"{certificateValidityPeriodDays: 501, caCertificateValidityPeriodDays: 500}"),
 		accepted(kind, clusterConfiguration+"{certificateValidityPeriodDays: 500, caCertificateValidityPeriodDays: 500}"),
