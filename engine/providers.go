@@ -80,10 +80,13 @@ func (k *providerKinds) resolve(ctx context.Context, role string, ref contract.R
 	}
 	if k.mapper != nil {
 		// Kinds that differ in upper and lower case have the same CRD name.
-		if _, err := k.mapper.RESTMapping(kind, apiVersion); meta.IsNoMatchError(err) {
+		if mapping, err := k.mapper.RESTMapping(kind, apiVersion); meta.IsNoMatchError(err) {
 			return schema.GroupVersionKind{}, "", noKindError{fmt.Errorf("%w: %s.%s (CRD %s serves a kind of another name; correct the reference)", ErrNoProvider, kind.Kind, kind.Group, name)}
 		} else if err != nil {
 			return schema.GroupVersionKind{}, "", fmt.Errorf("look up kind %s: %w", kind.Kind, err)
+		} else if mapping.Scope.Name() != meta.RESTScopeNameNamespace {
+			// A user of one namespace could make the controllers adopt and delete a provider's shared identity.
+			return schema.GroupVersionKind{}, "", noKindError{fmt.Errorf("%w: %s.%s (its objects belong to no namespace; correct the reference)", ErrNoProvider, kind.Kind, kind.Group)}
 		}
 	}
 	k.mu.Lock()

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -49,6 +50,26 @@ func TestCRDCreatedDuringRead(t *testing.T) {
 	if !slices.Equal(woken, []Key{subjectKey}) || !looking.providerMissing {
 		t.Errorf("the CRD enqueued %v, want the waiting key; provider missing: %t", woken, looking.providerMissing)
 	}
+}
+
+func TestReferenceStaysInNamespace(t *testing.T) {
+	kind := schema.GroupVersionKind{Group: "infrastructure.cluster.x-k8s.io", Version: "v1", Kind: "RackIdentity"}
+	for scope, want := range map[meta.RESTScope]error{meta.RESTScopeNamespace: nil, meta.RESTScopeRoot: ErrNoKind} {
+		mapper := meta.NewDefaultRESTMapper(nil)
+		mapper.Add(kind, scope)
+		kinds := &providerKinds{reader: labeledCRDs{}, mapper: mapper, roles: map[kindRole]bool{}}
+		if _, _, err := kinds.resolve(t.Context(), "InfraCluster", contract.Ref{APIGroup: kind.Group, Kind: kind.Kind, Name: "shared"}); !errors.Is(err, want) {
+			t.Errorf("scope %s: got %v, want %v", scope.Name(), err, want)
+		}
+	}
+}
+
+// labeledCRDs finds a provider's CRD for each name.
+type labeledCRDs struct{ client.Reader }
+
+func (labeledCRDs) Get(_ context.Context, _ client.ObjectKey, crd client.Object, _ ...client.GetOption) error {
+	crd.SetLabels(map[string]string{"cluster.x-k8s.io/v1beta2": "v1"})
+	return nil
 }
 
 // readerFunc finds no object, and calls a function on each Get.
