@@ -53,7 +53,11 @@ func (m *managementCluster) isLocal() bool {
 		return false
 	}
 	ip := net.ParseIP(address.Hostname())
-	return address.Hostname() == "localhost" || (ip != nil && ip.IsLoopback())
+	own, _ := net.InterfaceAddrs() // slipway up --listen-address takes one of them
+	return address.Hostname() == "localhost" || ip.IsLoopback() || slices.ContainsFunc(own, func(a net.Addr) bool {
+		network, ok := a.(*net.IPNet)
+		return ok && network.IP.Equal(ip)
+	})
 }
 
 func (t *tool) printNote(format string, values ...any) {
@@ -111,8 +115,13 @@ func (c imageCheck) findBuilds(ctx context.Context, engine containers.Options, n
 			note("image %s is not on this machine; the first machine pulls it", name)
 			continue
 		}
+		if !c.local && !c.dryRun {
+			// The engine of a teammate's machine is not that of the management cluster.
+			note("cannot check the container engine of a management cluster on another machine; here, %s", missingImageText(name, c.from))
+			continue
+		}
 		build, known := findImageBuild(name)
-		if !known || (!c.local && !c.dryRun) || (build.version != "" && c.from.checkVersion(build.version) != nil) {
+		if !known || (build.version != "" && c.from.checkVersion(build.version) != nil) {
 			return nil, errors.New(missingImageText(name, c.from))
 		}
 		builds = append(builds, build)

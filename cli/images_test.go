@@ -60,8 +60,8 @@ func olderVersion(t *testing.T) string {
 	return versions[1]
 }
 
-// A missing image is built if the management cluster is local, else it is an error before anything is written. An image
-// that can be pulled, or an engine that does not answer, is only a note.
+// A missing image is built if the management cluster is local. An image that can be pulled, a management cluster on
+// another machine, or an engine that does not answer, is only a note.
 func TestFindBuilds(t *testing.T) {
 	t.Setenv("SLIPWAY_SOURCE", "../")
 	older := olderVersion(t)
@@ -70,12 +70,12 @@ func TestFindBuilds(t *testing.T) {
 	for _, test := range []struct{ where, image, build, refused, note string }{
 		{"", "slipway/node:v1.37.1", "", "", ""},
 		{local, "slipway/node:v1.37.1", "", "", ""},
-		{"", "slipway/node:" + older, "", "image slipway/node:" + older + " does not exist; build it with: slipway image build --kubernetes-version " + older, ""},
+		{"", "slipway/node:" + older, "", "", "another machine; here, image slipway/node:" + older + " does not exist; build it with: slipway image build --kubernetes-version " + older},
 		{dryRun, "slipway/node:" + older, older, "", ""},
 		{local, "slipway/node:" + older, older, "", ""},
 		{local, "slipway/haproxy:latest", "image", "", ""},
 		{local, "slipway.dev/network:v0.1", "image", "", ""},
-		{"", "slipway/node:v1.20.0", "", "image slipway/node:v1.20.0 does not exist and cannot be built: ", ""},
+		{"", "slipway/node:v1.20.0", "", "", "image slipway/node:v1.20.0 does not exist and cannot be built: "},
 		{local, "slipway/node:v1.20.0", "", "cannot be built: ", ""},
 		{dryRun, "slipway/node:v1.20.0", "", "cannot be built: ", ""},
 		{noEngine, "slipway/node:v1.20.0", "", "cannot be built: ", ""},
