@@ -224,7 +224,7 @@ func kubeconfigHomes(kubeconfig string) []string {
 // checkNoOtherControllers returns an error if slipway up already runs controllers for this management cluster. Leader
 // election cannot prevent that: slipway up takes no lease, which would delay its start after a crash.
 func checkNoOtherControllers(ctx context.Context, m *managementCluster, homes []string) error {
-	if state, found := findLocalState(ctx, m, homes); found {
+	if state, found := findLocalState(ctx, m, homes); found && !state.NoControllers {
 		return fmt.Errorf("slipway up already runs these controllers (process %d, data in %s); stop it first with: slipway down%s", state.PID, state.Home, homeFlag(state.Home))
 	}
 	return nil
