@@ -36,10 +36,15 @@ const (
 	binariesVariable = "SLIPWAY_TEST_BINARIES"
 	// argumentsVariable makes the test binary run slipway with these arguments.
 	argumentsVariable = "SLIPWAY_TEST_AS_SLIPWAY"
+	// programVariable makes it run slipway with its own arguments, also in the background process of slipway up.
+	programVariable = "SLIPWAY_TEST_IS_SLIPWAY"
 )
 
 // TestMain can run slipway itself, for tests that need other processes.
 func TestMain(m *testing.M) {
+	if os.Getenv(programVariable) != "" {
+		main()
+	}
 	if arguments := os.Getenv(argumentsVariable); arguments != "" {
 		os.Args = append([]string{"slipway"}, strings.Fields(arguments)...)
 		main()
