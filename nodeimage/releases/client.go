@@ -123,31 +123,60 @@ func (c *Client) fetch(ctx context.Context, f File, from *url.URL) (string, erro
 	if err != nil {
 		return "", err
 	}
-	if finished, err := hasSum(path, expected); err != nil || finished {
-		return path, err
+	return path, c.complete(ctx, download{from: from, expected: expected, limit: maxSize, advice: c.advice()}, path)
+}
+
+// advice returns the next step after a wrong checksum.
+func (c *Client) advice() string {
+	if c.Mirror == "" {
+		return "try again; if it happens again, a proxy changes downloads, or the checksum that you gave is for another file"
+	}
+	return fmt.Sprintf("put the official file in the mirror, or list the checksums of your own builds in a file and set %s to it", ChecksumsEnvironment)
+}
+
+// Download is Fetch for a file that is no release: it uses neither Mirror nor Dir, and the caller knows the size.
+func (c *Client) Download(ctx context.Context, address, checksum string, size int64, path string) error {
+	from, err := url.Parse(address)
+	if err != nil {
+		return reason(ctx, err)
+	}
+	d := download{from: from, limit: min(size, maxSize), advice: "try again; if it happens again, the server has a damaged file, or a proxy changes downloads"}
+	if d.expected, err = ParseChecksum(checksum); err == nil {
+		err = c.complete(ctx, d, path)
+	}
+	if err != nil {
+		return fmt.Errorf("download %s: %w", from.Redacted(), err)
+	}
+	return nil
+}
+
+// complete runs a download, unless path has the expected content.
+func (c *Client) complete(ctx context.Context, d download, path string) error {
+	if finished, err := hasSum(path, d.expected); err != nil || finished {
+		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return "", fmt.Errorf("create a folder for downloads: %w", err)
+		return fmt.Errorf("create a folder for downloads: %w", err)
 	}
 	progress := &progress{name: filepath.Base(path), report: c.Progress}
 	if progress.report == nil {
 		progress.report = func(string, int64, int64) {}
 	}
-	partial, err := lockPartial(ctx, path, expected, progress)
+	partial, err := lockPartial(ctx, path, d.expected, progress)
 	if err != nil {
-		return "", err
+		return err
 	}
 	defer partial.Close()
 	// Another process can have finished the file while this one waited for the lock.
-	if finished, err := hasSum(path, expected); err != nil || finished {
+	if finished, err := hasSum(path, d.expected); err != nil || finished {
 		_ = os.Remove(partial.Name())
-		return path, err
+		return err
 	}
-	d := download{client: c, from: from, expected: expected, file: partial, progress: progress}
+	d.client, d.file, d.progress = c, partial, progress
 	if err := d.run(ctx); err != nil {
-		return "", err
+		return err
 	}
-	return path, finish(partial, path)
+	return finish(partial, path)
 }
 
 // expected returns the checksum that a file must have.

@@ -33,6 +33,8 @@ type download struct {
 	client   *Client
 	from     *url.URL
 	expected string   // checksum
+	limit    int64    // of the size
+	advice   string   // after a wrong checksum
 	file     *os.File // locked
 	progress *progress
 
@@ -66,16 +68,8 @@ func (d *download) run(ctx context.Context) error {
 			continue
 		}
 		_ = os.Remove(d.file.Name())
-		return fmt.Errorf("%w: expected %s, got %s; the file was deleted; %s", ErrChecksum, d.expected, actual, d.advice())
+		return fmt.Errorf("%w: expected %s, got %s; the file was deleted; %s", ErrChecksum, d.expected, actual, d.advice)
 	}
-}
-
-// advice returns the next step after a wrong checksum.
-func (d *download) advice() string {
-	if d.client.Mirror == "" {
-		return "try again; if it happens again, a proxy changes downloads, or the checksum that you gave is for another file"
-	}
-	return fmt.Sprintf("put the official file in the mirror, or list the checksums of your own builds in a file and set %s to it", ChecksumsEnvironment)
 }
 
 // resume reads the data that former processes have received.
@@ -154,8 +148,8 @@ func (d *download) attempt(ctx context.Context) error {
 	if err != nil || total == d.size {
 		return err
 	}
-	if total > maxSize {
-		return final(fmt.Errorf("it has %d bytes; the maximum is %d", total, int64(maxSize)))
+	if total > d.limit {
+		return final(fmt.Errorf("it has %d bytes; the maximum is %d", total, d.limit))
 	}
 	if err := checkSpace(d.file.Name(), total-d.size); err != nil {
 		return final(err)
@@ -182,9 +176,9 @@ func (d *download) attempt(ctx context.Context) error {
 }
 
 func (d *download) write(data []byte) error {
-	if d.size+int64(len(data)) > maxSize {
+	if d.size+int64(len(data)) > d.limit {
 		_ = os.Remove(d.file.Name())
-		return final(fmt.Errorf("it has more than %d bytes", int64(maxSize)))
+		return final(fmt.Errorf("it has more than %d bytes", d.limit))
 	}
 	if _, err := d.file.Write(data); err != nil {
 		if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {

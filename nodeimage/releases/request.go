@@ -71,6 +71,11 @@ func isFinal(err error) bool {
 	return errors.As(err, &marked) || errors.As(err, &certificate) || (errors.As(err, &name) && name.IsNotFound)
 }
 
+type notFoundError struct{ error }
+
+// IsNotFound reports whether a server has answered that it does not have a file.
+func IsNotFound(err error) bool { return errors.As(err, &notFoundError{}) }
+
 // reason returns why a request failed, without the URL, which callers name.
 func reason(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil {
@@ -89,9 +94,11 @@ func statusError(response *http.Response) error {
 	_, _ = io.CopyN(io.Discard, response.Body, 4<<10) // so that the connection can be used again
 	err := fmt.Errorf("the server answered %d %s", response.StatusCode, http.StatusText(response.StatusCode))
 	if response.Request != nil && response.Request.URL.Scheme == "file" {
-		return final(errors.New("the file does not exist or cannot be read"))
+		return final(notFoundError{errors.New("the file does not exist or cannot be read")})
 	}
 	switch response.StatusCode {
+	case http.StatusNotFound, http.StatusGone:
+		return final(notFoundError{err})
 	case http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusInternalServerError, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		return err
 	}
