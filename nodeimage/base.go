@@ -8,16 +8,16 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
+
+	"github.com/slipway-project/slipway/nodeimage/debian"
 )
 
-// The base is installed without root: apt downloads the packages as the user who builds, and dpkg
+// The base is installed without root: the user who builds downloads the packages, and their own dpkg
 // installs them in a container without a network, whose root sets the owners of all files.
 
-const debianSuite = "bookworm"
-
-// updateSuites contain the updates since the point release.
-var updateSuites = []string{debianSuite + "-updates", debianSuite + "-security"}
+const debianSuite = debian.Suite
 
 // nodePackages are the Debian packages of a node, in addition to the minimal system.
 var nodePackages = []string{
@@ -71,7 +71,7 @@ func baseFor(cache string) base {
 	hash := newContentHash("base/3")
 	hash.add("script", string(script))
 	hash.add("packages", append([]string{debianSuite, loadBalancerPackage}, nodePackages...)...)
-	hash.add("updates", updateSuites...)
+	hash.add("updates", debian.UpdatesSuite, debian.SecuritySuite)
 	hash.add("stripped", strippedPaths...)
 	hash.add("masked", maskedUnits...)
 	key := hash.sum()[:16]
@@ -83,9 +83,6 @@ func ensureBase(ctx context.Context, o Options, cache string) (base, error) {
 	b := baseFor(cache)
 	if _, err := os.Stat(b.rootfs()); err == nil && !o.mustRebuild(b.dir) {
 		return b, nil
-	}
-	if err := checkDebianTools(); err != nil {
-		return base{}, err
 	}
 	if err := checkSpace([]spaceNeed{{path: cache, bytes: 3 * gibibyte / 2, purpose: "Debian packages"}}, measureFree); err != nil {
 		return base{}, fmt.Errorf("install Debian base: %w", err)
@@ -118,17 +115,12 @@ const installPhase = "Installing Debian packages"
 // install creates the base's files in its directory.
 func (b base) install(ctx context.Context, o Options, e engine, cache string) error {
 	work := filepath.Join(b.dir, "work")
-	downloads := filepath.Join(cache, "debs")
-	a, err := newApt(ctx, filepath.Join(work, "apt"), downloads)
-	if err != nil {
-		return err
-	}
-	suites, err := a.readSuites(ctx, o, hostAptDir)
+	archive, err := debian.Open(ctx, debian.Options{Architecture: runtime.GOARCH, Work: work, Downloads: filepath.Join(cache, "debs"), Notice: o.notice})
 	if err != nil {
 		return err
 	}
 	o.phase(installPhase, "downloading")
-	sets, err := a.download(ctx)
+	sets, err := downloadPackages(ctx, archive, work)
 	if err != nil {
 		return err
 	}
@@ -147,7 +139,7 @@ func (b base) install(ctx context.Context, o Options, e engine, cache string) er
 	if len(node) < len(sets.node) {
 		return fmt.Errorf("install Debian packages in a container: dpkg reports %d installed packages of %d; run this again", len(node), len(sets.node))
 	}
-	lists, err := json.MarshalIndent(map[string]any{"Suites": suites, "Node": node, "LoadBalancer": loadBalancer}, "", "  ")
+	lists, err := json.MarshalIndent(map[string]any{"Suites": archive.Updates, "Node": node, "LoadBalancer": loadBalancer}, "", "  ")
 	if err != nil {
 		return fmt.Errorf("encode package list: %w", err)
 	}

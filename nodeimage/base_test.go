@@ -5,6 +5,7 @@ package nodeimage
 import (
 	"archive/tar"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -109,6 +110,12 @@ func TestInstallBase(t *testing.T) {
 	if os.Getenv(dockerVariable) == "" {
 		t.Skipf("needs a container engine and Debian's mirrors: set %s=1", dockerVariable)
 	}
+	// No program of the host takes part. Its apt may know the proxy for the mirror.
+	path := t.TempDir()
+	if program, err := exec.LookPath("apt-config"); err == nil {
+		_ = os.Symlink(program, filepath.Join(path, "apt-config"))
+	}
+	t.Setenv("PATH", path)
 	cache := t.TempDir()
 	// Downloaded packages are valid for all bases.
 	if kept, err := (Options{}).cacheDir(); err == nil {

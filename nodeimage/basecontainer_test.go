@@ -7,10 +7,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,29 +19,21 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// buildDeb builds a package with the given files.
+// buildDeb returns a decompressed package with the given files.
 func buildDeb(t *testing.T, name string, files map[string]string) archivedPackage {
 	t.Helper()
-	control := fmt.Sprintf("Package: %s\nVersion: 1\nArchitecture: all\nMaintainer: x <x@example.com>\nDescription: x\n", name)
-	tree := writeTree(t, map[string]string{"DEBIAN/control": control})
-	for path, content := range files {
-		target := filepath.Join(tree, path)
-		if err := os.MkdirAll(filepath.Dir(target), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		link, isLink := strings.CutPrefix(content, "-> ")
-		err := os.WriteFile(target, []byte(content), 0o755)
-		if isLink {
-			_ = os.Remove(target)
-			err = os.Symlink(link, target)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+	entries := [][2]string{{"./", ""}, {"./lib/", ""}}
+	for _, path := range slices.Sorted(maps.Keys(files)) {
+		entries = append(entries, [2]string{"./" + path, files[path]})
 	}
-	p := archivedPackage{debianPackage: debianPackage{name, "1", "all"}, path: filepath.Join(t.TempDir(), name+".deb")}
-	if output, err := exec.Command("dpkg-deb", "--root-owner-group", "--build", tree, p.path).CombinedOutput(); err != nil {
-		t.Skipf("needs dpkg-deb: %v %s", err, output)
+	archive, err := os.ReadFile(exportOf(t, entries...).file.Name())
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := writeTree(t, map[string]string{"deb": fmt.Sprintf("!<arch>\n%-48s%-10d`\n%s", "data.tar", len(archive), archive)})
+	p := archivedPackage{debianPackage: debianPackage{name, "1", "all"}, path: filepath.Join(dir, "deb"), files: filepath.Join(dir, "tar")}
+	if err := decompressPackage(p.path, p.files); err != nil {
+		t.Fatal(err)
 	}
 	return p
 }
@@ -69,7 +61,7 @@ func TestDebs(t *testing.T) {
 		}
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(mergedDirs(), name) })
-	want := []string{"usr/lib/x/libx.so.1", "usr/share/doc/libx/copyright", "usr/lib64/ld.so", "slipway/install", "slipway/essential/libx.deb", "slipway/other/x.deb"}
+	want := []string{"usr/lib/x/libx.so.1", "usr/lib64/ld.so", "usr/share/doc/libx/copyright", "slipway/install", "slipway/essential/libx.deb", "slipway/other/x.deb"}
 	if diff := cmp.Diff(want, names); diff != "" {
 		t.Error(diff)
 	}
@@ -92,7 +84,7 @@ func TestDebs(t *testing.T) {
 	if err := os.WriteFile(broken.path, []byte("no archive"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	expectError(t, readDeb(t.Context(), broken.path, nil), broken.path)
+	expectError(t, decompressPackage(broken.path, broken.files), broken.path, "no Debian package")
 }
 
 // installEngine is an engine whose containers run the installation at once.

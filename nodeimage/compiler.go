@@ -25,7 +25,7 @@ const cLinker = ` -linkmode external -extldflags "-static-pie -Wl,--build-id=non
 
 // findCompiler returns an error with the remedy if programs with C code cannot be compiled.
 func findCompiler(ctx context.Context) error {
-	problem := errors.New("compiling it needs gcc, pkg-config and the static library of libseccomp; on Debian and Ubuntu, run: apt-get install pkg-config " + strings.Join(cPackages, " "))
+	problem := errors.New("compiling it needs gcc, pkg-config and the static library of libseccomp; install your distribution's packages for them (Debian's are pkg-config " + strings.Join(cPackages, " ") + ")")
 	for _, name := range []string{"gcc", "pkg-config"} {
 		if _, err := findProgram(name, "", ""); err != nil {
 			return problem

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"runtime"
@@ -38,47 +37,26 @@ func mergedPath(name string) string {
 	return name
 }
 
-// readDeb calls add for each file of a package.
-func readDeb(ctx context.Context, deb string, add func(*tar.Header, io.Reader) error) error {
-	program, err := findProgram("dpkg-deb", "building images", "install dpkg and run this again")
+// readFiles calls add for each file of a package.
+func (p archivedPackage) readFiles(ctx context.Context, add func(*tar.Header, io.Reader) error) error {
+	file, err := os.Open(p.files)
 	if err != nil {
-		return err
+		return fmt.Errorf("read package %s: %w", p.path, err)
 	}
-	process := exec.CommandContext(ctx, program, "--fsys-tarfile", deb)
-	var errorTail tailWriter
-	process.Stderr = &errorTail
-	output, err := process.StdoutPipe()
-	if err != nil {
-		return err
-	}
-	if err := process.Start(); err != nil {
-		return err
-	}
-	readErr := func() error {
-		for archive := tar.NewReader(output); ; {
-			header, err := archive.Next()
-			if errors.Is(err, io.EOF) {
-				_, err = io.Copy(io.Discard, output) // the end of the archive is padded
-				return err
-			}
-			if err != nil {
-				return err
-			}
-			if err := add(header, archive); err != nil {
-				return err
-			}
+	defer file.Close()
+	for archive := tar.NewReader(file); ctx.Err() == nil; {
+		header, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
 		}
-	}()
-	if readErr != nil {
-		_ = process.Process.Kill()
+		if err == nil {
+			err = add(header, archive)
+		}
+		if err != nil {
+			return fmt.Errorf("read package %s: %w", p.path, err)
+		}
 	}
-	if err := process.Wait(); err != nil && readErr == nil {
-		readErr = fmt.Errorf("%w: %s", err, errorTail.String())
-	}
-	if readErr != nil {
-		return fmt.Errorf("read package %s: %w", deb, readErr)
-	}
-	return nil
+	return ctx.Err()
 }
 
 // Paths in the container that installs the base.
@@ -108,7 +86,7 @@ func writeInstallLayer(ctx context.Context, sets packageSets, file string) (err 
 		}
 	}
 	for _, p := range sets.essential {
-		if err := readDeb(ctx, p.path, w.unpack); err != nil {
+		if err := p.readFiles(ctx, w.unpack); err != nil {
 			return err
 		}
 	}
@@ -191,7 +169,7 @@ func (w installLayer) unpack(header *tar.Header, content io.Reader) error {
 func unpackPrograms(ctx context.Context, packages []archivedPackage, dir string) (owners map[string]debianPackage, err error) {
 	owners = map[string]debianPackage{}
 	for _, p := range packages {
-		err := readDeb(ctx, p.path, func(header *tar.Header, content io.Reader) error {
+		err := p.readFiles(ctx, func(header *tar.Header, content io.Reader) error {
 			name := mergedPath(header.Name)
 			if !strings.HasPrefix(name, "usr/sbin/") && !(strings.HasPrefix(name, "usr/lib") && strings.Contains(path.Base(name), ".so")) {
 				return nil

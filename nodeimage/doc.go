@@ -10,7 +10,7 @@
 // The sources are Go modules, pinned in go.sum: one for each Kubernetes minor version (v1.37/) with a
 // separate module for CoreDNS, one for the container runtime (runtime/: containerd, network plugins, pause)
 // and one for the pod network's agent (network/). Go's checksum database verifies patch releases of Kubernetes
-// other than the pinned one. Everything else comes from Debian packages.
+// other than the pinned one. Everything else comes from Debian packages (package debian).
 //
 // The package owns the build cache (Options.CacheDir). Programs of the requested version in the cache stay
 // in use whatever their origin is, so builds need a network only for missing parts, and a Go toolchain only

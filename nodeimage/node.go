@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/slipway-project/slipway/nodeimage/debian"
 )
 
 // NodeRepository is the repository of node images. Their tag is the Kubernetes version.
@@ -106,6 +108,9 @@ func (b *nodeBuild) prepare(ctx context.Context) error {
 	}
 	if err := checkSpace(needs, measureFree); err != nil {
 		return fmt.Errorf("build %s: %w", b.reference, err)
+	}
+	if err := debian.CheckEnvironment(); err != nil {
+		return err
 	}
 	if err := b.parts.ensure(ctx, b.sets()...); err != nil {
 		return err

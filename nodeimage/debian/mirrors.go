@@ -39,24 +39,20 @@ type Mirrors struct {
 	Release, Updates, Security string
 	// origin says in messages where Release comes from.
 	origin string
-	// fallback replaces mirrors of which the host's sources do not prove that they have Debian's Suite.
+	// fallback follows mirrors that may lack Debian's Suite: the host uses them for another release, or with other keys.
 	fallback *Mirrors
 }
 
 // FindMirrors returns the mirrors of the environment, else the mirrors in the host's apt sources, else Debian's servers.
-func FindMirrors() (Mirrors, error) { return findMirrors("/etc/apt", os.Getenv) }
+func FindMirrors() (Mirrors, error) { return findMirrors(hostAptDir) }
 
-func findMirrors(aptDir string, getenv func(string) string) (Mirrors, error) {
-	var set [2]string
-	for i, name := range []string{MirrorEnvironment, SecurityMirrorEnvironment} {
-		if set[i] = strings.TrimRight(getenv(name), "/"); getenv(name) != "" && !usableMirror(set[i]) {
-			// The value can contain a password.
-			return Mirrors{}, fmt.Errorf("%s must be an http, https or file URL without a user or password, such as https://mirror.example.com/debian", name)
-		}
+func findMirrors(aptDir string) (Mirrors, error) {
+	release, security, err := mirrorVariables()
+	if err != nil {
+		return Mirrors{}, err
 	}
-	release, security := set[0], set[1]
 	if release != "" {
-		return Mirrors{Release: release, Updates: release, Security: cmp.Or(security, release+"-security"), origin: MirrorEnvironment}, nil
+		return Mirrors{Release: release, Updates: release, Security: cmp.Or(security, release+"-security"), origin: "from " + MirrorEnvironment}, nil
 	}
 	sources, err := readSources(aptDir)
 	if err != nil {
@@ -83,6 +79,20 @@ func findMirrors(aptDir string, getenv func(string) string) (Mirrors, error) {
 	return m, nil
 }
 
+func mirrorVariables() (release, security string, err error) {
+	clean := func(name, value string) string {
+		mirror := strings.TrimRight(value, "/")
+		if value != "" && !usableMirror(mirror) {
+			// The value can contain a password.
+			err = fmt.Errorf("%s must be a URL without a user or password, such as https://mirror.example.com/debian or file:///srv/debian", name)
+		}
+		return mirror
+	}
+	release = clean(MirrorEnvironment, os.Getenv(MirrorEnvironment))
+	security = clean(SecurityMirrorEnvironment, os.Getenv(SecurityMirrorEnvironment))
+	return release, security, err
+}
+
 func mirrorsOf(sources []source, suite string) Mirrors {
 	first := func(suite string) string {
 		for _, s := range sources {
@@ -92,7 +102,7 @@ func mirrorsOf(sources []source, suite string) Mirrors {
 		}
 		return ""
 	}
-	return Mirrors{Release: first(suite), Updates: first(suite + "-updates"), Security: first(suite + "-security"), origin: "this host's apt sources"}
+	return Mirrors{Release: first(suite), Updates: first(suite + "-updates"), Security: first(suite + "-security"), origin: "from this host's apt sources"}
 }
 
 // usableMirror reports whether builds support the address. It has no credentials, because messages show it.

@@ -44,7 +44,7 @@ func readSources(aptDir string) ([]source, error) {
 		if strings.HasSuffix(file, ".sources") {
 			parse = parseSourceStanzas
 		}
-		for _, s := range parse(string(data)) {
+		for _, s := range parse(strings.TrimPrefix(string(data), "\ufeff")) {
 			if s.mirror = strings.TrimRight(listedMirror(s.mirror), "/"); usableMirror(s.mirror) {
 				sources = append(sources, s)
 			}
