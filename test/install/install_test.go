@@ -2,7 +2,7 @@
 
 // Package install tests the Debian package in an empty Debian, with the container engine of this machine: from the
 // installation to a cluster, with official releases from a mirror, without a network, and with existing images. Then
-// it does the same with the program from go install.
+// it does the same with the program from go install. Another test builds an image in a root without any other program.
 package install
 
 import (

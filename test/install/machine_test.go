@@ -10,15 +10,20 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/slipway-project/slipway/nodeimage/debian"
 )
 
-// installDebian writes an archive of Debian's essential packages and apt, of the oldest supported release. It runs as root.
+// installDebian writes an archive of Debian's essential packages and apt, of the oldest supported release. It runs as root,
+// with the archive, the mirror and the keyring as arguments.
 const installDebian = `set -e
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
-debootstrap --variant=minbase bookworm "$folder/debian" http://deb.debian.org/debian
+debootstrap --variant=minbase --keyring="$3" bookworm "$folder/debian" "$2"
 tar --create --numeric-owner --file "$1.unfinished" --directory "$folder/debian" .
 mv "$1.unfinished" "$1"`
+
+const archiveKeyring = "../../nodeimage/debian/archive-keyring.gpg"
 
 // machine is a container with an empty Debian, which uses the container engine and the network of this machine.
 type machine struct {
@@ -33,13 +38,7 @@ type machine struct {
 // newMachine starts an empty Debian, whose ordinary user has access to the container engine.
 func newMachine(t *testing.T, mounts ...string) *machine {
 	t.Helper()
-	socket := "/var/run/docker.sock"
-	if host := os.Getenv("DOCKER_HOST"); host != "" {
-		var local bool
-		if socket, local = strings.CutPrefix(host, "unix://"); !local {
-			t.Fatalf("DOCKER_HOST is %s; this test shares the socket of a local engine with a container", host)
-		}
-	}
+	socket := engineSocket(t)
 	m := &machine{t: t, login: "user", name: fmt.Sprintf("slipway-install-%d", os.Getpid())}
 	image := importDebian(t)
 	arguments := []string{"run", "--detach", "--init", "--name", m.name, "--network", "host", "--volume", socket + ":/var/run/docker.sock"}
@@ -55,6 +54,18 @@ func newMachine(t *testing.T, mounts ...string) *machine {
 	return m
 }
 
+func engineSocket(t *testing.T) string {
+	t.Helper()
+	socket := "/var/run/docker.sock"
+	if host := os.Getenv("DOCKER_HOST"); host != "" {
+		var local bool
+		if socket, local = strings.CutPrefix(host, "unix://"); !local {
+			t.Fatalf("DOCKER_HOST is %s; this test shares the socket of a local engine with a container", host)
+		}
+	}
+	return socket
+}
+
 func importDebian(t *testing.T) string {
 	t.Helper()
 	archive, err := filepath.Abs("../../.cache/debian.tar")
@@ -65,7 +76,11 @@ func importDebian(t *testing.T) string {
 		if err := os.MkdirAll(filepath.Dir(archive), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		command := []string{"sh", "-c", installDebian, "sh", archive}
+		keyring, err := filepath.Abs(archiveKeyring)
+		if err != nil {
+			t.Fatal(err)
+		}
+		command := []string{"sh", "-c", installDebian, "sh", archive, debianMirrors(t).Release, keyring}
 		if os.Geteuid() != 0 {
 			command = append([]string{"sudo", "-n"}, command...)
 		}
@@ -85,6 +100,15 @@ func importDebian(t *testing.T) string {
 		}
 	})
 	return image
+}
+
+func debianMirrors(t *testing.T) debian.Mirrors {
+	t.Helper()
+	mirrors, err := debian.FindMirrors()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return mirrors
 }
 
 // docker returns the output of a command for the container engine.

@@ -61,7 +61,7 @@ func findOutdated(ctx context.Context, dir string, now time.Time) (outdated []ou
 			outdated = append(outdated, found)
 		}
 	}
-	suite, err := checkDebian(ctx, dir, now)
+	suite, err := checkDebian(ctx, now)
 	if err != nil {
 		problems = append(problems, err)
 	}

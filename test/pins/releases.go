@@ -8,13 +8,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/slipway-project/slipway/nodeimage/debian"
 	"github.com/slipway-project/slipway/nodeimage/releases"
 )
 
@@ -36,38 +33,13 @@ func releasePins() []pin {
 	return pins
 }
 
-const debianStable = "http://deb.debian.org/debian/dists/stable/Release"
-
-var debianSuite = regexp.MustCompile(`(?m)debianSuite\s*=\s*"([a-z]+)"`)
-
-// checkDebian compares the Debian release of the images with the present stable release. apt downloads the
-// description, with the proxy of its configuration.
-func checkDebian(ctx context.Context, dir string, now time.Time) ([]outdatedPin, error) {
-	const place = "nodeimage/base.go"
-	source, err := os.ReadFile(filepath.Join(dir, place))
+// checkDebian compares the Debian release of the images with the present stable release.
+func checkDebian(ctx context.Context, now time.Time) ([]outdatedPin, error) {
+	text, err := debian.Describe(ctx, "stable")
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("the newest release of Debian: %w", err)
 	}
-	match := debianSuite.FindSubmatch(source)
-	if match == nil {
-		return nil, fmt.Errorf("%s does not define debianSuite", place)
-	}
-	scratch, err := os.MkdirTemp("", "pins")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(scratch)
-	file := filepath.Join(scratch, "Release")
-	helper := exec.CommandContext(ctx, "/usr/lib/apt/apt-helper", "-oAcquire::Retries=0", "-oAcquire::http::Timeout=10", "download-file", debianStable, file)
-	if output, err := helper.CombinedOutput(); err != nil {
-		lines := strings.Split(strings.TrimSpace(string(output)), "\n")
-		return nil, fmt.Errorf("the newest release of Debian: %s", strings.TrimSpace(lines[len(lines)-1]+" "+err.Error()))
-	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	return compareDebian(string(match[1]), text, place, now)
+	return compareDebian(debian.Suite, text, "nodeimage/debian/mirrors.go", now)
 }
 
 // debianReleases are the days on which stable releases appeared. Their descriptions have only the day of the
