@@ -42,8 +42,8 @@ slipway.dev/network, if they are missing: clusters need them with any node image
 
 The first build of a minor version takes ten to twenty minutes on two cores, an unchanged one seconds.
 
-The Debian packages come from the package sources of this host. For later security fixes, build again
-with --no-cache.`,
+The Debian packages come from the mirror in SLIPWAY_DEBIAN_MIRROR, else from this host's apt sources,
+else from Debian's servers. For later security fixes, build again with --no-cache.`,
 		Example: `  slipway image build --kubernetes-version ` + defaultKubernetesVersion + `
 
   # for clusters with another node image

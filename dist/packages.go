@@ -198,8 +198,8 @@ func (b build) controlFields() []string {
 		"Section: admin",
 		"Priority: optional",
 		"Homepage: " + homepage,
-		// For clusters of containers: downloads and Debian's keys to build node images, and the engine.
-		"Recommends: ca-certificates, debian-archive-keyring, docker.io | docker-ce",
+		// For clusters of containers: downloads to build node images, and the engine.
+		"Recommends: ca-certificates, docker.io | docker-ce",
 	}
 }
 

@@ -19,7 +19,7 @@ type EngineUnavailableError struct {
 }
 
 func (e *EngineUnavailableError) Error() string {
-	next := "install Docker Engine (Debian and Ubuntu: apt-get install docker.io), start it (systemctl start docker, or run dockerd as root), or set DOCKER_HOST to a Docker or Podman socket"
+	next := "install your distribution's package of Docker Engine, start it (systemctl start docker, or run dockerd as root), or set DOCKER_HOST to a Docker or Podman socket"
 	switch {
 	case e.HostConfigured:
 		next = "start the engine at that address, or correct or unset DOCKER_HOST"
