@@ -3,13 +3,13 @@
 package kubeadmcontrolplane
 
 import (
-	"cmp"
 	"fmt"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	"github.com/slipway-project/slipway/bootstrap"
 	"github.com/slipway-project/slipway/credentials"
 	"github.com/slipway-project/slipway/machines"
 	"github.com/slipway-project/slipway/plan"
@@ -54,15 +54,12 @@ func hasUserCertificates(s *state, machine *machineState, due time.Time) bool {
 	return s.Certificates[credentials.ClusterCA].KeyMissing && !machine.CreationTimestamp.Time.Before(due)
 }
 
-// isSameNodeConfig reports whether two configurations make the same node. A field that the API defaults counts as if it
-// had been set. Discovery does not count, because a bootstrap provider may have filled it in, and neither does DNS,
-// which is updated in the workload cluster.
+// isSameNodeConfig reports whether two configurations make the same node. Discovery does not count, because a
+// bootstrap provider may have filled it in, and neither does DNS, which is updated in the workload cluster.
 func isSameNodeConfig(made, wanted bootstrapv1.KubeadmConfigSpec) bool {
-	made.Format = cmp.Or(made.Format, bootstrapv1.CloudConfig)
-	wanted.Format = cmp.Or(wanted.Format, bootstrapv1.CloudConfig)
 	made.ClusterConfiguration.DNS = wanted.ClusterConfiguration.DNS
 	if equality.Semantic.DeepEqual(wanted.JoinConfiguration.Discovery, bootstrapv1.Discovery{}) {
 		made.JoinConfiguration.Discovery = wanted.JoinConfiguration.Discovery
 	}
-	return equality.Semantic.DeepEqual(made, wanted)
+	return bootstrap.SameEffect(made, wanted)
 }

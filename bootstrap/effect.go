@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package bootstrap
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+)
+
+// SameEffect reports whether two configurations make the same node. A default equals its stated value, and the order of
+// different flags, names and phases has no effect.
+func SameEffect(a, b bootstrapv1.KubeadmConfigSpec) bool {
+	return equality.Semantic.DeepEqual(a, b) || equality.Semantic.DeepEqual(normalized(a), normalized(b))
+}
+
+func normalized(stated bootstrapv1.KubeadmConfigSpec) *bootstrapv1.KubeadmConfigSpec {
+	spec := stated.DeepCopy()
+	spec.Format = cmp.Or(spec.Format, bootstrapv1.CloudConfig)
+	cluster := &spec.ClusterConfiguration
+	flags := [][]bootstrapv1.Arg{cluster.APIServer.ExtraArgs, cluster.ControllerManager.ExtraArgs, cluster.Scheduler.ExtraArgs, cluster.Etcd.Local.ExtraArgs}
+	sets := [][]string{
+		cluster.APIServer.CertSANs, cluster.Etcd.Local.ServerCertSANs, cluster.Etcd.Local.PeerCertSANs, spec.InitConfiguration.SkipPhases, spec.JoinConfiguration.SkipPhases,
+	}
+	for _, node := range []*bootstrapv1.NodeRegistrationOptions{&spec.InitConfiguration.NodeRegistration, &spec.JoinConfiguration.NodeRegistration} {
+		node.ImagePullPolicy = cmp.Or(node.ImagePullPolicy, corev1.PullIfNotPresent)
+		flags, sets = append(flags, node.KubeletExtraArgs), append(sets, node.IgnorePreflightErrors)
+	}
+	for _, list := range flags {
+		// Stable, because the last value of a repeated flag wins.
+		slices.SortStableFunc(list, func(a, b bootstrapv1.Arg) int { return cmp.Compare(a.Name, b.Name) })
+	}
+	for _, list := range sets {
+		slices.Sort(list)
+	}
+	return spec
+}
