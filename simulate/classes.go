@@ -17,7 +17,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/apistore/rules"
 	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/machines"
@@ -48,6 +47,8 @@ type ClusterEffect struct {
 type ClassForecast struct {
 	Changes []Change        `json:"changes"`
 	Effects []ClusterEffect `json:"clusters"`
+	// Mistakes are defects in the changed classes themselves.
+	Mistakes []string `json:"mistakes,omitempty"`
 	// Rollouts are the waves of the classes that limit how many Clusters change at the same time.
 	Rollouts []ClassRollout `json:"rollouts,omitempty"`
 	// details adds the names of Machines to the text.
@@ -108,7 +109,7 @@ func ForecastClasses(ctx context.Context, options ForecastOptions, classes []typ
 
 // ForecastTopologies returns the effects of dry runs on some Clusters of some classes.
 func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, clusters []types.NamespacedName) (ClassForecast, error) {
-	forecast := ClassForecast{Changes: []Change{}, Effects: []ClusterEffect{}, details: options.Details}
+	forecast := ClassForecast{Changes: []Change{}, Effects: []ClusterEffect{}, Mistakes: classMistakes(options.DryRuns), details: options.Details}
 	namespaces := map[string]bool{}
 	for _, key := range append(slices.Clone(classes), clusters...) {
 		namespaces[key.Namespace] = true
@@ -118,6 +119,9 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	}
 	options.Source.Namespaces = slices.Sorted(maps.Keys(namespaces))
 	crds, err := ReadCRDs(ctx, options.Source.Reader, nil)
+	if err == nil {
+		err = useNamedVersions(ctx, options, crds)
+	}
 	if err != nil {
 		return forecast, err
 	}
@@ -149,9 +153,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 		simulator.Store.AcceptDryRun(cluster)
 	}
 	simulator.removeWaves(classes)
-	if err := simulator.validateWrites(); err != nil {
-		return forecast, err
-	}
+	simulator.validateClassWrites()
 	for _, cluster := range clusters {
 		effect, err := simulator.classEffect(ctx, cluster)
 		if err != nil {
@@ -196,24 +198,9 @@ func (s *Simulator) removeWaves(classes []types.NamespacedName) {
 	}
 }
 
-// validateWrites applies the rules of the CRDs to further writes: the result of a patch can be invalid, or change an immutable field.
-func (s *Simulator) validateWrites() error {
-	compiled, err := rules.New(s.options.CRDs)
-	if err != nil {
-		return err
-	}
-	s.Store.Validate = func(before, after *unstructured.Unstructured, subresource string) error {
-		if subresource != "" {
-			return nil
-		}
-		return compiled.Validate(before, after, "")
-	}
-	return nil
-}
-
 // classEffect lets only the topology controller act, and compares the objects of the Cluster.
 func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedName) (ClusterEffect, error) {
-	const maxSteps = 5 // the controller sets references and applies objects in separate steps
+	const maxSteps = 7 // the controller stores defaults, sets references and applies objects in separate steps
 	effect := ClusterEffect{Cluster: cluster.String()}
 	index := slices.IndexFunc(s.steppers, func(stepper *engine.Stepper) bool { return stepper.Name() == topologyController })
 	if index < 0 {
@@ -315,6 +302,9 @@ func fromUnstructured(object *unstructured.Unstructured, into any) bool {
 // settings for new or deleted machines change in place.
 func replacesControlPlane(before, after *unstructured.Unstructured) bool {
 	inPlace := []string{"metadata.", "spec.replicas", "spec.rollout", "spec.remediation", "spec.machineNaming", "spec.machineTemplate.metadata"}
+	if topology.SameKubeadmConfig(before, after, "spec", "kubeadmConfigSpec") {
+		inPlace = append(inPlace, "spec.kubeadmConfigSpec")
+	}
 	for _, field := range machines.InPlaceFields("/spec/machineTemplate/spec") {
 		inPlace = append(inPlace, strings.ReplaceAll(field[1:], "/", "."))
 	}

@@ -13,7 +13,7 @@ import (
 // Text formats the forecast for people. Clusters with the same effects share a line.
 func (f ClassForecast) Text() string {
 	var out strings.Builder
-	out.WriteString(changesText(f.Changes))
+	out.WriteString(changesText(f.Changes) + mistakesText(f.Mistakes))
 	if len(f.Effects) == 0 {
 		return out.String() + "\nNo Cluster uses the class.\n"
 	}

@@ -81,7 +81,7 @@ func TestForecastRebase(t *testing.T) {
 	s.Store.MustModify(s.Store.All(schema.GroupKind{Group: clusterGroup, Kind: "MachinePool"})[0], "status", set(int64(4), "status", "replicas"))
 	class := s.Store.Find(classGroupKind, client.ObjectKey{Namespace: "classes", Name: "small"}).DeepCopy()
 	class.Object["metadata"] = map[string]any{"namespace": "classes", "name": "large"}
-	setDefaultImage("other")(class.Object)
+	setImagePatches("other")(class.Object)
 	before := s.Store.Find(clusterGroupKind, client.ObjectKey{Namespace: "default", Name: "one"})
 	after := before.DeepCopy()
 	set("large", "spec", "topology", "classRef", "name")(after.Object)

@@ -43,6 +43,8 @@ type Forecast struct {
 	// Classes describes the effects of changed classes on their Clusters; nil if none is changed. The other fields then have
 	// only the changes and notes.
 	Classes *ClassForecast `json:"classes,omitempty"`
+	// Mistakes are defects in the applied classes themselves.
+	Mistakes []string `json:"mistakes,omitempty"`
 	// Notes are sentences about unread objects and about assumptions.
 	Notes []string `json:"notes,omitempty"`
 	// IncompleteReason explains why the simulation ended before everything was settled; empty if it did
@@ -63,7 +65,7 @@ const forecastGCPercent = 300
 // there until everything is settled. It writes nothing to the source.
 func RunForecast(ctx context.Context, options ForecastOptions) (Forecast, error) {
 	defer debug.SetGCPercent(debug.SetGCPercent(forecastGCPercent))
-	forecast := Forecast{Changes: []Change{}}
+	forecast := Forecast{Changes: []Change{}, Mistakes: classMistakes(options.DryRuns)}
 	namespaces := map[string]bool{}
 	for _, namespace := range options.Source.Namespaces {
 		namespaces[namespace] = true
@@ -81,6 +83,9 @@ func RunForecast(ctx context.Context, options ForecastOptions) (Forecast, error)
 		}
 	}
 	crds, err := ReadCRDs(ctx, options.Source.Reader, options.Source.Kinds)
+	if err == nil {
+		err = useNamedVersions(ctx, options, crds)
+	}
 	if err != nil {
 		return forecast, err
 	}
@@ -95,6 +100,7 @@ func RunForecast(ctx context.Context, options ForecastOptions) (Forecast, error)
 	for _, dryRun := range options.DryRuns {
 		simulator.Store.AcceptDryRun(dryRun.After)
 	}
+	simulator.validateClassWrites()
 	reason, err := simulator.runWithTimeout(ctx, options.Timeout)
 	if err != nil {
 		return forecast, err
@@ -134,7 +140,7 @@ func (f Forecast) Text() string {
 		return f.Classes.Text() + f.notesText()
 	}
 	var out strings.Builder
-	out.WriteString(changesText(f.Changes))
+	out.WriteString(changesText(f.Changes) + mistakesText(f.Mistakes))
 	out.WriteString("\nThen:\n")
 	out.WriteString(f.Report.Text())
 	if f.IncompleteReason != "" {
@@ -152,6 +158,13 @@ func (f Forecast) notesText() string {
 		fmt.Fprintf(&out, "  %s\n", note)
 	}
 	return out.String()
+}
+
+func mistakesText(mistakes []string) string {
+	if len(mistakes) == 0 {
+		return ""
+	}
+	return "\nMistakes:\n  " + strings.Join(mistakes, "\n  ") + "\n"
 }
 
 // changesText lists the changes by the apply itself.

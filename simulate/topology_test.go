@@ -100,7 +100,7 @@ func TestClusterOfClass(t *testing.T) {
 		}, []string{"one-a-"}, "True ReconcileSucceeded"},
 		{"an invalid value", func() {
 			s.edit(t, "Cluster", "default", "one", set([]any{map[string]any{"name": "image", "value": int64(5)}}, "topology", "variables"))
-		}, nil, `False ReconcileFailed: variables of ClusterClass small: image = 5: must be of type string`},
+		}, nil, `False ReconcileFailed: variables of ClusterClass small: image: must be of type string`},
 		{"a valid value again", func() {
 			s.edit(t, "Cluster", "default", "one", set([]any{map[string]any{"name": "registry", "value": "registry.example.com"}}, "topology", "variables"))
 		}, nil, "True ReconcileSucceeded"},

@@ -3,6 +3,7 @@
 package simulate
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -70,10 +71,14 @@ func (s *Simulator) changeClass(t *testing.T, change func(class map[string]any))
 	}
 }
 
-func setDefaultImage(image string) func(map[string]any) {
+// setImagePatches replaces the variable image in all patches. Another default would not reach existing clusters.
+func setImagePatches(image string) func(map[string]any) {
 	return func(class map[string]any) {
-		variables := class["spec"].(map[string]any)["variables"].([]any)
-		variables[1].(map[string]any)["schema"].(map[string]any)["openAPIV3Schema"].(map[string]any)["default"] = image
+		spec := class["spec"].(map[string]any)
+		text, _ := json.Marshal(spec["patches"])
+		var patches any
+		_ = json.Unmarshal([]byte(strings.NewReplacer("{{ .image }}", `{{ .image | replace \"slipway/node\" \"`+image+`\" }}`, `"variable":"image"`, `"template":"`+image+`"`).Replace(string(text))), &patches)
+		spec["patches"] = patches
 	}
 }
 
@@ -91,7 +96,7 @@ func (s *Simulator) incompleteClusters() []string {
 // TestWaves changes the class: one canary first, then two clusters at a time. Each wave waits for the one before.
 func TestWaves(t *testing.T) {
 	s := fleetOfClass(t)
-	s.changeClass(t, setDefaultImage("changed"))
+	s.changeClass(t, setImagePatches("changed"))
 	var order []string
 	seen := map[string]bool{}
 	for range 2000 {
@@ -155,7 +160,7 @@ func TestForecastClasses(t *testing.T) {
 	s := fleetOfClass(t)
 	changed := s.Store.Find(schema.GroupKind{Group: "cluster.x-k8s.io", Kind: "ClusterClass"}, client.ObjectKey{Namespace: "classes", Name: "small"}).DeepCopy()
 	before := changed.DeepCopy()
-	setDefaultImage("other")(changed.Object)
+	setImagePatches("other")(changed.Object)
 	dryRuns := []DryRunResult{{Before: before, After: changed}}
 	s.edit(t, "Cluster", "default", "more2", set([]any{map[string]any{"name": "image", "value": int64(1)}}, "topology", "variables"))
 	classes, err := AffectedClasses(t.Context(), s.Store, dryRuns)
@@ -201,7 +206,7 @@ func TestForecastOfInvalidObjects(t *testing.T) {
 func TestPausedClusterIsSkipped(t *testing.T) {
 	s := fleetOfClass(t)
 	s.edit(t, "Cluster", "default", "more3", set(true, "paused"))
-	s.changeClass(t, setDefaultImage("changed"))
+	s.changeClass(t, setImagePatches("changed"))
 	s.run(t)
 	if got := slices.Compact(s.clustersWithImage("changed")); len(got) != 5 || slices.Contains(got, "more3") {
 		t.Errorf("clusters %v have changed, want all except more3", got)
@@ -222,7 +227,7 @@ func TestTakenBackChangeKeepsMachines(t *testing.T) {
 	}
 	class := s.Store.Find(schema.GroupKind{Group: "cluster.x-k8s.io", Kind: "ClusterClass"}, client.ObjectKey{Namespace: "classes", Name: "small"})
 	original := runtime.DeepCopyJSONValue(class.Object["spec"])
-	s.changeClass(t, setDefaultImage("changed"))
+	s.changeClass(t, setImagePatches("changed"))
 	for len(s.clustersWithImage("changed")) == 0 {
 		if err := s.round(t.Context()); err != nil {
 			t.Fatal(err)

@@ -4,10 +4,13 @@ package topology
 
 import (
 	"maps"
+	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/contract"
 )
 
 // withBuiltins returns the variables with values that describe the cluster and the part of it that a template is for.
@@ -21,22 +24,23 @@ func withBuiltins(values map[string]any, cluster map[string]any, part string, pa
 	return all
 }
 
-func clusterBuiltins(cluster *clusterv1.Cluster) map[string]any {
+// clusterBuiltins describes a Cluster with the labels that it will get.
+func clusterBuiltins(cluster *clusterv1.Cluster, labels map[string]string) map[string]any {
 	topology := cluster.Spec.Topology
 	namespace := classNamespace(cluster)
 	// These change with each revision, rotation or apply, so a patch that copies all annotations would replace machines each time.
 	annotations := maps.Clone(cluster.Annotations)
 	for _, name := range []string{
-		RevisionAnnotation, DoneRevisionAnnotation, clusterv1.AuthorityRotationAnnotation, clusterv1.RotateAuthoritiesAnnotation,
+		RevisionAnnotation, DoneRevisionAnnotation, VariablesAnnotation, clusterv1.AuthorityRotationAnnotation, clusterv1.RotateAuthoritiesAnnotation,
 		clusterv1.V1Beta1FieldsAnnotation, corev1.LastAppliedConfigAnnotation,
 	} {
 		delete(annotations, name)
 	}
 	values := map[string]any{
 		"name": cluster.Name, "namespace": cluster.Namespace, "uid": string(cluster.UID),
-		"metadata": metadataBuiltins(clusterv1.ObjectMeta{Labels: cluster.Labels, Annotations: annotations}),
+		"metadata": metadataBuiltins(mergeMetadata(clusterv1.ObjectMeta{Labels: cluster.Labels, Annotations: annotations}, clusterv1.ObjectMeta{Labels: labels})),
 		"topology": map[string]any{
-			"version": topology.Version, "class": topology.ClassRef.Name, "classNamespace": namespace,
+			"version": contract.FullVersion(topology.Version), "class": topology.ClassRef.Name, "classNamespace": namespace,
 			"classRef": map[string]any{"name": topology.ClassRef.Name, "namespace": namespace},
 		},
 	}
@@ -75,4 +79,29 @@ func anyMap(texts map[string]string) map[string]any {
 		values[name] = text
 	}
 	return values
+}
+
+// builtinPaths are the values in builtin. Paths that end in a dot have users' keys or list items below them.
+var builtinPaths = func() []string {
+	paths := strings.Fields(`cluster.name cluster.namespace cluster.uid cluster.topology.version cluster.topology.class cluster.topology.classNamespace
+		cluster.topology.classRef.name cluster.topology.classRef.namespace cluster.network.serviceDomain cluster.network.services. cluster.network.pods.
+		controlPlane.name controlPlane.version controlPlane.replicas controlPlane.machineTemplate.infrastructureRef.name`)
+	for _, part := range []string{"machineDeployment", "machinePool"} {
+		for _, field := range strings.Fields("name class topologyName version replicas bootstrap.configRef.name infrastructureRef.name") {
+			paths = append(paths, part+"."+field)
+		}
+	}
+	for _, part := range []string{"cluster", "controlPlane", "machineDeployment", "machinePool"} {
+		paths = append(paths, part+".metadata.labels.", part+".metadata.annotations.")
+	}
+	return paths
+}()
+
+// isBuiltin reports whether some Clusters have a value at a path such as builtin.cluster.name.
+func isBuiltin(path string) bool {
+	path = strings.ReplaceAll(path, "[", ".") + "."
+	return slices.ContainsFunc(builtinPaths, func(known string) bool {
+		known = builtinName + "." + known
+		return strings.HasPrefix(known+".", path) || strings.HasSuffix(known, ".") && strings.HasPrefix(path, known)
+	})
 }

@@ -25,17 +25,21 @@ func SpecHash(object *unstructured.Unstructured) string {
 	return hash
 }
 
-// setSpecHash leaves out the metadata in a template, which changes in place.
 func setSpecHash(object *unstructured.Unstructured) error {
 	spec, _ := object.Object["spec"].(map[string]any)
+	hash, err := contentHash(withoutTemplateMetadata(spec))
+	Annotate(object, SpecHashAnnotation, hash)
+	return err
+}
+
+// withoutTemplateMetadata leaves out the metadata in a template, which changes in place.
+func withoutTemplateMetadata(spec map[string]any) map[string]any {
 	if template, ok := spec["template"].(map[string]any); ok {
 		spec, template = maps.Clone(spec), maps.Clone(template)
 		delete(template, "metadata")
 		spec["template"] = template
 	}
-	hash, err := contentHash(spec)
-	Annotate(object, SpecHashAnnotation, hash)
-	return err
+	return spec
 }
 
 // NeedsApply reports whether an object differs from the wanted one.
@@ -44,7 +48,11 @@ func NeedsApply(existing plan.Object, wanted *unstructured.Unstructured) bool {
 		return false
 	}
 	live, ok := existing.(*unstructured.Unstructured)
-	return !ok || plan.NeedsApply(live, withListDefaults(live, wanted), FieldManager, "")
+	if !ok {
+		return true
+	}
+	live = asApplied(live, wanted)
+	return plan.NeedsApply(live, withListDefaults(live, wanted), FieldManager, "")
 }
 
 // makesSameMachines reports whether applying an object over the existing one would leave the spec of new machines
@@ -53,6 +61,7 @@ func makesSameMachines(existing, wanted *unstructured.Unstructured) bool {
 	if reflect.DeepEqual(existing.Object["spec"], wanted.Object["spec"]) {
 		return true
 	}
+	existing = withFieldsOfThisVersion(asApplied(existing, wanted))
 	same := withListDefaults(existing, wanted)
 	metadata, _ := existing.Object["metadata"].(map[string]any)
 	metadata = maps.Clone(metadata)

@@ -4,21 +4,19 @@ package topology
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
+	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/contract"
-	"github.com/slipway-project/slipway/plan"
 )
 
 // controlPlane adds the control plane with its template of machines and its health check.
 func (b *builder) controlPlane(objects *Objects) error {
 	class, topology := b.Class.Spec.ControlPlane, b.Cluster.Spec.Topology.ControlPlane
-	values, err := b.variablesFor(topology.Variables.Overrides)
+	values, err := b.variablesFor("control plane", "/controlPlane", topology.Variables.Overrides)
 	if err != nil {
 		return err
 	}
@@ -27,7 +25,7 @@ func (b *builder) controlPlane(objects *Objects) error {
 		return err
 	}
 	metadata := mergeMetadata(class.Metadata, topology.Metadata)
-	builtins := map[string]any{"version": b.Versions.ControlPlane, "name": name, "metadata": metadataBuiltins(metadata)}
+	builtins := map[string]any{"version": b.Versions.ControlPlane, "name": name, "metadata": metadataBuiltins(b.controlPlaneMetadata(metadata))}
 	if topology.Replicas != nil {
 		builtins["replicas"] = int64(*topology.Replicas)
 	}
@@ -56,7 +54,7 @@ func (b *builder) controlPlane(objects *Objects) error {
 		fields["spec"].(map[string]any)["replicas"] = int64(*topology.Replicas)
 	}
 	if !topology.Rollout.After.IsZero() {
-		fields["spec"].(map[string]any)["rollout"] = map[string]any{"after": topology.Rollout.After.UTC().Format(metav1.RFC3339Micro)}
+		fields["spec"].(map[string]any)["rollout"] = map[string]any{"after": topology.Rollout.After.UTC().Format(time.RFC3339)}
 	}
 	if objects.ControlPlaneMachines != nil {
 		machineTemplate, err := b.controlPlaneMachineTemplate(template.Contract, metadata, objects.ControlPlaneMachines)
@@ -81,7 +79,15 @@ func (b *builder) controlPlaneMachineTemplate(version string, metadata clusterv1
 	}
 	kind := machines.GroupVersionKind()
 	deletion := mergeDeletion(class.Deletion, topology.Deletion)
+	spec, err := toFields(struct {
+		Taints         []clusterv1.MachineTaint         `json:"taints,omitempty"`
+		ReadinessGates []clusterv1.MachineReadinessGate `json:"readinessGates,omitempty"`
+	}{firstList(topology.Taints, class.Taints), firstList(topology.ReadinessGates, class.ReadinessGates)})
+	if err != nil {
+		return nil, err
+	}
 	if version == contract.V1Beta1 {
+		maps.Copy(fields, spec)
 		fields["infrastructureRef"] = map[string]any{
 			"apiVersion": kind.GroupVersion().String(), "kind": kind.Kind, "name": machines.GetName(), "namespace": machines.GetNamespace(),
 		}
@@ -90,46 +96,29 @@ func (b *builder) controlPlaneMachineTemplate(version string, metadata clusterv1
 			"nodeDeletionTimeout": deletion.NodeDeletionTimeoutSeconds,
 		} {
 			if seconds != nil {
-				fields[name] = fmt.Sprintf("%ds", *seconds)
+				fields[name] = (time.Duration(*seconds) * time.Second).String()
 			}
 		}
 		return fields, nil
 	}
-	spec, err := toFields(struct {
-		InfrastructureRef clusterv1.ContractVersionedObjectReference `json:"infrastructureRef"`
-		Deletion          clusterv1.TopologyMachineDeletionSpec      `json:"deletion,omitzero"`
-		Taints            []clusterv1.MachineTaint                   `json:"taints,omitempty"`
-		ReadinessGates    []clusterv1.MachineReadinessGate           `json:"readinessGates,omitempty"`
-	}{
-		clusterv1.ContractVersionedObjectReference{APIGroup: kind.Group, Kind: kind.Kind, Name: machines.GetName()},
-		deletion, firstList(topology.Taints, class.Taints), firstList(topology.ReadinessGates, class.ReadinessGates),
-	})
+	spec["infrastructureRef"] = map[string]any{"apiGroup": kind.Group, "kind": kind.Kind, "name": machines.GetName()}
+	if !isZero(deletion) {
+		spec["deletion"], err = toFields(deletion)
+	}
 	fields["spec"] = spec
 	return fields, err
 }
 
-func (b *builder) controlPlaneHealthCheck(controlPlane string) *unstructured.Unstructured {
-	class, topology := b.Class.Spec.ControlPlane.HealthCheck, b.Cluster.Spec.Topology.ControlPlane.HealthCheck
-	checks, remediation := class.Checks, class.Remediation
-	if defined := !isZero(topology.Checks) || !isZero(topology.Remediation); defined {
-		checks, remediation = topology.Checks, topology.Remediation
+// controlPlaneMetadata returns the labels and annotations that the control plane has before its patches.
+func (b *builder) controlPlaneMetadata(stated clusterv1.ObjectMeta) clusterv1.ObjectMeta {
+	template := b.Templates[b.Class.Spec.ControlPlane.TemplateRef]
+	if b.earlierRules || template == nil {
+		return stated
 	}
-	if topology.Enabled != nil && !*topology.Enabled || isZero(checks) && isZero(remediation) {
-		return nil
-	}
-	return b.healthCheck(controlPlane, map[string]string{clusterv1.MachineControlPlaneLabel: "", clusterv1.ClusterTopologyOwnedLabel: ""}, checks, clusterv1.MachineHealthCheckRemediation{
-		TriggerIf: clusterv1.MachineHealthCheckRemediationTriggerIf(remediation.TriggerIf), TemplateRef: remediation.TemplateRef,
-	})
-}
-
-func (b *builder) healthCheck(name string, selected map[string]string, checks clusterv1.ControlPlaneTopologyHealthCheckChecks, remediation clusterv1.MachineHealthCheckRemediation) *unstructured.Unstructured {
-	return plan.Intent(healthCheckKind, &clusterv1.MachineHealthCheck{
-		ObjectMeta: metav1.ObjectMeta{Namespace: b.Cluster.Namespace, Name: name, Labels: b.labels(nil), OwnerReferences: []metav1.OwnerReference{b.owner}},
-		Spec: clusterv1.MachineHealthCheckSpec{
-			ClusterName: b.Cluster.Name, Selector: metav1.LabelSelector{MatchLabels: selected},
-			Checks: clusterv1.MachineHealthCheckChecks(checks), Remediation: remediation,
-		},
-	})
+	var metadata clusterv1.ObjectMeta
+	metadata.Labels, _, _ = unstructured.NestedStringMap(template.Object, "spec", "template", "metadata", "labels")
+	metadata.Annotations, _, _ = unstructured.NestedStringMap(template.Object, "spec", "template", "metadata", "annotations")
+	return mergeMetadata(mergeMetadata(metadata, stated), clusterv1.ObjectMeta{Labels: b.labels(nil), Annotations: clonedFrom(template)})
 }
 
 func mergeMetadata(class, cluster clusterv1.ObjectMeta) clusterv1.ObjectMeta {

@@ -90,7 +90,6 @@ func TestOutputOfTemplates(t *testing.T) {
 		{`login {{ .password }}`, "hush: hush: hush", "not valid YAML"},
 		{`{{ .password }}`, "*hush", "not valid YAML"},
 		{`{{ .password }}`, "[&a a, *hush]", "not valid YAML"},
-		{`{{ .password }} {{ .misspelt }}`, "hush", "has no value"},
 		{aliases, "", "aliases expand"},
 		{`&a [*a]`, "", "aliases expand"},
 		{`[&a x, *a, a && ls *]`, "", ""},

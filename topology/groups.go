@@ -38,6 +38,8 @@ func GroupOf(object metav1.Object) Group {
 	return Group{}
 }
 
+func (g Group) String() string { return g.Kind + " " + g.Name }
+
 // IsPool reports whether the group is a MachinePool.
 func (g Group) IsPool() bool { return g.Kind == poolKind.Kind }
 
@@ -134,6 +136,22 @@ func WorkerClasses(class *clusterv1.ClusterClass) (deployments, pools []string) 
 	return deployments, pools
 }
 
+// ClassOfGroup returns the class of workers that a Cluster states for a group; empty if it has no such group.
+func ClassOfGroup(cluster *clusterv1.Cluster, group Group) string {
+	workers := &cluster.Spec.Topology.Workers
+	for i := range workers.MachineDeployments {
+		if DeploymentGroup(workers.MachineDeployments[i].Name) == group {
+			return workers.MachineDeployments[i].Class
+		}
+	}
+	for i := range workers.MachinePools {
+		if PoolGroup(workers.MachinePools[i].Name) == group {
+			return workers.MachinePools[i].Class
+		}
+	}
+	return ""
+}
+
 // classIndex returns the position of the class of a group in the ClusterClass.
 func (b *builder) classIndex(group Group, name string) (int, error) {
 	defined, pools := WorkerClasses(b.Class)
@@ -157,11 +175,20 @@ func workersMetadata(class, cluster clusterv1.ObjectMeta) clusterv1.ObjectMeta {
 	return metadata
 }
 
+func (b *builder) checkAutoscaler(group Group, replicas *int32, metadata clusterv1.ObjectMeta) {
+	if replicas != nil && metadata.Annotations[clusterv1.AutoscalerMinSizeAnnotation]+metadata.Annotations[clusterv1.AutoscalerMaxSizeAnnotation] != "" {
+		b.warn("%s has annotations for the autoscaler, whose changes the topology reverts: remove its replicas", group)
+	}
+}
+
 func (b *builder) workersVersion(group Group) string {
-	return cmp.Or(b.Versions.Workers[group], b.Cluster.Spec.Topology.Version)
+	return cmp.Or(b.Versions.Workers[group], contract.FullVersion(b.Cluster.Spec.Topology.Version))
 }
 
 func (b *builder) workersBuiltins(group Group, class, name string, replicas *int32, metadata clusterv1.ObjectMeta) map[string]any {
+	if !b.earlierRules {
+		metadata = mergeMetadata(metadata, clusterv1.ObjectMeta{Labels: b.labels(group.Labels())})
+	}
 	values := map[string]any{
 		"version": b.workersVersion(group), "class": class, "name": name, "topologyName": group.Name, "metadata": metadataBuiltins(metadata),
 	}

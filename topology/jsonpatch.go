@@ -9,17 +9,25 @@ import (
 	"strings"
 )
 
-// parsePointer returns the names in a JSON pointer (RFC 6901) to a field below spec.
+// parsePointer returns the names in a JSON pointer (RFC 6901) to spec or a field below it.
 func parsePointer(path string) ([]string, error) {
-	parts := strings.Split(path, "/")
-	if len(parts) < 3 || parts[0] != "" || parts[1] != "spec" {
-		return nil, fmt.Errorf("patches change the spec of templates only: the path must start with /spec/")
+	if path != "/spec" && !strings.HasPrefix(path, "/spec/") {
+		return nil, fmt.Errorf("patches change the spec of templates only: the path must start with /spec")
 	}
-	unescape := strings.NewReplacer("~1", "/", "~0", "~")
+	return splitPointer(path), nil
+}
+
+var escapePointer, unescapePointer = strings.NewReplacer("~", "~0", "/", "~1"), strings.NewReplacer("~1", "/", "~0", "~")
+
+// EscapePointer returns a name as a part of a JSON pointer.
+func EscapePointer(name string) string { return escapePointer.Replace(name) }
+
+func splitPointer(pointer string) []string {
+	parts := strings.Split(pointer, "/")[1:]
 	for i := range parts {
-		parts[i] = unescape.Replace(parts[i])
+		parts[i] = unescapePointer.Replace(parts[i])
 	}
-	return parts[1:], nil
+	return parts
 }
 
 // set adds or replaces a value. Missing objects on the way are created, unless the value has to exist.
@@ -82,6 +90,17 @@ func setItem(list []any, pointer []string, value any, mustExist bool) ([]any, er
 	default:
 		return nil, fmt.Errorf("item %d is neither an object nor a list", index)
 	}
+}
+
+// unset removes a field for which a template has no value.
+func unset(object map[string]any, pointer []string, mustExist bool) error {
+	if last := pointer[len(pointer)-1]; last == "-" || isIndex(last) {
+		return fmt.Errorf("the template returns no value for the item: use enabledIf to add it only in some Clusters")
+	}
+	if err := remove(object, pointer); mustExist && err != nil {
+		return fmt.Errorf("there is no %s to replace: use add", pointer[len(pointer)-1])
+	}
+	return nil
 }
 
 // remove removes an existing value.

@@ -5,6 +5,7 @@ package topology
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -62,6 +63,13 @@ type Objects struct {
 	ControlPlaneHealthCheck *unstructured.Unstructured // nil if there is none
 	// Workers are in the order of the topology, MachineDeployments first.
 	Workers []Workers
+	// ClusterLabels and Variables belong into the Cluster itself.
+	ClusterLabels map[string]string
+	Variables     StoredVariables
+	// Warnings are mistakes that stop nothing.
+	Warnings []string
+	// Secrets are the texts in the objects that variables may have given them.
+	Secrets []string
 }
 
 // Workers are the desired objects of one MachineDeployment or MachinePool.
@@ -74,34 +82,37 @@ type Workers struct {
 	HealthCheck               *unstructured.Unstructured // nil if there is none
 }
 
-// Compute returns the desired objects. The error names all invalid variables, or the first invalid patch.
-func Compute(input Input) (Objects, error) {
-	builder, err := newBuilder(input)
+func computeByRules(input Input, earlierRules bool) (Objects, error) {
+	b, err := newBuilder(input, earlierRules)
 	if err != nil {
 		return Objects{}, err
 	}
-	var objects Objects
-	if objects.Infrastructure, err = builder.infrastructure(); err != nil {
+	objects := Objects{ClusterLabels: b.clusterLabels()}
+	if objects.Infrastructure, err = b.infrastructure(); err != nil {
 		return Objects{}, err
 	}
-	if err := builder.controlPlane(&objects); err != nil {
+	if err := b.controlPlane(&objects); err != nil {
 		return Objects{}, err
 	}
 	groups := input.Cluster.Spec.Topology.Workers
 	for i := range groups.MachineDeployments {
-		workers, err := builder.deploymentWorkers(&groups.MachineDeployments[i])
+		workers, err := b.deploymentWorkers(i)
 		if err != nil {
 			return Objects{}, fmt.Errorf("MachineDeployment %s: %w", groups.MachineDeployments[i].Name, err)
 		}
 		objects.Workers = append(objects.Workers, workers)
 	}
 	for i := range groups.MachinePools {
-		workers, err := builder.poolWorkers(&groups.MachinePools[i])
+		workers, err := b.poolWorkers(i)
 		if err != nil {
 			return Objects{}, fmt.Errorf("MachinePool %s: %w", groups.MachinePools[i].Name, err)
 		}
 		objects.Workers = append(objects.Workers, workers)
 	}
+	if objects.Variables, err = b.resolver.stored(); err != nil {
+		return Objects{}, err
+	}
+	objects.Warnings, objects.Secrets = b.warnings, slices.Sorted(maps.Keys(b.secrets.texts))
 	return objects, objects.checkNames(input.Class.Name)
 }
 
@@ -109,6 +120,7 @@ func Compute(input Input) (Objects, error) {
 type builder struct {
 	Input
 	patcher
+	resolver *resolver
 	// variables are the values for all parts of the cluster.
 	variables map[string]any
 	builtins  map[string]any
@@ -116,27 +128,31 @@ type builder struct {
 	owner, controller metav1.OwnerReference
 }
 
-func newBuilder(input Input) (*builder, error) {
-	values, errs := variables(input.Class, input.Cluster.Spec.Topology.Variables, nil)
-	if len(errs) > 0 {
-		return nil, variablesError(input.Class.Name, errs, input.Cluster.Spec.Topology.Variables)
-	}
-	return &builder{
-		Input: input, patcher: patcher{evaluator: evaluator{cancel: input.Cancel}}, variables: values, builtins: clusterBuiltins(input.Cluster),
+func newBuilder(input Input, earlierRules bool) (b *builder, err error) {
+	b = &builder{
+		Input: input, resolver: newResolver(input.Class, input.Cluster),
 		owner: *plan.OwnerReference(clusterKind, input.Cluster, false), controller: *plan.OwnerReference(clusterKind, input.Cluster, true),
-	}, nil
+	}
+	b.patcher = patcher{evaluator: evaluator{cancel: input.Cancel}, earlierRules: earlierRules, secrets: b.resolver.secrets}
+	b.builtins = clusterBuiltins(input.Cluster, b.clusterLabels())
+	topology := &input.Cluster.Spec.Topology
+	if listed := input.Class.Spec.KubernetesVersions; len(listed) > 0 && !slices.ContainsFunc(listed, func(one string) bool { return contract.FullVersion(one) == contract.FullVersion(topology.Version) }) {
+		b.warn("spec.kubernetesVersions of ClusterClass %s does not list %s: add it, or choose a listed version", input.Class.Name, topology.Version)
+	}
+	b.variables, err = b.resolver.resolve(variableList{path: "/spec/topology/variables", given: topology.Variables}, nil)
+	return b, err
 }
 
-// variablesFor returns the variables with overrides for one part of the cluster.
-func (b *builder) variablesFor(overrides []clusterv1.ClusterVariable) (map[string]any, error) {
-	if len(overrides) == 0 {
-		return b.variables, nil
+func (b *builder) clusterLabels() map[string]string {
+	if b.earlierRules {
+		return nil
 	}
-	values, errs := variables(b.Class, overrides, b.variables)
-	if len(errs) > 0 {
-		return nil, variablesError(b.Class.Name, errs, overrides)
-	}
-	return values, nil
+	return b.labels(nil)
+}
+
+// variablesFor returns the variables with overrides for one part of the cluster, which is at a JSON pointer in the topology.
+func (b *builder) variablesFor(part, path string, overrides []clusterv1.ClusterVariable) (map[string]any, error) {
+	return b.resolver.resolve(variableList{part: part, path: "/spec/topology" + path + "/variables/overrides", given: overrides}, b.variables)
 }
 
 // template returns a patched template of the class.

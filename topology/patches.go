@@ -4,7 +4,9 @@ package topology
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -32,7 +34,20 @@ type patcher struct {
 	size int
 	// converted is true while the template is in another API version than the stored one.
 	converted bool
+	// earlierRules is true for rules 1 of RulesAnnotation.
+	earlierRules bool
+	warnings     []string
+	secrets      *secrets
 }
+
+func (p *patcher) warn(format string, values ...any) {
+	const most = 100
+	if text := fmt.Sprintf(format, values...); len(p.warnings) < most && !slices.Contains(p.warnings, text) {
+		p.warnings = append(p.warnings, text)
+	}
+}
+
+var errExternalPatch = errors.New("runtime extensions are not supported: replace external by definitions")
 
 // patched returns a copy of a template with the patches of the class, which refers to it in an API version.
 func (p *patcher) patched(class *clusterv1.ClusterClass, template *unstructured.Unstructured, referenced string, of use, values map[string]any) (*unstructured.Unstructured, error) {
@@ -61,13 +76,16 @@ func (p *patcher) patched(class *clusterv1.ClusterClass, template *unstructured.
 	}
 	if result, err = convertTemplate(result, template.GetAPIVersion()); err == nil {
 		conversion.DropKept(result)
+		if len(class.Spec.Patches) > 0 {
+			dropRefusedEmpty(result)
+		}
 	}
 	return result, err
 }
 
 func (p *patcher) applyPatch(patch *clusterv1.ClusterClassPatch, template *unstructured.Unstructured, of use, values map[string]any) error {
 	if patch.External != nil {
-		return fmt.Errorf("runtime extensions are not supported: replace external by definitions")
+		return errExternalPatch
 	}
 	decided := false
 	for i := range patch.Definitions {
@@ -133,7 +151,12 @@ func (p *patcher) isEnabled(condition string, values map[string]any) (bool, erro
 		return true, nil
 	}
 	text, err := p.evaluate("enabledIf", condition, values)
-	return strings.TrimSpace(text) == "true", err
+	if text = strings.TrimSpace(text); err != nil || p.earlierRules || text == "true" || text == "false" || text == "" {
+		return text == "true", err
+	}
+	// The output is YAML, in which True and yes are true as well. Any other text is false.
+	value, _ := p.decode(text)
+	return value == true, nil
 }
 
 func (p *patcher) applyOperation(operation clusterv1.JSONPatch, template *unstructured.Unstructured, values map[string]any) error {
@@ -156,6 +179,9 @@ func (p *patcher) applyOperation(operation clusterv1.JSONPatch, template *unstru
 	if err != nil {
 		return err
 	}
+	if value == nil {
+		return unset(template.Object, pointer, operation.Op == "replace")
+	}
 	if err := p.addCopy(value); err != nil {
 		return err
 	}
@@ -172,26 +198,44 @@ func (p *patcher) applyOperation(operation clusterv1.JSONPatch, template *unstru
 	return p.addWork(p.size/16, 0)
 }
 
-// newValue returns the value of an operation, which is static, a variable, or computed by a template. The caller
-// must not change it.
-func (p *patcher) newValue(operation clusterv1.JSONPatch, values map[string]any) (any, error) {
+// newValue returns the value of an operation, which is static, a variable, or computed by a template; nil if the template
+// writes nothing. The caller must not change it.
+func (p *patcher) newValue(operation clusterv1.JSONPatch, values map[string]any) (value any, err error) {
+	if err := checkValueSource(operation); err != nil {
+		return nil, err
+	}
+	from := operation.ValueFrom
+	switch {
+	case from == nil:
+		err = decodeInto(&value, operation.Value.Raw)
+		return value, err
+	case from.Variable != "":
+		return variableAt(values, from.Variable)
+	}
+	text, err := p.evaluate("valueFrom.template", from.Template, values)
+	if err != nil {
+		return nil, err
+	}
+	if before, _, found := strings.Cut(text, missingValue); found {
+		problem := fmt.Sprintf("uses a variable that has no value: its output contains %q in line %d", missingValue, 1+strings.Count(before, "\n"))
+		if p.earlierRules {
+			return nil, errors.New("the template " + problem)
+		}
+		p.warn("the template for %s %s", operation.Path, problem)
+	}
+	value, err = p.decode(text)
+	p.secrets.addComputed(from.Template, value)
+	return value, err
+}
+
+func checkValueSource(operation clusterv1.JSONPatch) error {
 	switch from := operation.ValueFrom; {
 	case operation.Value != nil && from != nil:
-		return nil, fmt.Errorf("value and valueFrom exclude each other: remove one")
-	case operation.Value != nil:
-		var value any
-		return value, decodeInto(&value, operation.Value.Raw)
-	case from != nil && (from.Variable == "") != (from.Template == ""):
-		if from.Variable != "" {
-			return variableAt(values, from.Variable)
-		}
-		text, err := p.evaluate("valueFrom.template", from.Template, values)
-		if err != nil {
-			return nil, err
-		}
-		return p.decode(text)
+		return errors.New("value and valueFrom exclude each other: remove one")
+	case operation.Value == nil && (from == nil || (from.Variable == "") == (from.Template == "")):
+		return errors.New("set exactly one of value, valueFrom.variable and valueFrom.template")
 	default:
-		return nil, fmt.Errorf("there is no value: set value, valueFrom.variable or valueFrom.template")
+		return nil
 	}
 }
 
@@ -207,9 +251,6 @@ const missingValue = "<no value>"
 
 // parseValue parses the output of a template.
 func parseValue(text string) (any, error) {
-	if before, _, found := strings.Cut(text, missingValue); found {
-		return nil, fmt.Errorf("the template uses a variable that has no value: its output contains %q in line %d", missingValue, 1+strings.Count(before, "\n"))
-	}
 	asJSON, err := yaml.YAMLToJSON([]byte(text))
 	if err != nil {
 		return nil, invalidYAML(err)
@@ -218,16 +259,5 @@ func parseValue(text string) (any, error) {
 	if err := decodeInto(&value, asJSON); err != nil {
 		return nil, invalidYAML(err)
 	}
-	if value == nil {
-		return nil, fmt.Errorf("the template returns no value")
-	}
 	return value, nil
-}
-
-func shorten(text string) string {
-	const most = 200
-	if len(text) <= most {
-		return text
-	}
-	return strings.ToValidUTF8(text[:most], "") + " ..."
 }

@@ -4,12 +4,14 @@ package topology
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	apischema "k8s.io/apimachinery/pkg/runtime/schema"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/conversion"
 )
 
@@ -26,7 +28,7 @@ func patchVersion(class *clusterv1.ClusterClass, template *unstructured.Unstruct
 		}
 	}
 	switch {
-	case referenced != template.GetAPIVersion() && slices.Contains(selected, referenced) && isConvertible(template):
+	case referenced != template.GetAPIVersion() && slices.Contains(selected, referenced) && isConvertible(template.GroupVersionKind().GroupKind()):
 		return referenced
 	case len(selected) == 0 || slices.Contains(selected, template.GetAPIVersion()):
 		return template.GetAPIVersion()
@@ -35,9 +37,34 @@ func patchVersion(class *clusterv1.ClusterClass, template *unstructured.Unstruct
 	}
 }
 
-func isConvertible(template *unstructured.Unstructured) bool {
+// ReadTemplate reads a template in the API version in which its class needs it. read returns nil for a missing object.
+func ReadTemplate(class *clusterv1.ClusterClass, named clusterv1.ClusterClassTemplateReference, read func(contract.Ref) (*contract.Object, error)) (*contract.Object, error) {
+	ref := ContractRef(named)
+	current, err := read(ref)
+	if err != nil || current == nil || !NeedsNamedVersion(class, named, current.GroupVersionKind()) {
+		return current, err
+	}
+	ref.Version = apischema.FromAPIVersionAndKind(named.APIVersion, named.Kind).Version
+	return read(ref)
+}
+
+// NeedsNamedVersion reports whether a class needs a template in the version that it names instead of its provider's current one.
+// Slipway converts its own kinds, and patches that are written for the current version keep their effect.
+func NeedsNamedVersion(class *clusterv1.ClusterClass, named clusterv1.ClusterClassTemplateReference, current apischema.GroupVersionKind) bool {
+	apiVersion := current.GroupVersion().String()
+	if named.APIVersion == apiVersion || isConvertible(current.GroupKind()) {
+		return false
+	}
+	return !slices.ContainsFunc(class.Spec.Patches, func(patch clusterv1.ClusterClassPatch) bool {
+		return slices.ContainsFunc(patch.Definitions, func(definition clusterv1.PatchDefinition) bool {
+			return definition.Selector.APIVersion == apiVersion && definition.Selector.Kind == named.Kind
+		})
+	})
+}
+
+func isConvertible(kind apischema.GroupKind) bool {
 	converter, err := conversion.BuiltIn()
-	return err == nil && converter.Converts(template.GroupVersionKind().GroupKind())
+	return err == nil && converter.Converts(kind)
 }
 
 // convertTemplate converts templates of Slipway's kinds. Only their providers can convert the others.
@@ -50,7 +77,7 @@ func convertTemplate(template *unstructured.Unstructured, apiVersion string) (*u
 		return nil, err
 	}
 	if !converter.Converts(template.GroupVersionKind().GroupKind()) {
-		return nil, fmt.Errorf("patches select %s in %s, and its provider serves it in %s: write them for that version", template.GetKind(), apiVersion, template.GetAPIVersion())
+		return nil, fmt.Errorf("patches select %s in %s, and the class gets it in %s: name one version that its provider serves in templateRef and in all selectors", template.GetKind(), apiVersion, template.GetAPIVersion())
 	}
 	return converter.Convert(template, apischema.FromAPIVersionAndKind(apiVersion, "").Version, nil)
 }
@@ -72,5 +99,27 @@ func allowForDropped(template map[string]any, pointer []string, op string) (stri
 		return "", nil
 	default:
 		return op, nil
+	}
+}
+
+// dropRefusedEmpty lets patches create a list that later ones may fill, as published classes do, although Slipway's kinds refuse
+// an empty one. Reading their schemas takes time, so it looks for an empty value first.
+func dropRefusedEmpty(template *unstructured.Unstructured) {
+	if !hasEmptyValue(template.Object["spec"]) {
+		return
+	}
+	if converter, err := conversion.BuiltIn(); err == nil {
+		converter.DropRefusedEmpty(template)
+	}
+}
+
+func hasEmptyValue(value any) bool {
+	switch value := value.(type) {
+	case map[string]any:
+		return len(value) == 0 || slices.ContainsFunc(slices.Collect(maps.Values(value)), hasEmptyValue)
+	case []any:
+		return len(value) == 0 || slices.ContainsFunc(value, hasEmptyValue)
+	default:
+		return value == ""
 	}
 }

@@ -57,7 +57,7 @@ func TestPatchesInTheVersionOfTheReference(t *testing.T) {
 	if got, err := patch("example.com", "v1beta1", 2); err != nil || !strings.Contains(got, "preKubeadmCommands:[new]") {
 		t.Errorf("a kind of another provider with patches for both versions: %s, %v", got, err)
 	}
-	if _, err := patch("example.com", "v1beta1", 1); err == nil || !strings.Contains(err.Error(), "its provider serves it in example.com/v1beta2") {
+	if _, err := patch("example.com", "v1beta1", 1); err == nil || !strings.Contains(err.Error(), "the class gets it in example.com/v1beta2") {
 		t.Errorf("a kind of another provider: %v", err)
 	}
 }

@@ -5,6 +5,7 @@ package topology
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -15,14 +16,15 @@ import (
 )
 
 // poolWorkers returns the objects of one MachinePool. Its infrastructure pool holds the hosts, so it changes in place.
-func (b *builder) poolWorkers(topology *clusterv1.MachinePoolTopology) (Workers, error) {
+func (b *builder) poolWorkers(position int) (Workers, error) {
+	topology := &b.Cluster.Spec.Topology.Workers.MachinePools[position]
 	group := PoolGroup(topology.Name)
 	index, err := b.classIndex(group, topology.Class)
 	if err != nil {
 		return Workers{}, err
 	}
 	class, existing := &b.Class.Spec.Workers.MachinePools[index], b.Existing.Workers[group]
-	values, err := b.variablesFor(topology.Variables.Overrides)
+	values, err := b.variablesFor(group.String(), "/workers/machinePools/"+strconv.Itoa(position), topology.Variables.Overrides)
 	if err != nil {
 		return Workers{}, err
 	}
@@ -33,6 +35,7 @@ func (b *builder) poolWorkers(topology *clusterv1.MachinePoolTopology) (Workers,
 		return Workers{}, err
 	}
 	metadata := workersMetadata(class.Metadata, topology.Metadata)
+	b.checkAutoscaler(group, topology.Replicas, metadata)
 	builtins := b.workersBuiltins(group, topology.Class, name, topology.Replicas, metadata)
 	values = withBuiltins(values, b.builtins, "machinePool", builtins)
 

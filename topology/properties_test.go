@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -44,7 +45,7 @@ func checkStable(t *testing.T, input Input, first Objects) {
 	t.Helper()
 	for _, existing := range []Existing{input.Existing, existingObjects(t, first)} {
 		input.Existing = existing
-		if diff := cmp.Diff(first, mustCompute(t, input)); diff != "" {
+		if diff := cmp.Diff(first, mustCompute(t, input), cmpopts.IgnoreFields(Objects{}, "Secrets")); diff != "" {
 			t.Errorf("the second computation differs (-first +second):\n%s", diff)
 		}
 	}

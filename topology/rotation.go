@@ -4,8 +4,11 @@ package topology
 
 import (
 	"cmp"
+	"maps"
 	"slices"
+	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -90,7 +93,7 @@ func (b *builder) resolveName(r *rotated) error {
 		if err := r.renderAs(candidate.GetName()); err != nil {
 			return err
 		}
-		if sameKind(candidate, r.object) && makesSameMachines(candidate.Unstructured, r.object) {
+		if sameKind(candidate, r.object) && (makesSameMachines(candidate.Unstructured, r.object) || keepEquivalent(candidate.Unstructured, r.object)) {
 			return nil
 		}
 	}
@@ -147,15 +150,35 @@ func (b *builder) machineTemplate(group Group, current *contract.Object, ref clu
 		object := &unstructured.Unstructured{Object: map[string]any{}}
 		object.SetGroupVersionKind(template.GroupVersionKind())
 		object.SetNamespace(b.Cluster.Namespace)
-		object.SetLabels(b.labels(group.Labels()))
-		object.SetAnnotations(map[string]string{
-			clusterv1.TemplateClonedFromNameAnnotation:      template.GetName(),
-			clusterv1.TemplateClonedFromGroupKindAnnotation: template.GroupVersionKind().GroupKind().String(),
-		})
+		metadata := mergeMetadata(inheritedMetadata(b.Templates[ref]), clusterv1.ObjectMeta{Labels: group.Labels(), Annotations: clonedFrom(template)})
+		object.SetLabels(b.labels(metadata.Labels))
+		object.SetAnnotations(metadata.Annotations)
 		object.SetOwnerReferences([]metav1.OwnerReference{b.owner})
 		if spec, found := template.Object["spec"]; found {
 			object.Object["spec"] = spec
 		}
 		return object, nil
 	})
+}
+
+// inheritedMetadata returns the labels and annotations that the copies of a template get, without those that describe the
+// template's own storage or its place in another topology.
+func inheritedMetadata(template *contract.Object) clusterv1.ObjectMeta {
+	labels, annotations := template.GetLabels(), template.GetAnnotations()
+	delete(labels, clusterv1.ClusterTopologyMachineDeploymentNameLabel)
+	delete(labels, clusterv1.ClusterTopologyMachinePoolNameLabel)
+	maps.DeleteFunc(annotations, func(name, _ string) bool {
+		return name == corev1.LastAppliedConfigAnnotation || name == conversionDataAnnotation || strings.Contains(name, "slipway.dev/")
+	})
+	return clusterv1.ObjectMeta{Labels: labels, Annotations: annotations}
+}
+
+// conversionDataAnnotation has the fields that an object of a provider lacks in an older API version.
+const conversionDataAnnotation = "cluster.x-k8s.io/conversion-data"
+
+func clonedFrom(template *contract.Object) map[string]string {
+	return map[string]string{
+		clusterv1.TemplateClonedFromNameAnnotation:      template.GetName(),
+		clusterv1.TemplateClonedFromGroupKindAnnotation: template.GroupVersionKind().GroupKind().String(),
+	}
 }

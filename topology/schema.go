@@ -5,7 +5,10 @@ package topology
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"reflect"
+	"strings"
 	"sync"
 
 	"k8s.io/apiextensions-apiserver/pkg/apis/apiextensions"
@@ -19,66 +22,71 @@ import (
 	limits "k8s.io/apiserver/pkg/apis/cel"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/plan"
 )
 
 // schema validates the values of one variable. It describes an object with the variable as its only field, so that
 // variables of all types can have defaults, and errors start with the name of the variable.
 type schema struct {
+	name       string
 	structural *structuralschema.Structural
 	values     validation.SchemaValidator
 	// rules is nil if there are none.
-	rules *cel.Validator
+	rules   *cel.Validator
+	weights *weights
+	// comparesWithOld is true if a rule uses oldSelf.
+	comparesWithOld bool
+	// harmless is true if no valid value can be a secret.
+	harmless bool
+	// mistakes returns the defects of the schema that show only with some values.
+	mistakes func() []string
 }
 
 // compiledSchemas keeps the schemas of the latest definitions, because all clusters of a class use the same and compiling
 // rules takes milliseconds.
 var compiledSchemas = struct {
 	sync.Mutex
-	byText map[string]*compiledSchema
-}{byText: map[string]*compiledSchema{}}
-
-type compiledSchema struct {
-	schema *schema
-	err    error
-}
+	byText map[string]func() (*schema, error)
+}{byText: map[string]func() (*schema, error){}}
 
 const maxCompiledSchemas = 2000
 
 // schemaOf returns the compiled schema of a variable.
 func schemaOf(variable clusterv1.ClusterClassVariable) (*schema, error) {
-	text, err := json.Marshal(map[string]any{"name": variable.Name, "schema": variable.Schema.OpenAPIV3Schema})
-	if err != nil {
-		return nil, err
-	}
-	compiledSchemas.Lock()
-	defer compiledSchemas.Unlock()
-	if known, ok := compiledSchemas.byText[string(text)]; ok {
-		return known.schema, known.err
-	}
-	if len(compiledSchemas.byText) >= maxCompiledSchemas {
-		clear(compiledSchemas.byText)
-	}
-	compiled := &compiledSchema{}
-	compiled.schema, compiled.err = compileSchema(variable)
-	compiledSchemas.byText[string(text)] = compiled
-	return compiled.schema, compiled.err
-}
-
-func compileSchema(variable clusterv1.ClusterClassVariable) (*schema, error) {
-	written := apiextensionsv1.JSONSchemaProps{}
 	text, err := json.Marshal(variable.Schema.OpenAPIV3Schema)
 	if err != nil {
 		return nil, err
 	}
+	key := variable.Name + " " + string(text)
+	compiledSchemas.Lock()
+	compile, known := compiledSchemas.byText[key]
+	if !known {
+		if len(compiledSchemas.byText) >= maxCompiledSchemas {
+			clear(compiledSchemas.byText)
+		}
+		// It runs outside the lock, so that a large schema delays no other class.
+		compile = sync.OnceValues(func() (*schema, error) { return compileSchema(variable.Name, text) })
+		compiledSchemas.byText[key] = compile
+	}
+	compiledSchemas.Unlock()
+	return compile()
+}
+
+func compileSchema(name string, text []byte) (*schema, error) {
+	written := apiextensionsv1.JSONSchemaProps{}
 	if err := json.Unmarshal(text, &written); err != nil {
 		return nil, err
 	}
-	around := &apiextensionsv1.JSONSchemaProps{Type: "object", Properties: map[string]apiextensionsv1.JSONSchemaProps{variable.Name: written}}
+	around := &apiextensionsv1.JSONSchemaProps{Type: "object", Properties: map[string]apiextensionsv1.JSONSchemaProps{name: written}}
 	internal := &apiextensions.JSONSchemaProps{}
 	if err := apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(around, internal, nil); err != nil {
 		return nil, err
 	}
-	compiled := &schema{}
+	compiled := &schema{name: name, weights: weightsOf(internal)}
+	if compiled.weights.instructions > maxPatternInstructions {
+		return nil, errors.New("its regular expressions are too large: use fewer or smaller repetitions such as {1000}")
+	}
+	var err error
 	if compiled.structural, err = structuralschema.NewStructural(internal); err != nil {
 		return nil, err
 	}
@@ -88,41 +96,114 @@ func compileSchema(variable clusterv1.ClusterClassVariable) (*schema, error) {
 	if compiled.values, _, err = validation.NewSchemaValidator(internal); err != nil {
 		return nil, err
 	}
+	compiled.harmless = isHarmless(compiled.structural)
+	compiled.mistakes = sync.OnceValue(compiled.findMistakes)
+	visitor := structuralschema.Visitor{Structural: func(part *structuralschema.Structural) (changed bool) {
+		for i := range part.XValidations {
+			compiled.comparesWithOld = compiled.comparesWithOld || strings.Contains(part.XValidations[i].Rule, cel.OldScopedVarName)
+			if !isHarmless(part) {
+				part.XValidations[i].MessageExpression, changed = "", true // its result can contain the value
+			}
+		}
+		return changed
+	}}
+	visitor.Visit(compiled.structural)
 	compiled.rules = cel.NewValidator(compiled.structural, false, limits.PerCallLimit)
 	return compiled, nil
 }
 
-// applyDefaults returns the value with its defaults; ok is false if there is none.
-func (s *schema) applyDefaults(name string, value any, given bool) (defaulted any, ok bool) {
-	object := map[string]any{}
-	if given {
-		object[name] = value
+// isHarmless reports whether a schema allows only booleans, numbers and texts that the class itself lists.
+func isHarmless(s *structuralschema.Structural) bool {
+	switch {
+	case s == nil, s.XPreserveUnknownFields, s.XIntOrString, s.ValueValidation != nil && s.ValueValidation.Format == "password":
+		return false
+	case s.Type == "string":
+		return s.ValueValidation != nil && len(s.ValueValidation.Enum) > 0
+	case s.Type == "array":
+		return isHarmless(s.Items)
 	}
-	defaulting.Default(object, s.structural)
-	defaulted, ok = object[name]
-	return defaulted, ok
+	for _, property := range s.Properties {
+		if !isHarmless(&property) {
+			return false
+		}
+	}
+	return s.AdditionalProperties == nil
 }
 
-// validate returns the errors of a value.
-func (s *schema) validate(name string, value any) field.ErrorList {
-	object := map[string]any{name: value}
-	var errs field.ErrorList
-	copied := map[string]any{name: copyJSON(value)}
-	for _, path := range pruning.PruneWithOptions(copied, s.structural, false, structuralschema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true}) {
-		errs = append(errs, field.Invalid(field.NewPath(path), "", "the schema has no such field"))
+// resolve returns a copy of a value with its defaults; nil if there is none. old is its last valid value, or nil.
+func (s *schema) resolve(given, old any, budget *schemaBudget) (any, error) {
+	object := map[string]any{}
+	if given != nil {
+		object[s.name] = copyJSON(given)
 	}
-	errs = append(errs, validation.ValidateCustomResource(nil, object, s.values)...)
-	if s.rules == nil || len(errs) > 0 {
-		return errs
+	if !s.weights.charge(object, budget) {
+		return nil, fmt.Errorf("%s: %w", s.name, errTooMuchWork)
 	}
-	ruleErrs, _ := s.rules.Validate(context.Background(), nil, s.structural, object, nil, limits.RuntimeCELCostBudget)
-	return append(errs, ruleErrs...)
+	defaulting.Default(object, s.structural)
+	if len(object) == 0 {
+		return nil, nil
+	}
+	var problems []string
+	for _, path := range pruning.PruneWithOptions(copyJSON(object), s.structural, false, structuralschema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true}) {
+		problems = append(problems, path+": the schema has no such field")
+	}
+	errs := validation.ValidateCustomResource(nil, object, s.values)
+	if s.rules != nil && len(errs)+len(problems) == 0 {
+		var before any
+		if old != nil && !reflect.DeepEqual(old, object[s.name]) {
+			before = map[string]any{s.name: old}
+		}
+		if errs, budget.rules = s.rules.Validate(context.Background(), nil, s.structural, object, before, budget.rules); budget.rules < 0 {
+			return nil, fmt.Errorf("%s: %w", s.name, errTooMuchWork)
+		}
+	}
+	for _, err := range errs {
+		problems = append(problems, s.describe(err, object))
+	}
+	if len(problems) > 0 {
+		const most = 5
+		return nil, errors.New(plan.JoinFirst(problems, most, "; "))
+	}
+	return object[s.name], nil
+}
+
+// describe names the field of an error and the violated rule. It shows the value only if that is a number where the schema
+// expects one.
+func (s *schema) describe(err *field.Error, object map[string]any) string {
+	detail := strings.ReplaceAll(err.Detail, err.Field+" in body ", "")
+	if _, rule, failed := strings.Cut(detail, " evaluating rule: "); failed {
+		detail = "cannot evaluate the rule: " + rule // the cause can quote the value
+	} else if strings.Contains(detail, "must be of type") || strings.HasPrefix(detail, "invalid data") {
+		detail, _, _ = strings.Cut(detail, `: "`) // for a format, the value follows
+	}
+	if detail == "" {
+		detail = string(err.Type)
+	}
+	if value, missing := variableAt(object, err.Field); missing == nil && isNumberAt(s.structural, err.Field) {
+		switch value.(type) {
+		case int64, float64:
+			return fmt.Sprintf("%s = %v: %s", err.Field, value, detail)
+		}
+	}
+	return err.Field + ": " + detail
+}
+
+// isNumberAt reports whether a schema expects a harmless number at a path such as ports[0].number.
+func isNumberAt(s *structuralschema.Structural, path string) bool {
+	for _, name := range strings.FieldsFunc(path, func(r rune) bool { return r == '.' || r == '[' }) {
+		if property, exists := s.Properties[name]; exists {
+			s = &property
+		} else if s = s.Items; s == nil {
+			return false
+		}
+	}
+	return (s.Type == "integer" || s.Type == "number") && isHarmless(s)
 }
 
 // SchemaErrors returns the variables of a class whose schemas are invalid.
 func SchemaErrors(class *clusterv1.ClusterClass) []error {
 	var errs []error
-	seen := map[string]bool{}
+	seen, budget := map[string]bool{}, newSchemaBudget()
 	for i := range class.Spec.Variables {
 		variable := class.Spec.Variables[i]
 		switch {
@@ -139,10 +220,10 @@ func SchemaErrors(class *clusterv1.ClusterClass) []error {
 			errs = append(errs, fmt.Errorf("the schema of variable %s is invalid: %w", variable.Name, err))
 			continue
 		}
-		if value, ok := compiled.applyDefaults(variable.Name, nil, false); ok {
-			if invalid := compiled.validate(variable.Name, value); len(invalid) > 0 {
-				errs = append(errs, fmt.Errorf("the default of variable %s violates its schema: %w", variable.Name, invalid.ToAggregate()))
-			}
+		if _, err := compiled.resolve(nil, nil, &budget); errors.Is(err, errTooMuchWork) {
+			return append(errs, fmt.Errorf("the default of variable %w", err))
+		} else if err != nil {
+			errs = append(errs, fmt.Errorf("the default of variable %s violates its schema: %w", variable.Name, err))
 		}
 	}
 	return errs

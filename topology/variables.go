@@ -3,111 +3,155 @@
 package topology
 
 import (
+	"errors"
 	"fmt"
 	"maps"
-	"slices"
+	"reflect"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/json"
-	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/plan"
 )
 
 // builtinName is the variable with values that describe the cluster.
 const builtinName = "builtin"
 
-// variables resolves the values of a class's variables. If inherited is not nil, the given values are overrides of these
-// resolved ones.
-func variables(class *clusterv1.ClusterClass, given []clusterv1.ClusterVariable, inherited map[string]any) (map[string]any, field.ErrorList) {
-	written := map[string]clusterv1.JSON{}
-	for _, variable := range given {
-		written[variable.Name] = variable.Value
+// resolver validates the variables of one Cluster and adds their defaults.
+type resolver struct {
+	class       *clusterv1.ClusterClass
+	definitions map[string]*clusterv1.ClusterClassVariable
+	budget      schemaBudget
+	// before is the record in the Cluster's annotations, after the one for the resolved values.
+	before, after record
+	lists         []StoredList
+	secrets       *secrets
+}
+
+func newResolver(class *clusterv1.ClusterClass, cluster *clusterv1.Cluster) *resolver {
+	r := &resolver{
+		class: class, definitions: map[string]*clusterv1.ClusterClassVariable{}, secrets: newSecrets(), budget: newSchemaBudget(),
+		before: recordOf(cluster), after: newRecord(),
 	}
-	values := map[string]any{}
-	maps.Copy(values, inherited)
-	var errs field.ErrorList
 	for i := range class.Spec.Variables {
-		definition := class.Spec.Variables[i]
-		value, isGiven := written[definition.Name]
-		if !isGiven && inherited != nil {
+		r.definitions[class.Spec.Variables[i].Name] = &class.Spec.Variables[i]
+	}
+	return r
+}
+
+// variableList is the variables of a topology, or the overrides of one part of it.
+type variableList struct {
+	// part names the part; it is empty for the topology. path is the JSON pointer to the list in the Cluster.
+	part, path string
+	given      []clusterv1.ClusterVariable
+}
+
+func (l variableList) key(name string) string {
+	if l.part == "" {
+		return name
+	}
+	return l.part + ": " + name
+}
+
+// resolve returns the values in a list together with the inherited ones that it does not override.
+func (r *resolver) resolve(list variableList, inherited map[string]any) (map[string]any, error) {
+	if list.part != "" && len(list.given) == 0 {
+		return inherited, nil
+	}
+	values, written := map[string]any{}, map[string]clusterv1.JSON{}
+	maps.Copy(values, inherited)
+	var names, problems []string
+	for _, variable := range list.given {
+		names, written[variable.Name] = append(names, variable.Name), variable.Value
+	}
+	for i := range r.class.Spec.Variables {
+		if _, isGiven := written[r.class.Spec.Variables[i].Name]; !isGiven && list.part == "" {
+			names = append(names, r.class.Spec.Variables[i].Name)
+		}
+	}
+	stored, changed := StoredList{Path: list.path}, false
+	for _, name := range names {
+		var given any
+		if text, isGiven := written[name]; isGiven && json.Unmarshal(text.Raw, &given) != nil {
+			problems = append(problems, name+": the value is not valid JSON")
 			continue
 		}
-		delete(written, definition.Name)
-		resolved, ok, invalid := resolve(definition, value, isGiven)
-		if errs = append(errs, invalid...); ok {
-			values[definition.Name] = resolved
+		value, err := r.resolveOne(list.key(name), name, given)
+		if errors.Is(err, errTooMuchWork) {
+			return nil, fmt.Errorf("variables of ClusterClass %s: %w", r.class.Name, err)
+		} else if err != nil {
+			problems = append(problems, err.Error())
+			continue
+		}
+		changed = changed || !reflect.DeepEqual(value, given)
+		if value != nil {
+			values[name], stored.Variables = value, append(stored.Variables, map[string]any{"name": name, "value": value})
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(written)) {
-		errs = append(errs, field.Invalid(field.NewPath(name), string(written[name].Raw), "the class has no such variable; "+definedNames(class)))
+	if len(problems) > 0 {
+		const most = 20
+		return nil, fmt.Errorf("variables of ClusterClass %s: %s", r.class.Name, plan.JoinFirst(problems, most, "; "))
 	}
-	return values, errs
+	if changed {
+		r.lists = append(r.lists, stored)
+	}
+	return values, nil
 }
 
-func resolve(definition clusterv1.ClusterClassVariable, value clusterv1.JSON, isGiven bool) (resolved any, ok bool, errs field.ErrorList) {
-	path := field.NewPath(definition.Name)
-	compiled, err := schemaOf(definition)
+// resolveOne returns the value of a variable with its defaults; nil if it has none. Stored defaults that the class does not
+// accept any more give way to its present ones, because no user has chosen them.
+func (r *resolver) resolveOne(key, name string, given any) (any, error) {
+	filled := r.before.filledIn(key, given)
+	value, err := r.check(key, name, given)
+	if err != nil && len(filled) > 0 && !errors.Is(err, errTooMuchWork) {
+		given, filled = without(given, filled), nil
+		value, err = r.check(key, name, given)
+	}
+	if err == nil {
+		r.after.addFilled(key, value, addedPaths(filled, "", given, value))
+	}
+	return value, err
+}
+
+func (r *resolver) check(key, name string, given any) (any, error) {
+	definition := r.definitions[name]
+	if definition == nil {
+		if given == nil {
+			return nil, nil
+		}
+		return nil, fmt.Errorf("%s: the class has no such variable; %s", name, definedNames(r.class))
+	}
+	compiled, err := schemaOf(*definition)
 	if err != nil {
-		return nil, false, field.ErrorList{field.Invalid(path, string(value.Raw), "the schema of the variable is invalid: "+err.Error())}
+		return nil, fmt.Errorf("%s: the schema of the variable is invalid: %w", name, err)
 	}
-	var decoded any
-	if isGiven {
-		if err := json.Unmarshal(value.Raw, &decoded); err != nil {
-			return nil, false, field.ErrorList{field.Invalid(path, string(value.Raw), "not valid JSON: "+err.Error())}
-		}
+	value, err := compiled.resolve(given, r.before.Accepted[key], &r.budget)
+	switch {
+	case err != nil:
+		return nil, err
+	case value == nil && definition.Required != nil && *definition.Required:
+		return nil, fmt.Errorf("%s: the class requires this variable: set it in spec.topology.variables", name)
+	case value != nil && compiled.comparesWithOld:
+		r.after.Accepted[key] = value
 	}
-	resolved, ok = compiled.applyDefaults(definition.Name, decoded, isGiven)
-	if !ok {
-		if definition.Required != nil && *definition.Required {
-			errs = append(errs, field.Required(path, "the class requires this variable: set it in spec.topology.variables"))
-		}
-		return nil, false, errs
+	if !compiled.harmless {
+		r.secrets.addVariable(name, value)
 	}
-	return resolved, true, compiled.validate(definition.Name, resolved)
-}
-
-// variablesError names each invalid variable with its value as the user wrote it.
-func variablesError(class string, errs field.ErrorList, given []clusterv1.ClusterVariable) error {
-	values := map[string]any{}
-	for _, variable := range given {
-		var value any
-		if json.Unmarshal(variable.Value.Raw, &value) == nil {
-			values[variable.Name] = value
-		}
-	}
-	parts := make([]string, len(errs))
-	for i, err := range errs {
-		// The schema validator names the type instead of the value, and repeats the field.
-		detail, _, _ := strings.Cut(strings.ReplaceAll(err.Detail, err.Field+" in body ", ""), `: "`)
-		if detail == "" {
-			detail = string(err.Type)
-		}
-		parts[i] = err.Field + ": " + detail
-		if value, err := variableAt(values, err.Field); err == nil {
-			if text, err := json.Marshal(value); err == nil {
-				parts[i] = fmt.Sprintf("%s = %s: %s", errs[i].Field, shorten(string(text)), detail)
-			}
-		}
-	}
-	return fmt.Errorf("variables of ClusterClass %s: %s", class, strings.Join(parts, "; "))
+	return value, nil
 }
 
 func definedNames(class *clusterv1.ClusterClass) string {
 	const most = 20
-	names := make([]string, 0, len(class.Spec.Variables))
-	for i := range class.Spec.Variables {
-		names = append(names, class.Spec.Variables[i].Name)
-	}
-	switch {
-	case len(names) == 0:
+	if len(class.Spec.Variables) == 0 {
 		return "it defines none"
-	case len(names) > most:
-		return fmt.Sprintf("it defines %s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	default:
-		return "it defines " + strings.Join(names, ", ")
 	}
+	names := make([]string, len(class.Spec.Variables))
+	for i := range class.Spec.Variables {
+		names[i] = class.Spec.Variables[i].Name
+	}
+	return "it defines " + plan.JoinFirst(names, most, ", ")
 }
 
 // variableAt returns a value inside the variables by a path such as ports[0].number.

@@ -5,6 +5,7 @@ package topology
 import (
 	"cmp"
 	"maps"
+	"strconv"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -14,14 +15,15 @@ import (
 )
 
 // deploymentWorkers returns the objects of one MachineDeployment.
-func (b *builder) deploymentWorkers(topology *clusterv1.MachineDeploymentTopology) (Workers, error) {
+func (b *builder) deploymentWorkers(position int) (Workers, error) {
+	topology := &b.Cluster.Spec.Topology.Workers.MachineDeployments[position]
 	group := DeploymentGroup(topology.Name)
 	index, err := b.classIndex(group, topology.Class)
 	if err != nil {
 		return Workers{}, err
 	}
 	class, existing := &b.Class.Spec.Workers.MachineDeployments[index], b.Existing.Workers[group]
-	values, err := b.variablesFor(topology.Variables.Overrides)
+	values, err := b.variablesFor(group.String(), "/workers/machineDeployments/"+strconv.Itoa(position), topology.Variables.Overrides)
 	if err != nil {
 		return Workers{}, err
 	}
@@ -35,6 +37,7 @@ func (b *builder) deploymentWorkers(topology *clusterv1.MachineDeploymentTopolog
 		return Workers{}, err
 	}
 	metadata := workersMetadata(class.Metadata, topology.Metadata)
+	b.checkAutoscaler(group, topology.Replicas, metadata)
 	builtins := b.workersBuiltins(group, topology.Class, name, topology.Replicas, metadata)
 	values = withBuiltins(values, b.builtins, "machineDeployment", builtins)
 
@@ -69,7 +72,6 @@ func (b *builder) deployment(class *clusterv1.MachineDeploymentClass, topology *
 	if topology.Rollout.Strategy.Type != "" {
 		strategy = topology.Rollout.Strategy
 	}
-	check, _ := workersCheck(class, topology)
 	deployment := &clusterv1.MachineDeployment{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: b.Cluster.Namespace, Name: name, Labels: labels, Annotations: maps.Clone(metadata.Annotations), OwnerReferences: []metav1.OwnerReference{b.owner},
@@ -93,7 +95,7 @@ func (b *builder) deployment(class *clusterv1.MachineDeploymentClass, topology *
 					Deletion:          clusterv1.MachineDeletionSpec(limits),
 				},
 			},
-			Remediation: clusterv1.MachineDeploymentRemediationSpec{MaxInFlight: check.Remediation.MaxInFlight},
+			Remediation: clusterv1.MachineDeploymentRemediationSpec{MaxInFlight: cmp.Or(topology.HealthCheck.Remediation.MaxInFlight, class.HealthCheck.Remediation.MaxInFlight)},
 			Deletion:    clusterv1.MachineDeploymentDeletionSpec{Order: deletion.Order},
 		},
 	}
@@ -110,25 +112,4 @@ func deletionLimits(deletion clusterv1.MachineDeploymentTopologyMachineDeletionS
 func referenceTo(template *unstructured.Unstructured) clusterv1.ContractVersionedObjectReference {
 	kind := template.GroupVersionKind()
 	return clusterv1.ContractVersionedObjectReference{APIGroup: kind.Group, Kind: kind.Kind, Name: template.GetName()}
-}
-
-// workersCheck returns the effective health check: the Cluster's, or the one of the class.
-func workersCheck(class *clusterv1.MachineDeploymentClass, topology *clusterv1.MachineDeploymentTopology) (clusterv1.MachineDeploymentClassHealthCheck, bool) {
-	check := class.HealthCheck
-	if !isZero(topology.HealthCheck.Checks) || !isZero(topology.HealthCheck.Remediation) {
-		check = clusterv1.MachineDeploymentClassHealthCheck{Checks: topology.HealthCheck.Checks, Remediation: topology.HealthCheck.Remediation}
-	}
-	disabled := topology.HealthCheck.Enabled != nil && !*topology.HealthCheck.Enabled
-	return check, !disabled && !isZero(check)
-}
-
-func (b *builder) workersHealthCheck(class *clusterv1.MachineDeploymentClass, topology *clusterv1.MachineDeploymentTopology, name string) *unstructured.Unstructured {
-	check, enabled := workersCheck(class, topology)
-	if !enabled {
-		return nil
-	}
-	selected := map[string]string{clusterv1.ClusterTopologyOwnedLabel: "", clusterv1.ClusterTopologyMachineDeploymentNameLabel: topology.Name}
-	return b.healthCheck(name, selected, check.Checks, clusterv1.MachineHealthCheckRemediation{
-		TriggerIf: clusterv1.MachineHealthCheckRemediationTriggerIf(check.Remediation.TriggerIf), TemplateRef: check.Remediation.TemplateRef,
-	})
 }

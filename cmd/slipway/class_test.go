@@ -44,6 +44,8 @@ func TestPoolOfClass(t *testing.T) {
 
 	f.patch(cluster, cluster.Name, `{"spec":{"topology":{"workers":null}}}`)
 	f.waitUntil("removed", func() string { return strings.Join(f.objectsOfPool(), ", ") })
+
+	testClassOfOtherProvider(f)
 }
 
 // objectsOfPool returns the names of the infrastructure pools, bootstrap configurations and Machines of a topology's pools.

@@ -158,16 +158,16 @@ func (c *classPolicyTest) checkValues() {
 		`cpu, value: 64`: "", `share, value: 1`: "", `share, value: 0.5`: "", `user, value: aää`: "", `port, value: http`: "", `port, value: 80`: "",
 		`free, value: {a: [1]}`: "", `tags, value: {a: b}`: "", `disks, value: [{size: 1}]`: "", `disks, value: [{size: 1, fast: null}]`: "",
 
-		`cpu, value: "4"`:                 `refused: cpu = "4": must be of type integer`,
+		`cpu, value: "4"`:                 `refused: cpu: must be of type integer`,
 		`cpu, value: 4000`:                "refused: cpu = 4000: must be at most 64",
 		`cpu, value: 0`:                   "refused: at least 1",
 		`cpus, value: 4`:                  "refused: ClusterClass small has no variable cpus",
 		`share, value: 1.5`:               "refused: at most 1",
-		`user, value: abcd`:               "refused: at most 3 characters",
+		`user, value: abcd`:               "refused: user: must have at most 3 characters",
 		`user, value: b`:                  "refused: must match ^a",
 		`disks, value: [{}, {}, {}]`:      "refused: at most 2 items",
 		`disks, value: [{}]`:              "refused: must have the field size",
-		`disks, value: [{size: big}]`:     `refused: disks[].size = "big"`,
+		`disks, value: [{size: big}]`:     "refused: disks[].size: must be of type integer",
 		`disks, value: [{size: 1, a: 1}]`: "refused: has no field a",
 	} {
 		c.editTopology("variables: [{name: zone, value: a}, {name: "+variable+"}]", want)
@@ -210,6 +210,14 @@ func (c *classPolicyTest) checkKinds() {
 	c.must(c.user.Create(c.Context(), c.parse(policyClass, "small", "docker", "DevCluster", "DockerCluster")))
 	c.editTopology("classRef: {name: docker}", "refused: the Cluster has a DevCluster.")
 	c.editTopology("classRef: {name: same}", "")
+
+	// The controller removes a stored default that the other class does not know.
+	c.must(c.user.Create(c.Context(), c.parse(policyClass, "small", "fewer", "name: cpu", "name: cores")))
+	c.store(c.cluster, "{spec: {topology: {variables: [{name: zone, value: a}, {name: cpu, value: 2}]}}}")
+	c.editTopology("classRef: {name: fewer}", "refused: has no variable cpu")
+	c.store(c.cluster, "{metadata: {annotations: {"+topology.VariablesAnnotation+`: '{"defaults":{"cpu":{"":"abcde"}}}'}}}`)
+	c.editTopology("classRef: {name: fewer}", "")
+	c.store(c.cluster, "{spec: {topology: {variables: [{name: zone, value: a}]}}}")
 }
 
 // checkSharedNamespace adds the binding that the manual describes for classes in another namespace.

@@ -80,11 +80,18 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return snapshot, err
 	}
 	for _, used := range topology.TemplatesOf(class) {
-		object, err := reader.Contract(ctx, used.Role, topology.ContractRef(used.Ref), class.Namespace)
+		served := ""
+		object, err := topology.ReadTemplate(class, used.Ref, func(ref contract.Ref) (*contract.Object, error) {
+			object, err := reader.Contract(ctx, used.Role, ref, class.Namespace)
+			if err == nil && ref.Version == "" {
+				served = object.GetAPIVersion()
+			}
+			return object, err
+		})
 		switch {
 		case err == nil:
 			snapshot.Templates = append(snapshot.Templates, object)
-			if served := object.GetAPIVersion(); served != used.Ref.APIVersion {
+			if served != used.Ref.APIVersion {
 				snapshot.OtherVersions = append(snapshot.OtherVersions, fmt.Sprintf("%s %s: %s", used.Ref.Kind, used.Ref.Name, served))
 			}
 		case errors.Is(err, engine.ErrNoProvider), errors.Is(err, engine.ErrNotListed):

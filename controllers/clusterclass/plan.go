@@ -25,6 +25,8 @@ const (
 
 	// revisionRecheck finds a deleted revision while it can still be stored again. Secrets cause no events.
 	revisionRecheck = 5 * time.Minute
+
+	mostMistakes = 10
 )
 
 var (
@@ -41,7 +43,12 @@ func Plan(s Snapshot) plan.Plan[clusterv1.ClusterClassStatus] {
 	if len(s.Revisions) > 0 {
 		decided = decided.RecheckAt(s.Now.Add(revisionRecheck))
 	}
-	return plan.New(decided, status(s, schemaErrs, progress))
+	mistakes := plan.JoinFirst(topology.Mistakes(s.Class), mostMistakes, "; ")
+	result := plan.New(decided, status(s, schemaErrs, mistakes, progress))
+	if mistakes != "" {
+		result.Warning = plan.Warning{Reason: clusterv1.ClassHasMistakesReason, Message: mistakes}
+	}
+	return result
 }
 
 func decide(s Snapshot, schemaErrs error, progress progress) plan.Decision {
@@ -142,7 +149,7 @@ func inUse(s Snapshot) string {
 	return fmt.Sprintf("the class is deleted when no Cluster uses it: delete Clusters %s, or choose another class in their spec.topology.classRef", names)
 }
 
-func status(s Snapshot, schemaErrs error, progress progress) clusterv1.ClusterClassStatus {
+func status(s Snapshot, schemaErrs error, mistakes string, progress progress) clusterv1.ClusterClassStatus {
 	shown := clusterv1.ClusterClassStatus{ObservedGeneration: s.Class.Generation}
 	for i := range s.Class.Spec.Variables {
 		variable := &s.Class.Spec.Variables[i]
@@ -157,8 +164,12 @@ func status(s Snapshot, schemaErrs error, progress progress) clusterv1.ClusterCl
 	if schemaErrs != nil {
 		variables = conditions.False(clusterv1.VariablesReadyCondition, clusterv1.VariableDiscoveryFailedReason, schemaErrs.Error())
 	}
+	valid := conditions.True(clusterv1.ClassValidCondition, clusterv1.ClassValidReason, "")
+	if mistakes != "" {
+		valid = conditions.False(clusterv1.ClassValidCondition, clusterv1.ClassHasMistakesReason, mistakes)
+	}
 	shown.Conditions = conditions.Update(s.Class.Status.Conditions, s.Class.Generation, s.Now,
-		variables, refVersionsCondition(s), rollingOutCondition(s, progress), lifecycle.PausedCondition(lifecycle.Paused(nil, s.Class)))
+		variables, valid, refVersionsCondition(s), rollingOutCondition(s, progress), lifecycle.PausedCondition(lifecycle.Paused(nil, s.Class)))
 	return shown
 }
 

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -89,6 +88,8 @@ type observer struct {
 	ctx      context.Context
 	reader   engine.Reader
 	snapshot *Snapshot
+	// used are the templates of the revision that the Cluster follows.
+	used []topology.UsedTemplate
 }
 
 // list reads objects of the Cluster, and possibly others. Plan does not change its input, so they are not copied from the cache.
@@ -98,9 +99,14 @@ func (o *observer) list(list client.ObjectList, options ...client.ListOption) er
 }
 
 func (o *observer) observeAll() error {
-	for _, observe := range []func() error{
-		o.observeTemplates, o.observeRevision, o.observeControlPlane, o.observeWorkers, o.observePoolKinds, o.observeHealthChecks, o.observeReplaced, o.observeUsedTemplates,
-	} {
+	if err := o.observeTemplates(); err != nil {
+		return err
+	}
+	if err := o.observeRevision(); err != nil {
+		return err
+	}
+	o.used = topology.TemplatesOf(o.snapshot.Class)
+	for _, observe := range []func() error{o.observeControlPlane, o.observeWorkers, o.observePoolKinds, o.observeHealthChecks, o.observeReplaced, o.observeUsedTemplates} {
 		if err := observe(); err != nil {
 			return err
 		}
@@ -127,74 +133,15 @@ func (o *observer) read(role string, ref contract.Ref, namespace string) (*contr
 	}
 }
 
-func (o *observer) observeTemplates() error {
-	for _, used := range topology.TemplatesOf(o.snapshot.Class) {
-		if slices.ContainsFunc(o.snapshot.Templates, func(t Template) bool { return t.Ref == used.Ref }) {
-			continue
-		}
-		object, err := o.read(used.Role, topology.ContractRef(used.Ref), o.snapshot.Class.Namespace)
-		if err != nil {
-			return err
-		}
-		o.snapshot.Templates = append(o.snapshot.Templates, Template{Ref: used.Ref, Object: object})
-	}
-	return nil
-}
-
-// observeRevision replaces the class and its templates by the revision that the Cluster should have, if its class limits how
-// many Clusters change at the same time.
-func (o *observer) observeRevision() error {
-	s := o.snapshot
-	assigned, done := s.Cluster.Annotations[topology.RevisionAnnotation], s.Cluster.Annotations[topology.DoneRevisionAnnotation]
-	_, limited, _ := topology.WavesOf(s.Class, 1) // the class reports an invalid limit, and no Cluster changes until it is corrected
-	if !topology.IsRevisionName(s.Class, assigned) || !limited && assigned == done {
-		return nil
-	}
-	current := topology.Revision{Class: s.Class}
-	for _, template := range s.Templates {
-		if template.Object != nil {
-			current.Templates = append(current.Templates, template.Object)
-		}
-	}
-	var err error
-	if s.Revision, err = current.Name(); err != nil || !limited || s.Revision == assigned {
-		return err
-	}
-	secret := &corev1.Secret{}
-	if err := o.reader.APIReader().Get(o.ctx, engine.Key{Namespace: s.Class.Namespace, Name: assigned}, secret); apierrors.IsNotFound(err) {
-		if !slices.Contains(topology.RecordedRevisions(s.Class), assigned) {
-			return nil // of a class with the same name in another namespace
-		}
-		s.Err = fmt.Sprintf("revision %s of ClusterClass %s is lost: delete the annotation %s of the Cluster to use the current one", assigned, s.Class.Name, topology.RevisionAnnotation)
-		return nil
-	} else if err != nil {
-		return fmt.Errorf("read Secret %s: %w", assigned, err)
-	}
-	stored, err := topology.DecodeRevision(secret.Data[topology.RevisionKey])
-	if err != nil {
-		s.Err = fmt.Sprintf("Secret %s/%s: %v", secret.Namespace, secret.Name, err)
-		return nil
-	}
-	s.Class, s.Templates, s.Revision, s.RevisionIsStored, s.Err = stored.Class, nil, assigned, true, ""
-	for _, template := range stored.Templates {
-		for _, used := range topology.TemplatesOf(stored.Class) {
-			if ref := topology.ContractRef(used.Ref); ref.Name == template.GetName() && ref.GroupKind() == template.GroupVersionKind().GroupKind() {
-				s.Templates = append(s.Templates, Template{Ref: used.Ref, Object: template})
-			}
-		}
-	}
-	return nil
-}
-
 func (o *observer) observeControlPlane() (err error) {
 	cluster := o.snapshot.Cluster
-	if o.snapshot.Infrastructure, err = o.read(roleInfrastructure, contract.RefFrom(cluster.Spec.InfrastructureRef), cluster.Namespace); err != nil {
+	if o.snapshot.Infrastructure, err = o.readDescribed(roleInfrastructure, contract.RefFrom(cluster.Spec.InfrastructureRef), ""); err != nil {
 		return err
 	}
-	if o.snapshot.ControlPlane, err = o.read(roleControlPlane, contract.RefFrom(cluster.Spec.ControlPlaneRef), cluster.Namespace); err != nil || o.snapshot.ControlPlane == nil {
+	if o.snapshot.ControlPlane, err = o.readDescribed(roleControlPlane, contract.RefFrom(cluster.Spec.ControlPlaneRef), ""); err != nil || o.snapshot.ControlPlane == nil {
 		return err
 	}
-	o.snapshot.ControlPlaneMachines, err = o.read(roleMachineTemplate, machineTemplateRef(o.snapshot.ControlPlane), cluster.Namespace)
+	o.snapshot.ControlPlaneMachines, err = o.readDescribed(roleMachineTemplate, machineTemplateRef(o.snapshot.ControlPlane), "")
 	return err
 }
 

@@ -40,10 +40,11 @@ func (o *observer) addWorkers(workers Workers, bootstrapRole, infrastructureRole
 		}
 		return nil
 	}
-	if workers.Bootstrap, err = o.read(bootstrapRole, contract.RefFrom(spec.Bootstrap.ConfigRef), cluster.Namespace); err != nil {
+	class := topology.ClassOfGroup(cluster, groupOf(workers))
+	if workers.Bootstrap, err = o.readDescribed(bootstrapRole, contract.RefFrom(spec.Bootstrap.ConfigRef), class); err != nil {
 		return err
 	}
-	workers.Infrastructure, err = o.read(infrastructureRole, contract.RefFrom(spec.InfrastructureRef), cluster.Namespace)
+	workers.Infrastructure, err = o.readDescribed(infrastructureRole, contract.RefFrom(spec.InfrastructureRef), class)
 	o.snapshot.Workers = append(o.snapshot.Workers, workers)
 	return err
 }
@@ -58,7 +59,7 @@ func (o *observer) observePoolKinds() error {
 	for i := range s.Class.Spec.Workers.MachinePools {
 		ref := topology.ContractRef(s.Class.Spec.Workers.MachinePools[i].Bootstrap.TemplateRef)
 		ref.Kind = strings.TrimSuffix(ref.Kind, "Template")
-		if _, err := o.read(roleBootstrap, ref, s.Cluster.Namespace); err != nil {
+		if _, err := o.readDescribed(roleBootstrap, ref, s.Class.Spec.Workers.MachinePools[i].Class); err != nil {
 			return err
 		}
 	}

@@ -38,57 +38,87 @@ var (
 
 // Plan creates and updates the objects of a Cluster with a ClusterClass.
 func Plan(s Snapshot) plan.Plan[Status] {
-	decided, upgrade := decide(s)
+	decided, found := decide(s)
+	shown := status(s, decided, found)
+	// The release waits for a quiet moment: while a Cluster is created, the positions of its managed fields change.
+	if release := releaseVariables(s.Cluster); release != nil && len(decided.Actions) == 0 && found.active {
+		decided = plan.Act("ReleasingVariables", "", release)
+	}
 	if s.RevisionIsStored {
 		decided = decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(revisionRecheck)))
 	}
-	return plan.New(decided, status(s, decided, upgrade))
+	result := plan.New(decided, shown)
+	if found.warning != "" {
+		result.Warning = plan.Warning{Reason: "TopologyWarning", Message: found.warning}
+	}
+	return result
 }
 
-func decide(s Snapshot) (plan.Decision, topology.Upgrade) {
+// findings are the results of a decision that the status shows.
+type findings struct {
+	topology.Upgrade
+	// active is false if the Cluster must not be changed.
+	active  bool
+	warning string
+}
+
+func decide(s Snapshot) (plan.Decision, findings) {
 	if !s.Cluster.Spec.Topology.IsDefined() {
-		return plan.Converge("NoTopology"), topology.Upgrade{}
+		return plan.Converge("NoTopology"), findings{}
 	}
 	if paused, why := lifecycle.Paused(s.Cluster, s.Cluster); paused {
-		return plan.Wait(clusterv1.PausedReason, why), topology.Upgrade{}
+		return plan.Wait(clusterv1.PausedReason, why), findings{}
 	}
 	if s.Cluster.DeletionTimestamp != nil {
-		return plan.Converge(clusterv1.DeletingReason), topology.Upgrade{}
+		return plan.Converge(clusterv1.DeletingReason), findings{}
 	}
+	found := findings{active: true}
 	if s.Class == nil {
-		return plan.Block(clusterv1.ReconcileFailedReason, fmt.Sprintf("ClusterClass %s does not exist: create it, or correct spec.topology.classRef", topology.ClassOf(s.Cluster))), topology.Upgrade{}
+		return plan.Block(clusterv1.ReconcileFailedReason, fmt.Sprintf("ClusterClass %s does not exist: create it, or correct spec.topology.classRef", topology.ClassOf(s.Cluster))), found
 	}
 	if s.Err != "" {
-		return plan.Block(clusterv1.ReconcileFailedReason, s.Err).RecheckAt(s.Now.Add(unwatchedRecheck)), topology.Upgrade{}
+		return plan.Block(clusterv1.ReconcileFailedReason, s.Err).RecheckAt(s.Now.Add(unwatchedRecheck)), found
 	}
 	input := newInput(s)
-	upgrade, err := topology.NextVersions(s.Cluster, s.Class, input.Existing)
-	if err != nil {
-		return plan.Block(clusterv1.ReconcileFailedReason, err.Error()), upgrade
+	var err error
+	if found.Upgrade, err = topology.NextVersions(s.Cluster, s.Class, input.Existing); err != nil {
+		return plan.Block(clusterv1.ReconcileFailedReason, err.Error()), found
 	}
-	input.Versions = upgrade.Versions
+	input.Versions = found.Versions
 	wanted, err := topology.Compute(input)
 	if err != nil {
-		return plan.Block(clusterv1.ReconcileFailedReason, err.Error()), upgrade
+		return plan.Block(clusterv1.ReconcileFailedReason, err.Error()), found
 	}
-	if decided, ok := checkReferences(s, wanted); !ok {
-		return decided, upgrade
+	const mostWarnings = 5
+	found.warning = plan.JoinFirst(wanted.Warnings, mostWarnings, "; ")
+	return decideChanges(&changes{Snapshot: s, upgrade: found.Upgrade, groups: input.Existing.Workers, secrets: wanted.Secrets}, wanted), found
+}
+
+func decideChanges(c *changes, wanted topology.Objects) plan.Decision {
+	references, problem := checkReferences(c.Snapshot, wanted)
+	if problem != "" {
+		return plan.Block(clusterv1.ReconcileFailedReason, problem)
 	}
-	if problem := takenName(s, wanted.Workers); problem != "" {
-		return plan.Block(clusterv1.ReconcileFailedReason, problem).RecheckAt(s.Now.Add(unwatchedRecheck)), upgrade
+	// Defaults are stored before any machine has them.
+	if store := storeVariables(c.Cluster, wanted.Variables); store != nil {
+		return plan.Act("StoringDefaults", "", slices.DeleteFunc([]plan.Action{store, references}, func(action plan.Action) bool { return action == nil })...)
 	}
-	changes := &changes{Snapshot: s, upgrade: upgrade, groups: input.Existing.Workers}
-	changes.planAll(wanted)
-	if len(changes.actions) > 0 {
-		return plan.Act("ApplyingClusterClass", "", changes.actions...), upgrade
+	if references != nil {
+		return plan.Act("SettingReferences", "", references)
 	}
-	if !upgrade.Complete() {
-		return plan.Wait(clusterv1.ClusterUpgradingReason, upgradeMessage(upgrade)), upgrade
+	if problem := takenName(c.Snapshot, wanted.Workers); problem != "" {
+		return plan.Block(clusterv1.ReconcileFailedReason, problem).RecheckAt(c.Now.Add(unwatchedRecheck))
 	}
-	if changes.waitsFor != "" {
-		return plan.Wait(waitingForDeletionReason, changes.waitsFor+" is created again when its deletion is complete"), upgrade
+	switch c.planAll(wanted); {
+	case len(c.actions) > 0:
+		return plan.Act("ApplyingClusterClass", "", c.actions...)
+	case !c.upgrade.Complete():
+		return plan.Wait(clusterv1.ClusterUpgradingReason, upgradeMessage(c.upgrade))
+	case c.waitsFor != "":
+		return plan.Wait(waitingForDeletionReason, c.waitsFor+" is created again when its deletion is complete")
+	default:
+		return planRevision(c.Snapshot)
 	}
-	return planRevision(s), upgrade
 }
 
 func newInput(s Snapshot) topology.Input {
@@ -109,9 +139,9 @@ func newInput(s Snapshot) topology.Input {
 	return input
 }
 
-// checkReferences sets the references of the Cluster. It refuses a class with another infrastructure or control plane,
-// because the existing one would be lost.
-func checkReferences(s Snapshot, wanted topology.Objects) (decided plan.Decision, ok bool) {
+// checkReferences returns the action that sets the references and labels of the Cluster; nil if it has them. It refuses a class with
+// another infrastructure or control plane, because the existing one would be lost.
+func checkReferences(s Snapshot, wanted topology.Objects) (action plan.Action, problem string) {
 	fields := map[string]any{}
 	for _, reference := range []struct {
 		field string
@@ -125,24 +155,25 @@ func checkReferences(s Snapshot, wanted topology.Objects) (decided plan.Decision
 	} {
 		kind := reference.want.GroupVersionKind()
 		if reference.has.IsDefined() && (reference.has.APIGroup != kind.Group || reference.has.Kind != kind.Kind) {
-			return plan.Block(clusterv1.ReconcileFailedReason, fmt.Sprintf("the Cluster refers to the kind %s, and ClusterClass %s describes the kind %s, which would replace the whole cluster: choose another class, or create another Cluster",
-				reference.has.Kind, s.Class.Name, kind.Kind)), false
+			return nil, fmt.Sprintf("the Cluster refers to the kind %s, and ClusterClass %s describes the kind %s, which would replace the whole cluster: choose another class, or create another Cluster",
+				reference.has.Kind, s.Class.Name, kind.Kind)
 		}
 		if reference.found == nil && reference.used {
-			return plan.Block(clusterv1.ReconcileFailedReason, fmt.Sprintf("%s %s has been deleted: restore it, or delete the Cluster", reference.has.Kind, reference.has.Name)), false
+			return nil, fmt.Sprintf("%s %s has been deleted: restore it, or delete the Cluster", reference.has.Kind, reference.has.Name)
 		}
 		if other := ownerOfOthers(s.Cluster, reference.found); other != "" {
-			return plan.Block(clusterv1.ReconcileFailedReason, fmt.Sprintf("%s %s belongs to Cluster %s: delete one of them, or choose another name in the naming template of ClusterClass %s",
-				reference.has.Kind, reference.has.Name, other, s.Class.Name)), false
+			return nil, fmt.Sprintf("%s %s belongs to Cluster %s: delete one of them, or choose another name in the naming template of ClusterClass %s",
+				reference.has.Kind, reference.has.Name, other, s.Class.Name)
 		}
 		fields[reference.field] = map[string]any{"apiGroup": kind.Group, "kind": kind.Kind, "name": reference.want.GetName()}
 	}
 	intent := plan.IntentFor(kind, s.Cluster)
 	intent.Object["spec"] = fields
+	intent.SetLabels(wanted.ClusterLabels)
 	if plan.ObjectNeedsApply(kind, s.Cluster, intent, topology.FieldManager, "") {
-		return plan.Act("SettingReferences", "", plan.Apply{Object: intent, Reason: "the ClusterClass describes these objects"}), false
+		return plan.Apply{Object: intent, Reason: "the ClusterClass describes these objects"}, ""
 	}
-	return decided, true
+	return nil, ""
 }
 
 // ownerOfOthers returns the name of another Cluster that owns an object; empty if there is none.
@@ -166,7 +197,9 @@ type changes struct {
 	groups map[topology.Group]Workers
 	// waitsFor names deleted workers whose name a group needs; empty if there are none.
 	waitsFor string
-	actions  []plan.Action
+	// secrets are the texts in the wanted objects that come from variables.
+	secrets []string
+	actions []plan.Action
 }
 
 func (c *changes) planAll(wanted topology.Objects) {
@@ -207,7 +240,7 @@ func objectOf(object *contract.Object) plan.Object {
 
 // apply creates or updates an object.
 func (c *changes) apply(existing plan.Object, wanted *unstructured.Unstructured) {
-	action := plan.Apply{Object: wanted, Reason: fmt.Sprintf("ClusterClass %s describes it", c.Class.Name)}
+	action := plan.Apply{Object: wanted, Secrets: c.secrets, Reason: fmt.Sprintf("ClusterClass %s describes it", c.Class.Name)}
 	if existing == nil {
 		action.MayCreate = true
 		c.actions = append(c.actions, action)

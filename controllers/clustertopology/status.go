@@ -18,7 +18,7 @@ type Status struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-func status(s Snapshot, decided plan.Decision, upgrade topology.Upgrade) Status {
+func status(s Snapshot, decided plan.Decision, found findings) Status {
 	if !s.Cluster.Spec.Topology.IsDefined() {
 		return Status{}
 	}
@@ -27,7 +27,11 @@ func status(s Snapshot, decided plan.Decision, upgrade topology.Upgrade) Status 
 	if observed != nil {
 		before = []metav1.Condition{*observed}
 	}
-	return Status{Conditions: conditions.Update(before, s.Cluster.Generation, s.Now, reconciledCondition(s, decided, upgrade))}
+	reconciled := reconciledCondition(s, decided, found.Upgrade)
+	if reconciled.Status == metav1.ConditionTrue {
+		reconciled.Message = found.warning
+	}
+	return Status{Conditions: conditions.Update(before, s.Cluster.Generation, s.Now, reconciled)}
 }
 
 func reconciledCondition(s Snapshot, decided plan.Decision, upgrade topology.Upgrade) metav1.Condition {

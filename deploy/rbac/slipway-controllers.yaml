@@ -1262,9 +1262,16 @@ spec:
       + variables.before.?workers.?machineDeployments.orValue([]) + variables.before.?workers.?machinePools.orValue([]))
       .map(p, p.?variables.?overrides.orValue([])).flatten()
     name: oldValues
+  - expression: 'oldObject == null ? "" : oldObject.metadata.?annotations[?"slipway.dev/variables"].orValue("")'
+    name: defaults
+  - expression: dyn(oldObject.spec.topology).?variables.orValue([]) + ([dyn(oldObject.spec.topology).?controlPlane.orValue({})]
+      + dyn(oldObject.spec.topology).?workers.?machineDeployments.orValue([]) + dyn(oldObject.spec.topology).?workers.?machinePools.orValue([]))
+      .map(p, p.?variables.?overrides.orValue([])).flatten()
+    name: storedValues
   - expression: (variables.after.?variables.orValue([]) + ([variables.after.?controlPlane.orValue({})]
       + variables.after.?workers.?machineDeployments.orValue([]) + variables.after.?workers.?machinePools.orValue([]))
-      .map(p, p.?variables.?overrides.orValue([])).flatten()).filter(v, !(v in variables.oldValues))
+      .map(p, p.?variables.?overrides.orValue([])).flatten()).filter(v, !(v in variables.oldValues)
+      && !(variables.defaults.contains(v.name + '":{') && v in variables.storedValues))
     name: changed
   - expression: variables.changed.filter(v, !variables.defined.exists(d, d.name ==
       v.name))
@@ -1306,8 +1313,9 @@ spec:
       ? "must match " + string(c.s.pattern) : "") : type(c.v) == bool ? "" : has(c.s.minimum)
       && c.v < c.s.minimum ? "must be at least " + string(c.s.minimum) : has(c.s.maximum)
       && c.v > c.s.maximum ? "must be at most " + string(c.s.maximum) : ""].filter(p,
-      p != "").map(p, string(c.n) + (type(c.v) == map || type(c.v) == list ? "" :
-      " = " + (type(c.v) == string ? strings.quote(c.v) : string(c.v))) + ": " + p)).flatten()'
+      p != "").map(p, string(c.n) + ((type(c.v) == int || type(c.v) == double) &&
+      c.s.?type.orValue("") in ["integer", "number"] && !has(c.s.format) ? " = " +
+      string(c.v) : "") + ": " + p)).flatten()'
     name: invalid
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -1424,9 +1432,16 @@ spec:
       + variables.before.?workers.?machineDeployments.orValue([]) + variables.before.?workers.?machinePools.orValue([]))
       .map(p, p.?variables.?overrides.orValue([])).flatten()
     name: oldValues
+  - expression: 'oldObject == null ? "" : oldObject.metadata.?annotations[?"slipway.dev/variables"].orValue("")'
+    name: defaults
+  - expression: dyn(oldObject.spec.topology).?variables.orValue([]) + ([dyn(oldObject.spec.topology).?controlPlane.orValue({})]
+      + dyn(oldObject.spec.topology).?workers.?machineDeployments.orValue([]) + dyn(oldObject.spec.topology).?workers.?machinePools.orValue([]))
+      .map(p, p.?variables.?overrides.orValue([])).flatten()
+    name: storedValues
   - expression: (variables.after.?variables.orValue([]) + ([variables.after.?controlPlane.orValue({})]
       + variables.after.?workers.?machineDeployments.orValue([]) + variables.after.?workers.?machinePools.orValue([]))
-      .map(p, p.?variables.?overrides.orValue([])).flatten()).filter(v, !(v in variables.oldValues))
+      .map(p, p.?variables.?overrides.orValue([])).flatten()).filter(v, !(v in variables.oldValues)
+      && !(variables.defaults.contains(v.name + '":{') && v in variables.storedValues))
     name: changed
   - expression: variables.changed.filter(v, !variables.defined.exists(d, d.name ==
       v.name))
@@ -1468,8 +1483,9 @@ spec:
       ? "must match " + string(c.s.pattern) : "") : type(c.v) == bool ? "" : has(c.s.minimum)
       && c.v < c.s.minimum ? "must be at least " + string(c.s.minimum) : has(c.s.maximum)
       && c.v > c.s.maximum ? "must be at most " + string(c.s.maximum) : ""].filter(p,
-      p != "").map(p, string(c.n) + (type(c.v) == map || type(c.v) == list ? "" :
-      " = " + (type(c.v) == string ? strings.quote(c.v) : string(c.v))) + ": " + p)).flatten()'
+      p != "").map(p, string(c.n) + ((type(c.v) == int || type(c.v) == double) &&
+      c.s.?type.orValue("") in ["integer", "number"] && !has(c.s.format) ? " = " +
+      string(c.v) : "") + ": " + p)).flatten()'
     name: invalid
 ---
 apiVersion: admissionregistration.k8s.io/v1

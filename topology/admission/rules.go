@@ -58,7 +58,7 @@ func kindsPolicy() policy {
 }
 
 // followsClass is true if a request changes a topology that follows the current content of the class in params. The controllers
-// change no topology. A new Cluster with a revision or a control plane is being restored, and an existing one may wait for its
+// only add defaults to it. A new Cluster with a revision or a control plane is being restored, and an existing one may wait for its
 // wave with an earlier revision.
 const followsClass = `has(object.spec.topology) && object.spec.topology.classRef.name == params.metadata.name &&
 	dyn(object.spec.topology.classRef)[?"namespace"].orValue(request.namespace) == dyn(params.metadata)["namespace"] &&

@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
+
+	"github.com/slipway-project/slipway/topology"
 )
 
 // valuesOf returns an expression for the variables of a topology with all overrides.
@@ -44,7 +46,11 @@ func valueVariables() []admissionv1.Variable {
 	return []admissionv1.Variable{
 		variable("defined", `dyn(params.spec).?variables.orValue([])`),
 		variable("oldValues", valuesOf("variables.before")),
-		variable("changed", "("+valuesOf("variables.after")+`).filter(v, !(v in variables.oldValues))`),
+		// The controller replaces stored defaults that another class does not accept.
+		variable("defaults", `oldObject == null ? "" : oldObject.metadata.?annotations[?"`+topology.VariablesAnnotation+`"].orValue("")`),
+		variable("storedValues", valuesOf("dyn(oldObject.spec.topology)")),
+		variable("changed", "("+valuesOf("variables.after")+`).filter(v, !(v in variables.oldValues) &&
+			!(variables.defaults.contains(v.name + '":{') && v in variables.storedValues))`),
 		variable("unknown", `variables.changed.filter(v, !variables.defined.exists(d, d.name == v.name))`),
 		variable("missing", `variables.defined.filter(d, d.required && !has(d.schema.openAPIV3Schema.default) && !variables.after.?variables.orValue([]).exists(v, v.name == d.name) &&
 			(variables.joins || variables.before.?variables.orValue([]).exists(v, v.name == d.name))).map(d, d.name)`),
@@ -52,6 +58,6 @@ func valueVariables() []admissionv1.Variable {
 		variable("level2", childrenOf("variables.level1")),
 		variable("level3", childrenOf("variables.level2")),
 		variable("invalid", `(variables.level1 + variables.level2 + variables.level3).filter(c, c.v != null).map(c, [`+problem+`].filter(p, p != "").map(p,
-			string(c.n) + (type(c.v) == map || type(c.v) == list ? "" : " = " + (type(c.v) == string ? strings.quote(c.v) : string(c.v))) + ": " + p)).flatten()`),
+			string(c.n) + ((type(c.v) == int || type(c.v) == double) && c.s.?type.orValue("") in ["integer", "number"] && !has(c.s.format) ? " = " + string(c.v) : "") + ": " + p)).flatten()`),
 	}
 }
