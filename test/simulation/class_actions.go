@@ -41,6 +41,7 @@ spec:
       healthCheck: *checks
   variables:
   - {name: image, required: true, schema: {openAPIV3Schema: {type: string, default: a}}}
+  - {name: password, required: false, schema: {openAPIV3Schema: {type: string, maxLength: 30, default: none}}}
   patches:
   - name: image
     definitions:
@@ -55,6 +56,7 @@ spec:
         matchResources: {machineDeploymentClass: {names: [worker]}}
       jsonPatches:
       - {op: add, path: /spec/template/spec/preKubeadmCommands, valueFrom: {template: "[echo {{ .builtin.machineDeployment.infrastructureRef.name }}]"}}
+      - {op: add, path: /spec/template/spec/preKubeadmCommands/-, valueFrom: {template: "login {{ .password }}"}}
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
 kind: DockerClusterTemplate
@@ -116,6 +118,14 @@ var classActions = map[string]stepType{
 	}},
 	"the user sets an invalid variable and removes it": {maxDuration: 5 * time.Minute, do: func(sim *simulation, step Step) {
 		sim.during(step, func() { sim.setImageVariable(int64(5)) }, func() { sim.removeField(clusterKind, clusterName, "spec", "topology", "variables") })
+	}},
+	"the user sets a secret variable and removes it": {maxDuration: 5 * time.Minute, do: func(sim *simulation, step Step) {
+		variable := []map[string]any{
+			{"name": "password", "value": plantedSecret + "-is-too-long"}, {"name": "pasword", "value": plantedSecret}, {"name": "password", "value": plantedSecret + ": a: b"},
+			{"name": "password", "value": plantedSecret},
+		}[step.Choice%4]
+		sim.during(step, func() { sim.setField(clusterKind, clusterName, []any{variable}, "spec", "topology", "variables") },
+			func() { sim.removeField(clusterKind, clusterName, "spec", "topology", "variables") })
 	}},
 	"the user deletes the variables of the class and restores them": {maxDuration: 5 * time.Minute, do: func(sim *simulation, step Step) {
 		if class := sim.find(classKind, className); class != nil {

@@ -199,6 +199,10 @@ var scenarios = map[string]scenario{
 		at(70, "the user deletes the variables of the class and restores them", 30*time.Second, 0), at(110, "the user edits a template of the class", 0, 0),
 		at(120, "the user sets an invalid variable and removes it", time.Minute, 0), at(150, "the user deletes the templates that the class created", 0, 0),
 	}},
+	"mistakes in a secret variable": {drawSeed: 0x3e7a5c19d08b64f1, start: ofClass, steps: []Step{
+		at(5, "the user sets a secret variable and removes it", 20*time.Second, 0), at(30, "the user sets a secret variable and removes it", 20*time.Second, 1),
+		at(55, "the user sets a secret variable and removes it", 20*time.Second, 2), at(80, "the user sets a secret variable and removes it", 3*time.Minute, 3),
+	}},
 	// Nothing ever referred to the first template, so it was never deleted.
 	"a crash between two templates": {drawSeed: 0xe6093fb8a27c514d, start: ofClass, steps: []Step{
 		at(10, "the process dies between two templates, and the user takes the change back", 0, 0),

@@ -12,6 +12,13 @@ var classMutants = []Mutant{
 		New:         `path := []string{"spec", "metadata"}`,
 	},
 	{
+		Name: "class-shows-value", Invariant: "no secret is exposed", Step: "sets a secret variable", Scenario: "mistakes in a secret variable",
+		Description: "the message about an unknown variable contains its value",
+		File:        "topology/variables.go",
+		Old:         `name, definedNames(r.class))`,
+		New:         `fmt.Sprint(name, given), definedNames(r.class))`,
+	},
+	{
 		Name: "class-never-updates", Invariant: "the clusters converge", Step: "upgrades the topology", Scenario: "restarts during an upgrade by class",
 		Description: "existing objects do not follow their class",
 		File:        "controllers/clustertopology/plan.go",
