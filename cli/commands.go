@@ -32,7 +32,7 @@ objects, and controllers create workload clusters from them.`,
 		clusters: {
 			t.createCommand(), t.getCommand(), t.describeCommand(), t.whyCommand(), t.planCommand(), t.upgradeCommand(), t.rolloutCommand(), t.rotateCommand(), t.classCommand(), t.deleteCommand(),
 		},
-		management: {t.upCommand(), t.downCommand(), t.statusCommand(), t.auditCommand(), t.backupCommand(), t.restoreCommand(), t.controllersCommand(), t.providerCommand(), t.imageCommand(), t.simulateCommand()},
+		management: {t.upCommand(), t.downCommand(), t.statusCommand(), t.accessCommand(), t.auditCommand(), t.backupCommand(), t.restoreCommand(), t.controllersCommand(), t.providerCommand(), t.imageCommand(), t.simulateCommand()},
 		"":         {t.versionCommand(), t.completionCommand()},
 	} {
 		for _, command := range commands {

@@ -74,6 +74,8 @@ func apiServerArguments(listen net.IP, port, etcdPort int, url string) []string 
 		identifyingArguments[apiServerName],
 		"--authentication-config=" + authenticationFile,
 		"--authorization-mode=RBAC",
+		// New tokens name the first issuer, so they outlast a change of the address. Older tokens name the URL.
+		"--service-account-issuer=https://kubernetes.default.svc",
 		"--service-account-issuer=" + url,
 		"--service-account-key-file=" + file(serviceAccountFile+".key"),
 		"--service-account-signing-key-file=" + file(serviceAccountFile+".key"),

@@ -7,6 +7,8 @@
 // The package has no Cluster API types and runs no controllers of Slipway; the caller does, and passes the objects to
 // install. It does not build binaries or print anything; Options has functions for progress and logs.
 //
+// Package access adds users with limited rights.
+//
 // Only its owner can read the data directory ($SLIPWAY_HOME):
 //
 //	format                    format number of the directory

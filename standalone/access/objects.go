@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package access
+
+import (
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+)
+
+const (
+	editRole = "slipway-users-edit"
+	viewRole = "slipway-users-view"
+	// kindsRole has the only right outside namespaces: slipway plan reads the CRDs.
+	kindsRole = "slipway-users-kinds"
+	// usersGroup is the group that the API server gives all accounts in Namespace.
+	usersGroup = "system:serviceaccounts:" + Namespace
+)
+
+// clusterGroups also have the kinds of other providers. clusterctl's inventory is not among them.
+var clusterGroups = []string{
+	"cluster.x-k8s.io", "addons.cluster.x-k8s.io", "bootstrap.cluster.x-k8s.io", "controlplane.cluster.x-k8s.io", "infrastructure.cluster.x-k8s.io", "ipam.cluster.x-k8s.io",
+}
+
+// sharedObjects returns the objects that all users need. Kubernetes' roles edit and view do not fit: the first may
+// create tokens and Deployments, which slipway up runs as programs of providers.
+func sharedObjects() []client.Object {
+	read, write := []string{"get", "list", "watch"}, []string{"create", "update", "patch", "delete", "deletecollection"}
+	view := []rbacv1.PolicyRule{
+		{APIGroups: clusterGroups, Resources: []string{rbacv1.ResourceAll}, Verbs: read},
+		{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: read},
+		{APIGroups: []string{"", "events.k8s.io"}, Resources: []string{"events"}, Verbs: read},
+		{APIGroups: []string{""}, Resources: []string{"namespaces"}, Verbs: []string{"get"}},
+	}
+	edit := append([]rbacv1.PolicyRule{
+		{APIGroups: clusterGroups, Resources: []string{rbacv1.ResourceAll}, Verbs: write},
+		{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: read},
+		{APIGroups: []string{""}, Resources: []string{"configmaps", "secrets"}, Verbs: write},
+	}, view...)
+	kinds := []rbacv1.PolicyRule{{APIGroups: []string{"apiextensions.k8s.io"}, Resources: []string{"customresourcedefinitions"}, Verbs: read}}
+	return append(classPolicy(),
+		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: Namespace}},
+		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: viewRole}, Rules: view},
+		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: editRole}, Rules: edit},
+		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: kindsRole}, Rules: kinds},
+		&rbacv1.ClusterRoleBinding{
+			ObjectMeta: metav1.ObjectMeta{Name: kindsRole}, RoleRef: clusterRole(kindsRole),
+			Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: usersGroup}},
+		},
+	)
+}
+
+// classPolicy refuses a class that the user may not read, because the controllers would copy its templates into the
+// user's namespace. A class that an administrator has chosen for a Cluster can stay.
+func classPolicy() []client.Object {
+	name := metav1.ObjectMeta{Name: "slipway-users-classes"}
+	clusters := admissionv1.RuleWithOperations{
+		Operations: []admissionv1.OperationType{admissionv1.Create, admissionv1.Update},
+		Rule:       admissionv1.Rule{APIGroups: []string{clusterv1.GroupVersion.Group}, APIVersions: []string{clusterv1.GroupVersion.Version}, Resources: []string{"clusters"}},
+	}
+	return []client.Object{
+		&admissionv1.ValidatingAdmissionPolicy{ObjectMeta: name, Spec: admissionv1.ValidatingAdmissionPolicySpec{
+			FailurePolicy:    new(admissionv1.Fail),
+			MatchConstraints: &admissionv1.MatchResources{ResourceRules: []admissionv1.NamedRuleWithOperations{{RuleWithOperations: clusters}}},
+			MatchConditions:  []admissionv1.MatchCondition{{Name: "users", Expression: `"` + usersGroup + `" in request.userInfo.groups`}},
+			Variables:        []admissionv1.Variable{{Name: "other", Expression: `string(dyn(object).?spec.?topology.?classRef[?"namespace"].orValue(""))`}},
+			Validations: []admissionv1.Validation{{
+				Expression: `variables.other == "" || (oldObject != null && has(oldObject.spec.topology) && oldObject.spec.topology.classRef == object.spec.topology.classRef) || ` +
+					`authorizer.group("` + clusterv1.GroupVersion.Group + `").resource("clusterclasses").namespace(variables.other).check("get").allowed()`,
+				MessageExpression: `"you may not read the ClusterClasses in namespace " + variables.other + ", and an administrator can allow it with: slipway access grant --view"`,
+				Reason:            new(metav1.StatusReasonForbidden),
+			}},
+		}},
+		&admissionv1.ValidatingAdmissionPolicyBinding{ObjectMeta: name, Spec: admissionv1.ValidatingAdmissionPolicyBindingSpec{
+			PolicyName: name.Name, ValidationActions: []admissionv1.ValidationAction{admissionv1.Deny},
+		}},
+	}
+}
+
+func clusterRole(name string) rbacv1.RoleRef {
+	return rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: name}
+}
+
+func newAccount(user string) *corev1.ServiceAccount {
+	return &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: Namespace, Name: user, Labels: map[string]string{userLabel: user}}}
+}
+
+func newBinding(user, role, namespace string) *rbacv1.RoleBinding {
+	return &rbacv1.RoleBinding{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "slipway-user-" + user, Labels: map[string]string{userLabel: user}},
+		RoleRef:    clusterRole(role),
+		Subjects:   []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: Namespace, Name: user}},
+	}
+}
