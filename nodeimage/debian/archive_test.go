@@ -4,9 +4,12 @@ package debian
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -106,6 +109,18 @@ func TestAcceptedMirrors(t *testing.T) {
 		"snapshot": func(m *testMirror, h *host) {
 			h.now, h.settings = signedAt.AddDate(200, 0, 0), parseSettings(`Acquire::Check-Valid-Until "false";`)
 		},
+		"no index for all architectures": func(m *testMirror, _ *host) { m.publish(Suite, "1:1.0", "Architectures: all amd64\n") },
+		"proxy": func(_ *testMirror, h *host) {
+			proxy, transport := h.mirrors.Release, parseSettings(`Acquire::http::Proxy "`+h.mirrors.Release+`";`).transport()
+			dial := transport.DialContext
+			transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+				if "http://"+address != proxy {
+					return nil, errors.New("not through the proxy")
+				}
+				return dial(ctx, network, address)
+			}
+			h.client.Transport, h.mirrors.Release = transport, "http://mirror.invalid"
+		},
 		"folder": func(m *testMirror, h *host) {
 			folder := "file:" + writeFiles(t, t.TempDir(), m.files)
 			h.mirrors = Mirrors{Release: folder, Updates: folder, Security: folder}
@@ -133,6 +148,21 @@ func TestAcceptedMirrors(t *testing.T) {
 func filesOfTool(t *testing.T, a *Archive) string {
 	deb := must(os.ReadFile(must(a.Download(t.Context(), must(a.Resolve(a.Essential()))[0]))))
 	return string(must(io.ReadAll(must(Files(bytes.NewReader(deb))))))
+}
+
+func TestIndexForAllArchitectures(t *testing.T) {
+	const index = "Package: data\nVersion: 1\nArchitecture: all\n"
+	m := newTestMirror()
+	m.files["dists/"+Suite+"/main/binary-all/Packages"] = index
+	m.files[inRelease] = sign(fmt.Sprintf("Architectures: all amd64\n%s %x %d main/binary-all/Packages\n", m.releases[Suite], sha256.Sum256([]byte(index)), len(index)), m.key)
+	if a, said := openTest(t, m.serve(t)); said != "" || a.packages["data"] == nil {
+		t.Errorf("the package data is missing: %s", said)
+	}
+}
+
+func TestDescribe(t *testing.T) {
+	t.Setenv(MirrorEnvironment, "file://"+writeFiles(t, t.TempDir(), map[string]string{"dists/stable/InRelease": sign("Codename: future\n", newKey(0))}))
+	expectText(t, string(must(Describe(t.Context(), "stable"))), "Codename: future")
 }
 
 func TestUpdatesAreOptional(t *testing.T) {

@@ -109,11 +109,7 @@ func parseRelease(text, suite string, now time.Time, apt settings) (release, err
 	if err := checkDates(s, now, apt); err != nil {
 		return release{}, err
 	}
-	r := release{
-		files:       map[string]checkedFile{},
-		byHash:      s.field("Acquire-By-Hash") == "yes",
-		separateAll: slices.Contains(strings.Fields(s.field("Architectures")), "all") && s.field("No-Support-for-Architecture-all") == "",
-	}
+	r := release{files: map[string]checkedFile{}, byHash: s.field("Acquire-By-Hash") == "yes"}
 	for line := range strings.Lines(s.field("SHA256")) {
 		if fields := strings.Fields(line); len(fields) == 3 {
 			if file, ok := parseCheckedFile(fields[0], fields[1]); ok {
@@ -121,6 +117,8 @@ func parseRelease(text, suite string, now time.Time, apt settings) (release, err
 			}
 		}
 	}
+	r.separateAll = slices.Contains(strings.Fields(s.field("Architectures")), "all") && s.field("No-Support-for-Architecture-all") == "" &&
+		strings.Contains(s.field("SHA256"), " main/binary-all/Packages")
 	return r, nil
 }
 
