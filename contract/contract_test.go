@@ -132,8 +132,9 @@ func TestMachineFields(t *testing.T) {
 		t.Errorf("addresses (-want +got):\n%s", diff)
 	}
 	object.Contract = V1Beta1
-	if object.FailureDomain() != "asked" {
-		t.Errorf("by the older contract the failure domain is %q", object.FailureDomain())
+	reported := object.FailureDomain()
+	if delete(object.Object, "status"); reported != "got" || object.FailureDomain() != "asked" {
+		t.Errorf("by the older contract the failure domain is %q, and %q without a status", reported, object.FailureDomain())
 	}
 }
 

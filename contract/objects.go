@@ -112,10 +112,13 @@ func (o *Object) Addresses() []Address {
 // FailureDomain returns the actual failure domain of an infrastructure machine.
 func (o *Object) FailureDomain() string {
 	if o.Contract == V1Beta1 {
-		return o.string("spec", "failureDomain")
+		return cmp.Or(o.string("status", "failureDomain"), o.ChosenFailureDomain())
 	}
 	return o.string("status", "failureDomain")
 }
+
+// ChosenFailureDomain returns the failure domain in the spec of an infrastructure machine, which replaces the Machine's.
+func (o *Object) ChosenFailureDomain() string { return o.string("spec", "failureDomain") }
 
 // Interruptible reports whether the provider may stop the instance at any time.
 func (o *Object) Interruptible() bool { return o.bool("status", "interruptible") }

@@ -10,6 +10,7 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/conditions"
 )
 
 const statusTrue, statusFalse = "True", "False"
@@ -228,9 +229,16 @@ func mergeConditions(computed []oldCondition, written []any) []any {
 	return append(all, written...)
 }
 
-// withoutComputed removes the conditions that a client has only read and sent back.
-func withoutComputed(written []any, computed []oldCondition) []any {
-	return slices.DeleteFunc(written, func(one any) bool {
-		return slices.ContainsFunc(computed, func(c oldCondition) bool { return c.conditionType != "" && reflect.DeepEqual(one, c.asObject()) })
-	})
+// withoutComputed removes the conditions that a client has only read and sent back, or reduces them to their stored copies.
+func withoutComputed(written []any, computed []oldCondition, copies []conditions.Copy) []any {
+	var kept []any
+	for _, one := range written {
+		i := slices.IndexFunc(computed, func(c oldCondition) bool { return c.conditionType != "" && reflect.DeepEqual(one, c.asObject()) })
+		if i < 0 {
+			kept = append(kept, one)
+		} else if c := computed[i]; slices.ContainsFunc(copies, func(stored conditions.Copy) bool { return stored.OldType == c.conditionType }) {
+			kept = append(kept, oldCondition{conditionType: c.conditionType, status: c.status, since: c.since}.asObject())
+		}
+	}
+	return kept
 }

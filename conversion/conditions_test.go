@@ -58,16 +58,16 @@ func TestOldConditions(t *testing.T) {
 	}
 }
 
-func TestOnlyWrittenConditionsAreStored(t *testing.T) {
+func TestOnlyCopiesAndWrittenConditionsAreStored(t *testing.T) {
 	old := convert(t, withConditions(t, "Machine", "Running", "InfrastructureReady True Ready"), Old)
-	if deprecated := get(convert(t, old, Stored).Object, "status.deprecated"); deprecated != nil {
+	if deprecated := listConditions(convert(t, old, Stored), "status.deprecated.v1beta1.conditions"); deprecated != "InfrastructureReady True" {
 		t.Errorf("an unchanged status stores %v", deprecated)
 	}
 	written := object{"type": "RackCooled", "status": "False", "severity": "Warning", "reason": "FanStopped", "lastTransitionTime": changedAt}
 	put(old.Object, "status.conditions", append(get(old.Object, "status.conditions").([]any), written))
 	stored := convert(t, old, Stored)
 	got := []string{listConditions(stored, "status.deprecated.v1beta1.conditions"), listConditions(stored, "status.conditions"), listConditions(convert(t, stored, Old), "status.conditions")}
-	want := []string{"RackCooled False Warning FanStopped", "InfrastructureReady True  Ready", "Ready True, InfrastructureReady True, RackCooled False Warning FanStopped"}
+	want := []string{"InfrastructureReady True, RackCooled False Warning FanStopped", "InfrastructureReady True  Ready", "Ready True, InfrastructureReady True, RackCooled False Warning FanStopped"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
@@ -75,6 +75,7 @@ func TestOnlyWrittenConditionsAreStored(t *testing.T) {
 
 func TestDeletedInfrastructureIsAFailure(t *testing.T) {
 	stored := withConditions(t, "Machine", "Failed", "InfrastructureReady False ObjectDeleted")
+	put(stored.Object, "status.deprecated.v1beta1.conditions", []any{object{"type": "InfrastructureReady", "status": "False", "lastTransitionTime": changedAt}})
 	old := convert(t, stored, Old)
 	if reason, message := get(old.Object, "status.failureReason"), get(old.Object, "status.failureMessage"); reason != "InvalidConfiguration" || message != "text" {
 		t.Errorf("got %v: %v", reason, message)

@@ -6,6 +6,7 @@ import (
 	"reflect"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/conditions"
 )
 
 // In a status, v1beta2 keeps the fields of v1beta1 below deprecatedParent, and v1beta1 the fields of v1beta2 below newParent.
@@ -15,12 +16,14 @@ const (
 )
 
 // statusForm converts a status. Controllers write only the fields of v1beta2, so it computes the old ones from them, and
-// stores an old field only if a client has changed it.
+// stores an old field only if a client has changed it, or if it is the copy of a condition.
 type statusForm struct {
 	*mapping
 	conditions func(observed) []oldCondition
 	// computed returns old fields other than conditions by name; optional.
 	computed func(stored object) object
+	// copies are stored by controllers, and must survive a write in v1beta1.
+	copies []conditions.Copy
 }
 
 func status(conditions func(observed) []oldCondition, differences ...[]field) *statusForm {
@@ -29,6 +32,11 @@ func status(conditions func(observed) []oldCondition, differences ...[]field) *s
 
 func (s *statusForm) computing(computed func(stored object) object) *statusForm {
 	s.computed = computed
+	return s
+}
+
+func (s *statusForm) keeping(copies []conditions.Copy) *statusForm {
+	s.copies = copies
 	return s
 }
 
@@ -65,7 +73,7 @@ func (s *statusForm) toStored(e environment, value any) any {
 	values, conditions := s.compute(stored)
 	for name, one := range written {
 		if list, isList := one.([]any); isList {
-			if list = withoutComputed(list, conditions); len(list) == 0 {
+			if list = withoutComputed(list, conditions, s.copies); len(list) == 0 {
 				continue
 			}
 			one = list
@@ -109,7 +117,7 @@ var (
 func clusterStatus() form {
 	return status(clusterConditions, failureFields, newer("controlPlane", "workers"), []field{
 		provisioned, moved("controlPlaneReady", "initialization.controlPlaneInitialized"), failureDomains,
-	}).computing(failure)
+	}).computing(failure).keeping(conditions.ClusterCopies)
 }
 
 func classStatus() form {
@@ -117,7 +125,8 @@ func classStatus() form {
 }
 
 func machineStatus() form {
-	return status(machineConditions, failureFields, []field{provisioned, bootstrapped, within("nodeRef", nodeReference())}).computing(failure)
+	return status(machineConditions, failureFields, []field{provisioned, bootstrapped, within("nodeRef", nodeReference())}).
+		computing(failure).keeping(conditions.MachineCopies)
 }
 
 func machineSetStatus() form {

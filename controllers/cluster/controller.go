@@ -69,7 +69,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterStatus] {
 		},
 		Plan:                  Plan,
 		Invariants:            invariants,
-		DebouncedStatusFields: []string{"controlPlane", "workers", "phase"},
+		DebouncedStatusFields: []string{"controlPlane", "workers", "phase", "deprecated"},
 		Concurrency:           50,
 	}
 }

@@ -98,7 +98,11 @@ func checkOwnership(s state) (decided plan.Decision, ok bool) {
 // adoptReferences adds the owner reference and the cluster label to the referenced objects.
 func adoptReferences(s state) []plan.Action {
 	var actions []plan.Action
-	for _, referenced := range []ReferencedObject{s.Infrastructure, s.ControlPlane} {
+	all := []ReferencedObject{s.Infrastructure, s.ControlPlane}
+	if s.Cluster.Spec.InfrastructureRef == s.Cluster.Spec.ControlPlaneRef {
+		all = all[:1] // one object can be both, such as an AWSManagedControlPlane
+	}
+	for _, referenced := range all {
 		object := referenced.Object
 		if object == nil || object.GetDeletionTimestamp() != nil {
 			continue

@@ -31,9 +31,6 @@ func status(s state, outcome plan.Outcome) clusterv1.ClusterStatus {
 	if s.controlPlaneInitialized {
 		shown.Initialization.ControlPlaneInitialized = &yes
 	}
-	if failure := contract.FirstFailure(s.infrastructure, s.controlPlane); failure != nil {
-		shown.Deprecated = &clusterv1.ClusterDeprecatedStatus{V1Beta1: &clusterv1.ClusterV1Beta1DeprecatedStatus{FailureReason: &failure.Reason, FailureMessage: &failure.Message}}
-	}
 	parts := []metav1.Condition{
 		infrastructureReadyCondition(s), controlPlaneInitializedCondition(s), controlPlaneAvailableCondition(s), workersAvailableCondition(s),
 		machinesReadyCondition(clusterv1.ControlPlaneMachinesReadyCondition, s.controlPlaneMachines),
@@ -55,7 +52,20 @@ func status(s state, outcome plan.Outcome) clusterv1.ClusterStatus {
 	}
 	parts = append([]metav1.Condition{availableCondition(s, parts)}, parts...)
 	shown.Conditions = conditions.Update(s.Cluster.Status.Conditions, s.Cluster.Generation, s.Now, parts...)
+	shown.Deprecated = deprecatedStatus(s, shown.Conditions)
 	return shown
+}
+
+func deprecatedStatus(s state, current []metav1.Condition) *clusterv1.ClusterDeprecatedStatus {
+	var stored clusterv1.Conditions
+	if last := s.Cluster.Status.Deprecated; last != nil && last.V1Beta1 != nil {
+		stored = last.V1Beta1.Conditions
+	}
+	old := &clusterv1.ClusterV1Beta1DeprecatedStatus{Conditions: conditions.WithCopies(stored, current, conditions.ClusterCopies)}
+	if failure := contract.FirstFailure(s.infrastructure, s.controlPlane); failure != nil {
+		old.FailureReason, old.FailureMessage = &failure.Reason, &failure.Message
+	}
+	return &clusterv1.ClusterDeprecatedStatus{V1Beta1: old}
 }
 
 func phase(s state) clusterv1.ClusterPhase {

@@ -63,7 +63,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachineStatus] {
 		Plan:       Plan,
 		Invariants: invariants,
 		// The owners of the referenced objects wait for those objects' own statuses and for the Machine's spec.
-		DebouncedStatusFields: []string{"initialization", "failureDomain", "nodeInfo", "lastUpdated", "addresses", "phase"},
+		DebouncedStatusFields: []string{"initialization", "failureDomain", "nodeInfo", "lastUpdated", "addresses", "phase", "deprecated"},
 		// The Node may become Ready a moment later, or much later.
 		PromptStatusFields: []string{"nodeRef"},
 		Concurrency:        50,

@@ -62,7 +62,7 @@ func decide(s state, shown clusterv1.MachineStatus) plan.Decision {
 	if s.Cluster == nil {
 		return plan.Wait("ClusterNotFound", fmt.Sprintf("Cluster %s/%s does not exist yet", s.Machine.Namespace, s.Machine.Spec.ClusterName))
 	}
-	if adoptions := slices.Concat(adoptMachine(s), adoptObject(s, s.bootstrap), adoptObject(s, s.infrastructure)); len(adoptions) > 0 {
+	if adoptions := slices.Concat(adoptMachine(s), copyFailureDomain(s), adoptObject(s, s.bootstrap), adoptObject(s, s.infrastructure)); len(adoptions) > 0 {
 		// The Node does not depend on these objects, so update it at the same time.
 		return plan.Act("Adopting", "", slices.Concat(adoptions, nodeActions(s))...)
 	}
@@ -104,6 +104,20 @@ func adoptMachine(s state) []plan.Action {
 	return []plan.Action{apply}
 }
 
+// copyFailureDomain follows a provider that chooses the failure domain in the spec of its own object.
+func copyFailureDomain(s state) []plan.Action {
+	if s.infrastructure == nil || !s.infrastructure.Provisioned() {
+		return nil
+	}
+	domain := s.infrastructure.ChosenFailureDomain()
+	if domain == "" || domain == s.Machine.Spec.FailureDomain {
+		return nil
+	}
+	intent := plan.IntentFor(kind, s.Machine)
+	intent.Object["spec"] = map[string]any{"failureDomain": domain}
+	return []plan.Action{plan.Apply{Object: intent, Aspect: "failure-domain", Reason: "its provider has placed the host there"}}
+}
+
 // dataSecretName returns the value that this controller sets for spec.bootstrap.dataSecretName; empty if it is
 // unknown or the user provides the Secret. It never changes, because the host may have booted with it.
 func dataSecretName(s state) string {
@@ -125,6 +139,9 @@ func dataSecretName(s state) string {
 func adoptObject(s state, object *contract.Object) []plan.Action {
 	if object == nil || object.GetDeletionTimestamp() != nil {
 		return nil
+	}
+	if release := removeCreator(s, object); release != nil {
+		return []plan.Action{release}
 	}
 	labels := map[string]string{clusterv1.ClusterNameLabel: s.Cluster.Name}
 	for _, key := range []string{
@@ -149,6 +166,20 @@ func adoptObject(s state, object *contract.Object) []plan.Action {
 	intent.SetLabels(labels)
 	intent.SetOwnerReferences([]metav1.OwnerReference{*plan.OwnerReference(kind, s.Machine, true)})
 	return []plan.Action{plan.Apply{Object: intent, Reason: "Machine " + s.Machine.Name + " refers to it"}}
+}
+
+// removeCreator removes the Machine's controller from the owners of an object; nil if it is none. Control planes create
+// these objects before the Machine and own them until then.
+func removeCreator(s state, object *contract.Object) plan.Action {
+	creator := metav1.GetControllerOfNoCopy(s.Machine)
+	i := slices.IndexFunc(object.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return creator != nil && owner.UID == creator.UID })
+	if i < 0 {
+		return nil
+	}
+	path := fmt.Sprint("/metadata/ownerReferences/", i)
+	return plan.Patch{Ref: plan.RefTo(object.GroupVersionKind(), object), Reason: "Machine " + s.Machine.Name + " takes it over", Operations: []plan.PatchOperation{
+		{Op: "test", Path: path + "/uid", Value: string(creator.UID)}, {Op: "remove", Path: path},
+	}}
 }
 
 // checkReferences checks the objects that the Machine refers to.

@@ -73,12 +73,13 @@ func ownObject(machine *clusterv1.Machine, object *contract.Object) *contract.Ob
 	return object
 }
 
-// foreignController returns the controller owner of an object unless it is this Machine.
+// foreignController returns the controller owner of an object unless it is this Machine or the Machine's controller.
 func foreignController(machine *clusterv1.Machine, object *contract.Object) *metav1.OwnerReference {
-	if owner := metav1.GetControllerOf(object); owner != nil && owner.UID != machine.UID {
-		return owner
+	owner, creator := metav1.GetControllerOf(object), metav1.GetControllerOfNoCopy(machine)
+	if owner == nil || owner.UID == machine.UID || creator != nil && owner.UID == creator.UID {
+		return nil
 	}
-	return nil
+	return owner
 }
 
 // timedStep is a step of the deletion that ends at a deadline, or when the Machine gets an annotation.

@@ -42,16 +42,26 @@ func status(s state, outcome plan.Outcome) clusterv1.MachineStatus {
 	if expiry, err := certificatesExpiry(s); err == nil {
 		shown.CertificatesExpiryDate = expiry
 	}
-	if failure := contract.FirstFailure(s.infrastructure, s.Bootstrap.Object); failure != nil {
-		shown.Deprecated = &clusterv1.MachineDeprecatedStatus{V1Beta1: &clusterv1.MachineV1Beta1DeprecatedStatus{FailureReason: &failure.Reason, FailureMessage: &failure.Message}}
-	}
 	shown.Conditions = allConditions(s, outcome)
+	shown.Deprecated = deprecatedStatus(s, shown.Conditions)
 	shown.Phase = string(phase(s, shown, outcome))
 	shown.LastUpdated = last.LastUpdated
 	if shown.Phase != last.Phase || last.LastUpdated.IsZero() {
 		shown.LastUpdated = toAPITime(s.Now)
 	}
 	return shown
+}
+
+func deprecatedStatus(s state, current []metav1.Condition) *clusterv1.MachineDeprecatedStatus {
+	var stored clusterv1.Conditions
+	if last := s.Machine.Status.Deprecated; last != nil && last.V1Beta1 != nil {
+		stored = last.V1Beta1.Conditions
+	}
+	old := &clusterv1.MachineV1Beta1DeprecatedStatus{Conditions: conditions.WithCopies(stored, current, conditions.MachineCopies)}
+	if failure := contract.FirstFailure(s.infrastructure, s.Bootstrap.Object); failure != nil {
+		old.FailureReason, old.FailureMessage = &failure.Reason, &failure.Message
+	}
+	return &clusterv1.MachineDeprecatedStatus{V1Beta1: old}
 }
 
 // toAPITime returns a time with the API's precision.
@@ -109,7 +119,7 @@ func phase(s state, shown clusterv1.MachineStatus, outcome plan.Outcome) cluster
 		return clusterv1.MachinePhaseDeleted
 	case s.deleting:
 		return clusterv1.MachinePhaseDeleting
-	case infrastructure.Reason == clusterv1.ObjectDeletedReason || shown.Deprecated != nil:
+	case infrastructure.Reason == clusterv1.ObjectDeletedReason || shown.Deprecated.V1Beta1.FailureReason != nil:
 		return clusterv1.MachinePhaseFailed
 	case ptr.Deref(shown.Initialization.InfrastructureProvisioned, false) && shown.NodeRef.IsDefined():
 		return clusterv1.MachinePhaseRunning
