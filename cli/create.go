@@ -146,6 +146,9 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 	if err := m.checkNamespace(ctx, spec.Namespace); err != nil {
 		return err
 	}
+	if err := m.checkEnabled(ctx, flags.target, spec.InMemory); err != nil {
+		return err
+	}
 	if spec.InMemory {
 		return t.applyCluster(ctx, m, spec, flags)
 	}

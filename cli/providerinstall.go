@@ -29,7 +29,8 @@ type providerFlags struct {
 }
 
 const providerInstallHelp = `Install a provider from its published components, and wait until it is ready. NAME is that of
-clusterctl, such as aws, aws:v2.13.0 or bootstrap-talos; without a version it means the latest release.
+clusterctl, such as aws, aws:v2.13.0 or bootstrap-talos; without a version it means the highest release
+whose contract Slipway supports.
 
 Variables such as ${AWS_B64ENCODED_CREDENTIALS} come from the environment, else from clusterctl.yaml.
 If the management cluster has no cert-manager, Slipway issues the certificates of the webhooks.
@@ -41,7 +42,8 @@ Run the command again to resume.`
 
 const providerUpgradeHelp = `Change an installed provider to another release, or apply its components again, such as with new
 credentials in the environment. Objects that only the previous release had are deleted, except CRDs.
-The values of --env and --arg stay unless you give new ones, and so does the program if the version stays.`
+The values of --env and --arg stay unless you give new ones, and so does the program if the version stays.
+It downgrades only to a version, a file or a URL that you name.`
 
 func (t *tool) providerInstallCommand(upgrade bool) *cobra.Command {
 	flags := providerFlags{request: components.Request{Upgrade: upgrade}}
@@ -84,12 +86,15 @@ func (t *tool) installProvider(ctx context.Context, in io.Reader, argument strin
 	if err != nil {
 		return err
 	}
-	if flags.request.Components, err = readComponents(ctx, in, argument, flags); err != nil {
+	if flags.request.Components, err = t.readComponents(ctx, in, argument, flags); err != nil {
 		return err
 	}
 	prepared, err := installer.Prepare(ctx, flags.request, t.now())
 	if err != nil {
 		return err
+	}
+	if prepared.Warning != "" {
+		fmt.Fprintln(t.err, "Warning: "+prepared.Warning)
 	}
 	p := newProgress(t.err, t.now)
 	defer func() {
@@ -118,7 +123,7 @@ func (t *tool) installProvider(ctx context.Context, in io.Reader, argument strin
 	return nil
 }
 
-func readComponents(ctx context.Context, in io.Reader, argument string, flags providerFlags) (*components.Components, error) {
+func (t *tool) readComponents(ctx context.Context, in io.Reader, argument string, flags providerFlags) (*components.Components, error) {
 	config, err := components.ReadConfig()
 	if err != nil {
 		return nil, err
@@ -130,16 +135,27 @@ func readComponents(ctx context.Context, in io.Reader, argument string, flags pr
 	if flags.version != "" && source.Name != "" {
 		return nil, usageErrorf("--version is for a file or a URL; write %s:%s", source.Name, flags.version)
 	}
+	source.Implicit = source.Implicit && flags.version == ""
 	if source.Version = cmp.Or(flags.version, source.Version); flags.name != "" {
 		source.Name = components.FullName(flags.name)
 	}
-	var raw []byte
-	if source.URL == "" {
-		raw, err = readFile(in, source.Path)
-	} else {
-		raw, err = download(ctx, source)
+	read := func(source components.Source) ([]byte, error) {
+		if source.URL == "" {
+			return readFile(in, source.Path)
+		}
+		return download(ctx, source)
 	}
-	if err != nil {
+	source, warning, err := source.Latest(read)
+	if err = cmp.Or(ctx.Err(), err); err != nil {
+		return nil, err
+	}
+	if warning != "" {
+		fmt.Fprintln(t.err, "Warning: "+oneLine(warning))
+	}
+	raw, err := read(source)
+	if err != nil && source.URL != "" && ctx.Err() == nil {
+		return nil, withHint(err, "Check the name and the version, or give a file with the components")
+	} else if err != nil {
 		return nil, err
 	}
 	parsed, err := components.Parse(raw, source, config.Variable)
@@ -163,11 +179,7 @@ func download(ctx context.Context, source components.Source) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	raw, err := downloads.Read(ctx, source.URL, source.Official, manifest.MaxBytes)
-	if err != nil && ctx.Err() == nil {
-		return nil, withHint(err, "Check the name and the version, or give a file with the components")
-	}
-	return raw, err
+	return downloads.Read(ctx, source.URL, source.Official, manifest.MaxBytes)
 }
 
 func waitForProvider(ctx context.Context, installer components.Installer, provider components.Provider, timeout time.Duration, p *progress) error {

@@ -5,7 +5,9 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
@@ -40,6 +42,28 @@ func (t *tool) connectInstaller(ctx context.Context, flags targetFlags) (compone
 		}
 	}
 	return installer, m.checkInstalled()
+}
+
+// checkEnabled refuses a built-in provider that slipway up has switched off. Its CRDs stay, so the server would accept its objects.
+func (m *managementCluster) checkEnabled(ctx context.Context, flags targetFlags, inMemory bool) error {
+	part := PartDocker
+	if inMemory {
+		part = PartMemory
+	}
+	state, local := findLocalState(ctx, m, kubeconfigHomes(flags.kubeconfig))
+	if !local || !Disabled(state.Disabled).Has(part) {
+		return nil
+	}
+	// Another provider may serve the same kinds.
+	providers, err := components.List(ctx, m.client, time.Time{})
+	if err != nil || slices.ContainsFunc(providers, func(p components.Provider) bool {
+		return p.Name == components.DockerProvider && p.Health != components.BuiltInHealth
+	}) {
+		return err
+	}
+	rest := slices.DeleteFunc(slices.Clone(state.Disabled), func(one string) bool { return one == part })
+	return withHint(fmt.Errorf("provider %s is switched off in this management cluster", part),
+		"Choose another with --provider, or switch it on: slipway down%[1]s, then slipway up --disable=%[2]s%[1]s", homeFlag(state.Home), Disabled(rest).flagValue())
 }
 
 // runPrograms runs the programs of providers beside a management cluster until stop is called.

@@ -9,6 +9,7 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"fmt"
+	"regexp"
 	"slices"
 	"time"
 
@@ -91,7 +92,7 @@ func (c *Components) issueCertificates(ctx context.Context, reader client.Reader
 		kept = append(kept, secret)
 		bundles[client.ObjectKeyFromObject(object).String()] = base64.StdEncoding.EncodeToString(data[caKey])
 	}
-	c.Objects = kept
+	c.Objects, c.bundles = kept, bundles
 	for _, object := range c.Objects {
 		annotations := object.GetAnnotations()
 		from := annotations[injectAnnotation]
@@ -137,14 +138,29 @@ func ensureCertificate(ctx context.Context, reader client.Reader, key client.Obj
 
 // useLoopback makes the API server call the provider's webhooks on a port of its own machine.
 func (c *Components) useLoopback(port int) {
+	c.loopback = fmt.Sprintf("https://127.0.0.1:%d", port)
 	for _, object := range c.Objects {
 		for _, config := range clientConfigs(object) {
-			if service, ok := config["service"].(map[string]any); ok {
-				path, _ := service["path"].(string)
-				config["url"] = fmt.Sprintf("https://127.0.0.1:%d%s", port, path)
-				delete(config, "service")
+			if config["service"] != nil {
+				c.redirect(config)
 			}
 		}
+	}
+}
+
+var loopbackURL = regexp.MustCompile(`^https://127\.0\.0\.1:\d+`)
+
+// redirect changes a clientConfig for a Service, or for an earlier port, to the address of the provider's program, if any.
+func (c *Components) redirect(config map[string]any) {
+	if c.loopback == "" {
+		return
+	}
+	if service, ok := config["service"].(map[string]any); ok {
+		path, _ := service["path"].(string)
+		config["url"] = c.loopback + path
+		delete(config, "service")
+	} else if address, ok := config["url"].(string); ok {
+		config["url"] = loopbackURL.ReplaceAllLiteralString(address, c.loopback)
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
@@ -18,7 +17,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/components/program"
 	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/manifest"
 )
@@ -34,8 +32,16 @@ type Components struct {
 	// Name is the value of the label cluster.x-k8s.io/provider, such as infrastructure-aws.
 	Name, Version, Namespace string
 	Objects                  []*unstructured.Unstructured
-	// certificatesExpire is set if Slipway has issued certificates.
+	// implicit is true if the user has not chosen the version.
+	implicit bool
+	// manager is the name of the Deployment with the provider's controllers.
+	manager string
+	// certificatesExpire and bundles are set if Slipway has issued certificates. bundles has the authority of each
+	// Certificate by namespace/name, in base64.
 	certificatesExpire metav1.Time
+	bundles            map[string]string
+	// loopback is the URL of the webhooks of a program; empty for a Pod.
+	loopback string
 }
 
 // Parse reads published components, fills in their variables, and labels the objects as clusterctl does.
@@ -51,7 +57,7 @@ func Parse(raw []byte, source Source, lookup func(string) (string, bool)) (*Comp
 	if err != nil {
 		return nil, err
 	}
-	c := &Components{Name: source.Name, Version: source.Version}
+	c := &Components{Name: source.Name, Version: source.Version, implicit: source.Implicit}
 	for _, object := range content.Objects {
 		c.Objects = append(c.Objects, object.Unstructured)
 		c.Name = cmp.Or(c.Name, object.GetLabels()[clusterv1.ProviderNameLabel])
@@ -87,11 +93,12 @@ func (c *Components) identify() error {
 	case prefix == "" || len(validation.IsDNS1123Label(c.Name)) > 0:
 		return fmt.Errorf("its label %s is %q, not a name such as infrastructure-aws; give the name with --name", clusterv1.ProviderNameLabel, c.Name)
 	}
-	if c.Namespace = deployments[0].Namespace; c.Namespace == "" {
-		return fmt.Errorf("its Deployment %s has no namespace; use the components that the provider publishes", deployments[0].Name)
+	manager := c.findManager(deployments)
+	if c.Namespace, c.manager = manager.Namespace, manager.Name; c.Namespace == "" {
+		return fmt.Errorf("its Deployment %s has no namespace; use the components that the provider publishes", manager.Name)
 	}
-	image, _, _ := strings.Cut(program.Manager(&deployments[0].Spec.Template.Spec).Image, "@")
-	if tag := image[strings.LastIndex(image, ":")+1:]; c.Version == "" && isVersion(tag) {
+	image, tag := imageOf(manager)
+	if c.Version == "" && isVersion(tag) {
 		c.Version = tag
 	}
 	if !isVersion(c.Version) {
@@ -132,22 +139,6 @@ func (c *Components) deployments() ([]*appsv1.Deployment, error) {
 		all = append(all, deployment)
 	}
 	return all, nil
-}
-
-// editManager changes the Deployment with the provider's controllers: the first with a container named manager.
-func (c *Components) editManager(edit func(*appsv1.Deployment, *corev1.Container) error) error {
-	deployments, err := c.deployments()
-	if err != nil {
-		return err
-	}
-	i := max(0, slices.IndexFunc(deployments, func(d *appsv1.Deployment) bool {
-		return program.Manager(&d.Spec.Template.Spec).Name == program.ManagerName
-	}))
-	if err := edit(deployments[i], program.Manager(&deployments[i].Spec.Template.Spec)); err != nil {
-		return err
-	}
-	c.ofKind(deploymentKind)[i].Object, err = runtime.DefaultUnstructuredConverter.ToUnstructured(deployments[i])
-	return err
 }
 
 func metadataOf(objects []*unstructured.Unstructured) []metav1.Object {

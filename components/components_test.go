@@ -59,7 +59,7 @@ func TestParseRefusals(t *testing.T) {
 		"it has no Deployment":              {"kind: Deployment", "kind: DaemonSet"},
 		"check the values of the variables": {"periodSeconds: 1", "periodSeconds: ${RACK_TOKEN}"},
 	} {
-		if _, err := Parse([]byte(strings.Replace(readRack(t), change[0], change[1], 1)), Source{}, lookup); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Parse([]byte(strings.ReplaceAll(readRack(t), change[0], change[1])), Source{}, lookup); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("want an error with %q, got %v", want, err)
 		}
 	}

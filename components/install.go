@@ -25,6 +25,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/components/program"
+	"github.com/slipway-project/slipway/contract"
 	"github.com/slipway-project/slipway/standalone/install"
 )
 
@@ -52,6 +53,8 @@ type Prepared struct {
 	Previous string
 	// OwnCertificates is true if Slipway, and not cert-manager, issues the certificates.
 	OwnCertificates bool
+	// Warning describes a limit of the installation; mostly empty.
+	Warning string
 
 	program *program.File
 	kinds   []schema.GroupKind
@@ -86,12 +89,14 @@ func (i Installer) Prepare(ctx context.Context, request Request, now time.Time) 
 	}
 	_, err = i.Client.RESTMapper().RESTMapping(schema.GroupKind{Group: certManagerGroup, Kind: "Certificate"})
 	if p.OwnCertificates = p.program != nil || meta.IsNoMatchError(err); p.OwnCertificates {
-		err = p.issueCertificates(ctx, i.Client, now, hosts...)
+		if err = p.issueCertificates(ctx, i.Client, now, hosts...); err == nil {
+			err = p.addInjectionPolicy(i.Client.RESTMapper())
+		}
 	} else {
 		p.dropPlaceholderBundles()
 	}
 	if err == nil {
-		err = p.editManager(p.recordSettings)
+		err = p.editDeployments(p.recordSettings)
 	}
 	if err != nil {
 		return nil, err
@@ -101,7 +106,7 @@ func (i Installer) Prepare(ctx context.Context, request Request, now time.Time) 
 }
 
 // recordSettings changes the Pod template with the Secrets and ConfigMaps, because a process reads them only at its start.
-func (p *Prepared) recordSettings(deployment *appsv1.Deployment, _ *corev1.Container) error {
+func (p *Prepared) recordSettings(deployment *appsv1.Deployment) error {
 	text, err := json.Marshal(slices.Concat(p.ofKind("Secret"), p.ofKind("ConfigMap")))
 	metav1.SetMetaDataAnnotation(&deployment.Spec.Template.ObjectMeta, "slipway.dev/settings", fmt.Sprintf("%.8x", sha256.Sum256(text)))
 	return err
@@ -117,6 +122,9 @@ func (p *Prepared) checkInstalled(installed *entry, upgrade bool) error {
 		return builtInError(p.Name)
 	case installed.GetNamespace() != p.Namespace:
 		return fmt.Errorf("provider %s is installed in namespace %s, and these components use %s; remove it first, which keeps its clusters", p.Name, installed.GetNamespace(), p.Namespace)
+	case p.implicit && contract.IsOlder(p.Version, installed.version()):
+		return fmt.Errorf("provider %[1]s is installed in version %[2]s, and the release that was found, %[3]s, is older; name the version: %[1]s:%[2]s keeps it, and %[1]s:%[3]s downgrades",
+			p.Name, installed.version(), p.Version)
 	case !upgrade && installed.version() != p.Version && !installed.has(unfinishedAnnotation):
 		return fmt.Errorf("provider %s is installed in version %s; to change it to %s, use: slipway provider upgrade", p.Name, installed.version(), p.Version)
 	}
@@ -236,6 +244,9 @@ func (i Installer) Apply(ctx context.Context, p *Prepared) error {
 	}
 	ordered := slices.SortedStableFunc(slices.Values(p.Objects), func(a, b *unstructured.Unstructured) int { return applyOrder[a.GetKind()] - applyOrder[b.GetKind()] })
 	if err := install.Apply(ctx, i.Config, ordered); err != nil {
+		return err
+	}
+	if err := i.injectIntoExisting(ctx, p.Components); err != nil {
 		return err
 	}
 	if err := i.deleteObjects(ctx, p.Namespace, p.Name, p.kinds, p.Objects); err != nil {

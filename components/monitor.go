@@ -25,6 +25,9 @@ import (
 
 // Monitor watches the Deployments of providers. It is an engine.ProviderHealth.
 type Monitor struct {
+	// DockerDisabled is true if both built-in infrastructure providers are switched off. Their CRDs stay.
+	DockerDisabled bool
+
 	deployments, inventory toolscache.SharedIndexInformer
 
 	mu          sync.Mutex
@@ -98,6 +101,13 @@ func (m *Monitor) isInstalled(namespace, name string) bool {
 	return found && (!inSystem || !metav1.HasAnnotation(own.ObjectMeta, builtInAnnotation))
 }
 
+func (m *Monitor) hasDeployment(provider string) bool {
+	return slices.ContainsFunc(m.deployments.GetStore().List(), func(item any) bool {
+		d, _ := item.(*appsv1.Deployment)
+		return d != nil && d.Labels[clusterv1.ProviderNameLabel] == provider
+	})
+}
+
 func (m *Monitor) update() {
 	// Both informers call this, and the later result must stay.
 	m.mu.Lock()
@@ -107,6 +117,9 @@ func (m *Monitor) update() {
 		if problem := deploymentProblem(d); problem != "" && problems[name] == "" {
 			problems[name] = fmt.Sprintf("provider %s is not available: %s", name, problem)
 		}
+	}
+	if m.DockerDisabled && !m.hasDeployment(DockerProvider) {
+		problems[DockerProvider] = "provider " + DockerProvider + " is switched off by --disable; start with --disable=none, or install another provider of its kinds"
 	}
 	before, subscribers := m.problems, m.subscribers
 	m.problems = problems

@@ -27,6 +27,8 @@ type Source struct {
 	Official bool
 	// Name and Version are empty if only the components can show them.
 	Name, Version string
+	// Implicit is true if the user has not chosen the release, which therefore must not downgrade the provider.
+	Implicit bool
 }
 
 // String omits the password and the query of a URL, which may be secret.
@@ -111,10 +113,15 @@ var (
 // Locate resolves NAME, NAME:VERSION, FILE or URL.
 func (c Config) Locate(argument string) (Source, error) {
 	if info, err := os.Stat(argument); !providerName.MatchString(argument) || strings.Contains(argument, "://") || err == nil && !info.IsDir() {
-		return sourceAt(argument), nil
+		source := sourceAt(argument)
+		source.Implicit = githubLatest.MatchString(source.URL)
+		return source, nil
 	}
 	short, wanted, hasVersion := strings.Cut(argument, ":")
 	name := FullName(short)
+	if wanted == latestFolder {
+		wanted, hasVersion = "", false
+	}
 	if hasVersion && !isVersion(wanted) {
 		return Source{}, fmt.Errorf("%q is not a version; write it as in %s:v1.2.3", wanted, short)
 	}
@@ -137,6 +144,7 @@ func (c Config) Locate(argument string) (Source, error) {
 		source = sourceAt(strings.Join(parts, "/"))
 	}
 	source.Name, source.Version, source.Official = name, cmp.Or(wanted, source.Version), !configured
+	source.Implicit = !hasVersion
 	return source, nil
 }
 

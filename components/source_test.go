@@ -22,10 +22,10 @@ func TestLocate(t *testing.T) {
 	}
 	const aws = "https://github.com/kubernetes-sigs/cluster-api-provider-aws/releases/"
 	for argument, want := range map[string]Source{
-		"aws":                           {URL: aws + "latest/download/infrastructure-components.yaml", Name: "infrastructure-aws", Official: true},
+		"aws":                           {URL: aws + "latest/download/infrastructure-components.yaml", Name: "infrastructure-aws", Official: true, Implicit: true},
 		"aws:v2.13.0":                   {URL: aws + "download/v2.13.0/infrastructure-components.yaml", Name: "infrastructure-aws", Version: "v2.13.0", Official: true},
 		"rack:v1.1.0":                   {Path: "/repository/infrastructure-rack/v1.1.0/components.yaml", Name: "infrastructure-rack", Version: "v1.1.0"},
-		"bootstrap-fork":                {URL: "https://github.com/team/fork/releases/download/v2.0.0/bootstrap-components.yaml", Name: "bootstrap-fork", Version: "v2.0.0"},
+		"bootstrap-fork":                {URL: "https://github.com/team/fork/releases/download/v2.0.0/bootstrap-components.yaml", Name: "bootstrap-fork", Version: "v2.0.0", Implicit: true},
 		"https://example.com/v3.1.4/a":  {URL: "https://example.com/v3.1.4/a", Version: "v3.1.4"},
 		"my provider/components 1.yaml": {Path: "my provider/components 1.yaml"},
 	} {

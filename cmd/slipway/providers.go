@@ -65,5 +65,6 @@ func addProviders(ctx context.Context, mgr manager.Manager, options cli.Controll
 	if err != nil {
 		return nil, err
 	}
+	monitor.DockerDisabled = !servesDevKinds(options.Disabled)
 	return monitor, mgr.Add(monitor)
 }

@@ -22,6 +22,51 @@ spec:
     schema:
       openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}
 ---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: rackclustertemplates.infrastructure.cluster.x-k8s.io, labels: {cluster.x-k8s.io/v1beta1: v1beta1}}
+spec:
+  group: infrastructure.cluster.x-k8s.io
+  names: {kind: RackClusterTemplate, plural: rackclustertemplates}
+  scope: Namespaced
+  versions: [{name: v1beta1, served: true, storage: true, subresources: {status: {}}, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: rackmachines.infrastructure.cluster.x-k8s.io, labels: {cluster.x-k8s.io/v1beta1: v1beta1}}
+spec:
+  group: infrastructure.cluster.x-k8s.io
+  names: {kind: RackMachine, plural: rackmachines}
+  scope: Namespaced
+  versions: [{name: v1beta1, served: true, storage: true, subresources: {status: {}}, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: rackmachinetemplates.infrastructure.cluster.x-k8s.io, labels: {cluster.x-k8s.io/v1beta1: v1beta1}}
+spec:
+  group: infrastructure.cluster.x-k8s.io
+  names: {kind: RackMachineTemplate, plural: rackmachinetemplates}
+  scope: Namespaced
+  versions: [{name: v1beta1, served: true, storage: true, subresources: {status: {}}, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: rackcontrolplanes.controlplane.cluster.x-k8s.io, labels: {cluster.x-k8s.io/v1beta1: v1beta1}}
+spec:
+  group: controlplane.cluster.x-k8s.io
+  names: {kind: RackControlPlane, plural: rackcontrolplanes}
+  scope: Namespaced
+  versions: [{name: v1beta1, served: true, storage: true, subresources: {status: {}}, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: rackcontrolplanetemplates.controlplane.cluster.x-k8s.io, labels: {cluster.x-k8s.io/v1beta1: v1beta1}}
+spec:
+  group: controlplane.cluster.x-k8s.io
+  names: {kind: RackControlPlaneTemplate, plural: rackcontrolplanetemplates}
+  scope: Namespaced
+  versions: [{name: v1beta1, served: true, storage: true, subresources: {status: {}}, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: rack, namespace: rack-system}
@@ -31,7 +76,10 @@ kind: ClusterRole
 metadata: {name: rack}
 rules:
 - {apiGroups: [infrastructure.cluster.x-k8s.io], resources: [rackclusters, rackclusters/status], verbs: [get, list, watch, patch]}
+- {apiGroups: [infrastructure.cluster.x-k8s.io], resources: [rackmachines, rackmachines/status], verbs: [get, list, watch, create, patch]}
+- {apiGroups: [controlplane.cluster.x-k8s.io], resources: [rackcontrolplanes, rackcontrolplanes/status, rackcontrolplanes/finalizers], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [cluster.x-k8s.io], resources: [clusters], verbs: [get]}
+- {apiGroups: [cluster.x-k8s.io], resources: [machines, machines/status], verbs: [get, create, update, patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

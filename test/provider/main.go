@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Provider is a small infrastructure provider of the contract v1beta1, with faults on request. Tests install it from
-// infrastructure-components.yaml. It provisions RackClusters, and its webhook requires their spec.rack.
+// infrastructure-components.yaml. It provisions RackClusters, and its webhook requires their spec.rack. Its
+// RackMachines and RackControlPlanes use the core kinds as the controllers of other providers do.
 //
-// The value of spec.rack selects a fault:
+// The value of a RackCluster's spec.rack selects a fault:
 //
 //	full     a terminal failure
 //	hot      a condition in status.v1beta2 only
@@ -18,6 +19,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -32,6 +34,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+)
+
+const (
+	coreGroup           = "cluster.x-k8s.io"
+	infrastructureGroup = "infrastructure." + coreGroup
+	controlPlaneGroup   = "controlplane." + coreGroup
+	// pollInterval replaces watches of the core kinds.
+	pollInterval = 250 * time.Millisecond
 )
 
 func main() {
@@ -61,22 +71,57 @@ func run(webhooks webhook.Server, health string) error {
 	}
 	mgr.GetWebhookServer().Register("/validate", &admission.Webhook{Handler: admission.HandlerFunc(validate)})
 	err = errors.Join(mgr.AddReadyzCheck("running", func(*http.Request) error { return nil }),
-		builder.ControllerManagedBy(mgr).For(newObject("infrastructure.cluster.x-k8s.io", "RackCluster")).Complete(reconciler{mgr.GetClient()}))
+		addController(mgr, infrastructureGroup, "RackCluster", reconcileCluster), addController(mgr, infrastructureGroup, "RackMachine", reconcileMachine),
+		addController(mgr, controlPlaneGroup, "RackControlPlane", reconcileControlPlane))
 	if err != nil {
 		return err
 	}
 	return mgr.Start(signals.SetupSignalHandler())
 }
 
-func newObject(group, kind string) *unstructured.Unstructured {
+// addController repeats a step for each object of a kind that has an owner, until the step is done.
+func addController(mgr manager.Manager, group, kind string, step func(context.Context, client.Client, *unstructured.Unstructured) (done bool, err error)) error {
+	return builder.ControllerManagedBy(mgr).For(newObject(group, "v1beta1", kind)).Complete(reconcile.Func(func(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+		object := newObject(group, "v1beta1", kind)
+		if err := mgr.GetClient().Get(ctx, request.NamespacedName, object); err != nil || len(object.GetOwnerReferences()) == 0 {
+			return reconcile.Result{}, client.IgnoreNotFound(err)
+		}
+		if done, err := step(ctx, mgr.GetClient(), object); done || err != nil {
+			return reconcile.Result{}, err
+		}
+		return reconcile.Result{RequeueAfter: pollInterval}, nil
+	}))
+}
+
+func newObject(group, version, kind string) *unstructured.Unstructured {
 	object := &unstructured.Unstructured{}
-	object.SetGroupVersionKind(schema.GroupVersionKind{Group: group, Version: "v1beta1", Kind: kind})
+	object.SetGroupVersionKind(schema.GroupVersionKind{Group: group, Version: version, Kind: kind})
 	return object
 }
 
-func rackOf(object *unstructured.Unstructured) string {
-	rack, _, _ := unstructured.NestedString(object.Object, "spec", "rack")
-	return rack
+// readOwner returns nil without an owner of a core kind. Like other providers, it reads the owner in an API version of its choice.
+func readOwner(ctx context.Context, c client.Client, object *unstructured.Unstructured, version, kind string) (*unstructured.Unstructured, error) {
+	for _, reference := range object.GetOwnerReferences() {
+		if reference.Kind == kind {
+			owner := newObject(coreGroup, version, kind)
+			if err := c.Get(ctx, client.ObjectKey{Namespace: object.GetNamespace(), Name: reference.Name}, owner); err != nil {
+				return nil, err
+			}
+			return owner, nil
+		}
+	}
+	return nil, nil
+}
+
+func text(object *unstructured.Unstructured, path ...string) string {
+	value, _, _ := unstructured.NestedString(object.Object, path...)
+	return value
+}
+
+func rackOf(object *unstructured.Unstructured) string { return text(object, "spec", "rack") }
+
+func mergePatch(format string, arguments ...any) client.Patch {
+	return client.RawPatch(types.MergePatchType, fmt.Appendf(nil, format, arguments...))
 }
 
 func validate(ctx context.Context, request admission.Request) admission.Response {
@@ -90,16 +135,9 @@ func validate(ctx context.Context, request admission.Request) admission.Response
 	return admission.Allowed("")
 }
 
-type reconciler struct{ client.Client }
-
-func (r reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	rack, cluster := newObject("infrastructure.cluster.x-k8s.io", "RackCluster"), newObject("cluster.x-k8s.io", "Cluster")
-	if err := r.Get(ctx, request.NamespacedName, rack); err != nil || len(rack.GetOwnerReferences()) == 0 {
-		return reconcile.Result{}, client.IgnoreNotFound(err)
-	}
-	// Like other providers, it reads the owner in its own API version.
-	if err := r.Get(ctx, client.ObjectKey{Namespace: rack.GetNamespace(), Name: rack.GetOwnerReferences()[0].Name}, cluster); err != nil {
-		return reconcile.Result{}, err
+func reconcileCluster(ctx context.Context, c client.Client, rack *unstructured.Unstructured) (done bool, err error) {
+	if cluster, err := readOwner(ctx, c, rack, "v1beta1", "Cluster"); cluster == nil {
+		return false, err
 	}
 	status := `{"ready": true}`
 	switch rackOf(rack) {
@@ -108,8 +146,8 @@ func (r reconciler) Reconcile(ctx context.Context, request reconcile.Request) (r
 	case "hot":
 		status = `{"v1beta2": {"conditions": [{"type": "Ready", "status": "False", "reason": "TooHot", "message": "the rack cools down"}]}}`
 	case "crash":
-		fmt.Fprintln(os.Stderr, "cannot go on with", request.Name)
+		fmt.Fprintln(os.Stderr, "cannot go on with", rack.GetName())
 		os.Exit(3)
 	}
-	return reconcile.Result{}, r.Status().Patch(ctx, rack, client.RawPatch(types.MergePatchType, []byte(`{"status": `+status+`}`)))
+	return true, c.Status().Patch(ctx, rack, mergePatch(`{"status": %s}`, status))
 }
