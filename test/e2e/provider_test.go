@@ -104,6 +104,7 @@ func TestProvider(t *testing.T) {
 	m.expectProvisionedRack("first")
 	m.mustKubectl(foreignDeployment, "delete", "-f", "-")
 
+	m.step("habits", func(t *testing.T) { m.playProviderHabits() })
 	m.step("faults", func(t *testing.T) { m.reportProviderFaults() })
 	m.step("restart", func(t *testing.T) {
 		m.mustSlipway("down")
@@ -115,6 +116,9 @@ func TestProvider(t *testing.T) {
 		if list := m.mustSlipway("provider", "list"); strings.Contains(list, "infrastructure-docker") {
 			t.Errorf("a disabled provider is listed:\n%s", list)
 		}
+		m.expectRefusal(m.slipway("create", "cluster", "off", "--provider", "memory"), "provider memory is switched off", "--disable=docker")
+		m.mustKubectl(m.mustSlipway("create", "cluster", "off", "--provider", "memory", "--dry-run"), "apply", "-f", "-")
+		m.expectCondition("Cluster", keyOf("off"), "InfrastructureReady=False", "switched off by --disable")
 		m.expectProvisionedRack("second")
 	})
 	m.step("removal", func(t *testing.T) {
