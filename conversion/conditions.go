@@ -10,7 +10,7 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/conditions"
+	"github.com/slipway-project/slipway/contract"
 )
 
 const statusTrue, statusFalse = "True", "False"
@@ -230,13 +230,13 @@ func mergeConditions(computed []oldCondition, written []any) []any {
 }
 
 // withoutComputed removes the conditions that a client has only read and sent back, or reduces them to their stored copies.
-func withoutComputed(written []any, computed []oldCondition, copies []conditions.Copy) []any {
+func withoutComputed(written []any, computed []oldCondition, copies []contract.ConditionCopy) []any {
 	var kept []any
 	for _, one := range written {
 		i := slices.IndexFunc(computed, func(c oldCondition) bool { return c.conditionType != "" && reflect.DeepEqual(one, c.asObject()) })
 		if i < 0 {
 			kept = append(kept, one)
-		} else if c := computed[i]; slices.ContainsFunc(copies, func(stored conditions.Copy) bool { return stored.OldType == c.conditionType }) {
+		} else if c := computed[i]; slices.ContainsFunc(copies, func(stored contract.ConditionCopy) bool { return stored.OldType == c.conditionType }) {
 			kept = append(kept, oldCondition{conditionType: c.conditionType, status: c.status, since: c.since}.asObject())
 		}
 	}

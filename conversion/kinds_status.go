@@ -6,7 +6,7 @@ import (
 	"reflect"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/conditions"
+	"github.com/slipway-project/slipway/contract"
 )
 
 // In a status, v1beta2 keeps the fields of v1beta1 below deprecatedParent, and v1beta1 the fields of v1beta2 below newParent.
@@ -23,7 +23,7 @@ type statusForm struct {
 	// computed returns old fields other than conditions by name; optional.
 	computed func(stored object) object
 	// copies are stored by controllers, and must survive a write in v1beta1.
-	copies []conditions.Copy
+	copies []contract.ConditionCopy
 }
 
 func status(conditions func(observed) []oldCondition, differences ...[]field) *statusForm {
@@ -35,7 +35,7 @@ func (s *statusForm) computing(computed func(stored object) object) *statusForm 
 	return s
 }
 
-func (s *statusForm) keeping(copies []conditions.Copy) *statusForm {
+func (s *statusForm) keeping(copies []contract.ConditionCopy) *statusForm {
 	s.copies = copies
 	return s
 }
@@ -117,7 +117,7 @@ var (
 func clusterStatus() form {
 	return status(clusterConditions, failureFields, newer("controlPlane", "workers"), []field{
 		provisioned, moved("controlPlaneReady", "initialization.controlPlaneInitialized"), failureDomains,
-	}).computing(failure).keeping(conditions.ClusterCopies)
+	}).computing(failure).keeping(contract.ClusterCopies)
 }
 
 func classStatus() form {
@@ -126,7 +126,7 @@ func classStatus() form {
 
 func machineStatus() form {
 	return status(machineConditions, failureFields, []field{provisioned, bootstrapped, within("nodeRef", nodeReference())}).
-		computing(failure).keeping(conditions.MachineCopies)
+		computing(failure).keeping(contract.MachineCopies)
 }
 
 func machineSetStatus() form {

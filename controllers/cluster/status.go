@@ -61,7 +61,7 @@ func deprecatedStatus(s state, current []metav1.Condition) *clusterv1.ClusterDep
 	if last := s.Cluster.Status.Deprecated; last != nil && last.V1Beta1 != nil {
 		stored = last.V1Beta1.Conditions
 	}
-	old := &clusterv1.ClusterV1Beta1DeprecatedStatus{Conditions: conditions.WithCopies(stored, current, conditions.ClusterCopies)}
+	old := &clusterv1.ClusterV1Beta1DeprecatedStatus{Conditions: contract.WithCopies(stored, current, contract.ClusterCopies)}
 	if failure := contract.FirstFailure(s.infrastructure, s.controlPlane); failure != nil {
 		old.FailureReason, old.FailureMessage = &failure.Reason, &failure.Message
 	}

@@ -57,7 +57,7 @@ func deprecatedStatus(s state, current []metav1.Condition) *clusterv1.MachineDep
 	if last := s.Machine.Status.Deprecated; last != nil && last.V1Beta1 != nil {
 		stored = last.V1Beta1.Conditions
 	}
-	old := &clusterv1.MachineV1Beta1DeprecatedStatus{Conditions: conditions.WithCopies(stored, current, conditions.MachineCopies)}
+	old := &clusterv1.MachineV1Beta1DeprecatedStatus{Conditions: contract.WithCopies(stored, current, contract.MachineCopies)}
 	if failure := contract.FirstFailure(s.infrastructure, s.Bootstrap.Object); failure != nil {
 		old.FailureReason, old.FailureMessage = &failure.Reason, &failure.Message
 	}

@@ -171,7 +171,7 @@ func (m *managementCluster) reportProviderFaults() {
 	m.mustKubectl("", "delete", "rackcluster/silent", "cluster/silent")
 
 	m.mustKubectl(rackCluster("crash"), "apply", "-f", "-")
-	m.expectOutput("provider list", "rack-system Failed", "cannot go on with crash")
+	m.expectOutput("provider list", "rack-system Failed", "cannot continue with crash")
 	m.expectOutput("why cluster/crash", "provider infrastructure-rack is not available", "exit status 3", "slipway provider list")
 	m.mustSlipway("create", "cluster", "unaffected", "--provider", "memory", "--kubernetes-version", version, "--wait=1m")
 	m.mustKubectl("", "delete", "rackcluster/crash", "cluster/crash", "cluster/unaffected")

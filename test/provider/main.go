@@ -146,7 +146,7 @@ func reconcileCluster(ctx context.Context, c client.Client, rack *unstructured.U
 	case "hot":
 		status = `{"v1beta2": {"conditions": [{"type": "Ready", "status": "False", "reason": "TooHot", "message": "the rack cools down"}]}}`
 	case "crash":
-		fmt.Fprintln(os.Stderr, "cannot go on with", rack.GetName())
+		fmt.Fprintln(os.Stderr, "cannot continue with", rack.GetName())
 		os.Exit(3)
 	}
 	return true, c.Status().Patch(ctx, rack, mergePatch(`{"status": %s}`, status))

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package conditions
+package contract
 
 import (
 	"strings"
@@ -20,7 +20,10 @@ func TestCopiesKeepTheConditionsOfOthers(t *testing.T) {
 		{Type: "AgentHealthy", Status: "False", Reason: strings.Repeat("r", 300), Message: "down"},
 	}
 	before := stored.DeepCopy()
-	current := Update(nil, 1, at.Time, True("BootstrapConfigReady", "Ready", ""), False("InfrastructureReady", "NotReady", "the host boots"))
+	current := []metav1.Condition{
+		{Type: "BootstrapConfigReady", Status: "True", Reason: "Ready", LastTransitionTime: at},
+		{Type: "InfrastructureReady", Status: "False", Reason: "NotReady", Message: "the host boots", LastTransitionTime: at},
+	}
 	want := clusterv1.Conditions{
 		{Type: "BootstrapReady", Status: "True", LastTransitionTime: at},
 		{Type: "AgentHealthy", Status: "False", Reason: strings.Repeat("r", 256), Message: "down"},
