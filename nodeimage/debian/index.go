@@ -84,7 +84,7 @@ func readCompressed(name, form string, size int64) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer os.Remove(name)
+	defer os.RemoveAll(name)
 	defer file.Close()
 	var text strings.Builder
 	text.Grow(int(min(size, maxIndexSize)))
