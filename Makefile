@@ -7,7 +7,7 @@ SHELL := bash
 .ONESHELL:
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build controllers-image prerequisites quickstart binaries images test check pins gen e2e e2e-long e2e-aws from-images test-containers test-e2e test-engines test-sharing sim sim-mutants dist test-dist test-install bench-quickstart bench-upgrade bench-scale clean clean-images
+.PHONY: help build controllers-image prerequisites quickstart binaries images test check pins gen e2e e2e-long e2e-aws from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-upgrade bench-scale clean clean-images
 
 # All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
 # would then fail without -buildvcs=false.
@@ -122,6 +122,11 @@ sim: ## run the controllers in seeded simulations with faults, in memory (SEEDS=
 # go run ./test/mutants -list shows all.
 sim-mutants: ## run mutation tests: add known defects to the controllers, which simulations must detect
 	@go run ./test/mutants -seeds $(or $(SEEDS),1000) $(if $(TRIES),-tries $(TRIES)) $(if $(ONLY),-only $(ONLY))
+
+# test/upstream/classes/doc.go describes the comparison. The first build of Cluster API's manager takes minutes.
+compare-classes: build ## compare generated ClusterClasses with Cluster API's core manager (SEEDS=500, or SEED=42 for one with its inputs)
+	@export SLIPWAY_TEST_BINARIES=$${SLIPWAY_TEST_BINARIES:-$$(SLIPWAY_SOURCE=$$PWD bin/slipway image binaries --kubernetes-version $(VERSION))}
+	test/upstream/classes/run $(if $(SEED),-run TestClasses -seed $(SEED),-seeds $(or $(SEEDS),500))
 
 check: ## run linters, golden tests, and checks of generated files and modules
 	@scripts/prerequisites go

@@ -15,7 +15,7 @@ GOFLAGS="$(go env GOFLAGS | sed 's/-trimpath//') -trimpath"
 export GOFLAGS
 
 # Modules with code of this project. The others only pin versions, so only their tidiness is checked.
-ours=(. api api/gen nodeimage/network nodeimage/runtime test/upstream test/upstream/helm test/upstream/kindnode test/upstream/v1beta1)
+ours=(. api api/gen nodeimage/network nodeimage/runtime test/upstream test/upstream/classes test/upstream/helm test/upstream/kindnode test/upstream/v1beta1)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
