@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -23,12 +22,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-var writer = flag.String("program", "", "the slipway that writes the data directory of -record; empty: that of this tree")
-
 const (
 	dataFolder = "testdata/data"
-	// An archive contains the data directory and its objects.
+	// An archive contains the data directory and its objects, and a backup with its key if the version had backups.
 	homeInside, objectsInside = "home", "objects.json"
+	backupInside, keyInside   = "backup.age", "backup.key"
 	// The Cluster in objects.yaml that has machines.
 	team, kept  = "team-a", "kept"
 	keptWorkers = 2
@@ -42,8 +40,8 @@ func needBinaries(t *testing.T) {
 	}
 }
 
-// TestData starts the present program on recorded data directories: all objects and clusters have to
-// continue unchanged.
+// TestData starts the present program on recorded data directories and backups: all objects and clusters
+// have to continue unchanged, and no Machine is replaced.
 func TestData(t *testing.T) {
 	needBinaries(t)
 	if *record != "" {
@@ -55,41 +53,63 @@ func TestData(t *testing.T) {
 	}
 	program := buildProgram(t)
 	for _, archive := range archives {
-		t.Run(strings.TrimSuffix(filepath.Base(archive), ".tar.bz2"), func(t *testing.T) {
-			folder := t.TempDir()
-			if err := unpack(archive, folder); err != nil {
-				t.Fatal(err)
-			}
-			text, err := os.ReadFile(filepath.Join(folder, objectsInside))
-			if err != nil {
-				t.Fatal(err)
-			}
-			var recorded []unstructured.Unstructured
-			if err := json.Unmarshal(text, &recorded); err != nil {
-				t.Fatal(err)
-			}
+		version, folder := strings.TrimSuffix(filepath.Base(archive), ".tar.bz2"), t.TempDir()
+		if err := unpack(archive, folder); err != nil {
+			t.Fatal(err)
+		}
+		text, err := os.ReadFile(filepath.Join(folder, objectsInside))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var recorded []unstructured.Unstructured
+		if err := json.Unmarshal(text, &recorded); err != nil {
+			t.Fatal(err)
+		}
+		copied, err := os.ReadFile(filepath.Join(folder, homeInside, "kubeconfig"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Run(version, func(t *testing.T) {
 			m := &management{T: t, program: program, home: filepath.Join(folder, homeInside)}
-			copied, err := os.ReadFile(filepath.Join(m.home, "kubeconfig"))
-			if err != nil {
-				t.Fatal(err)
+			if _, err := os.Stat(filepath.Join(m.home, "owner.json")); err == nil {
+				m.up("--take-over") // the directory knows that it is a copy
+			} else {
+				m.up()
 			}
-			m.up()
-			m.opensWith(copied)
-			m.holds(recorded)
-			m.awaitCluster(team, kept, keptTotal)
-			m.holds(recorded)
-			m.keepsShapes(strings.TrimSuffix(archive, ".tar.bz2") + ".txt")
-
-			// The management cluster also accepts changes, and a second start keeps them.
-			m.scaleWorkers(keptWorkers + 1)
-			m.awaitCluster(team, kept, keptTotal+1)
-			recorded = m.objects()
-			m.slipway("down")
-			m.up()
-			m.awaitCluster(team, kept, keptTotal+1)
-			m.holds(recorded)
+			m.continues(recorded, copied)
+			m.keepsShapes(filepath.Join(dataFolder, version+".txt"))
+			m.keepsChanges()
+			m.continuesWaves(m.objects())
 		})
+		if _, err := os.Stat(filepath.Join(folder, backupInside)); err == nil {
+			t.Run(version+" from its backup", func(t *testing.T) {
+				m := &management{T: t, program: program, home: filepath.Join(folder, "restored")}
+				m.slipway("restore", backupInside, "--key", keyInside)
+				m.up()
+				m.continues(recorded, copied)
+			})
+		}
 	}
+}
+
+// continues compares the management cluster with the record.
+func (m *management) continues(recorded []unstructured.Unstructured, kubeconfig []byte) {
+	m.Helper()
+	m.opensWith(kubeconfig)
+	m.awaitCluster(team, kept, keptTotal)
+	m.replacesNoMachine(recorded)
+}
+
+// keepsChanges checks that the management cluster accepts changes, and that a second start keeps them.
+func (m *management) keepsChanges() {
+	m.Helper()
+	m.patch("MachineDeployment", team, kept+"-workers", fmt.Sprintf(`[{"op": "replace", "path": "/spec/replicas", "value": %d}]`, keptWorkers+1))
+	m.awaitCluster(team, kept, keptTotal+1)
+	changed := m.objects()
+	m.slipway("down")
+	m.up()
+	m.awaitCluster(team, kept, keptTotal+1)
+	m.holds(changed)
 }
 
 // opensWith connects with a copy of a kubeconfig from before.
@@ -155,11 +175,10 @@ func (m *management) holds(recorded []unstructured.Unstructured) {
 // content returns the part of an object that users and controllers declared.
 func content(object unstructured.Unstructured) map[string]any {
 	kind := object.GroupVersionKind().GroupKind()
-	ours := strings.HasSuffix(kind.Group, "cluster.x-k8s.io")
 	data := kind.Group == "" && slices.Contains([]string{"Secret", "ConfigMap"}, kind.Kind) && object.GetNamespace() == team
 	// Slipway renews the administrator's kubeconfig in time; the test uses it.
 	renewed := kind.Kind == "Secret" && strings.HasSuffix(object.GetName(), "-kubeconfig")
-	if (!ours && !data) || renewed {
+	if (!isOurs(object) && !data) || renewed {
 		return nil
 	}
 	kept := maps.Clone(object.Object)
@@ -183,6 +202,12 @@ func changes(path string, was, is any) []string {
 		return found
 	case []any:
 		now, ok := is.([]any)
+		if path == ".spec.topology.variables" || strings.HasSuffix(path, ".variables.overrides") {
+			// A variable that gets its default is like a field that does.
+			now = slices.DeleteFunc(slices.Clone(now), func(variable any) bool {
+				return !slices.ContainsFunc(was, func(old any) bool { return old.(map[string]any)["name"] == variable.(map[string]any)["name"] })
+			})
+		}
 		if !ok || len(now) != len(was) {
 			break
 		}
@@ -214,48 +239,5 @@ func (m *management) keepsShapes(path string) {
 	}
 	for _, message := range readExceptions(m.T).excuse(lost(recorded, present)) {
 		m.Errorf("programs can read it from an earlier version and not any more: %s", message)
-	}
-}
-
-func (m *management) scaleWorkers(replicas int) {
-	m.Helper()
-	workers := objectOf("MachineDeployment")
-	workers.SetNamespace(team)
-	workers.SetName(kept + "-workers")
-	patch := fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, replicas)
-	if err := m.client.Patch(m.Context(), workers, client.RawPatch(types.MergePatchType, patch)); err != nil {
-		m.Fatal(err)
-	}
-}
-
-// recordData records the data directory that a program writes.
-func recordData(t *testing.T) {
-	t.Helper()
-	folder := t.TempDir()
-	m := &management{T: t, program: *writer, home: filepath.Join(folder, homeInside)}
-	if m.program == "" {
-		m.program = buildProgram(t)
-	}
-	m.up()
-	m.apply(filepath.Join(dataFolder, "objects.yaml"))
-	m.awaitCluster(team, kept, keptTotal)
-	// Real data has seen more than one start.
-	m.slipway("down")
-	m.up()
-	m.awaitCluster(team, kept, keptTotal)
-	path := filepath.Join(dataFolder, *record)
-	if err := os.WriteFile(path+".txt", []byte(formatFacts(m.shapeFacts())), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	objects, err := json.Marshal(m.objects())
-	if err != nil {
-		t.Fatal(err)
-	}
-	m.slipway("down")
-	if err := os.WriteFile(filepath.Join(folder, objectsInside), objects, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := pack(folder, path+".tar.bz2"); err != nil {
-		t.Fatal(err)
 	}
 }

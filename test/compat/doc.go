@@ -7,7 +7,8 @@
 //     one fact in a line. TestPrograms compares the present tree with each. It finds names through Go
 //     types and the program's behavior, so internal names may change.
 //   - testdata/data has a data directory of each recorded version, and the form of its files and outputs.
-//     TestData starts the present program on it, which requires SLIPWAY_TEST_BINARIES. Keys and
+//     TestData starts the present program on it and on its backup, and fails if a Machine is replaced. It
+//     requires SLIPWAY_TEST_BINARIES. The YAML files are the input of the next recording. Keys and
 //     passwords in there exist for this test only. A start renews the certificates; the authorities are
 //     valid until December 2036.
 //   - testdata/exceptions.yaml lists intended breaks with their reasons.

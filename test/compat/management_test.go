@@ -22,6 +22,7 @@ import (
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/rest"
@@ -77,11 +78,11 @@ func (m *management) try(arguments ...string) ([]byte, error) {
 }
 
 // up starts the management cluster. The port of the API server stays the same unless it is taken.
-func (m *management) up() {
+func (m *management) up(flags ...string) {
 	m.Helper()
 	log.SetLogger(logr.Discard())
-	arguments := []string{"up", "--detach"}
-	if port := m.recordedPort(); port != 0 && !isFree(port) {
+	arguments := append([]string{"up", "--detach"}, flags...)
+	if port := m.settings().APIServerPort; port != 0 && !isFree(port) {
 		arguments = append(arguments, "--"+standalone.FlagAPIServerPort, strconv.Itoa(freePort(m.T)))
 	}
 	m.Cleanup(func() {
@@ -100,8 +101,7 @@ func (m *management) up() {
 	}
 }
 
-func (m *management) recordedPort() int {
-	var settings struct{ APIServerPort int }
+func (m *management) settings() (settings struct{ APIServerPort, EtcdPort int }) {
 	text, err := os.ReadFile(filepath.Join(m.home, "settings.json"))
 	if err == nil {
 		err = json.Unmarshal(text, &settings)
@@ -109,7 +109,7 @@ func (m *management) recordedPort() int {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		m.Fatal(err)
 	}
-	return settings.APIServerPort
+	return settings
 }
 
 func isFree(port int) bool {
@@ -185,17 +185,27 @@ func (m *management) objects() []unstructured.Unstructured {
 // awaitCluster waits until a Cluster is available with the given number of machines and nodes.
 func (m *management) awaitCluster(namespace, name string, machines int) {
 	m.Helper()
-	var missing error
-	for ctx, cancel := context.WithTimeout(m.Context(), 3*time.Minute); ; {
-		if missing = m.lacks(ctx, namespace, name, machines); missing == nil {
-			cancel()
+	m.await(func() error {
+		if err := m.lacks(m.Context(), namespace, name, machines); err != nil {
+			return fmt.Errorf("the Cluster %s/%s does not come up: %w", namespace, name, err)
+		}
+		return nil
+	})
+}
+
+// await repeats a check until it passes.
+func (m *management) await(check func() error) {
+	m.Helper()
+	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
+		err := check()
+		if err == nil {
 			return
 		}
-		select {
-		case <-ctx.Done():
-			cancel()
-			m.Fatalf("Cluster %s/%s does not come up: %v\n%s", namespace, name, missing, m.slipway("describe", "cluster", name, "--namespace", namespace))
-		case <-time.After(200 * time.Millisecond):
+		if time.Now().After(deadline) {
+			for _, cluster := range m.list("Cluster") {
+				m.Logf("%s", m.slipway("describe", "cluster", cluster.GetName(), "--namespace", cluster.GetNamespace()))
+			}
+			m.Fatal(err)
 		}
 	}
 }
@@ -248,4 +258,29 @@ func objectOf(kind string) *unstructured.Unstructured {
 	object.SetAPIVersion("cluster.x-k8s.io/v1beta2")
 	object.SetKind(kind)
 	return object
+}
+
+func (m *management) get(kind, namespace, name string) *unstructured.Unstructured {
+	m.Helper()
+	object := objectOf(kind)
+	if err := m.client.Get(m.Context(), client.ObjectKey{Namespace: namespace, Name: name}, object); err != nil {
+		m.Fatal(err)
+	}
+	return object
+}
+
+func (m *management) list(kind string) []unstructured.Unstructured {
+	m.Helper()
+	list := &unstructured.UnstructuredList{Object: objectOf(kind + "List").Object}
+	if err := m.client.List(m.Context(), list); err != nil {
+		m.Fatal(err)
+	}
+	return list.Items
+}
+
+func (m *management) patch(kind, namespace, name, operations string) {
+	m.Helper()
+	if err := m.client.Patch(m.Context(), m.get(kind, namespace, name), client.RawPatch(types.JSONPatchType, []byte(operations))); err != nil {
+		m.Fatal(err)
+	}
 }
