@@ -14,11 +14,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr"
 	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/slipway-project/slipway/conversion"
 	"github.com/slipway-project/slipway/conversion/webhook"
@@ -68,6 +70,7 @@ func (r webhookRule) testedBy(file, evidence string) webhookRule {
 // installPolicies also stores the claim that the policy for addresses needs.
 func installPolicies(t *testing.T, s *server) {
 	t.Helper()
+	log.SetLogger(logr.Discard())
 	c, err := client.New(s.config, client.Options{})
 	if err != nil {
 		t.Fatal(err)
