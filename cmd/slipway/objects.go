@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/conversion/webhook"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/engine"
+	machineadmission "github.com/slipway-project/slipway/machines/admission"
 	"github.com/slipway-project/slipway/providers/docker/policy"
 	"github.com/slipway-project/slipway/shards"
 	"github.com/slipway-project/slipway/standalone"
@@ -107,7 +108,7 @@ func rbacObjects() ([]client.Object, error) {
 	objects = append(objects, systemRole(roleName+"-inventory", components.InventoryRules()...)...)
 	bundlePolicy, bundleBinding := webhook.Policy(controllerUsers())
 	objects = append(append(objects, systemRole(webhook.Name, webhook.SystemRules()...)...), bundlePolicy, bundleBinding)
-	return slices.Concat(objects, writePolicyObjects(), policy.Objects(controllerUsers()), admission.Objects()), nil
+	return slices.Concat(objects, writePolicyObjects(), policy.Objects(controllerUsers()), admission.Objects(), machineadmission.Objects()), nil
 }
 
 // roleBindings gives the controllers their rights in these namespaces; without any, in all. Both roles are bound, because

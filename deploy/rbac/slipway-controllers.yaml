@@ -1499,3 +1499,132 @@ spec:
   policyName: slipway-topology-warnings
   validationActions:
   - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-annotation-warnings
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - v1beta2
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - machinedeployments
+      - machinepools
+      - machinesets
+  validations:
+  - expression: '!has(object.metadata.annotations) || !("machineset.cluster.x-k8s.io/skip-preflight-checks"
+      in object.metadata.annotations) || object.metadata.annotations["machineset.cluster.x-k8s.io/skip-preflight-checks"].matches("^(
+      *(All|ControlPlaneIsStable|ControlPlaneVersionSkew|KubeadmVersionSkew|KubernetesVersionSkew)
+      *(, *(All|ControlPlaneIsStable|ControlPlaneVersionSkew|KubeadmVersionSkew|KubernetesVersionSkew)
+      *)*)?$") || oldObject != null && oldObject.metadata.?annotations[?"machineset.cluster.x-k8s.io/skip-preflight-checks"]
+      == object.metadata.?annotations[?"machineset.cluster.x-k8s.io/skip-preflight-checks"]'
+    message: 'annotation machineset.cluster.x-k8s.io/skip-preflight-checks names an
+      unknown check, which has no effect: list some of All, ControlPlaneIsStable,
+      ControlPlaneVersionSkew, KubeadmVersionSkew, KubernetesVersionSkew'
+  - expression: '!has(object.metadata.annotations) || !("cluster.x-k8s.io/cluster-api-autoscaler-node-group-min-size"
+      in object.metadata.annotations) || object.metadata.annotations["cluster.x-k8s.io/cluster-api-autoscaler-node-group-min-size"].matches("^[+]?[0-9]{1,9}$")
+      || oldObject != null && oldObject.metadata.?annotations[?"cluster.x-k8s.io/cluster-api-autoscaler-node-group-min-size"]
+      == object.metadata.?annotations[?"cluster.x-k8s.io/cluster-api-autoscaler-node-group-min-size"]'
+    message: 'annotation cluster.x-k8s.io/cluster-api-autoscaler-node-group-min-size
+      is no number of machines, so it has no effect: set a whole number such as 3'
+  - expression: '!has(object.metadata.annotations) || !("cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size"
+      in object.metadata.annotations) || object.metadata.annotations["cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size"].matches("^[+]?[0-9]{1,9}$")
+      || oldObject != null && oldObject.metadata.?annotations[?"cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size"]
+      == object.metadata.?annotations[?"cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size"]'
+    message: 'annotation cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size
+      is no number of machines, so it has no effect: set a whole number such as 3'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-annotation-warnings
+spec:
+  policyName: slipway-annotation-warnings
+  validationActions:
+  - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-taint-warnings
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    objectSelector:
+      matchExpressions:
+      - key: cluster.x-k8s.io/control-plane
+        operator: DoesNotExist
+      - key: cluster.x-k8s.io/set-name
+        operator: DoesNotExist
+      - key: cluster.x-k8s.io/pool-name
+        operator: DoesNotExist
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - v1beta2
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - machines
+  validations:
+  - expression: object.spec.?taints.orValue([]).all(t, t.key != "node-role.kubernetes.io/control-plane")
+      || oldObject != null && oldObject.spec.?taints.orValue([]).exists(t, t.key ==
+      "node-role.kubernetes.io/control-plane")
+    message: 'spec.taints: node-role.kubernetes.io/control-plane is for machines of
+      the control plane, and this Machine is a worker: choose another key'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-taint-warnings
+spec:
+  policyName: slipway-taint-warnings
+  validationActions:
+  - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-address-warnings
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - ipam.cluster.x-k8s.io
+      apiVersions:
+      - v1beta2
+      operations:
+      - CREATE
+      resources:
+      - ipaddresses
+  paramKind:
+    apiVersion: ipam.cluster.x-k8s.io/v1beta2
+    kind: IPAddressClaim
+  validations:
+  - expression: params.metadata.name != object.spec.claimRef.name || params.spec.poolRef
+      == object.spec.poolRef
+    message: 'spec.poolRef is another pool than the one that the IPAddressClaim of
+      spec.claimRef asks for: delete the address, and allocate one from that pool'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-address-warnings
+spec:
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: slipway-address-warnings
+  validationActions:
+  - Warn

@@ -164,7 +164,7 @@ var imports = map[string][]string{
 	"simulate":    {"api", "apistore", "authorities", "bootstrap", "conditions", "contract", "controllers", "credentials", "deploy", "engine", "etcd", "etcdmodel", "governor", "lifecycle", "machines", "plan", "topology"},
 	"standalone":  {"api", "backup", "conditions", "contract", "credentials", "engine", "files", "lifecycle", "machines", "plan", "proxies", "workload"},
 	"cli":         {"api", "apistore", "authorities", "backup", "bootstrap", "components", "conditions", "contract", "conversion", "credentials", "deploy", "engine", "lifecycle", "machines", "manifest", "nodeimage", "plan", "providers", "proxies", "simulate", "standalone", "topology"},
-	"cmd":         {"api", "cli", "components", "controllers", "conversion", "deploy", "engine", "etcd", "governor", "indexes", "providers", "shards", "simulate", "standalone", "topology", "workload"},
+	"cmd":         {"api", "cli", "components", "controllers", "conversion", "deploy", "engine", "etcd", "governor", "indexes", "machines", "providers", "shards", "simulate", "standalone", "topology", "workload"},
 	"dist":        {"cli", "deploy", "nodeimage"},
 	"test": {"api", "apistore", "bootstrap", "cli", "conditions", "contract", "controllers", "credentials", "deploy", "engine", "etcd", "etcdmodel", "governor", "indexes", "lifecycle", "machines", "manifest", "nodeimage",
 		"plan", "providers", "shards", "simulate", "standalone", "topology", "workload"},
