@@ -27,8 +27,10 @@ const storedFieldPrefix = "v1beta2.slipway.dev/"
 type kept struct {
 	// Path has names of fields, and for items of lists "#INDEX" or "=NAME".
 	Path []string `json:"path"`
-	// Value is nil if the field was absent.
+	// Value is nil if the field was absent or Null.
 	Value any `json:"value,omitempty"`
+	// Null is kept like any value: the API server counts it as a change if the object that it reads lacks the field.
+	Null bool `json:"null,omitempty"`
 	// Replaces is a hash of the value that the conversion back gives; empty if it gives none. Any other value means that a
 	// client has changed the field since.
 	Replaces string `json:"replaces,omitempty"`
@@ -66,7 +68,11 @@ func (c *comparison) compare(path []string, original, returned any, creates int)
 		names := slices.AppendSeq(slices.Collect(maps.Keys(originalFields)), maps.Keys(returnedFields))
 		slices.Sort(names)
 		for _, name := range slices.Compact(names) {
-			c.compare(below(name), originalFields[name], returnedFields[name], creates)
+			value, given := originalFields[name]
+			if _, returns := returnedFields[name]; given && value == nil && !returns && !c.exact {
+				c.lost = append(c.lost, kept{Path: below(name), Null: true, Creates: creates})
+			}
+			c.compare(below(name), value, returnedFields[name], creates)
 		}
 		return
 	}
@@ -125,7 +131,7 @@ func restore(into object, values []kept, schema *props) {
 			inner := object{}
 			parent[name], parent = inner, inner
 		}
-		if parent[value.Path[last]] = value.Value; value.Value == nil {
+		if parent[value.Path[last]] = value.Value; value.Value == nil && !value.Null {
 			delete(parent, value.Path[last])
 		}
 	}

@@ -142,6 +142,7 @@ func TestConversion(t *testing.T) {
 	m.waitForConversion()
 	m.checkRules()
 	m.checkFieldManagers()
+	m.checkRepeatedApply()
 	m.checkOutage()
 	m.checkBundleRights(newTestClient(t, m.processes.server.ControllersConfig()))
 }
@@ -184,6 +185,22 @@ func (m *convertingManagement) checkFieldManagers() {
 		m.Errorf("the timeouts are %v and %v, want only the second", got.NodeDrainTimeoutSeconds, got.NodeDeletionTimeoutSeconds)
 	}
 	m.must(m.client.Delete(m.Context(), set))
+}
+
+// checkRepeatedApply applies nulls and empty values, as published templates have them.
+func (m *convertingManagement) checkRepeatedApply() {
+	text := strings.NewReplacer("MachineSet", "MachineDeployment", "{matchLabels: {a: b}}", "{matchLabels: null}\n  strategy: {type: '', rollingUpdate: {}}").Replace(oldSet)
+	var generations [2]int64
+	deployment := &clusterv1.MachineDeployment{}
+	for i := range generations {
+		m.must(m.applyOld("old", text))
+		m.must(m.client.Get(m.Context(), client.ObjectKey{Namespace: "default", Name: "set"}, deployment))
+		generations[i] = deployment.Generation
+	}
+	if generations[0] != generations[1] {
+		m.Errorf("the same apply gave the generations %v", generations)
+	}
+	m.must(m.client.Delete(m.Context(), deployment))
 }
 
 // checkOutage scales a cluster with field managers of v1beta1 while nothing converts, and loses the certificate meanwhile.
