@@ -160,13 +160,13 @@ func (o treeOptions) newRow(role string, object clustertree.Object, summary stri
 	return row
 }
 
-// changingCondition returns the condition that reports a change of a healthy object, or certificates that a user has to
-// renew; nil for none.
+// changingCondition returns the condition that reports a change of a healthy object, certificates that a user has to
+// renew, or fields without effect; nil for none.
 func changingCondition(all []metav1.Condition) *metav1.Condition {
 	for _, name := range []string{
 		clusterv1.RotatingAuthoritiesCondition,
 		clusterv1.RemediatingCondition, clusterv1.UpdatingCondition, clusterv1.RollingOutCondition, clusterv1.ScalingDownCondition, clusterv1.ScalingUpCondition,
-		clusterv1.CertificatesExpiringCondition,
+		clusterv1.CertificatesExpiringCondition, machines.FieldsIgnoredCondition,
 	} {
 		if found := conditions.Find(all, name); found != nil && found.Status == metav1.ConditionTrue {
 			return found

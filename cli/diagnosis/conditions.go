@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/cli/clustertree"
 	"github.com/slipway-project/slipway/conditions"
+	"github.com/slipway-project/slipway/machines"
 )
 
 // summaryConditions summarize other conditions of the same object.
@@ -29,7 +30,7 @@ var summaryConditions = map[string]bool{
 var negativePolarityConditions = map[string]bool{
 	clusterv1.RollingOutCondition: true, clusterv1.ScalingUpCondition: true, clusterv1.ScalingDownCondition: true,
 	clusterv1.RemediatingCondition: true, clusterv1.UpdatingCondition: true, clusterv1.DeletingCondition: true, clusterv1.PausedCondition: true,
-	clusterv1.CertificatesExpiringCondition: true, clusterv1.RotatingAuthoritiesCondition: true,
+	clusterv1.CertificatesExpiringCondition: true, clusterv1.RotatingAuthoritiesCondition: true, machines.FieldsIgnoredCondition: true,
 }
 
 func isAbnormal(condition metav1.Condition) bool {

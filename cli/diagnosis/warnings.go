@@ -10,9 +10,17 @@ import (
 	"github.com/slipway-project/slipway/machines"
 )
 
-// Warnings returns the problems that will stop an object unless a user acts, although it may be ready now. They are reported
-// by the control plane, and concern its Machines and the Cluster too.
+// Warnings returns the problems of an object that remain until a user acts, although it may be ready now.
 func Warnings(tree clustertree.Tree, object clustertree.Object) []Problem {
+	warnings := expiringCertificates(tree, object)
+	if ignored := withStatus(object, machines.FieldsIgnoredCondition, metav1.ConditionTrue); ignored != nil {
+		warnings = append(warnings, Problem{Object: object, Condition: *ignored, NeedsAction: true})
+	}
+	return warnings
+}
+
+// expiringCertificates are reported by the control plane, and concern its Machines and the Cluster too.
+func expiringCertificates(tree clustertree.Tree, object clustertree.Object) []Problem {
 	a := analysis{tree}
 	machine, isMachine := object.Object.(*clusterv1.Machine)
 	if tree.ControlPlane == nil || !a.isControlPlane(object) && object.Kind != clustertree.ClusterKind.Kind && !(isMachine && machines.IsControlPlane(machine)) {

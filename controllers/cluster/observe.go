@@ -29,6 +29,8 @@ type Snapshot struct {
 	Cluster *clusterv1.Cluster
 	// ClassGates are the availability gates of the ClusterClass. They apply to Clusters without their own.
 	ClassGates []clusterv1.ClusterAvailabilityGate
+	// ClassPlansUpgrades is true if the ClusterClass leaves upgrades to a runtime extension.
+	ClassPlansUpgrades bool
 	// Infrastructure and ControlPlane are the objects that the Cluster refers to.
 	Infrastructure, ControlPlane ReferencedObject
 	// Deployments, Sets, Pools and Machines belong to the Cluster; see machines.DescendantsOf.
@@ -70,12 +72,15 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return snapshot, client.IgnoreNotFound(err)
 	}
 	snapshot.Cluster = cluster
-	if cluster.Spec.Topology.IsDefined() && len(cluster.Spec.AvailabilityGates) == 0 {
+	if cluster.Spec.Topology.IsDefined() {
 		class := &clusterv1.ClusterClass{}
 		if err := reader.Get(ctx, topology.ClassOf(cluster), class); client.IgnoreNotFound(err) != nil {
 			return snapshot, fmt.Errorf("read ClusterClass: %w", err)
 		}
-		snapshot.ClassGates = class.Spec.AvailabilityGates
+		if len(cluster.Spec.AvailabilityGates) == 0 {
+			snapshot.ClassGates = class.Spec.AvailabilityGates
+		}
+		snapshot.ClassPlansUpgrades = class.Spec.Upgrade.External.GenerateUpgradePlanExtension != ""
 	}
 	var err error
 	if snapshot.Infrastructure, err = observeReferenced(ctx, reader, roleInfrastructure, cluster.Spec.InfrastructureRef, cluster); err != nil {

@@ -50,6 +50,7 @@ func status(s state, outcome plan.Outcome) clusterv1.ClusterStatus {
 			parts = append(parts, expiring)
 		}
 	}
+	parts = append(parts, fieldsIgnoredCondition(s)...)
 	parts = append([]metav1.Condition{availableCondition(s, parts)}, parts...)
 	shown.Conditions = conditions.Update(s.Cluster.Status.Conditions, s.Cluster.Generation, s.Now, parts...)
 	shown.Deprecated = deprecatedStatus(s, shown.Conditions)

@@ -11,6 +11,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/lifecycle"
+	"github.com/slipway-project/slipway/machines"
 	"github.com/slipway-project/slipway/plan"
 )
 
@@ -24,12 +25,13 @@ func status(s Snapshot, outcome plan.Outcome) bootstrapv1.KubeadmConfigStatus {
 	certificates := certificatesAvailable(s, outcome, available)
 	// The data of a MachinePool becomes useless if it cannot be updated.
 	data := dataSecretAvailable(s, outcome, available && (s.Pool == nil || outcome.Kind != plan.Blocked))
+	ready := conditions.Summary(clusterv1.ReadyCondition,
+		conditions.Reasons{True: clusterv1.ReadyReason, False: clusterv1.NotReadyReason, Unknown: clusterv1.ReadyUnknownReason},
+		conditions.Part{Type: bootstrapv1.CertificatesAvailableCondition, Condition: &certificates},
+		conditions.Part{Type: bootstrapv1.DataSecretAvailableCondition, Condition: &data},
+	)
 	result.Conditions = conditions.Update(s.Config.Status.Conditions, s.Config.Generation, s.Now,
-		conditions.Summary(clusterv1.ReadyCondition,
-			conditions.Reasons{True: clusterv1.ReadyReason, False: clusterv1.NotReadyReason, Unknown: clusterv1.ReadyUnknownReason},
-			conditions.Part{Type: bootstrapv1.CertificatesAvailableCondition, Condition: &certificates},
-			conditions.Part{Type: bootstrapv1.DataSecretAvailableCondition, Condition: &data},
-		),
+		machines.WithIgnoredFields(ready, data.Message),
 		certificates,
 		data,
 		lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, s.Config)),

@@ -66,6 +66,7 @@ func updateConditions(s state, outcome plan.Outcome) []metav1.Condition {
 	}
 	ready := conditions.Summary(clusterv1.ReadyCondition,
 		conditions.Reasons{True: clusterv1.ReadyReason, False: clusterv1.NotReadyReason, Unknown: clusterv1.ReadyUnknownReason}, parts...)
+	ready = machines.WithIgnoredFields(ready, bootstrap.Message)
 	return conditions.Update(s.DockerMachine.Status.Conditions, s.DockerMachine.Generation, s.Now, append([]metav1.Condition{ready}, next...)...)
 }
 
