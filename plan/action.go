@@ -206,7 +206,9 @@ func (a Apply) String() string {
 	return "apply " + a.Target().String()
 }
 
-func (a Patch) String() string {
+func (a Patch) String() string { return a.describe(false) }
+
+func (a Patch) describe(withVariables bool) string {
 	var parts []string
 	for _, operation := range a.Operations {
 		if operation.Op == "test" {
@@ -215,11 +217,16 @@ func (a Patch) String() string {
 		value := ""
 		switch {
 		case operation.Secret, operation.Value != nil && a.Ref.Kind == "Secret" && a.Ref.Group == "" && !strings.HasPrefix(operation.Path, "/metadata"):
-			value = " " + redacted
+			value = " " + Redacted
 		case operation.Value != nil:
 			raw, err := json.Marshal(operation.Value)
+			var plain any
 			if err != nil {
-				raw = []byte(fmt.Sprintf("%v", operation.Value))
+				raw = []byte(Redacted)
+			} else if !withVariables && json.Unmarshal(raw, &plain) == nil {
+				if shown := patchValue(a.Ref, operation.Path, plain); !equalValues(shown, plain) {
+					raw, _ = json.Marshal(shown) // decoded from JSON
+				}
 			}
 			value = " " + truncate(string(raw))
 		}

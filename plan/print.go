@@ -12,8 +12,15 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Print formats a plan for dry runs and golden tests. It omits secrets, and prints Recheck relative to now.
-func Print[Status any](p Plan[Status], now time.Time) string {
+// Print formats a plan for people and logs. It omits secrets, and prints Recheck relative to now.
+func Print[Status any](p Plan[Status], now time.Time) string { return format(p, now, false) }
+
+// PrintWithVariables is Print for golden tests, which also check the values that a Redactor hides.
+func PrintWithVariables[Status any](p Plan[Status], now time.Time) string {
+	return format(p, now, true)
+}
+
+func format[Status any](p Plan[Status], now time.Time, withVariables bool) string {
 	var out strings.Builder
 	fmt.Fprintf(&out, "outcome: %s\n", p.Outcome)
 	if p.Warning != (Warning{}) {
@@ -23,12 +30,16 @@ func Print[Status any](p Plan[Status], now time.Time) string {
 		out.WriteString("actions:\n")
 	}
 	for _, action := range p.Actions {
-		fmt.Fprintf(&out, "- %s (%s)\n", action, action.GetReason())
+		title := action.String()
+		if patch, ok := action.(Patch); ok {
+			title = patch.describe(withVariables)
+		}
+		fmt.Fprintf(&out, "- %s (%s)\n", title, action.GetReason())
 		switch action := action.(type) {
 		case Create:
-			out.WriteString(indent(objectText(action.Object, action.Cluster.Name != "")))
+			out.WriteString(indent(objectText(action.Object, action.Cluster.Name != "", withVariables)))
 		case Apply:
-			out.WriteString(indent(objectText(action.Object, action.Cluster.Name != "")))
+			out.WriteString(indent(objectText(action.Object, action.Cluster.Name != "", withVariables)))
 		}
 	}
 	status, err := yaml.Marshal(p.Status)
@@ -44,9 +55,6 @@ func Print[Status any](p Plan[Status], now time.Time) string {
 	return out.String()
 }
 
-// redacted replaces values that may be secret, because plans are logged.
-const redacted = "(not shown)"
-
 // secretFields may contain secrets in plain text: files and passwords of a bootstrap configuration, tokens,
 // keys, and credentials for discovery.
 var secretFields = map[string]bool{
@@ -55,24 +63,27 @@ var secretFields = map[string]bool{
 
 // objectText formats an object without its secrets. Objects in a workload cluster come from manifests of
 // users, which may have secrets in any field, so it prints only their metadata.
-func objectText(object *unstructured.Unstructured, workload bool) string {
+func objectText(object *unstructured.Unstructured, workload, withVariables bool) string {
 	shown := object.DeepCopy().Object
 	switch {
 	case workload:
 		for field := range shown {
 			if field != "apiVersion" && field != "kind" && field != "metadata" {
-				shown[field] = redacted
+				shown[field] = Redacted
 			}
 		}
 	case object.GroupVersionKind().GroupKind() == schema.GroupKind{Kind: "Secret"}:
 		for _, field := range []string{"data", "stringData"} {
 			if values, ok := shown[field].(map[string]any); ok {
 				for key := range values {
-					values[key] = redacted
+					values[key] = Redacted
 				}
 			}
 		}
 	default:
+		if !withVariables {
+			shown = RedactorFor(object).Value(nil, shown).(map[string]any)
+		}
 		redactSecrets(shown)
 	}
 	text, err := yaml.Marshal(shown)
@@ -87,7 +98,7 @@ func redactSecrets(value any) {
 	case map[string]any:
 		for field, inner := range value {
 			if _, flag := inner.(bool); secretFields[field] && !flag {
-				value[field] = redacted
+				value[field] = Redacted
 				continue
 			}
 			redactSecrets(inner)

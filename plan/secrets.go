@@ -16,6 +16,10 @@ const minBareSecret = 4
 // WithoutSecrets returns the error of an action with a message that contains none of the action's Secrets. API servers and
 // webhooks quote the values that they refuse.
 func WithoutSecrets(err error, action Action) error {
+	// Machines get copies of the patched templates.
+	if create, isCreate := action.(Create); isCreate {
+		return RedactError(err, create.Object)
+	}
 	apply, isApply := action.(Apply)
 	if err == nil || !isApply || len(apply.Secrets) == 0 {
 		return err
@@ -34,7 +38,7 @@ func WithoutSecrets(err error, action Action) error {
 	slices.SortFunc(forms, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
 	pairs := make([]string, 0, 2*len(forms))
 	for _, form := range forms {
-		pairs = append(pairs, form, redacted)
+		pairs = append(pairs, form, Redacted)
 	}
 	return redactedError{error: err, text: strings.NewReplacer(pairs...).Replace(err.Error())}
 }

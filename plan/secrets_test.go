@@ -23,7 +23,7 @@ func TestWithoutSecrets(t *testing.T) {
 			t.Errorf("the message contains %q: %v", secret, err)
 		}
 	}
-	if !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), `Config "one" is invalid: [spec.owner: Invalid value: `+redacted) {
+	if !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), `Config "one" is invalid: [spec.owner: Invalid value: `+Redacted) {
 		t.Errorf("the error has lost its type or its field: %v", err)
 	}
 	if text := (Patch{Operations: []PatchOperation{{Op: "add", Path: "/spec", Value: "hunter2", Secret: true}}}).String(); strings.Contains(text, "hunter2") {

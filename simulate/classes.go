@@ -114,8 +114,9 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	for _, key := range append(slices.Clone(classes), clusters...) {
 		namespaces[key.Namespace] = true
 	}
+	harmless := enumMembers(ctx, options)
 	for _, dryRun := range options.DryRuns {
-		forecast.Changes = append(forecast.Changes, Diff(dryRun.Before, dryRun.After))
+		forecast.Changes = append(forecast.Changes, Diff(dryRun.Before, dryRun.After, harmless...))
 	}
 	options.Source.Namespaces = slices.Sorted(maps.Keys(namespaces))
 	crds, err := ReadCRDs(ctx, options.Source.Reader, nil)
@@ -129,6 +130,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	if err != nil {
 		return forecast, err
 	}
+	simulator.enumMembers = harmless
 	if err := simulator.copyManagementObjects(ctx, options.Source); err != nil {
 		return forecast, fmt.Errorf("copy the management cluster: %w", err)
 	}
@@ -266,7 +268,7 @@ func (s *Simulator) addEffect(effect *ClusterEffect, before, after *unstructured
 		return
 	}
 	var fields []string
-	for _, change := range Diff(before, after).Fields {
+	for _, change := range Diff(before, after, s.enumMembers...).Fields {
 		if !isBookkeeping(change.Path) {
 			fields = append(fields, after.GetKind()+" "+change.String())
 		}

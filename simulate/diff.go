@@ -3,6 +3,7 @@
 package simulate
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -12,6 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/plan"
 )
 
 // Change lists how an apply changes one object.
@@ -60,18 +64,20 @@ func formatValue(value any) string {
 // maxValueLength limits the length of a printed value, in bytes.
 const maxValueLength = 200
 
-// redacted replaces values that may be secret.
-const redacted = "(not shown)"
+const redacted = plan.Redacted
 
 // Diff compares two states of an object; before is nil for a new one. It ignores the status and the
 // metadata that the server maintains.
-func Diff(before, after *unstructured.Unstructured) Change {
+func Diff(before, after *unstructured.Unstructured, enumMembers ...string) Change {
 	change := Change{Object: displayName(after.GetKind(), types.NamespacedName{Namespace: after.GetNamespace(), Name: after.GetName()})}
 	if before == nil {
 		change.New = true
 		return change
 	}
-	diffFields(userFields(before), userFields(after), "", after.GetKind() == "Secret", &change.Fields)
+	d := differ{secret: after.GetKind() == "Secret", redactor: plan.RedactorFor(before, after)}
+	d.redactor.EnumMembers = enumMembers
+	d.compare(userFields(before), userFields(after), "", nil)
+	change.Fields = d.changes
 	return change
 }
 
@@ -93,35 +99,86 @@ func userFields(object *unstructured.Unstructured) map[string]any {
 	return rest
 }
 
-func diffFields(before, after any, path string, secret bool, into *[]FieldChange) {
+// differ collects the changed fields of one object.
+type differ struct {
+	secret   bool
+	redactor plan.Redactor
+	changes  []FieldChange
+}
+
+// compare gets the path twice: for people, and as the names of fields, without those of items.
+func (d *differ) compare(before, after any, path string, fields []string) {
 	if equality.Semantic.DeepEqual(before, after) {
 		return
-	}
-	// These lists of a ClusterClass are too long to show as a whole.
-	if path == ".spec.variables" || path == ".spec.patches" {
-		if left, right := itemsByName(before), itemsByName(after); left != nil && right != nil && sameOrder(before, after, left, right) {
-			before, after = left, right
-		}
 	}
 	left, isMap := before.(map[string]any)
 	right, areMaps := after.(map[string]any)
 	if (isMap || before == nil) && (areMaps || after == nil) && (isMap || areMaps) {
-		names := map[string]bool{}
-		for name := range left {
-			names[name] = true
-		}
-		for name := range right {
-			names[name] = true
-		}
-		for _, name := range slices.Sorted(maps.Keys(names)) {
-			diffFields(fieldNamed(left, name), fieldNamed(right, name), path+pathElement(name), secret, into)
+		for _, name := range namesOfBoth(left, right) {
+			d.compare(left[name], right[name], path+pathElement(name), append(slices.Clip(fields), name))
 		}
 		return
 	}
-	if mayBeSecret(path, secret) {
-		before, after = redact(before), redact(after)
+	if mayBeSecret(path, d.secret) {
+		d.changes = append(d.changes, FieldChange{Path: path[1:], From: redact(before), To: redact(after)})
+		return
 	}
-	*into = append(*into, FieldChange{Path: strings.TrimPrefix(path, "."), From: before, To: after})
+	change := FieldChange{Path: path[1:], From: d.redactor.Value(fields, before), To: d.redactor.Value(fields, after)}
+	// Variables and patches are too long to show as a whole. In a list with hidden values, only the path shows the change.
+	byItem := strings.HasSuffix(path, ".variables") || path == ".spec.patches" || !equality.Semantic.DeepEqual([]any{before, after}, []any{change.From, change.To})
+	// Within the value of a variable, names are values too.
+	byItem = byItem && d.redactor.Value(append(slices.Clip(fields), "name"), "any") != plan.Redacted
+	if left, right = itemsByName(before), itemsByName(after); !byItem || left == nil || right == nil || !sameOrder(before, after, left, right) {
+		d.changes = append(d.changes, change)
+		return
+	}
+	for _, name := range namesOfBoth(left, right) {
+		d.compare(left[name], right[name], path+pathElement(name), fields)
+	}
+}
+
+func namesOfBoth(left, right map[string]any) []string {
+	names := slices.AppendSeq(slices.Collect(maps.Keys(left)), maps.Keys(right))
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// enumMembers returns the texts that the variables of classes list as their choices. None of them is a secret. Without the
+// right to list classes, a plan only shows less.
+func enumMembers(ctx context.Context, options ForecastOptions) []string {
+	var members []string
+	var collect func(value any, inEnum bool)
+	collect = func(value any, inEnum bool) {
+		switch value := value.(type) {
+		case map[string]any:
+			for name, inner := range value {
+				if name != "default" && name != "example" {
+					collect(inner, name == "enum")
+				}
+			}
+		case []any:
+			for _, inner := range value {
+				collect(inner, inEnum)
+			}
+		case string:
+			if inEnum {
+				members = append(members, value)
+			}
+		}
+	}
+	classes := &unstructured.UnstructuredList{}
+	classes.SetGroupVersionKind(clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind + "List"))
+	_ = options.Source.Reader.List(ctx, classes)
+	for _, run := range options.DryRuns {
+		if run.After.GetKind() == clusterv1.ClusterClassKind {
+			classes.Items = append(classes.Items, *run.After)
+		}
+	}
+	for _, class := range classes.Items {
+		variables, _, _ := unstructured.NestedFieldNoCopy(class.Object, "spec", "variables")
+		collect(variables, false)
+	}
+	return members
 }
 
 // itemsByName returns nil unless each item of a list has a name of its own.
@@ -157,8 +214,6 @@ func sameOrder(before, after any, inBefore, inAfter map[string]any) bool {
 	return slices.Equal(common(before, inAfter), common(after, inBefore))
 }
 
-func fieldNamed(fields map[string]any, name string) any { return fields[name] }
-
 // pathElement quotes names that contain dots, slashes or spaces.
 func pathElement(name string) string {
 	if strings.ContainsAny(name, "./ ") {
@@ -172,7 +227,7 @@ func mayBeSecret(path string, secret bool) bool {
 	if secret && !strings.HasPrefix(path, ".metadata") {
 		return true
 	}
-	for _, part := range []string{".files", ".users", ".bootstrapTokens", ".discovery", ".certificateKey", ".preKubeadmCommands", ".postKubeadmCommands"} {
+	for _, part := range []string{".files", ".users", ".bootstrapTokens", ".discovery", ".certificateKey", ".bootCommands", ".preKubeadmCommands", ".postKubeadmCommands"} {
 		if strings.HasSuffix(path, part) || strings.Contains(path, part+".") {
 			return true
 		}

@@ -70,8 +70,9 @@ func RunForecast(ctx context.Context, options ForecastOptions) (Forecast, error)
 	for _, namespace := range options.Source.Namespaces {
 		namespaces[namespace] = true
 	}
+	harmless := enumMembers(ctx, options)
 	for _, dryRun := range options.DryRuns {
-		forecast.Changes = append(forecast.Changes, Diff(dryRun.Before, dryRun.After))
+		forecast.Changes = append(forecast.Changes, Diff(dryRun.Before, dryRun.After, harmless...))
 		kind := dryRun.After.GroupVersionKind().GroupKind()
 		options.Source.Kinds = append(options.Source.Kinds, kind)
 		classNamespace, _, _ := unstructured.NestedString(dryRun.After.Object, "spec", "topology", "classRef", "namespace")

@@ -45,6 +45,9 @@ type Options struct {
 // Simulator runs controllers on a management cluster in memory, with simulated infrastructure and
 // workload clusters.
 type Simulator struct {
+	// enumMembers are the values of variables that effects may show.
+	enumMembers []string
+
 	// Store is the API of the management cluster.
 	Store *apistore.Store
 	// Notes are sorted sentences about assumptions.

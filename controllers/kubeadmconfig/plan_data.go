@@ -137,7 +137,7 @@ func settingsProblem(s Snapshot) error {
 // blockInvalidConfiguration rechecks when the error may be in a Secret or in a version that the
 // configuration refers to.
 func blockInvalidConfiguration(s Snapshot, err error) plan.Decision {
-	decision := plan.Block("InvalidConfiguration", err.Error())
+	decision := plan.Block("InvalidConfiguration", plan.RedactText(err.Error(), plan.LiveObject(kind, s.Config)))
 	if len(bootstrap.SecretKeys(s.Config.Spec)) > 0 || usesTemplates(s.Config.Spec) {
 		decision = decision.RecheckAt(s.Now.Add(recheckSecrets))
 	}

@@ -12,13 +12,17 @@ import (
 // settingsProblem returns the first setting that kubeadm would refuse on a new machine.
 func settingsProblem(s *state, step bootstrap.Step) error {
 	endpoint, network := s.Cluster.Spec.ControlPlaneEndpoint, s.Cluster.Spec.ClusterNetwork
-	return bootstrap.Check("spec.kubeadmConfigSpec", bootstrap.Input{
+	problem := bootstrap.Check("spec.kubeadmConfigSpec", bootstrap.Input{
 		Spec: s.ControlPlane.Spec.KubeadmConfigSpec, Step: step, KubernetesVersion: s.ControlPlane.Spec.Version,
 		ControlPlaneEndpoint: bootstrap.Endpoint(endpoint.Host, endpoint.Port),
 		Network: bootstrap.Network{
 			PodCIDRs: network.Pods.CIDRBlocks, ServiceCIDRs: network.Services.CIDRBlocks, ServiceDomain: network.ServiceDomain,
 		},
 	})
+	if problem == nil {
+		return nil
+	}
+	return plan.RedactError(problem, plan.LiveObject(kind, s.ControlPlane))
 }
 
 // refuseInvalidJoins blocks a decision that creates a Machine which could not join. Other decisions continue, so that an

@@ -59,7 +59,7 @@ func GoldenIn[Snapshot, Status any](t *testing.T, folder string, controller Cont
 			}
 			raw := section(t, archive, "snapshot.yaml")
 			decided := CheckPlan(t, controller, raw)
-			got := plan.Print(decided, controller.Now(decode[Snapshot](t, raw)))
+			got := plan.PrintWithVariables(decided, controller.Now(decode[Snapshot](t, raw)))
 			if *update {
 				write(t, file, archive, got)
 				return
@@ -82,7 +82,7 @@ func CheckPlan[Snapshot, Status any](t *testing.T, controller Controller[Snapsho
 		t.Errorf("Plan changed its input (-before +after):\n%s", diff)
 	}
 	now := controller.Now(snapshot)
-	if diff := cmp.Diff(plan.Print(first, now), plan.Print(controller.Plan(decode[Snapshot](t, raw)), now)); diff != "" {
+	if diff := cmp.Diff(plan.PrintWithVariables(first, now), plan.PrintWithVariables(controller.Plan(decode[Snapshot](t, raw)), now)); diff != "" {
 		t.Errorf("Plan returned two plans for the same input:\n%s", diff)
 	}
 	for _, violation := range plan.Validate(first) {
