@@ -45,6 +45,18 @@ func (f classFlags) key(namespace string) client.ObjectKey {
 	return client.ObjectKey{Namespace: namespace, Name: f.class}
 }
 
+var classKind = clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind)
+
+// findClass reads the class that the flags name for a Cluster in a namespace.
+func (t *tool) findClass(ctx context.Context, m *managementCluster, flags classFlags, namespace string) (class *clusterv1.ClusterClass, err error) {
+	if namespace == m.namespace && !strings.Contains(flags.class, "/") {
+		if namespace, err = t.findNamespace(ctx, m, classKind, flags.class, harmlessUse); err != nil {
+			return nil, err
+		}
+	}
+	return m.getClass(ctx, flags.key(namespace))
+}
+
 // getClass reads a class. The error names the existing ones.
 func (m *managementCluster) getClass(ctx context.Context, key client.ObjectKey) (*clusterv1.ClusterClass, error) {
 	if err := m.checkInstalled(); err != nil {
@@ -59,7 +71,7 @@ func (m *managementCluster) getClass(ctx context.Context, key client.ObjectKey) 
 		return nil, fmt.Errorf("read ClusterClass %s: %w", key, err)
 	}
 	list := &clusterv1.ClusterClassList{}
-	if err := m.client.List(ctx, list); err != nil {
+	if err := m.listVisible(ctx, list, key.Namespace); err != nil {
 		return nil, fmt.Errorf("list ClusterClasses: %w", err)
 	}
 	if len(list.Items) == 0 {
@@ -88,25 +100,4 @@ func (m *managementCluster) readTemplates(ctx context.Context, class *clusterv1.
 		}
 	}
 	return templates, nil
-}
-
-func (t *tool) completeClasses(flags *targetFlags) cobra.CompletionFunc {
-	return func(command *cobra.Command, arguments []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		if len(arguments) > 0 {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		m, err := t.connect(command.Context(), *flags)
-		if err != nil {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		list := &clusterv1.ClusterClassList{}
-		if err := m.client.List(command.Context(), list, client.InNamespace(flags.namespace)); err != nil {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		names := make([]cobra.Completion, len(list.Items))
-		for i := range list.Items {
-			names[i] = list.Items[i].Name
-		}
-		return names, cobra.ShellCompDirectiveNoFileComp
-	}
 }

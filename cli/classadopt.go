@@ -64,15 +64,11 @@ func (t *tool) adoptCluster(ctx context.Context, flags adoptFlags, name string) 
 	if flags.class.class == "" {
 		return usageErrorf("slipway class adopt needs a class: add --class NAME")
 	}
-	m, err := t.connect(ctx, flags.target)
+	m, cluster, err := t.findCluster(ctx, flags.target, name, destructiveUse)
 	if err != nil {
 		return err
 	}
-	cluster, err := m.getCluster(ctx, flags.target.namespace, name)
-	if err != nil {
-		return err
-	}
-	class, err := m.getClass(ctx, flags.class.key(cluster.Namespace))
+	class, err := t.findClass(ctx, m, flags.class, cluster.Namespace)
 	if err != nil {
 		return err
 	}
@@ -102,7 +98,7 @@ func (t *tool) adoptCluster(ctx context.Context, flags adoptFlags, name string) 
 	// The Cluster is last: the controller acts when it has a topology, and then finds the labels on the other objects.
 	for _, object := range objects {
 		if err := m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(object), adoptionOwner, client.ForceOwnership); err != nil {
-			return fmt.Errorf("write %s %s: %w", object.GetKind(), object.GetName(), err)
+			return fmt.Errorf("write %s %s: %w", object.GetKind(), object.GetName(), withoutSecrets(err, object))
 		}
 	}
 	fmt.Fprintf(t.out, "Cluster %s/%s follows ClusterClass %s. Change it in spec.topology from now on.\n", cluster.Namespace, cluster.Name, class.Name)
@@ -149,7 +145,7 @@ func (t *tool) forecastAdoption(ctx context.Context, m *managementCluster, objec
 	for _, object := range objects {
 		after := object.DeepCopy()
 		if err := m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(after), adoptionOwner, client.ForceOwnership, client.DryRunAll); err != nil {
-			return simulate.ClusterEffect{}, fmt.Errorf("check %s %s: %w", object.GetKind(), object.GetName(), err)
+			return simulate.ClusterEffect{}, fmt.Errorf("check %s %s: %w", object.GetKind(), object.GetName(), withoutSecrets(err, object))
 		}
 		options.DryRuns = append(options.DryRuns, simulate.DryRunResult{Before: object, After: after})
 	}

@@ -43,11 +43,11 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 	if err != nil {
 		return err
 	}
-	class, err := m.getClass(ctx, flags.class.key(spec.Namespace))
+	class, err := t.findClass(ctx, m, flags.class, spec.Namespace)
 	if err != nil {
 		return err
 	}
-	if err := m.checkNamespace(ctx, spec.Namespace); err != nil {
+	if flags.isNew, err = t.beginCluster(ctx, m, spec); err != nil {
 		return err
 	}
 	cluster, err := clusterOfClass(&spec, class, flags)
@@ -214,10 +214,7 @@ func (t *tool) applyClusterOfClass(ctx context.Context, m *managementCluster, sp
 	if flags.dryRun {
 		return printObjects(t.out, flags.output, objects)
 	}
-	if _, err := m.dryRunCreate(ctx, spec, objects); err != nil {
-		return err
-	}
-	applied, err := m.applyObjects(ctx, objects)
+	applied, created, err := m.createObjects(ctx, spec, flags, func() ([]*unstructured.Unstructured, error) { return objects, m.dryRunCreate(ctx, spec, objects) })
 	if err != nil {
 		return err
 	}
@@ -227,7 +224,7 @@ func (t *tool) applyClusterOfClass(ctx context.Context, m *managementCluster, sp
 		}
 	}
 	p := newProgress(t.err, t.now)
-	p.println("Cluster %s/%s of class %s created: %s, %s, Kubernetes %s.", spec.Namespace, spec.Name, cluster.Spec.Topology.ClassRef.Name,
+	p.println("Cluster %s/%s of class %s %s: %s, %s, Kubernetes %s.", spec.Namespace, spec.Name, cluster.Spec.Topology.ClassRef.Name, createdText(created),
 		plural(int(spec.ControlPlanes), "control-plane machine"), plural(int(spec.Workers), "worker"), spec.Version)
 	if flags.wait == 0 {
 		p.println("See its progress with: slipway describe cluster %s%s --watch", shellQuote(spec.Name), namespaceFlag(spec.Namespace))

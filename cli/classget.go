@@ -3,7 +3,9 @@
 package cli
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,11 +13,13 @@ import (
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/cli/terminal"
 	"github.com/slipway-project/slipway/conditions"
+	"github.com/slipway-project/slipway/plan"
 	"github.com/slipway-project/slipway/topology"
 )
 
@@ -44,7 +48,7 @@ func (t *tool) getClasses(ctx context.Context, flags targetFlags, output format)
 		return err
 	}
 	list := &clusterv1.ClusterClassList{}
-	if err := m.listSelected(ctx, flags, list, "ClusterClasses"); err != nil {
+	if err := t.listSelected(ctx, m, flags, list, classKind); err != nil {
 		return err
 	}
 	if output != formatTable {
@@ -55,7 +59,7 @@ func (t *tool) getClasses(ctx context.Context, flags targetFlags, output format)
 		return nil
 	}
 	clusters := &clusterv1.ClusterList{}
-	if err := m.client.List(ctx, clusters); err != nil {
+	if err := m.listVisible(ctx, clusters, m.namespace); err != nil {
 		return fmt.Errorf("list Clusters: %w", err)
 	}
 	rows := [][]string{{"NAMESPACE", "NAME", "CLUSTERS", "VARIABLES", "STATE", "AGE"}}
@@ -112,7 +116,7 @@ func (t *tool) describeClassCommand() *cobra.Command {
 		RunE: func(command *cobra.Command, arguments []string) error {
 			return t.describeClass(command.Context(), flags, arguments[0])
 		},
-		ValidArgsFunction: t.completeClasses(&flags),
+		ValidArgsFunction: t.completeNames(&flags, classKind),
 	}
 	flags.addFlags(command)
 	return command
@@ -123,12 +127,12 @@ func (t *tool) describeClass(ctx context.Context, flags targetFlags, name string
 	if err != nil {
 		return err
 	}
-	class, err := m.getClass(ctx, classFlags{class: name}.key(flags.namespace))
+	class, err := t.findClass(ctx, m, classFlags{class: name}, m.namespace)
 	if err != nil {
 		return err
 	}
 	clusters := &clusterv1.ClusterList{}
-	if err := m.client.List(ctx, clusters); err != nil {
+	if err := m.listVisible(ctx, clusters, m.namespace); err != nil {
 		return fmt.Errorf("list Clusters: %w", err)
 	}
 	fmt.Fprintf(t.out, "ClusterClass %s/%s: %s\n", class.Namespace, class.Name, classState(class))
@@ -152,7 +156,10 @@ func (t *tool) describeClass(ctx context.Context, flags targetFlags, name string
 	}
 	used := clustersOf(class, clusters.Items)
 	if len(used) == 0 {
-		fmt.Fprintf(t.out, "\nNo cluster uses it. Create one with: slipway create cluster demo --class %s --wait\n", shellQuote(name))
+		if class.Namespace != m.namespace {
+			name = class.Namespace + "/" + class.Name
+		}
+		fmt.Fprintf(t.out, "\nNo cluster uses it. Create one with: slipway create cluster demo%s --class %s --wait\n", namespaceFlag(m.namespace), shellQuote(name))
 		return nil
 	}
 	fmt.Fprintln(t.out)
@@ -173,7 +180,7 @@ func appendVariable(rows [][]string, name string, schema clusterv1.JSONSchemaPro
 	const maxLevel = 2
 	value := "-"
 	if schema.Default != nil {
-		value = string(schema.Default.Raw)
+		value = defaultText(schema)
 	}
 	kind := schema.Type
 	if schema.Type == "array" && schema.Items != nil {
@@ -192,6 +199,17 @@ func appendVariable(rows [][]string, name string, schema clusterv1.JSONSchemaPro
 		rows = appendVariable(rows, name+"."+field, schema.Properties[field], slices.Contains(schema.Required, field), level+1)
 	}
 	return rows
+}
+
+// defaultText returns the default of a variable as JSON. Like any value of a variable, it may be a secret.
+func defaultText(schema clusterv1.JSONSchemaProps) string {
+	var value any
+	if slices.ContainsFunc(schema.Enum, func(member clusterv1.JSON) bool { return bytes.Equal(member.Raw, schema.Default.Raw) }) {
+		return string(schema.Default.Raw)
+	}
+	_ = utiljson.Unmarshal(schema.Default.Raw, &value) // the server stores only JSON
+	text, _ := json.Marshal(plan.Redactor{}.Variable(value))
+	return strings.ReplaceAll(string(text), strconv.Quote(plan.Redacted), plan.Redacted)
 }
 
 func classClusterRows(clusters []*clusterv1.Cluster) [][]string {

@@ -40,6 +40,7 @@ objects, and controllers create workload clusters from them.`,
 			root.AddCommand(command)
 		}
 	}
+	useDecimalFlags(root)
 	return root
 }
 

@@ -15,13 +15,17 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
@@ -40,12 +44,15 @@ const answerTimeout = 10 * time.Second
 type targetFlags struct {
 	kubeconfig, context, namespace string
 	allNamespaces                  bool
+	// namespaceFlag tells whether the user chose the namespace; nil if the command has no such flag.
+	namespaceFlag *pflag.Flag
 }
 
 // addFlags adds all flags, for commands that work on namespaced objects.
 func (t *targetFlags) addFlags(command *cobra.Command) {
 	t.addClusterFlags(command)
-	command.Flags().StringVarP(&t.namespace, "namespace", "n", "default", "namespace of the objects")
+	command.Flags().StringVarP(&t.namespace, "namespace", "n", metav1.NamespaceDefault, "namespace of the objects; that of the kubeconfig's context replaces the default")
+	t.namespaceFlag = command.Flags().Lookup("namespace")
 }
 
 func (t *targetFlags) addClusterFlags(command *cobra.Command) {
@@ -62,6 +69,10 @@ type managementCluster struct {
 	id string
 	// origin names the source of the kubeconfig, for messages.
 	origin string
+	// namespace is that of the flag, else that of the context, else default.
+	namespace string
+	// searchesDefault is true if namespace comes from the context, and is not default.
+	searchesDefault bool
 }
 
 // originUp is the origin of the kubeconfig that slipway up writes.
@@ -92,21 +103,29 @@ func findKubeconfig(flag, environment, home string) kubeconfigSource {
 	return kubeconfigSource{paths: []string{filepath.Join(home, "kubeconfig")}, origin: originUp}
 }
 
-func (s kubeconfigSource) loadConfig(contextName string) (*rest.Config, error) {
+// loadedConfig is one context of a kubeconfig.
+type loadedConfig struct {
+	*rest.Config
+	// namespace is that of the context, currentNamespace that of the current one; empty for none.
+	namespace, currentNamespace string
+}
+
+func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
+	var none loadedConfig
 	where := strings.Join(s.paths, string(filepath.ListSeparator))
 	existing := 0
 	for _, path := range s.paths {
 		if _, err := os.Stat(path); err == nil {
 			existing++
 		} else if !errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("kubeconfig %s (from %s) cannot be read: %s", path, s.origin, innermostText(err))
+			return none, fmt.Errorf("kubeconfig %s (from %s) cannot be read: %s", path, s.origin, innermostText(err))
 		}
 	}
 	if existing == 0 {
 		if s.origin == originUp {
-			return nil, fmt.Errorf("no management cluster has been started yet (%s does not exist); start one with: slipway up", where)
+			return none, fmt.Errorf("no management cluster has been started yet (%s does not exist); start one with: slipway up", where)
 		}
-		return nil, fmt.Errorf("kubeconfig %s (from %s) does not exist; correct %s, or start a management cluster with: slipway up", where, s.origin, s.origin)
+		return none, fmt.Errorf("kubeconfig %s (from %s) does not exist; correct %s, or start a management cluster with: slipway up", where, s.origin, s.origin)
 	}
 	rules := &clientcmd.ClientConfigLoadingRules{Precedence: s.paths, WarnIfAllMissing: false}
 	if s.explicit {
@@ -114,35 +133,36 @@ func (s kubeconfigSource) loadConfig(contextName string) (*rest.Config, error) {
 	}
 	raw, err := rules.Load()
 	if err != nil {
-		return nil, fmt.Errorf("kubeconfig %s (from %s) is invalid: %s; correct the file, or choose another one with --kubeconfig", where, s.origin, parseErrorText(err))
+		return none, fmt.Errorf("kubeconfig %s (from %s) is invalid: %s; correct the file, or choose another one with --kubeconfig", where, s.origin, parseErrorText(err))
 	}
 	if contextName != "" && raw.Contexts[contextName] == nil {
 		var have []string
 		for name := range raw.Contexts {
 			have = append(have, name)
 		}
-		return nil, fmt.Errorf("kubeconfig %s has no context %q; use one of: %s", where, contextName, sortedList(have))
+		return none, fmt.Errorf("kubeconfig %s has no context %q; use one of: %s", where, contextName, sortedList(have))
 	}
 	if len(raw.Clusters) == 0 {
-		return nil, fmt.Errorf("kubeconfig %s (from %s) has no cluster; correct the file, or choose another one with --kubeconfig", where, s.origin)
+		return none, fmt.Errorf("kubeconfig %s (from %s) has no cluster; correct the file, or choose another one with --kubeconfig", where, s.origin)
 	}
 	// Other clusters of the file may have values that only other programs accept.
 	if selected := raw.Contexts[cmp.Or(contextName, raw.CurrentContext)]; selected != nil {
 		if cluster := raw.Clusters[selected.Cluster]; cluster != nil && cluster.ProxyURL != "" {
 			if _, err := proxies.Parse(cluster.ProxyURL); err != nil {
-				return nil, fmt.Errorf("kubeconfig %s (from %s) cannot be used: proxy-url of cluster %q is %w", where, s.origin, selected.Cluster, err)
+				return none, fmt.Errorf("kubeconfig %s (from %s) cannot be used: proxy-url of cluster %q is %w", where, s.origin, selected.Cluster, err)
 			}
 		}
 	}
 	config, err := clientcmd.NewNonInteractiveClientConfig(*raw, contextName, &clientcmd.ConfigOverrides{}, nil).ClientConfig()
 	if err != nil {
-		return nil, fmt.Errorf("kubeconfig %s (from %s) cannot be used: %s; correct the file, choose a context with --context, or another file with --kubeconfig", where, s.origin, oneLine(err.Error()))
+		return none, fmt.Errorf("kubeconfig %s (from %s) cannot be used: %s; correct the file, choose a context with --context, or another file with --kubeconfig", where, s.origin, oneLine(err.Error()))
 	}
 	// The API server has its own priority and fairness; a client-side limit only adds delay.
 	config.QPS = -1
 	config.WarningHandlerWithContext = serverWarnings{}
 	config.UserAgent = "slipway"
-	return config, nil
+	namespaceOf := func(name string) string { return ptr.Deref(raw.Contexts[name], clientcmdapi.Context{}).Namespace }
+	return loadedConfig{Config: config, namespace: namespaceOf(cmp.Or(contextName, raw.CurrentContext)), currentNamespace: namespaceOf(raw.CurrentContext)}, nil
 }
 
 // parseErrorText returns the parser's message without the file name, which the caller adds.
@@ -154,18 +174,32 @@ func parseErrorText(err error) string {
 	return text
 }
 
-// connect finds the management cluster and checks that it answers.
-func (t *tool) connect(ctx context.Context, flags targetFlags) (*managementCluster, error) {
+func (f targetFlags) loadKubeconfig() (loaded loadedConfig, origin string, err error) {
 	home, err := standalone.DefaultHome()
 	if err != nil {
-		return nil, err
+		return loaded, "", err
 	}
-	found := findKubeconfig(flags.kubeconfig, os.Getenv(clientcmd.RecommendedConfigPathEnvVar), home)
-	config, err := found.loadConfig(flags.context)
+	found := findKubeconfig(f.kubeconfig, os.Getenv(clientcmd.RecommendedConfigPathEnvVar), home)
+	loaded, err = found.loadConfig(f.context)
+	return loaded, found.origin, err
+}
+
+// connect finds the management cluster and checks that it answers.
+func (t *tool) connect(ctx context.Context, flags targetFlags) (*managementCluster, error) {
+	loaded, origin, err := flags.loadKubeconfig()
 	if err != nil {
 		return nil, err
 	}
-	return connectTo(ctx, config, found.origin)
+	m, err := connectTo(ctx, loaded.Config, origin)
+	if err != nil {
+		return nil, err
+	}
+	m.namespace = flags.selectNamespace(loaded.namespace)
+	m.searchesDefault = flags.followsContext() && m.namespace != metav1.NamespaceDefault
+	// Users run suggested commands with --context or without it.
+	isOther := func(namespace string) bool { return namespace != "" && namespace != metav1.NamespaceDefault }
+	contextHasNamespace.Store(isOther(loaded.namespace) || isOther(loaded.currentNamespace))
+	return m, nil
 }
 
 // connectTo checks that the cluster answers, and reads its id.
@@ -224,30 +258,6 @@ func newScheme() (*runtime.Scheme, error) {
 		}
 	}
 	return known, nil
-}
-
-// completeClusters completes names of Clusters. It offers none if no management cluster answers.
-func (t *tool) completeClusters(flags *targetFlags) cobra.CompletionFunc {
-	return func(command *cobra.Command, arguments []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		if len(arguments) > 0 {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		ctx, done := context.WithTimeout(command.Context(), 2*time.Second)
-		defer done()
-		m, err := t.connect(ctx, *flags)
-		if err != nil {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		list := &clusterv1.ClusterList{}
-		if err := m.client.List(ctx, list, client.InNamespace(flags.namespace)); err != nil {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		var found []cobra.Completion
-		for _, cluster := range list.Items {
-			found = append(found, cluster.Name)
-		}
-		return found, cobra.ShellCompDirectiveNoFileComp
-	}
 }
 
 // checkInstalled returns an error if the cluster does not serve Slipway's kinds.

@@ -12,15 +12,14 @@ import (
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/cli/clustertree"
 	"github.com/slipway-project/slipway/cli/terminal"
 	"github.com/slipway-project/slipway/deploy/network"
-	"github.com/slipway-project/slipway/plan"
 	"github.com/slipway-project/slipway/providers/docker/containers"
 )
 
@@ -42,6 +41,8 @@ type createFlags struct {
 	// replicasGiven is true if the user passed a number of machines.
 	replicasGiven bool
 	class         classFlags
+	// isNew is true if the Cluster was missing when the command began.
+	isNew bool
 }
 
 func (t *tool) createCommand() *cobra.Command {
@@ -85,7 +86,7 @@ machines, use kubectl scale.`,
   slipway create cluster demo --kubernetes-version ` + defaultKubernetesVersion + ` --dry-run -o yaml`,
 		Args: oneName("cluster"),
 		RunE: func(command *cobra.Command, arguments []string) error {
-			flags.request.name, flags.request.namespace = arguments[0], flags.target.namespace
+			flags.request.name, flags.request.namespace = arguments[0], flags.target.offlineNamespace()
 			changed := command.Flags().Changed
 			flags.replicasGiven = changed("control-plane-machine-count") || changed("worker-machine-count")
 			if flags.class.isUsed() {
@@ -143,7 +144,7 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 	if err := m.checkInstalled(); err != nil {
 		return err
 	}
-	if err := m.checkNamespace(ctx, spec.Namespace); err != nil {
+	if flags.isNew, err = t.beginCluster(ctx, m, spec); err != nil {
 		return err
 	}
 	if err := m.checkEnabled(ctx, flags.target, spec.InMemory); err != nil {
@@ -165,7 +166,7 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 	}
 	if len(missing) > 0 {
 		// A build takes minutes, so the objects are checked before it, and again after it.
-		if _, _, err := m.checkObjects(ctx, &spec); err != nil {
+		if _, err := m.checkObjects(ctx, &spec); err != nil {
 			return err
 		}
 		if err := t.buildImages(ctx, m, flags.target, flags.from, missing, newProgress(t.err, t.now)); err != nil {
@@ -175,43 +176,44 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 	return t.applyCluster(ctx, m, spec, flags)
 }
 
+// beginCluster checks the namespace of a cluster, and reports whether its name is free.
+func (t *tool) beginCluster(ctx context.Context, m *managementCluster, spec clusterSpec) (isNew bool, err error) {
+	key := client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}
+	if err = m.client.Get(ctx, key, &clusterv1.Cluster{}); client.IgnoreNotFound(err) != nil {
+		return false, fmt.Errorf("read Cluster %s: %w", key, err)
+	}
+	t.warnOfNamesake(ctx, m, clustertree.ClusterKind, spec.Name)
+	return err != nil, m.checkNamespace(ctx, spec.Namespace)
+}
+
 // checkObjects returns the objects of a cluster after the server has validated them.
-func (m *managementCluster) checkObjects(ctx context.Context, spec *clusterSpec) (objects []*unstructured.Unstructured, existed bool, err error) {
+func (m *managementCluster) checkObjects(ctx context.Context, spec *clusterSpec) (objects []*unstructured.Unstructured, err error) {
 	if !spec.InMemory {
 		if spec.WithResourceSet, err = m.needsResourceSet(ctx, *spec); err != nil {
-			return nil, false, err
+			return nil, err
 		}
 	}
 	if objects, err = m.withoutRemovedChecks(ctx, clusterManifests(*spec)); err != nil {
-		return nil, false, err
+		return nil, err
 	}
-	existed, err = m.dryRunCreate(ctx, *spec, objects)
-	return objects, existed, err
+	return objects, m.dryRunCreate(ctx, *spec, objects)
 }
 
 // applyCluster writes the objects of a cluster and waits for it if requested.
 func (t *tool) applyCluster(ctx context.Context, m *managementCluster, spec clusterSpec, flags createFlags) error {
-	objects, existed, err := m.checkObjects(ctx, &spec)
+	applied, created, err := m.createObjects(ctx, spec, flags, func() ([]*unstructured.Unstructured, error) { return m.checkObjects(ctx, &spec) })
 	if err != nil {
 		return err
 	}
-	kept := keptReplicasNotes(spec, objects)
-	spec.ControlPlanes, spec.Workers = replicasOf(objects, clustertree.KubeadmControlPlaneKind), replicasOf(objects, clustertree.MachineDeploymentKind)
-	applied, err := m.applyObjects(ctx, objects)
-	if err != nil {
-		return err
-	}
+	kept := keptReplicasNotes(spec, applied)
+	spec.ControlPlanes, spec.Workers = replicasOf(applied, clustertree.KubeadmControlPlaneKind), replicasOf(applied, clustertree.MachineDeploymentKind)
 	if flags.output != formatTable {
 		if err := printObjects(t.out, flags.output, applied); err != nil {
 			return err
 		}
 	}
 	p := newProgress(t.err, t.now)
-	verb := "created"
-	if existed {
-		verb = "already exists"
-	}
-	p.println("Cluster %s/%s %s: %s, %s, Kubernetes %s.", spec.Namespace, spec.Name, verb,
+	p.println("Cluster %s/%s %s: %s, %s, Kubernetes %s.", spec.Namespace, spec.Name, createdText(created),
 		plural(int(spec.ControlPlanes), "control-plane machine"), plural(int(spec.Workers), "worker"), spec.Version)
 	if flags.replicasGiven {
 		for _, note := range kept {
@@ -229,6 +231,13 @@ func (t *tool) applyCluster(ctx context.Context, m *managementCluster, spec clus
 		t.printClusterNextSteps(spec)
 	}
 	return nil
+}
+
+func createdText(created bool) string {
+	if created {
+		return "created"
+	}
+	return "already exists"
 }
 
 func (t *tool) printClusterNextSteps(spec clusterSpec) {
@@ -268,6 +277,7 @@ func (m *managementCluster) checkNamespace(ctx context.Context, name string) err
 	switch {
 	case apierrors.IsNotFound(err):
 		return fmt.Errorf("namespace %s does not exist; create it with: kubectl create namespace %s", name, shellQuote(name))
+	case apierrors.IsForbidden(err): // rights in a namespace need not include the namespace itself
 	case err != nil:
 		return fmt.Errorf("read namespace %s: %w", name, err)
 	case namespace.DeletionTimestamp != nil:
@@ -284,61 +294,4 @@ func (m *managementCluster) needsResourceSet(ctx context.Context, spec clusterSp
 		return false, fmt.Errorf("list ClusterResourceSets: %w", err)
 	}
 	return len(clustertree.SelectResourceSets(sets.Items, clusterManifest(spec))) == 0, nil
-}
-
-// dryRunCreate validates all objects on the server before the first is written. Existing objects must match, because
-// create never changes a cluster. Only the number of machines may differ: the user may have scaled the cluster, and
-// objects get the present number.
-func (m *managementCluster) dryRunCreate(ctx context.Context, spec clusterSpec, objects []*unstructured.Unstructured) (existed bool, err error) {
-	where := spec.Namespace + "/" + spec.Name
-	if err := m.keepTemplateNames(ctx, objects); err != nil {
-		return false, err
-	}
-	for i, object := range objects {
-		live := &unstructured.Unstructured{}
-		live.SetGroupVersionKind(object.GroupVersionKind())
-		err := m.client.Get(ctx, client.ObjectKeyFromObject(object), live)
-		exists := err == nil
-		if err != nil && !apierrors.IsNotFound(err) {
-			return existed, fmt.Errorf("read %s %s: %w", object.GetKind(), object.GetName(), err)
-		}
-		if exists && live.GetDeletionTimestamp() != nil {
-			return existed, fmt.Errorf("%s %s/%s is being deleted; wait for that (slipway delete cluster %s%s --wait), or choose another name",
-				object.GetKind(), object.GetNamespace(), object.GetName(), shellQuote(spec.Name), namespaceFlag(spec.Namespace))
-		}
-		existed = existed || (exists && i == 0)
-		if exists {
-			keepReplicas(object, live)
-			keepCertificateRenewal(object, live)
-		}
-		applied := object.DeepCopy()
-		err = m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(applied), fieldOwner, client.DryRunAll)
-		switch {
-		case exists && (apierrors.IsConflict(err) || (err == nil && applied.GetGeneration() != live.GetGeneration())):
-			return existed, fmt.Errorf("%s %s/%s already exists and differs%s; choose another name than %s, or change the existing objects with kubectl",
-				object.GetKind(), object.GetNamespace(), object.GetName(), m.specDifference(ctx, object, live), where)
-		case err != nil:
-			return existed, fmt.Errorf("check %s %s: %w", object.GetKind(), object.GetName(), err)
-		}
-	}
-	return existed, nil
-}
-
-// applyObjects writes the objects. The Cluster owns all that belong to it alone from the start: if the user deletes the
-// Cluster before the controllers set their owner references, the garbage collector still deletes them. Other Clusters
-// may use the ClusterResourceSet.
-func (m *managementCluster) applyObjects(ctx context.Context, objects []*unstructured.Unstructured) ([]*unstructured.Unstructured, error) {
-	var applied []*unstructured.Unstructured
-	for _, object := range objects {
-		written := object.DeepCopy()
-		if kind := object.GroupVersionKind(); kind != clustertree.ClusterKind && kind != clustertree.ClusterResourceSetKind {
-			written.SetOwnerReferences([]metav1.OwnerReference{*plan.OwnerReference(clustertree.ClusterKind, applied[0], false)})
-		}
-		if err := m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(written), fieldOwner); err != nil {
-			return nil, fmt.Errorf("write %s %s: %w", object.GetKind(), object.GetName(), err)
-		}
-		written.SetManagedFields(nil)
-		applied = append(applied, written)
-	}
-	return applied, nil
 }

@@ -68,7 +68,9 @@ func keptReplicasNotes(spec clusterSpec, objects []*unstructured.Unstructured) [
 	for _, requested := range clusterManifests(spec) {
 		kind := requested.GroupVersionKind()
 		want, have := replicasOf([]*unstructured.Unstructured{requested}, kind), replicasOf(objects, kind)
-		if scalableKinds[kind] == "" || want == have {
+		// A Cluster with a topology has no such objects.
+		present := slices.ContainsFunc(objects, func(object *unstructured.Unstructured) bool { return object.GroupVersionKind() == kind })
+		if scalableKinds[kind] == "" || !present || want == have {
 			continue
 		}
 		notes = append(notes, fmt.Sprintf("%s %s keeps %s instead of %d; to change that: kubectl scale %s %s%s --replicas=%d",

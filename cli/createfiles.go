@@ -12,10 +12,13 @@ import (
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/cli/clustertree"
+	"github.com/slipway-project/slipway/plan"
+	"github.com/slipway-project/slipway/simulate"
 )
 
 type createFilesFlags struct {
@@ -64,24 +67,25 @@ func (t *tool) createFiles(ctx context.Context, in io.Reader, flags createFilesF
 	exists := make([]bool, len(objects))
 	for i, given := range objects {
 		var warnings []string
-		if exists[i], err = m.checkNew(collectWarnings(ctx, &warnings), given.object, flags.target.namespace, objects[:i]); err != nil {
-			return fmt.Errorf("%s: %w", given.position, err)
+		t.warnOfNamesakeInFile(ctx, m, given)
+		if exists[i], err = m.checkNew(collectWarnings(ctx, &warnings), given.object, m.namespace, objects[:i]); err != nil {
+			return fmt.Errorf("%s: %w", given.position, withoutSecrets(err, given.object))
 		}
 		for _, warning := range warnings {
-			remarks = append(remarks, fmt.Sprintf("%s %s: %s", given.object.GetKind(), given.object.GetName(), warning))
+			remarks = append(remarks, fmt.Sprintf("%s %s: %s", given.object.GetKind(), given.object.GetName(), plan.RedactText(warning, given.object)))
 		}
 	}
 	for _, remark := range remarks {
 		fmt.Fprintln(t.err, "Warning: "+oneLine(remark))
 	}
 	for i, given := range objects {
-		result := "already exists"
+		created := false
 		if !exists[i] {
-			if result, err = "created", m.applyAsKubectl(ctx, given.object); err != nil {
-				return withHint(fmt.Errorf("%s: %w", given.position, err), "Run the same command again to create the remaining objects")
+			if created, err = m.createFromFile(ctx, given.object); err != nil {
+				return withHint(fmt.Errorf("%s: %w", given.position, withoutSecrets(err, given.object)), "Run the same command again to create the remaining objects")
 			}
 		}
-		fmt.Fprintf(t.out, "%s %s %s\n", given.object.GetKind(), oneLine(given.object.GetName()), result)
+		fmt.Fprintf(t.out, "%s %s %s\n", given.object.GetKind(), oneLine(given.object.GetName()), createdText(created))
 	}
 	deadline, p := t.now().Add(flags.wait), newProgress(t.err, t.now)
 	for _, given := range objects {
@@ -113,7 +117,7 @@ func (m *managementCluster) checkNew(ctx context.Context, object *unstructured.U
 	if err := m.dropNulls(ctx, object, mapping.Resource); err != nil {
 		return false, err
 	}
-	err = m.applyAsKubectl(ctx, object, client.DryRunAll)
+	err = m.applyAsKubectl(ctx, object.DeepCopy(), client.DryRunAll)
 	// The server validates nothing in a namespace that does not exist yet.
 	if apierrors.IsNotFound(err) && slices.ContainsFunc(earlier, func(other fileObject) bool {
 		return other.object.GetKind() == "Namespace" && other.object.GetName() == object.GetNamespace()
@@ -123,7 +127,30 @@ func (m *managementCluster) checkNew(ctx context.Context, object *unstructured.U
 	return false, err
 }
 
-// applyAsKubectl uses kubectl's field manager, so that a later kubectl apply --server-side of the file has no conflicts.
+// createFromFile writes an object that was missing at the check. It does not overwrite that of another command.
+func (m *managementCluster) createFromFile(ctx context.Context, object *unstructured.Unstructured) (created bool, err error) {
+	live := object.DeepCopy()
+	live.SetResourceVersion(onlyIfNew)
+	if err := m.applyAsKubectl(ctx, live); !isTaken(err) {
+		return true, err
+	}
+	if err := m.client.Get(ctx, client.ObjectKeyFromObject(object), live); err != nil {
+		return false, err
+	}
+	// Controllers fill a new namespace, for example with the ServiceAccount default.
+	if !slices.ContainsFunc(live.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == kubectlManager }) {
+		return true, m.applyAsKubectl(ctx, object.DeepCopy())
+	}
+	applied := object.DeepCopy()
+	if err := m.applyAsKubectl(ctx, applied, client.DryRunAll); err != nil || len(simulate.Diff(live, applied).Fields) > 0 {
+		return false, fmt.Errorf("%s %s: %w, with other values", object.GetKind(), object.GetName(), errCreatedMeanwhile)
+	}
+	return false, nil
+}
+
+// kubectlManager owns the fields of files, so that a later kubectl apply --server-side of them has no conflicts.
+const kubectlManager = "kubectl"
+
 func (m *managementCluster) applyAsKubectl(ctx context.Context, object *unstructured.Unstructured, options ...client.ApplyOption) error {
-	return m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(object.DeepCopy()), append(options, client.FieldOwner("kubectl"))...)
+	return m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(object), append(options, client.FieldOwner(kubectlManager))...)
 }

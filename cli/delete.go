@@ -47,11 +47,7 @@ deleted object.`,
 }
 
 func (t *tool) deleteCluster(ctx context.Context, flags targetFlags, name string, wait time.Duration) error {
-	m, err := t.connect(ctx, flags)
-	if err != nil {
-		return err
-	}
-	cluster, err := m.getCluster(ctx, flags.namespace, name)
+	m, cluster, err := t.findCluster(ctx, flags, name, destructiveUse)
 	if err != nil {
 		return err
 	}

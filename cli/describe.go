@@ -60,11 +60,7 @@ column for each value. --watch shows changes until Ctrl-C.`,
 }
 
 func (t *tool) describeCluster(ctx context.Context, flags targetFlags, name string, options treeOptions, output format, watch bool) error {
-	m, err := t.connect(ctx, flags)
-	if err != nil {
-		return err
-	}
-	cluster, err := m.getCluster(ctx, flags.namespace, name)
+	m, cluster, err := t.findCluster(ctx, flags, name, harmlessUse)
 	if err != nil {
 		return err
 	}
@@ -76,7 +72,7 @@ func (t *tool) describeCluster(ctx context.Context, flags targetFlags, name stri
 		return err
 	}
 	if tree.Cluster == nil {
-		return clusterNotFound(flags.namespace, name, nil)
+		return clusterNotFound(cluster.Namespace, name, nil)
 	}
 	root := newTreeRows(tree, options)
 	if output != formatTable {

@@ -12,6 +12,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/slipway-project/slipway/plan"
 )
 
 // usageError reports a wrong command line, with its own exit code.
@@ -124,4 +127,15 @@ func innermostText(err error) string {
 		}
 		err = next
 	}
+}
+
+// withoutSecrets removes the values of variables from the server's refusal of an object.
+func withoutSecrets(err error, object *unstructured.Unstructured) error {
+	if err == nil {
+		return nil
+	}
+	if text := plan.RedactText(errorText(err), object); text != errorText(err) {
+		return errors.New(text)
+	}
+	return err
 }

@@ -17,11 +17,13 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/cli/clustertree"
 	"github.com/slipway-project/slipway/cli/terminal"
 	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/credentials"
@@ -66,18 +68,18 @@ func (t *tool) getClusters(ctx context.Context, flags targetFlags, output format
 		return err
 	}
 	list := &clusterv1.ClusterList{}
-	if err := m.listSelected(ctx, flags, list, "Clusters"); err != nil {
+	if err := t.listSelected(ctx, m, flags, list, clustertree.ClusterKind); err != nil {
 		return err
 	}
 	if output != formatTable {
 		return t.printList(output, list, clusterv1.ClusterKind)
 	}
 	if len(list.Items) == 0 {
-		where := "namespace " + flags.namespace
+		where := "namespace " + m.namespace
 		if flags.allNamespaces {
 			where = "any namespace"
 		}
-		fmt.Fprintf(t.err, "No clusters in %s; create one with: slipway create cluster demo\n", where)
+		fmt.Fprintf(t.err, "No clusters in %s; create one with: slipway create cluster demo%s\n", where, namespaceFlag(m.namespace))
 		return nil
 	}
 	if err := writeTable(t.out, clusterRows(list.Items, flags.allNamespaces, t.now())); err != nil {
@@ -92,16 +94,19 @@ func (t *tool) getClusters(ctx context.Context, flags targetFlags, output format
 }
 
 // listSelected lists the objects in the namespaces that the flags select.
-func (m *managementCluster) listSelected(ctx context.Context, flags targetFlags, list client.ObjectList, kinds string) error {
+func (t *tool) listSelected(ctx context.Context, m *managementCluster, flags targetFlags, list client.ObjectList, kind schema.GroupVersionKind) error {
 	if err := m.checkInstalled(); err != nil {
 		return err
 	}
 	var where []client.ListOption
 	if !flags.allNamespaces {
-		where = append(where, client.InNamespace(flags.namespace))
+		where = append(where, client.InNamespace(m.namespace))
 	}
 	if err := m.client.List(ctx, list, where...); err != nil {
-		return fmt.Errorf("list %s: %w", kinds, err)
+		return fmt.Errorf("list objects of kind %s: %w", kind.Kind, err)
+	}
+	if m.searchesDefault && !flags.allNamespaces && meta.LenList(list) == 0 && len(m.listNames(ctx, kind, metav1.NamespaceDefault)) > 0 {
+		t.warnf("namespace %s of the context has no %s, but namespace default has. To list these, add: -n default", m.namespace, kind.Kind)
 	}
 	return nil
 }
@@ -210,16 +215,12 @@ func (t *tool) getKubeconfigCommand() *cobra.Command {
 }
 
 func (t *tool) getKubeconfig(ctx context.Context, flags targetFlags, name string, output format, file string) error {
-	m, err := t.connect(ctx, flags)
-	if err != nil {
-		return err
-	}
-	cluster, err := m.getCluster(ctx, flags.namespace, name)
+	m, cluster, err := t.findCluster(ctx, flags, name, harmlessUse)
 	if err != nil {
 		return err
 	}
 	secret := &corev1.Secret{}
-	key := client.ObjectKey{Namespace: flags.namespace, Name: credentials.KubeconfigSecretName(name)}
+	key := client.ObjectKey{Namespace: cluster.Namespace, Name: credentials.KubeconfigSecretName(name)}
 	if err := m.client.Get(ctx, key, secret); apierrors.IsNotFound(err) {
 		return kubeconfigNotFound(cluster, key)
 	} else if err != nil {

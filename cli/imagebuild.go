@@ -11,6 +11,7 @@ import (
 
 	docker "github.com/moby/moby/client"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -122,10 +123,10 @@ func (m *managementCluster) memoryClusterCommand(ctx context.Context, homes []st
 		if err != nil || !state.Ready || !state.Healthy || m.id == "" || state.ManagementClusterID != m.id || !state.SameBuild() {
 			continue
 		}
-		if err := m.client.Get(ctx, client.ObjectKey{Namespace: "default", Name: name}, &clusterv1.Cluster{}); !apierrors.IsNotFound(err) {
+		if err := m.client.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceDefault, Name: name}, &clusterv1.Cluster{}); !apierrors.IsNotFound(err) {
 			return ""
 		}
-		command := "slipway create cluster " + name + " --provider memory --wait"
+		command := "slipway create cluster " + name + string(namespaceFlag(metav1.NamespaceDefault)) + " --provider memory --wait"
 		if user, err := os.UserHomeDir(); err != nil || state.Kubeconfig != filepath.Join(user, ".slipway", "kubeconfig") {
 			command += shellCommand(" --kubeconfig %s", state.Kubeconfig)
 		}

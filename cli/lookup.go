@@ -110,7 +110,7 @@ func (m *managementCluster) getObject(ctx context.Context, kind schema.GroupVers
 	}
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
-	if err := m.client.List(ctx, list); err != nil {
+	if err := m.listVisible(ctx, list, key.Namespace); err != nil {
 		return nil, fmt.Errorf("list %s: %w", kind.Kind, err)
 	}
 	return nil, objectNotFound(kind.Kind, key, list.Items)

@@ -20,11 +20,13 @@ import (
 )
 
 const (
-	exitFailed = 1
-	exitUsage  = 2
+	exitFailed  = 1
+	exitUsage   = 2
+	exitBlocked = 3
 )
 
-// Main runs the command line and returns the exit code: 0, 1 for a failure, or 2 for a wrong command line.
+// Main runs the command line and returns the exit code: 0, 1 for a failure, 2 for a wrong command line, or 3 for a
+// blocked plan with --fail-if-blocked.
 func Main(ctx context.Context, wiring Wiring) int {
 	t := &tool{wiring: wiring, out: os.Stdout, err: os.Stderr, now: time.Now}
 	return t.run(ctx, os.Args[1:])
@@ -71,6 +73,9 @@ func (t *tool) reportError(command *cobra.Command, err error) int {
 	if usage := (*usageError)(nil); errors.As(err, &usage) {
 		fmt.Fprintf(t.err, "See '%s --help'.\n", command.CommandPath())
 		return exitUsage
+	}
+	if errors.Is(err, errBlocked) {
+		return exitBlocked
 	}
 	return exitFailed
 }

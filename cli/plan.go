@@ -32,6 +32,7 @@ type planFlags struct {
 	fieldManager   string
 	forceConflicts bool
 	details        bool
+	failIfBlocked  bool
 	output         format
 	timeout        time.Duration
 }
@@ -56,6 +57,9 @@ stored revisions of classes. The plan does not show durations, or the work of in
 		Example: `  slipway plan -f upgrade.yaml
   slipway plan -f upgrade.yaml --field-manager upgrade --force-conflicts -o json
 
+  # in a pipeline: exit code 3 if the change would be blocked
+  slipway plan -f upgrade.yaml --fail-if-blocked
+
   # the next steps of the controllers, without any change
   slipway plan cluster demo`,
 		Args: noArguments,
@@ -77,6 +81,7 @@ stored revisions of classes. The plan does not show durations, or the work of in
 	f.BoolVar(&flags.forceConflicts, "force-conflicts", false, "take over fields of other owners, as for kubectl apply --server-side")
 	f.BoolVar(&flags.details, "details", false, "also show secondary writes, such as templates, and the Machines that a changed class replaces")
 	f.DurationVar(&flags.timeout, "timeout", defaultPlanTimeout, "end the simulation after this time, with a partial result; 0: no limit")
+	addFailIfBlockedFlag(command, &flags.failIfBlocked)
 	_ = command.MarkFlagFilename("filename", "yaml", "yml", "json")
 	command.AddCommand(t.planClusterCommand())
 	return command
@@ -91,16 +96,24 @@ func (t *tool) planFiles(ctx context.Context, in io.Reader, flags planFlags) err
 	if err != nil {
 		return err
 	}
+	flags.target.namespace = m.namespace
+	for _, given := range objects {
+		t.warnOfNamesakeInFile(ctx, m, given)
+	}
 	forecast, err := t.forecast(ctx, m, objects, flags)
 	if err != nil {
 		return err
 	}
 	forecast.Notes = append(remarks, forecast.Notes...)
 	if flags.output != formatTable {
-		return flags.output.print(t.out, forecast)
+		err = flags.output.print(t.out, forecast)
+	} else {
+		_, err = io.WriteString(t.out, forecast.Text())
 	}
-	_, err = io.WriteString(t.out, forecast.Text())
-	return err
+	if err != nil || !flags.failIfBlocked {
+		return err
+	}
+	return checkForecast(forecast)
 }
 
 // forecast validates the objects on the management cluster with dry runs, and simulates the controllers from that
@@ -126,7 +139,7 @@ func (t *tool) forecast(ctx context.Context, m *managementCluster, objects []fil
 			return none, err
 		}
 		if len(warnings) > 0 {
-			notes = append(notes, fmt.Sprintf("The management cluster warns of %s %s: %s.", applied.After.GetKind(), applied.After.GetName(), oneLine(strings.Join(warnings, ". "))))
+			notes = append(notes, fmt.Sprintf("The management cluster warns of %s %s: %s.", applied.After.GetKind(), applied.After.GetName(), oneLine(plan.RedactText(strings.Join(warnings, ". "), applied.After))))
 		}
 		if applied.Before != nil && appliedClientSide(applied.Before.GetManagedFields()) {
 			notes = append(notes, fmt.Sprintf("%s %s/%s was last applied without --server-side. The next kubectl apply, with or without it, also removes fields that are missing in %s. The plan does not show this.",
@@ -200,7 +213,7 @@ func (m *managementCluster) dryRunApply(ctx context.Context, given fileObject, f
 			given.position, kind.Kind, object.GetName(), oneLine(innermostText(err)))
 	}
 	if err != nil {
-		return simulate.DryRunResult{}, fmt.Errorf("%s: %w", given.position, err)
+		return simulate.DryRunResult{}, fmt.Errorf("%s: %w", given.position, withoutSecrets(err, given.object))
 	}
 	return inStoredVersion(simulate.DryRunResult{Before: live, After: object})
 }
@@ -219,7 +232,7 @@ func (t *tool) connectWorkloads(ctx context.Context, m *managementCluster, names
 	}
 	connections := t.wiring.ConnectWorkloads(ctx, m.client)
 	list := &clusterv1.ClusterList{}
-	if err := m.client.List(ctx, list); err != nil {
+	if err := m.listVisible(ctx, list, m.namespace); err != nil {
 		return nil, fmt.Errorf("list Clusters: %w", err)
 	}
 	waiting, done := context.WithTimeout(ctx, workloadConnectTimeout)
@@ -252,7 +265,7 @@ func waitForConnection(ctx context.Context, connections engine.Workloads, cluste
 func (t *tool) planClusterCommand() *cobra.Command {
 	var flags targetFlags
 	var output format
-	var full bool
+	var full, failIfBlocked bool
 	command := &cobra.Command{
 		Use:   "cluster NAME",
 		Short: "Show the next steps of the controllers for a cluster, without taking them",
@@ -264,33 +277,35 @@ too, use slipway plan -f. Nothing is written. Controllers of infrastructure prov
   slipway plan cluster demo --full`,
 		Args: oneName("cluster"),
 		RunE: func(command *cobra.Command, arguments []string) error {
-			return t.planCluster(command.Context(), flags, arguments[0], full, output)
+			return t.planCluster(command.Context(), flags, arguments[0], full, failIfBlocked, output)
 		},
 		ValidArgsFunction: t.completeClusters(&flags),
 	}
 	flags.addFlags(command)
 	output.addFlag(command)
 	command.Flags().BoolVar(&full, "full", false, "print complete plans, also without a next step")
+	addFailIfBlockedFlag(command, &failIfBlocked)
 	return command
 }
 
-func (t *tool) planCluster(ctx context.Context, flags targetFlags, name string, full bool, output format) error {
-	m, err := t.connect(ctx, flags)
+func (t *tool) planCluster(ctx context.Context, flags targetFlags, name string, full, failIfBlocked bool, output format) error {
+	m, cluster, err := t.findCluster(ctx, flags, name, harmlessUse)
 	if err != nil {
 		return err
 	}
-	if _, err := m.getCluster(ctx, flags.namespace, name); err != nil {
-		return err
-	}
-	looked, err := t.planControllers(ctx, m, client.ObjectKey{Namespace: flags.namespace, Name: name})
+	looked, err := t.planControllers(ctx, m, client.ObjectKeyFromObject(cluster))
 	if err != nil {
 		return err
 	}
 	if output != formatTable {
-		return output.print(t.out, looked)
+		err = output.print(t.out, looked)
+	} else {
+		_, err = io.WriteString(t.out, controllerPlansText(looked, full))
 	}
-	_, err = io.WriteString(t.out, controllerPlansText(looked, full))
-	return err
+	if err != nil || !failIfBlocked {
+		return err
+	}
+	return checkControllerPlans(looked)
 }
 
 // planControllers returns the next steps of each controller for the objects of a Cluster.

@@ -133,7 +133,7 @@ func (m *managementCluster) getCluster(ctx context.Context, namespace, name stri
 		return nil, fmt.Errorf("read Cluster %s/%s: %w", namespace, name, err)
 	}
 	list := &clusterv1.ClusterList{}
-	if err := m.client.List(ctx, list); err != nil {
+	if err := m.listVisible(ctx, list, namespace); err != nil {
 		return nil, fmt.Errorf("list Clusters: %w", err)
 	}
 	return nil, clusterNotFound(namespace, name, list.Items)
@@ -159,6 +159,6 @@ func clusterNotFound(namespace, name string, existing []clusterv1.Cluster) error
 		}
 		return fmt.Errorf("Cluster %s/%s does not exist; namespace %s has: %s", namespace, name, namespace, sortedList(here))
 	default:
-		return fmt.Errorf("Cluster %s/%s does not exist, and namespace %s has no others; create it with: slipway create cluster %s", namespace, name, namespace, shellQuote(name))
+		return fmt.Errorf("Cluster %s/%s does not exist, and namespace %s has no others; create it with: slipway create cluster %s%s", namespace, name, namespace, shellQuote(name), namespaceFlag(namespace))
 	}
 }

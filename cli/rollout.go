@@ -36,18 +36,18 @@ func (t *tool) rolloutCommand() *cobra.Command {
   slipway rollout pause kcp/demo-control-plane`,
 		t.rolloutVerbCommand("restart", "Replace all machines",
 			`Replace all existing machines, although nothing has changed, with the rollout strategy of the object. This
-sets spec.rollout.after to the current time.`, restartChange),
+sets spec.rollout.after to the current time.`, destructiveUse, restartChange),
 		t.rolloutVerbCommand("pause", "Pause a rollout",
 			`Pause a rollout. A MachineDeployment (spec.paused) keeps its number of machines but replaces none. For a
-KubeadmControlPlane (annotation cluster.x-k8s.io/paused), the controller stops all work.`, pauseChange),
-		t.rolloutVerbCommand("resume", "Resume a paused rollout", "Resume a rollout that slipway rollout pause has paused.", resumeChange),
+KubeadmControlPlane (annotation cluster.x-k8s.io/paused), the controller stops all work.`, harmlessUse, pauseChange),
+		t.rolloutVerbCommand("resume", "Resume a paused rollout", "Resume a rollout that slipway rollout pause has paused.", harmlessUse, resumeChange),
 	)
 }
 
 // rolloutChange returns the merge patch of a command (nil for no change) and a message.
 type rolloutChange func(object *unstructured.Unstructured, cluster *clusterv1.Cluster, now time.Time) (patch map[string]any, said string, err error)
 
-func (t *tool) rolloutVerbCommand(verb, short, long string, change rolloutChange) *cobra.Command {
+func (t *tool) rolloutVerbCommand(verb, short, long string, use nameUse, change rolloutChange) *cobra.Command {
 	var flags targetFlags
 	command := &cobra.Command{
 		Use: verb + " KIND/NAME", Short: short, Long: long,
@@ -68,7 +68,7 @@ func (t *tool) rolloutVerbCommand(verb, short, long string, change rolloutChange
 			if err != nil {
 				return err
 			}
-			return t.rollout(command.Context(), flags, kind, name, change)
+			return t.rollout(command.Context(), flags, kind, name, use, change)
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
@@ -85,7 +85,7 @@ func parseRolloutKind(word string) (schema.GroupVersionKind, error) {
 	return schema.GroupVersionKind{}, usageErrorf("%q has no rollout; use a machinedeployment (md) or a kubeadmcontrolplane (kcp)", word)
 }
 
-func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.GroupVersionKind, name string, change rolloutChange) error {
+func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.GroupVersionKind, name string, use nameUse, change rolloutChange) error {
 	m, err := t.connect(ctx, flags)
 	if err != nil {
 		return err
@@ -93,7 +93,11 @@ func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.Group
 	if err := m.checkInstalled(); err != nil {
 		return err
 	}
-	message, err := m.changeRollout(ctx, kind, client.ObjectKey{Namespace: flags.namespace, Name: name}, change, t.now())
+	namespace, err := t.findNamespace(ctx, m, kind, name, use)
+	if err != nil {
+		return err
+	}
+	message, err := m.changeRollout(ctx, kind, client.ObjectKey{Namespace: namespace, Name: name}, change, t.now())
 	if err != nil {
 		return err
 	}

@@ -73,11 +73,7 @@ During a rotation the command starts no other one, so you can run it again to wa
 }
 
 func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name string) error {
-	m, err := t.connect(ctx, flags.target)
-	if err != nil {
-		return err
-	}
-	cluster, err := m.getCluster(ctx, flags.target.namespace, name)
+	m, cluster, err := t.findCluster(ctx, flags.target, name, destructiveUse)
 	if err != nil {
 		return err
 	}

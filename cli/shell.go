@@ -53,14 +53,6 @@ func shellQuote(text string) string {
 	return "$'" + out.String() + "'"
 }
 
-// namespaceFlag returns " -n NAMESPACE", or nothing for the default namespace.
-func namespaceFlag(namespace string) shellWords {
-	if namespace == "default" {
-		return ""
-	}
-	return shellWords(shellCommand(" -n %s", namespace))
-}
-
 // homeFlag returns " --home DIRECTORY", or nothing for the default data directory.
 func homeFlag(home string) shellWords {
 	if standalone.IsDefaultHome(home) {

@@ -114,6 +114,9 @@ func (t *tool) upgradeCluster(ctx context.Context, flags upgradeFlags, name stri
 	if err != nil {
 		return err
 	}
+	if flags.target.namespace, err = t.findNamespace(ctx, m, clustertree.ClusterKind, name, destructiveUse); err != nil {
+		return err
+	}
 	path, err := m.upgradePath(ctx, flags, name)
 	if err != nil {
 		return err

@@ -4,8 +4,11 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"regexp"
 	"slices"
+
+	"github.com/slipway-project/slipway/cli/terminal"
 )
 
 // versionWarning comes with every request in v1beta1. The warnings about its fields are more useful.
@@ -26,4 +29,9 @@ func (serverWarnings) HandleWarningHeaderWithContext(ctx context.Context, _ int,
 // collectWarnings returns a context for requests of one goroutine.
 func collectWarnings(ctx context.Context, into *[]string) context.Context {
 	return context.WithValue(ctx, warningsKey{}, into)
+}
+
+// warnf prints a warning of the command itself.
+func (t *tool) warnf(format string, values ...any) {
+	fmt.Fprintln(t.err, "Warning: "+terminal.EscapeLine(fmt.Sprintf(format, values...)))
 }

@@ -73,7 +73,11 @@ func (t *tool) explain(ctx context.Context, flags targetFlags, word, name string
 	if err != nil {
 		return explanation{}, err
 	}
-	object, err := m.getObject(ctx, kind, client.ObjectKey{Namespace: flags.namespace, Name: name})
+	namespace, err := t.findNamespace(ctx, m, kind, name, harmlessUse)
+	if err != nil {
+		return explanation{}, err
+	}
+	object, err := m.getObject(ctx, kind, client.ObjectKey{Namespace: namespace, Name: name})
 	if err != nil {
 		return explanation{}, err
 	}
@@ -86,7 +90,7 @@ func (t *tool) explain(ctx context.Context, flags targetFlags, word, name string
 		outside := clustertree.OfUnstructured(object)
 		start = &outside
 	}
-	return advisor{tree: tree, managementID: m.id, readTemplate: m.templateReader(ctx, flags.namespace)}.explainWithWarnings(*start), nil
+	return advisor{tree: tree, managementID: m.id, readTemplate: m.templateReader(ctx, namespace)}.explainWithWarnings(*start), nil
 }
 
 // readClusterTreeOf reads the tree that contains an object; an empty tree if the object belongs to no Cluster.
