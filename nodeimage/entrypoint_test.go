@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -41,6 +42,7 @@ var entrypointSteps = regexp.MustCompile(`(?m)^restore_owners / /var\n(.*\n)*`)
 var absolutePaths = strings.NewReplacer(
 	"/proc/sys/net/", "$ROOT/proc/sys/net/", "/proc/sys/kernel/", "$ROOT/proc/sys/kernel/", "/etc/", "$ROOT/etc/",
 	"/kind/", "$ROOT/kind/", "/var/", "$ROOT/var/", "/sys/class/", "$ROOT/sys/class/", "/proc/self/", "$ROOT/proc/self/",
+	"/sys/fs/", "$ROOT/sys/fs/",
 )
 
 // entrypointNode is a directory that the functions of the entry point use as the node's root, with
@@ -95,6 +97,32 @@ func (n entrypointNode) expectFile(path, want string) {
 		n.t.Error(err)
 	} else if diff := cmp.Diff(want, string(got)); diff != "" {
 		n.t.Errorf("%s: %s", path, diff)
+	}
+}
+
+// The kernel refuses controllers while the group has processes. Here a directory in place of the file does that, until a process
+// that arrived late has been moved too.
+func TestEntrypointDelegatesCgroups(t *testing.T) {
+	const group = "sys/fs/cgroup/"
+	n := newEntrypointNode(t, map[string]string{
+		group + "cgroup.controllers": "cpu memory pids\n", group + "cgroup.procs": "1\n7\n", group + "cgroup.subtree_control/busy": "",
+	}, map[string]string{"sleep": `cd "$ROOT/` + group + `"
+if grep -qx 9 init.scope/cgroup.procs; then rm -r cgroup.subtree_control; : > cgroup.procs; else echo 9 > cgroup.procs; fi`})
+	n.run("delegate_cgroups")
+	n.expectFile(group+"init.scope/cgroup.procs", "1\n7\n9\n")
+	n.expectFile(group+"cgroup.subtree_control", "+cpu +memory +pids\n")
+
+	steps := strings.Fields(entrypointSteps.FindString(entrypointScript(t)))
+	if slices.Index(steps, "delegate_cgroups") != slices.Index(steps, "make_mounts_writable")+1 {
+		t.Errorf("the groups are not prepared as soon as they are writable: %v", steps)
+	}
+}
+
+func TestEntrypointLeavesCgroupV1(t *testing.T) {
+	n := newEntrypointNode(t, map[string]string{"sys/fs/cgroup/memory/cgroup.procs": "1\n"}, nil)
+	n.run("delegate_cgroups")
+	if entries, err := os.ReadDir(filepath.Join(n.root, "sys/fs/cgroup")); err != nil || len(entries) != 1 {
+		t.Errorf("the hierarchies are %v, %v", entries, err)
 	}
 }
 
