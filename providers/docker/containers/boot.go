@@ -13,7 +13,7 @@ type BootState struct {
 	// Ready is true once systemd accepts commands and containerd serves, so that the bootstrap can start.
 	Ready bool
 	// System is the output of "systemctl is-system-running" ("starting", "running", "degraded", ...); empty while
-	// systemd does not answer.
+	// the node takes no commands or systemd does not answer.
 	System string
 	// Containerd is the state of the containerd unit ("active", "activating", "failed", ...).
 	Containerd string
@@ -25,7 +25,7 @@ func (b BootState) String() string {
 	case b.Ready:
 		return "booted"
 	case b.System == "":
-		return "systemd does not answer yet"
+		return "systemd has not started the node's services yet"
 	}
 	return fmt.Sprintf("systemd is %s, containerd is %s", b.System, b.Containerd)
 }
@@ -38,7 +38,7 @@ exit 0`
 
 // BootState reads the progress of a node's boot. It returns *NotRunningError if the container does not run.
 func (c *Client) BootState(ctx context.Context, machine Key) (BootState, error) {
-	result, err := c.execWithTimeout(ctx, c.timeouts.read, machine, []string{"/bin/sh", "-c", bootScript})
+	result, err := c.execIfBooted(ctx, machine, []string{"/bin/sh", "-c", bootScript})
 	if err != nil {
 		return BootState{}, fmt.Errorf("read boot state: %w", err)
 	}

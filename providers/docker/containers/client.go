@@ -118,6 +118,8 @@ type Client struct {
 	// loadedConfigs caches the loadedConfig of load balancers by container ID. Only this client changes them, and
 	// reading the digest on each reconcile would cost more than everything else.
 	loadedConfigs sync.Map
+	// bootedRuns has the recent runs of containers that take commands.
+	bootedRuns sync.Map
 	// loggedProxyNotes has the texts that writeNodeProxy has logged.
 	loggedProxyNotes sync.Map
 }

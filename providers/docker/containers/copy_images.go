@@ -61,11 +61,11 @@ func (c *Client) CopyImages(ctx context.Context, from, to Key, images []string) 
 // copyImage lets the engine transfer the files, which is cheaper than piping one command's output into another's
 // input.
 func (c *Client) copyImage(ctx context.Context, from, to Key, image string) error {
-	source, err := c.runningContainer(ctx, from)
+	source, err := c.bootedContainer(ctx, from)
 	if err != nil {
 		return err
 	}
-	target, err := c.runningContainer(ctx, to)
+	target, err := c.bootedContainer(ctx, to)
 	if err != nil {
 		return err
 	}

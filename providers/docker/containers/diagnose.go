@@ -23,8 +23,8 @@ type Diagnosis struct {
 	LastLine string
 }
 
-// Diagnose searches the output of a machine's current run for a cause with a known remedy: its console and, while it
-// runs, its journal. It works on stopped containers too. It is expensive: call it only for machines that do not boot.
+// Diagnose searches the output of a machine's current run for a cause with a known remedy: its console and, once it
+// takes commands, its journal. It works on stopped containers too. It is expensive: call it only for machines that do not boot.
 // It returns *NotRunningError if there is no container.
 func (c *Client) Diagnose(ctx context.Context, machine Key) (Diagnosis, error) {
 	var found Machine
@@ -46,7 +46,7 @@ func (c *Client) Diagnose(ctx context.Context, machine Key) (Diagnosis, error) {
 	if diagnosis.Cause != nil || !found.Running() {
 		return diagnosis, nil
 	}
-	journal, err := c.execWithTimeout(ctx, c.timeouts.read, machine, []string{
+	journal, err := c.execIfBooted(ctx, machine, []string{
 		"journalctl", "--quiet", "--no-pager", fmt.Sprintf("--lines=%d", diagnosisLines), fmt.Sprintf("--since=@%d", found.Started.Unix()),
 	})
 	if err != nil {

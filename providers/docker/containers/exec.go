@@ -36,7 +36,7 @@ func (c *Client) Node(key Key) Node { return Node{client: c, key: key} }
 // Name returns the name of the machine's container, host and Node.
 func (n Node) Name() string { return n.client.MachineName(n.key) }
 
-// Exec runs a command and waits for its end. A non-zero exit code is not an error. When ctx ends, Exec returns but
+// Exec waits for the node's boot, runs a command and waits for its end. A non-zero exit code is not an error. When ctx ends, Exec returns but
 // the command keeps running in the node. stdin may be nil.
 func (n Node) Exec(ctx context.Context, argv []string, stdin io.Reader) (stdout, stderr []byte, exitCode int, err error) {
 	result, err := n.client.Exec(ctx, n.key, argv, stdin)
@@ -45,7 +45,7 @@ func (n Node) Exec(ctx context.Context, argv []string, stdin io.Reader) (stdout,
 
 // Exec runs a command in a machine; see Node.Exec.
 func (c *Client) Exec(ctx context.Context, machine Key, argv []string, stdin io.Reader) (ExecResult, error) {
-	id, err := c.runningContainer(ctx, machine)
+	id, err := c.bootedContainer(ctx, machine)
 	if err != nil {
 		return ExecResult{}, err
 	}
@@ -56,18 +56,17 @@ func (c *Client) Exec(ctx context.Context, machine Key, argv []string, stdin io.
 	return result, nil
 }
 
-// runningContainer returns the ID of the machine's container. It returns *NotRunningError if the container does not
-// run.
-func (c *Client) runningContainer(ctx context.Context, machine Key) (id string, err error) {
+// runningContainer returns the machine's container, or *NotRunningError if it does not run.
+func (c *Client) runningContainer(ctx context.Context, machine Key) (Container, error) {
 	name := c.MachineName(machine)
 	found, _, err := c.findContainer(ctx, name, client.Filters{}.Add("label", LabelMachine+"="+machine.String()))
 	if err != nil {
-		return "", fmt.Errorf("read container of machine %s: %w", machine, err)
+		return found, fmt.Errorf("read container of machine %s: %w", machine, err)
 	}
 	if !found.Running() {
-		return "", &NotRunningError{Name: name, State: found.State}
+		return found, &NotRunningError{Name: name, State: found.State}
 	}
-	return found.ID, nil
+	return found, nil
 }
 
 // execContainer runs a command in a container given by ID.

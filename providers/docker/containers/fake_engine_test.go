@@ -63,8 +63,8 @@ type fakeContainer struct {
 	Labels                          map[string]string
 	Files                           map[string]string
 	Log                             string
-	Created                         time.Time
-	Processes                       [][]string // user and PID of each
+	Created, Started, Finished      time.Time
+	Processes                       [][]string // user, PID and optionally the command of each
 }
 
 func newFakeEngine(t *testing.T) *fakeEngine {
@@ -316,7 +316,7 @@ func (e *fakeEngine) container(w http.ResponseWriter, request *http.Request, par
 			}
 		}
 		e.respond(w, map[string]any{
-			"Id": one.ID, "Name": "/" + one.Name, "State": map[string]any{"Status": one.State},
+			"Id": one.ID, "Name": "/" + one.Name, "State": map[string]any{"Status": one.State, "StartedAt": one.Started, "FinishedAt": one.Finished},
 			"Config": map[string]any{"Image": one.Image, "Labels": one.Labels}, "HostConfig": map[string]any{"Privileged": true},
 			"NetworkSettings": map[string]any{"Networks": networks},
 		})

@@ -23,7 +23,7 @@ import (
 // their image from this machine's statically linked busybox and leave only that image behind.
 const (
 	dockerVariable = "SLIPWAY_TEST_DOCKER"
-	testImage      = "localhost/slipway-test:2" // change the tag with the content, because an existing image is reused
+	testImage      = "localhost/slipway-test:3" // change the tag with the content, because an existing image is reused
 )
 
 // newTestClient returns a client for a new management cluster and deletes all its objects at the end of the test.
@@ -128,7 +128,7 @@ while :; do sleep 0.1; done
 	for _, name := range []string{"sh", "cat", "echo", "grep", "sleep", "mount", "awk", "mkdir", "mv", "rm", "chmod", "chown", "dirname", "readlink", "stat", "id", "hostname", "ip", "nc", "ping", "find"} {
 		add(tar.Header{Name: "bin/" + name, Typeflag: tar.TypeSymlink, Linkname: "busybox"}, nil)
 	}
-	add(tar.Header{Name: "sbin/init", Typeflag: tar.TypeReg, Mode: 0o755}, []byte("#!/bin/sh\ntrap 'exit 3' TERM\necho booted\nwhile :; do sleep 0.1; done\n"))
+	add(tar.Header{Name: "sbin/init", Typeflag: tar.TypeReg, Mode: 0o755}, []byte("#!/bin/sh\ntrap 'exit 3' TERM\necho Reached target multi-user.target\necho booted\nwhile :; do sleep 0.1; done\n"))
 	add(tar.Header{Name: "bin/haproxy", Typeflag: tar.TypeReg, Mode: 0o755}, []byte(haproxy))
 	add(tar.Header{Name: "bin/start", Typeflag: tar.TypeReg, Mode: 0o755}, []byte("#!/bin/sh\n[ -e /usr/local/etc/haproxy/haproxy.cfg ] && exec haproxy\nexec /sbin/init\n"))
 	add(tar.Header{Name: "etc/passwd", Typeflag: tar.TypeReg, Mode: 0o644}, []byte("root:x:0:0::/:/bin/sh\n"))
@@ -136,7 +136,7 @@ while :; do sleep 0.1; done
 		t.Fatal(err)
 	}
 	result, err := c.api.ImageImport(t.Context(), client.ImageImportSource{Source: &archive, SourceName: "-"}, "localhost/slipway-test", client.ImageImportOptions{
-		Tag: "2", Changes: []string{`ENTRYPOINT ["/bin/start"]`},
+		Tag: "3", Changes: []string{`ENTRYPOINT ["/bin/start"]`},
 	})
 	if err != nil {
 		t.Fatal(err)

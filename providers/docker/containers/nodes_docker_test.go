@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moby/moby/client"
+
 	"github.com/slipway-project/slipway/nodeimage"
 )
 
@@ -157,5 +159,24 @@ func TestStopAPIServerInDocker(t *testing.T) {
 	}
 	if err := c.StopAPIServer(t.Context(), node.Key); err != nil {
 		t.Errorf("second stop: %v", err)
+	}
+}
+
+// The first command of each run finds the boot complete, although the console still shows that of the previous run.
+func TestCommandsWaitForBootInDocker(t *testing.T) {
+	c := newTestClient(t)
+	node := newTestNode(t, c, "one", RoleWorker)
+	immediately := 0
+	if _, err := c.api.ContainerRestart(t.Context(), node.ID, client.ContainerRestartOptions{Timeout: &immediately}); err != nil {
+		t.Fatal(err)
+	}
+	runInNode(t, c, node, "pgrep -x containerd")
+	found, err := c.runningContainer(t.Context(), node.Key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	runInNode(t, c, node, "systemctl start multi-user.target")
+	if shown, err := c.consoleShowsBoot(t.Context(), found, true); !shown {
+		t.Errorf("the console does not show the boot: %v", err)
 	}
 }
