@@ -331,3 +331,33 @@ runcmd:
 		t.Errorf("node and provider id are %q, want %s %s; %s %v", stdout, machine.Name, providerID, stderr, err)
 	}
 }
+
+// The real kubelet refuses an argument, while the bootstrap waits for it as kubeadm does.
+func TestKubeletRestartLoopInDocker(t *testing.T) {
+	client, machine := newNode(t, containers.RoleWorker)
+	node := client.Node(machine.Key)
+	start(t, node, time.Minute,
+		"mkdir -p /var/lib/kubelet", "touch /var/lib/kubelet/config.yaml",
+		"echo KUBELET_EXTRA_ARGS=--max-pods=hunter2 > /etc/default/kubelet", "systemctl restart kubelet",
+		"until [ $(systemctl show -p NRestarts --value kubelet) -ge 2 ]; do sleep 0.1; done", "touch /etc/loops", "sleep 60")
+	for end := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
+		if _, found := readFile(t, node, "/etc/loops"); found {
+			break
+		} else if time.Now().After(end) {
+			t.Fatalf("the kubelet does not restart: %+v", readState(t, node))
+		}
+	}
+	configuredAt := func(when string) cloudconfig.State {
+		if _, stderr, code, err := node.Exec(t.Context(), []string{"touch", "--date", when, "/var/lib/kubelet/config.yaml"}, nil); err != nil || code != 0 {
+			t.Fatalf("%s, %v", stderr, err)
+		}
+		return readState(t, node)
+	}
+	if state := configuredAt("now"); state.KubeletError != "" {
+		t.Errorf("exits before the configuration are reported: %s", state)
+	}
+	state := configuredAt("5 minutes ago")
+	if text := state.String(); state.Phase != cloudconfig.Running || !strings.Contains(text, "invalid value for --max-pods") || strings.Contains(state.KubeletError, "hunter2") {
+		t.Errorf("the state is: %s", text)
+	}
+}

@@ -47,6 +47,9 @@ type State struct {
 	ExitCode int
 	// Output has the last lines of output, at most 20, without secrets.
 	Output string
+	// KubeletError is the last error of a kubelet that keeps exiting, without secrets; else empty. It is read while the
+	// bootstrap runs and after its failure.
+	KubeletError string
 	// Skipped has one line for each unsupported part of the cloud-config.
 	Skipped []string
 	// Sentinel reports whether the bootstrap data has created SentinelPath. The file does not survive a restart of
@@ -58,6 +61,13 @@ type State struct {
 
 // String describes the state in one line.
 func (s State) String() string {
+	if s.KubeletError != "" {
+		return fmt.Sprintf("the kubelet keeps exiting with: %s; %s", s.KubeletError, s.progress())
+	}
+	return s.progress()
+}
+
+func (s State) progress() string {
 	where := s.Step
 	if s.Steps > 0 {
 		where = fmt.Sprintf("step %d of %d (%s)", s.StepNumber, s.Steps, s.Step)
@@ -107,13 +117,14 @@ done
 [ -e %[2]s ] && echo sentinel=yes
 [ -e "$state/stopped" ] && echo stopped=yes
 [ -e "$state/skipped" ] && sed 's/^/skipped=/' "$state/skipped"
+%[5]s
 echo output:
 tail -n %[4]d "$state/output" 2>/dev/null | cut -c 1-500
 exit 0`
 
 // ReadState reads the state of a node's bootstrap. It fails if the node does not answer within 10 s.
 func ReadState(ctx context.Context, node Node) (State, error) {
-	script := fmt.Sprintf(stateScript, stateDirectory, SentinelPath, unitName, outputLines)
+	script := fmt.Sprintf(stateScript, stateDirectory, SentinelPath, unitName, outputLines, kubeletScript)
 	bounded, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	stdout, stderr, code, err := node.Exec(bounded, []string{"/bin/sh", "-c", script}, nil)
@@ -131,7 +142,7 @@ func ReadState(ctx context.Context, node Node) (State, error) {
 
 // parseState parses the output of stateScript.
 func parseState(text string) (State, error) {
-	facts, output, complete := strings.Cut(text, "output:\n")
+	facts, output, complete := strings.Cut(text, "\noutput:\n")
 	if !complete {
 		return State{}, errors.New("read bootstrap state: the output is truncated")
 	}
@@ -140,14 +151,18 @@ func parseState(text string) (State, error) {
 	if strings.HasSuffix(state.Output, stoppedOutput) {
 		values["stopped"] = "yes"
 	}
+	var journal []string
 	for line := range strings.Lines(facts) {
-		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-		if key == "skipped" {
+		switch key, value, _ := strings.Cut(strings.TrimSpace(line), "="); key {
+		case "skipped":
 			state.Skipped = append(state.Skipped, Redact(value))
-			continue
+		case "kubelet":
+			journal = append(journal, value)
+		default:
+			values[key] = value
 		}
-		values[key] = value
 	}
+	state.KubeletError = kubeletError(journal, parseUnixTime(values["configured"]), parseUnixTime(values["now"]))
 	state.Sentinel = values["sentinel"] == "yes"
 	state.Started, state.Finished = parseUnixTime(values["started"]), parseUnixTime(values["finished"])
 	if count, title, found := strings.Cut(values["step"], " "); found {

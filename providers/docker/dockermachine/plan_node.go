@@ -45,6 +45,10 @@ func planNode(s state) plan.Decision {
 	}
 	switch s.phase {
 	case cloudconfig.Running:
+		if s.Bootstrap.Value.KubeletError != "" {
+			return plan.Block("KubeletRestarting", fmt.Sprintf("%s; correct the kubelet's arguments or the host; \"docker exec %s journalctl -u kubelet\" shows more",
+				s.Bootstrap.Value, s.container.Name)).RecheckAt(s.Now.Add(progressRecheck))
+		}
 		// The bootstrap continues in the meantime.
 		if decided, needed := copyAddonImages(s); needed {
 			return decided
