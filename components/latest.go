@@ -38,11 +38,11 @@ func (s Source) Latest(read func(Source) ([]byte, error)) (chosen Source, warnin
 		return s, "", nil
 	}
 	slices.SortFunc(releases, func(a, b Source) int { return contract.CompareVersions(b.Version, a.Version) })
-	contracts := releases[0].contracts(read)
+	contracts, warning := releases[0].contracts(read)
 	for _, release := range releases {
 		// Without an entry, the labels of its CRDs decide.
 		if found := contracts[seriesOf(release.Version)]; found == "" || found == contract.V1Beta1 || found == contract.V1Beta2 {
-			return release, "", nil
+			return release, warning, nil
 		}
 	}
 	return s, "", fmt.Errorf("no release of %s follows the contract %s or %s; the highest, %s, follows %s",
@@ -98,7 +98,7 @@ func (s Source) releases(read func(Source) ([]byte, error)) (all []Source, err e
 }
 
 // contracts returns the contract of each major and minor version from the metadata.yaml beside the components, if there is one.
-func (s Source) contracts(read func(Source) ([]byte, error)) map[[2]uint]string {
+func (s Source) contracts(read func(Source) ([]byte, error)) (contracts map[[2]uint]string, warning string) {
 	for _, address := range []*string{&s.URL, &s.Path} {
 		if *address != "" {
 			*address = (*address)[:strings.LastIndex(*address, "/")+1] + "metadata.yaml"
@@ -112,14 +112,14 @@ func (s Source) contracts(read func(Source) ([]byte, error)) map[[2]uint]string 
 	}
 	raw, err := read(s)
 	if err != nil {
-		return nil
+		return nil, ""
 	}
-	if text, err := manifest.Text(raw); err != nil || yaml.Unmarshal([]byte(text), &metadata) != nil {
-		return nil
+	if text, err := manifest.Text(raw); err != nil || yaml.Unmarshal([]byte(text), &metadata) != nil || len(metadata.ReleaseSeries) == 0 {
+		return nil, fmt.Sprintf("%s has no valid releaseSeries; using the highest release, whatever its contract", s)
 	}
-	contracts := map[[2]uint]string{}
+	contracts = map[[2]uint]string{}
 	for _, series := range metadata.ReleaseSeries {
 		contracts[[2]uint{series.Major, series.Minor}] = series.Contract
 	}
-	return contracts
+	return contracts, ""
 }

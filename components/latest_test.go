@@ -29,6 +29,7 @@ func TestLatestIsTheHighestSupportedRelease(t *testing.T) {
 	}{
 		"a newer contract":    {"aws", map[string]string{awsList: releaseList, metadata: "\ufeff" + seriesList}, "download/v2.10.1", ""},
 		"no metadata":         {"aws:latest", map[string]string{awsList: releaseList}, "download/v3.0.0", ""},
+		"invalid metadata":    {"aws", map[string]string{awsList: releaseList, metadata: "releaseSeries:\n\t- a"}, "download/v3.0.0", "no valid releaseSeries"},
 		"a URL":               {awsReleases + "latest/download/infrastructure-components.yaml", map[string]string{awsList: releaseList}, "download/v3.0.0", ""},
 		"a chosen version":    {"aws:v2.9.4", map[string]string{awsList: releaseList}, "download/v2.9.4", ""},
 		"no list":             {"aws", nil, "latest/download", "may not be the highest"},
