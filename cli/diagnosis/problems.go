@@ -32,7 +32,7 @@ var reasonsNeedingAction = map[string]bool{
 	"ImageNotAvailable": true, "NameTaken": true, "KernelLimitReached": true, "NetworkNotAvailable": true,
 	"ContainerEngineUnavailable": true, "InvalidLoadBalancerConfig": true, "InvalidBootstrapData": true,
 	"BootstrapFailed": true, "ContainerDeleted": true, "TopologyNotServed": true,
-	"NotAllowedByPolicy": true, "InvalidPolicy": true,
+	"KubeletRestarting": true, "NotAllowedByPolicy": true, "InvalidPolicy": true,
 }
 
 // providerReasons need action, and only conditions that otherwise summarize others report them.
