@@ -132,15 +132,12 @@ func TestReferencesToOtherNamespaces(t *testing.T) {
 func TestNullsAndEmptyValuesReturn(t *testing.T) {
 	for _, spec := range []string{
 		"spec: {selector: {matchLabels: null}}",
-		"spec: {selector: {matchLabels: {}, matchExpressions: []}, strategy: {type: '', rollingUpdate: {}}, template: {metadata: {}}}",
+		"spec: {selector: {matchLabels: {}, matchExpressions: []}, strategy: {rollingUpdate: {}}, template: {metadata: {}, spec: {failureDomain: ''}}}",
 	} {
 		applied := parse(t, "MachineDeployment", Old, spec)
 		stored := convert(t, applied, Stored)
 		if _, null := get(stored.Object, "spec.selector").(object)["matchLabels"]; null && get(stored.Object, "spec.selector.matchLabels") == nil {
 			t.Errorf("%s: v1beta2 has the null", spec)
-		}
-		if get(applied.Object, "spec.strategy") != nil {
-			put(stored.Object, "spec.rollout.strategy.type", "RollingUpdate") // the default of the CRD
 		}
 		if diff := cmp.Diff(applied.Object["spec"], convert(t, stored, Old).Object["spec"]); diff != "" {
 			t.Errorf("%s: -applied +read:\n%s", spec, diff)

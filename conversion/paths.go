@@ -3,7 +3,6 @@
 package conversion
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 
@@ -110,14 +109,8 @@ func dropUnset(value any, schema *props) {
 			if !known {
 				continue
 			}
-			if dropUnset(inner, &property); !isUnset(inner, &property) {
-				continue
-			}
-			delete(value, name)
-			// The API server would add the default after the conversion, and clients would not get their empty text back.
-			var text string
-			if inner == "" && property.Default != nil && json.Unmarshal(property.Default.Raw, &text) == nil {
-				value[name] = text
+			if dropUnset(inner, &property); isUnset(inner, &property) {
+				delete(value, name)
 			}
 		}
 	case []any:

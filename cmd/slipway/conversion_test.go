@@ -189,7 +189,7 @@ func (m *convertingManagement) checkFieldManagers() {
 
 // checkRepeatedApply applies nulls and empty values, as published templates have them.
 func (m *convertingManagement) checkRepeatedApply() {
-	text := strings.NewReplacer("MachineSet", "MachineDeployment", "{matchLabels: {a: b}}", "{matchLabels: null}\n  strategy: {type: '', rollingUpdate: {}}").Replace(oldSet)
+	text := strings.NewReplacer("MachineSet", "MachineDeployment", "{matchLabels: {a: b}}", "{matchLabels: null}").Replace(oldSet) + "      failureDomain: ''\n"
 	var generations [2]int64
 	deployment := &clusterv1.MachineDeployment{}
 	for i := range generations {
