@@ -21,6 +21,10 @@ const contextName = "slipway"
 // unchanged file.
 func writeKubeconfig(home dataDir, url string) error {
 	config := newKubeconfig(url)
+	// Without the namespace that the user has chosen, commands would silently act on default after a restart.
+	if old, err := clientcmd.LoadFromFile(home.kubeconfigPath()); err == nil && old.Contexts[contextName] != nil {
+		config.Contexts[contextName].Namespace = old.Contexts[contextName].Namespace
+	}
 	var err error
 	cluster, user := config.Clusters[contextName], config.AuthInfos[contextName]
 	if cluster.CertificateAuthorityData, err = os.ReadFile(home.certificatePath(authorityFile)); err != nil {

@@ -147,6 +147,24 @@ func TestFilesAreOnlyReadableByOwner(t *testing.T) {
 	}
 }
 
+func TestKubeconfigKeepsItsNamespace(t *testing.T) {
+	home := newHome(t)
+	if _, err := ensurePKI(home, certificateSpecs(nil), time.Now(), true); err != nil {
+		t.Fatal(err)
+	}
+	edited := newKubeconfig("https://127.0.0.1:1")
+	edited.Contexts[contextName].Namespace = "team"
+	if err := writeIfChanged(home.kubeconfigPath(), edited); err != nil {
+		t.Fatal(err)
+	}
+	if err := writeKubeconfig(home, "https://127.0.0.1:2"); err != nil {
+		t.Fatal(err)
+	}
+	if text, err := os.ReadFile(home.kubeconfigPath()); err != nil || !strings.Contains(string(text), "namespace: team") {
+		t.Errorf("the namespace is lost (%v)", err)
+	}
+}
+
 func TestAPIServerHosts(t *testing.T) {
 	if hosts := apiServerHosts(net.ParseIP("192.0.2.7")); !slices.Contains(hosts, "192.0.2.7") || !slices.Contains(hosts, "127.0.0.1") {
 		t.Errorf("hosts %v", hosts)
