@@ -182,6 +182,7 @@ func (a advisor) explainProblem(start clustertree.Object, chain diagnosis.Chain)
 	for _, problem := range chain.Problems {
 		e.Chain = append(e.Chain, explainedCause{Object: problem.String(), Condition: problem.Condition})
 	}
+	e.stateConnectionOnce(cause)
 	if paused := diagnosis.RolloutPaused(start); paused != nil && chain.Problems[0].Condition.Type != paused.Type {
 		e.Notes = append(e.Notes, fmt.Sprintf("%s is also paused (spec.paused) and does not replace machines; resume it with: slipway rollout resume machinedeployment/%s%s",
 			start, shellQuote(start.GetName()), namespaceFlag(start.GetNamespace())))
