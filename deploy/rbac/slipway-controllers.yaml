@@ -1252,8 +1252,8 @@ spec:
     name: otherKinds
   - expression: 'size(variables.running) == 0 ? [] : [9, 8, 7, 6, 5, 4, 3, 2, 1].map(d,
       semver(variables.version, true).minor() - d).filter(m, variables.running.all(r,
-      semver(r, true).minor() < m) && !oldObject.spec.?topology.?version.orValue("").startsWith("v1."
-      + string(m) + ".") && !params.spec.?kubernetesVersions.orValue([]).exists(v,
+      semver(r, true).minor() < m) && !oldObject.spec.?topology.?version.orValue("").matches("^v?1[.]"
+      + string(m) + "[.]") && !params.spec.?kubernetesVersions.orValue([]).exists(v,
       semver(v, true).minor() == m))'
     name: skipped
   - expression: dyn(params.spec).?variables.orValue([])
@@ -1422,8 +1422,8 @@ spec:
     name: otherKinds
   - expression: 'size(variables.running) == 0 ? [] : [9, 8, 7, 6, 5, 4, 3, 2, 1].map(d,
       semver(variables.version, true).minor() - d).filter(m, variables.running.all(r,
-      semver(r, true).minor() < m) && !oldObject.spec.?topology.?version.orValue("").startsWith("v1."
-      + string(m) + ".") && !params.spec.?kubernetesVersions.orValue([]).exists(v,
+      semver(r, true).minor() < m) && !oldObject.spec.?topology.?version.orValue("").matches("^v?1[.]"
+      + string(m) + "[.]") && !params.spec.?kubernetesVersions.orValue([]).exists(v,
       semver(v, true).minor() == m))'
     name: skipped
   - expression: dyn(params.spec).?variables.orValue([])
