@@ -3,6 +3,7 @@
 package standalone
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -133,7 +134,7 @@ func (d dataDir) check(takeOver bool) error {
 		return err
 	}
 	if err := d.checkNoUnfinishedRestore(); err != nil {
-		return err
+		return errors.New(cmp.Or(d.restoreMessage(), err.Error())) // the restore may still run
 	}
 	if err := d.checkNotDeletedWhileRunning(); err != nil {
 		return err

@@ -61,4 +61,7 @@ func TestStatusAfterInterruptedRestore(t *testing.T) {
 	}
 	defer lock.release()
 	expect("is in progress")
+	if err := CheckHome(string(home), false); err == nil || !strings.Contains(err.Error(), "is in progress") {
+		t.Errorf("a start during a restore: %v", err)
+	}
 }
