@@ -127,10 +127,11 @@ func (t *tool) forecast(ctx context.Context, m *managementCluster, objects []fil
 	if err != nil {
 		return none, err
 	}
-	question := simulate.ForecastOptions{
-		Source: simulate.Source{Reader: m.client}, Scheme: known, Controllers: t.wiring.SimulatedControllers(), Start: t.now(), Details: flags.details, Timeout: flags.timeout,
-	}
 	namespaces := map[string]bool{}
+	reader := &planReader{Reader: m.client, namespaces: namespaces}
+	question := simulate.ForecastOptions{
+		Source: simulate.Source{Reader: reader}, Scheme: known, Controllers: t.wiring.SimulatedControllers(), Start: t.now(), Details: flags.details, Timeout: flags.timeout,
+	}
 	var notes []string
 	for _, object := range objects {
 		var warnings []string
@@ -148,12 +149,15 @@ func (t *tool) forecast(ctx context.Context, m *managementCluster, objects []fil
 		question.DryRuns = append(question.DryRuns, applied)
 		namespaces[applied.After.GetNamespace()] = true
 	}
-	classes, err := simulate.AffectedClasses(ctx, m.client, question.DryRuns)
+	classes, err := simulate.AffectedClasses(ctx, reader, question.DryRuns)
 	if err != nil {
 		return none, err
 	}
 	if _, rebased := simulate.Rebases(question.DryRuns); len(classes)+len(rebased) > 0 {
 		effects, err := simulate.ForecastClasses(ctx, question, classes)
+		if reader.limited && len(classes) > 0 {
+			notes = append(notes, "You may not list all namespaces, so this plan has only the Clusters in the namespaces of the files.")
+		}
 		return simulate.Forecast{Changes: effects.Changes, Notes: notes, Classes: &effects}, err
 	}
 	connected, done := context.WithCancel(ctx)

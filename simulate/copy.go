@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -83,7 +84,7 @@ func (s *Simulator) Copy(ctx context.Context, source Source) (CopyResult, error)
 	if err := s.copyKind(ctx, source, configMapKind); err != nil {
 		return copied, err
 	}
-	if err := s.copySecrets(ctx, source); err != nil {
+	if err := s.copySecrets(ctx, source, &copied); err != nil {
 		return copied, err
 	}
 	for _, cluster := range s.clusterObjects() {
@@ -101,7 +102,8 @@ func (s *Simulator) Copy(ctx context.Context, source Source) (CopyResult, error)
 // copyManagementObjects copies the objects of the simulator's CRDs.
 func (s *Simulator) copyManagementObjects(ctx context.Context, source Source) error {
 	for _, crd := range s.options.CRDs {
-		if crd.Spec.Scope != apiextensionsv1.NamespaceScoped {
+		// No simulated controller reads clusterctl's inventory, and users of single namespaces may not.
+		if crd.Spec.Scope != apiextensionsv1.NamespaceScoped || crd.Spec.Group == "clusterctl."+clusterGroup {
 			continue
 		}
 		if err := s.copyKind(ctx, source, preferredVersion(crd)); err != nil {
@@ -148,11 +150,17 @@ func (s *Simulator) copyKind(ctx context.Context, source Source, kind schema.Gro
 }
 
 // copySecrets copies the metadata of Secrets, and sets placeholders for their values.
-func (s *Simulator) copySecrets(ctx context.Context, source Source) error {
+func (s *Simulator) copySecrets(ctx context.Context, source Source, copied *CopyResult) error {
 	for _, namespace := range source.Namespaces {
 		list := &metav1.PartialObjectMetadataList{}
 		list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("SecretList"))
-		if err := source.Reader.List(ctx, list, client.InNamespace(namespace)); err != nil {
+		err := source.Reader.List(ctx, list, client.InNamespace(namespace))
+		// Users may have only the right to view a namespace of shared classes.
+		if apierrors.IsForbidden(err) && !slices.ContainsFunc(s.clusterObjects(), func(c *clusterv1.Cluster) bool { return c.Namespace == namespace }) {
+			copied.addNote("You may not read the Secrets in namespace %s, so this plan ignores earlier revisions of its classes.", namespace)
+			continue
+		}
+		if err != nil {
 			return fmt.Errorf("list the metadata of Secrets in namespace %s: %w", namespace, err)
 		}
 		stands, err := s.placeholderSecrets(namespace)
