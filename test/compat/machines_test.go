@@ -13,7 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -60,7 +59,7 @@ func (m *management) settle(recorded []unstructured.Unstructured) {
 	m.Helper()
 	mark := time.Now().Unix() % 100_000
 	for _, object := range recorded {
-		if err := retry.RetryOnConflict(retry.DefaultBackoff, func() error { return m.mark(object, mark) }); err != nil {
+		if err := m.mark(object, mark); err != nil {
 			m.Fatalf("edit %s %s: %v", object.GetKind(), object.GetName(), err)
 		}
 	}
@@ -114,7 +113,7 @@ func (m *management) mark(recorded unstructured.Unstructured, mark int64) error 
 			return err
 		}
 	}
-	return m.client.Patch(m.Context(), object, client.MergeFromWithOptions(unchanged, client.MergeFromWithOptimisticLock{}))
+	return m.client.Patch(m.Context(), object, client.MergeFrom(unchanged))
 }
 
 // allComplete returns an error unless all Machines are ready and up to date, and all classes are applied.
