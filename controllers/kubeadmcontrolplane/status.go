@@ -183,7 +183,14 @@ func unhealthyMessages(s *state) []string {
 	}
 	var problems []string
 	for _, part := range append(podParts(s.all...), memberParts(s.all...)...) {
-		if part.Condition != nil && part.Condition.Status != metav1.ConditionTrue {
+		switch {
+		case part.Condition == nil || part.Condition.Status == metav1.ConditionTrue:
+		case part.Condition.Message == s.Workload.Err && !s.Workload.OK():
+			// Each component of each Machine has this cause.
+			if !slices.Contains(problems, s.Workload.Err) {
+				problems = append(problems, s.Workload.Err)
+			}
+		default:
 			problems = append(problems, part.Type+": "+part.Condition.Message)
 		}
 	}
