@@ -44,6 +44,7 @@ type Controller[Snapshot, Status any] struct {
 	PromptStatusFields []string
 	// Gauges are metrics of the objects.
 	Gauges []Gauge[Snapshot]
-	// Concurrency is the number of objects reconciled at the same time; 0 means 10.
+	// Concurrency is the number of objects of one namespace that are reconciled at the same time; 0 means 10. All
+	// namespaces together get up to twice as many.
 	Concurrency int
 }

@@ -119,14 +119,15 @@ func (r *reconciler) start() error {
 	if concurrency == 0 {
 		concurrency = 10
 	}
-	usePriorityQueue := true
 	running, err := controller.New(r.name, r.engine.manager, controller.Options{
 		Reconciler:              reconcile.Func(r.reconcile),
-		MaxConcurrentReconciles: concurrency,
+		MaxConcurrentReconciles: workersFor(concurrency),
 		// Reads and operations have their own, shorter timeouts.
 		ReconciliationTimeout: 10 * time.Minute,
-		UsePriorityQueue:      &usePriorityQueue,
 		RateLimiter:           workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](100*time.Millisecond, 30*time.Second),
+		NewQueue: func(name string, limiter workqueue.TypedRateLimiter[reconcile.Request]) queue {
+			return newFairQueue(name, concurrency, limiter)
+		},
 	})
 	if err != nil {
 		return fmt.Errorf("create controller %s: %w", r.name, err)
