@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -148,7 +149,7 @@ func (t *tool) controllers(ctx context.Context, flags controllersFlags) error {
 	err = t.wiring.RunControllers(ctx, ControllerOptions{
 		Config: m.config, ManagementID: m.id, Namespace: flags.namespace, Namespaces: flags.namespaces, CheckRights: true, LeaderElection: flags.leaderElect && !flags.dryRun && !flags.share, Share: flags.share, DryRun: flags.dryRun,
 		DefaultNetwork: flags.defaultNetwork, InMemory: flags.inMemory, RunawayLimit: flags.runawayLimit,
-		Disabled: installation.Disabled, ConversionListener: listener, ConversionURL: flags.conversion.url,
+		CrashRecord: flags.crashRecord(m.id), Disabled: installation.Disabled, ConversionListener: listener, ConversionURL: flags.conversion.url,
 		MetricsAddress: flags.metricsAddress, HealthAddress: flags.healthAddress, ProfilerAddress: flags.profiler, Log: log,
 		Ready: func() { log.Info("controllers are running") },
 	})
@@ -160,6 +161,19 @@ func (t *tool) controllers(ctx context.Context, flags controllersFlags) error {
 	default:
 		return errors.New("the controllers stopped without an error")
 	}
+}
+
+// crashRecord returns a file that outlasts this process. The /dev/shm of a Pod outlasts its containers, and unlike an
+// emptyDir it does not hinder the drain of the node.
+func (f *controllersFlags) crashRecord(managementID string) string {
+	if f.dryRun {
+		return ""
+	}
+	directory := "/dev/shm"
+	if _, err := os.Stat(directory); err != nil {
+		directory = os.TempDir()
+	}
+	return filepath.Join(directory, fmt.Sprintf("slipway-reconciles-%d-%s%s", os.Geteuid(), managementID, url.PathEscape(f.namespace)))
 }
 
 // check validates the flags, and returns the installation that they describe.

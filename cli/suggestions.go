@@ -11,6 +11,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/cli/clustertree"
 	"github.com/slipway-project/slipway/cli/diagnosis"
+	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/machines"
 )
 
@@ -89,6 +90,9 @@ var advisersByEvent = map[string]adviser{
 
 // suggest returns the next steps for a root cause.
 func (a advisor) suggest(cause diagnosis.Problem) []suggestion {
+	if cause.Condition.Type == engine.SetAsideCondition {
+		return []suggestion{advice("a crash is a defect in Slipway: please report it, with the object and the end of the log before the crash"), a.edit(cause.Object)}
+	}
 	if missing := a.missingReference(cause.Object); missing != nil && cause.Condition.Type != clusterv1.PausedCondition {
 		return append(missing.suggestCreation(), a.edit(cause.Object))
 	}

@@ -51,6 +51,8 @@ type ControllerOptions struct {
 	ManagementID string
 	// EngineRecord is the file that records the container engine of this management cluster; empty to record nothing.
 	EngineRecord string
+	// CrashRecord is the file by which the next process finds objects that crash the controllers; empty for none.
+	CrashRecord string
 	// Claims and Place distinguish copies of a data directory; see containers.Options.
 	Claims []string
 	Place  string

@@ -38,6 +38,8 @@ type Options struct {
 	Governor Governor
 	// Providers reports providers that do not run; may be nil.
 	Providers ProviderHealth
+	// Crashes sets aside objects that crash the process; may be nil.
+	Crashes *CrashRecord
 	// Now is the clock; nil means time.Now.
 	Now func() time.Time
 }

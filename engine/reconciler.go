@@ -35,6 +35,8 @@ type reconciler struct {
 	recorder     events.EventRecorder
 	watch        func(source.Source) error
 	decide       func(context.Context, *reader, Key) (*decision, error)
+	// setAsideManager is the field manager of the condition SetAside.
+	setAsideManager string
 	// onApplied is called after each action that was carried out; may be nil.
 	onApplied func(plan.Action)
 	// watchedKinds are read by their Go type from the cache, uncachedKinds from the API server.
@@ -78,6 +80,7 @@ func newReconciler[Snapshot, Status any](e *Engine, c Controller[Snapshot, Statu
 		waitingForCRD: map[string]map[Key]bool{},
 		states:        map[Key]*objectState{},
 	}
+	r.setAsideManager = plan.FieldManager(c.Name, setAsideAspect)
 	for _, input := range c.Inputs {
 		switch _, partial := input.object.(*metav1.PartialObjectMetadata); {
 		case input.object == nil || partial:
@@ -108,7 +111,9 @@ func decide[Snapshot, Status any](ctx context.Context, r *reconciler, c Controll
 	if object == nil {
 		return nil, nil
 	}
+	r.engine.options.Crashes.enter(r.idOf(key), phasePlanning)
 	decided := c.Plan(snapshot)
+	r.engine.options.Crashes.enter(r.idOf(key), phaseWorking)
 	if err := ctx.Err(); err != nil {
 		return nil, err // a long plan may have ended early
 	}
@@ -183,6 +188,9 @@ func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Resul
 		return reconcile.Result{}, nil
 	}
 	result, err := r.apply(ctx, key, state, decided)
+	if err == nil {
+		err = r.removeSetAside(ctx, state, decided.object)
+	}
 	if err != nil {
 		// The rate limiter of the queue decides when to retry.
 		return reconcile.Result{}, err

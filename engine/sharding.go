@@ -36,7 +36,7 @@ var errNotOwned = errors.New("another process owns the object now")
 func (r *reconciler) reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	key, sharding := request.NamespacedName, r.engine.options.Sharding
 	if sharding == nil {
-		return r.reconcileKey(ctx, key)
+		return r.reconcileRecorded(ctx, key)
 	}
 	object := r.engine.newObject(r.kind)
 	if object == nil {
@@ -52,7 +52,7 @@ func (r *reconciler) reconcile(ctx context.Context, request reconcile.Request) (
 		return reconcile.Result{}, nil
 	}
 	defer end()
-	result, err := r.reconcileKey(ctx, key)
+	result, err := r.reconcileRecorded(ctx, key)
 	if r.noLongerOwned(ctx) {
 		// Errors are expected then, and the new owner does the rest.
 		r.forget(key)

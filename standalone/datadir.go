@@ -214,6 +214,9 @@ func (d dataDir) hasData() bool {
 	return err == nil
 }
 
+// CrashRecordPath returns the file in which the controllers record their reconciles.
+func (m *ManagementCluster) CrashRecordPath() string { return m.home.path("reconciles") }
+
 const engineRecordFile = "container-engine.json"
 
 // EngineRecordPath returns the path for containers.Options.RecordPath in a data directory; the default

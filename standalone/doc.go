@@ -20,6 +20,7 @@
 //	encryption.yaml           key of the encrypted objects in etcd
 //	audit-policy.yaml         audit policy of the API server
 //	container-engine.json     container engine that runs the nodes
+//	reconciles                reconciles in progress, and objects that were set aside after crashes
 //	pki/                      authorities, certificates and keys
 //	etcd/                     etcd's data
 //	logs/                     one rotated log for each process, and the audit log

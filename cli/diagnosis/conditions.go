@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/cli/clustertree"
 	"github.com/slipway-project/slipway/conditions"
+	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/machines"
 )
 
@@ -31,6 +32,7 @@ var negativePolarityConditions = map[string]bool{
 	clusterv1.RollingOutCondition: true, clusterv1.ScalingUpCondition: true, clusterv1.ScalingDownCondition: true,
 	clusterv1.RemediatingCondition: true, clusterv1.UpdatingCondition: true, clusterv1.DeletingCondition: true, clusterv1.PausedCondition: true,
 	clusterv1.CertificatesExpiringCondition: true, clusterv1.RotatingAuthoritiesCondition: true, machines.FieldsIgnoredCondition: true,
+	engine.SetAsideCondition: true,
 }
 
 func isAbnormal(condition metav1.Condition) bool {
@@ -52,7 +54,7 @@ var readinessConditions = []string{
 
 // notReadyRules return the condition by which an object is not ready. The first result decides.
 var notReadyRules = []func(clustertree.Object) *metav1.Condition{
-	paused, deleting, abnormal, poolObjectNotReady, RolloutPaused, notReported, notObserved,
+	setAside, paused, deleting, abnormal, poolObjectNotReady, RolloutPaused, notReported, notObserved,
 }
 
 // NotReady returns the condition by which an object is not ready; nil if it is ready.
@@ -63,6 +65,10 @@ func NotReady(object clustertree.Object) *metav1.Condition {
 		}
 	}
 	return nil
+}
+
+func setAside(object clustertree.Object) *metav1.Condition {
+	return withStatus(object, engine.SetAsideCondition, metav1.ConditionTrue)
 }
 
 func paused(object clustertree.Object) *metav1.Condition {

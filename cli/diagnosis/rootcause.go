@@ -3,6 +3,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -66,6 +67,9 @@ func names(objects []clustertree.Object) []string {
 
 // nextCause returns the object that another one waits for, and the other candidates. It returns nil for a root cause.
 func (a analysis) nextCause(object clustertree.Object, condition metav1.Condition, visited map[string]bool) (next *clustertree.Object, others []clustertree.Object) {
+	if setAside(object) != nil {
+		return nil, nil
+	}
 	if owner := a.ControllerOf(object); owner != nil && !visited[owner.String()] && lacksObject(object) && failedWrite(a, *owner, condition) != nil && !isReady(*owner) {
 		return owner, nil
 	}
@@ -104,7 +108,7 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 
 // needsAction reports whether a problem of the object itself needs action.
 func (a analysis) needsAction(object clustertree.Object) bool {
-	return failedWrite(a, object, metav1.Condition{}) != nil || slices.ContainsFunc(problemsOf(a.Tree, object), func(p Problem) bool {
+	return setAside(object) != nil || failedWrite(a, object, metav1.Condition{}) != nil || slices.ContainsFunc(problemsOf(a.Tree, object), func(p Problem) bool {
 		// Most problems do not prevent a deletion.
 		return p.NeedsAction && (object.GetDeletionTimestamp() == nil || p.Condition.Type == clusterv1.DeletingCondition || p.Condition.Type == clusterv1.PausedCondition)
 	})
@@ -158,7 +162,7 @@ func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condit
 // condition by which the object is not ready, which may only summarize others.
 var evidenceRules = []func(a analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition{
 	func(_ analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition {
-		return hookOwners(object, given)
+		return cmp.Or(setAside(object), hookOwners(object, given))
 	},
 	pauseOrDeletion, failedTopology, failedWrite, missingReference, failedHealthCheck, specificProblem, specificUnknown,
 }

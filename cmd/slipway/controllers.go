@@ -89,8 +89,8 @@ func register[Snapshot, Status any](c engine.Controller[Snapshot, Status]) regis
 	}
 }
 
-// coreControllers lists the controllers in the order of the objects that they create.
-func coreControllers() []registeredController {
+// coreControllers lists the controllers in the order of the objects that they create. A test adds a defect to them.
+var coreControllers = func() []registeredController {
 	return []registeredController{
 		register(clusterclass.Controller()),
 		register(clustertopology.Controller()),
@@ -214,8 +214,10 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	if err != nil {
 		return err
 	}
+	crashes, closeCrashes := openCrashRecord(options)
+	defer closeCrashes()
 	e := engine.New(mgr, engine.Options{
-		Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers,
+		Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers, Crashes: crashes,
 	})
 	for _, registration := range enabledControllers(docker, fleet, options) {
 		if err := registration.add(e); err != nil {
@@ -226,6 +228,23 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 		return err
 	}
 	return mgr.Start(ctx)
+}
+
+// openCrashRecord returns nil if there is no record: the controllers matter more than their protection.
+func openCrashRecord(options cli.ControllerOptions) (record *engine.CrashRecord, closeRecord func()) {
+	if options.CrashRecord == "" {
+		return nil, func() {}
+	}
+	record, err := engine.OpenCrashRecord(options.CrashRecord, programVersion(), options.Log)
+	if err != nil {
+		options.Log.Error(err, "cannot record reconciles; an object that crashes the process will not be set aside")
+		return nil, func() {}
+	}
+	return record, func() {
+		if err := record.Close(); err != nil {
+			options.Log.Error(err, "cannot close the record of reconciles")
+		}
+	}
 }
 
 func newDockerConnector(mgr manager.Manager, options cli.ControllerOptions) (*containers.Connector, error) {

@@ -47,6 +47,7 @@ func TestMain(m *testing.M) {
 	}
 	if arguments := os.Getenv(argumentsVariable); arguments != "" {
 		os.Args = append([]string{"slipway"}, strings.Fields(arguments)...)
+		addDefect()
 		main()
 		return
 	}
