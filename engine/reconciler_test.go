@@ -3,6 +3,8 @@
 package engine
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -162,5 +164,17 @@ func TestDeletedObjectsAreForgotten(t *testing.T) {
 	}
 	if len(env.reconciler.states) != 0 {
 		t.Errorf("the engine still has the state %v of a deleted object", env.reconciler.states)
+	}
+}
+
+// A plan that a cancellation has cut short must not be applied.
+func TestCanceledPlanIsDiscarded(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	env := newTestEnv(t, Options{}, writesConfigMaps(), func(s snapshot) plan.Plan[clusterv1.MachineStatus] {
+		cancel()
+		return createConfigMap(s)
+	}, testMachine())
+	if _, err := env.reconciler.reconcileKey(ctx, subjectKey); !errors.Is(err, context.Canceled) || len(env.writes) > 0 {
+		t.Errorf("error is %v, writes are %v", err, env.writes)
 	}
 }

@@ -131,9 +131,12 @@ func (s *Simulator) reconcileBatches(ctx context.Context, key reconcileKey) erro
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		// A started reconcile is finished, so that its result is complete.
-		s.reconciles[key] = s.reconcile(context.WithoutCancel(ctx), key)
-		if len(s.reconciles[key].result.Applied) < largeBatch {
+		// The end of the context interrupts a long plan, but no actions: the store ignores it.
+		last := s.reconcile(ctx, key)
+		if last.err != "" && ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if s.reconciles[key] = last; len(last.result.Applied) < largeBatch {
 			break
 		}
 	}
