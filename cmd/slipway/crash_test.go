@@ -71,7 +71,7 @@ func (l *crashLoop) runUntil(name, state string, reached func(found *clusterv1.C
 			if output := l.process.readOutput(); !strings.Contains(output, "stack overflow") {
 				l.Fatalf("the process ended: %s", output)
 			}
-			l.process = nil
+			l.process, deadline = nil, time.Now().Add(waitTimeout)
 			l.crashes++
 		case <-time.After(50 * time.Millisecond):
 		}
