@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -17,7 +18,7 @@ import (
 var errBlocked = errors.New("the plan is blocked")
 
 func addFailIfBlockedFlag(command *cobra.Command, fail *bool) {
-	command.Flags().BoolVar(fail, "fail-if-blocked", false, "exit with code 3 if an object is Blocked or Failed, or a Cluster refuses its class")
+	command.Flags().BoolVar(fail, "fail-if-blocked", false, "exit with code 3 if an object is Blocked or Failed, a class has a mistake, or a Cluster refuses its class")
 }
 
 // needsPerson reports whether an outcome remains until somebody changes an object.
@@ -31,12 +32,18 @@ func checkForecast(forecast simulate.Forecast) error {
 			objects = append(objects, pending.Object)
 		}
 	}
+	mistakes := forecast.Mistakes
 	if forecast.Classes != nil {
+		mistakes = forecast.Classes.Mistakes
 		for _, effect := range forecast.Classes.Effects {
 			if effect.Refused != "" {
 				objects = append(objects, "Cluster "+effect.Cluster)
 			}
 		}
+	}
+	for _, mistake := range mistakes {
+		class, _, _ := strings.Cut(mistake, ":")
+		objects = append(objects, class)
 	}
 	if len(objects) == 0 && forecast.IncompleteReason != "" {
 		return fmt.Errorf("--fail-if-blocked: the plan is incomplete: %s", forecast.IncompleteReason)

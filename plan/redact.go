@@ -81,7 +81,7 @@ var (
 	// harmlessText matches versions, booleans and the empty text.
 	harmlessText = regexp.MustCompile(`^(v?[0-9]+\.[0-9]+(\.[0-9]+(-(alpha|beta|rc)?\.?[0-9]+)?)?|true|false|)$`)
 	// copyAnnotation matches the annotations that hold a copy of the spec, or of parts of it.
-	copyAnnotation = regexp.MustCompile(`last-applied-configuration$|v1beta1-fields$|^v1beta2\.slipway\.dev/`)
+	copyAnnotation = regexp.MustCompile(`^slipway\.dev/variables$|last-applied-configuration$|v1beta1-fields$|^v1beta2\.slipway\.dev/`)
 	// harmlessField matches the last two elements of the paths of names and of the APIs' own enums.
 	harmlessField = regexp.MustCompile(`(?:[rR]ef|[rR]eferences|[sS]ecret|Args|Envs|Volumes) (?:name|namespace|key|uid)$|` +
 		` (?:apiVersion|apiGroup|kind|clusterName|customImage|[a-zA-Z]*ecretName|conditionType|polarity|effect|propagation|encryptionAlgorithm|imagePullPolicy|pathType|encoding|contentFormat)$|` +

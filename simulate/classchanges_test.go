@@ -65,6 +65,9 @@ func TestClustersKeepDefaults(t *testing.T) {
 	disk := func(size string) string {
 		return "{type: object, default: {}, properties: {name: {type: string}" + size + "}}"
 	}
+	ports := func(port string) string {
+		return "{type: array, items: {type: object, properties: {port: {type: integer, default: " + port + "}}}}"
+	}
 	for _, step := range []struct {
 		name     string
 		change   func()
@@ -74,7 +77,7 @@ func TestClustersKeepDefaults(t *testing.T) {
 	}{
 		{"a new variable", class("{type: string, default: north}"), `"north"`, true, ""},
 		{"another default", class("{type: string, default: south}"), `"north"`, false, ""},
-		{"the user removes the value", cluster(""), `"south"`, true, ""},
+		{"an apply replaces the list of variables", cluster(""), `"north"`, false, ""},
 		{"the class refuses the stored default", class("{type: string, default: east, enum: [east, west]}"), `"east"`, true, ""},
 		{"the user's value", cluster(", {name: extra, value: west}"), `"west"`, true, ""},
 		{"the class refuses the user's value", class("{type: string, default: east, enum: [east]}"), `"west"`, false, "extra: supported values"},
@@ -83,6 +86,12 @@ func TestClustersKeepDefaults(t *testing.T) {
 		{"a default of a field", class(disk(", size: {type: integer, default: 20}")), `{"size":20}`, true, ""},
 		{"beside the user's field", cluster(", {name: extra, value: {name: a}}"), `{"name":"a","size":20}`, true, ""},
 		{"another default of the field", class(disk(", size: {type: integer, default: 30}")), `{"name":"a","size":20}`, false, ""},
+		{"defaults in items", class(ports("80")), `{"name":"a","size":20}`, false, "must be of type array"},
+		{"stay out of the user's list", cluster(", {name: extra, value: [{}]}"), `[{}]`, true, ""},
+		{"and are kept too", class(ports("81")), `[{}]`, false, ""},
+		{"the object again", class(disk("")), `[{}]`, false, "extra: must be of type object"},
+		{"with the user's field", cluster(", {name: extra, value: {name: a}}"), `{"name":"a"}`, true, ""},
+		{"a new field", class(disk(", size: {type: integer, default: 30}")), `{"name":"a","size":30}`, true, ""},
 		{"the class removes the field", class(disk("")), `{"name":"a"}`, true, ""},
 		{"an immutable variable", class("{type: object, properties: {name: {type: string}}, x-kubernetes-validations: [{rule: self == oldSelf, message: immutable}]}"), `{"name":"a"}`, false, ""},
 		{"the user changes it", cluster(", {name: extra, value: {name: b}}"), `{"name":"b"}`, false, "extra: immutable"},

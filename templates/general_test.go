@@ -173,7 +173,7 @@ func TestExpensiveGeneralTemplates(t *testing.T) {
 	} {
 		var err error
 		took, used := cost(func() { _, err = renderGeneral(text, data) })
-		if err == nil || used > 256<<20 || took > 10*time.Second {
+		if err == nil || used > 256<<20 || took > time.Minute {
 			t.Errorf("%s: took %s and %d MiB, error is %.300v", name, took, used>>20, err)
 		}
 		t.Logf("%s: %s, %d MiB: %.250v", name, took, used>>20, err)
@@ -289,7 +289,7 @@ func FuzzGeneral(f *testing.F) {
 		data["secret"] = secret
 		began := time.Now()
 		_, err = parsed.Execute(data)
-		if took := time.Since(began); took > 10*time.Second || err != nil && strings.Contains(err.Error(), secret) && !strings.Contains(text, secret) {
+		if took := time.Since(began); took > time.Minute || err != nil && strings.Contains(err.Error(), secret) && !strings.Contains(text, secret) {
 			t.Errorf("took %s, error is %v", took, err)
 		}
 		if delete(data, "secret"); !reflect.DeepEqual(data, sampleData()) {

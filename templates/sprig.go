@@ -3,6 +3,7 @@
 package templates
 
 import (
+	"fmt"
 	"maps"
 	"strings"
 	"sync"
@@ -65,6 +66,18 @@ var generalFunctions = sync.OnceValue(func() map[string]function {
 		for name := range strings.FieldsSeq(group.names) {
 			all[name] = function{call: calls[name], cost: group.cost, problem: group.problem}
 		}
+	}
+	return all
+})
+
+// exactFunctions returns the functions of ParseGeneralExact. Comparisons stay: for mixed numbers, the exact ones have no result.
+var exactFunctions = sync.OnceValue(func() map[string]function {
+	all, calls := maps.Clone(generalFunctions()), sprig.TxtFuncMap()
+	calls["printf"] = fmt.Sprintf
+	for name := range strings.FieldsSeq("printf deepEqual has mustHas without mustWithout uniq mustUniq kindIs typeIs typeIsLike") {
+		exact := all[name]
+		exact.call = calls[name]
+		all[name] = exact
 	}
 	return all
 })

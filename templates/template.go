@@ -38,6 +38,12 @@ func ParseGeneral(name, text string) (*Template, error) {
 	return t.parse(template.New(name), generalFunctions())
 }
 
+// ParseGeneralExact is ParseGeneral with functions that never take a whole number for a float64.
+func ParseGeneralExact(name, text string) (*Template, error) {
+	t := &Template{text: text, general: true}
+	return t.parse(template.New(name), exactFunctions())
+}
+
 func (t *Template) parse(empty *template.Template, offered map[string]function) (*Template, error) {
 	if len(t.text) > MaxTextBytes {
 		return nil, limitError("it has %d bytes; the maximum is %d", len(t.text), MaxTextBytes)

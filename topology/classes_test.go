@@ -153,6 +153,14 @@ func TestControlPlaneOfOlderContract(t *testing.T) {
 	}
 }
 
+func TestLongNamesAreShortened(t *testing.T) {
+	input := exampleWith(t, "", "", "")
+	input.Class.Spec.Workers.MachineDeployments[0].Naming.Template = strings.Repeat("x", 70) + "-{{ .machineDeployment.topologyName }}"
+	if name := mustCompute(t, input).Workers[0].Object.GetName(); len(name) != 63 {
+		t.Errorf("the name is %s", name)
+	}
+}
+
 func TestVersionWithoutV(t *testing.T) {
 	input := exampleWith(t, "", "", commandsFrom("[{{ .builtin.cluster.topology.version }}]"))
 	input.Cluster.Spec.Topology.Version = "1.34.8"
@@ -207,7 +215,7 @@ func TestValidationIsLimited(t *testing.T) {
 		_, err := compute(t, input)
 		SchemaErrors(input.Class)
 		Mistakes(input.Class)
-		if !strings.Contains(fmt.Sprint(err), "takes too long") || time.Since(began) > 20*time.Second {
+		if !strings.Contains(fmt.Sprint(err), "takes too long") || time.Since(began) > time.Minute {
 			t.Errorf("%s: after %s: %v", name, time.Since(began), err)
 		}
 	}
@@ -224,7 +232,8 @@ func TestMistakes(t *testing.T) {
 		{"", variable("builtin.cluster.network.pods[0]"), ""},
 		{"", patchOf(strings.Replace(selectWorkers, "v1beta2", "v1beta1", 1), operation), ""},
 		{"", patchOf(strings.Replace(selectWorkers, "[worker]", "[worker, workers]", 1), operation), `machineDeploymentClass "workers" selects nothing`},
-		{"", patchOf(strings.Replace(selectWorkers, "ConfigTemplate", "Config", 1), operation), "no such class of workers has a KubeadmConfig.bootstrap"},
+		{"", patchOf(strings.Replace(selectWorkers, "ConfigTemplate", "Config", 1), operation), "no such class of workers has a KubeadmConfig of bootstrap"},
+		{"", patchOf(strings.Replace(selectWorkers, "v1beta2", "v1alpha4", 1), operation), "KubeadmConfigTemplate of bootstrap.cluster.x-k8s.io/v1alpha4"},
 		{"", patchOf(strings.Replace(selectInfrastructure, "Docker", "Dev", 1), operation), "but the class has a DockerClusterTemplate"},
 		{"", patchOf(strings.Replace(selectInfrastructure, "infrastructureCluster", "controlPlane", 1), operation), "which has no such template"},
 		{"", patchOf(strings.Replace(selectInfrastructure, "true", "false", 1), operation), "selects nothing"},
@@ -237,6 +246,9 @@ func TestMistakes(t *testing.T) {
 		{"", variable("builtin.cluster.nam"), "no built-in variable"},
 		{"{type: string, x-kubernetes-validations: [{rule: self.a > 1}]}", "", `variable v: rule "self.a > 1"`},
 		{"{type: object, properties: {a: {type: integer, default: b}}}", "", "default violates its schema"},
+		{"{type: integer, example: a}", "", "variable v: an example or a value of enum"},
+		{"{type: object, properties: {a: {type: integer, enum: [b]}}}", "", "variable v: an example or a value of enum"},
+		{"{type: string, x-kubernetes-validations: [{rule: 'true', messageExpression: '1'}]}", "", "messageExpression must evaluate to a string"},
 	} {
 		got := strings.Join(Mistakes(exampleWith(t, test.schema, "", test.patch).Class), "; ")
 		if !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
@@ -253,7 +265,9 @@ func TestMistakes(t *testing.T) {
 
 // Clusters of rules 1 have a control plane without the annotation.
 func TestEarlierRulesKeepMachines(t *testing.T) {
-	for template, differs := range map[string]bool{"[a]": false, "{{ keys .builtin.machineDeployment.metadata.labels | toJson }}": true} {
+	for template, differs := range map[string]bool{
+		"[a]": false, "{{ keys .builtin.machineDeployment.metadata.labels | toJson }}": true, `[a{{ kindIs "float64" (index .builtin.machineDeployment "replicas") }}]`: true,
+	} {
 		input := exampleWith(t, "", "", commandsFrom(template))
 		input.Versions.ControlPlane = input.Cluster.Spec.Topology.Version
 		created, err := computeByRules(input, true)

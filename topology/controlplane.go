@@ -87,7 +87,9 @@ func (b *builder) controlPlaneMachineTemplate(version string, metadata clusterv1
 		return nil, err
 	}
 	if version == contract.V1Beta1 {
-		maps.Copy(fields, spec)
+		if !b.earlierRules {
+			maps.Copy(fields, spec)
+		}
 		fields["infrastructureRef"] = map[string]any{
 			"apiVersion": kind.GroupVersion().String(), "kind": kind.Kind, "name": machines.GetName(), "namespace": machines.GetNamespace(),
 		}

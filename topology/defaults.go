@@ -13,7 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
-// VariablesAnnotation on a Cluster records which of its values are defaults of the class, and the last valid values of variables
+// VariablesAnnotation on a Cluster records the defaults that it has got from its class, and the last valid values of variables
 // whose rules use oldSelf.
 const VariablesAnnotation = "slipway.dev/variables"
 
@@ -36,13 +36,13 @@ type StoredList struct {
 
 // record is the content of VariablesAnnotation. The keys are those of variableList.
 type record struct {
-	// Filled has a hash of each default by its JSON pointer in the value. Another hash means that a user has changed it.
-	Filled   map[string]map[string]string `json:"defaults,omitempty"`
-	Accepted map[string]any               `json:"accepted,omitempty"`
+	// Filled has each default by its JSON pointer in the value. Anything else at that place is a user's.
+	Filled   map[string]map[string]any `json:"defaults,omitempty"`
+	Accepted map[string]any            `json:"accepted,omitempty"`
 }
 
 func newRecord() record {
-	return record{Filled: map[string]map[string]string{}, Accepted: map[string]any{}}
+	return record{Filled: map[string]map[string]any{}, Accepted: map[string]any{}}
 }
 
 // recordOf ignores a damaged annotation: all values then count as the user's.
@@ -71,48 +71,57 @@ func (r *resolver) stored() (StoredVariables, error) {
 	return stored, err
 }
 
-// filledIn returns the pointers to the unchanged defaults in a value.
-func (r record) filledIn(key string, value any) []string {
-	var pointers []string
+// refill returns a copy of a value with the recorded defaults that it lacks, and the pointers to all recorded defaults in it. Each
+// apply of a manifest can remove them, because it replaces lists as a whole.
+func (r record) refill(key string, given any) (value any, pointers []string) {
+	value = copyJSON(given)
 	for _, pointer := range slices.Sorted(maps.Keys(r.Filled[key])) {
-		if hashAt(value, pointer) == r.Filled[key][pointer] {
+		recorded := r.Filled[key][pointer]
+		if pointer == "" && value == nil {
+			value = copyJSON(recorded)
+		} else if names := splitPointer(pointer); len(names) > 0 {
+			if parent, isObject := valueAt(value, names[:len(names)-1]).(map[string]any); isObject && parent[names[len(names)-1]] == nil {
+				parent[names[len(names)-1]] = copyJSON(recorded)
+			}
+		}
+	}
+	for _, pointer := range slices.Sorted(maps.Keys(r.Filled[key])) {
+		if found := valueAt(value, splitPointer(pointer)); found != nil && sameJSON(found, r.Filled[key][pointer]) {
 			pointers = append(pointers, pointer)
 		}
 	}
-	return pointers
+	return value, pointers
 }
 
 func (r record) addFilled(key string, value any, pointers []string) {
 	if len(pointers) == 0 {
 		return
 	}
-	r.Filled[key] = map[string]string{}
+	r.Filled[key] = map[string]any{}
 	for _, pointer := range pointers {
-		r.Filled[key][pointer] = hashAt(value, pointer)
+		r.Filled[key][pointer] = valueAt(value, splitPointer(pointer))
 	}
 }
 
-// hashAt returns the hash of a part of a value, or "none" if it is missing.
-func hashAt(value any, pointer string) string {
-	for _, name := range splitPointer(pointer) {
-		switch parent := value.(type) {
-		case map[string]any:
-			value = parent[name]
-		case []any:
-			if index, err := strconv.Atoi(name); err == nil && index >= 0 && index < len(parent) {
-				value = parent[index]
-				continue
-			}
-			value = nil
-		default:
-			value = nil
+// forSpec leaves out the defaults in items of lists. A list has one owner, whose next apply would take them out again.
+func (r record) forSpec(key string, value any) any {
+	return without(value, slices.DeleteFunc(slices.Sorted(maps.Keys(r.Filled[key])), func(pointer string) bool {
+		return !slices.ContainsFunc(splitPointer(pointer), isIndex)
+	}))
+}
+
+// valueAt returns a part of a value; nil if it is missing.
+func valueAt(value any, names []string) any {
+	for _, name := range names {
+		items, _ := value.([]any)
+		fields, _ := value.(map[string]any)
+		if index, err := strconv.Atoi(name); err == nil && index >= 0 && index < len(items) {
+			value = items[index]
+		} else {
+			value = fields[name]
 		}
 	}
-	hash, err := contentHash(value)
-	if value == nil || err != nil {
-		return "none"
-	}
-	return hash
+	return value
 }
 
 // addedPaths appends the pointers to the parts of defaulted that given lacks.

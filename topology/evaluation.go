@@ -29,6 +29,8 @@ type evaluator struct {
 	// cancel is closed when the result is no longer needed; may be nil.
 	cancel               <-chan struct{}
 	work, earned, memory int
+	// earlierRules is true for rules 1 of RulesAnnotation.
+	earlierRules bool
 	// Groups of workers use the same templates, often with the same results.
 	parsed  map[[2]string]*templates.Template
 	decoded map[string]any
@@ -101,7 +103,11 @@ func (e *evaluator) evaluate(name, text string, values map[string]any) (string, 
 		if err != nil {
 			return "", err
 		}
-		if parsed, err = templates.ParseGeneral(name, text); err != nil {
+		parse := templates.ParseGeneral
+		if e.earlierRules {
+			parse = templates.ParseGeneralExact
+		}
+		if parsed, err = parse(name, text); err != nil {
 			return "", fmt.Errorf("parse %s: %w", name, err)
 		}
 		if e.parsed == nil {

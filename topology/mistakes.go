@@ -14,7 +14,6 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/contract"
-	"github.com/slipway-project/slipway/templates/names"
 )
 
 // Mistakes returns the defects of a class that can be found without a Cluster. They stop only the Clusters that they affect.
@@ -67,12 +66,7 @@ func (m *mistakes) checkNaming(part string, naming clusterv1.NamingSpec, workers
 	if workers != "" {
 		values[workers] = map[string]any{"topologyName": "workers"}
 	}
-	name := ""
-	template, err := names.ParseField(part+".naming.template", naming.Template)
-	if err == nil {
-		name, err = template.Render(values, "abcde")
-	}
-	if err != nil {
+	if name, err := renderName(part+".naming.template", naming.Template, values, "abcde"); err != nil {
 		m.add("%v", err)
 	} else if len(validation.IsDNS1123Subdomain(name)) > 0 {
 		m.add("%s.naming.template gives names such as %q: use only lower-case letters, digits, dots and hyphens", part, name)

@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/conversion"
 	"github.com/slipway-project/slipway/templates"
 )
 
@@ -105,22 +106,29 @@ func usesOf(class *clusterv1.ClusterClass) classUses {
 	return uses
 }
 
-// checkSelector requires a template for each part that a selector names. Another API version than the class names is no
-// mistake: the template is converted, or the Cluster reports that it cannot be.
+// checkSelector requires a template for each part that a selector names. Templates of Slipway's kinds are converted to
+// the selector's API version.
 func (u classUses) checkSelector(selector clusterv1.PatchSelector) error {
 	kind, match := apischema.FromAPIVersionAndKind(selector.APIVersion, selector.Kind).GroupKind(), selector.MatchResources
+	versionFits := func(ref clusterv1.ClusterClassTemplateReference) bool {
+		version := strings.TrimPrefix(selector.APIVersion, kind.Group+"/")
+		return ref.APIVersion == selector.APIVersion || (version == conversion.Old || version == conversion.Stored) && isConvertible(kind)
+	}
 	fits := func(refs []clusterv1.ClusterClassTemplateReference) bool {
-		return slices.ContainsFunc(refs, func(ref clusterv1.ClusterClassTemplateReference) bool { return ContractRef(ref).GroupKind() == kind })
+		return slices.ContainsFunc(refs, func(ref clusterv1.ClusterClassTemplateReference) bool {
+			return ContractRef(ref).GroupKind() == kind && versionFits(ref)
+		})
 	}
 	deployments, pools := ptr.Deref(match.MachineDeploymentClass, clusterv1.PatchSelectorMatchMachineDeploymentClass{}).Names, ptr.Deref(match.MachinePoolClass, clusterv1.PatchSelectorMatchMachinePoolClass{}).Names
+	selected := selector.Kind + " of " + selector.APIVersion
 	infrastructure, controlPlane := ptr.Deref(match.InfrastructureCluster, false), ptr.Deref(match.ControlPlane, false)
 	switch {
 	case !infrastructure && !controlPlane && len(deployments)+len(pools) == 0:
 		return fmt.Errorf("the selector for %s selects nothing: set a field of matchResources", selector.Kind)
 	case infrastructure && !fits(u.infrastructure):
-		return fmt.Errorf("it selects a %s as infrastructureCluster, but the class has a %s", kind, ContractRef(u.infrastructure[0]).GroupKind())
+		return fmt.Errorf("it selects a %s as infrastructureCluster, but the class has a %s of %s", selected, u.infrastructure[0].Kind, u.infrastructure[0].APIVersion)
 	case controlPlane && !fits(u.controlPlane):
-		return fmt.Errorf("it selects a %s of the control plane, which has no such template", kind)
+		return fmt.Errorf("it selects a %s of the control plane, which has no such template", selected)
 	}
 	for _, group := range []struct {
 		field   string
@@ -129,7 +137,7 @@ func (u classUses) checkSelector(selector clusterv1.PatchSelector) error {
 	}{{"machineDeploymentClass", deployments, u.deployments}, {"machinePoolClass", pools, u.pools}} {
 		for _, name := range group.names {
 			if !slices.ContainsFunc(group.classes, func(w workersUse) bool { return matchesName([]string{name}, w.class) && fits(w.refs) }) {
-				return fmt.Errorf("%s %q selects nothing: no such class of workers has a %s", group.field, name, kind)
+				return fmt.Errorf("%s %q selects nothing: no such class of workers has a %s", group.field, name, selected)
 			}
 		}
 	}

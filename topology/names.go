@@ -28,15 +28,32 @@ func (b *builder) name(field string, naming clusterv1.NamingSpec, fallback strin
 	if text == "" {
 		text = fallback
 	}
-	template, err := names.ParseField(field, text)
-	if err != nil {
-		return "", fmt.Errorf("ClusterClass %s: %w", b.Class.Name, err)
-	}
 	all := map[string]any{"cluster": map[string]any{"name": b.Cluster.Name}}
 	for name, value := range values {
 		all[name] = value
 	}
-	return template.Render(all, machines.StableSuffix(string(b.Cluster.UID), field, fmt.Sprint(values)))
+	name, err := renderName(field, text, all, machines.StableSuffix(string(b.Cluster.UID), field, fmt.Sprint(values)))
+	if err != nil {
+		return "", fmt.Errorf("ClusterClass %s: %w", b.Class.Name, err)
+	}
+	return name, nil
+}
+
+// renderName shortens a name that is too long, and ends it with random so that it stays unique.
+func renderName(field, text string, values map[string]any, random string) (string, error) {
+	template, err := names.ParseField(field, text)
+	if err != nil {
+		return "", err
+	}
+	name, err := template.Render(values, random)
+	if err != nil {
+		if longer, parseErr := names.ParseField(field, text+"{{ .random }}"); parseErr == nil {
+			if shortened, renderErr := longer.Render(values, random); renderErr == nil {
+				return shortened, nil
+			}
+		}
+	}
+	return name, err
 }
 
 // checkNames refuses a naming template that gives one name to two groups of workers, which would overwrite each other.

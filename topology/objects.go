@@ -133,7 +133,7 @@ func newBuilder(input Input, earlierRules bool) (b *builder, err error) {
 		Input: input, resolver: newResolver(input.Class, input.Cluster),
 		owner: *plan.OwnerReference(clusterKind, input.Cluster, false), controller: *plan.OwnerReference(clusterKind, input.Cluster, true),
 	}
-	b.patcher = patcher{evaluator: evaluator{cancel: input.Cancel}, earlierRules: earlierRules, secrets: b.resolver.secrets}
+	b.patcher = patcher{evaluator: evaluator{cancel: input.Cancel, earlierRules: earlierRules}, secrets: b.resolver.secrets}
 	b.builtins = clusterBuiltins(input.Cluster, b.clusterLabels())
 	topology := &input.Cluster.Spec.Topology
 	if listed := input.Class.Spec.KubernetesVersions; len(listed) > 0 && !slices.ContainsFunc(listed, func(one string) bool { return contract.FullVersion(one) == contract.FullVersion(topology.Version) }) {

@@ -34,10 +34,8 @@ type patcher struct {
 	size int
 	// converted is true while the template is in another API version than the stored one.
 	converted bool
-	// earlierRules is true for rules 1 of RulesAnnotation.
-	earlierRules bool
-	warnings     []string
-	secrets      *secrets
+	warnings  []string
+	secrets   *secrets
 }
 
 func (p *patcher) warn(format string, values ...any) {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 
@@ -97,8 +98,9 @@ func compileSchema(name string, text []byte) (*schema, error) {
 		return nil, err
 	}
 	compiled.harmless = isHarmless(compiled.structural)
-	compiled.mistakes = sync.OnceValue(compiled.findMistakes)
+	compiled.mistakes = sync.OnceValue(func() []string { return compiled.findMistakes(internal) })
 	visitor := structuralschema.Visitor{Structural: func(part *structuralschema.Structural) (changed bool) {
+		part.XValidations = slices.Clone(part.XValidations) // they are those of the written schema
 		for i := range part.XValidations {
 			compiled.comparesWithOld = compiled.comparesWithOld || strings.Contains(part.XValidations[i].Rule, cel.OldScopedVarName)
 			if !isHarmless(part) {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime"
@@ -85,9 +84,10 @@ func (r *resolver) resolve(list variableList, inherited map[string]any) (map[str
 			problems = append(problems, err.Error())
 			continue
 		}
-		changed = changed || !reflect.DeepEqual(value, given)
+		inSpec := r.after.forSpec(list.key(name), value)
+		changed = changed || !sameJSON(inSpec, given)
 		if value != nil {
-			values[name], stored.Variables = value, append(stored.Variables, map[string]any{"name": name, "value": value})
+			values[name], stored.Variables = value, append(stored.Variables, map[string]any{"name": name, "value": inSpec})
 		}
 	}
 	if len(problems) > 0 {
@@ -103,7 +103,7 @@ func (r *resolver) resolve(list variableList, inherited map[string]any) (map[str
 // resolveOne returns the value of a variable with its defaults; nil if it has none. Stored defaults that the class does not
 // accept any more give way to its present ones, because no user has chosen them.
 func (r *resolver) resolveOne(key, name string, given any) (any, error) {
-	filled := r.before.filledIn(key, given)
+	given, filled := r.before.refill(key, given)
 	value, err := r.check(key, name, given)
 	if err != nil && len(filled) > 0 && !errors.Is(err, errTooMuchWork) {
 		given, filled = without(given, filled), nil
@@ -201,3 +201,10 @@ func itemAt(current any, path, rest string) (any, string, error) {
 }
 
 func copyJSON(value any) any { return runtime.DeepCopyJSONValue(value) }
+
+// sameJSON compares values as they are stored, where 1.0 equals 1.
+func sameJSON(a, b any) bool {
+	left, errLeft := json.Marshal(a)
+	right, errRight := json.Marshal(b)
+	return errLeft == nil && errRight == nil && string(left) == string(right)
+}

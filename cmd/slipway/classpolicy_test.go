@@ -215,7 +215,7 @@ func (c *classPolicyTest) checkKinds() {
 	c.must(c.user.Create(c.Context(), c.parse(policyClass, "small", "fewer", "name: cpu", "name: cores")))
 	c.store(c.cluster, "{spec: {topology: {variables: [{name: zone, value: a}, {name: cpu, value: 2}]}}}")
 	c.editTopology("classRef: {name: fewer}", "refused: has no variable cpu")
-	c.store(c.cluster, "{metadata: {annotations: {"+topology.VariablesAnnotation+`: '{"defaults":{"cpu":{"":"abcde"}}}'}}}`)
+	c.store(c.cluster, "{metadata: {annotations: {"+topology.VariablesAnnotation+`: '{"defaults":{"cpu":{"":2}}}'}}}`)
 	c.editTopology("classRef: {name: fewer}", "")
 	c.store(c.cluster, "{spec: {topology: {variables: [{name: zone, value: a}]}}}")
 }
