@@ -92,7 +92,7 @@ func (c *comparison) step(ctx context.Context, name string, in inputs) bool {
 	case err != nil:
 		c.report(name, in, difference{aspect: aspectError, upstream: err.Error(), slipway: err.Error()})
 	case (theirs == "") != (ours == ""):
-		c.report(name, in, difference{aspect: aspectRefusal, upstream: theirs, slipway: ours})
+		c.report(name, in, difference{aspect: aspectRefusal, upstream: theirs, slipway: ours, warning: c.ours.state.warning})
 	case theirs != "":
 		c.results["edits refused by both"]++
 	default:

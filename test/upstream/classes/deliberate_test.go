@@ -3,7 +3,11 @@
 package classes
 
 import (
+	"fmt"
 	"os"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -17,9 +21,76 @@ type deliberate struct {
 }
 
 var deliberateDifferences = []deliberate{
+	{"own-annotations", "annotations that begin with `slipway.dev/`", func(d difference) bool {
+		return d.aspect == aspectObject && d.upstream == "" && strings.HasPrefix(d.path, "/metadata/annotations/slipway.dev/")
+	}},
+	{"generated-names", "Generated names of templates and of a pool's objects", func(d difference) bool {
+		return d.path == "/metadata/name" && (strings.HasSuffix(d.role, " infrastructure") || strings.HasSuffix(d.role, " bootstrap"))
+	}},
+	{"version-as-written", "`spec.topology.version` stays as it was written", func(d difference) bool {
+		return d.path == "/spec/topology/version" && d.upstream == `"v`+strings.TrimPrefix(d.slipway, `"`)
+	}},
+	{"stated-defaults", "Other defaults are visible in a MachineDeployment", func(d difference) bool {
+		return d.role == "MachineDeployment" && (strings.HasPrefix(d.path, "/spec/rollout/strategy/rollingUpdate") && d.slipway == "" ||
+			d.upstream == "" && (d.path == "/spec/template/spec/deletion" && d.slipway == `{"nodeDeletionTimeoutSeconds":10}` ||
+				d.path == "/spec/template/spec/deletion/nodeDeletionTimeoutSeconds" && d.slipway == "10"))
+	}},
+	{"replicas-stay", "A number of machines that is removed from the topology stays", func(d difference) bool {
+		return d.path == "/spec/replicas" && d.upstream == "" && d.role == controlPlaneRole && get(d.inputs.Cluster, "/spec/topology/controlPlane/replicas") == nil
+	}},
+	{"exact-integers", "Integers stay exact", func(d difference) bool {
+		return d.aspect == aspectObject && d.upstream != "" && withFloats(d.upstream) == withFloats(d.slipway)
+	}},
+	{"empty-builtins", "`builtin` has empty objects", func(d difference) bool {
+		empty := (d.upstream == "" || d.upstream == `"null"`) && (d.slipway == "{}" || d.slipway == `"{}"`)
+		return empty && fromBuiltins.MatchString(d.path) || d.acceptsMore("from a missing network", "from missing annotations")
+	}},
+	{"max-in-flight", "`maxInFlight` in a Cluster leaves the checks of the class in place", func(d difference) bool {
+		return d.role == "MachineDeployment health check" && slices.ContainsFunc(listAt(d.inputs.Cluster, deploymentsOfCluster), func(workers any) bool {
+			remediation, _ := get(workers, "/healthCheck/remediation").(object)
+			return get(workers, "/healthCheck/checks") == nil && len(remediation) == 1 && remediation["maxInFlight"] != nil
+		})
+	}},
 	{"pool-bootstrap", "get a new bootstrap configuration when it changes", func(d difference) bool {
 		return d.aspect == aspectReplacement && d.role == "MachinePool" && d.upstream == "" && d.slipway == "bootstrap"
 	}},
+	{"warnings", "Some mistakes are warnings", func(d difference) bool {
+		return d.acceptsMore() && d.warning != "" && !strings.Contains(d.warning, "no value")
+	}},
+	{"lenient-templates", "Templates accept more", func(d difference) bool {
+		return d.acceptsMore("negative repeat", "negative indent", "integer compared with an integer", "integer as an argument", "enabledIf with invalid YAML")
+	}},
+	{"lenient-patches", "Patches accept more", func(d difference) bool {
+		return d.acceptsMore("add below a missing parent", "add at index 1", "replace at an index", "remove at an index", "replace below an index", "number as a key",
+			"from two indexes", "from builtin classRef", "from one label", "from one network", "patch named inline")
+	}},
+	{"impure-functions", "Functions for time, random numbers and keys", func(d difference) bool {
+		return d.aspect == aspectRefusal && d.upstream == "" && impureFunction.MatchString(d.slipway)
+	}},
+}
+
+var (
+	fromBuiltins   = regexp.MustCompile(`/(builtin\w+/metadata|clusterMetadata)/annotations$|/clusterNetwork$`)
+	impureFunction = regexp.MustCompile(`function "((must)?[tT]oDate|must(DateM|_date_m)odify|unixEpoch|ago|shuffle|randInt|bcrypt|htpasswd|encryptAES|derivePassword|buildCustomCert|gen\w+)" not defined`)
+	number         = regexp.MustCompile(`\d+(\.\d+)?e\+\d+|\d{7,}`)
+)
+
+// withFloats writes the large numbers in a text as upstream's templates do.
+func withFloats(text string) string {
+	return number.ReplaceAllStringFunc(text, func(digits string) string {
+		value, _ := strconv.ParseFloat(digits, 64) // the pattern matches only numbers
+		return fmt.Sprint(value)
+	})
+}
+
+// acceptsMore reports whether only upstream refuses the edit, which must be one of some probes, if any are given.
+func (d difference) acceptsMore(probes ...string) bool {
+	return d.aspect == aspectRefusal && d.slipway == "" && (len(probes) == 0 || d.isProbe(probes...))
+}
+
+func (d difference) isProbe(probes ...string) bool {
+	name, _, _ := strings.Cut(d.edit, ", then")
+	return slices.Contains(probes, name)
 }
 
 // explain returns the id of the deliberate difference that matches; empty if there is none.

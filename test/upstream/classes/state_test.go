@@ -26,6 +26,8 @@ const (
 type state struct {
 	// refusal is the message of a condition that reports a mistake; reason is that of TopologyReconciled.
 	refusal, reason string
+	// warning is the message of TopologyReconciled while it is True.
+	warning string
 	// objects are indexed by their role, such as "MachineDeployment[a] bootstrap", because their names are random.
 	objects map[string]object
 }
@@ -51,6 +53,8 @@ func (s *side) read(ctx context.Context, in inputs) (state, error) {
 	reconciled := conditionOf(cluster, reconciledCondition)
 	if r.reason = textAt(reconciled, "/reason"); r.reason == "ReconcileFailed" {
 		r.refusal = "condition of the Cluster: " + textAt(reconciled, "/message")
+	} else if get(reconciled, "/status") == "True" {
+		r.warning = textAt(reconciled, "/message")
 	}
 	r.follow(infrastructureRole, get(cluster, "/spec/infrastructureRef"))
 	r.follow(controlPlaneRole, get(cluster, "/spec/controlPlaneRef"))
