@@ -244,7 +244,7 @@ clean: ## remove the clusters, the management cluster, its data and bin/
 		(
 			cd "$$home"
 			for name in format state.json kubeconfig encryption.yaml authentication.yaml audit-policy.yaml container-engine.json owner.json \
-				backups.json backup-result.json restored.json restore-unfinished.json settings.json; do
+				backups.json backup-result.json restored.json restore-unfinished.json reconciles settings.json; do
 				[ "$$name" = settings.json ] || rm -f "$$name"
 				rm -f ".$$name".*
 			done

@@ -49,7 +49,7 @@ func (m *managementCluster) containerEngine(flags targetFlags) containers.Option
 // isLocal reports whether the management cluster runs on this machine.
 func (m *managementCluster) isLocal() bool {
 	address, err := url.Parse(m.config.Host)
-	if err != nil {
+	if err != nil || m.config.ServerName != "" { // a teammate's kubeconfig, whose address can be a tunnel on loopback
 		return false
 	}
 	ip := net.ParseIP(address.Hostname())

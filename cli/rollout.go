@@ -40,7 +40,7 @@ sets spec.rollout.after to the current time.`, destructiveUse, restartChange),
 		t.rolloutVerbCommand("pause", "Pause a rollout",
 			`Pause a rollout. A MachineDeployment (spec.paused) keeps its number of machines but replaces none. For a
 KubeadmControlPlane (annotation cluster.x-k8s.io/paused), the controller stops all work.`, harmlessUse, pauseChange),
-		t.rolloutVerbCommand("resume", "Resume a paused rollout", "Resume a rollout that slipway rollout pause has paused.", harmlessUse, resumeChange),
+		t.rolloutVerbCommand("resume", "Resume a paused rollout", "Resume a rollout that slipway rollout pause has paused.", destructiveUse, resumeChange),
 	)
 }
 

@@ -215,9 +215,12 @@ func (d dataDir) hasData() bool {
 }
 
 // CrashRecordPath returns the file in which the controllers record their reconciles.
-func (m *ManagementCluster) CrashRecordPath() string { return m.home.path("reconciles") }
+func (m *ManagementCluster) CrashRecordPath() string { return m.home.path(crashRecordFile) }
 
-const engineRecordFile = "container-engine.json"
+const (
+	crashRecordFile  = "reconciles"
+	engineRecordFile = "container-engine.json"
+)
 
 // EngineRecordPath returns the path for containers.Options.RecordPath in a data directory; the default
 // is DefaultHome.
