@@ -11,7 +11,6 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/cli/clustertree"
 	"github.com/slipway-project/slipway/cli/diagnosis"
-	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/machines"
 )
 
@@ -90,7 +89,7 @@ var advisersByEvent = map[string]adviser{
 
 // suggest returns the next steps for a root cause.
 func (a advisor) suggest(cause diagnosis.Problem) []suggestion {
-	if cause.Condition.Type == engine.SetAsideCondition {
+	if cause.Condition.Type == clusterv1.SetAsideCondition {
 		return []suggestion{advice("a crash is a defect in Slipway: please report it, with the object and the end of the log before the crash"), a.edit(cause.Object)}
 	}
 	if missing := a.missingReference(cause.Object); missing != nil && cause.Condition.Type != clusterv1.PausedCondition {

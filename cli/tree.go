@@ -166,7 +166,7 @@ func changingCondition(all []metav1.Condition) *metav1.Condition {
 	for _, name := range []string{
 		clusterv1.RotatingAuthoritiesCondition,
 		clusterv1.RemediatingCondition, clusterv1.UpdatingCondition, clusterv1.RollingOutCondition, clusterv1.ScalingDownCondition, clusterv1.ScalingUpCondition,
-		clusterv1.CertificatesExpiringCondition, machines.FieldsIgnoredCondition,
+		clusterv1.CertificatesExpiringCondition, clusterv1.FieldsIgnoredCondition,
 	} {
 		if found := conditions.Find(all, name); found != nil && found.Status == metav1.ConditionTrue {
 			return found

@@ -15,16 +15,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/plan"
 )
 
 const (
-	// SetAsideCondition is true while a controller does not reconcile an object, because that crashed the process. Other
-	// objects do not have it.
-	SetAsideCondition = "SetAside"
-	// RepeatedCrashesReason is its reason.
-	RepeatedCrashesReason = "RepeatedCrashes"
-
 	// setAsideAspect owns the condition.
 	setAsideAspect = "crashes"
 	// setAsideRecheck finds the changes that cause no event for the controller.
@@ -71,7 +66,7 @@ func (r *reconciler) reportSetAside(ctx context.Context, key Key, object client.
 	if object.GetDeletionTimestamp() != nil {
 		message += "; to delete it without any cleanup, remove its finalizers"
 	}
-	state, outcome := r.state(key), plan.Outcome{Kind: plan.Blocked, Reason: RepeatedCrashesReason, Message: message}
+	state, outcome := r.state(key), plan.Outcome{Kind: plan.Blocked, Reason: clusterv1.RepeatedCrashesReason, Message: message}
 	r.countPlan(outcome)
 	r.logOutcome(key, state, &decision{object: object, outcome: outcome})
 
@@ -81,14 +76,14 @@ func (r *reconciler) reportSetAside(ctx context.Context, key Key, object client.
 		return nil
 	}
 	// A condition of another controller stays until that one removes it.
-	if i := slices.IndexFunc(conditions, func(c metav1.Condition) bool { return c.Type == SetAsideCondition }); i >= 0 {
+	if i := slices.IndexFunc(conditions, func(c metav1.Condition) bool { return c.Type == clusterv1.SetAsideCondition }); i >= 0 {
 		if !r.showsSetAside(object) || conditions[i].ObservedGeneration == object.GetGeneration() {
 			return nil
 		}
 	}
 	intent := plan.IntentFor(r.kind, object)
 	intent.Object["status"] = map[string]any{"conditions": []any{map[string]any{
-		"type": SetAsideCondition, "status": string(metav1.ConditionTrue), "reason": RepeatedCrashesReason, "message": message,
+		"type": clusterv1.SetAsideCondition, "status": string(metav1.ConditionTrue), "reason": clusterv1.RepeatedCrashesReason, "message": message,
 		"observedGeneration": object.GetGeneration(), "lastTransitionTime": r.engine.now().UTC().Format(time.RFC3339),
 	}}}
 	return r.applyAction(ctx, state, plan.Apply{Object: intent, Subresource: "status", Aspect: setAsideAspect, Reason: "it crashes the process"})

@@ -8,9 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// FieldsIgnoredCondition is True on a Cluster whose objects use fields without effect. Other Clusters do not have it.
-const FieldsIgnoredCondition = "FieldsIgnored"
-
 // ignoredPrefix distinguishes such fields from the other messages of providers.
 const ignoredPrefix = "Ignored: "
 

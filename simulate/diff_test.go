@@ -15,7 +15,7 @@ func TestDiffNamesSecretFields(t *testing.T) {
 	const arguments = "spec: {kubeletExtraArgs: [{name: a, value: $}, {name: b, value: c}]}"
 	for text, want := range map[string]string{
 		cluster + "spec: {topology: {variables: [{name: password, value: $}]}}":                                             "spec.topology.variables.password.value: (not shown) -> (not shown)",
-		cluster + "spec: {topology: {variables: [{name: logins, value: [{name: $}]}]}}":                                      `spec.topology.variables.logins.value: [{"name":"(not shown)"}] -> [{"name":"(not shown)"}]`,
+		cluster + "spec: {topology: {variables: [{name: logins, value: [{name: $}]}]}}":                                     `spec.topology.variables.logins.value: [{"name":"(not shown)"}] -> [{"name":"(not shown)"}]`,
 		cluster + "spec: {topology: {workers: {machinePools: [{name: a, variables: {overrides: [{name: b, value: $}]}}]}}}": "spec.topology.workers.machinePools.a.variables.overrides.b.value: (not shown) -> (not shown)",
 		cluster + "spec: {topology: {variables: [{name: zone, value: zone-$}]}}":                                            "spec.topology.variables.zone.value: zone-old -> zone-new",
 		cluster + "metadata: {annotations: {kubectl.kubernetes.io/last-applied-configuration: $}}":                          `metadata.annotations["kubectl.kubernetes.io/last-applied-configuration"]: (not shown) -> (not shown)`,

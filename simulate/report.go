@@ -76,7 +76,7 @@ func (s *Simulator) summaries() []Summary {
 	for _, cluster := range s.clusterObjects() {
 		summary := Summary{Object: displayName("Cluster", client.ObjectKeyFromObject(cluster)), Cluster: client.ObjectKeyFromObject(cluster)}
 		summary.Settled, summary.Text = clusterAvailability(cluster.Status.Conditions)
-		if ignored := conditions.Find(cluster.Status.Conditions, machines.FieldsIgnoredCondition); ignored != nil {
+		if ignored := conditions.Find(cluster.Status.Conditions, clusterv1.FieldsIgnoredCondition); ignored != nil {
 			summary.Text += "; without effect: " + strings.ReplaceAll(ignored.Message, "\n", "; ")
 		}
 		result = append(result, summary)

@@ -13,8 +13,6 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/cli/clustertree"
 	"github.com/slipway-project/slipway/conditions"
-	"github.com/slipway-project/slipway/engine"
-	"github.com/slipway-project/slipway/machines"
 )
 
 // summaryConditions summarize other conditions of the same object.
@@ -31,8 +29,8 @@ var summaryConditions = map[string]bool{
 var negativePolarityConditions = map[string]bool{
 	clusterv1.RollingOutCondition: true, clusterv1.ScalingUpCondition: true, clusterv1.ScalingDownCondition: true,
 	clusterv1.RemediatingCondition: true, clusterv1.UpdatingCondition: true, clusterv1.DeletingCondition: true, clusterv1.PausedCondition: true,
-	clusterv1.CertificatesExpiringCondition: true, clusterv1.RotatingAuthoritiesCondition: true, machines.FieldsIgnoredCondition: true,
-	engine.SetAsideCondition: true,
+	clusterv1.CertificatesExpiringCondition: true, clusterv1.RotatingAuthoritiesCondition: true, clusterv1.FieldsIgnoredCondition: true,
+	clusterv1.SetAsideCondition: true,
 }
 
 func isAbnormal(condition metav1.Condition) bool {
@@ -68,7 +66,7 @@ func NotReady(object clustertree.Object) *metav1.Condition {
 }
 
 func setAside(object clustertree.Object) *metav1.Condition {
-	return withStatus(object, engine.SetAsideCondition, metav1.ConditionTrue)
+	return withStatus(object, clusterv1.SetAsideCondition, metav1.ConditionTrue)
 }
 
 func paused(object clustertree.Object) *metav1.Condition {

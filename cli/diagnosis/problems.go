@@ -15,7 +15,6 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/cli/clustertree"
-	"github.com/slipway-project/slipway/engine"
 )
 
 // Problem is an abnormal condition of an object.
@@ -42,7 +41,7 @@ var providerReasons = []string{"NoProvider", clusterv1.ProviderUnavailableReason
 // conditionsNeedingAction are combinations of a type, a status and a reason that need action. An empty reason matches all.
 var conditionsNeedingAction = []metav1.Condition{
 	{Type: clusterv1.PausedCondition, Status: metav1.ConditionTrue},
-	{Type: engine.SetAsideCondition, Status: metav1.ConditionTrue},
+	{Type: clusterv1.SetAsideCondition, Status: metav1.ConditionTrue},
 	{Type: clusterv1.TopologyReconciledCondition, Status: metav1.ConditionFalse, Reason: clusterv1.ReconcileFailedReason},
 	{Type: clusterv1.RotatingAuthoritiesCondition, Status: metav1.ConditionTrue, Reason: clusterv1.RotationBlockedReason},
 	{Type: infrav1.BootstrapCompletedCondition, Status: metav1.ConditionFalse, Reason: infrav1.FailedReason},

@@ -21,7 +21,6 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/conditions"
 	"github.com/slipway-project/slipway/controllers/cluster"
-	"github.com/slipway-project/slipway/engine"
 	"github.com/slipway-project/slipway/plan"
 )
 
@@ -124,9 +123,9 @@ func TestCrashingObjectIsSetAside(t *testing.T) {
 	setDefect := func(value string) {
 		f.patch(&clusterv1.Cluster{}, "guilty", fmt.Sprintf(`{"metadata":{"labels":{%q:%q}}}`, defectLabel, value))
 	}
-	l.runUntil("guilty", "set aside", has(engine.SetAsideCondition, true))
+	l.runUntil("guilty", "set aside", has(clusterv1.SetAsideCondition, true))
 	l.runUntil("innocent", "reconciled", has(clusterv1.AvailableCondition, true))
-	l.runUntil("innocent", "not set aside", has(engine.SetAsideCondition, false))
+	l.runUntil("innocent", "not set aside", has(clusterv1.SetAsideCondition, false))
 
 	why := exec.Command(os.Args[0])
 	why.Env = append(os.Environ(), argumentsVariable+"=why cluster/guilty --kubeconfig "+l.server.KubeconfigPath())
@@ -135,9 +134,9 @@ func TestCrashingObjectIsSetAside(t *testing.T) {
 	}
 
 	setDefect("")
-	l.runUntil("guilty", "resumed", has(engine.SetAsideCondition, false))
+	l.runUntil("guilty", "resumed", has(clusterv1.SetAsideCondition, false))
 	setDefect("again")
-	l.runUntil("guilty", "set aside", has(engine.SetAsideCondition, true))
+	l.runUntil("guilty", "set aside", has(clusterv1.SetAsideCondition, true))
 	if err := l.client.Delete(t.Context(), &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "guilty"}}); err != nil {
 		t.Fatal(err)
 	}

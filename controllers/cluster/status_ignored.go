@@ -51,5 +51,5 @@ func fieldsIgnoredCondition(s state) []metav1.Condition {
 		lines = append(lines, examples[sentence]+": "+sentence)
 	}
 	const most = 5
-	return []metav1.Condition{conditions.True(machines.FieldsIgnoredCondition, "NoEffect", plan.JoinFirst(lines, most, "\n"))}
+	return []metav1.Condition{conditions.True(clusterv1.FieldsIgnoredCondition, "NoEffect", plan.JoinFirst(lines, most, "\n"))}
 }

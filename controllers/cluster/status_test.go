@@ -33,7 +33,7 @@ func TestFieldsWithoutEffectReachTheCluster(t *testing.T) {
 	}
 	reported := func(s Snapshot) *metav1.Condition {
 		s.Cluster = &clusterv1.Cluster{Spec: clusterv1.ClusterSpec{Topology: clusterv1.Topology{ClassRef: clusterv1.ClusterClassRef{Name: "small"}}}}
-		return conditions.Find(Plan(s).Status.Conditions, machines.FieldsIgnoredCondition)
+		return conditions.Find(Plan(s).Status.Conditions, clusterv1.FieldsIgnoredCondition)
 	}
 	if got := reported(Snapshot{Machines: []*clusterv1.Machine{machine("a", "")}}); got != nil {
 		t.Errorf("a Cluster without such fields has %v", got)

@@ -154,7 +154,7 @@ var imports = map[string][]string{
 	"credentials": {"api"},
 	"authorities": {"api", "credentials", "machines"},
 	"etcd":        {"plan"},
-	"engine":      {"contract", "etcd", "plan"},
+	"engine":      {"api", "contract", "etcd", "plan"},
 	"indexes":     {"api", "engine", "machines"},
 	"governor":    {"api", "engine", "indexes", "machines", "plan"},
 	"shards":      {"api", "machines"},

@@ -268,6 +268,16 @@ const (
 	DeletingNodeReason                = "DeletingNode"
 )
 
+// Conditions that an object has only while they are True.
+const (
+	// SetAsideCondition: a controller does not reconcile the object, because that crashed the process.
+	SetAsideCondition     = "SetAside"
+	RepeatedCrashesReason = "RepeatedCrashes"
+
+	// FieldsIgnoredCondition: objects of the Cluster use fields without effect.
+	FieldsIgnoredCondition = "FieldsIgnored"
+)
+
 // Condition types and reasons of a ClusterClass.
 const (
 	// VariablesReadyCondition: the schemas of the variables are valid.
