@@ -171,7 +171,7 @@ func (d dataDir) create() (dataDir, error) {
 
 // replacedFiles are never changed in place, only replaced as a whole, like the files in pki/.
 var replacedFiles = []string{"state.json", "settings.json", "kubeconfig", "encryption.yaml", authenticationFile, auditPolicyFile, engineRecordFile, formatFile, ownerFile,
-	backupSettingsFile, backupResultFile, restoreRecordFile, unfinishedRestoreFile}
+	backupSettingsFile, backupResultFile, restoreRecordFile, unfinishedRestoreFile, crashRecordFile}
 
 // temporaryFileTarget returns the name of the file that a temporary file of writeFile would have
 // replaced; empty for other files.

@@ -106,7 +106,7 @@ func (d dataDir) isReplaced(name string) bool {
 	if target := temporaryFileTarget(name); target != "" {
 		name = target
 	}
-	isOurs := name == "etcd" || name == crashRecordFile || name == filepath.Base(d.pkiPath()) || slices.Contains(replacedFiles, name)
+	isOurs := name == "etcd" || name == filepath.Base(d.pkiPath()) || slices.Contains(replacedFiles, name)
 	return name != unfinishedRestoreFile && (isOurs || exists(d.path(stagingFolder, name)))
 }
 
