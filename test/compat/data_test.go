@@ -183,7 +183,10 @@ func content(object unstructured.Unstructured) map[string]any {
 	}
 	kept := maps.Clone(object.Object)
 	delete(kept, "status")
-	kept["metadata"] = map[string]any{"labels": object.Object["metadata"].(map[string]any)["labels"]}
+	delete(kept, "metadata")
+	if labels := object.Object["metadata"].(map[string]any)["labels"]; labels != nil { // the first label is a new field too
+		kept["metadata"] = map[string]any{"labels": labels}
+	}
 	return kept
 }
 

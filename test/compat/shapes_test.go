@@ -35,6 +35,9 @@ func (m *management) shapeFacts() []fact {
 		facts = append(facts, fact{subject: fileSubject + name})
 		switch filepath.Ext(name) {
 		case ".json", ".yaml", ".kubeconfig", "":
+			if name == "reconciles" { // slots of fixed size, which only the process itself reads
+				return nil
+			}
 			text, err := os.ReadFile(path)
 			if err != nil {
 				return err
