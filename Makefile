@@ -7,7 +7,7 @@ SHELL := bash
 .ONESHELL:
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build controllers-image prerequisites quickstart binaries images test check pins gen e2e e2e-long e2e-aws from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-upgrade bench-scale clean clean-images
+.PHONY: help build controllers-image prerequisites quickstart binaries images test check pins gen e2e e2e-long e2e-aws e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-upgrade bench-scale clean clean-images
 
 # All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
 # would then fail without -buildvcs=false.
@@ -150,6 +150,12 @@ e2e-long: images from-images test-containers test-e2e test-engines e2e-aws ## ru
 
 e2e-aws: images from-images ## run the AWS provider against a simulated EC2, beside clusters of containers and in memory (10 minutes)
 	@test/aws/run $(FROM) $(VERSION)
+
+e2e-vm: ARCH = amd64
+e2e-vm: dist images ## install the .deb in an emulated Debian 12 with cgroup v2, create a cluster, and reboot (see docs/reliability.md for the time)
+	@scripts/prerequisites vm
+	SLIPWAY_TEST_VM_BINARIES=$$(SLIPWAY_SOURCE=$$PWD bin/slipway image binaries --kubernetes-version $(VERSION)) \
+		SLIPWAY_TEST_VM=$$(ls $$PWD/bin/dist/*_amd64.deb) go test -count=1 -timeout 4h -v ./test/vm
 
 from-images: prerequisites build
 	@SLIPWAY_SOURCE=$$PWD bin/slipway image build --kubernetes-version $(FROM)

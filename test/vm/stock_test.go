@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package vm_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-project/slipway/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/vm"
+)
+
+const (
+	// packageVariable contains the path of the .deb.
+	packageVariable = "SLIPWAY_TEST_VM"
+	// binariesVariable contains the folder with the binaries of a Kubernetes version, which is its name.
+	binariesVariable = "SLIPWAY_TEST_VM_BINARIES"
+	// patience is the time for each step, under software emulation on a busy host.
+	patience = 25 * time.Minute
+)
+
+// host is a machine on which root uses Slipway.
+type host struct {
+	*vm.Machine
+	t       *testing.T
+	version string
+	// kubectl is the command for the workload cluster.
+	kubectl string
+}
+
+func TestStockDebian(t *testing.T) {
+	deb, binaries := os.Getenv(packageVariable), os.Getenv(binariesVariable)
+	if deb == "" {
+		t.Skipf("runs an emulated machine: set %s to the path of the .deb, and %s", packageVariable, binariesVariable)
+	}
+	version := filepath.Base(binaries)
+	cache := "/root/.cache/slipway/binaries/" + version
+	h := host{t: t, version: version, kubectl: cache + "/kubectl --kubeconfig one.kubeconfig", Machine: vm.Start(t, vm.Options{
+		Files:  map[string]string{"/root/slipway.deb": deb, cache: binaries},
+		Images: []string{containers.NodeImage(version), containers.DefaultLoadBalancerImage},
+	})}
+	t.Cleanup(h.explainFailure)
+	h.expect("docker info --format '{{.CgroupVersion}} {{.CgroupDriver}} {{.SecurityOptions}}'", "2 systemd [name=apparmor")
+	h.testEarlyCommand()
+
+	h.Run("dpkg --install slipway.deb")
+	h.Run("mkdir /etc/systemd/system/slipway@root.service.d && cat >/etc/systemd/system/slipway@root.service.d/less.conf <<'END'\n" + lessWork + "\nEND")
+	h.Run("systemctl enable --now slipway@root")
+	h.createCluster()
+	h.expect("docker inspect --format '{{.HostConfig.Privileged}}' $("+listNodes+") | xargs", "true true")
+	h.testPod("before")
+
+	const identities = "docker ps --all --quiet | sort; slipway get machines | cut -d ' ' -f 1"
+	before := h.Run(identities)
+	h.Reboot()
+	h.WaitFor(patience, "systemctl is-active slipway@root")
+	// The Nodes are Ready in the stored objects too, so each kubelet must first report the new boot.
+	h.WaitFor(patience, h.kubectl+" get nodes -o wide && "+h.kubectl+
+		` get nodes -o jsonpath='{range .items[*]}{.status.nodeInfo.bootID}{"\n"}{end}' | grep -cf /proc/sys/kernel/random/boot_id | grep -x 2`)
+	h.testPod("after")
+	h.waitForCluster()
+	if after := h.Run(identities); after != before {
+		t.Error("the reboot has replaced containers or Machines")
+	}
+	h.Run("slipway delete cluster one")
+	h.WaitFor(patience, "docker ps --all --quiet | wc -l | grep -x 0")
+}
+
+// lessWork spares the emulated processors the kinds and the garbage collection that the test does not need.
+const lessWork = `[Service]
+Environment=GOGC=400 "SLIPWAY_UP_FLAGS=--disable memory,v1beta1"`
+
+const listNodes = "docker ps --quiet --filter label=" + containers.LabelMachine
+
+// testEarlyCommand starts a node in which a command runs before the entry point.
+func (h host) testEarlyCommand() {
+	h.Run("docker run --detach --tty --name early --privileged --network none --tmpfs /run --tmpfs /tmp --entrypoint sh " + containers.NodeImage(h.version) +
+		" -c 'until [ -e /go ]; do sleep 1; done; exec /usr/local/bin/entrypoint /sbin/init'")
+	h.Run("docker exec --detach early sh -c 'touch /go; exec sleep infinity'")
+	h.WaitFor(patience, "docker logs early | grep 'Reached target.*multi-user'")
+	h.expect("docker exec early sh -c 'pgrep -af ^sleep; cat /sys/fs/cgroup/cgroup.subtree_control'", "sleep infinity", "memory", "pids")
+	h.Run("docker rm --force --volumes early")
+}
+
+// createCluster creates the cluster of slipway create cluster, with the timeouts that emulation needs.
+func (h host) createCluster() {
+	const (
+		timeouts = "timeouts: {controlPlaneComponentHealthCheckSeconds: 1200, kubeletHealthCheckSeconds: 1200, " +
+			"kubernetesAPICallSeconds: 600, tlsBootstrapSeconds: 1200, discoverySeconds: 1200}"
+		// A slow leader would lose its lease and exit.
+		noElection = "{extraArgs: [{name: leader-elect, value: 'false'}]}"
+	)
+	var lines []string
+	for line := range strings.Lines(h.Run("slipway create cluster one --worker-machine-count 1 --dry-run -o yaml --kubernetes-version " + h.version)) {
+		line = strings.TrimRight(line, "\n")
+		key, _, _ := strings.Cut(strings.TrimSpace(line), ":")
+		indent := line[:strings.Index(line, key)]
+		lines = append(lines, line)
+		switch key {
+		case "customImage":
+			lines = append(lines, indent+"bootstrapTimeout: "+patience.String())
+		case "apiServer":
+			lines = append(lines, indent+"  extraEnvs: [{name: GOGC, value: '400'}]")
+		case "nodeRegistration":
+			lines = append(lines[:len(lines)-1], indent+timeouts, line)
+		case "clusterConfiguration":
+			// With RSA, the API server's connections to etcd time out.
+			lines = append(lines, indent+"  encryptionAlgorithm: ECDSA-P256", indent+"  controllerManager: "+noElection, indent+"  scheduler: "+noElection)
+		}
+	}
+	h.Run("cat >one.yaml <<'END'\n" + strings.Join(lines, "\n") + "\nEND")
+	// The wait ends early if the engine is too slow to answer the controllers.
+	h.WaitFor(patience, "slipway create -f one.yaml --wait="+patience.String())
+	h.Run("slipway get kubeconfig one --output-file one.kubeconfig")
+	h.waitForCluster()
+}
+
+func (h host) waitForCluster() {
+	h.WaitFor(patience, h.kubectl+" get nodes | grep -c ' Ready ' | grep -x 2")
+	h.WaitFor(patience, `slipway why cluster/one -o json | grep '"done": true'`)
+}
+
+// podManifest runs programs of the node, because the node's images have no shell.
+const podManifest = `apiVersion: v1
+kind: Pod
+metadata: {name: %s}
+spec:
+  restartPolicy: Never
+  containers:
+  - name: resolve
+    image: %s
+    command: [/usr/bin/dash, -c, 'until getent ahostsv4 kubernetes; do sleep 5; done; cd /sys/fs/cgroup; grep -H . memory.max cpu.max']
+    resources: {limits: {memory: 64Mi, cpu: 500m}}
+    volumeMounts:
+    - {name: usr, mountPath: /usr, readOnly: true}
+    - {name: usr, mountPath: /lib, subPath: lib, readOnly: true}
+    - {name: usr, mountPath: /lib64, subPath: lib64, readOnly: true}
+  volumes:
+  - {name: usr, hostPath: {path: /usr}}`
+
+// testPod runs a Pod on the worker that resolves the name of a Service and finds its limits in effect.
+func (h host) testPod(name string) {
+	image := h.WaitFor(patience, "docker exec $("+listNodes+" | head -n 1) grep -o 'registry.k8s.io/pause:[0-9.]*' /etc/containerd/config.toml")
+	h.WaitFor(patience, h.kubectl+" apply --validate=false -f - <<'END'\n"+fmt.Sprintf(podManifest, name, image)+"\nEND")
+	h.WaitFor(patience, h.kubectl+" wait --for=jsonpath={.status.phase}=Succeeded --timeout=2m pod/"+name)
+	h.expect(h.kubectl+" logs "+name, "10.96.0.1", "kubernetes.default.svc.cluster.local", "memory.max:67108864", "cpu.max:50000 100000")
+}
+
+// expect checks that the output of a command contains all parts.
+func (h host) expect(command string, parts ...string) {
+	h.t.Helper()
+	output := h.Run(command)
+	for _, part := range parts {
+		if !strings.Contains(output, part) {
+			h.t.Errorf("the output lacks %q", part)
+		}
+	}
+}
+
+func (h host) explainFailure() {
+	if !h.t.Failed() {
+		return
+	}
+	for _, command := range []string{
+		"journalctl --unit slipway@root --lines 30", "slipway why cluster/one", h.kubectl + " get pods --all-namespaces -o wide --request-timeout 1m",
+		"for node in $(" + listNodes + "); do docker exec $node journalctl --unit kubelet --lines 30; done",
+	} {
+		output, _ := h.Try(command)
+		h.t.Logf("# %s\n%s", command, output)
+	}
+}
