@@ -15,7 +15,7 @@ import (
 
 // Options describe what a machine has in addition to Debian.
 type Options struct {
-	// Files maps paths in the machine to files or folders of this host.
+	// Files maps paths in the home directory of root, where commands run, to files or folders of this host.
 	Files map[string]string
 	// Images are the images of this host's container engine that the machine's engine has too.
 	Images []string
@@ -26,7 +26,7 @@ func (m *Machine) makeDisk(options Options) {
 	m.t.Helper()
 	files := filepath.Join(m.folder, "files")
 	for target, source := range options.Files {
-		target = filepath.Join(files, target)
+		target = filepath.Join(files, "root", target)
 		m.check(os.MkdirAll(filepath.Dir(target), 0o755))
 		m.onHost("cp", "--archive", "--no-target-directory", source, target)
 	}

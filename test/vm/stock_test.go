@@ -38,9 +38,9 @@ func TestStockDebian(t *testing.T) {
 		t.Skipf("runs an emulated machine: set %s to the path of the .deb, and %s", packageVariable, binariesVariable)
 	}
 	version := filepath.Base(binaries)
-	cache := "/root/.cache/slipway/binaries/" + version
+	cache := ".cache/slipway/binaries/" + version
 	h := host{t: t, version: version, kubectl: cache + "/kubectl --kubeconfig one.kubeconfig", Machine: vm.Start(t, vm.Options{
-		Files:  map[string]string{"/root/slipway.deb": deb, cache: binaries},
+		Files:  map[string]string{"slipway.deb": deb, cache: binaries},
 		Images: []string{containers.NodeImage(version), containers.DefaultLoadBalancerImage},
 	})}
 	t.Cleanup(h.explainFailure)
