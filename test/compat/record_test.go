@@ -93,7 +93,7 @@ func (m *management) smallBackup() {
 	m.slipway("backup", backupInside)
 }
 
-// comparedParts removes the object that holds does not compare.
+// comparedParts removes the fields that the method holds ignores.
 func comparedParts(objects []unstructured.Unstructured) []unstructured.Unstructured {
 	for i, object := range objects {
 		delete(object.Object, "status")
