@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
@@ -91,8 +92,10 @@ func (c *comparison) step(ctx context.Context, name string, in inputs) bool {
 	switch {
 	case err != nil:
 		c.report(name, in, difference{aspect: aspectError, upstream: err.Error(), slipway: err.Error()})
+	case theirs != "" && ours == "" && !strings.Contains(oursBefore.warning, c.ours.state.warning):
+		c.results["edits refused by upstream, and reported by Slipway"]++
 	case (theirs == "") != (ours == ""):
-		c.report(name, in, difference{aspect: aspectRefusal, upstream: theirs, slipway: ours, warning: c.ours.state.warning})
+		c.report(name, in, difference{aspect: aspectRefusal, upstream: theirs, slipway: ours})
 	case theirs != "":
 		c.results["edits refused by both"]++
 	default:

@@ -54,8 +54,19 @@ var deliberateDifferences = []deliberate{
 	{"pool-bootstrap", "get a new bootstrap configuration when it changes", func(d difference) bool {
 		return d.aspect == aspectReplacement && d.role == "MachinePool" && d.upstream == "" && d.slipway == "bootstrap"
 	}},
-	{"warnings", "Some mistakes are warnings", func(d difference) bool {
-		return d.acceptsMore() && d.warning != "" && !strings.Contains(d.warning, "no value")
+	{"defaults-in-lists", "Defaults in items of lists are not in the Cluster's spec", func(d difference) bool {
+		_, inVariable, found := strings.Cut(d.path, "/variables/")
+		if _, inValue, isOverride := strings.Cut(inVariable, "/value"); isOverride {
+			inVariable = inValue
+		}
+		return found && d.role == clusterRole && d.slipway == "" && listIndex.MatchString(inVariable)
+	}},
+	{"pool-taints", "MachinePools can have taints", func(d difference) bool {
+		return d.acceptsMore() && strings.Contains(d.upstream, "taints feature for MachinePools")
+	}},
+	{"builds", "Any build of the same release can follow", func(d difference) bool { return d.acceptsMore("later build", "earlier build") }},
+	{"null-value", "`value: null` of a variable is refused", func(d difference) bool {
+		return d.aspect == aspectRefusal && d.isProbe("null value") && strings.Contains(d.slipway, "value: Required value")
 	}},
 	{"lenient-templates", "Templates accept more", func(d difference) bool {
 		return d.acceptsMore("negative repeat", "negative indent", "integer compared with an integer", "integer as an argument", "enabledIf with invalid YAML")

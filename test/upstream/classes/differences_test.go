@@ -30,8 +30,6 @@ type difference struct {
 	// upstream and slipway are the JSON values of the field, the messages of a refusal, or the causes of a replacement.
 	// Empty means absent, accepted, or not replaced.
 	upstream, slipway string
-	// warning is the mistake that Slipway reports without refusing the edit.
-	warning string
 	// inputs are the objects after the edit.
 	inputs inputs
 }

@@ -69,7 +69,10 @@ func installedObjects(facts standalone.Facts) ([]client.Object, error) {
 		if slices.Contains(oldVersionKinds, crd.Spec.Names.Kind) {
 			endpoint.AddOldVersion(crd, true)
 		}
-		objects = append(objects, crd)
+		// The schemas of kubeadm's and the built-in providers' kinds would only slow the start.
+		if crd.Spec.Group == clusterv1.GroupVersion.Group {
+			objects = append(objects, crd)
+		}
 	}
 	return append(append(objects, endpoint.Configuration(crds)), admission.Objects()...), nil
 }
