@@ -49,15 +49,15 @@ type targetFlags struct {
 }
 
 // addFlags adds all flags, for commands that work on namespaced objects.
-func (t *targetFlags) addFlags(command *cobra.Command) {
-	t.addClusterFlags(command)
-	command.Flags().StringVarP(&t.namespace, "namespace", "n", metav1.NamespaceDefault, "namespace of the objects; that of the kubeconfig's context replaces the default")
-	t.namespaceFlag = command.Flags().Lookup("namespace")
+func (f *targetFlags) addFlags(command *cobra.Command) {
+	f.addClusterFlags(command)
+	command.Flags().StringVarP(&f.namespace, "namespace", "n", metav1.NamespaceDefault, "namespace of the objects; that of the kubeconfig's context replaces the default")
+	f.namespaceFlag = command.Flags().Lookup("namespace")
 }
 
-func (t *targetFlags) addClusterFlags(command *cobra.Command) {
-	command.Flags().StringVar(&t.kubeconfig, "kubeconfig", "", "kubeconfig of the management cluster (default: $KUBECONFIG, else that of slipway up)")
-	command.Flags().StringVar(&t.context, "context", "", "context of the kubeconfig to use")
+func (f *targetFlags) addClusterFlags(command *cobra.Command) {
+	command.Flags().StringVar(&f.kubeconfig, "kubeconfig", "", "kubeconfig of the management cluster (default: $KUBECONFIG, else that of slipway up)")
+	command.Flags().StringVar(&f.context, "context", "", "context of the kubeconfig to use")
 	_ = command.MarkFlagFilename("kubeconfig")
 }
 

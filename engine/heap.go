@@ -7,17 +7,17 @@ import "container/heap"
 // heapIndex is one more than the index of an element in its heap; 0 outside of it.
 type heapIndex int
 
-func (i *heapIndex) index() *heapIndex { return i }
+func (i *heapIndex) Index() *heapIndex { return i }
 
 // ordered is a heap whose elements can change their order.
 type ordered[T interface {
-	before(T) bool
-	index() *heapIndex
+	Before(T) bool
+	Index() *heapIndex
 }] []T
 
 // place adds an element, or moves it after a change.
 func (h *ordered[T]) place(element T) {
-	if at := int(*element.index()); at > 0 {
+	if at := int(*element.Index()); at > 0 {
 		heap.Fix(h, at-1)
 	} else {
 		heap.Push(h, element)
@@ -25,22 +25,22 @@ func (h *ordered[T]) place(element T) {
 }
 
 func (h *ordered[T]) Len() int           { return len(*h) }
-func (h *ordered[T]) Less(i, j int) bool { return (*h)[i].before((*h)[j]) }
+func (h *ordered[T]) Less(i, j int) bool { return (*h)[i].Before((*h)[j]) }
 
 func (h *ordered[T]) Swap(i, j int) {
 	(*h)[i], (*h)[j] = (*h)[j], (*h)[i]
-	*(*h)[i].index(), *(*h)[j].index() = heapIndex(i+1), heapIndex(j+1)
+	*(*h)[i].Index(), *(*h)[j].Index() = heapIndex(i+1), heapIndex(j+1)
 }
 
 func (h *ordered[T]) Push(element any) {
 	*h = append(*h, element.(T))
-	*element.(T).index() = heapIndex(len(*h))
+	*element.(T).Index() = heapIndex(len(*h))
 }
 
 func (h *ordered[T]) Pop() any {
 	last := len(*h) - 1
 	element := (*h)[last]
 	clear((*h)[last:])
-	*h, *element.index() = (*h)[:last], 0
+	*h, *element.Index() = (*h)[:last], 0
 	return element
 }

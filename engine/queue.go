@@ -46,7 +46,7 @@ type queued struct {
 	timer *time.Timer
 }
 
-func (a *queued) before(b *queued) bool {
+func (a *queued) Before(b *queued) bool {
 	return cmp.Or(b.priority-a.priority, a.sequence-b.sequence) < 0
 }
 
@@ -57,11 +57,11 @@ type namespaceQueue struct {
 	running int
 }
 
-func (a *namespaceQueue) before(b *namespaceQueue) bool {
+func (a *namespaceQueue) Before(b *namespaceQueue) bool {
 	if a.running != b.running {
 		return a.running < b.running
 	}
-	return a.ready[0].before(b.ready[0])
+	return a.ready[0].Before(b.ready[0])
 }
 
 var _ priorityqueue.PriorityQueue[reconcile.Request] = &fairQueue{}

@@ -35,7 +35,7 @@ func addDefect() {
 	defective.Plan = func(s cluster.Snapshot) plan.Plan[clusterv1.ClusterStatus] {
 		if s.Cluster.Labels[defectLabel] != "" && s.Cluster.DeletionTimestamp == nil {
 			debug.SetMaxStack(16 << 20)
-			overflow(0)
+			_ = overflow(0)
 		}
 		return correctPlan(s)
 	}
