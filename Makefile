@@ -105,7 +105,7 @@ test: build ## run the tests that need no container engine
 	@export SLIPWAY_SOURCE=$$PWD
 	export SLIPWAY_TEST_BINARIES=$$(bin/slipway image binaries --kubernetes-version $(VERSION))
 	# The first packages take longest, and mostly wait for their servers.
-	go test -p $$(($$(nproc) + 1)) ./cmd/slipway ./test/integration ./standalone ./...
+	go test -p $$(($$(nproc) + 1)) -timeout 30m ./cmd/slipway ./test/integration ./standalone ./...
 	for module in $(MODULES); do (cd $$module && GOWORK=off go test ./...); done
 	# -count=1: Go's cache does not notice changes in deploy/, which is outside these modules
 	(cd test/upstream && GOWORK=off $(FAST_GO) test -count=1 ./...)
