@@ -22,6 +22,8 @@ import (
 var commandsWithoutObjects = []string{
 	"slipway up", "slipway down", "slipway status", "slipway controllers", "slipway image build", "slipway image binaries", "slipway image list",
 	"slipway version", "slipway completion", "slipway simulate fleet", "slipway backup key", "slipway backup schedule", "slipway restore",
+	// They connect only to slipway up, and print only names of service accounts and namespaces, which are DNS names.
+	"slipway access grant", "slipway access list", "slipway access revoke",
 	"slipway audit", // reads a file; TestAuditPrintsChangesOfUsers has hostile text
 }
 

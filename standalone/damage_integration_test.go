@@ -64,7 +64,9 @@ func fill(t *testing.T, home dataDir, programs string) {
 	if m.settings, err = m.home.readSettings(); err != nil {
 		t.Fatal(err)
 	}
-	m.url = apiServerURL(m.listen, m.settings.APIServerPort)
+	if err := m.choosePorts(); err != nil { // a failed start has recorded none
+		t.Fatal(err)
+	}
 	if _, err := m.startEtcd(t.Context()); err != nil {
 		t.Fatal(err)
 	}

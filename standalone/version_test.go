@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// After a failed upgrade that has not written data yet, the old version can still be started.
+// After a failed upgrade that has not written data yet, the old version can still be started. It records no port.
 func TestFailedUpgradeKeepsVersion(t *testing.T) {
 	home := newHome(t)
 	if err := home.writeSettings(settings{KubernetesVersion: "v1.98.0"}); err != nil {
@@ -23,7 +23,7 @@ func TestFailedUpgradeKeepsVersion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.KubernetesVersion != "v1.98.0" || got.APIServerPort == 0 {
+	if got.KubernetesVersion != "v1.98.0" || got.APIServerPort != 0 {
 		t.Errorf("after a failed upgrade: %+v", got)
 	}
 }
