@@ -55,6 +55,8 @@ func equalExceptHeartbeats(a, b *corev1.Node) bool {
 		slices.Equal(a.Status.Addresses, b.Status.Addresses) &&
 		slices.Equal(a.Status.VolumesAttached, b.Status.VolumesAttached) &&
 		slices.EqualFunc(a.Status.Conditions, b.Status.Conditions, func(x, y corev1.NodeCondition) bool {
-			return x.Type == y.Type && x.Status == y.Status && x.Reason == y.Reason && x.Message == y.Message
+			// After an interrupted watch, only the time shows that a condition has changed and changed back.
+			return x.Type == y.Type && x.Status == y.Status && x.Reason == y.Reason && x.Message == y.Message &&
+				x.LastTransitionTime.Equal(&y.LastTransitionTime)
 		})
 }
