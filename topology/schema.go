@@ -54,6 +54,9 @@ const maxCompiledSchemas = 2000
 
 // schemaOf returns the compiled schema of a variable.
 func schemaOf(variable clusterv1.ClusterClassVariable) (*schema, error) {
+	if err := variable.Schema.DecodeError(); err != nil {
+		return nil, err
+	}
 	text, err := json.Marshal(variable.Schema.OpenAPIV3Schema)
 	if err != nil {
 		return nil, err

@@ -82,6 +82,9 @@ type VariableSchema struct {
 	// openAPIV3Schema is a schema like those of CustomResourceDefinitions.
 	// +required
 	OpenAPIV3Schema JSONSchemaProps `json:"openAPIV3Schema,omitempty,omitzero"`
+
+	// Malformed is the JSON of a stored schema that does not fit JSONSchemaProps. OpenAPIV3Schema is empty then.
+	Malformed string `json:"-"`
 }
 
 // JSONSchemaProps is a schema in the format of OpenAPI v3, as in CustomResourceDefinitions.
