@@ -69,6 +69,10 @@ func fill(value reflect.Value, next *int, parents ...reflect.Type) {
 	case *clusterv1.JSON:
 		special.Raw = []byte(`{"a":[1,"two",null]}`)
 		return
+	case *clusterv1.VariableSchema:
+		// A schema is either decoded or malformed.
+		fill(reflect.ValueOf(&special.OpenAPIV3Schema).Elem(), next, parents...)
+		return
 	case *bootstrapv1.BootstrapTokenString:
 		special.ID, special.Secret = "abcdef", "0123456789abcdef"
 		return

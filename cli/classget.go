@@ -78,7 +78,7 @@ func classState(class *clusterv1.ClusterClass) string {
 	if class.DeletionTimestamp != nil {
 		return "terminating when no cluster uses it"
 	}
-	for _, problem := range []string{clusterv1.VariablesReadyCondition, clusterv1.ClassValidCondition, clusterv1.RefVersionsUpToDateCondition} {
+	for _, problem := range []string{clusterv1.VariablesReadyCondition, clusterv1.ValidCondition, clusterv1.RefVersionsUpToDateCondition} {
 		if conditions.HasStatus(class.Status.Conditions, problem, metav1.ConditionFalse) {
 			return problem + " is False"
 		}

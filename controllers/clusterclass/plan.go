@@ -46,7 +46,7 @@ func Plan(s Snapshot) plan.Plan[clusterv1.ClusterClassStatus] {
 	mistakes := plan.JoinFirst(topology.Mistakes(s.Class), mostMistakes, "; ")
 	result := plan.New(decided, status(s, schemaErrs, mistakes, progress))
 	if mistakes != "" {
-		result.Warning = plan.Warning{Reason: clusterv1.ClassHasMistakesReason, Message: mistakes}
+		result.Warning = plan.Warning{Reason: clusterv1.HasMistakesReason, Message: mistakes}
 	}
 	return result
 }
@@ -164,9 +164,9 @@ func status(s Snapshot, schemaErrs error, mistakes string, progress progress) cl
 	if schemaErrs != nil {
 		variables = conditions.False(clusterv1.VariablesReadyCondition, clusterv1.VariableDiscoveryFailedReason, schemaErrs.Error())
 	}
-	valid := conditions.True(clusterv1.ClassValidCondition, clusterv1.ClassValidReason, "")
+	valid := conditions.True(clusterv1.ValidCondition, clusterv1.ValidReason, "")
 	if mistakes != "" {
-		valid = conditions.False(clusterv1.ClassValidCondition, clusterv1.ClassHasMistakesReason, mistakes)
+		valid = conditions.False(clusterv1.ValidCondition, clusterv1.HasMistakesReason, mistakes)
 	}
 	shown.Conditions = conditions.Update(s.Class.Status.Conditions, s.Class.Generation, s.Now,
 		variables, valid, refVersionsCondition(s), rollingOutCondition(s, progress), lifecycle.PausedCondition(lifecycle.Paused(nil, s.Class)))

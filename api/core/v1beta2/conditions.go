@@ -285,10 +285,10 @@ const (
 	VariablesReadyReason          = "VariablesReady"
 	VariableDiscoveryFailedReason = "VariableDiscoveryFailed"
 
-	// ClassValidCondition: the patches, rules, naming templates and versions of the class have no mistake that shows without a Cluster.
-	ClassValidCondition    = "Valid"
-	ClassValidReason       = "Valid"
-	ClassHasMistakesReason = "HasMistakes"
+	// ValidCondition: the patches, rules, naming templates and versions of the class have no mistake that shows without a Cluster.
+	ValidCondition    = "Valid"
+	ValidReason       = "Valid"
+	HasMistakesReason = "HasMistakes"
 
 	// RefVersionsUpToDateCondition: the class refers to templates in the API versions that their providers serve.
 	RefVersionsUpToDateCondition = "RefVersionsUpToDate"
