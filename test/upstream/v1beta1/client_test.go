@@ -146,7 +146,12 @@ func testWrittenCondition(t *testing.T, c client.Client, key client.ObjectKey) {
 	}
 	stored := &clusterv1.Machine{}
 	must(t, c.Get(t.Context(), key, stored))
-	if got := stored.GetV1Beta1Conditions(); len(got) != 1 || got[0].Type != "Backup" {
+	// The controller stores the two conditions that providers wait for. The others, such as Ready, are derived for each read.
+	var got []string
+	for _, condition := range stored.GetV1Beta1Conditions() {
+		got = append(got, string(condition.Type))
+	}
+	if slices.Sort(got); !slices.Equal(got, []string{"Backup", "BootstrapReady", "InfrastructureReady"}) {
 		t.Errorf("the stored conditions of v1beta1 are %+v", got)
 	}
 }
