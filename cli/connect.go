@@ -44,7 +44,7 @@ const answerTimeout = 10 * time.Second
 type targetFlags struct {
 	kubeconfig, context, namespace string
 	allNamespaces                  bool
-	// namespaceFlag tells whether the user chose the namespace; nil if the command has no such flag.
+	// namespaceFlag is --namespace, to check if the user set it; nil if the command has no such flag.
 	namespaceFlag *pflag.Flag
 }
 

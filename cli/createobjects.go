@@ -25,7 +25,7 @@ const onlyIfNew = "1"
 var errCreatedMeanwhile = errors.New("another command has created it at the same time")
 
 // createObjects checks and writes the objects of a cluster. Of several commands that do so at the same time with different
-// requests, one succeeds: all write in the same order, none overwrites, and who is too late for an object checks again.
+// requests, one succeeds: all write in the same order, none overwrites, and a command that finds a name taken checks again.
 func (m *managementCluster) createObjects(ctx context.Context, spec clusterSpec, flags createFlags, check func() ([]*unstructured.Unstructured, error)) (applied []*unstructured.Unstructured, created bool, err error) {
 	contested := flags.isNew
 	for attempt := 1; ; attempt++ {
@@ -104,7 +104,7 @@ func (m *managementCluster) wouldChange(ctx context.Context, object, live *unstr
 	}
 }
 
-// applyObjects writes the objects, and returns those that it has written. The Cluster owns all that belong to it alone from
+// applyObjects writes the objects, and returns the written ones. The Cluster owns its unshared objects from
 // the start: if the user deletes the Cluster before the controllers set their owner references, the garbage collector still
 // deletes them. Other Clusters may use the ClusterResourceSet.
 func (m *managementCluster) applyObjects(ctx context.Context, objects []*unstructured.Unstructured) ([]*unstructured.Unstructured, error) {

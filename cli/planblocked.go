@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-project/slipway/simulate"
 )
 
-// errBlocked has an exit code of its own, so that a pipeline can tell it from a plan that could not be made.
+// errBlocked has a separate exit code, so that a pipeline can distinguish a blocked plan from a failed command.
 var errBlocked = errors.New("the plan is blocked")
 
 func addFailIfBlockedFlag(command *cobra.Command, fail *bool) {

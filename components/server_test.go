@@ -256,7 +256,7 @@ func (s server) testRemove(t *testing.T, _ string) {
 	}
 }
 
-// script stands for a provider that fails at its start, and shows what it was given.
+// script is a fake provider that prints its inputs and fails at startup.
 const script = `#!/bin/sh
 [ "$1" != --help ] || exec printf '  -webhook-port int\n'
 echo "token $RACK_TOKEN, $(ls tmp/k8s-webhook-server/serving-certs | xargs)"

@@ -18,7 +18,7 @@ const Redacted = "(not shown)"
 
 const (
 	coreGroup = "cluster.x-k8s.io"
-	// ownedLabel marks the objects of a ClusterClass, and those that are cloned from them.
+	// ownedLabel marks the objects of a ClusterClass, and their clones.
 	ownedLabel = "topology.cluster.x-k8s.io/owned"
 )
 
@@ -127,8 +127,8 @@ var (
 	dumpedValue = regexp.MustCompile(`, got &.*`)
 )
 
-// RedactError removes the secrets of an object from an error about it, because API servers and webhooks quote what they
-// refuse. It returns the error itself if that has none.
+// RedactError removes the secrets of an object from an error about it, because API servers and webhooks quote rejected
+// values. It returns the error itself if that has none.
 func RedactError(err error, object *unstructured.Unstructured) error {
 	if err == nil {
 		return nil

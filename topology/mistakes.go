@@ -17,7 +17,7 @@ import (
 )
 
 // Mistakes returns the defects of a class that can be found without a Cluster. They stop only the Clusters that they affect.
-// SchemaErrors returns those that stop all.
+// SchemaErrors returns the defects that stop all Clusters.
 func Mistakes(class *clusterv1.ClusterClass) []string {
 	m := &mistakes{class: class}
 	for _, used := range TemplatesOf(class) {

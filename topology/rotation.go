@@ -161,7 +161,7 @@ func (b *builder) machineTemplate(group Group, current *contract.Object, ref clu
 	})
 }
 
-// inheritedMetadata returns the labels and annotations that the copies of a template get, without those that describe the
+// inheritedMetadata returns the labels and annotations that the copies of a template get, without the keys for the
 // template's own storage or its place in another topology.
 func inheritedMetadata(template *contract.Object) clusterv1.ObjectMeta {
 	labels, annotations := template.GetLabels(), template.GetAnnotations()

@@ -32,7 +32,7 @@ var (
 	fieldName = regexp.MustCompile(`\.[\pL\pN_]+`)
 )
 
-// addComputed adds the texts in the result of a template, except for those that the template itself contains.
+// addComputed adds the texts in the result of a template, except for the template's own literals.
 func (s *secrets) addComputed(template string, result any) {
 	if s == nil || len(s.texts) == 0 {
 		return

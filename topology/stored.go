@@ -72,7 +72,7 @@ func isEmpty(value any) bool {
 	}
 }
 
-// withFieldsOfThisVersion limits managed fields that were applied in another API version to those that the object has in this
+// withFieldsOfThisVersion limits managed fields that were applied in another API version to the fields of this
 // one. The others have moved, which changes nothing.
 func withFieldsOfThisVersion(object *unstructured.Unstructured) *unstructured.Unstructured {
 	metadata, _ := object.Object["metadata"].(map[string]any)
