@@ -138,7 +138,7 @@ func (t *tool) describeClass(ctx context.Context, flags targetFlags, name string
 	fmt.Fprintf(t.out, "ClusterClass %s/%s: %s\n", class.Namespace, class.Name, classState(class))
 	for _, condition := range class.Status.Conditions {
 		if condition.Message != "" {
-			fmt.Fprintf(t.out, "  %s is %s: %s\n", condition.Type, condition.Status, terminal.EscapeLine(condition.Message))
+			fmt.Fprintf(t.out, "  %s is %s: %s\n", terminal.EscapeLine(condition.Type), condition.Status, terminal.EscapeLine(condition.Message))
 		}
 	}
 	deployments, pools := topology.WorkerClasses(class)
