@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -246,6 +247,11 @@ func TestMistakes(t *testing.T) {
 		{"", variable("builtin.cluster.nam"), "no built-in variable"},
 		{"{type: string, x-kubernetes-validations: [{rule: self.a > 1}]}", "", `variable v: rule "self.a > 1"`},
 		{"{type: object, properties: {a: {type: integer, default: b}}}", "", "default violates its schema"},
+		{"{type: object, properties: {a: {type: int}}}", "", `variable v: there is no type "int"`},
+		{"{type: object, properties: {a: {type: string}}, additionalProperties: {type: string}}", "", "properties and additionalProperties exclude each other"},
+		{"{type: object, properties: {a: {type: string}}, x-kubernetes-validations: [{rule: 'true', fieldPath: .a}]}", "", ""},
+		{"{type: object, properties: {a: {type: string}}, x-kubernetes-validations: [{rule: 'true', fieldPath: .b}]}", "", "fieldPath .b names no field"},
+		{"{type: array, items: {type: string, x-metadata: {labels: {'a b': c}}}}", "", `variables[v].x-metadata.labels: Invalid value: "a b"`},
 		{"{type: integer, example: a}", "", "variable v: an example or a value of enum"},
 		{"{type: object, properties: {a: {type: integer, enum: [b]}}}", "", "variable v: an example or a value of enum"},
 		{"{type: string, x-kubernetes-validations: [{rule: 'true', messageExpression: '1'}]}", "", "messageExpression must evaluate to a string"},
@@ -258,8 +264,9 @@ func TestMistakes(t *testing.T) {
 	class := exampleWith(t, "", "", "").Class
 	class.Spec.KubernetesVersions, class.Spec.ControlPlane.Naming.Template = []string{"v1.35.0", "v1.37.0"}, "CP-{{ .random }}"
 	class.Spec.ControlPlane.Metadata.Labels["a"] = "b c"
-	if got := Mistakes(class); len(got) != 3 {
-		t.Errorf("got %q, want mistakes in the name, a label and the versions", got)
+	class.Spec.Workers.MachineDeployments[0].HealthCheck.Remediation.TriggerIf.UnhealthyLessThanOrEqualTo = new(intstr.FromString("many"))
+	if got := Mistakes(class); len(got) != 4 {
+		t.Errorf("got %q, want mistakes in the name, a label, the threshold and the versions", got)
 	}
 }
 

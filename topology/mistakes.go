@@ -4,11 +4,13 @@ package topology
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	apivalidation "k8s.io/apimachinery/pkg/api/validation"
 	metavalidation "k8s.io/apimachinery/pkg/apis/meta/v1/validation"
+	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -25,22 +27,29 @@ func Mistakes(class *clusterv1.ClusterClass) []string {
 			m.add("%s %s is not a template: the kind in templateRef must end in Template", used.Ref.Kind, used.Ref.Name)
 		}
 	}
+	const threshold = ".remediation.triggerIf.unhealthyLessThanOrEqualTo"
 	spec := &class.Spec
 	m.checkNaming("infrastructure", spec.Infrastructure.Naming, "")
 	m.checkNaming("controlPlane", spec.ControlPlane.Naming, "")
-	m.checkMetadata("controlPlane", spec.ControlPlane.Metadata)
+	m.checkMetadata("controlPlane.metadata", spec.ControlPlane.Metadata)
+	m.checkAmount("controlPlane.healthCheck"+threshold, spec.ControlPlane.HealthCheck.Remediation.TriggerIf.UnhealthyLessThanOrEqualTo)
 	if !isZero(spec.ControlPlane.HealthCheck) && !spec.ControlPlane.MachineInfrastructure.TemplateRef.IsDefined() {
 		m.add("controlPlane.healthCheck has no effect without controlPlane.machineInfrastructure: remove it")
 	}
 	for i := range spec.Workers.MachineDeployments {
 		workers := &spec.Workers.MachineDeployments[i]
-		m.checkNaming("workers.machineDeployments["+workers.Class+"]", workers.Naming, "machineDeployment")
-		m.checkMetadata("workers.machineDeployments["+workers.Class+"]", workers.Metadata)
+		part, update := "workers.machineDeployments["+workers.Class+"]", workers.Rollout.Strategy.RollingUpdate
+		m.checkNaming(part, workers.Naming, "machineDeployment")
+		m.checkMetadata(part+".metadata", workers.Metadata)
+		m.checkAmount(part+".healthCheck"+threshold, workers.HealthCheck.Remediation.TriggerIf.UnhealthyLessThanOrEqualTo)
+		m.checkAmount(part+".healthCheck.remediation.maxInFlight", workers.HealthCheck.Remediation.MaxInFlight)
+		m.checkAmount(part+".rollout.strategy.rollingUpdate.maxSurge", update.MaxSurge)
+		m.checkAmount(part+".rollout.strategy.rollingUpdate.maxUnavailable", update.MaxUnavailable)
 	}
 	for i := range spec.Workers.MachinePools {
 		pool := &spec.Workers.MachinePools[i]
 		m.checkNaming("workers.machinePools["+pool.Class+"]", pool.Naming, "machinePool")
-		m.checkMetadata("workers.machinePools["+pool.Class+"]", pool.Metadata)
+		m.checkMetadata("workers.machinePools["+pool.Class+"].metadata", pool.Metadata)
 	}
 	m.checkVersions()
 	m.checkVariables()
@@ -73,14 +82,24 @@ func (m *mistakes) checkNaming(part string, naming clusterv1.NamingSpec, workers
 	}
 }
 
-func (m *mistakes) checkMetadata(part string, metadata clusterv1.ObjectMeta) {
-	path := field.NewPath(part, "metadata")
+func (m *mistakes) checkMetadata(name string, metadata clusterv1.ObjectMeta) {
+	path := field.NewPath(name)
 	errs := append(metavalidation.ValidateLabels(metadata.Labels, path.Child("labels")), apivalidation.ValidateAnnotations(metadata.Annotations, path.Child("annotations"))...)
 	texts := make([]string, len(errs))
 	for i, err := range errs {
 		texts[i] = err.Error()
 	}
 	m.found = append(m.found, slices.Sorted(slices.Values(texts))...)
+}
+
+// checkAmount checks a number of machines that can also be a percentage.
+func (m *mistakes) checkAmount(path string, amount *intstr.IntOrString) {
+	if amount == nil {
+		return
+	}
+	if number, err := intstr.GetScaledValueFromIntOrPercent(amount, 100, false); err != nil || number < 0 {
+		m.add("%s is %q: give a number that is not negative, or a percentage such as 40%%", path, amount)
+	}
 }
 
 func (m *mistakes) checkVersions() {
@@ -104,8 +123,22 @@ func (m *mistakes) checkVariables() {
 		if strings.Contains(variable.Name, ".") {
 			m.add("variable %s: patches read a dot as the start of a field: choose a name without one", variable.Name)
 		}
+		m.checkMetadata("variables["+variable.Name+"].metadata", clusterv1.ObjectMeta(variable.DeprecatedV1Beta1Metadata))
+		m.checkSchemaMetadata("variables["+variable.Name+"].x-metadata", &variable.Schema.OpenAPIV3Schema)
 		if compiled, err := schemaOf(variable); err == nil {
 			m.found = append(m.found, compiled.mistakes()...)
 		}
+	}
+}
+
+func (m *mistakes) checkSchemaMetadata(path string, part *clusterv1.JSONSchemaProps) {
+	if part == nil {
+		return
+	}
+	m.checkMetadata(path, clusterv1.ObjectMeta(part.XMetadata))
+	m.checkSchemaMetadata(path, part.Items)
+	m.checkSchemaMetadata(path, part.AdditionalProperties)
+	for _, name := range slices.Sorted(maps.Keys(part.Properties)) {
+		m.checkSchemaMetadata(path, new(part.Properties[name]))
 	}
 }

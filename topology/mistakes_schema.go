@@ -30,6 +30,9 @@ func (s *schema) findMistakes(written *apiextensions.JSONSchemaProps) []string {
 	base := environment.MustBaseEnvSet(environment.DefaultCompatibilityVersion())
 	budget, affordable := newSchemaBudget(), true
 	visitor := structuralschema.Visitor{Structural: func(part *structuralschema.Structural) bool {
+		for _, mistake := range keywordMistakes(part) {
+			found = append(found, "variable "+s.name+": "+mistake)
+		}
 		if affordable = affordable && s.weights.chargeAnywhere(part.Default.Object, &budget); len(part.XValidations) == 0 {
 			return false
 		}
@@ -56,6 +59,22 @@ func (s *schema) findMistakes(written *apiextensions.JSONSchemaProps) []string {
 		found = append(found, fmt.Sprintf("variable %s: an example or a value of enum violates its schema", s.name))
 	}
 	return slices.Compact(slices.Sorted(slices.Values(found)))
+}
+
+// keywordMistakes returns what the API server would refuse in one part of a CRD's schema.
+func keywordMistakes(part *structuralschema.Structural) (found []string) {
+	if types := []string{"array", "boolean", "integer", "number", "object", "string"}; part.Type != "" && !slices.Contains(types, part.Type) {
+		found = append(found, fmt.Sprintf("there is no type %q: use one of %s", part.Type, strings.Join(types, ", ")))
+	}
+	if len(part.Properties) > 0 && part.AdditionalProperties != nil {
+		found = append(found, "properties and additionalProperties exclude each other: remove one")
+	}
+	for _, rule := range part.XValidations {
+		if _, _, err := cel.ValidFieldPath(rule.FieldPath, part); err != nil {
+			found = append(found, fmt.Sprintf("rule %q: fieldPath %s names no field of the schema", rule.Rule, rule.FieldPath))
+		}
+	}
+	return found
 }
 
 // acceptsOwnValues validates the examples and enums in and below a schema, as far as the budget reaches.
