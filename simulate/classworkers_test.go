@@ -3,6 +3,7 @@
 package simulate
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -48,6 +49,34 @@ func TestGroupAddedWithUpgrade(t *testing.T) {
 	for _, template := range s.Store.All(schema.GroupKind{Group: "bootstrap.cluster.x-k8s.io", Kind: "KubeadmConfigTemplate"}) {
 		if name := topology.GroupOf(template).Name; name == "a" || name == "b" {
 			t.Errorf("template %s of a removed group remains", template.GetName())
+		}
+	}
+}
+
+// The new image belongs to the new version, so a group that is excluded from the upgrade must not get it.
+func TestDeferredGroupOnlyScales(t *testing.T) {
+	for _, annotation := range []string{topology.DeferUpgradeAnnotation, topology.HoldUpgradeSequenceAnnotation} {
+		s := topologySimulator(t)
+		actionsAfter := func(change func(spec, group map[string]any)) string {
+			before := len(s.Actions())
+			s.edit(t, "Cluster", "default", "one", func(spec map[string]any) {
+				groups, _, _ := unstructured.NestedFieldNoCopy(spec, "topology", "workers", "machineDeployments")
+				change(spec, groups.([]any)[0].(map[string]any))
+			})
+			return strings.Join(slices.DeleteFunc(s.machineActionsSince(before), func(action string) bool { return !strings.Contains(action, "one-a-") }), "\n")
+		}
+		if actions := actionsAfter(func(spec, group map[string]any) {
+			set("v1.37.4", "topology", "version")(spec)
+			set(map[string]any{annotation: ""}, "metadata", "annotations")(group)
+			set(fromYAML(t, "[{name: image, value: newer}]"), "variables", "overrides")(group)
+		}); actions != "" {
+			t.Errorf("%s: machines change: %q", annotation, actions)
+		}
+		if actions := actionsAfter(func(_, group map[string]any) { group["replicas"] = int64(3) }); !strings.Contains(actions, "scale MachineSet") || strings.Contains(actions, "create MachineSet") {
+			t.Errorf("%s: one more replica causes %q", annotation, actions)
+		}
+		if actions := actionsAfter(func(_, group map[string]any) { delete(group, "metadata") }); strings.Count(actions, "at v1.37.4") != 3 {
+			t.Errorf("%s: the upgrade of three machines causes %q", annotation, actions)
 		}
 	}
 }

@@ -42,6 +42,12 @@ func (u Upgrade) Complete() bool {
 	return u.ControlPlanePending == "" && len(u.Pending) == 0 && len(u.NotCreated) == 0
 }
 
+// Awaits reports whether a group has yet to get its next version. Its other changes wait too: they would replace its machines
+// once more, and may fit only the new version, as an image does.
+func (u Upgrade) Awaits(group Group) bool {
+	return slices.Contains(u.Pending, group) || slices.Contains(u.Deferred, group)
+}
+
 // NextVersions returns the next step to the version of the topology. The control plane is upgraded first, by one minor
 // version at a time. Workers follow when the control plane has its last version, or when they would be too old for its next
 // one.

@@ -53,7 +53,7 @@ func (c *changes) applyWorkers(wanted topology.Workers) {
 		c.applyTemplate(nil, wanted.Bootstrap)
 		c.applyTemplate(nil, wanted.Infrastructure)
 		c.apply(nil, wanted.Object)
-	case slices.Contains(c.upgrade.Pending, wanted.Group) && existing.Bootstrap != nil && existing.Infrastructure != nil:
+	case c.upgrade.Awaits(wanted.Group) && existing.Bootstrap != nil && existing.Infrastructure != nil:
 		c.applyReplicas(existing.Object(), wanted.Object)
 	case wanted.IsPool():
 		c.applyPool(existing, wanted)

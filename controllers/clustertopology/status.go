@@ -79,7 +79,7 @@ func upgradeMessage(upgrade topology.Upgrade) string {
 	}{
 		{"created after the upgrade of the control plane: ", upgrade.NotCreated},
 		{"waiting for their upgrade: ", upgrade.Pending},
-		{"excluded from the upgrade by an annotation: ", upgrade.Deferred},
+		{"excluded by an annotation from the upgrade and from all changes but scaling: ", upgrade.Deferred},
 	} {
 		if len(list.groups) > 0 {
 			parts = append(parts, list.text+topology.GroupsText(list.groups))
