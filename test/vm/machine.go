@@ -26,6 +26,9 @@ const (
 	// program again for each process. Precise timers access a device for each sleep, and so does the clock that the kernel
 	// chooses on a busy host.
 	fastKernel = "norandmaps highres=off nohz=off tsc=reliable mitigations=off init_on_alloc=0 nowatchdog cryptomgr.notests"
+	// slowClock tells the kernel that its processor has 12 GHz, so its clock runs about four times too slowly. At real speed, the
+	// periodic work of two control planes exceeds the emulated processors, and their timeouts and retries add more.
+	slowClock = "tsc_early_khz=12000000"
 	// kvmTimeout is the time in which a kernel under KVM writes its first line.
 	kvmTimeout = 20 * time.Second
 )
@@ -58,12 +61,12 @@ func Start(t *testing.T, options Options) *Machine {
 	m.check(listener.Close())
 
 	// Some virtual hosts offer KVM and cannot run a guest with it.
-	m.startQEMU("-accel", "kvm", "-cpu", "host")
+	m.startQEMU("", "-accel", "kvm", "-cpu", "host")
 	if !m.kernelStarts() {
 		m.stop()
 		t.Log("KVM does not work here; using software emulation")
 		// Programs choose vector instructions if the processor has them, and their emulation is slow.
-		m.startQEMU("-accel", "tcg,thread=multi", "-cpu", "Nehalem")
+		m.startQEMU(fastKernel+" "+slowClock, "-accel", "tcg,thread=multi", "-cpu", "Nehalem")
 	}
 	t.Cleanup(m.cleanUp)
 	t.Logf("to log in: %s", m.loginCommand())
@@ -90,7 +93,7 @@ func (m *Machine) waitForBoot(previous string) {
 	m.WaitFor(bootTimeout, fmt.Sprintf("[ $(%s) != %q ] && systemctl is-active multi-user.target", readBootID, previous))
 }
 
-func (m *Machine) startQEMU(processor ...string) {
+func (m *Machine) startQEMU(kernel string, processor ...string) {
 	m.t.Helper()
 	log, err := os.Create(m.consoleFile())
 	m.check(err)
@@ -100,7 +103,7 @@ func (m *Machine) startQEMU(processor ...string) {
 		"-smp", "2", "-m", "6G", "-nodefaults", "-display", "none", "-serial", "stdio", "-device", "virtio-rng-pci",
 		"-nic", "user,model=virtio-net-pci,restrict=on,hostfwd=tcp:"+m.Address+"-:22",
 		"-drive", "file=disk,format=raw,if=virtio,cache=unsafe", "-kernel", "kernel", "-initrd", "initrd",
-		"-append", "root=/dev/vda rw console=ttyS0 "+fastKernel,
+		"-append", "root=/dev/vda rw console=ttyS0 "+kernel,
 	)...)
 	qemu.Dir, qemu.Stdout, qemu.Stderr = m.folder, log, log
 	qemu.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // a test that times out does not clean up
