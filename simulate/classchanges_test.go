@@ -89,6 +89,8 @@ func TestClustersKeepDefaults(t *testing.T) {
 		{"defaults in items", class(ports("80")), `{"name":"a","size":20}`, false, "must be of type array"},
 		{"stay out of the user's list", cluster(", {name: extra, value: [{}]}"), `[{}]`, true, ""},
 		{"and are kept too", class(ports("81")), `[{}]`, false, ""},
+		{"the user states the default", cluster(", {name: extra, value: [{port: 80}]}"), `[{"port":80}]`, false, ""},
+		{"and leaves it to the class again", cluster(", {name: extra, value: [{}]}"), `[{}]`, true, ""},
 		{"the object again", class(disk("")), `[{}]`, false, "extra: must be of type object"},
 		{"with the user's field", cluster(", {name: extra, value: {name: a}}"), `{"name":"a"}`, true, ""},
 		{"a new field", class(disk(", size: {type: integer, default: 30}")), `{"name":"a","size":30}`, true, ""},

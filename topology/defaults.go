@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/util/json"
 
@@ -36,7 +36,8 @@ type StoredList struct {
 
 // record is the content of VariablesAnnotation. The keys are those of variableList.
 type record struct {
-	// Filled has each default by its JSON pointer in the value. Anything else at that place is a user's.
+	// Filled has each default by its JSON pointer in the value. Anything else at that place is a user's. In place of an index, a
+	// pointer has the itemName, so that a default stays with its item when the list changes.
 	Filled   map[string]map[string]any `json:"defaults,omitempty"`
 	Accepted map[string]any            `json:"accepted,omitempty"`
 }
@@ -71,77 +72,122 @@ func (r *resolver) stored() (StoredVariables, error) {
 	return stored, err
 }
 
-// refill returns a copy of a value with the recorded defaults that it lacks, and the pointers to all recorded defaults in it. Each
-// apply of a manifest can remove them, because it replaces lists as a whole.
+// itemName identifies an item of a list by what the user has written.
+func itemName(item any) string {
+	hash, _ := contentHash(item) // it was decoded from JSON
+	return "#" + hash
+}
+
+// refill returns a copy of a value with the recorded defaults that it lacks, and the pointers to the recorded defaults in it that
+// are outside the user's lists. Each apply of a manifest can remove those, because it replaces the list of variables as a whole.
 func (r record) refill(key string, given any) (value any, pointers []string) {
-	value = copyJSON(given)
-	for _, pointer := range slices.Sorted(maps.Keys(r.Filled[key])) {
-		recorded := r.Filled[key][pointer]
-		if pointer == "" && value == nil {
-			value = copyJSON(recorded)
-		} else if names := splitPointer(pointer); len(names) > 0 {
-			if parent, isObject := valueAt(value, names[:len(names)-1]).(map[string]any); isObject && parent[names[len(names)-1]] == nil {
-				parent[names[len(names)-1]] = copyJSON(recorded)
+	filled := r.Filled[key]
+	if len(filled) == 0 {
+		return given, nil
+	}
+	byParent := map[string]map[string]any{}
+	for pointer, recorded := range filled {
+		if at := strings.LastIndexByte(pointer, '/'); at >= 0 {
+			if byParent[pointer[:at]] == nil {
+				byParent[pointer[:at]] = map[string]any{}
 			}
+			byParent[pointer[:at]][unescapePointer.Replace(pointer[at+1:])] = recorded
 		}
 	}
-	for _, pointer := range slices.Sorted(maps.Keys(r.Filled[key])) {
-		if found := valueAt(value, splitPointer(pointer)); found != nil && sameJSON(found, r.Filled[key][pointer]) {
+	var fill func(at string, value any) any
+	fill = func(at string, value any) any {
+		switch value := value.(type) {
+		case map[string]any:
+			fields := maps.Clone(value)
+			for name, recorded := range byParent[at] {
+				if fields[name] == nil {
+					fields[name] = recorded
+				}
+			}
+			for name, field := range fields {
+				fields[name] = fill(at+"/"+EscapePointer(name), field)
+			}
+			return fields
+		case []any:
+			items := slices.Clone(value)
+			for i, item := range value {
+				items[i] = fill(at+"/"+itemName(item), item)
+			}
+			return items
+		default:
+			return value
+		}
+	}
+	if given == nil {
+		given = filled[""]
+	}
+	value = fill("", given)
+	for _, pointer := range slices.Sorted(maps.Keys(filled)) {
+		if found := fieldAt(value, splitPointer(pointer)); found != nil && sameJSON(found, filled[pointer]) {
 			pointers = append(pointers, pointer)
 		}
 	}
 	return value, pointers
 }
 
-func (r record) addFilled(key string, value any, pointers []string) {
-	if len(pointers) == 0 {
-		return
-	}
-	r.Filled[key] = map[string]any{}
+// addFilled records the defaults in a value: those at the pointers, and the parts that the user has not given.
+func (r record) addFilled(key string, given, value any, pointers []string) {
+	filled := map[string]any{}
 	for _, pointer := range pointers {
-		r.Filled[key][pointer] = valueAt(value, splitPointer(pointer))
+		filled[pointer] = fieldAt(value, splitPointer(pointer))
+	}
+	if addMissing(filled, "", given, value); len(filled) > 0 {
+		r.Filled[key] = filled
 	}
 }
 
-// forSpec leaves out the defaults in items of lists. A list has one owner, whose next apply would take them out again.
-func (r record) forSpec(key string, value any) any {
-	return without(value, slices.DeleteFunc(slices.Sorted(maps.Keys(r.Filled[key])), func(pointer string) bool {
-		return !slices.ContainsFunc(splitPointer(pointer), isIndex)
-	}))
-}
-
-// valueAt returns a part of a value; nil if it is missing.
-func valueAt(value any, names []string) any {
-	for _, name := range names {
-		items, _ := value.([]any)
-		fields, _ := value.(map[string]any)
-		if index, err := strconv.Atoi(name); err == nil && index >= 0 && index < len(items) {
-			value = items[index]
-		} else {
-			value = fields[name]
-		}
-	}
-	return value
-}
-
-// addedPaths appends the pointers to the parts of defaulted that given lacks.
-func addedPaths(pointers []string, at string, given, defaulted any) []string {
+// addMissing adds the parts of defaulted that given lacks, by their pointers.
+func addMissing(filled map[string]any, at string, given, defaulted any) {
 	if given == nil && defaulted != nil {
-		return append(pointers, at)
+		filled[at] = defaulted
+		return
 	}
 	switch defaulted := defaulted.(type) {
 	case map[string]any:
 		fields, _ := given.(map[string]any)
 		for name, value := range defaulted {
-			pointers = addedPaths(pointers, at+"/"+EscapePointer(name), fields[name], value)
+			addMissing(filled, at+"/"+EscapePointer(name), fields[name], value)
 		}
 	case []any:
 		items, _ := given.([]any)
-		for i := range min(len(items), len(defaulted)) {
-			pointers = addedPaths(pointers, at+"/"+strconv.Itoa(i), items[i], defaulted[i])
+		for i, item := range items[:min(len(items), len(defaulted))] {
+			addMissing(filled, at+"/"+itemName(item), item, defaulted[i])
 		}
 	}
-	return pointers
+}
+
+// forSpec leaves the user's lists as they are given. A list has one owner, whose next apply would take defaults out again.
+func forSpec(given, value any) any {
+	switch given := given.(type) {
+	case []any:
+		return given
+	case map[string]any:
+		fields, isObject := value.(map[string]any)
+		if !isObject {
+			return value
+		}
+		fields = maps.Clone(fields)
+		for name, field := range fields {
+			fields[name] = forSpec(given[name], field)
+		}
+		return fields
+	default:
+		return value
+	}
+}
+
+// fieldAt returns a part of a value outside its lists; nil if it is missing.
+func fieldAt(value any, names []string) any {
+	for _, name := range names {
+		fields, _ := value.(map[string]any)
+		value = fields[name]
+	}
+	return value
 }
 
 // without returns a copy of a value that lacks some parts; nil if one of them is the whole value.

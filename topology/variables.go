@@ -84,7 +84,7 @@ func (r *resolver) resolve(list variableList, inherited map[string]any) (map[str
 			problems = append(problems, err.Error())
 			continue
 		}
-		inSpec := r.after.forSpec(list.key(name), value)
+		inSpec := forSpec(given, value)
 		changed = changed || !sameJSON(inSpec, given)
 		if value != nil {
 			values[name], stored.Variables = value, append(stored.Variables, map[string]any{"name": name, "value": inSpec})
@@ -103,14 +103,14 @@ func (r *resolver) resolve(list variableList, inherited map[string]any) (map[str
 // resolveOne returns the value of a variable with its defaults; nil if it has none. Stored defaults that the class does not
 // accept any more give way to its present ones, because no user has chosen them.
 func (r *resolver) resolveOne(key, name string, given any) (any, error) {
-	given, filled := r.before.refill(key, given)
-	value, err := r.check(key, name, given)
-	if err != nil && len(filled) > 0 && !errors.Is(err, errTooMuchWork) {
+	refilled, filled := r.before.refill(key, given)
+	value, err := r.check(key, name, refilled)
+	if err != nil && len(r.before.Filled[key]) > 0 && !errors.Is(err, errTooMuchWork) {
 		given, filled = without(given, filled), nil
 		value, err = r.check(key, name, given)
 	}
 	if err == nil {
-		r.after.addFilled(key, value, addedPaths(filled, "", given, value))
+		r.after.addFilled(key, given, value, filled)
 	}
 	return value, err
 }
