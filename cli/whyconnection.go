@@ -22,7 +22,8 @@ func (e *explanation) stateConnectionOnce(root diagnosis.Problem) {
 	if found == nil && root.Condition.Reason != clusterv1.ConnectionDownReason {
 		return
 	}
-	if found != nil {
+	// A single mention may follow what the lost connection blocks.
+	if len(lostConnection.FindAllString(root.Condition.Message, 2)) > 1 {
 		e.RootCause = root.String() + ": " + oneLine(found[1])
 	}
 	for i := range e.Chain {

@@ -62,7 +62,7 @@ func (r *reconciler) reconcileRecorded(ctx context.Context, key Key) (reconcile.
 func (r *reconciler) reportSetAside(ctx context.Context, key Key, object client.Object) error {
 	target := fmt.Sprintf("--namespace %s %s.%s %s", key.Namespace, strings.ToLower(r.kind.Kind), r.kind.Group, key.Name)
 	message := fmt.Sprintf("the process crashed repeatedly while controller %s reconciled this object, so that controller skips it; "+
-		"any change of the object tries it again: correct it or the objects that it uses, or run: kubectl annotate --overwrite %s slipway.dev/retry=$(date +%%s)", r.name, target)
+		"a change of the object tries it again; after a change of an object that it uses, run: kubectl annotate --overwrite %s slipway.dev/retry=$(date +%%s)", r.name, target)
 	if object.GetDeletionTimestamp() != nil {
 		message += "; to delete it without any cleanup, remove its finalizers"
 	}

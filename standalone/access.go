@@ -27,7 +27,7 @@ func (d dataDir) checkAccess() error {
 				switch {
 				case entry.IsDir():
 					mode |= unix.X_OK
-				case name == "pki" || slices.Contains(replacedFiles, name):
+				case name == "pki" || slices.Contains(replacedFiles, name) && name != crashRecordFile:
 					mode = unix.R_OK // a start replaces these files and never writes to them, and users may protect keys against changes
 				}
 				err = unix.Access(path, mode)

@@ -169,7 +169,7 @@ func (d dataDir) create() (dataDir, error) {
 	return d, nil
 }
 
-// replacedFiles are never changed in place, only replaced as a whole, like the files in pki/.
+// replacedFiles are replaced as a whole, like the files in pki/. Only the record of crashes changes in place.
 var replacedFiles = []string{"state.json", "settings.json", "kubeconfig", "encryption.yaml", authenticationFile, auditPolicyFile, engineRecordFile, formatFile, ownerFile,
 	backupSettingsFile, backupResultFile, restoreRecordFile, unfinishedRestoreFile, crashRecordFile}
 
