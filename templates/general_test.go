@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/Masterminds/sprig/v3"
+
+	"github.com/slipway-project/slipway/test/cputime"
 )
 
 func renderGeneral(text string, data any) (string, error) {
@@ -37,9 +39,7 @@ func sampleData() map[string]any {
 func cost(run func()) (time.Duration, uint64) {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	began := time.Now()
-	run()
-	took := time.Since(began)
+	took := cputime.Of(run)
 	runtime.ReadMemStats(&after)
 	return took, after.TotalAlloc - before.TotalAlloc
 }
@@ -173,7 +173,7 @@ func TestExpensiveGeneralTemplates(t *testing.T) {
 	} {
 		var err error
 		took, used := cost(func() { _, err = renderGeneral(text, data) })
-		if err == nil || used > 256<<20 || took > time.Minute {
+		if err == nil || used > 256<<20 || took > 2*time.Second {
 			t.Errorf("%s: took %s and %d MiB, error is %.300v", name, took, used>>20, err)
 		}
 		t.Logf("%s: %s, %d MiB: %.250v", name, took, used>>20, err)
@@ -287,9 +287,7 @@ func FuzzGeneral(f *testing.F) {
 		const secret = "Zq8vW3xK"
 		data := sampleData()
 		data["secret"] = secret
-		began := time.Now()
-		_, err = parsed.Execute(data)
-		if took := time.Since(began); took > time.Minute || err != nil && strings.Contains(err.Error(), secret) && !strings.Contains(text, secret) {
+		if took := cputime.Of(func() { _, err = parsed.Execute(data) }); took > 2*time.Second || err != nil && strings.Contains(err.Error(), secret) && !strings.Contains(text, secret) {
 			t.Errorf("took %s, error is %v", took, err)
 		}
 		if delete(data, "secret"); !reflect.DeepEqual(data, sampleData()) {

@@ -15,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/contract"
+	"github.com/slipway-project/slipway/test/cputime"
 )
 
 const (
@@ -212,12 +213,14 @@ func TestValidationIsLimited(t *testing.T) {
 			", items: {type: object, properties: {b: {type: string, default: b}}}}}}}", ""},
 	} {
 		input := exampleWith(t, test[0], test[1], "")
-		began := time.Now()
-		_, err := compute(t, input)
-		SchemaErrors(input.Class)
-		Mistakes(input.Class)
-		if !strings.Contains(fmt.Sprint(err), "takes too long") || time.Since(began) > time.Minute {
-			t.Errorf("%s: after %s: %v", name, time.Since(began), err)
+		var err error
+		took := cputime.Of(func() {
+			_, err = compute(t, input)
+			SchemaErrors(input.Class)
+			Mistakes(input.Class)
+		})
+		if !strings.Contains(fmt.Sprint(err), "takes too long") || took > 2*time.Second {
+			t.Errorf("%s: after %s: %v", name, took, err)
 		}
 	}
 }

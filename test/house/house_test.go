@@ -477,3 +477,13 @@ func TestNothingIsLeftForLater(t *testing.T) {
 		}
 	}
 }
+
+// TestDescriptionsHaveNoYet keeps promises out of kubectl explain, where they outlive the work that they announce.
+func TestDescriptionsHaveNoYet(t *testing.T) {
+	promise := regexp.MustCompile(`(no effect|not\s+(supported|implemented|used|read))\s+yet|not\s+yet\s+(supported|implemented|used|read)`)
+	for _, file := range files(t, func(path string) bool { return strings.HasPrefix(path, "deploy/crds/") }) {
+		if found := promise.FindString(strings.Join(strings.Fields(read(t, file)), " ")); found != "" {
+			t.Errorf("%s says %q", file, found)
+		}
+	}
+}
