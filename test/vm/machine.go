@@ -26,7 +26,7 @@ const (
 	// program again for each process. Precise timers access a device for each sleep, and so does the clock that the kernel
 	// chooses on a busy host.
 	fastKernel = "norandmaps highres=off nohz=off tsc=reliable mitigations=off init_on_alloc=0 nowatchdog cryptomgr.notests"
-	// slowClock tells the kernel that its processor has 12 GHz, so its clock runs about four times too slowly. At real speed, the
+	// With slowClock, the kernel assumes a processor of 12 GHz, so its clock runs about four times too slowly. At real speed, the
 	// periodic work of two control planes exceeds the emulated processors, and their timeouts and retries add more.
 	slowClock = "tsc_early_khz=12000000"
 	// kvmTimeout is the time in which a kernel under KVM writes its first line.

@@ -54,6 +54,23 @@ var deliberateDifferences = []deliberate{
 	{"pool-bootstrap", "get a new bootstrap configuration when it changes", func(d difference) bool {
 		return d.aspect == aspectReplacement && d.role == "MachinePool" && d.upstream == "" && d.slipway == "bootstrap"
 	}},
+	{"template-metadata", "`spec.template.metadata` of a machine's template changes in place", func(d difference) bool {
+		others := slices.DeleteFunc(strings.Split(d.upstream, ", "), func(cause string) bool { return strings.HasSuffix(cause, sameSpec) })
+		return d.aspect == aspectReplacement && d.slipway == strings.Join(others, ", ")
+	}},
+	{"scaling-during-upgrades", "Groups that wait for their upgrade are scaled at once", func(d difference) bool {
+		return d.role == "MachineDeployment" && d.path == "/spec/replicas" && d.isProbe("changes during a held upgrade") && d.slipway == "9"
+	}},
+	{"upgrade-step", "`topology.internal.cluster.x-k8s.io/upgrade-step`", func(d difference) bool {
+		return d.role == clusterRole && d.slipway == "" && d.path == "/metadata/annotations/topology.internal.cluster.x-k8s.io/upgrade-step"
+	}},
+	{"outdated-default", "A stored default that a changed schema refuses is replaced", func(d difference) bool {
+		return d.acceptsMore("default outside a stricter schema")
+	}},
+	{"exact-patches", "Patches do what they say", func(d difference) bool {
+		return d.aspect == aspectObject && (d.isProbe("remove spec") && d.role == infrastructureRole && d.slipway == "" ||
+			strings.HasSuffix(d.path, "/from_two_indexes") && d.upstream == "["+d.slipway+"]")
+	}},
 	{"defaults-in-lists", "Defaults in items of lists are not in the Cluster's spec", func(d difference) bool {
 		_, inVariable, found := strings.Cut(d.path, "/variables/")
 		if _, inValue, isOverride := strings.Cut(inVariable, "/value"); isOverride {
@@ -71,9 +88,10 @@ var deliberateDifferences = []deliberate{
 	{"lenient-templates", "Templates accept more", func(d difference) bool {
 		return d.acceptsMore("negative repeat", "negative indent", "integer compared with an integer", "integer as an argument", "enabledIf with invalid YAML")
 	}},
+	{"real-cost", "Rules are limited by their real cost", func(d difference) bool { return d.acceptsMore("expensive rule") }},
 	{"lenient-patches", "Patches accept more", func(d difference) bool {
 		return d.acceptsMore("add below a missing parent", "add at index 1", "replace at an index", "remove at an index", "replace below an index", "number as a key",
-			"from two indexes", "from builtin classRef", "from one label", "from one network", "patch named inline")
+			"add spec", "from builtin classRef", "from one label", "from one network", "patch named inline")
 	}},
 	{"impure-functions", "Functions for time, random numbers and keys", func(d difference) bool {
 		return d.aspect == aspectRefusal && d.upstream == "" && impureFunction.MatchString(d.slipway)

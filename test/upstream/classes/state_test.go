@@ -228,14 +228,25 @@ func (s state) machines() map[string]object {
 	return groups
 }
 
+// sameSpec marks a cause whose new template describes the same machines, apart from their metadata and generated names.
+const sameSpec = " (same spec)"
+
 // replaced returns the causes for which an edit replaces the machines of each group that existed before it.
 func replaced(before, after state) map[string]string {
 	causes, old := map[string]string{}, before.machines()
+	oldObjects, objects := before.normalized(), after.normalized()
 	for role, fields := range after.machines() {
-		if old[role] != nil {
-			changed := slices.DeleteFunc(sortedKeys(fields), func(field string) bool { return fields[field] == old[role][field] })
-			causes[role] = strings.Join(changed, ", ")
+		if old[role] == nil {
+			continue
 		}
+		changed := slices.DeleteFunc(sortedKeys(fields), func(field string) bool { return fields[field] == old[role][field] })
+		for i, field := range changed {
+			const path = "/spec/template/spec"
+			if spec := get(objects[role+" "+field], path); spec != nil && toJSON(spec) == toJSON(get(oldObjects[role+" "+field], path)) {
+				changed[i] += sameSpec
+			}
+		}
+		causes[role] = strings.Join(changed, ", ")
 	}
 	return causes
 }

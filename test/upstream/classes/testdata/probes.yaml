@@ -349,6 +349,7 @@
 - {name: reserved taint, class: {$WORKER/taints: [{key: node.kubernetes.io/not-ready, effect: NoSchedule, propagation: Always}]}}
 - {name: reserved taint in the Cluster, cluster: {$CP/taints: [{key: node.cluster.x-k8s.io/uninitialized, effect: NoSchedule, propagation: Always}]}}
 - {name: control plane taint on workers, cluster: {$MD/taints: [{key: node-role.kubernetes.io/control-plane, effect: NoSchedule, propagation: Always}]}}
+- {name: taints of a pool, needs: pools, cluster: {$MP/taints: [{key: a, effect: NoSchedule, propagation: Always}]}}
 - {name: empty taints, class: {$WORKER/taints: [{key: a, effect: NoSchedule, propagation: Always}]}, cluster: {$MD/taints: []}}
 - {name: empty readiness gates, class: {$WORKER/readinessGates: [{conditionType: Checked}]}, cluster: {$MD/readinessGates: []}}
 - {name: empty failure domains, needs: pools, class: {$POOL/failureDomains: [zone-a]}, cluster: {$MP/failureDomains: []}}

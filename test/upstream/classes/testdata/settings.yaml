@@ -40,7 +40,7 @@
   of: [controlPlane, deployment]
   values: [[{conditionType: Checked}], [{conditionType: Failing, polarity: Negative}, {conditionType: example.com/Tested}]]
 - path: /taints
-  of: [controlPlane, deployment, pool]
+  of: [controlPlane, deployment]
   values:
   - [{key: dedicated, value: gpu, effect: NoSchedule, propagation: Always}]
   - [{key: example.com/new, effect: NoExecute, propagation: OnInitialization}]
