@@ -51,6 +51,11 @@ var deliberateDifferences = []deliberate{
 			return get(workers, "/healthCheck/checks") == nil && len(remediation) == 1 && remediation["maxInFlight"] != nil
 		})
 	}},
+	{"rollout-after", "`rollout.after` in a Cluster leaves the strategy of the class in place", func(d difference) bool {
+		return d.role == "MachineDeployment" && strings.HasPrefix(d.path, "/spec/rollout/strategy") && slices.ContainsFunc(listAt(d.inputs.Cluster, deploymentsOfCluster), func(workers any) bool {
+			return get(workers, "/rollout/after") != nil && get(workers, "/rollout/strategy") == nil
+		})
+	}},
 	{"pool-bootstrap", "get a new bootstrap configuration when it changes", func(d difference) bool {
 		return d.aspect == aspectReplacement && d.role == "MachinePool" && d.upstream == "" && d.slipway == "bootstrap"
 	}},

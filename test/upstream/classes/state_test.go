@@ -66,7 +66,10 @@ func (s *side) read(ctx context.Context, in inputs) (state, error) {
 		if group := textAt(check, "/spec/selector/matchLabels/topology.cluster.x-k8s.io~1deployment-name"); group != "" {
 			role = "MachineDeployment[" + group + "]"
 		}
-		r.add(role+" health check", check)
+		// After a failed attempt, upstream's manager chooses another name for a control plane and leaves the first check behind.
+		if s.name != upstreamName || get(check, "/metadata/name") == get(r.objects[role], "/metadata/name") {
+			r.add(role+" health check", check)
+		}
 	}
 	return r.state, r.err
 }

@@ -29,6 +29,7 @@ import (
 )
 
 const (
+	upstreamName = "upstream"
 	// webhookPort is free, because the test has a network namespace of its own.
 	webhookPort = "9443"
 	// Only classes and Clusters have this label, so the manager's other controllers stay idle.
@@ -145,7 +146,7 @@ func (s *upstreamServer) stop() error {
 }
 
 func (s *upstreamServer) newSide(namespace string) *side {
-	return &side{name: "upstream", client: s.client, namespace: namespace, written: map[string]object{}, settle: s.settle}
+	return &side{name: upstreamName, client: s.client, namespace: namespace, written: map[string]object{}, settle: s.settle}
 }
 
 // settle waits until a reconcile of the Cluster that began after the last change has changed nothing.
