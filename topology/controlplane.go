@@ -56,12 +56,14 @@ func (b *builder) controlPlane(objects *Objects) error {
 	if !topology.Rollout.After.IsZero() {
 		fields["spec"].(map[string]any)["rollout"] = map[string]any{"after": topology.Rollout.After.UTC().Format(time.RFC3339)}
 	}
-	if objects.ControlPlaneMachines != nil {
+	if objects.ControlPlaneMachines != nil || !b.earlierRules {
 		machineTemplate, err := b.controlPlaneMachineTemplate(template.Contract, metadata, objects.ControlPlaneMachines)
 		if err != nil {
 			return err
 		}
-		fields["spec"].(map[string]any)["machineTemplate"] = machineTemplate
+		if len(machineTemplate) > 0 {
+			fields["spec"].(map[string]any)["machineTemplate"] = machineTemplate
+		}
 	}
 	overlay(object.Object, fields)
 	objects.ControlPlane = object
@@ -70,14 +72,16 @@ func (b *builder) controlPlane(objects *Objects) error {
 }
 
 // controlPlaneMachineTemplate returns the field spec.machineTemplate of a control plane, which has another form in the older
-// contract.
+// contract. machines is nil if the class has no template of them; the control plane's own template may refer to one.
 func (b *builder) controlPlaneMachineTemplate(version string, metadata clusterv1.ObjectMeta, machines *unstructured.Unstructured) (map[string]any, error) {
 	class, topology := b.Class.Spec.ControlPlane, b.Cluster.Spec.Topology.ControlPlane
-	fields := map[string]any{"metadata": map[string]any{"labels": anyMap(b.labels(metadata.Labels)), "annotations": anyMap(metadata.Annotations)}}
-	if len(metadata.Annotations) == 0 {
-		delete(fields["metadata"].(map[string]any), "annotations")
+	fields := map[string]any{}
+	if machines != nil {
+		fields["metadata"] = map[string]any{"labels": anyMap(b.labels(metadata.Labels)), "annotations": anyMap(metadata.Annotations)}
+		if len(metadata.Annotations) == 0 {
+			delete(fields["metadata"].(map[string]any), "annotations")
+		}
 	}
-	kind := machines.GroupVersionKind()
 	deletion := mergeDeletion(class.Deletion, topology.Deletion)
 	spec, err := toFields(struct {
 		Taints         []clusterv1.MachineTaint         `json:"taints,omitempty"`
@@ -90,8 +94,10 @@ func (b *builder) controlPlaneMachineTemplate(version string, metadata clusterv1
 		if !b.earlierRules {
 			maps.Copy(fields, spec)
 		}
-		fields["infrastructureRef"] = map[string]any{
-			"apiVersion": kind.GroupVersion().String(), "kind": kind.Kind, "name": machines.GetName(), "namespace": machines.GetNamespace(),
+		if machines != nil {
+			fields["infrastructureRef"] = map[string]any{
+				"apiVersion": machines.GetAPIVersion(), "kind": machines.GetKind(), "name": machines.GetName(), "namespace": machines.GetNamespace(),
+			}
 		}
 		for name, seconds := range map[string]*int32{
 			"nodeDrainTimeout": deletion.NodeDrainTimeoutSeconds, "nodeVolumeDetachTimeout": deletion.NodeVolumeDetachTimeoutSeconds,
@@ -103,11 +109,15 @@ func (b *builder) controlPlaneMachineTemplate(version string, metadata clusterv1
 		}
 		return fields, nil
 	}
-	spec["infrastructureRef"] = map[string]any{"apiGroup": kind.Group, "kind": kind.Kind, "name": machines.GetName()}
+	if machines != nil {
+		spec["infrastructureRef"] = map[string]any{"apiGroup": machines.GroupVersionKind().Group, "kind": machines.GetKind(), "name": machines.GetName()}
+	}
 	if !isZero(deletion) {
 		spec["deletion"], err = toFields(deletion)
 	}
-	fields["spec"] = spec
+	if len(spec) > 0 {
+		fields["spec"] = spec
+	}
 	return fields, err
 }
 

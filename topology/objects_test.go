@@ -4,10 +4,12 @@ package topology
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -118,5 +120,21 @@ func TestTemplateNamesDiffer(t *testing.T) {
 	}
 	if a, b := objects.Workers[0], objects.Workers[1]; a.Bootstrap.GetName() == b.Bootstrap.GetName() || a.Infrastructure.GetName() == b.Infrastructure.GetName() {
 		t.Errorf("two groups share the templates %s and %s", a.Bootstrap.GetName(), a.Infrastructure.GetName())
+	}
+}
+
+func TestControlPlaneWithoutTemplateOfMachines(t *testing.T) {
+	for seconds, want := range map[int32]string{0: "<nil>", 5: "map[deletion:map[nodeDrainTimeoutSeconds:5]]"} {
+		input := exampleWith(t, "", "", "")
+		class := &input.Class.Spec.ControlPlane
+		*class = clusterv1.ControlPlaneClass{TemplateRef: class.TemplateRef}
+		input.Cluster.Spec.Topology.ControlPlane = clusterv1.ControlPlaneTopology{}
+		if seconds > 0 {
+			class.Deletion.NodeDrainTimeoutSeconds = &seconds
+		}
+		got, _, _ := unstructured.NestedFieldNoCopy(mustCompute(t, input).ControlPlane.Object, "spec", "machineTemplate", "spec")
+		if fmt.Sprint(got) != want {
+			t.Errorf("machineTemplate.spec is %v, want %s", got, want)
+		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 // RulesAnnotation on a control plane states the rules by which the patches of its Cluster are evaluated. Rules 2 are those of
 // Cluster API. In rules 1, the metadata in builtin has only the labels and annotations of the class and the topology, enabledIf
 // must give exactly "true", a whole number is no float64, a missing variable in a template is an error, and a control plane of the
-// older contract gets no taints and readiness gates.
+// older contract gets no taints and readiness gates. Without machineInfrastructure, none gets these or timeouts.
 const RulesAnnotation = "slipway.dev/patch-rules"
 
 const currentRules = "2"
