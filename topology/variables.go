@@ -73,8 +73,9 @@ func (r *resolver) resolve(list variableList, inherited map[string]any) (map[str
 	stored, changed := StoredList{Path: list.path}, false
 	for _, name := range names {
 		var given any
+		// The API server stores only valid JSON, and null has no text.
 		if text, isGiven := written[name]; isGiven && json.Unmarshal(text.Raw, &given) != nil {
-			problems = append(problems, name+": the value is not valid JSON")
+			problems = append(problems, name+": the value is null: set one, or leave the variable out to get its default")
 			continue
 		}
 		value, err := r.resolveOne(list.key(name), name, given)
