@@ -69,7 +69,7 @@ func (c *comparison) run(ctx context.Context, edits []edit) {
 // takeBack restores the accepted inputs, and reports whether the case can continue.
 func (c *comparison) takeBack(ctx context.Context, name string, refused inputs) bool {
 	created := c.accepted.Class == nil || c.accepted.Cluster == nil && refused.Cluster != nil
-	if created || slices.ContainsFunc(c.differences, func(d difference) bool { return d.aspect == aspectError }) {
+	if created || slices.ContainsFunc(c.differences, func(d difference) bool { return d.aspect == aspectError || d.aspect == aspectKeptDefault }) {
 		return false
 	}
 	theirs, ours, err := c.editBoth(ctx, c.accepted)
@@ -101,7 +101,13 @@ func (c *comparison) step(ctx context.Context, name string, in inputs) bool {
 	default:
 		c.results["edits accepted by both"]++
 		c.accepted = in
-		c.report(name, in, compareObjects(c.theirs.state, c.ours.state)...)
+		found := compareObjects(c.theirs.state, c.ours.state)
+		if i := slices.IndexFunc(found, func(d difference) bool { return isKeptDefault(d, theirsBefore, c.ours.state) }); i >= 0 {
+			found[i].aspect = aspectKeptDefault
+			c.report(name, in, found[i])
+			return false
+		}
+		c.report(name, in, found...)
 		causes := replaced(theirsBefore, c.theirs.state)
 		c.report(name, in, compareReplacements(causes, replaced(oursBefore, c.ours.state))...)
 		for _, cause := range causes {
@@ -112,6 +118,13 @@ func (c *comparison) step(ctx context.Context, name string, in inputs) bool {
 		return true
 	}
 	return false
+}
+
+// isKeptDefault reports whether upstream has just dropped a value of a variable that Slipway has recorded as a default.
+func isKeptDefault(d difference, theirsBefore, ours state) bool {
+	record := textAt(ours.objects[clusterRole], "/metadata/annotations/slipway.dev~1variables")
+	return d.role == clusterRole && strings.Contains(d.path, "/variables/") && d.slipway != "" &&
+		strings.Contains(record, ":"+d.slipway) && toJSON(get(theirsBefore.normalized()[clusterRole], d.path)) == d.slipway
 }
 
 func (c *comparison) editBoth(ctx context.Context, in inputs) (theirs, ours string, err error) {

@@ -22,6 +22,7 @@ const allSeeds = 500
 var (
 	seeds   = flag.Int("seeds", allSeeds, "number of cases")
 	from    = flag.Int("from", 1, "first seed")
+	only    = flag.String("only", "", "run only these seeds of the range, separated by commas")
 	oneSeed = flag.Int("seed", 0, "run this case only, and print its inputs")
 	// The manager reconciles an object once a second at most, so cases mostly wait.
 	cases = flag.Int("cases", 24, "number of cases that run at the same time")
@@ -41,6 +42,9 @@ func TestClasses(t *testing.T) {
 	)
 	running.SetLimit(*cases)
 	for seed := *from; seed < *from+*seeds; seed++ {
+		if *only != "" && !slices.Contains(strings.Split(*only, ","), fmt.Sprint(seed)) {
+			continue
+		}
 		running.Go(func() error {
 			namespace := fmt.Sprint("seed-", seed)
 			c, err := newComparison(t.Context(), seed, namespace, log)
@@ -58,7 +62,7 @@ func TestClasses(t *testing.T) {
 					results["deliberate: "+id]++
 					continue
 				}
-				if testing.Verbose() && !slices.ContainsFunc(unexplained, func(old difference) bool { return old.kind() == d.kind() }) {
+				if testing.Verbose() {
 					fmt.Println("found:", d)
 				}
 				unexplained = append(unexplained, d)
@@ -76,7 +80,7 @@ func TestClasses(t *testing.T) {
 		fmt.Printf("%6d %s\n", results[result], result)
 	}
 	for _, known := range deliberateDifferences {
-		if *seeds >= allSeeds && results["deliberate: "+known.id] == 0 {
+		if *seeds >= allSeeds && *only == "" && results["deliberate: "+known.id] == 0 {
 			t.Errorf("the deliberate difference %q did not occur: remove it", known.id)
 		}
 	}

@@ -24,8 +24,9 @@ var deliberateDifferences = []deliberate{
 	{"own-annotations", "annotations that begin with `slipway.dev/`", func(d difference) bool {
 		return d.aspect == aspectObject && d.upstream == "" && strings.HasPrefix(d.path, "/metadata/annotations/slipway.dev/")
 	}},
-	{"generated-names", "Generated names of templates and of a pool's objects", func(d difference) bool {
-		return d.path == "/metadata/name" && (strings.HasSuffix(d.role, " infrastructure") || strings.HasSuffix(d.role, " bootstrap"))
+	{"generated-names", "Generated names of templates and of a pool's objects, and shortened names", func(d difference) bool {
+		shortened := len(d.slipway) == len(`""`)+63 && len(d.upstream) == len(d.slipway) && d.upstream[:50] == d.slipway[:50]
+		return d.path == "/metadata/name" && (shortened || strings.HasSuffix(d.role, " infrastructure") || strings.HasSuffix(d.role, " bootstrap"))
 	}},
 	{"version-as-written", "`spec.topology.version` stays as it was written", func(d difference) bool {
 		return d.path == "/spec/topology/version" && d.upstream == `"v`+strings.TrimPrefix(d.slipway, `"`)
@@ -36,10 +37,18 @@ var deliberateDifferences = []deliberate{
 				d.path == "/spec/template/spec/deletion/nodeDeletionTimeoutSeconds" && d.slipway == "10"))
 	}},
 	{"replicas-stay", "A number of machines that is removed from the topology stays", func(d difference) bool {
-		return d.path == "/spec/replicas" && d.upstream == "" && d.role == controlPlaneRole && get(d.inputs.Cluster, "/spec/topology/controlPlane/replicas") == nil
+		return d.path == "/spec/replicas" && (d.upstream == "" && d.role == controlPlaneRole && get(d.inputs.Cluster, "/spec/topology/controlPlane/replicas") == nil ||
+			d.upstream == "1" && (d.role == "MachineDeployment" && d.lacksReplicas(deploymentsOfCluster) || d.role == "MachinePool" && d.lacksReplicas(poolsOfCluster)))
+	}},
+	{"autoscaler-minimum", "The autoscaler's minimum reaches new workers a moment later", func(d difference) bool {
+		return d.path == "/spec/replicas" && d.isProbe("new workers for the autoscaler") && d.upstream == "3" && d.slipway == "1"
+	}},
+	{"path-outside-spec", "A path such as `/special` is refused", func(d difference) bool {
+		return d.aspect == aspectRefusal && d.isProbe("path that begins with spec") && strings.Contains(d.slipway, "must start with /spec")
 	}},
 	{"exact-integers", "Integers stay exact", func(d difference) bool {
-		return d.aspect == aspectObject && d.upstream != "" && withFloats(d.upstream) == withFloats(d.slipway)
+		return d.aspect == aspectObject && d.upstream != "" && (withFloats(d.upstream) == withFloats(d.slipway) ||
+			strings.HasSuffix(d.path, "/integer_printed_with_d") && d.slipway == `"2"` || strings.HasSuffix(d.path, "/type_of_an_integer") && d.slipway == `"int64 true"`)
 	}},
 	{"empty-builtins", "`builtin` has empty objects", func(d difference) bool {
 		empty := (d.upstream == "" || d.upstream == `"null"`) && (d.slipway == "{}" || d.slipway == `"{}"`)
@@ -73,7 +82,8 @@ var deliberateDifferences = []deliberate{
 		return d.acceptsMore("default outside a stricter schema")
 	}},
 	{"exact-patches", "Patches do what they say", func(d difference) bool {
-		return d.aspect == aspectObject && (d.isProbe("remove spec") && d.role == infrastructureRole && d.slipway == "" ||
+		return d.aspect == aspectObject && (d.isProbe("remove spec") && d.role == infrastructureRole && d.slipway == "null" ||
+			d.isProbe("patch of the machine template") && strings.HasPrefix(d.path, "/spec/machineTemplate/") && d.upstream == "" ||
 			strings.HasSuffix(d.path, "/from_two_indexes") && d.upstream == "["+d.slipway+"]")
 	}},
 	{"defaults-in-lists", "Defaults in items of lists are not in the Cluster's spec", func(d difference) bool {
@@ -83,12 +93,31 @@ var deliberateDifferences = []deliberate{
 		}
 		return found && d.role == clusterRole && d.slipway == "" && listIndex.MatchString(inVariable)
 	}},
+	{"kept-default", "a default that an apply removes returns with its value", func(d difference) bool { return d.aspect == aspectKeptDefault }},
+	{"empty-output", "A template without output leaves its field unset", func(d difference) bool {
+		return d.aspect == aspectObject && d.upstream == "null" && d.slipway == "" && d.isProbe("empty template", "only a comment") ||
+			d.aspect == aspectReplacement && d.slipway == "" && d.isProbe("empty template", "only a comment") ||
+			d.acceptsMore("empty template for a list", "empty template for a string", "empty template in the control plane") ||
+			d.isProbe("empty template for an item") && strings.Contains(d.slipway, "no value for the item")
+	}},
+	{"defaults-of-providers", "even if the provider's CRD sets it again", func(d difference) bool {
+		return d.aspect == aspectReplacement && d.upstream == "" && strings.HasSuffix(d.slipway, sameSpec) && d.isProbe("empty template for a default")
+	}},
+	{"other-machines", "A class can change the kind of its machines and of their bootstrap configurations", func(d difference) bool { return d.acceptsMore("other kind of machines", "other kind of bootstrap") }},
+	{"patched-metadata", "A patch of `/spec/template/metadata` keeps the labels and annotations of the class and the Cluster", func(d difference) bool {
+		return (d.role == controlPlaneRole || strings.HasPrefix(d.role, "MachinePool ")) && d.upstream == "" &&
+			(strings.HasPrefix(d.path, "/metadata/labels/") || strings.HasPrefix(d.path, "/metadata/annotations/")) &&
+			strings.Contains(toJSON(get(d.inputs.Class, "/spec/patches")), `"path":"/spec/template/metadata"`)
+	}},
+	{"reversed-range", "`unhealthyInRange: \"[3-1]\"` is refused", func(d difference) bool {
+		return d.aspect == aspectRefusal && d.isProbe("reversed range") && strings.Contains(d.slipway, "from the smaller number")
+	}},
 	{"pool-taints", "MachinePools can have taints", func(d difference) bool {
 		return d.acceptsMore() && strings.Contains(d.upstream, "taints feature for MachinePools")
 	}},
 	{"builds", "Any build of the same release can follow", func(d difference) bool { return d.acceptsMore("later build", "earlier build") }},
 	{"null-value", "`value: null` of a variable is refused", func(d difference) bool {
-		return d.aspect == aspectRefusal && d.isProbe("null value") && strings.Contains(d.slipway, "value: Required value")
+		return d.aspect == aspectRefusal && d.isProbe("null value") && (strings.Contains(d.slipway, "value: Required value") || strings.Contains(d.slipway, "the value is null"))
 	}},
 	{"lenient-templates", "Templates accept more", func(d difference) bool {
 		return d.acceptsMore("negative repeat", "negative indent", "integer compared with an integer", "integer as an argument", "enabledIf with invalid YAML")
@@ -120,6 +149,11 @@ func withFloats(text string) string {
 // acceptsMore reports whether only upstream refuses the edit, which must be one of some probes, if any are given.
 func (d difference) acceptsMore(probes ...string) bool {
 	return d.aspect == aspectRefusal && d.slipway == "" && (len(probes) == 0 || d.isProbe(probes...))
+}
+
+// lacksReplicas reports whether a group in a list of the Cluster states no number of machines.
+func (d difference) lacksReplicas(list string) bool {
+	return slices.ContainsFunc(listAt(d.inputs.Cluster, list), func(workers any) bool { return get(workers, "/replicas") == nil })
 }
 
 func (d difference) isProbe(probes ...string) bool {

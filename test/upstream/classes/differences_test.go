@@ -16,6 +16,8 @@ const (
 	aspectRefusal     = "refusal"
 	aspectObject      = "object"
 	aspectReplacement = "replacement"
+	// aspectKeptDefault is a default that only Slipway has restored. All later objects of the case may differ because of it.
+	aspectKeptDefault = "kept default"
 	// aspectError is a side that does not settle, or a failure of the servers.
 	aspectError = "error"
 )
@@ -127,7 +129,7 @@ func printed(value any) string {
 	return toJSON(value)
 }
 
-// summarize returns one text for each kind, with its number of seeds and the example with the smallest seed.
+// summarize returns one text for each kind, with its seeds and the example of the smallest one.
 func summarize(all []difference) (texts []string) {
 	first, seeds := map[string]difference{}, map[string]map[int]bool{}
 	for _, d := range all {
@@ -140,7 +142,7 @@ func summarize(all []difference) (texts []string) {
 		}
 	}
 	for _, kind := range sortedKeys(first) {
-		texts = append(texts, fmt.Sprintf("%d x %s", len(seeds[kind]), first[kind]))
+		texts = append(texts, fmt.Sprintf("%s\n    all seeds: %v", first[kind], slices.Sorted(maps.Keys(seeds[kind]))))
 	}
 	return texts
 }

@@ -4,6 +4,7 @@ package classes
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -45,12 +46,10 @@ func (in inputs) template(pointer string) object {
 }
 
 func (in inputs) lacksTemplate() bool {
-	for _, pointer := range in.references() {
-		if in.template(pointer) == nil {
-			return true
-		}
-	}
-	return false
+	const ofUnusedWorkers = "/spec/workers/machineDeployments/1/bootstrap/templateRef"
+	return slices.ContainsFunc(append(slices.Collect(maps.Values(in.references())), ofUnusedWorkers), func(pointer string) bool {
+		return get(in.Class, pointer) != nil && in.template(pointer) == nil
+	})
 }
 
 // targets are the templates that patches can change. All classes of workers have the kinds of the first.

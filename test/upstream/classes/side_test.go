@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -83,6 +84,6 @@ func isRefusal(err error) bool {
 	if !errors.As(err, &status) {
 		return false
 	}
-	return apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) ||
-		strings.Contains(err.Error(), "denied the request") || strings.Contains(err.Error(), "denied request") || strings.Contains(err.Error(), "failed to create typed patch object")
+	verdicts := []string{"denied the request", "denied request", "failed to create typed patch object", "json: cannot unmarshal"}
+	return apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || slices.ContainsFunc(verdicts, func(text string) bool { return strings.Contains(err.Error(), text) })
 }

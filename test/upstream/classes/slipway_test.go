@@ -145,7 +145,8 @@ func (c *controllers) reconcile(ctx context.Context, in inputs) (wrote bool, fai
 		if result.Failure != nil {
 			failures += stepper.Name() + ": " + result.Failure.Action + "\n"
 		}
-		wrote = wrote || len(result.Applied) > 0 || result.Failure == nil && len(result.Planned) > 0
+		// Each retry repeats the actions before the one that fails.
+		wrote = wrote || result.Failure == nil && len(result.Applied)+len(result.Planned) > 0
 	}
 	return wrote, failures, nil
 }
