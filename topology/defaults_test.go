@@ -4,6 +4,8 @@ package topology
 
 import (
 	"encoding/json"
+	"fmt"
+	"strings"
 	"testing"
 
 	"sigs.k8s.io/yaml"
@@ -38,5 +40,15 @@ func TestDefaultsStayWithTheirItems(t *testing.T) {
 			t.Fatal(err)
 		}
 		step.cluster.Annotations = map[string]string{VariablesAnnotation: stored.Record}
+	}
+}
+
+func TestNullValues(t *testing.T) {
+	for schema, want := range map[string]string{"{type: object, additionalProperties: {type: string}}": "<nil>", "{type: string}": "v: the value is null"} {
+		input := exampleWith(t, schema, "", "")
+		input.Cluster.Spec.Topology.Variables = append(input.Cluster.Spec.Topology.Variables, clusterv1.ClusterVariable{Name: "v"})
+		if _, err := compute(t, input); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %s", schema, err, want)
+		}
 	}
 }

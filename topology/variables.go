@@ -75,8 +75,11 @@ func (r *resolver) resolve(list variableList, inherited map[string]any) (map[str
 		var given any
 		// The API server stores only valid JSON, and null has no text.
 		if text, isGiven := written[name]; isGiven && json.Unmarshal(text.Raw, &given) != nil {
-			problems = append(problems, name+": the value is null: set one, or leave the variable out to get its default")
-			continue
+			if definition := r.definitions[name]; definition == nil || definition.Schema.OpenAPIV3Schema.Type != "object" {
+				problems = append(problems, name+": the value is null: set one, or leave the variable out to get its default")
+				continue
+			}
+			given = map[string]any{} // server-side apply leaves null when it removes the last field
 		}
 		value, err := r.resolveOne(list.key(name), name, given)
 		if errors.Is(err, errTooMuchWork) {
