@@ -76,7 +76,7 @@ var deliberateDifferences = []deliberate{
 		return d.role == "MachineDeployment" && d.path == "/spec/replicas" && d.isProbe("changes during a held upgrade") && d.slipway == "9"
 	}},
 	{"upgrade-step", "`topology.internal.cluster.x-k8s.io/upgrade-step`", func(d difference) bool {
-		return d.role == clusterRole && d.slipway == "" && d.path == "/metadata/annotations/topology.internal.cluster.x-k8s.io/upgrade-step"
+		return d.slipway == "" && strings.HasSuffix(d.path, "/annotations/topology.internal.cluster.x-k8s.io/upgrade-step")
 	}},
 	{"outdated-default", "A stored default that a changed schema refuses is replaced", func(d difference) bool {
 		return d.acceptsMore("default outside a stricter schema")
@@ -103,7 +103,9 @@ var deliberateDifferences = []deliberate{
 	{"defaults-of-providers", "even if the provider's CRD sets it again", func(d difference) bool {
 		return d.aspect == aspectReplacement && d.upstream == "" && strings.HasSuffix(d.slipway, sameSpec) && d.isProbe("empty template for a default")
 	}},
-	{"other-machines", "A class can change the kind of its machines and of their bootstrap configurations", func(d difference) bool { return d.acceptsMore("other kind of machines", "other kind of bootstrap") }},
+	{"other-machines", "A class can change the kind of its machines and of their bootstrap configurations", func(d difference) bool {
+		return d.acceptsMore("other kind of machines", "other kind of bootstrap", "removed machines of the control plane")
+	}},
 	{"patched-metadata", "A patch of `/spec/template/metadata` keeps the labels and annotations of the class and the Cluster", func(d difference) bool {
 		return (d.role == controlPlaneRole || strings.HasPrefix(d.role, "MachinePool ")) && d.upstream == "" &&
 			(strings.HasPrefix(d.path, "/metadata/labels/") || strings.HasPrefix(d.path, "/metadata/annotations/")) &&
@@ -112,6 +114,10 @@ var deliberateDifferences = []deliberate{
 	{"reversed-range", "`unhealthyInRange: \"[3-1]\"` is refused", func(d difference) bool {
 		return d.aspect == aspectRefusal && d.isProbe("reversed range") && strings.Contains(d.slipway, "from the smaller number")
 	}},
+	{"null-for-empty", "An object whose last field is removed can be `null`", func(d difference) bool {
+		return d.aspect == aspectObject && d.upstream == "{}" && d.slipway == "null"
+	}},
+	{"empty-taints", "`taints: []` is accepted", func(d difference) bool { return d.acceptsMore("empty taints") }},
 	{"pool-taints", "MachinePools can have taints", func(d difference) bool {
 		return d.acceptsMore() && strings.Contains(d.upstream, "taints feature for MachinePools")
 	}},

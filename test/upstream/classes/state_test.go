@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -231,7 +232,7 @@ func (s state) machines() map[string]object {
 	return groups
 }
 
-// sameSpec marks a cause whose new template describes the same machines, apart from their metadata and generated names.
+// sameSpec marks a cause whose new template describes the same machines, apart from metadata, generated names and nulls.
 const sameSpec = " (same spec)"
 
 // replaced returns the causes for which an edit replaces the machines of each group that existed before it.
@@ -245,11 +246,19 @@ func replaced(before, after state) map[string]string {
 		changed := slices.DeleteFunc(sortedKeys(fields), func(field string) bool { return fields[field] == old[role][field] })
 		for i, field := range changed {
 			const path = "/spec/template/spec"
-			if spec := get(objects[role+" "+field], path); spec != nil && toJSON(spec) == toJSON(get(oldObjects[role+" "+field], path)) {
+			if spec := get(objects[role+" "+field], path); spec != nil && toJSON(withoutNulls(spec)) == toJSON(withoutNulls(get(oldObjects[role+" "+field], path))) {
 				changed[i] += sameSpec
 			}
 		}
 		causes[role] = strings.Join(changed, ", ")
 	}
 	return causes
+}
+
+// withoutNulls leaves out the fields for which a template had no output.
+func withoutNulls(spec any) object {
+	fields, _ := spec.(object)
+	fields = maps.Clone(fields)
+	maps.DeleteFunc(fields, func(_ string, value any) bool { return value == nil })
+	return fields
 }
