@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# What is checked, and why. Run by test/lint/check.sh with the linter pinned in test/lint/go.mod.
+# What is checked, and why. Run by hack/lint/check.sh with the linter pinned in hack/lint/go.mod.
 version: "2"
 run:
   timeout: 10m
@@ -27,7 +27,7 @@ linters:
     staticcheck:
       checks:
         - all
-        - -ST1000 # package comments: test/house checks them, and has better words
+        - -ST1000 # package comments: test/sourcetree checks them, and has better words
         - -ST1005 # an error may begin with the name of a kind
         - -ST1020 # comments begin with whatever word reads best
         - -ST1021

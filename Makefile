@@ -18,12 +18,12 @@ export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS 2>/dev/null)) -t
 FAST_GO := GOGC=$${GOGC:-400} GOMEMLIMIT=$${GOMEMLIMIT:-2GiB} go
 
 # The newest version, and that of the minor version before, of which e2e-long tests upgrades.
-KUBERNETES := $(shell sed -n 's/^\tk8s\.io\/kubernetes \(v[0-9.]*\)$$/\1/p' nodeimage/v1.*/go.mod | sort -V)
+KUBERNETES := $(shell sed -n 's/^\tk8s\.io\/kubernetes \(v[0-9.]*\)$$/\1/p' internal/nodeimage/v1.*/go.mod | sort -V)
 # Only the command line changes VERSION (make VERSION=...), because many environments set a variable of this name.
 VERSION := $(lastword $(KUBERNETES))
 FROM := $(lastword $(filter-out $(lastword $(KUBERNETES)),$(KUBERNETES)))
 # Modules with tests outside the root module.
-MODULES := api nodeimage/network nodeimage/runtime
+MODULES := api internal/nodeimage/network internal/nodeimage/runtime
 # Architectures of packages. Each takes several minutes on two cores the first time.
 ARCH := amd64,arm64
 HOME_DIR = $${SLIPWAY_HOME:-$$HOME/.slipway}
@@ -35,15 +35,15 @@ help: ## print the targets
 	done
 
 build: ## build bin/slipway
-	@scripts/prerequisites go
+	@hack/prerequisites go
 	version=$$(git describe --tags --always --dirty 2>/dev/null || echo dev)
 	$(FAST_GO) build -ldflags "-s -w -X main.version=$$version" -o bin/slipway ./cmd/slipway
 
 # These checks run before anything that takes minutes. (Recipes do not call make: with .ONESHELL, make -n would run such a recipe.)
 prerequisites:
-	@scripts/prerequisites go
-	scripts/prerequisites images
-	scripts/prerequisites engine
+	@hack/prerequisites go
+	hack/prerequisites images
+	hack/prerequisites engine
 
 # The image is for this machine's architecture and others in ARCHITECTURES. docs/scaling.md describes its use.
 controllers-image: build ## write the image of the controllers for other Kubernetes clusters to bin/
@@ -80,15 +80,15 @@ images: prerequisites build ## build the node image of VERSION and the load bala
 	@SLIPWAY_SOURCE=$$PWD bin/slipway image build --kubernetes-version $(VERSION)
 
 dist: ## build the packages of a release in bin/dist: .deb, .tar.gz and bills of materials (ARCH=amd64 for one architecture)
-	@scripts/prerequisites go
-	$(FAST_GO) run ./dist -arch $(ARCH)
+	@hack/prerequisites go
+	$(FAST_GO) run ./hack/dist -arch $(ARCH)
 
 # The copy contains the last commit, so this fails with uncommitted changes. GOCACHE=FOLDER compiles everything again.
 test-dist: dist ## build the packages of ARCH again in another folder, and compare them
 	@copy=$$(mktemp -d)
 	trap 'rm -rf "$$copy"' EXIT
 	git clone --quiet . "$$copy/slipway"
-	(cd "$$copy/slipway" && go run ./dist -arch $(ARCH))
+	(cd "$$copy/slipway" && go run ./hack/dist -arch $(ARCH))
 	diff bin/dist/SHA256SUMS "$$copy/slipway/bin/dist/SHA256SUMS"
 	echo "Both builds have the same checksums."
 
@@ -96,8 +96,8 @@ test-dist: dist ## build the packages of ARCH again in another folder, and compa
 test-install: ARCH = $(shell go env GOARCH)
 test-install: export SLIPWAY_FROM := source
 test-install: dist binaries ## install the .deb in an empty Debian, then use go install there, and measure the times to a first cluster
-	@scripts/prerequisites engine
-	scripts/prerequisites tests
+	@hack/prerequisites engine
+	hack/prerequisites tests
 	SLIPWAY_TEST_INSTALL=$$(ls $$PWD/bin/dist/*_$(ARCH).deb) SLIPWAY_TEST_INSTALL_BINARIES=$(CACHE_DIR)/binaries \
 		go test -count=1 -timeout 40m -v ./test/install
 
@@ -105,7 +105,7 @@ test: build ## run the tests that need no container engine
 	@export SLIPWAY_SOURCE=$$PWD
 	export SLIPWAY_TEST_BINARIES=$$(bin/slipway image binaries --kubernetes-version $(VERSION))
 	# The first packages take longest, and mostly wait for their servers.
-	go test -p $$(($$(nproc) + 1)) -timeout 30m ./cmd/slipway ./test/integration ./standalone ./...
+	go test -p $$(($$(nproc) + 1)) -timeout 30m ./cmd/slipway ./test/integration ./internal/management/standalone ./...
 	for module in $(MODULES); do (cd $$module && GOWORK=off go test ./...); done
 	# -count=1: Go's cache does not notice changes in deploy/, which is outside these modules
 	(cd test/upstream && GOWORK=off $(FAST_GO) test -count=1 ./...)
@@ -129,18 +129,18 @@ compare-classes: build ## compare generated ClusterClasses with Cluster API's co
 	test/upstream/classes/run $(if $(SEED),-run TestClasses -seed $(SEED),-seeds $(or $(SEEDS),500))
 
 check: ## run linters, golden tests, and checks of generated files and modules
-	@scripts/prerequisites go
-	test/lint/check.sh
+	@hack/prerequisites go
+	hack/lint/check.sh
 
 pins: ## report pinned versions that have been outdated for more than 60 days
-	@go run ./test/pins
+	@go run ./hack/pins
 
 gen: ## generate CRDs, RBAC rules, the dependency graph, the sources that the program contains, and versions in the manual
-	@scripts/prerequisites go
+	@hack/prerequisites go
 	api/gen/run.sh
 	go test ./cmd/slipway -update
-	go test ./nodeimage/sources -update
-	scripts/update-versions
+	go test ./internal/nodeimage/sources -update
+	hack/update-versions
 
 e2e: images test-containers test-e2e ## run the tests on containers (20 minutes)
 
@@ -153,7 +153,7 @@ e2e-aws: images from-images ## run the AWS provider against a simulated EC2, bes
 
 e2e-vm: ARCH = amd64
 e2e-vm: dist images ## install the .deb in an emulated Debian 12 with cgroup v2, create a cluster, and reboot (see docs/reliability.md for the time)
-	@scripts/prerequisites vm
+	@hack/prerequisites vm
 	SLIPWAY_TEST_VM_BINARIES=$$(SLIPWAY_SOURCE=$$PWD bin/slipway image binaries --kubernetes-version $(VERSION)) \
 		SLIPWAY_TEST_VM=$$(ls $$PWD/bin/dist/*_amd64.deb) go test -count=1 -timeout 4h -v ./test/vm
 
@@ -161,13 +161,13 @@ from-images: prerequisites build
 	@SLIPWAY_SOURCE=$$PWD bin/slipway image build --kubernetes-version $(FROM)
 
 test-containers: build
-	@scripts/prerequisites tests
+	@hack/prerequisites tests
 	export SLIPWAY_TEST_BINARIES=$$(SLIPWAY_SOURCE=$$PWD bin/slipway image binaries --kubernetes-version $(VERSION))
-	SLIPWAY_TEST_DOCKER=1 go test -count=1 -timeout 20m ./providers/docker/... ./nodeimage
+	SLIPWAY_TEST_DOCKER=1 go test -count=1 -timeout 20m ./internal/providers/docker/... ./internal/nodeimage
 	if [ "$$(id -u)" = 0 ]; then
-		(cd nodeimage/network && GOWORK=off SLIPWAY_TEST_NETNS=1 go test -count=1 ./...)
+		(cd internal/nodeimage/network && GOWORK=off SLIPWAY_TEST_NETNS=1 go test -count=1 ./...)
 	else
-		echo "nodeimage/network: skipped the tests in network namespaces, which require root"
+		echo "internal/nodeimage/network: skipped the tests in network namespaces, which require root"
 	fi
 
 # FAULTS is the number of faults. The test prints the seed that selects them; SLIPWAY_TEST_SHARE_SEED repeats a seed.
@@ -224,7 +224,7 @@ clean: ## remove the clusters, the management cluster, its data and bin/
 	for home in "$(HOME_DIR)" "$$PWD/.cache/home"; do
 		[ -e "$$home/settings.json" ] || continue
 		export SLIPWAY_HOME=$$home
-		scripts/prerequisites engine
+		hack/prerequisites engine
 		[ -x bin/slipway ] || go build -o bin/slipway ./cmd/slipway
 		mine=$$(id)
 		# Older versions did not store the id: start the management cluster once to find it. Without a recorded version it was never used.
@@ -260,20 +260,20 @@ clean: ## remove the clusters, the management cluster, its data and bin/
 		rmdir "$$home" 2>/dev/null || echo "Kept $$home, because it contains other files."
 	done
 	if [ -s .cache/e2e-ids ]; then
-		scripts/prerequisites engine
+		hack/prerequisites engine
 		while read -r mine home; do
 			[ ! -e "$$home/lock" ] || [ ! -x bin/slipway ] || SLIPWAY_HOME=$$home bin/slipway down </dev/null
 			remove "$$mine"
 		done <.cache/e2e-ids
 	fi
-	scripts/prerequisites stop-engine
+	hack/prerequisites stop-engine
 	rm -rf bin .cache
 	echo "Kept images and their cache; make clean-images removes them."
 
 clean-images: clean ## run clean, and remove the images and their cache
-	@scripts/prerequisites engine
+	@hack/prerequisites engine
 	docker images -q --filter reference=slipway/node --filter reference=slipway/haproxy --filter reference=slipway.dev/network | sort -u | xargs -r docker rmi -f >/dev/null
-	scripts/prerequisites stop-engine
+	hack/prerequisites stop-engine
 	cache=$(CACHE_DIR)
 	# In caches of earlier versions, base belongs to root.
 	for part in binaries debian images debs sources build.lock base; do

@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/shards"
+	"github.com/slipway-project/slipway/internal/engine/shards"
 )
 
 // auditPolicy logs writes to the objects of clusters, the table of shards, and leases.

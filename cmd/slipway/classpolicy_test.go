@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/slipway-project/slipway/topology"
+	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
 const policyClass = `

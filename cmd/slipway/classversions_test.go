@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/conditions"
-	"github.com/slipway-project/slipway/topology"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
 // siteCRD is a kind of a provider with two API versions, of which the labels list the first or both.

@@ -8,9 +8,9 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
-	"github.com/slipway-project/slipway/cli"
-	"github.com/slipway-project/slipway/conversion/webhook"
 	"github.com/slipway-project/slipway/deploy"
+	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/management/webhook"
 )
 
 // addConversion serves the webhooks of v1beta1, if the options have a listener for them.

@@ -24,13 +24,13 @@ import (
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/cli"
-	"github.com/slipway-project/slipway/conditions"
-	"github.com/slipway-project/slipway/conversion"
-	"github.com/slipway-project/slipway/conversion/webhook"
 	"github.com/slipway-project/slipway/deploy"
-	"github.com/slipway-project/slipway/standalone"
-	"github.com/slipway-project/slipway/workload/workloadtest"
+	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/webhook"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/conversion"
 )
 
 // convertingManagement has one process that reconciles, and another that only converts, because it stands by.

@@ -19,9 +19,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/conditions"
-	"github.com/slipway-project/slipway/controllers/cluster"
-	"github.com/slipway-project/slipway/plan"
+	"github.com/slipway-project/slipway/internal/controllers/cluster"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // defectLabel on a Cluster overflows the stack of the test binary when it runs as slipway.

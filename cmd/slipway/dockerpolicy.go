@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/providers/docker/policy"
+	"github.com/slipway-project/slipway/internal/providers/docker/policy"
 )
 
 // readDockerPolicy returns a function that reads the administrator's restrictions. The reader has no cache: a container must not

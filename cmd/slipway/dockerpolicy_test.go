@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
-	"github.com/slipway-project/slipway/providers/docker/policy"
+	"github.com/slipway-project/slipway/internal/providers/docker/policy"
 )
 
 // dockerPolicyTest changes the administrator's lists on a real server, and creates objects as a user.
@@ -63,7 +63,7 @@ func machineTemplate(spec infrav1.DockerMachineSpec) *infrav1.DockerMachineTempl
 // testDockerPolicy applies the cases of package policy to the ValidatingAdmissionPolicy. Both have to agree.
 func testDockerPolicy(t *testing.T, admin client.Client) {
 	d := dockerPolicyTest{T: t, user: admin}
-	text, err := os.ReadFile("../../providers/docker/policy/testdata/cases.yaml")
+	text, err := os.ReadFile("../../internal/providers/docker/policy/testdata/cases.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/shards"
+	"github.com/slipway-project/slipway/internal/engine/shards"
 )
 
 // interruptibleTransport can simulate a lost connection to the server.

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/slipway-project/slipway/engine"
+	"github.com/slipway-project/slipway/internal/engine"
 )
 
 var update = flag.Bool("update", false, "write generated files")

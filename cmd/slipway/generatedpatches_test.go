@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/slipway-project/slipway/conversion/webhook"
 	"github.com/slipway-project/slipway/deploy"
+	"github.com/slipway-project/slipway/internal/management/webhook"
 )
 
 // deploy/v1beta1 has a patch for each CRD with that version, for Kustomize and Helm. deploy/crds stays without it, because

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slipway-project/slipway/cli"
+	"github.com/slipway-project/slipway/internal/cli"
 )
 
 // version is set by builds in a checkout. Programs of go install know the version of their module.

@@ -31,10 +31,10 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
-	"github.com/slipway-project/slipway/cli"
-	"github.com/slipway-project/slipway/conditions"
-	"github.com/slipway-project/slipway/standalone"
-	"github.com/slipway-project/slipway/workload"
+	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/engine/workload"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 )
 
 // testManagement is a management cluster with all controllers and without a container engine.

@@ -11,16 +11,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/cli"
-	"github.com/slipway-project/slipway/components"
-	"github.com/slipway-project/slipway/conversion/webhook"
 	"github.com/slipway-project/slipway/deploy"
-	"github.com/slipway-project/slipway/engine"
-	machineadmission "github.com/slipway-project/slipway/machines/admission"
-	"github.com/slipway-project/slipway/providers/docker/policy"
-	"github.com/slipway-project/slipway/shards"
-	"github.com/slipway-project/slipway/standalone"
-	"github.com/slipway-project/slipway/topology/admission"
+	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/shards"
+	"github.com/slipway-project/slipway/internal/management/components"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/webhook"
+	machineadmission "github.com/slipway-project/slipway/internal/model/machines/admission"
+	"github.com/slipway-project/slipway/internal/model/topology/admission"
+	"github.com/slipway-project/slipway/internal/providers/docker/policy"
 )
 
 const (

@@ -27,9 +27,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/slipway-project/slipway/cli"
-	"github.com/slipway-project/slipway/shards"
-	"github.com/slipway-project/slipway/standalone"
+	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/engine/shards"
+	"github.com/slipway-project/slipway/internal/management/standalone"
 )
 
 const (

@@ -14,11 +14,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
-	"github.com/slipway-project/slipway/cli"
-	"github.com/slipway-project/slipway/components"
-	"github.com/slipway-project/slipway/conversion/webhook"
 	"github.com/slipway-project/slipway/deploy"
-	"github.com/slipway-project/slipway/engine"
+	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/management/components"
+	"github.com/slipway-project/slipway/internal/management/webhook"
 )
 
 // servesDevKinds reports whether a built-in provider is on. Both serve the kinds that begin with Dev.

@@ -20,9 +20,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/cli"
-	"github.com/slipway-project/slipway/conditions"
-	"github.com/slipway-project/slipway/standalone"
+	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 )
 
 // TestRightsInOneNamespace starts the controllers with rights in namespace team only. A cluster in memory becomes Available there,

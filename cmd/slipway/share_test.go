@@ -21,8 +21,8 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
-	"github.com/slipway-project/slipway/conditions"
-	"github.com/slipway-project/slipway/shards"
+	"github.com/slipway-project/slipway/internal/engine/shards"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 )
 
 // faultsVariable is the number of times that a process is killed, paused or stopped, in turn.

@@ -14,13 +14,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/apistore"
 	"github.com/slipway-project/slipway/deploy"
-	"github.com/slipway-project/slipway/engine"
-	"github.com/slipway-project/slipway/etcd"
-	"github.com/slipway-project/slipway/providers/memory/clusters"
-	memory "github.com/slipway-project/slipway/providers/memory/operations"
-	"github.com/slipway-project/slipway/workload"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/workload"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore"
+	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
+	memory "github.com/slipway-project/slipway/internal/providers/memory/operations"
 )
 
 // steppedManagement is an in-memory API server with all controllers except the Docker provider. They run in real time,

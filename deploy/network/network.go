@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package network contains the manifest of the default pod network. A ClusterResourceSet applies it to
-// workload clusters. The manifest runs the program in module nodeimage/network, whose image is part of
+// workload clusters. The manifest runs the program in module internal/nodeimage/network, whose image is part of
 // node images.
 package network
 

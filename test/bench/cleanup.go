@@ -14,8 +14,8 @@ import (
 	crclient "sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/providers/docker/containers"
-	"github.com/slipway-project/slipway/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // cleanUp deletes the cluster with slipway, the management cluster, and remaining resources in the container engine.

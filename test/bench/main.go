@@ -33,9 +33,9 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/slipway-project/slipway/deploy/network"
-	"github.com/slipway-project/slipway/nodeimage"
-	"github.com/slipway-project/slipway/providers/docker/containers"
-	"github.com/slipway-project/slipway/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // clusterName is the name of the cluster of quickstart and upgrade.

@@ -16,8 +16,8 @@ import (
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
-	"github.com/slipway-project/slipway/providers/docker/containers"
-	"github.com/slipway-project/slipway/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // The phases of baseline.sh, and phaseInfrastructure, which it does not have.

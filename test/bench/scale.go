@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/slipway-project/slipway/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone"
 )
 
 const (

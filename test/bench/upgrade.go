@@ -23,10 +23,10 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
-	"github.com/slipway-project/slipway/providers/docker/containers"
-	"github.com/slipway-project/slipway/standalone"
+	workloadapi "github.com/slipway-project/slipway/internal/engine/workload"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/test/clients"
-	workloadapi "github.com/slipway-project/slipway/workload"
 )
 
 // The stages of a measurement, in order. The baseline has the first two.

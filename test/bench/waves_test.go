@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/topology"
+	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
 // Each event is NAME:ASSIGNED:DONE. The plan predicts that a changes before b.

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/slipway-project/slipway/cli"
 	"github.com/slipway-project/slipway/deploy"
+	"github.com/slipway-project/slipway/internal/cli"
 )
 
 var record = flag.String("record", "", "write what users can rely on now down as that of the version given")

@@ -14,8 +14,8 @@ import (
 
 	dockerclient "github.com/moby/moby/client"
 
-	"github.com/slipway-project/slipway/providers/docker/containers"
-	"github.com/slipway-project/slipway/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // engineResources are the names of a management cluster's resources in the container engine.

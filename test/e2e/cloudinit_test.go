@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/slipway-project/slipway/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // settingsOfCloud are KubeadmConfig settings for machines that cloud-init bootstraps. The command adds the settings for containers

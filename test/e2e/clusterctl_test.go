@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-project/slipway/components"
+	"github.com/slipway-project/slipway/internal/management/components"
 )
 
 // upstreamRelease has the objects of a release of Cluster API that would do harm. The variable is the provider's label.

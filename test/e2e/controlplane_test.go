@@ -17,7 +17,7 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	workloadapi "github.com/slipway-project/slipway/workload"
+	workloadapi "github.com/slipway-project/slipway/internal/engine/workload"
 )
 
 // rolloutTimeout bounds the replacement of three control-plane machines.

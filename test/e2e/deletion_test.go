@@ -8,7 +8,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // TestDeleteDuringCreation deletes clusters at several points of their creation.

@@ -10,7 +10,7 @@ import (
 
 	dockerclient "github.com/moby/moby/client"
 
-	"github.com/slipway-project/slipway/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // TestLoseTwoOfFive kills two of five control-plane machines at the same time.

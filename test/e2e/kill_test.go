@@ -15,7 +15,7 @@ import (
 
 	dockerclient "github.com/moby/moby/client"
 
-	"github.com/slipway-project/slipway/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // TestKill creates, scales and deletes clusters, and meanwhile kills and restarts the management process at random times.

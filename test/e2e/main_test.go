@@ -18,8 +18,8 @@ import (
 	"github.com/go-logr/logr"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/slipway-project/slipway/nodeimage"
-	"github.com/slipway-project/slipway/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 const (

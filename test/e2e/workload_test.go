@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // workloadCluster is a cluster that the management cluster created.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/ProtonMail/go-crypto/openpgp"
 
-	"github.com/slipway-project/slipway/nodeimage/debian"
+	"github.com/slipway-project/slipway/internal/nodeimage/debian"
 )
 
 // TestEmptyRoot builds an image as an ordinary user in a container that has only the program and Debian's keyring of

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-project/slipway/nodeimage/releases/mirrortest"
+	"github.com/slipway-project/slipway/internal/nodeimage/releases/mirrortest"
 )
 
 const (

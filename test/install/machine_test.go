@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-project/slipway/nodeimage/debian"
+	"github.com/slipway-project/slipway/internal/nodeimage/debian"
 )
 
 // installDebian writes an archive of Debian's essential packages and apt, of the oldest supported release. It runs as root,
@@ -23,7 +23,7 @@ debootstrap --variant=minbase --keyring="$3" bookworm "$folder/debian" "$2"
 tar --create --numeric-owner --file "$1.unfinished" --directory "$folder/debian" .
 mv "$1.unfinished" "$1"`
 
-const archiveKeyring = "../../nodeimage/debian/archive-keyring.gpg"
+const archiveKeyring = "../../internal/nodeimage/debian/archive-keyring.gpg"
 
 // machine is a container with an empty Debian, which uses the container engine and the network of this machine.
 type machine struct {

@@ -13,9 +13,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/controllers/defaultnetwork"
-	"github.com/slipway-project/slipway/credentials"
-	"github.com/slipway-project/slipway/engine"
+	"github.com/slipway-project/slipway/internal/controllers/defaultnetwork"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/credentials"
 )
 
 // A Cluster without a control plane object gets a kubeconfig, once, as soon as its certificate

@@ -14,9 +14,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/engine"
-	"github.com/slipway-project/slipway/governor"
-	"github.com/slipway-project/slipway/plan"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/governor"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // runawayController creates Machines for a Cluster without counting the existing ones.

@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/plan"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // machineObserver makes new Machines available. It records the highest number of Machines and the

@@ -28,14 +28,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/controllers/cluster"
-	"github.com/slipway-project/slipway/controllers/defaultnetwork"
-	"github.com/slipway-project/slipway/controllers/machinedeployment"
-	"github.com/slipway-project/slipway/controllers/machineset"
 	"github.com/slipway-project/slipway/deploy"
-	"github.com/slipway-project/slipway/engine"
-	"github.com/slipway-project/slipway/indexes"
-	"github.com/slipway-project/slipway/standalone"
+	"github.com/slipway-project/slipway/internal/controllers/cluster"
+	"github.com/slipway-project/slipway/internal/controllers/defaultnetwork"
+	"github.com/slipway-project/slipway/internal/controllers/machinedeployment"
+	"github.com/slipway-project/slipway/internal/controllers/machineset"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/management/standalone"
 )
 
 // binariesVariable is the environment variable for the folder with etcd and the Kubernetes binaries.

@@ -20,8 +20,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/slipway-project/slipway/nodeimage/releases"
-	"github.com/slipway-project/slipway/nodeimage/releases/mirrortest"
+	"github.com/slipway-project/slipway/internal/nodeimage/releases"
+	"github.com/slipway-project/slipway/internal/nodeimage/releases/mirrortest"
 )
 
 func main() {

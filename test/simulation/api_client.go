@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/apistore"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 )
 
 // apiFaults holds the probability of each kind of failure per request.

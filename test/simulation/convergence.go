@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/credentials"
+	"github.com/slipway-project/slipway/internal/model/credentials"
 )
 
 // unmetGoals lists the differences between the clusters and the requests of the user.

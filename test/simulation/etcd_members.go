@@ -5,8 +5,8 @@ package simulation
 import (
 	"time"
 
-	"github.com/slipway-project/slipway/etcd"
-	"github.com/slipway-project/slipway/etcdmodel"
+	"github.com/slipway-project/slipway/internal/inmemory/etcdmodel"
+	"github.com/slipway-project/slipway/internal/model/etcd"
 )
 
 // member is an etcd member with the instance on which it runs.

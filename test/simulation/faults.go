@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-project/slipway/etcdmodel"
+	"github.com/slipway-project/slipway/internal/inmemory/etcdmodel"
 )
 
 // faults are failures of processes, networks, machines and the cloud.

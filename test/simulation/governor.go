@@ -11,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/engine"
-	"github.com/slipway-project/slipway/governor"
-	"github.com/slipway-project/slipway/indexes"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/governor"
+	"github.com/slipway-project/slipway/internal/engine/indexes"
 )
 
 // newGovernor returns the governor with its default limits.

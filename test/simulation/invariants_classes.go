@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/topology"
+	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
 // isChanging reports whether a control plane has not completed its last change.

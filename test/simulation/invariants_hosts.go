@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/etcdmodel"
+	"github.com/slipway-project/slipway/internal/inmemory/etcdmodel"
 )
 
 // checkInstanceCreated checks that no Machine gets a second instance.

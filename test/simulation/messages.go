@@ -14,8 +14,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/slipway-project/slipway/engine"
-	"github.com/slipway-project/slipway/plan"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // messageSampleRate is the inverse of the share of plans that ignoresMessages checks in a run.

@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/apistore"
-	"github.com/slipway-project/slipway/engine"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 )
 
 // registerNode creates the Node of an instance, which becomes ready some seconds later.

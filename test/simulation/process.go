@@ -11,10 +11,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/slipway-project/slipway/apistore"
-	"github.com/slipway-project/slipway/engine"
-	"github.com/slipway-project/slipway/etcd"
-	"github.com/slipway-project/slipway/simulate"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore"
+	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // process runs all controllers with its own caches.

@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/apistore"
-	"github.com/slipway-project/slipway/engine"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 )
 
 // readSet records reads of single objects, whether they exist or not, and lists of whole kinds.

@@ -6,7 +6,7 @@ import (
 	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/slipway-project/slipway/plan"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // secretScanner checks events and logs for secrets.

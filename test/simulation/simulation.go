@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/apistore"
-	"github.com/slipway-project/slipway/etcdmodel"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore"
+	"github.com/slipway-project/slipway/internal/inmemory/etcdmodel"
 )
 
 // simulation is one run: a management cluster, the processes that run controllers on it, a cloud and a

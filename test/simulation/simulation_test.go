@@ -11,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/controllers/machineset"
-	"github.com/slipway-project/slipway/plan"
-	"github.com/slipway-project/slipway/simulate"
+	"github.com/slipway-project/slipway/internal/controllers/machineset"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // sharedRunner is used by all tests, because its settled clusters are expensive to create.

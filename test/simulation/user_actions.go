@@ -14,7 +14,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
-	"github.com/slipway-project/slipway/credentials"
+	"github.com/slipway-project/slipway/internal/model/credentials"
 )
 
 var templateKind = infrav1.GroupVersion.WithKind("DockerMachineTemplate")

@@ -18,10 +18,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/apistore"
-	"github.com/slipway-project/slipway/engine"
-	"github.com/slipway-project/slipway/plan"
-	"github.com/slipway-project/slipway/workload"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/workload"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // MissedWakeup is a change that alters the plan for an object without triggering its controller. The

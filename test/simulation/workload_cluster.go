@@ -11,10 +11,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/apistore"
-	"github.com/slipway-project/slipway/engine"
-	"github.com/slipway-project/slipway/etcdmodel"
-	"github.com/slipway-project/slipway/simulate"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore"
+	"github.com/slipway-project/slipway/internal/inmemory/etcdmodel"
+	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // workloadCluster simulates kubeadm, the kubelets and the controllers of Kubernetes in the workload

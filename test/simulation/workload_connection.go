@@ -13,9 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/engine"
-	"github.com/slipway-project/slipway/etcd"
-	"github.com/slipway-project/slipway/plan"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // connectionDelay is the time from the start of a process to its first connection to the workload

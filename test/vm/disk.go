@@ -43,7 +43,7 @@ func (m *Machine) makeDisk(options Options) {
 	m.check(os.MkdirAll(cache, 0o755))
 	command := []string{
 		"unshare", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child",
-		filepath.Join(checkout, "test/vm/makedisk"), m.folder, cache, m.onHost(filepath.Join(checkout, "scripts/debian-mirror")),
+		filepath.Join(checkout, "test/vm/makedisk"), m.folder, cache, m.onHost(filepath.Join(checkout, "hack/debian-mirror")),
 	}
 	if os.Geteuid() != 0 {
 		command = append([]string{"sudo", "-n"}, command...)

@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/slipway-project/slipway/providers/memory/clusters"
+	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
 )
 
 var errNoBalancer = &apiError{"LoadBalancerNotFound", "there is no such load balancer"}

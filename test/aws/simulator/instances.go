@@ -14,7 +14,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/slipway-project/slipway/providers/memory/clusters"
+	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
 )
 
 // bootStep is the time until an instance runs, and between its attempts to join.

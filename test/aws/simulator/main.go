@@ -17,7 +17,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slipway-project/slipway/providers/memory/clusters"
+	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
 )
 
 const (

@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/slipway-project/slipway/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone"
 )
 
 const (

@@ -20,14 +20,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/controllers/cluster"
-	"github.com/slipway-project/slipway/controllers/clusterclass"
-	"github.com/slipway-project/slipway/controllers/clustertopology"
-	"github.com/slipway-project/slipway/conversion/webhook"
 	"github.com/slipway-project/slipway/deploy"
-	"github.com/slipway-project/slipway/engine"
-	"github.com/slipway-project/slipway/standalone"
-	"github.com/slipway-project/slipway/topology/admission"
+	"github.com/slipway-project/slipway/internal/controllers/cluster"
+	"github.com/slipway-project/slipway/internal/controllers/clusterclass"
+	"github.com/slipway-project/slipway/internal/controllers/clustertopology"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/webhook"
+	"github.com/slipway-project/slipway/internal/model/topology/admission"
 )
 
 // slipwayServer is an API server with our CRDs, conversion and admission policies.

@@ -23,9 +23,9 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/credentials"
-	"github.com/slipway-project/slipway/standalone"
-	"github.com/slipway-project/slipway/standalone/install"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/install"
+	"github.com/slipway-project/slipway/internal/model/credentials"
 )
 
 const (

@@ -20,9 +20,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
-	"github.com/slipway-project/slipway/conversion"
-	"github.com/slipway-project/slipway/conversion/generated"
 	"github.com/slipway-project/slipway/deploy"
+	"github.com/slipway-project/slipway/internal/model/conversion"
+	"github.com/slipway-project/slipway/test/randomobjects"
 )
 
 type crd = apiextensionsv1.CustomResourceDefinition
@@ -146,7 +146,7 @@ func TestConversions(t *testing.T) {
 			if seed%2 == 1 {
 				from, to, upstream = to, from, oracle.toOld
 			}
-			given := generated.Generator{Random: rand.New(rand.NewPCG(seed, 2)), Density: []float64{0.4, 0.7, 1}[seed%3]}.Object(theirs, versionOf(theirs, from))
+			given := randomobjects.Generator{Random: rand.New(rand.NewPCG(seed, 2)), Density: []float64{0.4, 0.7, 1}[seed%3]}.Object(theirs, versionOf(theirs, from))
 			if phase, _, _ := unstructured.NestedString(given.Object, "status", "phase"); phase == "Updating" {
 				continue // upstream renames this phase of a Machine, which Slipway never reports
 			}

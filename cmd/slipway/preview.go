@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"time"
+
+	"github.com/go-logr/logr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/controllers/defaultnetwork"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/workload"
+	"github.com/slipway-project/slipway/internal/providers/pools"
+	"github.com/slipway-project/slipway/internal/simulate"
+)
+
+// simulatedControllers returns the controllers that need no real infrastructure.
+func simulatedControllers() []simulate.Controller {
+	var all []simulate.Controller
+	for _, registered := range append(coreControllers(), register(defaultnetwork.Controller()), register(pools.DockerController()), register(pools.DevController())) {
+		all = append(all, registered.newStepper)
+	}
+	return all
+}
+
+// connectWorkloads connects to workload clusters until the context ends.
+func connectWorkloads(ctx context.Context, secrets client.Reader) engine.Workloads {
+	connections := workload.New(workload.Options{Secrets: secrets, Log: logr.Discard()})
+	go func() {
+		// Start only fails with a cache of Clusters.
+		_ = connections.Start(ctx)
+	}()
+	return briefConnections{connections}
+}
+
+// briefConnections are those of a command. They have not observed an outage, although they have only just begun.
+type briefConnections struct{ *workload.Connections }
+
+func (c briefConnections) Probe(cluster engine.Key) engine.Probe {
+	probe := c.Connections.Probe(cluster)
+	probe.ReachableSince, probe.PreviousSuccess = time.Time{}, time.Time{}
+	return probe
+}

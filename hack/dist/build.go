@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/slipway-project/slipway/internal/nodeimage"
+)
+
+// build contains the compiled programs for one architecture.
+type build struct {
+	release
+	arch string
+	// folder contains bin/slipway, and lib/slipway with the parts of node images.
+	folder string
+	// programs are the Go programs in the folder, by their path in it.
+	programs []string
+}
+
+func compile(ctx context.Context, r release, arch, folder string) (build, error) {
+	b := build{release: r, arch: arch, folder: folder}
+	fmt.Fprintf(os.Stderr, "Compiling slipway %s for %s\n", r.program, arch)
+	program, err := filepath.Abs(filepath.Join(folder, "bin", "slipway"))
+	if err != nil {
+		return b, err
+	}
+	// go build writes the commit into the program, so that slipway version prints it.
+	command := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=true", "-ldflags", "-s -w -buildid= -X main.version="+r.program,
+		"-o", program, "./cmd/slipway")
+	// These settings change the program; the user's are for this machine.
+	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch, "GOFLAGS=", "GOAMD64=v1", "GOARM64=v8.0", "GOEXPERIMENT=", "GOFIPS140=off")
+	command.Stdout, command.Stderr = os.Stderr, os.Stderr
+	if err := command.Run(); err != nil {
+		return b, fmt.Errorf("compile slipway for %s: %w", arch, err)
+	}
+	options := nodeimage.Options{SourceDir: "internal/nodeimage", Progress: func(phase string, done bool, detail string) {
+		if !done {
+			fmt.Fprintln(os.Stderr, strings.TrimSpace(phase+" "+detail))
+		}
+	}}
+	if err := nodeimage.BuildPackaged(ctx, options, arch, filepath.Join(folder, "lib", "slipway")); err != nil {
+		return b, err
+	}
+	b.programs, err = executables(folder)
+	return b, err
+}
+
+// executables returns the paths of the executable files below a folder.
+func executables(folder string) ([]string, error) {
+	var found []string
+	err := filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() {
+			return err
+		}
+		info, err := entry.Info()
+		if err != nil || info.Mode()&0o111 == 0 {
+			return err
+		}
+		relative, err := filepath.Rel(folder, path)
+		found = append(found, filepath.ToSlash(relative))
+		return err
+	})
+	return found, err
+}

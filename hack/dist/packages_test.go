@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"archive/tar"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// testBuild contains this test's binary instead of slipway, because reading it is faster than compiling.
+func testBuild(t *testing.T) build {
+	t.Helper()
+	t.Chdir("../..") // dist runs in the root of the checkout
+	folder := t.TempDir()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	program, err := os.ReadFile(self)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range []struct {
+		name    string
+		content []byte
+		mode    os.FileMode
+	}{{"bin/slipway", program, 0o755}, {"lib/slipway/parts.json", []byte("{}\n"), 0o644}} {
+		path := filepath.Join(folder, f.name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, f.content, f.mode)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	b := build{release: release{program: "v1.2.3", packages: "1.2.3", commit: "0123456789ab", date: time.Unix(1e9, 0).UTC()}, arch: "amd64", folder: folder}
+	if b.programs, err = executables(folder); err != nil || !slices.Equal(b.programs, []string{"bin/slipway"}) {
+		t.Fatalf("programs: %q, %v", b.programs, err)
+	}
+	return b
+}
+
+func TestPackages(t *testing.T) {
+	b, folder := testBuild(t), t.TempDir()
+	if err := b.writePackages(t.Context(), folder); err != nil {
+		t.Fatal(err)
+	}
+	if err := writeChecksums(folder); err != nil {
+		t.Fatal(err)
+	}
+	const top = "slipway-1.2.3-linux-amd64"
+	files := readArchive(t, filepath.Join(folder, top+".tar.gz"))
+	for _, name := range []string{
+		"bin/slipway", "lib/slipway/parts.json", "share/doc/slipway/LICENSE", "share/man/man1/slipway-up.1",
+		"share/bash-completion/completions/slipway", "share/zsh/site-functions/_slipway", "share/fish/vendor_completions.d/slipway.fish",
+	} {
+		if len(files[top+"/"+name]) == 0 {
+			t.Errorf("the archive has no %s", name)
+		}
+	}
+	if unit := files[top+"/lib/systemd/system/slipway@.service"]; !strings.Contains(unit, "\nExecStart=/usr/local/bin/slipway up ") {
+		t.Errorf("the unit in the archive:\n%s", unit)
+	}
+	if deb, err := b.debianFiles(nil, nil); err != nil || !strings.Contains(string(deb["usr/lib/systemd/system/slipway@.service"].content), "\nExecStart=/usr/bin/slipway up ") {
+		t.Errorf("the .deb has no unit for /usr/bin/slipway: %v", err)
+	}
+	licenses := files[top+"/share/doc/slipway/third-party-licenses.txt"]
+	for _, expected := range []string{"\nGo standard library\n", "\ngithub.com/spf13/cobra v", "Redistribution and use in source and binary forms"} {
+		if !strings.Contains(licenses, expected) {
+			t.Errorf("the licenses lack %q", expected)
+		}
+	}
+	var bill struct{ Packages []struct{ Name string } }
+	text, err := os.ReadFile(filepath.Join(folder, "slipway_1.2.3_amd64.deb.spdx.json"))
+	if err == nil {
+		err = json.Unmarshal(text, &bill)
+	}
+	if err != nil || len(bill.Packages) < 20 || bill.Packages[1].Name != "usr/bin/slipway" {
+		t.Errorf("the bill of materials has %d entries: %v", len(bill.Packages), err)
+	}
+	check := exec.Command("sha256sum", "--check", "--strict", checksumsFile)
+	check.Dir = folder
+	if output, err := check.CombinedOutput(); err != nil || strings.Count(string(output), ": OK") != 4 {
+		t.Errorf("checksums: %v\n%s", err, output)
+	}
+	if err := checkReplaceable(folder); err != nil {
+		t.Errorf("another build is refused: %v", err)
+	}
+	if err := checkReplaceable(filepath.Dir(folder)); err == nil {
+		t.Error("a folder with other files would be replaced")
+	}
+}
+
+// readArchive returns the content of the files in a .tar.gz.
+func readArchive(t *testing.T, path string) map[string]string {
+	t.Helper()
+	file, err := os.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	unzipped, err := gzip.NewReader(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := map[string]string{}
+	for archive := tar.NewReader(unzipped); ; {
+		header, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			return files
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		content, err := io.ReadAll(archive)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files[header.Name] = string(content)
+	}
+}

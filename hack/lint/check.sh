@@ -1,0 +1,103 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Checks format, lint (including go vet), tidiness of all modules, go install, generated files, project rules and golden tests. It changes
+# nothing in the tree. Run it from any folder:
+#
+#   hack/lint/check.sh              all steps: format lint tidy install generated tests
+#   hack/lint/check.sh lint tidy    only these steps
+#
+# It requires Go and its module cache, or a network to fill it.
+set -uo pipefail
+cd "$(dirname "$0")/../.." || exit
+root=$PWD
+export CGO_ENABLED=0
+GOFLAGS="$(go env GOFLAGS | sed 's/-trimpath//') -trimpath"
+export GOFLAGS
+
+# Modules with code of this project. The others only pin versions, so only their tidiness is checked.
+ours=(. api api/gen internal/nodeimage/network internal/nodeimage/runtime test/upstream test/upstream/classes test/upstream/helm test/upstream/kindnode test/upstream/v1beta1)
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+
+# existing prints the folders that are modules.
+existing() { for folder; do [ -e "$folder/go.mod" ] && printf '%s\n' "$folder"; done; }
+
+check_format() {
+	local wrong
+	wrong=$(find . -name '*.go' -not -path './.git/*' -not -path './.cache/*' -not -path './bin/*' -print0 | xargs -0 gofmt -l)
+	[ -z "$wrong" ] || { printf 'not formatted (gofmt -w):\n%s\n' "$wrong"; return 1; }
+}
+
+check_lint() {
+	local module code=0
+	GOGC=400 GOMEMLIMIT=2GiB GOWORK=off go build -modfile=hack/lint/go.mod -o "$scratch/golangci-lint" github.com/golangci/golangci-lint/v2/cmd/golangci-lint || return 1
+	for module in $(existing "${ours[@]}"); do
+		(cd "$module" && GOWORK=$([ "$module" = . ] || echo off) "$scratch/golangci-lint" run --config "$root/.golangci.yml" ./...) || { echo "in module $module"; code=1; }
+	done
+	return $code
+}
+
+# tidy_difference compares the module files in a folder with those of go mod tidy. For the root module it uses api/ as it is here,
+# because the required version may not be published.
+tidy_difference() {
+	local api=github.com/slipway-project/slipway/api arguments=()
+	export GOWORK=off
+	if [ "$1" = . ]; then
+		cp go.mod "$scratch/root.mod"
+		grep -v "^$api " go.sum >"$scratch/root.sum"
+		go mod edit -replace="$api=./api" "$scratch/root.mod" || return
+		arguments=(-modfile="$scratch/root.mod")
+	fi
+	cd "$1" && go mod tidy -diff ${arguments[@]+"${arguments[@]}"}
+}
+
+check_tidy() {
+	local file code=0
+	while IFS= read -r -d '' file; do
+		(tidy_difference "$(dirname "$file")") >"$scratch/tidy" 2>&1 && continue
+		printf 'not tidy: %s (go mod tidy; in the root folder hack/module tidy)\n%s\n' "$file" "$(head -n 20 "$scratch/tidy")"
+		code=1
+	done < <(find . -name go.mod -not -path './.git/*' -not -path './.cache/*' -not -path './bin/*' -print0)
+	return $code
+}
+
+check_install() { hack/module check; }
+
+# check_generated generates files in a copy of the tree and compares them.
+check_generated() {
+	local code=0
+	mkdir "$scratch/tree"
+	cp -R api deploy "$scratch/tree/"
+	"$scratch/tree/api/gen/run.sh" || return 1
+	diff -r -u api "$scratch/tree/api" || code=1
+	diff -r -u deploy/crds "$scratch/tree/deploy/crds" || code=1
+	[ $code = 0 ] || echo "generated files are stale or were edited manually (run make gen)"
+	go test ./cmd/slipway || code=1 # RBAC and the dependency graph
+	go test ./internal/nodeimage/sources || code=1
+	hack/update-versions --check || code=1
+	return $code
+}
+
+# check_tests runs golden tests and other fast tests.
+check_tests() {
+	local code=0
+	go test ./internal/model/plan/... ./internal/model/contract ./internal/model/conditions ./internal/model/machines ./internal/model/bootstrap ./internal/model/credentials ./internal/engine ./internal/controllers/... ./deploy/... \
+		./internal/providers/docker/dockercluster ./internal/providers/docker/dockermachine ./internal/providers/docker/operations ./test/sourcetree || code=1
+	(cd api && go test ./...) || code=1
+	return $code
+}
+
+failed=()
+steps=("$@")
+[ ${#steps[@]} -gt 0 ] || steps=(format lint tidy install generated tests)
+for step in "${steps[@]}"; do
+	declare -F "check_$step" >/dev/null || { echo "check.sh: unknown step $step; steps are format lint tidy install generated tests" >&2; exit 2; }
+	began=$SECONDS
+	if output=$("check_$step" 2>&1); then
+		printf 'ok    %-10s %4ds\n' "$step" $((SECONDS - began))
+	else
+		printf 'FAIL  %-10s %4ds\n%s\n' "$step" $((SECONDS - began)) "$output"
+		failed+=("$step")
+	fi
+done
+[ ${#failed[@]} = 0 ] || { echo "failed: ${failed[*]}"; exit 1; }

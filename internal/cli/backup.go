@@ -1,0 +1,405 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/go-logr/logr"
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-project/slipway/internal/management/backup"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/nodeimage"
+)
+
+const recipientHelp = "age1... public key to encrypt for; repeatable (default: that of slipway backup key)"
+
+type backupFlags struct {
+	home       string
+	recipients []string
+	output     format
+}
+
+func (t *tool) backupCommand() *cobra.Command {
+	var flags backupFlags
+	command := &cobra.Command{
+		Use:   "backup FILE",
+		Short: "Back up the management cluster, now or on a schedule",
+		Long: `Write one encrypted file with all that the management cluster of slipway up needs: its objects, keys
+and settings. The management cluster may run or be stopped. The file is verified before it gets its
+name.
+
+The file and the key are enough for slipway restore on any machine. The workload clusters are not in
+the backup: they keep running without the management cluster.`,
+		Example: `  # once: create the key, and keep its file somewhere else
+  slipway backup key slipway.key
+
+  # back up now, and then every night, keeping two weeks
+  slipway backup /mnt/backups/before-upgrade.age
+  slipway backup schedule /mnt/backups --every 24h --keep 14`,
+		Args: func(command *cobra.Command, arguments []string) error {
+			if len(arguments) > 0 {
+				if err := checkNoSubcommand(command, arguments[0]); err != nil {
+					return err
+				}
+			}
+			if len(arguments) != 1 {
+				return usageErrorf("%s needs one file to write, such as slipway.age, or a subcommand: %s", command.CommandPath(), strings.Join(subcommandNames(command), ", "))
+			}
+			return nil
+		},
+		RunE: func(command *cobra.Command, arguments []string) error {
+			return t.backup(command.Context(), arguments[0], flags)
+		},
+	}
+	addHomeFlag(command, &flags.home)
+	command.Flags().StringArrayVar(&flags.recipients, "recipient", nil, recipientHelp)
+	flags.output.addFlag(command)
+	command.AddCommand(t.backupKeyCommand(), t.backupScheduleCommand())
+	return command
+}
+
+func addHomeFlag(command *cobra.Command, home *string) {
+	command.Flags().StringVar(home, "home", "", "data directory (default: $SLIPWAY_HOME, else ~/.slipway)")
+	_ = command.MarkFlagDirname("home")
+}
+
+// backupOutput is the JSON and YAML output of slipway backup.
+type backupOutput struct {
+	File  string    `json:"file"`
+	Size  int64     `json:"size"` // in bytes
+	Taken time.Time `json:"taken"`
+}
+
+func (t *tool) backup(ctx context.Context, path string, flags backupFlags) error {
+	recipients, _, err := backupRecipients(flags.home, flags.recipients)
+	if err != nil {
+		return err
+	}
+	now := t.now()
+	if path, err = filepath.Abs(path); err != nil {
+		return err
+	}
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		path = filepath.Join(path, "slipway-"+now.UTC().Format("20060102T150405Z")+".age")
+	}
+	p := newProgress(t.err, t.now)
+	p.start("Backing up the management cluster")
+	size, err := standalone.Backup(ctx, standalone.BackupOptions{
+		Home: flags.home, Path: path, Recipients: recipients, Version: t.wiring.Version, Now: now, BinariesDir: builtBinaries,
+	})
+	if err != nil {
+		p.failed()
+		return err
+	}
+	p.done(formatSize(size) + ", verified")
+	if flags.output != formatTable {
+		return flags.output.print(t.out, backupOutput{File: path, Size: size, Taken: now.UTC()})
+	}
+	fmt.Fprintf(t.out, "%s\n", path)
+	p.println("To restore it: %s", shellCommand("slipway restore %s --key KEY-FILE", path))
+	return nil
+}
+
+// builtBinaries returns the directory of the built binaries. A backup never builds any.
+func builtBinaries(version string) (string, error) {
+	if !versionPattern.MatchString(version) {
+		version = defaultKubernetesVersion
+	}
+	dir, built, err := nodeimage.BuiltBinaries(nodeimage.Options{Version: version})
+	if err == nil && !built {
+		err = fmt.Errorf("the binary does not exist; build it with: slipway image binaries --kubernetes-version %s", version)
+	}
+	return dir, err
+}
+
+// backupRecipients returns the given recipients, or else the stored ones, parsed and as text.
+func backupRecipients(home string, given []string) (backup.Recipients, []string, error) {
+	if len(given) == 0 {
+		state, err := standalone.ReadBackupState(home)
+		if err != nil {
+			return nil, nil, err
+		}
+		given = state.Recipients
+	}
+	if len(given) == 0 {
+		return nil, nil, errors.New("no key to encrypt the backup; create one with: slipway backup key slipway.key\nor pass an existing public key with --recipient")
+	}
+	recipients, err := backup.ParseRecipients(given)
+	if err != nil {
+		return nil, nil, usageErrorf("--recipient: %s", err)
+	}
+	return recipients, given, nil
+}
+
+func (t *tool) backupKeyCommand() *cobra.Command {
+	var home string
+	command := &cobra.Command{
+		Use:   "key FILE",
+		Short: "Create the key that encrypts backups",
+		Long: `Write a new key to a file, which must not exist. Everyone with the file can read the backups, and
+without it nobody can. Keep it apart from this machine and from the backups, for example in a password
+manager. Only the public key stays here, to encrypt later backups.
+
+You can also use a key of age-keygen: pass its public key, age1..., to slipway backup with --recipient.`,
+		Example: `  slipway backup key slipway.key`,
+		Args:    oneFile("for the key, such as slipway.key"),
+		RunE: func(command *cobra.Command, arguments []string) error {
+			if err := checkNoSubcommand(command, arguments[0]); err != nil {
+				return err
+			}
+			return t.backupKey(arguments[0], home)
+		},
+	}
+	addHomeFlag(command, &home)
+	return command
+}
+
+func (t *tool) backupKey(path, home string) error {
+	state, err := standalone.ReadBackupState(home)
+	if err != nil {
+		return err
+	}
+	recipient, err := backup.CreateKey(path, t.now())
+	if err != nil {
+		return err
+	}
+	previous := state.Recipients
+	state.Recipients = []string{recipient}
+	saveErr := standalone.WriteBackupSettings(home, state.BackupSettings)
+	fmt.Fprintf(t.out, "%s\n", recipient)
+	p := newProgress(t.err, t.now)
+	p.println("The key is in %s. Keep it apart from this machine: without it, no backup can be read.", path)
+	if saveErr != nil {
+		p.println("The public key was not saved (%s); pass it with --recipient.", oneLine(saveErr.Error()))
+		return nil
+	}
+	if len(previous) > 0 {
+		p.println("New backups use this key. Earlier backups still need their own.")
+	}
+	if state.Schedule == nil {
+		p.println("Next: slipway backup FILE, or every day: slipway backup schedule FOLDER")
+	}
+	return nil
+}
+
+func oneFile(purpose string) cobra.PositionalArgs {
+	return func(command *cobra.Command, arguments []string) error {
+		if len(arguments) != 1 {
+			return usageErrorf("%s needs one file %s", command.CommandPath(), purpose)
+		}
+		return nil
+	}
+}
+
+type scheduleFlags struct {
+	backupFlags
+	every time.Duration
+	keep  int
+	off   bool
+}
+
+func (t *tool) backupScheduleCommand() *cobra.Command {
+	var flags scheduleFlags
+	command := &cobra.Command{
+		Use:   "schedule [FOLDER]",
+		Short: "Back up regularly, and delete old backups",
+		Long: `Let slipway up write backups to a folder regularly, starting now. It deletes the oldest one when there
+are more than --keep, after it has verified the new one. It keeps other files in the folder.
+slipway status shows the last backup and errors.
+
+Without a folder, print the schedule.`,
+		Example: `  slipway backup schedule /mnt/backups --every 24h --keep 14
+  slipway backup schedule
+  slipway backup schedule --off`,
+		Args: func(command *cobra.Command, arguments []string) error {
+			if len(arguments) > 1 || (flags.off && len(arguments) > 0) {
+				return usageErrorf("%s takes one folder, or none with --off", command.CommandPath())
+			}
+			return nil
+		},
+		RunE: func(command *cobra.Command, arguments []string) error {
+			for _, name := range []string{"every", "keep", "recipient"} {
+				if len(arguments) == 0 && command.Flags().Changed(name) {
+					return usageErrorf("--%[1]s has no effect without a folder; to set or change the schedule: slipway backup schedule FOLDER --%[1]s ...", name)
+				}
+			}
+			switch {
+			case flags.off:
+				return t.disableSchedule(flags.home)
+			case len(arguments) == 0:
+				return t.showSchedule(flags)
+			}
+			return t.schedule(command.Context(), arguments[0], flags)
+		},
+		ValidArgsFunction: func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
+			return nil, cobra.ShellCompDirectiveFilterDirs
+		},
+	}
+	addHomeFlag(command, &flags.home)
+	f := command.Flags()
+	f.StringArrayVar(&flags.recipients, "recipient", nil, recipientHelp)
+	f.DurationVar(&flags.every, "every", 24*time.Hour, "time between two backups")
+	f.IntVar(&flags.keep, "keep", 7, "number of backups to keep")
+	f.BoolVar(&flags.off, "off", false, "stop the schedule; existing backups remain")
+	flags.output.addFlag(command)
+	return command
+}
+
+func (t *tool) schedule(ctx context.Context, folder string, flags scheduleFlags) error {
+	if flags.every < standalone.MinBackupInterval || flags.every > standalone.MaxBackupInterval {
+		return usageErrorf("--every must be between %s and %s, such as 24h", formatInterval(standalone.Duration(standalone.MinBackupInterval)), formatInterval(standalone.Duration(standalone.MaxBackupInterval)))
+	}
+	if flags.keep < 1 || flags.keep > standalone.MaxKeptBackups {
+		return usageErrorf("--keep must be between 1 and %d", standalone.MaxKeptBackups)
+	}
+	folder, err := filepath.Abs(folder)
+	if err != nil {
+		return err
+	}
+	if info, err := os.Stat(folder); errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("folder %q does not exist; create it, or mount the volume", folder)
+	} else if err != nil || !info.IsDir() {
+		return fmt.Errorf("%q is not a readable folder; choose another one", folder)
+	}
+	_, recipients, err := backupRecipients(flags.home, flags.recipients)
+	if err != nil {
+		return err
+	}
+	state, err := standalone.ReadBackupState(flags.home)
+	if err != nil {
+		return err
+	}
+	series := backup.NewSeriesID()
+	if state.Schedule != nil { // so that --keep still counts the existing backups
+		series = state.Schedule.Series
+	}
+	next := standalone.BackupSettings{Recipients: recipients, Schedule: &standalone.Schedule{Folder: folder, Every: standalone.Duration(flags.every), Keep: flags.keep, Series: series}}
+	if err := standalone.WriteBackupSettings(flags.home, next); err != nil {
+		return err
+	}
+	running, err := standalone.Status(ctx, flags.home)
+	if err != nil {
+		return err
+	}
+	p := newProgress(t.err, t.now)
+	if !running.Ready && !running.Suspended {
+		p.println("The first backup follows when the management cluster runs; start it with: slipway up --detach%s", homeFlag(flags.home))
+		return t.showSchedule(flags)
+	}
+	// Back up now, so that the user sees a problem with the folder.
+	p.start("Making the first backup")
+	if _, _, err := standalone.RunScheduledBackup(ctx, flags.home, t.wiring.Version, t.now()); err != nil {
+		p.failed()
+		return fmt.Errorf("%w\nThe schedule is saved, and slipway up retries the backup; see the result with: slipway status%s", err, homeFlag(flags.home))
+	}
+	p.done("")
+	if !running.SameBuild() {
+		p.println("Another build of slipway runs the management cluster and may not support schedules; to use this one: %s", restartCommand(running))
+	}
+	return t.showSchedule(flags)
+}
+
+func (t *tool) disableSchedule(home string) error {
+	state, err := standalone.ReadBackupState(home)
+	if err != nil || state.Schedule == nil {
+		return err
+	}
+	folder := state.Schedule.Folder
+	state.Schedule = nil
+	if err := standalone.WriteBackupSettings(home, state.BackupSettings); err != nil {
+		return err
+	}
+	newProgress(t.err, t.now).println("The schedule is off. The backups in %s remain.", folder)
+	return nil
+}
+
+func (t *tool) showSchedule(flags scheduleFlags) error {
+	state, err := standalone.ReadBackupState(flags.home)
+	if err != nil {
+		return err
+	}
+	if flags.output != formatTable {
+		return flags.output.print(t.out, state)
+	}
+	_, err = fmt.Fprintln(t.out, strings.Join(backupLines(state, flags.home, t.now()), "\n"))
+	return err
+}
+
+// backupLines describes the schedule, the last backup and its problems.
+func backupLines(state standalone.BackupState, home string, now time.Time) []string {
+	schedule, result := state.Schedule, state.Result
+	if schedule == nil {
+		return []string{fmt.Sprintf("no schedule; set one with: slipway backup schedule FOLDER%s", homeFlag(home))}
+	}
+	lines := []string{fmt.Sprintf("every %s to %s, the newest %d are kept", formatInterval(schedule.Every), schedule.Folder, schedule.Keep)}
+	if result.LastAt.IsZero() {
+		lines = append(lines, "no backup yet")
+	} else {
+		lines = append(lines, fmt.Sprintf("last backup %s ago: %s (%s), %d kept", age(now, result.LastAt), filepath.Base(result.Last), formatSize(result.LastSize), result.Kept))
+	}
+	if result.Problem != "" {
+		lines = append(lines, fmt.Sprintf("problem: the backup %s ago failed: %s", age(now, result.ProblemAt), oneLine(result.Problem)))
+	}
+	if result.Warning != "" {
+		lines = append(lines, "problem: "+oneLine(result.Warning))
+	}
+	return lines
+}
+
+// formatInterval formats a duration without its zero units: 24h, 1h30m.
+func formatInterval(d standalone.Duration) string {
+	text := time.Duration(d).String()
+	for _, zero := range []string{"m0s", "h0m"} {
+		if short, found := strings.CutSuffix(text, zero); found {
+			text = short + zero[:1]
+		}
+	}
+	return text
+}
+
+func formatSize(bytes int64) string {
+	if bytes < 1<<20 {
+		return fmt.Sprintf("%d KiB", (bytes+1023)>>10)
+	}
+	return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20))
+}
+
+// scheduleCheckInterval is the time between two checks for a due backup.
+const scheduleCheckInterval = 20 * time.Second
+
+// runBackupSchedule makes the scheduled backups until stop is called.
+func (t *tool) runBackupSchedule(ctx context.Context, home string, log logr.Logger) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		ticker := time.NewTicker(scheduleCheckInterval)
+		defer ticker.Stop()
+		for {
+			state, done, err := standalone.RunScheduledBackup(ctx, home, t.wiring.Version, t.now())
+			switch {
+			case ctx.Err() != nil:
+				return
+			case err != nil:
+				log.Error(err, "back up the management cluster")
+			case done:
+				log.Info("backed up the management cluster", "file", state.Result.Last, "size", state.Result.LastSize, "warning", state.Result.Warning)
+			}
+			select {
+			case <-ctx.Done():
+				return
+			case <-ticker.C:
+			}
+		}
+	})
+	return func() { cancel(); running.Wait() }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/releases"
+)
+
+// buildFlags select where missing programs and images come from.
+type buildFlags struct {
+	// source is a checkout; only commands that build and nothing else have a flag for it.
+	source   string
+	from     programOrigin
+	checksum archiveChecksum
+}
+
+// addFlags adds the flags of all commands that may have to download or compile Kubernetes.
+func (b *buildFlags) addFlags(command *cobra.Command) {
+	f := command.Flags()
+	f.Var(&b.from, "from", "origin of missing programs: official releases, or source to compile them (default: $SLIPWAY_FROM, else releases if the network has them)")
+	f.Var(&b.checksum, "checksum", "checksum of the Kubernetes server archive, for a release that slipway does not know")
+	_ = command.RegisterFlagCompletionFunc("from", cobra.FixedCompletions([]cobra.Completion{
+		cobra.CompletionWithDesc(nodeimage.FromRelease, "download official releases"), cobra.CompletionWithDesc(nodeimage.FromSource, "compile everything"),
+	}, cobra.ShellCompDirectiveNoFileComp))
+	_ = command.RegisterFlagCompletionFunc("checksum", cobra.NoFileCompletions)
+	command.PreRunE = func(*cobra.Command, []string) error {
+		if b.from == nodeimage.FromSource && b.checksum != "" {
+			return usageErrorf("--checksum is for official releases and has no effect with --from source; omit one of them")
+		}
+		return nil
+	}
+}
+
+func (b *buildFlags) addSourceFlag(command *cobra.Command) {
+	command.Flags().StringVar(&b.source, "source", "", sourceHelp)
+}
+
+// options returns the options of a build that reports to p.
+func (b buildFlags) options(version string, p *progress) nodeimage.Options {
+	report := p.reporter(nil)
+	return nodeimage.Options{
+		Version: version, SourceDir: b.source, From: string(b.from), Checksum: string(b.checksum),
+		Progress: func(phase string, done bool, detail string) {
+			p.failUnless(phase) // a failed phase has no end
+			report(phase, done, detail)
+		},
+		Amount: p.setAmount, Notice: func(text string) { p.println("%s", text) },
+	}
+}
+
+// checkVersion returns an error if a version of Kubernetes can neither be downloaded nor compiled.
+func (b buildFlags) checkVersion(version string) error {
+	return nodeimage.CheckVersion(nodeimage.Options{Version: version, SourceDir: b.source, From: string(b.from), Checksum: string(b.checksum)})
+}
+
+// programOrigin is the value of --from.
+type programOrigin string
+
+func (o *programOrigin) String() string { return string(*o) }
+
+// Set implements pflag.Value.
+func (o *programOrigin) Set(value string) error {
+	if value != nodeimage.FromRelease && value != nodeimage.FromSource {
+		return fmt.Errorf("unknown origin %q; use %s or %s", value, nodeimage.FromRelease, nodeimage.FromSource)
+	}
+	*o = programOrigin(value)
+	return nil
+}
+
+// Type implements pflag.Value.
+func (o *programOrigin) Type() string { return nodeimage.FromRelease + "|" + nodeimage.FromSource }
+
+// archiveChecksum is the value of --checksum.
+type archiveChecksum string
+
+func (c *archiveChecksum) String() string { return string(*c) }
+
+// Set implements pflag.Value.
+func (c *archiveChecksum) Set(value string) error {
+	checksum, err := releases.ParseChecksum(value)
+	if err != nil {
+		return err
+	}
+	*c = archiveChecksum(checksum)
+	return nil
+}
+
+// Type implements pflag.Value.
+func (c *archiveChecksum) Type() string { return "sha512:HEX" }

@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/system/terminal"
+)
+
+const (
+	defaultPodCIDR     = "10.244.0.0/16"
+	defaultServiceCIDR = "10.96.0.0/16"
+	defaultWaitTimeout = 10 * time.Minute
+	// fieldOwner is the field manager of the command line.
+	fieldOwner = client.FieldOwner("slipway-cli")
+)
+
+type createFlags struct {
+	target  targetFlags
+	request clusterRequest
+	wait    time.Duration
+	dryRun  bool
+	output  format
+	from    buildFlags
+	// replicasGiven is true if the user passed a number of machines.
+	replicasGiven bool
+	class         classFlags
+	// isNew is true if the Cluster was missing when the command began.
+	isNew bool
+}
+
+func (t *tool) createCommand() *cobra.Command {
+	command := commandGroup("create", "Create clusters", "  slipway create cluster demo --worker-machine-count 2 --wait", t.createClusterCommand())
+	t.addCreateFiles(command)
+	return command
+}
+
+func (t *tool) createClusterCommand() *cobra.Command {
+	var flags createFlags
+	command := &cobra.Command{
+		Use:   "cluster NAME",
+		Short: "Create a cluster of containers or in memory",
+		Long: `Create the objects of a cluster: Cluster, DockerCluster, KubeadmControlPlane, MachineDeployment, their
+templates, and a ClusterResourceSet for the pod network if the namespace has none. The controllers then
+create the machines; --wait shows their progress.
+
+The cluster repairs itself: MachineHealthChecks replace a machine whose node is not Ready for ten minutes,
+if the others are healthy, but never the only control-plane machine, which has all data. Your own
+MachineHealthChecks take precedence. Control-plane machines are also replaced 30 days before their
+certificates expire.
+
+With --provider memory there are no containers. The process of the controllers serves the API and etcd
+of the cluster, but runs no pods. Such a cluster is ready within seconds. When the process restarts, it
+restores the machines, but not the objects that you created in the cluster.
+
+Missing images are built first, which takes minutes the first time, also without --wait.
+
+Run the command again to resume. It does not change an existing cluster; to change the number of
+machines, use kubectl scale.`,
+		Example: `  # one control-plane machine and two workers; return when all nodes are Ready
+  slipway create cluster demo --worker-machine-count 2 --wait
+
+  # try a cluster without a container engine
+  slipway create cluster tryout --provider memory --wait
+
+  # a cluster of a ClusterClass, with values for its variables
+  slipway create cluster demo --class small --set cpu=4 --wait
+
+  # only print the objects
+  slipway create cluster demo --kubernetes-version ` + defaultKubernetesVersion + ` --dry-run -o yaml`,
+		Args: oneName("cluster"),
+		RunE: func(command *cobra.Command, arguments []string) error {
+			flags.request.name, flags.request.namespace = arguments[0], flags.target.offlineNamespace()
+			changed := command.Flags().Changed
+			flags.replicasGiven = changed("control-plane-machine-count") || changed("worker-machine-count")
+			if flags.class.isUsed() {
+				return t.createClusterOfClass(command, flags)
+			}
+			return t.createCluster(command.Context(), flags)
+		},
+		ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	flags.target.addFlags(command)
+	flags.output.addFlag(command)
+	flags.from.addFlags(command)
+	f := command.Flags()
+	addVersionFlag(command, &flags.request.version)
+	f.IntVar(&flags.request.controlPlanes, "control-plane-machine-count", 1, "number of control-plane machines: 1, 3, 5 or 7")
+	f.IntVar(&flags.request.workers, "worker-machine-count", 0, "number of worker machines")
+	f.StringVar(&flags.request.podCIDR, "pod-cidr", defaultPodCIDR, "pod network")
+	f.StringVar(&flags.request.serviceCIDR, "service-cidr", defaultServiceCIDR, "service network")
+	f.StringVar(&flags.request.provider, "provider", providerDocker, "infrastructure of the machines: docker or memory")
+	f.StringVar(&flags.request.image, "image", "", "node image (default: slipway/node:<version>)")
+	f.BoolVar(&flags.request.healthChecks, "health-checks", true, "replace unhealthy machines automatically")
+	f.BoolVar(&flags.dryRun, "dry-run", false, "print the objects without writing them; needs no management cluster")
+	addWaitFlag(command, &flags.wait, "wait until all nodes are Ready")
+	flags.class.addFlags(command)
+	return command
+}
+
+func addWaitFlag(command *cobra.Command, wait *time.Duration, help string) {
+	command.Flags().DurationVar(wait, "wait", 0, help+" or the timeout expires, such as --wait=5m")
+	command.Flags().Lookup("wait").NoOptDefVal = defaultWaitTimeout.String()
+}
+
+func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
+	spec, err := flags.request.validate()
+	if err != nil {
+		return err
+	}
+	if flags.wait < 0 {
+		return usageErrorf("--wait must not be negative: %s", flags.wait)
+	}
+	if flags.dryRun {
+		spec.WithResourceSet = !spec.InMemory
+		if err := printObjects(t.out, flags.output, clusterManifests(spec)); err != nil {
+			return err
+		}
+		if !spec.InMemory {
+			t.noteImages(ctx, flags.target, spec, flags.from)
+		}
+		return nil
+	}
+	m, err := t.connect(ctx, flags.target)
+	if err != nil {
+		return err
+	}
+	if err := m.checkInstalled(); err != nil {
+		return err
+	}
+	if flags.isNew, err = t.beginCluster(ctx, m, spec); err != nil {
+		return err
+	}
+	if err := m.checkEnabled(ctx, flags.target, spec.InMemory); err != nil {
+		return err
+	}
+	if spec.InMemory {
+		return t.applyCluster(ctx, m, spec, flags)
+	}
+	images := imageCheck{
+		names: []string{containers.DefaultLoadBalancerImage, spec.nodeImage()}, from: flags.from, local: m.isLocal(),
+	}
+	// Only node images of slipway contain the pod network's image.
+	if _, ours := findImageBuild(spec.nodeImage()); !ours && images.local {
+		images.names = append(images.names, network.Image())
+	}
+	missing, err := images.findBuilds(ctx, m.containerEngine(flags.target), t.printNote)
+	if err != nil {
+		return err
+	}
+	if len(missing) > 0 {
+		// A build takes minutes, so the objects are checked before it, and again after it.
+		if _, err := m.checkObjects(ctx, &spec); err != nil {
+			return err
+		}
+		if err := t.buildImages(ctx, m, flags.target, flags.from, missing, newProgress(t.err, t.now)); err != nil {
+			return err
+		}
+	}
+	return t.applyCluster(ctx, m, spec, flags)
+}
+
+// beginCluster checks the namespace of a cluster, and reports whether its name is free.
+func (t *tool) beginCluster(ctx context.Context, m *managementCluster, spec clusterSpec) (isNew bool, err error) {
+	key := client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}
+	if err = m.client.Get(ctx, key, &clusterv1.Cluster{}); client.IgnoreNotFound(err) != nil {
+		return false, fmt.Errorf("read Cluster %s: %w", key, err)
+	}
+	t.warnOfNamesake(ctx, m, clustertree.ClusterKind, spec.Name)
+	return err != nil, m.checkNamespace(ctx, spec.Namespace)
+}
+
+// checkObjects returns the objects of a cluster after the server has validated them.
+func (m *managementCluster) checkObjects(ctx context.Context, spec *clusterSpec) (objects []*unstructured.Unstructured, err error) {
+	if !spec.InMemory {
+		if spec.WithResourceSet, err = m.needsResourceSet(ctx, *spec); err != nil {
+			return nil, err
+		}
+	}
+	if objects, err = m.withoutRemovedChecks(ctx, clusterManifests(*spec)); err != nil {
+		return nil, err
+	}
+	return objects, m.dryRunCreate(ctx, *spec, objects)
+}
+
+// applyCluster writes the objects of a cluster and waits for it if requested.
+func (t *tool) applyCluster(ctx context.Context, m *managementCluster, spec clusterSpec, flags createFlags) error {
+	applied, created, err := m.createObjects(ctx, spec, flags, func() ([]*unstructured.Unstructured, error) { return m.checkObjects(ctx, &spec) })
+	if err != nil {
+		return err
+	}
+	kept := keptReplicasNotes(spec, applied)
+	spec.ControlPlanes, spec.Workers = replicasOf(applied, clustertree.KubeadmControlPlaneKind), replicasOf(applied, clustertree.MachineDeploymentKind)
+	if flags.output != formatTable {
+		if err := printObjects(t.out, flags.output, applied); err != nil {
+			return err
+		}
+	}
+	p := newProgress(t.err, t.now)
+	p.println("Cluster %s/%s %s: %s, %s, Kubernetes %s.", spec.Namespace, spec.Name, createdText(created),
+		plural(int(spec.ControlPlanes), "control-plane machine"), plural(int(spec.Workers), "worker"), spec.Version)
+	if flags.replicasGiven {
+		for _, note := range kept {
+			p.println("%s", note)
+		}
+	}
+	if flags.wait == 0 {
+		p.println("See its progress with: slipway describe cluster %s%s --watch", shellQuote(spec.Name), namespaceFlag(spec.Namespace))
+		return nil
+	}
+	if err := t.waitForCluster(ctx, m, client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}, flags.wait, p); err != nil {
+		return err
+	}
+	if flags.output == formatTable {
+		t.printClusterNextSteps(spec)
+	}
+	return nil
+}
+
+func createdText(created bool) string {
+	if created {
+		return "created"
+	}
+	return "already exists"
+}
+
+func (t *tool) printClusterNextSteps(spec clusterSpec) {
+	namespace := namespaceFlag(spec.Namespace)
+	fmt.Fprintf(t.out, `
+Try next:
+  slipway get kubeconfig %[1]s%[2]s --output-file %[1]s.kubeconfig
+  kubectl --kubeconfig %[1]s.kubeconfig get nodes
+  slipway describe cluster %[1]s%[2]s
+`, shellQuote(spec.Name), namespace)
+}
+
+// printObjects prints objects as JSON, or else as YAML.
+func printObjects(out io.Writer, output format, objects []*unstructured.Unstructured) error {
+	if output == formatJSON {
+		list := map[string]any{"apiVersion": "v1", "kind": "List", "items": objects}
+		return output.print(out, list)
+	}
+	var text bytes.Buffer
+	for i, object := range objects {
+		document, err := terminal.YAML(object.Object)
+		if err != nil {
+			return fmt.Errorf("encode %s %s: %w", object.GetKind(), object.GetName(), err)
+		}
+		if i > 0 {
+			text.WriteString("---\n")
+		}
+		text.Write(document)
+	}
+	_, err := terminal.Unwrap(out).Write(text.Bytes())
+	return err
+}
+
+func (m *managementCluster) checkNamespace(ctx context.Context, name string) error {
+	namespace := &corev1.Namespace{}
+	err := m.client.Get(ctx, client.ObjectKey{Name: name}, namespace)
+	switch {
+	case apierrors.IsNotFound(err):
+		return fmt.Errorf("namespace %s does not exist; create it with: kubectl create namespace %s", name, shellQuote(name))
+	case apierrors.IsForbidden(err): // rights in a namespace need not include the namespace itself
+	case err != nil:
+		return fmt.Errorf("read namespace %s: %w", name, err)
+	case namespace.DeletionTimestamp != nil:
+		return fmt.Errorf("namespace %s is being deleted; wait for its deletion, or use another one", name)
+	}
+	return nil
+}
+
+// needsResourceSet reports whether no ClusterResourceSet in the namespace selects the cluster. Such a cluster would
+// have no pod network.
+func (m *managementCluster) needsResourceSet(ctx context.Context, spec clusterSpec) (bool, error) {
+	sets := &addonsv1.ClusterResourceSetList{}
+	if err := m.client.List(ctx, sets, client.InNamespace(spec.Namespace)); err != nil {
+		return false, fmt.Errorf("list ClusterResourceSets: %w", err)
+	}
+	return len(clustertree.SelectResourceSets(sets.Items, clusterManifest(spec))) == 0, nil
+}

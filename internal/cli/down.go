@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-project/slipway/internal/management/standalone"
+)
+
+func (t *tool) downCommand() *cobra.Command {
+	var home string
+	command := &cobra.Command{
+		Use:   "down",
+		Short: "Stop the management cluster on this machine",
+		Long: `Stop the management cluster of slipway up. Its data remains, and clusters of containers keep running. To
+manage them again, run slipway up.
+
+Clusters in memory stop too. The next slipway up restores their machines, but not the objects that you
+created in them.
+
+A service slipway@USER stays stopped until systemctl start, or until the next boot if it is enabled.`,
+		Example: `  slipway down`,
+		Args:    noArguments,
+		RunE:    func(command *cobra.Command, _ []string) error { return t.down(command.Context(), home) },
+	}
+	addHomeFlag(command, &home)
+	return command
+}
+
+func (t *tool) down(ctx context.Context, home string) error {
+	p := newProgress(t.err, t.now)
+	p.start("Stopping the management cluster")
+	done, err := standalone.Down(ctx, home)
+	if err != nil {
+		p.failed()
+		return err
+	}
+	p.done(downDetail(done))
+	if done.Service != "" {
+		p.println("It was the service %s. To start it again: %s", done.Service, shellCommand("sudo systemctl start %s", done.Service))
+	}
+	if done.Note != "" {
+		p.println("Note: %s", done.Note)
+	}
+	return nil
+}
+
+func downDetail(done standalone.DownResult) string {
+	var details []string
+	switch {
+	case !done.Running && len(done.Leftovers) == 0:
+		details = append(details, "it was not running")
+	case !done.Running:
+		details = append(details, "it had already ended")
+	case done.Killed:
+		details = append(details, "it did not stop in time and was killed; no data is lost")
+	}
+	if len(done.Continued) > 0 {
+		details = append(details, "continued suspended processes first: "+strings.Join(done.Continued, ", "))
+	}
+	if len(done.Leftovers) > 0 {
+		details = append(details, "stopped remaining processes: "+strings.Join(done.Leftovers, ", "))
+	}
+	return strings.Join(details, "; ")
+}

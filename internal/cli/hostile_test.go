@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/system/terminal"
+)
+
+// commandsWithoutObjects print no objects of a management cluster, or change this machine first.
+var commandsWithoutObjects = []string{
+	"slipway up", "slipway down", "slipway status", "slipway controllers", "slipway image build", "slipway image binaries", "slipway image list",
+	"slipway version", "slipway completion", "slipway simulate fleet", "slipway backup key", "slipway backup schedule", "slipway restore",
+	// They connect only to slipway up, and print only names of service accounts and namespaces, which are DNS names.
+	"slipway access grant", "slipway access list", "slipway access revoke",
+	"slipway audit", // reads a file; TestAuditPrintsChangesOfUsers has hostile text
+}
+
+// No command prints control characters from objects or errors, or lets their text look like a suggestion of slipway.
+func TestCommandsEscapeHostileText(t *testing.T) {
+	server := newHostileServer(t)
+	manifest := filepath.Join(t.TempDir(), "file.yaml")
+	document, err := terminal.YAML(server.object(server.kinds["cluster.x-k8s.io/v1beta2/clusters"]))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(manifest, document, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("RACK_TOKEN", hostileText)
+	const components = "../../test/provider/infrastructure-components.yaml"
+	lines := map[string][][]string{
+		"slipway create":             {{"-f", manifest}},
+		"slipway provider install":   {{manifest}, {components, "--name", hostileText}},
+		"slipway provider upgrade":   {{components, "--version", hostileText}},
+		"slipway provider list":      {{}, {"-o", "yaml"}},
+		"slipway provider remove":    {{hostileName}},
+		"slipway get clusters":       {{}, {"-A"}, {"-o", "json"}, {"-o", "yaml"}},
+		"slipway get kubeconfig":     {{hostileName}, {"other"}},
+		"slipway get classes":        {{}, {"-A"}, {"-o", "yaml"}},
+		"slipway describe class":     {{hostileName}, {"other"}},
+		"slipway class adopt":        {{hostileName, "--class", hostileName}, {"other", "--class", "c"}, {hostileName, "--class", hostileText}},
+		"slipway describe cluster":   {{hostileName}, {hostileName, "--show-conditions"}, {hostileName, "--show-machinesets", "-o", "wide"}, {hostileName, "-o", "json"}, {hostileName, "-o", "yaml"}, {"other"}},
+		"slipway plan":               {{"-f", manifest}, {"-f", manifest, "-o", "json"}, {"-f", manifest + hostileText}},
+		"slipway plan cluster":       {{hostileName}, {hostileName, "--full"}, {hostileName, "-o", "yaml"}},
+		"slipway upgrade cluster":    {{hostileName, "--to", "v1.37.1", "--dry-run"}, {"other", "--to", hostileText}},
+		"slipway rotate authorities": {{hostileName}, {hostileName, "--dry-run"}, {"other"}},
+		"slipway rollout restart":    {{"md", hostileName}},
+		"slipway rollout pause":      {{"kcp", hostileName}, {"md", hostileName}},
+		"slipway rollout resume":     {{"kcp", hostileName}, {"md", hostileName}},
+		"slipway delete cluster":     {{hostileName}, {"other"}},
+		"slipway create cluster":     {{"demo", "--provider", "memory"}, {"demo", "--dry-run"}, {hostileName}, {"demo", "-n", hostileText}, {"demo", "--class", hostileName, "--set", hostileText + "=1"}},
+		"slipway why":                {{"cluster", "other"}, {hostileText, hostileName}, {"Machine", hostileName}},
+	}
+	for _, kind := range server.kinds {
+		if kind.hasConditions() {
+			lines["slipway why"] = append(lines["slipway why"], []string{kind.Kind, hostileName, "-o", "json"})
+		}
+	}
+	tool, _, _ := newTool()
+	forEachCommand(tool.rootCommand(), func(command *cobra.Command) {
+		path := command.CommandPath()
+		if (!command.HasSubCommands() || path == "slipway plan") && lines[path] == nil && !slices.Contains(commandsWithoutObjects, path) {
+			t.Errorf("%s has no case with hostile text; add one", path)
+		}
+	})
+	for _, state := range []hostileState{
+		{name: "well", status: "True", reason: "Ready"}, {name: "broken", status: "False", reason: hostileText}, {name: "unknown", status: "Unknown", reason: hostileText},
+		{name: "without an image", status: "False", reason: "ImageNotAvailable"}, {name: "with missing references", status: "False", reason: clusterv1.ObjectDoesNotExistReason},
+		{name: "unreachable", status: "Unknown", reason: clusterv1.ConnectionDownReason}, {name: "going", status: "True", reason: hostileText, deleting: true}, {name: "refusing", refusing: true},
+	} {
+		server.state = state
+		for path, tries := range lines {
+			for _, arguments := range tries {
+				runWithHostileText(t, state, append(strings.Fields(path)[1:], arguments...))
+			}
+		}
+	}
+}
+
+func runWithHostileText(t *testing.T, state hostileState, arguments []string) {
+	t.Helper()
+	tool, out, failures := newTool()
+	tool.wiring.SimulatedControllers = planningControllers
+	ctx, done := context.WithTimeout(t.Context(), 20*time.Second)
+	defer done()
+	code := tool.run(ctx, arguments)
+	if arguments[1] == "kubeconfig" && code == 0 { // a file for programs
+		return
+	}
+	checkPrinted(t, state, arguments, out.String())
+	checkPrinted(t, state, arguments, failures.String())
+	if out.Len()+failures.Len() == 0 {
+		t.Errorf("%s, slipway %q prints nothing (exit code %d)", state, arguments, code)
+	}
+	if arguments[0] == "why" && arguments[len(arguments)-1] == "json" && code == 0 {
+		found, err := tool.explain(ctx, targetFlags{namespace: "default"}, arguments[1], arguments[2])
+		if err != nil {
+			t.Fatalf("%s, slipway %q: %v", state, arguments, err)
+		}
+		for _, width := range []int{0, 60} {
+			checkPrinted(t, state, arguments, found.text(time.Now(), width))
+		}
+		runSuggestions(t, state, found.Next)
+	}
+}
+
+// checkPrinted fails on control characters, and on foreign lines before the margin.
+func checkPrinted(t *testing.T, state hostileState, arguments []string, printed string) {
+	t.Helper()
+	if terminal.Escape(printed) != printed {
+		t.Errorf("%s, slipway %q: unescaped output:\n%q", state, arguments, printed)
+	}
+	for line := range strings.Lines(printed) {
+		if text := strings.TrimLeft(line, " "); strings.HasPrefix(text, "$ touch") && len(line)-len(text) < len(margin) {
+			t.Errorf("%s, slipway %q: foreign text looks like a suggestion:\n%s", state, arguments, printed)
+		}
+	}
+}
+
+// runSuggestions runs the suggested commands with stub programs, and fails if the shell runs anything else.
+func runSuggestions(t *testing.T, state hostileState, steps []suggestion) {
+	t.Helper()
+	bash, err := exec.LookPath("bash")
+	if err != nil {
+		return
+	}
+	dir := t.TempDir()
+	for _, step := range steps {
+		if !step.command {
+			continue
+		}
+		script := exec.CommandContext(t.Context(), bash, "-c", "kubectl() { :; }; slipway() { :; }; docker() { :; }\n"+step.text)
+		script.Dir = dir
+		if output, err := script.CombinedOutput(); err != nil {
+			t.Errorf("%s: bash fails on suggestion %s: %v\n%s", state, step.text, err, output)
+		}
+	}
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
+		t.Errorf("%s: foreign text was executed (%v %v):\n%s", state, entries, err, stepText(steps))
+	}
+}

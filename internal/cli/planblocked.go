@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/simulate"
+)
+
+// errBlocked has a separate exit code, so that a pipeline can distinguish a blocked plan from a failed command.
+var errBlocked = errors.New("the plan is blocked")
+
+func addFailIfBlockedFlag(command *cobra.Command, fail *bool) {
+	command.Flags().BoolVar(fail, "fail-if-blocked", false, "exit with code 3 if an object is Blocked or Failed, a class has a mistake, or a Cluster refuses its class")
+}
+
+// needsPerson reports whether an outcome remains until somebody changes an object.
+func needsPerson(outcome string) bool { return outcome == string(plan.Blocked) || outcome == "Failed" }
+
+// checkForecast also fails for a partial result, which does not show that nothing is blocked.
+func checkForecast(forecast simulate.Forecast) error {
+	var objects []string
+	for _, pending := range forecast.Pending {
+		if needsPerson(pending.Outcome) {
+			objects = append(objects, pending.Object)
+		}
+	}
+	mistakes := forecast.Mistakes
+	if forecast.Classes != nil {
+		mistakes = forecast.Classes.Mistakes
+		for _, effect := range forecast.Classes.Effects {
+			if effect.Refused != "" {
+				objects = append(objects, "Cluster "+effect.Cluster)
+			}
+		}
+	}
+	for _, mistake := range mistakes {
+		class, _, _ := strings.Cut(mistake, ":")
+		objects = append(objects, class)
+	}
+	if len(objects) == 0 && forecast.IncompleteReason != "" {
+		return fmt.Errorf("--fail-if-blocked: the plan is incomplete: %s", forecast.IncompleteReason)
+	}
+	return blockedError(objects)
+}
+
+func checkControllerPlans(all []simulate.ControllerPlan) error {
+	var objects []string
+	for _, one := range all {
+		if needsPerson(one.Outcome) {
+			objects = append(objects, one.Object)
+		}
+	}
+	return blockedError(objects)
+}
+
+func blockedError(objects []string) error {
+	if len(objects) == 0 {
+		return nil
+	}
+	slices.Sort(objects)
+	return fmt.Errorf("%w at %s", errBlocked, plan.JoinFirst(slices.Compact(objects), maxListedNames, ", "))
+}

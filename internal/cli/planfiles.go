@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/slipway-project/slipway/internal/model/manifest"
+)
+
+// fileObject is an object and its position in a file.
+type fileObject struct {
+	object *unstructured.Unstructured
+	// position names the file, the document and the line.
+	position string
+}
+
+// readFiles reads objects from files, folders, and from in for "-". An object may occur only once, because each is
+// applied to the state of the management cluster. Remarks warn of duplicate keys and the like.
+func readFiles(in io.Reader, names []string) (all []fileObject, remarks []string, err error) {
+	for _, name := range names {
+		paths, err := expandPath(name)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, path := range paths {
+			text, err := readFile(in, path)
+			if err != nil {
+				return nil, nil, err
+			}
+			content, err := manifest.Read(text)
+			if err != nil {
+				return nil, nil, fmt.Errorf("%s: %w", path, err)
+			}
+			for _, found := range content.Objects {
+				all = append(all, fileObject{found.Unstructured, path + ", " + found.Position()})
+			}
+			for _, remark := range content.Warnings {
+				remarks = append(remarks, path+", "+remark+".")
+			}
+			if len(all) > manifest.MaxObjects {
+				return nil, nil, fmt.Errorf("%s: more than %d objects with this file; plan fewer files at a time", path, manifest.MaxObjects)
+			}
+		}
+	}
+	if len(all) == 0 {
+		return nil, nil, fmt.Errorf("%s: no objects found", strings.Join(names, ", "))
+	}
+	seen := map[string]string{}
+	for _, one := range all {
+		id := fmt.Sprintf("%s %s/%s", one.object.GroupVersionKind().GroupKind(), one.object.GetNamespace(), one.object.GetName())
+		if before, twice := seen[id]; twice {
+			return nil, nil, fmt.Errorf("%s: %s %s is already in %s; remove one of them", one.position, one.object.GetKind(), one.object.GetName(), before)
+		}
+		seen[id] = one.position
+	}
+	return all, remarks, nil
+}
+
+// expandPath returns the manifests in a folder, sorted by name and with the extensions that kubectl reads; or else path
+// itself.
+func expandPath(name string) ([]string, error) {
+	if name == "-" {
+		return []string{name}, nil
+	}
+	info, err := os.Stat(name)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, fmt.Errorf("%s: no such file or folder", name)
+	case err != nil:
+		return nil, fmt.Errorf("%s: cannot be read: %s", name, innermostText(err))
+	case !info.IsDir():
+		return []string{name}, nil
+	}
+	entries, err := os.ReadDir(name)
+	if err != nil {
+		return nil, fmt.Errorf("%s: cannot be read: %s", name, innermostText(err))
+	}
+	var paths []string
+	for _, entry := range entries {
+		if !entry.IsDir() && slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(entry.Name()))) {
+			paths = append(paths, filepath.Join(name, entry.Name()))
+		}
+	}
+	return paths, nil
+}
+
+// readFile stops after the size limit of manifests: the path may be an endless device.
+func readFile(in io.Reader, path string) ([]byte, error) {
+	if path != "-" {
+		file, err := os.Open(path)
+		if err != nil {
+			return nil, fmt.Errorf("%s: cannot be read: %s", path, innermostText(err))
+		}
+		defer func() { _ = file.Close() }() // read only
+		in = file
+	}
+	text, err := io.ReadAll(io.LimitReader(in, manifest.MaxBytes+1))
+	if err != nil {
+		return nil, fmt.Errorf("%s: cannot be read: %s", path, innermostText(err))
+	}
+	return text, nil
+}

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-project/slipway/internal/management/backup"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+)
+
+type restoreFlags struct {
+	home    string
+	key     string
+	check   bool
+	replace bool
+	output  format
+}
+
+func (t *tool) restoreCommand() *cobra.Command {
+	var flags restoreFlags
+	command := &cobra.Command{
+		Use:   "restore FILE",
+		Short: "Restore the management cluster from a backup",
+		Long: `Restore the data directory of a management cluster from a backup; then start it with slipway up. It manages
+the running workload clusters again, with the same Machines.
+
+The backup is verified before anything is written. An interrupted restore can be repeated. Existing data is
+only replaced with --replace, and moved to a folder beside the new data.`,
+		Example: `  slipway restore /mnt/backups/before-upgrade.age --key slipway.key
+  slipway up --detach
+
+  # only verify a backup
+  slipway restore --check /mnt/backups/before-upgrade.age --key slipway.key`,
+		Args: oneFile("of slipway backup"),
+		RunE: func(command *cobra.Command, arguments []string) error {
+			return t.restore(command.Context(), arguments[0], flags)
+		},
+	}
+	addHomeFlag(command, &flags.home)
+	f := command.Flags()
+	f.StringVar(&flags.key, "key", "", "file with the key of the backup; - for standard input")
+	f.BoolVar(&flags.check, "check", false, "verify the backup without restoring it")
+	f.BoolVar(&flags.replace, "replace", false, "replace existing data, and keep a copy of it")
+	_ = command.MarkFlagFilename("key")
+	flags.output.addFlag(command)
+	return command
+}
+
+func (t *tool) restore(ctx context.Context, path string, flags restoreFlags) error {
+	if flags.check && flags.replace {
+		return usageErrorf("--replace has no effect with --check, which writes nothing; omit one of them")
+	}
+	key, err := readKey(flags.key)
+	if err != nil {
+		return err
+	}
+	p := newProgress(t.err, t.now)
+	if flags.check {
+		p.start("Checking the backup")
+		manifest, err := standalone.CheckBackup(path, key)
+		if err != nil {
+			p.failed()
+			return err
+		}
+		p.done("")
+		if flags.output != formatTable {
+			return flags.output.print(t.out, manifest)
+		}
+		fmt.Fprintln(t.out, describeBackup(manifest, t.now()))
+		return nil
+	}
+	p.start("Restoring the management cluster")
+	restored, err := standalone.Restore(ctx, standalone.RestoreOptions{Home: flags.home, Path: path, Key: key, Replace: flags.replace, Now: t.now()})
+	if err != nil {
+		p.failed()
+		return err
+	}
+	p.done("")
+	if flags.output != formatTable {
+		return flags.output.print(t.out, restored)
+	}
+	fmt.Fprintf(t.out, "Restored to %s.\n%s\n", restored.Home, describeBackup(restored.Manifest, t.now()))
+	if restored.PreviousData != "" {
+		fmt.Fprintf(t.out, "The previous data is in %s; delete it when you no longer need it.\n", restored.PreviousData)
+	}
+	for _, note := range restored.Notes {
+		fmt.Fprintf(t.out, "Note: %s.\n", note)
+	}
+	fmt.Fprintf(t.out, "\nNext: slipway up --detach%s\n", homeFlag(flags.home))
+	return nil
+}
+
+// readKey reads the key from a file or from standard input, for password managers.
+func readKey(path string) (backup.Key, error) {
+	var from io.Reader = os.Stdin
+	switch path {
+	case "":
+		return nil, usageErrorf("--key is required: the file that was created with: slipway backup key FILE")
+	case "-":
+	default:
+		file, err := os.Open(path)
+		if err != nil {
+			return nil, fmt.Errorf("--key: %w", err)
+		}
+		defer func() { _ = file.Close() }()
+		from = file
+	}
+	key, err := backup.ReadKey(from)
+	if err != nil {
+		return nil, fmt.Errorf("--key %s: %w", path, err)
+	}
+	return key, nil
+}
+
+func describeBackup(manifest backup.Manifest, now time.Time) string {
+	return fmt.Sprintf("The backup is %s old, from %s, of management cluster %s (Kubernetes %s).",
+		age(now, manifest.Created), manifest.Created.Local().Format(time.DateTime), orDash(manifest.ManagementClusterID), orDash(manifest.KubernetesVersion))
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
+)
+
+const phaseRestored = "restored"
+
+// compareRestored runs after a restore, before the controllers. It pauses the clusters whose machines have changed
+// since the backup: controllers would treat a replaced machine as lost, and would not recognize its successor.
+func (t *tool) compareRestored(ctx context.Context, home string, m *standalone.ManagementCluster) error {
+	from, restored, err := standalone.ReadRestoreRecord(home)
+	if err != nil || !restored || from.Compared {
+		return err
+	}
+	if err := m.Report(phaseRestored, false, ""); err != nil {
+		return err
+	}
+	api, err := connectTo(ctx, m.AdminConfig(), originUp)
+	if err != nil {
+		return err
+	}
+	engine, err := containerEngineOptions(home, m.ID())
+	if err != nil {
+		return err
+	}
+	differences, err := findBackupDifferences(ctx, api, engine)
+	if err != nil {
+		return fmt.Errorf("compare clusters with the restored backup: %w", err)
+	}
+	detail := "no changes since the backup"
+	if len(differences) > 0 {
+		detail = fmt.Sprintf("paused %s that changed since the backup", plural(len(differences), "cluster"))
+	}
+	for _, d := range differences {
+		cluster := &clusterv1.Cluster{}
+		cluster.Namespace, cluster.Name = d.cluster.Namespace, d.cluster.Name
+		if err := api.client.Patch(ctx, cluster, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"paused":true}}`))); err != nil {
+			return fmt.Errorf("pause cluster %s: %w", d.cluster, err)
+		}
+		detail += "; " + d.text()
+	}
+	if err := m.Report(phaseRestored, true, detail); err != nil {
+		return err
+	}
+	return standalone.MarkRestoreCompared(home)
+}
+
+// backupDifference lists the differences between the restored objects of a cluster and its containers.
+type backupDifference struct {
+	cluster types.NamespacedName
+	// machinesWithoutContainer were deleted after the backup; unknownContainers were created after it.
+	machinesWithoutContainer, unknownContainers []string
+	// problem explains why the comparison failed.
+	problem string
+}
+
+func (d backupDifference) text() string {
+	var parts []string
+	if d.problem != "" {
+		parts = append(parts, "its containers cannot be read: "+oneLine(d.problem))
+	}
+	if len(d.machinesWithoutContainer) > 0 {
+		parts = append(parts, "machines without a container: "+sortedList(d.machinesWithoutContainer))
+	}
+	if len(d.unknownContainers) > 0 {
+		parts = append(parts, "containers created after the backup: "+sortedList(d.unknownContainers))
+	}
+	return fmt.Sprintf("%s: %s; to continue with the state of the backup: %s", d.cluster, strings.Join(parts, ", "),
+		shellCommand("kubectl patch cluster %s%s --type=merge -p %s", d.cluster.Name, namespaceFlag(d.cluster.Namespace), `{"spec":{"paused":false}}`))
+}
+
+// findBackupDifferences compares all clusters of containers, including paused ones: an interrupted start may have
+// paused them before it reported the difference.
+func findBackupDifferences(ctx context.Context, api *managementCluster, engine containers.Options) ([]backupDifference, error) {
+	clusters := &clusterv1.ClusterList{}
+	if err := api.client.List(ctx, clusters); err != nil {
+		return nil, fmt.Errorf("list Clusters: %w", err)
+	}
+	// Without machines, no container engine is needed.
+	machines := map[types.NamespacedName][]infrav1.DockerMachine{}
+	for _, form := range []conversion.Kinds{conversion.Docker, conversion.Dev} {
+		list := &infrav1.DockerMachineList{}
+		if err := form.ClientReader(api.client).List(ctx, list); err != nil {
+			return nil, fmt.Errorf("list %ss: %w", form.MachineGVK().Kind, err)
+		}
+		for _, machine := range list.Items {
+			cluster := types.NamespacedName{Namespace: machine.Namespace, Name: machine.Labels[clusterv1.ClusterNameLabel]}
+			machines[cluster] = append(machines[cluster], machine)
+		}
+	}
+	if len(machines) == 0 {
+		return nil, nil
+	}
+	docker, problem := containers.New(ctx, engine)
+	if problem == nil {
+		defer docker.Close()
+	}
+	var changed []backupDifference
+	for _, cluster := range clusters.Items {
+		key := client.ObjectKeyFromObject(&cluster)
+		if len(machines[key]) == 0 {
+			continue
+		}
+		var existing []containers.Machine
+		err := problem
+		if err == nil {
+			existing, err = docker.Machines(ctx, key)
+		}
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		if err != nil {
+			changed = append(changed, backupDifference{cluster: key, problem: err.Error()})
+		} else if d := compareMachines(machines[key], existing); len(d.machinesWithoutContainer)+len(d.unknownContainers) > 0 {
+			d.cluster = key
+			changed = append(changed, d)
+		}
+	}
+	return changed, nil
+}
+
+// compareMachines finds machines without a container, and containers without a machine.
+func compareMachines(machines []infrav1.DockerMachine, existing []containers.Machine) backupDifference {
+	var d backupDifference
+	for _, machine := range machines {
+		made := slices.ContainsFunc(existing, func(c containers.Machine) bool { return c.Exists && isContainerOf(c, machine) })
+		if machine.Spec.ProviderID != "" && !made {
+			d.machinesWithoutContainer = append(d.machinesWithoutContainer, machine.Name)
+		}
+	}
+	for _, container := range existing {
+		known := slices.ContainsFunc(machines, func(m infrav1.DockerMachine) bool { return isContainerOf(container, m) })
+		if container.Exists && !known {
+			d.unknownContainers = append(d.unknownContainers, container.Name)
+		}
+	}
+	return d
+}
+
+func isContainerOf(container containers.Machine, machine infrav1.DockerMachine) bool {
+	return container.Key == client.ObjectKeyFromObject(&machine) && container.BelongsTo(string(machine.UID), false)
+}

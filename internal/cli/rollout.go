@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/system/terminal"
+)
+
+// rolloutKinds are the kinds whose machines roll out, with their names on the command line.
+var rolloutKinds = map[schema.GroupVersionKind][]string{
+	clustertree.MachineDeploymentKind:   {"machinedeployment", "machinedeployments", "md"},
+	clustertree.KubeadmControlPlaneKind: {"kubeadmcontrolplane", "kubeadmcontrolplanes", "kcp"},
+}
+
+func (t *tool) rolloutCommand() *cobra.Command {
+	return commandGroup("rollout", "Restart, pause and resume rollouts",
+		`  slipway rollout restart machinedeployment/demo-workers
+  slipway rollout pause kcp/demo-control-plane`,
+		t.rolloutVerbCommand("restart", "Replace all machines",
+			`Replace all existing machines, although nothing has changed, with the rollout strategy of the object. This
+sets spec.rollout.after to the current time.`, destructiveUse, restartChange),
+		t.rolloutVerbCommand("pause", "Pause a rollout",
+			`Pause a rollout. A MachineDeployment (spec.paused) keeps its number of machines but replaces none. For a
+KubeadmControlPlane (annotation cluster.x-k8s.io/paused), the controller stops all work.`, harmlessUse, pauseChange),
+		t.rolloutVerbCommand("resume", "Resume a paused rollout", "Resume a rollout that slipway rollout pause has paused.", destructiveUse, resumeChange),
+	)
+}
+
+// rolloutChange returns the merge patch of a command (nil for no change) and a message.
+type rolloutChange func(object *unstructured.Unstructured, cluster *clusterv1.Cluster, now time.Time) (patch map[string]any, said string, err error)
+
+func (t *tool) rolloutVerbCommand(verb, short, long string, use nameUse, change rolloutChange) *cobra.Command {
+	var flags targetFlags
+	command := &cobra.Command{
+		Use: verb + " KIND/NAME", Short: short, Long: long,
+		Example: fmt.Sprintf("  slipway rollout %s machinedeployment/demo-workers\n  slipway rollout %s kcp/demo-control-plane", verb, verb),
+		Args: func(command *cobra.Command, arguments []string) error {
+			kind, _, err := parseObjectArgument(command, arguments)
+			if err == nil {
+				_, err = parseRolloutKind(kind)
+			}
+			return err
+		},
+		RunE: func(command *cobra.Command, arguments []string) error {
+			word, name, err := parseObjectArgument(command, arguments)
+			if err != nil {
+				return err
+			}
+			kind, err := parseRolloutKind(word)
+			if err != nil {
+				return err
+			}
+			return t.rollout(command.Context(), flags, kind, name, use, change)
+		},
+		ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	flags.addFlags(command)
+	return command
+}
+
+func parseRolloutKind(word string) (schema.GroupVersionKind, error) {
+	for kind, names := range rolloutKinds {
+		if slices.Contains(names, strings.ToLower(word)) {
+			return kind, nil
+		}
+	}
+	return schema.GroupVersionKind{}, usageErrorf("%q has no rollout; use a machinedeployment (md) or a kubeadmcontrolplane (kcp)", word)
+}
+
+func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.GroupVersionKind, name string, use nameUse, change rolloutChange) error {
+	m, err := t.connect(ctx, flags)
+	if err != nil {
+		return err
+	}
+	if err := m.checkInstalled(); err != nil {
+		return err
+	}
+	namespace, err := t.findNamespace(ctx, m, kind, name, use)
+	if err != nil {
+		return err
+	}
+	message, err := m.changeRollout(ctx, kind, client.ObjectKey{Namespace: namespace, Name: name}, change, t.now())
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(t.err, terminal.EscapeLine(message))
+	return nil
+}
+
+// maxWriteAttempts limits retries after conflicts with controllers.
+const maxWriteAttempts = 10
+
+// changeRollout patches an object. The patch contains the resourceVersion for which change was computed.
+func (m *managementCluster) changeRollout(ctx context.Context, kind schema.GroupVersionKind, key client.ObjectKey, change rolloutChange, now time.Time) (string, error) {
+	for attempt := 1; ; attempt++ {
+		object, err := m.getObject(ctx, kind, key)
+		if err != nil {
+			return "", err
+		}
+		cluster := &clusterv1.Cluster{}
+		if err := m.client.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: clusterNameOf(object)}, cluster); client.IgnoreNotFound(err) != nil {
+			return "", fmt.Errorf("read Cluster of %s %s: %w", kind.Kind, key, err)
+		}
+		patch, message, err := change(object, cluster, now)
+		if err != nil || patch == nil {
+			return message, err
+		}
+		err = m.patch(ctx, object, patch)
+		if apierrors.IsConflict(err) && attempt < maxWriteAttempts {
+			continue
+		}
+		if err != nil {
+			return "", fmt.Errorf("change %s %s: %w", kind.Kind, key, err)
+		}
+		return message, nil
+	}
+}
+
+// clusterNameOf returns the name of the Cluster that an object belongs to; empty for none.
+func clusterNameOf(object *unstructured.Unstructured) string {
+	if object.GroupVersionKind().GroupKind() == clustertree.ClusterKind.GroupKind() {
+		return object.GetName()
+	}
+	if name, _, _ := unstructured.NestedString(object.Object, "spec", "clusterName"); name != "" {
+		return name
+	}
+	if name := object.GetLabels()[clusterv1.ClusterNameLabel]; name != "" {
+		return name
+	}
+	for _, owner := range object.GetOwnerReferences() {
+		if owner.Kind == clustertree.ClusterKind.Kind && strings.HasPrefix(owner.APIVersion, clusterv1.GroupVersion.Group+"/") {
+			return owner.Name
+		}
+	}
+	return ""
+}
+
+// pausedBy returns the field or annotation that pauses an object, and the command to resume it; empty if it is not
+// paused.
+func pausedBy(object *unstructured.Unstructured, cluster *clusterv1.Cluster) (cause, resume string) {
+	namespace := namespaceFlag(object.GetNamespace())
+	_, annotated := object.GetAnnotations()[clusterv1.PausedAnnotation]
+	paused, _, _ := unstructured.NestedBool(object.Object, "spec", "paused")
+	kind := strings.ToLower(object.GetKind())
+	switch {
+	case cluster != nil && ptr.Deref(cluster.Spec.Paused, false):
+		return "spec.paused of Cluster " + cluster.Name, resumeCommand(cluster)
+	case annotated && kind != "kubeadmcontrolplane":
+		return "annotation " + clusterv1.PausedAnnotation,
+			shellCommand("kubectl annotate %s.%s %s%s %s-", kind, object.GroupVersionKind().Group, object.GetName(), namespace, clusterv1.PausedAnnotation)
+	case annotated:
+		return "annotation " + clusterv1.PausedAnnotation, shellCommand("slipway rollout resume %s/%s%s", kind, object.GetName(), namespace)
+	case paused && kind == "machinedeployment":
+		return "spec.paused", shellCommand("slipway rollout resume %s/%s%s", kind, object.GetName(), namespace)
+	}
+	return "", ""
+}
+
+func restartChange(object *unstructured.Unstructured, cluster *clusterv1.Cluster, now time.Time) (map[string]any, string, error) {
+	title := fmt.Sprintf("%s %s/%s", object.GetKind(), object.GetNamespace(), object.GetName())
+	if object.GetDeletionTimestamp() != nil {
+		return nil, "", fmt.Errorf("%s is being deleted with its machines; there is nothing to restart", title)
+	}
+	if cause, resume := pausedBy(object, cluster); cause != "" {
+		return nil, "", fmt.Errorf("%s is paused by %s; resume it first with: %s", title, cause, resume)
+	}
+	if text, _, _ := unstructured.NestedString(object.Object, "spec", "rollout", "after"); text != "" {
+		if after, err := time.Parse(time.RFC3339, text); err == nil && after.After(now) {
+			return nil, "", fmt.Errorf("%s has a restart scheduled for %s (spec.rollout.after); remove that field first, or wait", title, text)
+		}
+	}
+	after := now.UTC().Format(time.RFC3339)
+	message := fmt.Sprintf("%s replaces its machines created before %s; see the progress with: slipway describe cluster %s%s --watch",
+		title, after, shellQuote(clusterNameOf(object)), namespaceFlag(object.GetNamespace()))
+	return map[string]any{"spec": map[string]any{"rollout": map[string]any{"after": after}}}, message, nil
+}
+
+func pauseChange(object *unstructured.Unstructured, _ *clusterv1.Cluster, _ time.Time) (map[string]any, string, error) {
+	title := fmt.Sprintf("%s %s/%s", object.GetKind(), object.GetNamespace(), object.GetName())
+	if object.GetDeletionTimestamp() != nil {
+		return nil, "", fmt.Errorf("%s is being deleted; it cannot be paused", title)
+	}
+	resume := shellCommand("slipway rollout resume %s/%s%s", strings.ToLower(object.GetKind()), object.GetName(), namespaceFlag(object.GetNamespace()))
+	if object.GetKind() == clustertree.MachineDeploymentKind.Kind {
+		if paused, _, _ := unstructured.NestedBool(object.Object, "spec", "paused"); paused {
+			return nil, title + " is already paused; resume it with: " + resume, nil
+		}
+		return map[string]any{"spec": map[string]any{"paused": true}}, title + " is paused; resume it with: " + resume, nil
+	}
+	if _, paused := object.GetAnnotations()[clusterv1.PausedAnnotation]; paused {
+		return nil, title + " is already paused; resume it with: " + resume, nil
+	}
+	return map[string]any{"metadata": map[string]any{"annotations": map[string]any{clusterv1.PausedAnnotation: "true"}}},
+		title + " is paused; resume it with: " + resume, nil
+}
+
+func resumeChange(object *unstructured.Unstructured, cluster *clusterv1.Cluster, _ time.Time) (map[string]any, string, error) {
+	title := fmt.Sprintf("%s %s/%s", object.GetKind(), object.GetNamespace(), object.GetName())
+	patch := map[string]any{"metadata": map[string]any{"annotations": map[string]any{clusterv1.PausedAnnotation: nil}}}
+	_, paused := object.GetAnnotations()[clusterv1.PausedAnnotation]
+	if object.GetKind() == clustertree.MachineDeploymentKind.Kind {
+		// The annotation pauses the whole controller. slipway rollout pause does not set it on MachineDeployments.
+		paused, _, _ = unstructured.NestedBool(object.Object, "spec", "paused")
+		patch = map[string]any{"spec": map[string]any{"paused": nil}}
+	}
+	// Other pauses remain after this change.
+	rest := object.DeepCopy()
+	if object.GetKind() == clustertree.MachineDeploymentKind.Kind {
+		unstructured.RemoveNestedField(rest.Object, "spec", "paused")
+	} else {
+		unstructured.RemoveNestedField(rest.Object, "metadata", "annotations", clusterv1.PausedAnnotation)
+	}
+	cause, resume := pausedBy(rest, cluster)
+	if !paused {
+		patch = nil
+	}
+	switch {
+	case cause != "":
+		return patch, fmt.Sprintf("%s is still paused by %s; resume it with: %s", title, cause, resume), nil
+	case paused:
+		return patch, title + " is resumed.", nil
+	}
+	return nil, title + " was not paused.", nil
+}
+
+// patch writes a merge patch, if the object has not changed since it was read.
+func (m *managementCluster) patch(ctx context.Context, object *unstructured.Unstructured, change map[string]any, options ...client.PatchOption) error {
+	body := &unstructured.Unstructured{Object: runtime.DeepCopyJSON(change)}
+	body.SetResourceVersion(object.GetResourceVersion())
+	text, err := json.Marshal(body.Object)
+	if err != nil {
+		return fmt.Errorf("encode change: %w", err)
+	}
+	target := &unstructured.Unstructured{}
+	target.SetGroupVersionKind(object.GroupVersionKind())
+	target.SetNamespace(object.GetNamespace())
+	target.SetName(object.GetName())
+	return m.client.Patch(ctx, target, client.RawPatch(types.MergePatchType, text), append(options, fieldOwner)...)
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+)
+
+// fleetManifests returns the objects of one cluster of a fleet, the Cluster first.
+type fleetManifests func(name string) []*unstructured.Unstructured
+
+// fleetManifests evaluates the class of a fleet, if it has one, so that wrong values are refused before anything is written.
+func (m *managementCluster) fleetManifests(ctx context.Context, flags fleetFlags, spec clusterSpec) (fleetManifests, error) {
+	if !flags.class.isUsed() {
+		return func(name string) []*unstructured.Unstructured {
+			one := spec
+			one.Name = name
+			return clusterManifests(one)
+		}, nil
+	}
+	class, err := m.getClass(ctx, flags.class.key(flags.name))
+	if err != nil {
+		return nil, err
+	}
+	cluster, err := clusterOfClass(&spec, class, createFlags{class: flags.class})
+	if err != nil {
+		return nil, err
+	}
+	objects, err := m.computeObjects(ctx, class, cluster)
+	if err != nil {
+		return nil, err
+	}
+	if _, inMemory, _ := unstructured.NestedMap(objects.Infrastructure.Object, "spec", "backend", "inMemory"); !inMemory {
+		return nil, usageErrorf("--class: ClusterClass %s describes real machines; choose a class of clusters in memory, such as examples/class/memory.yaml", class.Name)
+	}
+	return func(name string) []*unstructured.Unstructured {
+		intent := plan.Intent(clustertree.ClusterKind, cluster)
+		intent.SetName(name)
+		return []*unstructured.Unstructured{intent}
+	}, nil
+}

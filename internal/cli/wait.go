@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+)
+
+// problemGracePeriod is the time for which a problem must persist before it ends a wait. A stale cache or a restarting
+// container engine recovers earlier.
+const problemGracePeriod = 3 * time.Second
+
+// clusterWait describes the desired state of a Cluster.
+type clusterWait struct {
+	key     client.ObjectKey
+	timeout time.Duration
+	// operation is "creation", "upgrade" or "deletion"; targetState is "ready" or "upgraded". Both are for messages.
+	operation, targetState string
+	kinds                  []schema.GroupKind
+	steps                  func(clustertree.Tree) []step
+	problems               func(clustertree.Tree) []diagnosis.Problem
+}
+
+// waitForCluster shows the creation of a cluster until all its nodes are Ready. It returns early if a problem needs
+// action.
+func (t *tool) waitForCluster(ctx context.Context, m *managementCluster, key client.ObjectKey, limit time.Duration, p *progress) error {
+	began := t.now()
+	err := t.waitFor(ctx, m, clusterWait{
+		key: key, timeout: limit, operation: "creation", targetState: "ready",
+		kinds: clustertree.Kinds(), steps: creationSteps, problems: diagnosis.Problems,
+	}, p)
+	if err == nil {
+		p.println("Cluster %s is ready after %s.", key, formatDuration(t.now().Sub(began)))
+	}
+	return err
+}
+
+// waitFor shows the steps until all are done. It returns early if a problem needs action, the Cluster is deleted, or
+// the management cluster does not answer.
+func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait, p *progress) error {
+	waiting, cancel := context.WithTimeout(ctx, a.timeout)
+	defer cancel()
+	w, err := m.watchClusterTree(waiting, a.operation, a.key, a.kinds)
+	if err != nil {
+		return a.waitError(ctx, waiting, nil, err)
+	}
+	defer w.close()
+	probe := m.newLivenessProbe(a.operation, a.key, t.now)
+	defer probe.ticker.Stop()
+	watcher := &problemTracker{gracePeriod: problemGracePeriod, firstSeen: map[string]time.Time{}, replaced: map[string]bool{}}
+	var current clustertree.Tree
+	// The timer only ends a grace period; events trigger everything else.
+	timer := time.NewTimer(time.Hour)
+	defer timer.Stop()
+	for {
+		select {
+		case <-waiting.Done():
+			p.failed()
+			if lost := probe.connectionLost(); lost != nil && ctx.Err() == nil {
+				return lost
+			}
+			return a.waitError(ctx, waiting, &current, waiting.Err())
+		case <-probe.ticker.C:
+			if err := probe.probe(waiting, p); err != nil {
+				p.failed()
+				return err
+			}
+			continue
+		case <-timer.C:
+		case <-w.changed:
+		}
+		read, err := w.read(waiting)
+		if err != nil {
+			p.failed()
+			return a.waitError(ctx, waiting, &current, err)
+		}
+		current = read
+		if current.Cluster == nil || current.Cluster.DeletionTimestamp != nil {
+			p.failed()
+			return fmt.Errorf("Cluster %s was deleted; create it again with: slipway create cluster %s%s", a.key, shellQuote(a.key.Name), namespaceFlag(a.key.Namespace))
+		}
+		list := a.steps(current)
+		showSteps(p, list)
+		if allDone(list) {
+			p.done("")
+			return nil
+		}
+		deadline, _ := waiting.Deadline()
+		problems := withoutLateReplacements(a.problems(current), deadline)
+		watcher.reportReplacements(p, problems)
+		stuck, next := watcher.persistentProblem(problems, t.now())
+		if stuck != nil {
+			p.failed()
+			return withHint(fmt.Errorf("Cluster %s cannot become %s until you fix this problem: %s", a.key, a.targetState, problemDetails(*stuck)),
+				"The controllers then continue. For details, run: %s", shellCommand("slipway why %s/%s%s", strings.ToLower(stuck.Kind), stuck.GetName(), namespaceFlag(a.key.Namespace)))
+		}
+		if next > 0 {
+			timer.Reset(next)
+		}
+	}
+}
+
+// withoutLateReplacements marks problems for action whose Machine is replaced only after the wait. Otherwise the wait would end
+// without the cause.
+func withoutLateReplacements(list []diagnosis.Problem, deadline time.Time) []diagnosis.Problem {
+	for i, problem := range list {
+		if problem.Replacement != nil && problem.Replacement.Due.After(deadline) {
+			list[i].NeedsAction, list[i].Replacement = true, nil
+		}
+	}
+	return diagnosis.ActionFirst(list)
+}
+
+// problemTracker records when each problem was first seen.
+type problemTracker struct {
+	gracePeriod time.Duration
+	firstSeen   map[string]time.Time
+	// replaced are the Machines whose replacement was reported.
+	replaced map[string]bool
+}
+
+// reportReplacements prints once for each failed Machine how it is replaced, because the wait continues in silence
+// otherwise.
+func (c *problemTracker) reportReplacements(p *progress, list []diagnosis.Problem) {
+	for _, problem := range list {
+		if replacement := problem.Replacement; replacement != nil && !c.replaced[replacement.Machine] {
+			c.replaced[replacement.Machine] = true
+			p.println("%s. No action is needed: %s.", problemSummary(problem), replacement)
+		}
+	}
+}
+
+// persistentProblem returns the first problem that needs action and has outlasted the grace period. next is the time
+// until the next check; 0 means at the next event.
+func (c *problemTracker) persistentProblem(list []diagnosis.Problem, now time.Time) (found *diagnosis.Problem, next time.Duration) {
+	present := map[string]time.Time{}
+	for _, problem := range list {
+		if !problem.NeedsAction {
+			continue
+		}
+		key := strings.Join([]string{problem.String(), problem.Condition.Type, problem.Condition.Reason}, "/")
+		began, known := c.firstSeen[key]
+		if !known {
+			began = now
+		}
+		present[key] = began
+		left := c.gracePeriod - now.Sub(began)
+		if left <= 0 && found == nil {
+			found = &problem
+		}
+		if left > 0 && (next == 0 || left < next) {
+			next = left
+		}
+	}
+	c.firstSeen = present
+	return found, next
+}
+
+// showSteps prints the finished steps up to the first open one, and the details of that one.
+func showSteps(p *progress, list []step) {
+	for _, step := range list {
+		if step.Done {
+			p.finish(step.Title)
+			continue
+		}
+		p.start(step.Title)
+		p.setDetail(step.Detail)
+		return
+	}
+}
+
+// waitError explains why a wait ended early.
+func (a clusterWait) waitError(ctx, waiting context.Context, last *clustertree.Tree, err error) error {
+	explain := shellCommand("slipway why cluster/%s%s", a.key.Name, namespaceFlag(a.key.Namespace))
+	switch {
+	case ctx.Err() != nil:
+		return fmt.Errorf("interrupted; the controllers continue with Cluster %s, see: %s", a.key, explain)
+	case waiting.Err() == nil:
+		return err
+	case last == nil || last.Cluster == nil:
+		return fmt.Errorf("Cluster %s is not %s after %s; see: %s", a.key, a.targetState, a.timeout, explain)
+	}
+	if list := a.problems(*last); len(list) > 0 {
+		return withHint(fmt.Errorf("Cluster %s is not %s after %s: %s", a.key, a.targetState, a.timeout, problemDetails(list[0])), "The controllers continue; for details, run: %s", explain)
+	}
+	return fmt.Errorf("Cluster %s is not %s after %s; the controllers continue, see: %s", a.key, a.targetState, a.timeout, explain)
+}

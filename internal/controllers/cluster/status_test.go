@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cluster
+
+import (
+	"math"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/machines"
+)
+
+// MachineDeployments may have been stored before replicas had a maximum.
+func TestDesiredReplicasDoNotOverflow(t *testing.T) {
+	many := int32(2_000_000_000)
+	deployment := &clusterv1.MachineDeployment{Spec: clusterv1.MachineDeploymentSpec{Replicas: &many}}
+	got := workerCounters(newState(Snapshot{Cluster: &clusterv1.Cluster{}, Deployments: []*clusterv1.MachineDeployment{deployment, deployment, deployment}}))
+	if *got.DesiredReplicas != math.MaxInt32 {
+		t.Errorf("three times %d Machines: desired replicas = %d", many, *got.DesiredReplicas)
+	}
+}
+
+func TestFieldsWithoutEffectReachTheCluster(t *testing.T) {
+	machine := func(name, ignored string) *clusterv1.Machine {
+		machine := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		machine.Spec.InfrastructureRef.Kind = "DockerMachine"
+		machine.Status.Conditions = []metav1.Condition{machines.WithIgnoredFields(conditions.True(clusterv1.InfrastructureReadyCondition, "Ready", "a provider's words"), ignored)}
+		return machine
+	}
+	reported := func(s Snapshot) *metav1.Condition {
+		s.Cluster = &clusterv1.Cluster{Spec: clusterv1.ClusterSpec{Topology: clusterv1.Topology{ClassRef: clusterv1.ClusterClassRef{Name: "small"}}}}
+		return conditions.Find(Plan(s).Status.Conditions, clusterv1.FieldsIgnoredCondition)
+	}
+	if got := reported(Snapshot{Machines: []*clusterv1.Machine{machine("a", "")}}); got != nil {
+		t.Errorf("a Cluster without such fields has %v", got)
+	}
+	got := reported(Snapshot{Machines: []*clusterv1.Machine{machine("c", "ntp"), machine("b", "ntp"), machine("a", "")}, ClassPlansUpgrades: true})
+	if got == nil || !strings.HasPrefix(got.Message, "DockerMachine of Machine b: ntp\nClusterClass small: spec.upgrade.external") {
+		t.Errorf("got %v", got)
+	}
+}

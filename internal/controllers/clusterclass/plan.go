@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package clusterclass
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology"
+)
+
+const (
+	name = "clusterclass"
+
+	// revisionRecheck finds a deleted revision while it can still be stored again. Secrets cause no events.
+	revisionRecheck = 5 * time.Minute
+
+	mostMistakes = 10
+)
+
+var (
+	kind        = clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind)
+	clusterKind = clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind)
+	secretKind  = corev1.SchemeGroupVersion.WithKind("Secret")
+)
+
+// Plan reports the state of a class and protects it while Clusters use it.
+func Plan(s Snapshot) plan.Plan[clusterv1.ClusterClassStatus] {
+	schemaErrs := errors.Join(topology.SchemaErrors(s.Class)...)
+	progress := newProgress(s)
+	decided := decide(s, schemaErrs, progress)
+	if len(s.Revisions) > 0 {
+		decided = decided.RecheckAt(s.Now.Add(revisionRecheck))
+	}
+	mistakes := plan.JoinFirst(topology.Mistakes(s.Class), mostMistakes, "; ")
+	result := plan.New(decided, status(s, schemaErrs, mistakes, progress))
+	if mistakes != "" {
+		result.Warning = plan.Warning{Reason: clusterv1.HasMistakesReason, Message: mistakes}
+	}
+	return result
+}
+
+func decide(s Snapshot, schemaErrs error, progress progress) plan.Decision {
+	if paused, why := lifecycle.Paused(nil, s.Class); paused {
+		return plan.Wait(clusterv1.PausedReason, why)
+	}
+	if s.Class.DeletionTimestamp != nil {
+		if len(s.Clusters) > 0 {
+			return plan.Block(clusterv1.DeletingReason, inUse(s))
+		}
+		return lifecycle.Finish(kind, s.Class, clusterv1.ClusterClassFinalizer, "no Cluster uses it")
+	}
+	if len(s.Clusters) > 0 && !slices.Contains(s.Class.Finalizers, clusterv1.ClusterClassFinalizer) {
+		return plan.Act("Protecting", "", plan.AddFinalizer(kind, s.Class, clusterv1.ClusterClassFinalizer))
+	}
+	if record := recordKinds(s); record != nil {
+		return plan.Act("RecordingKinds", "", record)
+	}
+	switch {
+	case schemaErrs != nil:
+		return plan.Block(clusterv1.VariableDiscoveryFailedReason, schemaErrs.Error())
+	case len(s.Missing) > 0:
+		return plan.Block("TemplatesMissing", strings.Join(s.Missing, "; "))
+	case progress.err != nil:
+		return plan.Block("InvalidWaves", progress.err.Error())
+	}
+	if decided, done := planRevisions(s, progress); !done {
+		return decided
+	}
+	if len(progress.waiting) > 0 {
+		return plan.Wait(clusterv1.RollingOutReason, changeMessage(s, progress))
+	}
+	return plan.Converge("Valid")
+}
+
+// changeMessage describes how far a change of the class is, and why the next Clusters wait.
+func changeMessage(s Snapshot, p progress) string {
+	const most = 5
+	changed := len(s.Clusters) - len(p.waiting) - p.paused
+	text := fmt.Sprintf("%d of %d Clusters have the current revision", changed, len(s.Clusters))
+	for i, cluster := range p.changing {
+		if i == most {
+			return text + fmt.Sprintf("; and %d more", len(p.changing)-most)
+		}
+		text += fmt.Sprintf("; Cluster %s/%s is not complete", cluster.Namespace, cluster.Name)
+		if problem := problemOf(cluster); problem != "" {
+			text += ": " + problem
+		}
+	}
+	return text
+}
+
+// problemOf returns the message that explains why a Cluster is not complete; empty if there is none. It ignores the progress of
+// a new Cluster, whose every step would reconcile the class.
+func problemOf(cluster Cluster) string {
+	relevant := []*metav1.Condition{cluster.Reconciled}
+	if cluster.Annotations[topology.DoneRevisionAnnotation] != "" {
+		relevant = append(relevant, cluster.Available)
+	}
+	for _, condition := range relevant {
+		if condition != nil && condition.Status != metav1.ConditionTrue && condition.Message != "" {
+			return condition.Message
+		}
+	}
+	return ""
+}
+
+// recordKinds publishes the kinds that the Clusters refer to, for the admission policy. It returns nil if they are recorded.
+func recordKinds(s Snapshot) plan.Action {
+	used := map[string]bool{}
+	for i := range s.Clusters {
+		for _, kind := range s.Clusters[i].Kinds {
+			if !kind.Empty() && s.Clusters[i].DeletionTimestamp == nil {
+				used[kind.String()] = true
+			}
+		}
+	}
+	text := strings.Join(slices.Sorted(maps.Keys(used)), ",")
+	if text == s.Class.Annotations[topology.KindsInUseAnnotation] {
+		return nil
+	}
+	intent := plan.IntentFor(kind, s.Class)
+	intent.SetAnnotations(map[string]string{topology.KindsInUseAnnotation: text})
+	return plan.Apply{Object: intent, Aspect: "kinds", Reason: "the API server refuses other kinds while Clusters use these"}
+}
+
+// inUse names some of the Clusters that use a class.
+func inUse(s Snapshot) string {
+	const most = 5
+	var shown []string
+	for _, cluster := range s.Clusters[:min(most, len(s.Clusters))] {
+		shown = append(shown, cluster.Namespace+"/"+cluster.Name)
+	}
+	names := strings.Join(shown, ", ")
+	if more := len(s.Clusters) - most; more > 0 {
+		names += fmt.Sprintf(" and %d more", more)
+	}
+	return fmt.Sprintf("the class is deleted when no Cluster uses it: delete Clusters %s, or choose another class in their spec.topology.classRef", names)
+}
+
+func status(s Snapshot, schemaErrs error, mistakes string, progress progress) clusterv1.ClusterClassStatus {
+	shown := clusterv1.ClusterClassStatus{ObservedGeneration: s.Class.Generation}
+	for i := range s.Class.Spec.Variables {
+		variable := &s.Class.Spec.Variables[i]
+		shown.Variables = append(shown.Variables, clusterv1.ClusterClassStatusVariable{
+			Name: variable.Name, DefinitionsConflict: new(false),
+			Definitions: []clusterv1.ClusterClassStatusVariableDefinition{{
+				From: "inline", Required: variable.Required, DeprecatedV1Beta1Metadata: variable.DeprecatedV1Beta1Metadata, Schema: variable.Schema,
+			}},
+		})
+	}
+	variables := conditions.True(clusterv1.VariablesReadyCondition, clusterv1.VariablesReadyReason, "")
+	if schemaErrs != nil {
+		variables = conditions.False(clusterv1.VariablesReadyCondition, clusterv1.VariableDiscoveryFailedReason, schemaErrs.Error())
+	}
+	valid := conditions.True(clusterv1.ValidCondition, clusterv1.ValidReason, "")
+	if mistakes != "" {
+		valid = conditions.False(clusterv1.ValidCondition, clusterv1.HasMistakesReason, mistakes)
+	}
+	shown.Conditions = conditions.Update(s.Class.Status.Conditions, s.Class.Generation, s.Now,
+		variables, valid, refVersionsCondition(s), rollingOutCondition(s, progress), lifecycle.PausedCondition(lifecycle.Paused(nil, s.Class)))
+	return shown
+}
+
+func rollingOutCondition(s Snapshot, p progress) metav1.Condition {
+	switch {
+	case p.err != nil:
+		return conditions.Unknown(clusterv1.RollingOutCondition, clusterv1.InternalErrorReason, p.err.Error())
+	case len(p.waiting) > 0 || len(p.changing) > 0:
+		return conditions.True(clusterv1.RollingOutCondition, clusterv1.RollingOutReason, changeMessage(s, p))
+	default:
+		return conditions.False(clusterv1.RollingOutCondition, clusterv1.NotRollingOutReason, "")
+	}
+}
+
+func refVersionsCondition(s Snapshot) metav1.Condition {
+	const conditionType = clusterv1.RefVersionsUpToDateCondition
+	switch {
+	case len(s.Missing) > 0:
+		return conditions.False(conditionType, clusterv1.InternalErrorReason, strings.Join(s.Missing, "; "))
+	case len(s.OtherVersions) > 0:
+		return conditions.False(conditionType, clusterv1.RefVersionsNotUpToDateReason, "the templates are served in other API versions: "+strings.Join(s.OtherVersions, ", "))
+	default:
+		return conditions.True(conditionType, clusterv1.RefVersionsUpToDateReason, "")
+	}
+}

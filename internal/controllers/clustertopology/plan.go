@@ -1,0 +1,326 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package clustertopology
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/utils/ptr"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology"
+)
+
+const (
+	name = "topology"
+
+	// unwatchedRecheck applies to problems with objects that cause no events here, such as missing providers.
+	unwatchedRecheck = 10 * time.Second
+	// revisionRecheck reports a lost revision before the Cluster needs it.
+	revisionRecheck = 10 * time.Minute
+
+	waitingForDeletionReason = "WaitingForDeletion"
+)
+
+var (
+	kind            = clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind)
+	deploymentKind  = clusterv1.GroupVersion.WithKind(clusterv1.MachineDeploymentKind)
+	poolKind        = clusterv1.GroupVersion.WithKind(clusterv1.MachinePoolKind)
+	healthCheckKind = clusterv1.GroupVersion.WithKind(clusterv1.MachineHealthCheckKind)
+)
+
+// Plan creates and updates the objects of a Cluster with a ClusterClass.
+func Plan(s Snapshot) plan.Plan[Status] {
+	decided, found := decide(s)
+	shown := status(s, decided, found)
+	// The release waits for a quiet moment: while a Cluster is created, the positions of its managed fields change.
+	if release := releaseVariables(s.Cluster); release != nil && len(decided.Actions) == 0 && found.active {
+		decided = plan.Act("ReleasingVariables", "", release)
+	}
+	if s.RevisionIsStored {
+		decided = decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(revisionRecheck)))
+	}
+	result := plan.New(decided, shown)
+	if found.warning != "" {
+		result.Warning = plan.Warning{Reason: "TopologyWarning", Message: found.warning}
+	}
+	return result
+}
+
+// findings are the results of a decision that the status shows.
+type findings struct {
+	topology.Upgrade
+	// active is false if the Cluster must not be changed.
+	active  bool
+	warning string
+}
+
+func decide(s Snapshot) (plan.Decision, findings) {
+	if !s.Cluster.Spec.Topology.IsDefined() {
+		return plan.Converge("NoTopology"), findings{}
+	}
+	if paused, why := lifecycle.Paused(s.Cluster, s.Cluster); paused {
+		return plan.Wait(clusterv1.PausedReason, why), findings{}
+	}
+	if s.Cluster.DeletionTimestamp != nil {
+		return plan.Converge(clusterv1.DeletingReason), findings{}
+	}
+	found := findings{active: true}
+	if s.Class == nil {
+		return plan.Block(clusterv1.ReconcileFailedReason, fmt.Sprintf("ClusterClass %s does not exist: create it, or correct spec.topology.classRef", topology.ClassOf(s.Cluster))), found
+	}
+	if s.Err != "" {
+		return plan.Block(clusterv1.ReconcileFailedReason, s.Err).RecheckAt(s.Now.Add(unwatchedRecheck)), found
+	}
+	input := newInput(s)
+	var err error
+	if found.Upgrade, err = topology.NextVersions(s.Cluster, s.Class, input.Existing); err != nil {
+		return plan.Block(clusterv1.ReconcileFailedReason, err.Error()), found
+	}
+	input.Versions = found.Versions
+	wanted, err := topology.Compute(input)
+	if err != nil {
+		return plan.Block(clusterv1.ReconcileFailedReason, err.Error()), found
+	}
+	const mostWarnings = 5
+	found.warning = plan.JoinFirst(wanted.Warnings, mostWarnings, "; ")
+	return decideChanges(&changes{Snapshot: s, upgrade: found.Upgrade, groups: input.Existing.Workers, secrets: wanted.Secrets}, wanted), found
+}
+
+func decideChanges(c *changes, wanted topology.Objects) plan.Decision {
+	references, problem := checkReferences(c.Snapshot, wanted)
+	if problem != "" {
+		return plan.Block(clusterv1.ReconcileFailedReason, problem)
+	}
+	// Defaults are stored before any machine has them.
+	if store := storeVariables(c.Cluster, wanted.Variables); store != nil {
+		return plan.Act("StoringDefaults", "", slices.DeleteFunc([]plan.Action{store, references}, func(action plan.Action) bool { return action == nil })...)
+	}
+	if references != nil {
+		return plan.Act("SettingReferences", "", references)
+	}
+	if problem := takenName(c.Snapshot, wanted.Workers); problem != "" {
+		return plan.Block(clusterv1.ReconcileFailedReason, problem).RecheckAt(c.Now.Add(unwatchedRecheck))
+	}
+	switch c.planAll(wanted); {
+	case len(c.actions) > 0:
+		return plan.Act("ApplyingClusterClass", "", c.actions...)
+	case !c.upgrade.Complete():
+		return plan.Wait(clusterv1.ClusterUpgradingReason, upgradeMessage(c.upgrade))
+	case c.waitsFor != "":
+		return plan.Wait(waitingForDeletionReason, c.waitsFor+" is created again when its deletion is complete")
+	default:
+		return planRevision(c.Snapshot)
+	}
+}
+
+func newInput(s Snapshot) topology.Input {
+	input := topology.Input{
+		Cluster: s.Cluster, Class: s.Class, Cancel: s.Cancel, Templates: map[clusterv1.ClusterClassTemplateReference]*contract.Object{},
+		Existing: topology.Existing{ControlPlane: s.ControlPlane, ControlPlaneMachines: s.ControlPlaneMachines, Workers: map[topology.Group]Workers{}, Replaced: s.Replaced},
+	}
+	for _, template := range s.Templates {
+		if template.Object != nil {
+			input.Templates[template.Ref] = template.Object
+		}
+	}
+	for _, workers := range s.Workers {
+		if workers.Object().GetDeletionTimestamp() == nil {
+			input.Existing.Workers[groupOf(workers)] = workers
+		}
+	}
+	return input
+}
+
+// checkReferences returns the action that sets the references and labels of the Cluster; nil if it has them. It refuses a class with
+// another infrastructure or control plane, because the existing one would be lost.
+func checkReferences(s Snapshot, wanted topology.Objects) (action plan.Action, problem string) {
+	fields := map[string]any{}
+	for _, reference := range []struct {
+		field string
+		has   clusterv1.ContractVersionedObjectReference
+		want  *unstructured.Unstructured
+		found *contract.Object
+		used  bool
+	}{
+		{"infrastructureRef", s.Cluster.Spec.InfrastructureRef, wanted.Infrastructure, s.Infrastructure, ptr.Deref(s.Cluster.Status.Initialization.InfrastructureProvisioned, false)},
+		{"controlPlaneRef", s.Cluster.Spec.ControlPlaneRef, wanted.ControlPlane, s.ControlPlane, ptr.Deref(s.Cluster.Status.Initialization.ControlPlaneInitialized, false)},
+	} {
+		kind := reference.want.GroupVersionKind()
+		if reference.has.IsDefined() && (reference.has.APIGroup != kind.Group || reference.has.Kind != kind.Kind) {
+			return nil, fmt.Sprintf("the Cluster refers to the kind %s, and ClusterClass %s describes the kind %s, which would replace the whole cluster: choose another class, or create another Cluster",
+				reference.has.Kind, s.Class.Name, kind.Kind)
+		}
+		if reference.found == nil && reference.used {
+			return nil, fmt.Sprintf("%s %s has been deleted: restore it, or delete the Cluster", reference.has.Kind, reference.has.Name)
+		}
+		if other := ownerOfOthers(s.Cluster, reference.found); other != "" {
+			return nil, fmt.Sprintf("%s %s belongs to Cluster %s: delete one of them, or choose another name in the naming template of ClusterClass %s",
+				reference.has.Kind, reference.has.Name, other, s.Class.Name)
+		}
+		fields[reference.field] = map[string]any{"apiGroup": kind.Group, "kind": kind.Kind, "name": reference.want.GetName()}
+	}
+	intent := plan.IntentFor(kind, s.Cluster)
+	intent.Object["spec"] = fields
+	intent.SetLabels(wanted.ClusterLabels)
+	if plan.ObjectNeedsApply(kind, s.Cluster, intent, topology.FieldManager, "") {
+		return plan.Apply{Object: intent, Reason: "the ClusterClass describes these objects"}, ""
+	}
+	return nil, ""
+}
+
+// ownerOfOthers returns the name of another Cluster that owns an object; empty if there is none.
+func ownerOfOthers(cluster *clusterv1.Cluster, object *contract.Object) string {
+	if object == nil {
+		return ""
+	}
+	for _, owner := range object.GetOwnerReferences() {
+		if owner.Kind == kind.Kind && strings.HasPrefix(owner.APIVersion, kind.Group+"/") && owner.UID != cluster.UID && owner.Name != cluster.Name {
+			return owner.Name
+		}
+	}
+	return ""
+}
+
+// changes collects the actions for one Cluster.
+type changes struct {
+	Snapshot
+	upgrade topology.Upgrade
+	// groups are the existing workers that are not being deleted.
+	groups map[topology.Group]Workers
+	// waitsFor names deleted workers whose name a group needs; empty if there are none.
+	waitsFor string
+	// secrets are the texts in the wanted objects that come from variables.
+	secrets []string
+	actions []plan.Action
+}
+
+func (c *changes) planAll(wanted topology.Objects) {
+	c.apply(objectOf(c.Infrastructure), wanted.Infrastructure)
+	if c.controlPlaneWaits(wanted) {
+		c.applyReplicas(c.ControlPlane.Unstructured, wanted.ControlPlane)
+	} else {
+		if wanted.ControlPlaneMachines != nil {
+			c.applyTemplate(c.ControlPlaneMachines, wanted.ControlPlaneMachines)
+		}
+		c.apply(objectOf(c.ControlPlane), wanted.ControlPlane)
+	}
+	healthChecks := []*unstructured.Unstructured{wanted.ControlPlaneHealthCheck}
+	for _, workers := range wanted.Workers {
+		c.applyWorkers(workers)
+		healthChecks = append(healthChecks, workers.HealthCheck)
+	}
+	c.applyHealthChecks(slices.DeleteFunc(healthChecks, func(check *unstructured.Unstructured) bool { return check == nil }))
+	c.deleteWorkers(wanted.Workers)
+	c.deleteReplaced()
+}
+
+// controlPlaneWaits reports whether the control plane has not got its next version yet. Other changes wait for it, because each
+// would replace all machines once more. A deleted template cannot wait: without it, the control plane may never become stable.
+func (c *changes) controlPlaneWaits(wanted topology.Objects) bool {
+	if c.ControlPlane == nil || c.ControlPlaneMachines == nil && wanted.ControlPlaneMachines != nil {
+		return false
+	}
+	return c.upgrade.ControlPlanePending != "" && c.upgrade.Versions.ControlPlane == c.ControlPlane.DesiredVersion()
+}
+
+func objectOf(object *contract.Object) plan.Object {
+	if object == nil {
+		return nil
+	}
+	return object.Unstructured
+}
+
+// apply creates or updates an object.
+func (c *changes) apply(existing plan.Object, wanted *unstructured.Unstructured) {
+	action := plan.Apply{Object: wanted, Secrets: c.secrets, Reason: fmt.Sprintf("ClusterClass %s describes it", c.Class.Name)}
+	if existing == nil {
+		action.MayCreate = true
+		c.actions = append(c.actions, action)
+		return
+	}
+	if existing.GetDeletionTimestamp() != nil {
+		return
+	}
+	wanted.SetUID(existing.GetUID())
+	if keep := keepReplicas(existing, wanted); keep != nil {
+		c.actions = append(c.actions, keep)
+		return
+	}
+	if topology.NeedsApply(existing, wanted) {
+		c.actions = append(c.actions, action)
+	}
+}
+
+// replicasAspect owns the number of machines after the topology has stopped to state it.
+const replicasAspect = "replicas"
+
+// keepReplicas preserves the number of machines when the topology no longer states it. Without another owner of the field, the
+// API server would remove it, and its default is 1. It returns nil if there is nothing to preserve.
+func keepReplicas(existing plan.Object, wanted *unstructured.Unstructured) plan.Action {
+	if _, stated, _ := unstructured.NestedFieldNoCopy(wanted.Object, "spec", "replicas"); stated ||
+		!plan.Manages(existing, topology.FieldManager, "spec", "replicas") || plan.Manages(existing, plan.FieldManager(name, replicasAspect), "spec", "replicas") {
+		return nil
+	}
+	replicas, found, err := unstructured.NestedInt64(plan.LiveObject(wanted.GroupVersionKind(), existing, "spec").Object, "spec", "replicas")
+	if err != nil || !found {
+		return nil
+	}
+	intent := plan.IntentFor(wanted.GroupVersionKind(), existing)
+	intent.Object["spec"] = map[string]any{"replicas": replicas}
+	return plan.Apply{Object: intent, Aspect: replicasAspect, Reason: "the topology no longer states the number of machines, so it stays"}
+}
+
+// applyTemplate creates a template unless it is the current one, and updates its metadata.
+func (c *changes) applyTemplate(current *contract.Object, wanted *unstructured.Unstructured) {
+	if current == nil || current.GetName() != wanted.GetName() || current.GetKind() != wanted.GetKind() {
+		c.apply(nil, wanted)
+		return
+	}
+	// Other objects may use the template of an adopted Cluster.
+	if _, owned := current.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]; owned {
+		c.apply(current.Unstructured, wanted)
+	}
+}
+
+// applyReplicas scales an object and leaves its other fields unchanged.
+func (c *changes) applyReplicas(existing plan.Object, wanted *unstructured.Unstructured) {
+	replicas, found, err := unstructured.NestedInt64(wanted.Object, "spec", "replicas")
+	if err != nil || !found {
+		return
+	}
+	live := plan.LiveObject(wanted.GroupVersionKind(), existing, "spec")
+	has, _, err := unstructured.NestedInt64(live.Object, "spec", "replicas")
+	if err != nil || has == replicas {
+		return
+	}
+	const path = "/spec/replicas"
+	c.actions = append(c.actions, plan.Patch{Ref: plan.RefTo(wanted.GroupVersionKind(), existing), Reason: "the topology has another number of machines", Operations: []plan.PatchOperation{
+		{Op: "test", Path: "/metadata/uid", Value: string(existing.GetUID())}, {Op: "test", Path: path, Value: has}, {Op: "replace", Path: path, Value: replicas},
+	}})
+}
+
+func (c *changes) applyHealthChecks(wanted []*unstructured.Unstructured) {
+	names := map[string]bool{}
+	for _, check := range wanted {
+		names[check.GetName()] = true
+		index := slices.IndexFunc(c.HealthChecks, func(h *clusterv1.MachineHealthCheck) bool { return h.Name == check.GetName() })
+		if index < 0 {
+			c.apply(nil, check)
+			continue
+		}
+		c.apply(c.HealthChecks[index], check)
+	}
+	for _, check := range c.HealthChecks {
+		if !names[check.Name] && check.DeletionTimestamp == nil {
+			c.actions = append(c.actions, plan.Delete{Ref: plan.RefTo(healthCheckKind, check), Reason: "the topology has no such health check any more"})
+		}
+	}
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubeadmcontrolplane
+
+import (
+	"fmt"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/bootstrap"
+	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// firstReasons shortens a list of reasons, so that the text that follows still fits into an event.
+func firstReasons(reasons []string) string { return plan.JoinFirst(reasons, 2, "; ") }
+
+// outdatedReasons returns the differences between a Machine and the spec that only a new Machine can resolve.
+func outdatedReasons(s *state, machine *machineState) []string {
+	var reasons []string
+	spec := s.ControlPlane.Spec
+	if machine.Spec.Version != spec.Version {
+		reasons = append(reasons, fmt.Sprintf("its version is %s and spec.version is %s", machine.Spec.Version, spec.Version))
+	}
+	if after := spec.Rollout.After; !after.IsZero() && !after.After(s.Now) && machine.CreationTimestamp.Before(&after) {
+		reasons = append(reasons, "it was created before spec.rollout.after")
+	}
+	if machines.HasOutdatedAuthorities(machine) {
+		reasons = append(reasons, machines.OutdatedAuthoritiesMessage)
+	}
+	if expires, known := machineExpiry(s, machine); known {
+		days := spec.Rollout.Before.CertificatesExpiryDays
+		due := expires.Add(-time.Duration(days) * day)
+		if days > 0 && due.Before(s.Now) && !lastsAsLongAsAuthority(s, expires) && !hasUserCertificates(s, machine, due) {
+			reasons = append(reasons, fmt.Sprintf("the certificate of its API server expires at %s, within the %d days of spec.rollout.before.certificatesExpiryDays", expires.UTC().Format(time.RFC3339), days))
+		}
+	}
+	if infrastructure := machine.Infrastructure; infrastructure != nil && infrastructure.ClonedFromName != "" && !isFromTemplate(s.ControlPlane, infrastructure) {
+		reasons = append(reasons, fmt.Sprintf("it was created from %s %s", infrastructure.ClonedFromGroupKind, infrastructure.ClonedFromName))
+	}
+	if config := machine.Config; config != nil && !isSameNodeConfig(config.Spec, configSpec(s.ControlPlane, joinsAsControlPlane(config))) {
+		reasons = append(reasons, "spec.kubeadmConfigSpec has changed")
+	}
+	return reasons
+}
+
+// hasUserCertificates reports whether a Machine was created when its certificates were already due for renewal, because an
+// authority outside of the management cluster signs them. Another Machine would get the same ones from the user's files, and
+// its successor too.
+func hasUserCertificates(s *state, machine *machineState, due time.Time) bool {
+	return s.Certificates[credentials.ClusterCA].KeyMissing && !machine.CreationTimestamp.Time.Before(due)
+}
+
+// isSameNodeConfig reports whether two configurations make the same node. Discovery does not count, because a
+// bootstrap provider may have filled it in, and neither does DNS, which is updated in the workload cluster.
+func isSameNodeConfig(made, wanted bootstrapv1.KubeadmConfigSpec) bool {
+	made.ClusterConfiguration.DNS = wanted.ClusterConfiguration.DNS
+	if equality.Semantic.DeepEqual(wanted.JoinConfiguration.Discovery, bootstrapv1.Discovery{}) {
+		made.JoinConfiguration.Discovery = wanted.JoinConfiguration.Discovery
+	}
+	return bootstrap.SameEffect(made, wanted)
+}

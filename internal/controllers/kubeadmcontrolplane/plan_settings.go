@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubeadmcontrolplane
+
+import (
+	"slices"
+
+	"github.com/slipway-project/slipway/internal/model/bootstrap"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// settingsProblem returns the first setting that kubeadm would refuse on a new machine.
+func settingsProblem(s *state, step bootstrap.Step) error {
+	endpoint, network := s.Cluster.Spec.ControlPlaneEndpoint, s.Cluster.Spec.ClusterNetwork
+	problem := bootstrap.Check("spec.kubeadmConfigSpec", bootstrap.Input{
+		Spec: s.ControlPlane.Spec.KubeadmConfigSpec, Step: step, KubernetesVersion: s.ControlPlane.Spec.Version,
+		ControlPlaneEndpoint: bootstrap.Endpoint(endpoint.Host, endpoint.Port),
+		Network: bootstrap.Network{
+			PodCIDRs: network.Pods.CIDRBlocks, ServiceCIDRs: network.Services.CIDRBlocks, ServiceDomain: network.ServiceDomain,
+		},
+	})
+	if problem == nil {
+		return nil
+	}
+	return plan.RedactError(problem, plan.LiveObject(kind, s.ControlPlane))
+}
+
+// refuseInvalidJoins blocks a decision that creates a Machine which could not join. Other decisions continue, so that an
+// invalid change does not stop the care for the existing Machines.
+func refuseInvalidJoins(s *state, decision plan.Decision) plan.Decision {
+	creates := slices.ContainsFunc(decision.Actions, func(action plan.Action) bool {
+		return action.Verb() == "create" && action.Target().Kind == machineKind.Kind
+	})
+	if !s.initialized || !creates {
+		return decision
+	}
+	if problem := settingsProblem(s, bootstrap.JoinControlPlane); problem != nil {
+		return plan.Block("InvalidSpec", problem.Error())
+	}
+	return decision
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machine
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// classifiedPods are the Pods on a Node by their state.
+type classifiedPods struct {
+	// evict are to be evicted now.
+	evict []*corev1.Pod
+	// deleting are already being deleted.
+	deleting []*corev1.Pod
+	// blocked must not be evicted now.
+	blocked []blockedPod
+	// completing run until they end by themselves.
+	completing []*corev1.Pod
+	// nextBatches are evicted after all others.
+	nextBatches []*corev1.Pod
+	// skipped stay on the Node.
+	skipped []*corev1.Pod
+}
+
+func (p classifiedPods) remaining() int {
+	return len(p.evict) + len(p.deleting) + len(p.blocked) + len(p.completing) + len(p.nextBatches)
+}
+
+// needsAction reports whether draining makes no progress until somebody acts.
+func (p classifiedPods) needsAction() bool {
+	return len(p.evict)+len(p.deleting)+len(p.completing) == 0 &&
+		!slices.ContainsFunc(p.blocked, func(h blockedPod) bool { return !h.cause.permanent })
+}
+
+// classifyPods returns an error for an invalid rule.
+func classifyPods(s state) (classifiedPods, error) {
+	var all classifiedPods
+	rules, err := matchingRules(s)
+	if err != nil {
+		return all, err
+	}
+	pods := slices.SortedFunc(pointers(s.Drain.Value.Pods), func(a, b *corev1.Pod) int {
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+	})
+	type candidate struct {
+		pod    *corev1.Pod
+		order  int32
+		evicts bool
+	}
+	var remaining []candidate
+	for _, pod := range pods {
+		behavior, order := drainBehavior(pod, rules, s.Drain.Value.Namespaces)
+		switch {
+		case behavior == clusterv1.MachineDrainRuleDrainBehaviorSkip:
+			all.skipped = append(all.skipped, pod)
+		case !presumedTerminated(s, pod):
+			remaining = append(remaining, candidate{pod, order, behavior == clusterv1.MachineDrainRuleDrainBehaviorDrain})
+		}
+	}
+	if len(remaining) == 0 {
+		return all, nil
+	}
+	batch := slices.MinFunc(remaining, func(a, b candidate) int { return cmp.Compare(a.order, b.order) }).order
+	budgets := newBudgetStates(s.Drain.Value.Budgets)
+	for _, each := range remaining {
+		switch {
+		case each.pod.DeletionTimestamp != nil:
+			all.deleting = append(all.deleting, each.pod)
+		case each.order != batch:
+			all.nextBatches = append(all.nextBatches, each.pod)
+		case !each.evicts:
+			all.completing = append(all.completing, each.pod)
+		default:
+			if cause := budgets.reserve(each.pod); cause != nil {
+				all.blocked = append(all.blocked, blockedPod{each.pod, *cause})
+			} else {
+				all.evict = append(all.evict, each.pod)
+			}
+		}
+	}
+	return all, nil
+}
+
+// presumedTerminated reports whether a Pod on an unreachable Node has exceeded its grace
+// period.
+func presumedTerminated(s state, pod *corev1.Pod) bool {
+	return pod.DeletionTimestamp != nil && nodeUnreachable(s.Node.Value) &&
+		s.Now.After(pod.DeletionTimestamp.Add(time.Duration(unreachableGracePeriodSeconds)*time.Second))
+}
+
+func pointers[T any](list []T) func(func(*T) bool) {
+	return func(yield func(*T) bool) {
+		for i := range list {
+			if !yield(&list[i]) {
+				return
+			}
+		}
+	}
+}
+
+const (
+	// maxPodsNamed limits the Pod names per group in a message.
+	maxPodsNamed = 3
+	// overdueAfter is how long after its grace period a terminating Pod is reported as overdue.
+	overdueAfter = time.Minute
+)
+
+// message lists how many Pods are left on the Node, and why.
+func (p classifiedPods) message(s state) string {
+	var parts []string
+	part := func(pods []*corev1.Pod, why string) {
+		if len(pods) > 0 {
+			parts = append(parts, fmt.Sprintf("%d (%s) %s", len(pods), podNames(pods), why))
+		}
+	}
+	part(p.evict, "to be evicted now")
+	overdue := func(pod *corev1.Pod) bool { return s.Now.After(pod.DeletionTimestamp.Add(overdueAfter)) }
+	stale := slices.DeleteFunc(slices.Clone(p.deleting), func(pod *corev1.Pod) bool { return !overdue(pod) })
+	part(slices.DeleteFunc(slices.Clone(p.deleting), overdue), "being deleted")
+	part(stale, "being deleted and overdue: check their finalizers and the kubelet")
+	var causes []evictionBlock
+	byCause := map[evictionBlock][]*corev1.Pod{}
+	for _, each := range p.blocked {
+		if byCause[each.cause] == nil {
+			causes = append(causes, each.cause)
+		}
+		byCause[each.cause] = append(byCause[each.cause], each.pod)
+	}
+	for _, cause := range causes {
+		part(byCause[cause], cause.message)
+	}
+	part(p.completing, "running until completed, as a label or a MachineDrainRule requires")
+	part(p.nextBatches, "to be evicted after the others")
+	if !s.drain.deadline.IsZero() || len(p.blocked)+len(stale) > 0 {
+		parts = append(parts, timeoutHint(s, s.drain))
+	}
+	return fmt.Sprintf("Pods that have to leave Node %s: %s", s.Node.Value.Name, strings.Join(parts, "; "))
+}
+
+func podNames(pods []*corev1.Pod) string {
+	names := make([]string, len(pods))
+	for i, pod := range pods {
+		names[i] = pod.Namespace + "/" + pod.Name
+	}
+	return plan.JoinFirst(names, maxPodsNamed, ", ")
+}

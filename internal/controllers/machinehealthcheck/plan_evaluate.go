@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machinehealthcheck
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/machines"
+)
+
+type healthState int
+
+const (
+	undetermined healthState = iota
+	healthy
+	unhealthy
+)
+
+// target is a checked Machine with its result.
+type target struct {
+	machine *clusterv1.Machine
+	health  healthState
+	// evaluated is false if the last result is kept, because the Machine cannot be checked now.
+	evaluated bool
+	// reason and message explain a Machine that is not healthy.
+	reason, message string
+	// due is when an undetermined Machine becomes unhealthy if nothing changes; zero for never.
+	due time.Time
+}
+
+func countHealth(targets []target, health healthState) int {
+	count := 0
+	for _, t := range targets {
+		if t.health == health {
+			count++
+		}
+	}
+	return count
+}
+
+// evaluate applies the rules of the package in their order. The node is nil if the Machine has none.
+func evaluate(s Snapshot, machine *clusterv1.Machine, node *Node) target {
+	t := target{machine: machine, evaluated: true}
+	if _, requested := machine.Annotations[clusterv1.RemediateMachineAnnotation]; requested {
+		return t.unhealthyBecause(clusterv1.HasRemediateAnnotationReason, "it has the annotation "+clusterv1.RemediateMachineAnnotation)
+	}
+	if !canEvaluate(s, machine) || s.Cluster.DeletionTimestamp != nil {
+		return lastResult(machine)
+	}
+	t = checkMachineConditions(s, t)
+	if t.health == unhealthy {
+		return t
+	}
+	nodeName := machine.Status.NodeRef.Name
+	switch {
+	case inUninitializedControlPlane(s, machine) && nodeName != "":
+		t.message = cmp.Or(t.message, fmt.Sprintf("its Node %s is checked after the control plane is initialized", nodeName))
+	case node == nil && nodeName != "":
+		return t.unhealthyBecause(clusterv1.NodeDeletedReason, fmt.Sprintf("Node %s was deleted", nodeName))
+	case node == nil:
+		t = checkNodeStartup(s, t)
+	default:
+		t = checkNodeConditions(s, node, t)
+	}
+	if t.health == undetermined && t.message == "" {
+		t.health = healthy
+	}
+	if machines.Deleting(machine) && t.health != unhealthy {
+		t.health, t.message, t.due = undetermined, "it is being deleted", time.Time{}
+	}
+	return t
+}
+
+// lastResult returns the result of the last check. A result that was based on the annotation is dropped, because the user has
+// removed it.
+func lastResult(machine *clusterv1.Machine) target {
+	t := target{machine: machine, message: "it was not checked yet"}
+	last := conditions.Find(machine.Status.Conditions, clusterv1.HealthCheckSucceededCondition)
+	switch {
+	case last == nil || last.Reason == clusterv1.HasRemediateAnnotationReason:
+	case last.Status == metav1.ConditionTrue:
+		t.health = healthy
+	case last.Status == metav1.ConditionFalse:
+		t.health, t.reason, t.message = unhealthy, last.Reason, last.Message
+	}
+	return t
+}
+
+func (t target) unhealthyBecause(reason, message string) target {
+	t.health, t.reason, t.message, t.due = unhealthy, reason, message, time.Time{}
+	return t
+}
+
+// unhealthyAfter adds a problem that makes the Machine unhealthy after a timeout. Of several, the first to expire is shown.
+func (t target) unhealthyAfter(s Snapshot, since time.Time, timeout time.Duration, reason, problem string) target {
+	due := unhealthyAt(s, since, timeout)
+	if !s.Now.Before(due) {
+		if timeout > 0 {
+			problem = fmt.Sprintf("%s, for more than %s", problem, timeout)
+		}
+		return t.unhealthyBecause(reason, problem)
+	}
+	if t.due.IsZero() || due.Before(t.due) {
+		t.due, t.message = due, fmt.Sprintf("%s; unhealthy at %s if nothing changes", problem, timestamp(due))
+	}
+	return t
+}
+
+// unhealthyAt returns when a timeout expires. The last outage of the connection does not count.
+func unhealthyAt(s Snapshot, since time.Time, timeout time.Duration) time.Time {
+	due := since.Add(timeout)
+	outageStart, outageEnd := s.Connection.PreviousSuccess, s.Connection.ReachableSince
+	switch {
+	case !since.Before(outageEnd), !outageStart.IsZero() && !due.After(outageStart):
+		return due
+	case since.Before(outageStart):
+		return outageEnd.Add(timeout - outageStart.Sub(since))
+	default:
+		return outageEnd.Add(timeout)
+	}
+}
+
+func checkMachineConditions(s Snapshot, t target) target {
+	if machines.Deleting(t.machine) {
+		return t
+	}
+	joinAllowed, allowed := machines.JoinAllowedSince(t.machine)
+	for _, watched := range s.HealthCheck.Spec.Checks.UnhealthyMachineConditions {
+		condition := conditions.Find(t.machine.Status.Conditions, watched.Type)
+		if condition == nil || condition.Status != watched.Status || describesConnection(condition) {
+			continue
+		}
+		since := condition.LastTransitionTime.Time
+		if watched.Type != clusterv1.InfrastructureReadyCondition {
+			// Only the infrastructure is created before the Machine may join.
+			if !allowed {
+				continue
+			}
+			since = latest(since, joinAllowed)
+		}
+		problem := fmt.Sprintf("condition %s is %s since %s", condition.Type, condition.Status, timestamp(condition.LastTransitionTime.Time))
+		if t = t.unhealthyAfter(s, since, seconds(watched.TimeoutSeconds), clusterv1.UnhealthyMachineReason, problem); t.health == unhealthy {
+			return t
+		}
+	}
+	return t
+}
+
+// describesConnection reports whether a condition is caused by the connection and not by the Machine.
+func describesConnection(condition *metav1.Condition) bool {
+	return condition.Reason == clusterv1.ConnectionDownReason || condition.Reason == clusterv1.InspectionFailedReason
+}
+
+func checkNodeConditions(s Snapshot, node *Node, t target) target {
+	for _, watched := range s.HealthCheck.Spec.Checks.UnhealthyNodeConditions {
+		i := slices.IndexFunc(node.Conditions, func(c corev1.NodeCondition) bool { return c.Type == watched.Type })
+		if i < 0 || node.Conditions[i].Status != watched.Status {
+			continue
+		}
+		since := node.Conditions[i].LastTransitionTime.Time
+		if watched.Type == corev1.NodeReady {
+			since = latest(since, notReadySince(s, t.machine))
+		}
+		problem := fmt.Sprintf("condition %s of Node %s is %s since %s", watched.Type, node.Name, watched.Status, timestamp(since))
+		if t = t.unhealthyAfter(s, since, seconds(watched.TimeoutSeconds), clusterv1.UnhealthyNodeReason, problem); t.health == unhealthy {
+			return t
+		}
+	}
+	return t
+}
+
+// notReadySince returns when the Machine reported that its Node is not ready. The times in a Node come from another clock. If
+// that clock is slow by more than the timeout, each new Node would seem unhealthy before it is ready, and be replaced.
+func notReadySince(s Snapshot, machine *clusterv1.Machine) time.Time {
+	ready := conditions.Find(machine.Status.Conditions, clusterv1.NodeReadyCondition)
+	switch {
+	case ready == nil:
+		return time.Time{}
+	case ready.Status == metav1.ConditionTrue:
+		return s.Now // the condition is about to change
+	default:
+		return ready.LastTransitionTime.Time
+	}
+}
+
+// checkNodeStartup limits the time that a Machine needs to get a Node.
+func checkNodeStartup(s Snapshot, t target) target {
+	since, allowed := machines.NodeStartupSince(s.Cluster, t.machine)
+	if !allowed {
+		t.message = cmp.Or(t.message, "it is waiting for its bootstrap data; the timeout for its Node starts then")
+		return t
+	}
+	problem := "it has no Node since " + timestamp(since)
+	timeout := machines.NodeStartupTimeout(s.HealthCheck)
+	if timeout == 0 {
+		t.message = cmp.Or(t.message, problem)
+		return t
+	}
+	return t.unhealthyAfter(s, since, timeout, clusterv1.NodeStartupTimeoutReason, problem)
+}
+
+type nodeIndex struct{ byID, byName map[string]*Node }
+
+func newNodeIndex(nodes []Node) nodeIndex {
+	index := nodeIndex{make(map[string]*Node, len(nodes)), make(map[string]*Node, len(nodes))}
+	for i := range nodes {
+		index.byName[nodes[i].Name] = &nodes[i]
+		if id := nodes[i].ProviderID; id != "" {
+			index.byID[id] = &nodes[i]
+		}
+	}
+	return index
+}
+
+// nodeOf returns the Node with the provider ID of a Machine, or the one with the recorded name unless it has another provider
+// ID. It is nil if there is none.
+func (i nodeIndex) nodeOf(machine *clusterv1.Machine) *Node {
+	id := machine.Spec.ProviderID
+	if node := i.byID[id]; node != nil {
+		return node
+	}
+	node := i.byName[machine.Status.NodeRef.Name]
+	if node != nil && id != "" && node.ProviderID != "" {
+		return nil
+	}
+	return node
+}
+
+func seconds(count *int32) time.Duration { return time.Duration(ptr.Deref(count, 0)) * time.Second }
+
+func latest(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return b
+	}
+	return a
+}
+
+func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machineset
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+const (
+	name = "machineset"
+
+	updatingInPlaceReason    = "UpdatingInPlace"
+	completingMachinesReason = "CompletingMachines"
+
+	creationDisabledMessage = "no Machine is created because of the annotation " + clusterv1.DisableMachineCreateAnnotation
+
+	// unreadableRecheck is how often to retry after a read was denied. No event reports that it is allowed again.
+	unreadableRecheck = 10 * time.Second
+
+	// maxActions is the maximum number of actions of one plan. With 10,000 new Machines each plan stays short, and the next
+	// one follows the latest spec.replicas.
+	maxActions = 250
+)
+
+var (
+	kind        = clusterv1.GroupVersion.WithKind("MachineSet")
+	machineKind = clusterv1.GroupVersion.WithKind("Machine")
+)
+
+// Plan decides the next actions for a MachineSet.
+func Plan(snapshot Snapshot) plan.Plan[clusterv1.MachineSetStatus] {
+	s := newState(snapshot)
+	decided := decide(s)
+	decided.Actions = decided.Actions[:min(len(decided.Actions), maxActions)]
+	_, due := machinesReportingUpToDate(s)
+	decided.Recheck = plan.Earliest(decided.Recheck, due)
+	return plan.New(decided, status(s, decided.Outcome))
+}
+
+// decide goes through the steps in their order. The first one that applies decides.
+func decide(s state) plan.Decision {
+	if paused, why := lifecycle.Paused(s.Cluster, s.MachineSet); paused {
+		return plan.Wait(clusterv1.PausedReason, why)
+	}
+	if s.MachineSet.DeletionTimestamp != nil {
+		return lifecycle.DeleteDependents(kind, s.MachineSet, clusterv1.MachineSetFinalizer, machineKind, s.owned,
+			fmt.Sprintf("waiting for the deletion of %s: %s", plan.Pluralize(len(s.owned), "Machine", "Machines"), plan.JoinFirst(machines.Names(s.owned), 3, ", ")))
+	}
+	if scaled := machines.SetAutoscalerReplicas(kind, s.MachineSet, s.MachineSet.Spec.Replicas, s.MachineSet.Status.Replicas, s.MachineSet.Status.ObservedGeneration); scaled != nil {
+		return plan.Act("SettingReplicas", "", scaled)
+	}
+	if s.Cluster == nil {
+		return plan.Wait("ClusterNotFound", fmt.Sprintf("Cluster %s does not exist yet", s.MachineSet.Spec.ClusterName))
+	}
+	if s.Cluster.DeletionTimestamp != nil {
+		return plan.Wait("ClusterDeleting", fmt.Sprintf("Cluster %s is being deleted", s.Cluster.Name))
+	}
+	if deployment := deletingDeployment(s.Snapshot); deployment != "" {
+		return plan.Wait("MachineDeploymentDeleting", fmt.Sprintf("MachineDeployment %s is being deleted, and this MachineSet with it", deployment))
+	}
+	if !slices.Contains(s.MachineSet.Finalizers, clusterv1.MachineSetFinalizer) || (s.standalone && !ownedByCluster(s.Snapshot)) {
+		return plan.Act("Adopting", "", adoptSet(s))
+	}
+	if recorded := machines.RecordReplicas(kind, s.MachineSet, s.replicas); recorded != nil && s.standalone {
+		return plan.Act("NotingReplicas", "", recorded)
+	}
+	if adopted := adoptions(s.Snapshot); len(adopted) > 0 {
+		return plan.Act("Adopting", "", adopted...)
+	}
+	// Scaling comes first, so that it works even if the server rejects the in-place updates, for example because of an
+	// invalid label in the template.
+	decided := reconcileReplicas(s)
+	if len(decided.Actions) > 0 {
+		return decided
+	}
+	if updated := append(updateInPlace(s), updateObjectsInPlace(s)...); len(updated) > 0 {
+		return plan.Act(updatingInPlaceReason, "", updated...)
+	}
+	return decided
+}
+
+// reconcileReplicas deletes, creates and replaces Machines. Surplus Machines are deleted first: that needs no template, and
+// no objects are created for a Machine that is deleted next. Missing Machines are created before others are replaced, so
+// that they do not wait for deletions that fail or are blocked.
+func reconcileReplicas(s state) plan.Decision {
+	if blocked := tooManyReplicas(s); blocked != nil {
+		return *blocked
+	}
+	if surplus := surplusDeletes(s); len(surplus) > 0 {
+		return plan.Act(clusterv1.ScalingDownReason, fmt.Sprintf("from %d to %s", len(s.owned), plan.Pluralize(s.replicas, "Machine", "Machines")),
+			append(recordOrdinal(s, surplus), surplus...)...)
+	}
+	if len(s.active) < len(s.owned) {
+		if recorded := recordOrdinal(s, nil); len(recorded) > 0 {
+			return plan.Act("NotingOrdinal", "", recorded...)
+		}
+	}
+	decided := createMissing(s)
+	if len(decided.Actions) > 0 {
+		return decided
+	}
+	if remediated := remediate(s); len(remediated) > 0 {
+		return plan.Act(clusterv1.RemediatingReason, "", remediated...)
+	}
+	return decided
+}
+
+// tooManyReplicas blocks a MachineSet with more than the maximum of replicas; nil for others. The API rejects such a number,
+// but an earlier version or a restore may have stored it.
+func tooManyReplicas(s state) *plan.Decision {
+	if s.replicas <= clusterv1.MaxReplicas {
+		return nil
+	}
+	return new(plan.Block("TooManyReplicas", fmt.Sprintf("MachineSet %s has %d replicas, the maximum is %d: no Machine is created or deleted until spec.replicas of %s is %d or less",
+		s.MachineSet.Name, s.replicas, clusterv1.MaxReplicas, templateOwner(s.Snapshot), clusterv1.MaxReplicas)))
+}
+
+// surplusDeletes deletes the Machines that exceed the desired number. Deleting Machines count first, so that no other one is
+// deleted instead.
+func surplusDeletes(s state) []plan.Action {
+	order := machines.DeletionOrder(s.owned, s.MachineSet.Spec.Deletion.Order, s.creationDisabled && !s.onDelete)
+	var deletes []plan.Action
+	for _, machine := range order[:max(len(order)-s.replicas, 0)] {
+		if !machines.Deleting(machine) {
+			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: "there are more Machines than spec.replicas"})
+		}
+	}
+	return deletes
+}
+
+// createMissing creates missing Machines, and missing objects of existing ones.
+func createMissing(s state) plan.Decision {
+	if blocked := missingTemplateBlock(s); blocked != nil {
+		return *blocked
+	}
+	if creates, err := missingObjectCreates(s); err != nil {
+		return plan.Block("InvalidTemplate", err.Error())
+	} else if len(creates) > 0 {
+		return plan.Act(completingMachinesReason, "", creates...)
+	}
+	if blocked := unreadableObjects(s); blocked != nil {
+		return *blocked
+	}
+	return scaleUp(s)
+}
+
+// scaleUp creates Machines up to the desired number. Without actions it explains the state.
+func scaleUp(s state) plan.Decision {
+	have, want := len(s.owned), s.replicas
+	deleting := have - len(s.active)
+	switch {
+	case have < want && s.creationDisabled:
+		return plan.Wait(machines.CreationDisabledReason, creationDisabledMessage)
+	case have < want:
+		if problem := preflight(s.Snapshot); problem != nil {
+			return *problem
+		}
+		creates, err := machineCreates(s, min(want-have, maxActions))
+		if err != nil {
+			return plan.Block("InvalidMachineNaming", err.Error())
+		}
+		return plan.Act(clusterv1.ScalingUpReason, fmt.Sprintf("from %d to %s", have, plan.Pluralize(want, "Machine", "Machines")), creates...)
+	case have > want:
+		return plan.Wait(clusterv1.ScalingDownReason, fmt.Sprintf("waiting for the deletion of %s", plan.Pluralize(deleting, "Machine", "Machines")))
+	case deleting > 0:
+		return plan.Wait("MachinesDeleting", fmt.Sprintf("waiting for the deletion of %s before new ones are created", plan.Pluralize(deleting, "Machine", "Machines")))
+	default:
+		return plan.Converge("AllMachinesThere")
+	}
+}
+
+// deletingDeployment returns the name of the MachineDeployment if it is being deleted or gone; otherwise it is empty. The
+// MachineSet then creates no Machines, and gets no other owner that would prevent its deletion.
+func deletingDeployment(s Snapshot) string {
+	owner := metav1.GetControllerOf(s.MachineSet)
+	if owner == nil || owner.Kind != clusterv1.MachineDeploymentKind || s.Deployment != nil && s.Deployment.DeletionTimestamp == nil {
+		return ""
+	}
+	return owner.Name
+}
+
+func ownedByCluster(s Snapshot) bool {
+	return slices.ContainsFunc(s.MachineSet.OwnerReferences, func(r metav1.OwnerReference) bool { return r.UID == s.Cluster.UID })
+}
+
+// adoptSet applies the finalizer, the cluster label and, for a standalone MachineSet, the Cluster as owner.
+func adoptSet(s state) plan.Action {
+	adopt := plan.AddFinalizer(kind, s.MachineSet, clusterv1.MachineSetFinalizer)
+	adopt.Object.SetLabels(map[string]string{clusterv1.ClusterNameLabel: s.Cluster.Name})
+	if s.standalone {
+		adopt.Object.SetOwnerReferences([]metav1.OwnerReference{*plan.OwnerReference(clusterv1.GroupVersion.WithKind("Cluster"), s.Cluster, false)})
+	}
+	return adopt
+}
+
+// adoptions make the MachineSet the controller of matching Machines without one. Control plane Machines are never adopted,
+// even if the selector matches them.
+func adoptions(s Snapshot) []plan.Action {
+	var actions []plan.Action
+	for _, machine := range s.Machines {
+		if metav1.GetControllerOf(machine) != nil || machines.Deleting(machine) || machines.IsControlPlane(machine) || !matchesSelector(s.MachineSet, machine.Labels) {
+			continue
+		}
+		intent := plan.IntentFor(machineKind, machine)
+		intent.SetOwnerReferences([]metav1.OwnerReference{*plan.OwnerReference(kind, s.MachineSet, true)})
+		actions = append(actions, plan.Apply{Object: intent, Reason: "it matches the selector and has no controller"})
+	}
+	return actions
+}
+
+func matchesSelector(machineSet *clusterv1.MachineSet, machineLabels map[string]string) bool {
+	return adoptionSelector(machineSet).Matches(labels.Set(machineLabels))
+}
+
+// adoptionSelector matches the Machines to adopt. An empty selector does not match all Machines, but the ones with the label
+// that this controller sets: Machines of an earlier MachineSet with the same name.
+func adoptionSelector(machineSet *clusterv1.MachineSet) labels.Selector {
+	selector, err := metav1.LabelSelectorAsSelector(&machineSet.Spec.Selector)
+	switch {
+	case err != nil:
+		return labels.Nothing()
+	case selector.Empty():
+		return labels.SelectorFromSet(labels.Set{clusterv1.MachineSetNameLabel: machines.LabelValue(machineSet.Name)})
+	default:
+		return selector
+	}
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shards
+
+import (
+	"cmp"
+	"context"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines"
+)
+
+// forObject returns the shard of an object's cluster. It uses the spec and the owners, and the label only
+// when they name no cluster: users can edit labels, and the cluster would have two owners. Without a cluster
+// it returns false, and no process reconciles the object.
+func forObject(ctx context.Context, reader client.Reader, object client.Object) (int, bool) {
+	name := machines.SpecClusterName(object)
+	switch object := object.(type) {
+	case *clusterv1.Cluster:
+		name = object.Name
+	case *addonsv1.ClusterResourceSetBinding:
+		name = cmp.Or(object.Spec.ClusterName, object.Name)
+	case *addonsv1.ClusterResourceSet, *clusterv1.ClusterClass, *infrav1.DockerMachineTemplate, *infrav1.DevMachineTemplate:
+		// They affect many clusters, so each has its own shard.
+		return ForCluster(object.GetNamespace(), "/"+object.GetName()), true
+	default:
+		if name == "" {
+			name = clusterNameFromOwners(ctx, reader, object)
+		}
+	}
+	return ForCluster(object.GetNamespace(), name), name != ""
+}
+
+func clusterNameFromOwners(ctx context.Context, reader client.Reader, object client.Object) string {
+	for _, owner := range object.GetOwnerReferences() {
+		key := client.ObjectKey{Namespace: object.GetNamespace(), Name: owner.Name}
+		switch owner.Kind {
+		case "Cluster":
+			return owner.Name
+		case "Machine":
+			machine := &clusterv1.Machine{}
+			if err := reader.Get(ctx, key, machine); err == nil && machine.UID == owner.UID {
+				return machine.Spec.ClusterName
+			}
+		case clusterv1.MachinePoolKind:
+			pool := &clusterv1.MachinePool{}
+			if err := reader.Get(ctx, key, pool); err == nil && pool.UID == owner.UID {
+				return pool.Spec.ClusterName
+			}
+		}
+	}
+	// The owner was deleted first, and a process must finish the deletion of this object.
+	return object.GetLabels()[clusterv1.ClusterNameLabel]
+}

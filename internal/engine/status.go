@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package engine
+
+import (
+	"context"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// writeStatus writes the status of a plan if the object shows another one and the write is due.
+// Otherwise requeueForPending makes sure that it is written later.
+func (r *reconciler) writeStatus(ctx context.Context, state *objectState, decided *decision) error {
+	live := plan.LiveObject(r.kind, decided.object, "status")
+	if !plan.NeedsApply(live, decided.status, r.fieldManager, "status") {
+		state.status.upToDate()
+		return nil
+	}
+	now := r.engine.now()
+	if !state.status.isDue(decided.status, r.urgency(live, decided, state.failure != nil), &r.engine.pacer, now) {
+		return nil
+	}
+	err := r.applyStatus(ctx, state, decided.status, decided.outcome.Reason)
+	r.engine.pacer.recordDuration(r.engine.now().Sub(now))
+	if err == nil {
+		state.status.written(decided.status, now)
+	}
+	return err
+}
+
+// flushStatus writes a pending status when the engine can make no new plan, so that the object shows
+// its last known state. The next reconcile retries a failed write.
+func (r *reconciler) flushStatus(ctx context.Context, state *objectState) {
+	if state.status.pending == nil {
+		return
+	}
+	if err := r.applyStatus(ctx, state, state.status.pending.object, "it is the last known status"); err == nil {
+		state.status.pending = nil
+	}
+}
+
+func (r *reconciler) applyStatus(ctx context.Context, state *objectState, status *unstructured.Unstructured, reason string) error {
+	action := plan.Apply{Object: status, Subresource: "status", Reason: reason}
+	err := r.applyAction(ctx, state, action)
+	countAction(r.name, action, err)
+	return err
+}
+
+// urgency is how soon the engine writes a status.
+type urgency int
+
+const (
+	immediately urgency = iota
+	soon                // after the debounce time
+	debounced           // after the longer debounce time of objects in progress
+	inSlot              // as debounced, and in the object's slot
+)
+
+// statusFields are the status fields that the engine does not write immediately; see Controller.
+type statusFields struct{ debounced, prompt []string }
+
+// urgency follows from the changed fields. Problems that need a person are written soon.
+func (r *reconciler) urgency(live *unstructured.Unstructured, decided *decision, failed bool) urgency {
+	before, _ := live.Object["status"].(map[string]any)
+	after, _ := decided.status.Object["status"].(map[string]any)
+	result := inSlot
+	switch {
+	case decided.outcome.Kind == plan.Blocked, failed, goalLost(before, after), decided.outcome.Kind == plan.Converged && goalsReached(after):
+		result = soon
+	case before == nil:
+		result = debounced // others may wait for the first status
+	}
+	for _, fields := range []map[string]any{after, before} {
+		for field := range fields {
+			value, stated := after[field]
+			if stated && plan.Covers(before[field], value, field) {
+				continue
+			}
+			result = min(result, r.statusFields.urgency(field, before[field] != nil))
+		}
+	}
+	return result
+}
+
+// urgency returns how soon to write a changed field.
+func (f statusFields) urgency(field string, shown bool) urgency {
+	isDebounced := slices.Contains(f.debounced, field)
+	switch {
+	case slices.Contains(f.prompt, field) && (shown || !isDebounced):
+		return soon
+	case isDebounced:
+		return inSlot
+	default:
+		return immediately
+	}
+}
+
+// goalConditions are true when an object has reached its desired state.
+var goalConditions = []string{"Available", "Ready"}
+
+// goalLost reports whether a goal condition was true and is not any longer.
+func goalLost(before, after map[string]any) bool {
+	return slices.ContainsFunc(goalConditions, func(goal string) bool {
+		return conditionStatus(before, goal) == metav1.ConditionTrue && conditionStatus(after, goal) != metav1.ConditionTrue
+	})
+}
+
+// goalsReached reports whether all goal conditions in a status are true.
+func goalsReached(status map[string]any) bool {
+	return !slices.ContainsFunc(goalConditions, func(goal string) bool {
+		current := conditionStatus(status, goal)
+		return current != "" && current != metav1.ConditionTrue
+	})
+}
+
+// conditionStatus returns the status of a condition; empty when there is no such condition.
+func conditionStatus(status map[string]any, conditionType string) metav1.ConditionStatus {
+	list, _ := status["conditions"].([]any)
+	for _, item := range list {
+		if condition, _ := item.(map[string]any); condition["type"] == conditionType {
+			current, _ := condition["status"].(string)
+			return metav1.ConditionStatus(current)
+		}
+	}
+	return ""
+}
+
+// conditionUpdates returns the applied objects of a plan that only writes conditions of other objects;
+// nil when it does more.
+func conditionUpdates(actions []plan.Action) []any {
+	updates := make([]any, len(actions))
+	for i, action := range actions {
+		apply, ok := action.(plan.Apply)
+		if !ok || apply.Subresource != "status" {
+			return nil
+		}
+		updates[i] = apply.Object.Object
+	}
+	return updates
+}
+
+// conditionsFactor multiplies the debounce time of conditions on other objects.
+const conditionsFactor = 3
+
+// debounceConditions reports whether a plan only writes conditions of other objects and must wait, as
+// details of a status do.
+func (r *reconciler) debounceConditions(state *objectState, actions []plan.Action) bool {
+	updates, now := conditionUpdates(actions), r.engine.now()
+	if len(updates) > 0 {
+		state.conditions = state.conditions.next(hashFields(updates), now, conditionsFactor*r.engine.pacer.debounce())
+		if state.conditions.due.After(now) {
+			return true
+		}
+	}
+	state.conditions = nil
+	return false
+}

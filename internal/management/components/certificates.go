@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package components
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/model/credentials"
+)
+
+const (
+	certManagerGroup = "cert-manager.io"
+	injectAnnotation = certManagerGroup + "/inject-ca-from"
+	caKey            = "ca.crt"
+	// The key of the authority is not kept, so nothing but the one Secret can use it, and a long lifetime adds little risk.
+	certificateLifetime = 10 * 365 * 24 * time.Hour
+	renewBefore         = 365 * 24 * time.Hour
+)
+
+// clientConfigs returns the addresses of an object's webhooks, to be changed in place.
+func clientConfigs(object *unstructured.Unstructured) []map[string]any {
+	var holders []any
+	switch object.GetKind() {
+	case crdKind:
+		webhook, _, _ := unstructured.NestedFieldNoCopy(object.Object, "spec", "conversion", "webhook")
+		holders = []any{webhook}
+	case "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration":
+		holders, _ = object.Object["webhooks"].([]any)
+	}
+	var configs []map[string]any
+	for _, one := range holders {
+		holder, _ := one.(map[string]any)
+		if config, ok := holder["clientConfig"].(map[string]any); ok {
+			configs = append(configs, config)
+		}
+	}
+	return configs
+}
+
+// dropPlaceholderBundles removes the bundles that cert-manager replaces. The API server refuses the invalid ones that
+// older manifests have.
+func (c *Components) dropPlaceholderBundles() {
+	for _, object := range c.Objects {
+		for _, config := range clientConfigs(object) {
+			if object.GetAnnotations()[injectAnnotation] != "" {
+				delete(config, "caBundle")
+			}
+		}
+	}
+}
+
+// issueCertificates does the work of cert-manager: it replaces each Certificate with its Secret, and adds the authority
+// to the webhooks. moreHosts are added to each certificate.
+func (c *Components) issueCertificates(ctx context.Context, reader client.Reader, now time.Time, moreHosts ...string) error {
+	bundles := map[string]string{}
+	var kept []*unstructured.Unstructured
+	for _, object := range c.Objects {
+		if object.GroupVersionKind().Group != certManagerGroup {
+			kept = append(kept, object)
+			continue
+		}
+		if object.GetKind() != "Certificate" {
+			continue
+		}
+		name, _, _ := unstructured.NestedString(object.Object, "spec", "secretName")
+		hosts, _, _ := unstructured.NestedStringSlice(object.Object, "spec", "dnsNames")
+		data, expires, err := ensureCertificate(ctx, reader, client.ObjectKey{Namespace: object.GetNamespace(), Name: name}, append(hosts, moreHosts...), now)
+		if err != nil {
+			return fmt.Errorf("issue Certificate %s: %w", object.GetName(), err)
+		}
+		if c.certificatesExpire.IsZero() || expires.Before(c.certificatesExpire.Time) {
+			c.certificatesExpire = metav1.NewTime(expires)
+		}
+		secret, encoded := c.newObject("v1", "Secret", object.GetNamespace(), name), map[string]any{}
+		for key, value := range data {
+			encoded[key] = base64.StdEncoding.EncodeToString(value)
+		}
+		secret.Object["type"], secret.Object["data"] = string(corev1.SecretTypeTLS), encoded
+		kept = append(kept, secret)
+		bundles[client.ObjectKeyFromObject(object).String()] = base64.StdEncoding.EncodeToString(data[caKey])
+	}
+	c.Objects, c.bundles = kept, bundles
+	for _, object := range c.Objects {
+		annotations := object.GetAnnotations()
+		from := annotations[injectAnnotation]
+		if from == "" {
+			continue
+		}
+		for _, config := range clientConfigs(object) {
+			if config["caBundle"] = bundles[from]; bundles[from] == "" {
+				return fmt.Errorf("%s %s needs Certificate %s, which is not among the components", object.GetKind(), object.GetName(), from)
+			}
+		}
+		delete(annotations, injectAnnotation)
+		object.SetAnnotations(annotations)
+	}
+	return nil
+}
+
+// ensureCertificate returns the data of the existing Secret if it is still good, because a new certificate interrupts
+// the webhooks until the provider has loaded it.
+func ensureCertificate(ctx context.Context, reader client.Reader, key client.ObjectKey, hosts []string, now time.Time) (data map[string][]byte, expires time.Time, err error) {
+	if key.Name == "" {
+		return nil, expires, fmt.Errorf("it has no spec.secretName")
+	}
+	existing := &corev1.Secret{}
+	if err := reader.Get(ctx, key, existing); client.IgnoreNotFound(err) != nil {
+		return nil, expires, err
+	}
+	roots := x509.NewCertPool()
+	pair, err := tls.X509KeyPair(existing.Data[corev1.TLSCertKey], existing.Data[corev1.TLSPrivateKeyKey])
+	if err == nil && roots.AppendCertsFromPEM(existing.Data[caKey]) && !slices.ContainsFunc(hosts, func(host string) bool {
+		_, err := pair.Leaf.Verify(x509.VerifyOptions{DNSName: host, Roots: roots, CurrentTime: now.Add(renewBefore)})
+		return err != nil
+	}) {
+		return existing.Data, pair.Leaf.NotAfter, nil
+	}
+	authority, err := credentials.NewWebhookAuthority(key.Name, certificateLifetime, now, rand.Reader)
+	if err != nil {
+		return nil, expires, err
+	}
+	serving, err := credentials.NewServingCertificate(authority, hosts, rand.Reader)
+	return map[string][]byte{caKey: authority.Cert, corev1.TLSCertKey: serving.Cert, corev1.TLSPrivateKeyKey: serving.Key}, now.Add(certificateLifetime), err
+}
+
+// useLoopback makes the API server call the provider's webhooks on a port of its own machine.
+func (c *Components) useLoopback(port int) {
+	c.loopback = fmt.Sprintf("https://127.0.0.1:%d", port)
+	for _, object := range c.Objects {
+		for _, config := range clientConfigs(object) {
+			if config["service"] != nil {
+				c.redirect(config)
+			}
+		}
+	}
+}
+
+var loopbackURL = regexp.MustCompile(`^https://127\.0\.0\.1:\d+`)
+
+// redirect changes a clientConfig for a Service, or for an earlier port, to the address of the provider's program, if any.
+func (c *Components) redirect(config map[string]any) {
+	if c.loopback == "" {
+		return
+	}
+	if service, ok := config["service"].(map[string]any); ok {
+		path, _ := service["path"].(string)
+		config["url"] = c.loopback + path
+		delete(config, "service")
+	} else if address, ok := config["url"].(string); ok {
+		config["url"] = loopbackURL.ReplaceAllLiteralString(address, c.loopback)
+	}
+}
+
+func (c *Components) hasWebhooks() bool {
+	return slices.ContainsFunc(c.Objects, func(object *unstructured.Unstructured) bool { return len(clientConfigs(object)) > 0 })
+}

@@ -1,0 +1,349 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package standalone
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/go-logr/logr"
+	"github.com/go-logr/logr/testr"
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/install"
+)
+
+// binariesVariable is a directory with the binaries of etcd and Kubernetes. Without it, the tests that
+// need them are skipped.
+const binariesVariable = "SLIPWAY_TEST_BINARIES"
+
+func binaries(t *testing.T) string {
+	t.Helper()
+	dir := os.Getenv(binariesVariable)
+	if dir == "" {
+		t.Skipf("set %s to a directory with etcd, kube-apiserver, kube-controller-manager and kubectl", binariesVariable)
+	}
+	return dir
+}
+
+func startCluster(t *testing.T, options Options) *ManagementCluster {
+	t.Helper()
+	options.BinariesDir = binaries(t)
+	if options.Log.GetSink() == nil {
+		options.Log = logr.Discard()
+	}
+	began := time.Now()
+	m, err := Start(t.Context(), options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := m.Stop(context.Background()); err != nil {
+			t.Error(err)
+		}
+	})
+	t.Logf("started in %s", time.Since(began).Round(time.Millisecond))
+	return m
+}
+
+func clientOf(t *testing.T, m *ManagementCluster) client.Client {
+	t.Helper()
+	scheme := runtime.NewScheme()
+	if err := errors.Join(clientgoscheme.AddToScheme(scheme), apiextensionsv1.AddToScheme(scheme)); err != nil {
+		t.Fatal(err)
+	}
+	c, err := client.New(m.AdminConfig(), client.Options{Scheme: scheme})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func kubectl(t *testing.T, m *ManagementCluster, arguments ...string) string {
+	t.Helper()
+	output, err := tryKubectl(t, m, arguments...)
+	if err != nil {
+		t.Fatalf("kubectl %v: %v\n%s", arguments, err, output)
+	}
+	return output
+}
+
+func tryKubectl(t *testing.T, m *ManagementCluster, arguments ...string) (string, error) {
+	t.Helper()
+	command := exec.Command(filepath.Join(binaries(t), "kubectl"), append([]string{"--kubeconfig", m.KubeconfigPath()}, arguments...)...)
+	command.Args[0] = "kubectl"
+	output, err := command.CombinedOutput()
+	return string(output), err
+}
+
+func secret(name string) *corev1.Secret {
+	return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}, StringData: map[string]string{"word": "open-sesame"}}
+}
+
+func widgets(stored string) *apiextensionsv1.CustomResourceDefinition {
+	return kindLike("test.slipway.dev", "widgets", "Widget", stored)
+}
+
+func kindLike(group, plural, kind, stored string) *apiextensionsv1.CustomResourceDefinition {
+	preserve := true
+	return &apiextensionsv1.CustomResourceDefinition{
+		ObjectMeta: metav1.ObjectMeta{Name: plural + "." + group},
+		Spec: apiextensionsv1.CustomResourceDefinitionSpec{
+			Group: group, Scope: apiextensionsv1.NamespaceScoped,
+			Names: apiextensionsv1.CustomResourceDefinitionNames{Plural: plural, Singular: strings.ToLower(kind), Kind: kind, ListKind: kind + "List"},
+			Versions: []apiextensionsv1.CustomResourceDefinitionVersion{{Name: stored, Served: true, Storage: true,
+				Schema: &apiextensionsv1.CustomResourceValidation{OpenAPIV3Schema: &apiextensionsv1.JSONSchemaProps{Type: "object", XPreserveUnknownFields: &preserve}}}},
+		},
+	}
+}
+
+func TestClusterKeepsDataAfterRestart(t *testing.T) {
+	home := t.TempDir()
+	var phases []string
+	m := startCluster(t, Options{Home: home, Objects: []client.Object{widgets("v1")}, Log: testr.New(t), Progress: func(phase string, done bool, detail string) {
+		if done {
+			phases = append(phases, phase)
+		}
+	}})
+	if got := strings.Join(phases, " "); got != "credentials etcd kube-apiserver objects kube-controller-manager" {
+		t.Errorf("phases: %s", got)
+	}
+	if out := kubectl(t, m, "get", "namespaces", "-o", "name"); !strings.Contains(out, "namespace/kube-system") {
+		t.Errorf("kubectl get namespaces: %s", out)
+	}
+	c := clientOf(t, m)
+	if err := c.Create(t.Context(), secret("kept")); err != nil {
+		t.Fatal(err)
+	}
+	assertEncrypted(t, m, "/registry/secrets/default/kept")
+	assertAnonymousSeesHealthOnly(t, m)
+
+	if _, err := Start(t.Context(), Options{Home: home, BinariesDir: binaries(t)}); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), strconv.Itoa(os.Getpid())) {
+		t.Errorf("second start: %v", err)
+	}
+	state, err := Status(t.Context(), home)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !state.Running || !state.Healthy || state.Database == nil || len(state.Processes) != 4 || state.ManagementClusterID != m.ID() {
+		t.Errorf("status: %+v", state)
+	}
+	for _, p := range state.Processes {
+		t.Logf("%s: %d MiB", p.Name, p.ResidentBytes>>20)
+	}
+	if recorded, err := m.home.readSettings(); err != nil || recorded.KubernetesVersion == "" || recorded.KubernetesVersion != state.KubernetesVersion {
+		t.Errorf("recorded settings: %+v %v", recorded, err)
+	}
+	id, url := m.ID(), m.URL()
+	stopping := time.Now()
+	if err := m.Stop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("stopped in %s", time.Since(stopping).Round(time.Millisecond))
+	if left, _ := findLeftovers(dataDir(home)); len(left) != 0 {
+		t.Errorf("remaining processes after stop: %v", left)
+	}
+	if state, _ := Status(t.Context(), home); state.Running || !strings.Contains(state.Message, "slipway up") {
+		t.Errorf("status after stop: %+v", state)
+	}
+
+	again := startCluster(t, Options{Home: home, Objects: []client.Object{widgets("v1")}})
+	if again.ID() != id || again.URL() != url {
+		t.Errorf("restart changed ID or URL: %s %s, %s %s", id, again.ID(), url, again.URL())
+	}
+	var kept corev1.Secret
+	if err := clientOf(t, again).Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "kept"}, &kept); err != nil || string(kept.Data["word"]) != "open-sesame" {
+		t.Errorf("secret after restart: %v %v", kept.Data, err)
+	}
+	// A CRD that does not know the stored version must not be installed.
+	err = install.Objects(t.Context(), again.AdminConfig(), []client.Object{widgets("v0")})
+	if err == nil || !strings.Contains(err.Error(), "newer slipway") {
+		t.Errorf("downgrade: %v", err)
+	}
+}
+
+func assertAnonymousSeesHealthOnly(t *testing.T, m *ManagementCluster) {
+	t.Helper()
+	probe, err := newReadinessProbe(m.home, m.URL())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for path, want := range map[string]int{"/readyz": http.StatusOK, "/version": http.StatusUnauthorized, "/api/v1/secrets": http.StatusUnauthorized} {
+		response, err := probe.client.Get(m.URL() + path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = response.Body.Close()
+		if response.StatusCode != want {
+			t.Errorf("anonymous GET %s: %d, want %d", path, response.StatusCode, want)
+		}
+	}
+}
+
+func TestGarbageCollectionAndNamespaceDeletion(t *testing.T) {
+	m := startCluster(t, Options{Home: t.TempDir(), Objects: []client.Object{
+		widgets("v1"),
+		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: "test:secrets"}, Rules: []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"}}}},
+	}})
+	c := clientOf(t, m)
+	ctx := t.Context()
+	if out := kubectl(t, m, "apply", "-f", writeTemp(t, "apiVersion: test.slipway.dev/v1\nkind: Widget\nmetadata: {name: owner, namespace: default}\n")); !strings.Contains(out, "created") {
+		t.Fatalf("apply: %s", out)
+	}
+	uid := strings.TrimSpace(kubectl(t, m, "get", "widget", "owner", "-o", "jsonpath={.metadata.uid}"))
+	owned := secret("owned")
+	controller := true
+	owned.OwnerReferences = []metav1.OwnerReference{{APIVersion: "test.slipway.dev/v1", Kind: "Widget", Name: "owner", UID: types.UID(uid), Controller: &controller}}
+	if err := c.Create(ctx, owned); err != nil {
+		t.Fatal(err)
+	}
+	deleting := time.Now()
+	kubectl(t, m, "delete", "widget", "owner")
+	eventually(t, 40*time.Second, "garbage collection of the owned secret", func() bool {
+		return apierrors.IsNotFound(c.Get(ctx, client.ObjectKeyFromObject(owned), &corev1.Secret{}))
+	})
+	t.Logf("owned object was deleted after %s", time.Since(deleting).Round(time.Millisecond))
+
+	kubectl(t, m, "create", "namespace", "short")
+	kubectl(t, m, "-n", "short", "create", "configmap", "inside")
+	deleting = time.Now()
+	kubectl(t, m, "delete", "namespace", "short", "--timeout=60s")
+	t.Logf("namespace was deleted after %s", time.Since(deleting).Round(time.Millisecond))
+
+	// The controllers have only the permissions of their role.
+	limited, err := client.New(m.ControllersConfig(), client.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := limited.Create(ctx, secret("forbidden")); !apierrors.IsForbidden(err) {
+		t.Errorf("create secret without a role: %v", err)
+	}
+}
+
+func TestChildIsRestarted(t *testing.T) {
+	m := startCluster(t, Options{Home: t.TempDir(), Log: testr.New(t)})
+	c := clientOf(t, m)
+	if err := c.Create(t.Context(), secret("kept")); err != nil {
+		t.Fatal(err)
+	}
+	for _, victim := range []*child{m.apiServerChild, m.etcdChild, m.controllerManagerChild} {
+		before := victim.record()
+		if err := before.Signal(syscall.SIGKILL); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, 30*time.Second, victim.name+" restarts", func() bool {
+			now := victim.record()
+			return now.Restarts == before.Restarts+1 && now.IsAlive()
+		})
+		eventually(t, 60*time.Second, "the secret is readable after the restart of "+victim.name, func() bool {
+			return c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "kept"}, &corev1.Secret{}) == nil
+		})
+	}
+	eventually(t, 20*time.Second, "status is healthy", func() bool {
+		state, err := Status(t.Context(), string(m.home))
+		return err == nil && state.Healthy && state.Processes[1].Restarts == 1 && strings.Contains(state.Processes[1].LastExit, "signal 9")
+	})
+}
+
+// A remaining child process must not block the next start.
+func TestLeftoverChildIsStopped(t *testing.T) {
+	dir := binaries(t)
+	home := t.TempDir()
+	m := startCluster(t, Options{Home: home})
+	port := m.settings.EtcdPort
+	if err := m.Stop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	stray := exec.Command(filepath.Join(dir, etcdName), etcdArguments(port)...)
+	stray.Args[0], stray.Dir = etcdName, home
+	if err := stray.Start(); err != nil {
+		t.Fatal(err)
+	}
+	gone := make(chan error, 1)
+	go func() { gone <- stray.Wait() }()
+	eventually(t, 20*time.Second, "etcd listens", func() bool {
+		return tryListen(net.IPv4(127, 0, 0, 1), port) != nil
+	})
+	again := startCluster(t, Options{Home: home})
+	<-gone
+	if again.settings.EtcdPort != port {
+		t.Errorf("etcd's port changed from %d to %d", port, again.settings.EtcdPort)
+	}
+}
+
+func TestStartReportsCause(t *testing.T) {
+	home := t.TempDir()
+	busy, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = busy.Close() }()
+	port := busy.Addr().(*net.TCPAddr).Port
+	_, err = Start(t.Context(), Options{Home: home, BinariesDir: binaries(t), APIServerPort: port})
+	if err == nil || !strings.Contains(err.Error(), strconv.Itoa(port)) || !strings.Contains(err.Error(), "--api-server-port") || !strings.Contains(err.Error(), strconv.Itoa(os.Getpid())) {
+		t.Errorf("port in use: %v", err)
+	}
+	// kube-apiserver exits at once because of this file, and the error must explain why.
+	m := startCluster(t, Options{Home: home})
+	if err := m.Stop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	intact, err := os.ReadFile(m.home.encryptionPath())
+	if err != nil {
+		t.Fatal(err)
+	}
+	broken := bytes.Replace(intact, []byte("apiVersion: apiserver.config.k8s.io/v1"), []byte("apiVersion: nonsense"), 1)
+	if bytes.Equal(broken, intact) {
+		t.Fatalf("unexpected apiVersion in %s", intact)
+	}
+	if err := os.WriteFile(m.home.encryptionPath(), broken, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	began := time.Now()
+	_, err = Start(t.Context(), Options{Home: home, BinariesDir: binaries(t)})
+	if err == nil || !strings.Contains(err.Error(), "encryption") || !strings.Contains(err.Error(), "kube-apiserver.log") || time.Since(began) > 20*time.Second {
+		t.Errorf("invalid configuration after %s: %v", time.Since(began), err)
+	}
+	if left, _ := findLeftovers(m.home); len(left) != 0 {
+		t.Errorf("remaining processes after a failed start: %v", left)
+	}
+	// A start must not replace a missing key.
+	if err := os.Remove(m.home.encryptionPath()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err = Start(t.Context(), Options{Home: home, BinariesDir: binaries(t)}); err == nil || !strings.Contains(err.Error(), "backup") {
+		t.Errorf("missing key: %v", err)
+	}
+	state, err := Status(t.Context(), home)
+	if err != nil || !strings.Contains(state.Message, "backup") {
+		t.Errorf("status after failed start: %+v %v", state, err)
+	}
+}
+
+func writeTemp(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "object.yaml")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package standalone
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"syscall"
+	"time"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/process"
+)
+
+// ErrLocked means that another process runs the management cluster.
+var ErrLocked = errors.New("the management cluster already runs")
+
+// lockHolder is the content of the lock file.
+type lockHolder struct {
+	process.Identity
+	Since time.Time `json:"since"`
+}
+
+// lock is a lock on a data directory. The kernel releases it when the process ends, because child
+// processes do not inherit the file.
+type lock struct{ file *os.File }
+
+// lockTimeout is the time to wait for a process that is ending, for example after kill -9.
+const lockTimeout = 2 * time.Second
+
+// exitTimeout is the time after which a holder is considered to be running. A killed process looks
+// alive until the kernel has cleaned it up.
+const exitTimeout = 500 * time.Millisecond
+
+// lockForCluster acquires the lock to run the cluster, and writes this process to the lock file. The
+// error wraps ErrLocked.
+func lockForCluster(ctx context.Context, home dataDir, timeout time.Duration) (*lock, error) {
+	lock, err := acquireLock(ctx, home, timeout)
+	if err != nil {
+		return nil, err
+	}
+	if err := lock.writeHolder(); err != nil {
+		lock.release()
+		return nil, err
+	}
+	return lock, nil
+}
+
+// acquireLock does not write this process to the lock file, because slipway down would then stop it.
+func acquireLock(ctx context.Context, home dataDir, timeout time.Duration) (*lock, error) {
+	file, err := os.OpenFile(home.lockPath(), os.O_RDWR|os.O_CREATE|syscall.O_CLOEXEC, 0o600)
+	if err != nil {
+		return nil, explainWriteError(fmt.Errorf("open lock: %w", err))
+	}
+	started := time.Now()
+	for {
+		err = syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		if err == nil {
+			break
+		}
+		if errors.Is(err, syscall.EINTR) {
+			continue
+		}
+		if !errors.Is(err, syscall.EWOULDBLOCK) {
+			_ = file.Close()
+			return nil, fmt.Errorf("lock %s: %w", home.lockPath(), err)
+		}
+		holder, known := readLockHolder(home)
+		// Wait longer only for a process that is starting or ending.
+		limit := timeout
+		if known && holder.IsAlive() && holder.HasOpen(home.lockPath()) {
+			limit = min(timeout, exitTimeout)
+		}
+		if time.Since(started) >= limit {
+			_ = file.Close()
+			return nil, lockedError(home, holder, known)
+		}
+		if err := sleep(ctx, 20*time.Millisecond); err != nil {
+			_ = file.Close()
+			return nil, err
+		}
+	}
+	return &lock{file: file}, nil
+}
+
+func lockedError(home dataDir, holder lockHolder, known bool) error {
+	if !known || holder.PID == 0 {
+		return fmt.Errorf("%w in %s (unknown process): stop it with: %s", ErrLocked, string(home), home.command("down"))
+	}
+	if err := checkNotSuspended(home, holder.Identity); err != nil {
+		return fmt.Errorf("%w in %s, but %w", ErrLocked, string(home), err)
+	}
+	return fmt.Errorf("%w in %s (process %d, since %s): stop it with: %s",
+		ErrLocked, string(home), holder.PID, holder.Since.Local().Format(time.DateTime), home.command("down"))
+}
+
+// writeHolder writes the file in place, because replacing it would replace the locked file.
+func (l *lock) writeHolder() error {
+	self, err := process.Identify(os.Getpid())
+	if err != nil {
+		return fmt.Errorf("identify own process: %w", err)
+	}
+	content, err := json.Marshal(lockHolder{Identity: self, Since: time.Now().UTC().Truncate(time.Second)})
+	if err != nil {
+		return fmt.Errorf("encode lock: %w", err)
+	}
+	if err := l.file.Truncate(0); err != nil {
+		return explainWriteError(fmt.Errorf("write lock: %w", err))
+	}
+	if _, err := l.file.WriteAt(append(content, '\n'), 0); err != nil {
+		return explainWriteError(fmt.Errorf("write lock: %w", err))
+	}
+	return nil
+}
+
+// release keeps the file. If it were deleted, two processes could each lock a file of this name.
+func (l *lock) release() {
+	_ = l.file.Truncate(0)
+	_ = l.file.Close()
+}
+
+// isLocked also detects holders that the lock file does not name, such as a restore.
+func isLocked(home dataDir) bool {
+	file, err := os.Open(home.lockPath())
+	if err != nil {
+		return false
+	}
+	defer func() { _ = file.Close() }()
+	return errors.Is(syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB), syscall.EWOULDBLOCK)
+}
+
+// readLockHolder returns false if the lock file names no process.
+func readLockHolder(home dataDir) (lockHolder, bool) {
+	file, err := os.Open(home.lockPath())
+	if err != nil {
+		return lockHolder{}, false
+	}
+	defer func() { _ = file.Close() }()
+	content, err := io.ReadAll(io.LimitReader(file, 4096))
+	if err != nil {
+		return lockHolder{}, false
+	}
+	var holder lockHolder
+	if json.Unmarshal(content, &holder) != nil || holder.PID == 0 {
+		return lockHolder{}, false
+	}
+	return holder, true
+}

@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package standalone
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/install"
+)
+
+// choosePorts checks all ports before any process uses them.
+func (m *ManagementCluster) choosePorts() error {
+	loopback := net.IPv4(127, 0, 0, 1)
+	s := m.settings
+	s.ListenAddress = m.listen.String()
+	if m.options.APIServerPort != 0 {
+		s.APIServerPort = m.options.APIServerPort
+	}
+	if m.options.EtcdPort != 0 {
+		s.EtcdPort = m.options.EtcdPort
+	}
+	var err error
+	if s.APIServerPort == 0 {
+		if s.APIServerPort, err = choosePort(m.listen, m.home, s.EtcdPort); err != nil {
+			return err
+		}
+	} else if err := checkPort(m.listen, s.APIServerPort, FlagAPIServerPort, portTimeout); err != nil {
+		// Copied kubeconfigs contain the recorded port, so only the user may change it.
+		return err
+	}
+	if s.EtcdPort != 0 {
+		err = checkPort(loopback, s.EtcdPort, FlagEtcdPort, portTimeout)
+		if err != nil && m.options.EtcdPort != 0 {
+			return err
+		}
+	}
+	if s.EtcdPort == 0 || err != nil {
+		if s.EtcdPort, err = choosePort(loopback, m.home, s.APIServerPort); err != nil {
+			return err
+		}
+	}
+	if s.APIServerPort == s.EtcdPort {
+		return fmt.Errorf("etcd and kube-apiserver cannot both use port %d: choose another one with --%s", s.EtcdPort, FlagEtcdPort)
+	}
+	if m.options.Webhook != nil {
+		if err := m.listenForWebhook(&s); err != nil {
+			return err
+		}
+	}
+	if m.options.Disabled != nil {
+		s.Disabled = m.options.Disabled
+	}
+	m.settings = s
+	m.url = apiServerURL(m.listen, s.APIServerPort)
+	return m.saveSettings()
+}
+
+func (m *ManagementCluster) ensureCredentials(context.Context) (string, error) {
+	written, err := ensurePKI(m.home, certificateSpecs(apiServerHosts(m.listen)), time.Now(), true)
+	if err != nil {
+		return "", err
+	}
+	if _, err := ensureEncryption(m.home); err != nil {
+		return "", err
+	}
+	if err := m.ensureAuditPolicy(); err != nil {
+		return "", err
+	}
+	if err := writeFile(m.home.path(authenticationFile), []byte(authenticationConfig), 0o600); err != nil {
+		return "", err
+	}
+	if err := writeControllerManagerKubeconfig(m.home, m.url); err != nil {
+		return "", err
+	}
+	if err := writeKubeconfig(m.home, m.url); err != nil {
+		return "", err
+	}
+	if len(written) == 0 {
+		return "", nil
+	}
+	return "new: " + strings.Join(written, ", "), nil
+}
+
+func (m *ManagementCluster) newChild(name string, arguments []string) (*child, error) {
+	c, err := newChild(name, m.home, m.options.BinariesDir, arguments, m.options.Log, m.report.setProcess)
+	if err == nil {
+		go c.run()
+	}
+	return c, err
+}
+
+func (m *ManagementCluster) startEtcd(ctx context.Context) (string, error) {
+	var err error
+	if m.etcdChild, err = m.newChild(etcdName, etcdArguments(m.settings.EtcdPort)); err != nil {
+		return "", err
+	}
+	if m.etcd, err = newEtcdClient(m.home, m.settings.EtcdPort); err != nil {
+		return "", err
+	}
+	if err := m.etcdChild.awaitReady(ctx, startLimit(etcdReadyTimeout), m.etcd.checkReady); err != nil {
+		return "", err
+	}
+	// Maintain etcd now, because there are no writes yet.
+	if summary, err := m.etcd.maintain(ctx); err != nil {
+		m.options.Log.Error(err, "maintain etcd")
+	} else if summary != "" {
+		m.options.Log.Info("maintained etcd", "summary", summary)
+	}
+	status, _, err := m.etcd.readStatus(ctx)
+	if err != nil {
+		return "", err
+	}
+	if err := m.checkEncryption(ctx); err != nil {
+		return "", err
+	}
+	if err := m.encryptStoredObjects(ctx); err != nil {
+		if ctx.Err() != nil {
+			return "", err
+		}
+		m.options.Log.Error(err, "encrypt the objects that an older slipway stored; the next start continues")
+	}
+	m.settings.EtcdVersion = status.Version
+	return "v" + status.Version, m.saveSettings()
+}
+
+func (m *ManagementCluster) startAPIServer(ctx context.Context) (string, error) {
+	// Record the new version only now, when it may write data. After an earlier failure, the old
+	// version can still be started.
+	m.settings.KubernetesVersion = m.kubernetesVersion
+	err := m.saveSettings()
+	if err != nil {
+		return "", err
+	}
+	if err := m.runAPIServer(); err != nil {
+		return "", err
+	}
+	probe, err := newReadinessProbe(m.home, m.url)
+	if err != nil {
+		return "", err
+	}
+	if err := m.apiServerChild.awaitReady(ctx, startLimit(apiServerReadyTimeout), probe.check); err != nil {
+		return "", err
+	}
+	c, err := client.New(m.AdminConfig(), client.Options{})
+	if err != nil {
+		return "", fmt.Errorf("create client: %w", err)
+	}
+	// The API server creates kube-system shortly after it is ready.
+	err = m.apiServerChild.awaitReady(ctx, startLimit(time.Minute), func(ctx context.Context) error {
+		var system corev1.Namespace
+		if err := c.Get(ctx, client.ObjectKey{Name: "kube-system"}, &system); err != nil {
+			return fmt.Errorf("read namespace kube-system: %w", err)
+		}
+		m.id = system.UID
+		return nil
+	})
+	if err != nil {
+		return "", err
+	}
+	m.settings.ManagementClusterID = string(m.id)
+	if err := m.saveSettings(); err != nil {
+		return "", err
+	}
+	m.report.setCluster(string(m.id), m.url, m.settings)
+	return m.settings.KubernetesVersion, nil
+}
+
+// runAPIServer connects kube-apiserver with the audit log, unless the user disabled that.
+func (m *ManagementCluster) runAPIServer() (err error) {
+	arguments := apiServerArguments(m.listen, m.settings.APIServerPort, m.settings.EtcdPort, m.url)
+	if m.settings.AuditPolicy == AuditPolicyNone {
+		m.apiServerChild, err = m.newChild(apiServerName, arguments)
+		return err
+	}
+	c, err := newChild(apiServerName, m.home, m.options.BinariesDir, append(arguments, auditArguments...), m.options.Log, m.report.setProcess)
+	if err != nil {
+		return err
+	}
+	path := m.home.logPath(auditLogName)
+	m.report.setAuditLog(AuditLogState{Path: path})
+	c.events = newAuditLog(m.home, c.output, func(problem string) {
+		m.report.setAuditLog(AuditLogState{Path: path, Problem: problem})
+		if problem == "" {
+			m.options.Log.Info("the audit log is written again", "path", path)
+			return
+		}
+		m.options.Log.Error(errors.New(problem), "the audit log is not written, and the management cluster continues without it", "path", path)
+	})
+	m.apiServerChild = c
+	go c.run()
+	return nil
+}
+
+func (m *ManagementCluster) installObjects(ctx context.Context) (string, error) {
+	// Install the caller's CRDs first, so that the garbage collector finds them at its start. It looks
+	// for new kinds only every 30 seconds.
+	objects := append(append([]client.Object(nil), m.options.Objects...), controllerManagerRoleBindings()...)
+	if m.options.Webhook != nil {
+		if err := m.startWebhook(); err != nil {
+			return "", err
+		}
+	}
+	if m.options.ObjectsFor != nil {
+		bundle, err := os.ReadFile(m.home.certificatePath(authorityFile))
+		if err != nil {
+			return "", fmt.Errorf("load certificate authority: %w", err)
+		}
+		more, err := m.options.ObjectsFor(Facts{WebhookURL: webhookURL(m.settings.WebhookPort), CABundle: bundle, Disabled: m.settings.Disabled})
+		if err != nil {
+			return "", err
+		}
+		objects = append(more, objects...)
+	}
+	return "", install.Objects(ctx, m.AdminConfig(), objects)
+}
+
+func (m *ManagementCluster) startControllerManager(ctx context.Context) (string, error) {
+	var err error
+	m.controllerManagerChild, err = m.newChild(controllerManagerName, controllerManagerArguments())
+	if err != nil {
+		return "", err
+	}
+	// It has no health endpoint, so wait only for its start.
+	return "", m.controllerManagerChild.awaitReady(ctx, time.Minute, func(context.Context) error {
+		if !m.controllerManagerChild.record().IsAlive() {
+			return errors.New("not started yet")
+		}
+		return nil
+	})
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package standalone
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"syscall"
+
+	"github.com/slipway-project/slipway/internal/system/files"
+)
+
+// minFreeBytes is the space that a start needs. etcd allocates its write-ahead log in segments of 64
+// MiB, and two of them in advance.
+const minFreeBytes = 256 << 20
+
+func (d dataDir) freeSpace() (uint64, error) {
+	var stat syscall.Statfs_t
+	if err := syscall.Statfs(string(d), &stat); err != nil {
+		return 0, fmt.Errorf("check free space of %s: %w", string(d), err)
+	}
+	return stat.Bavail * uint64(stat.Bsize), nil
+}
+
+func (d dataDir) checkFreeSpace(minimum uint64) error {
+	free, err := d.freeSpace()
+	if err != nil {
+		return err
+	}
+	if free < minimum {
+		return fmt.Errorf("only %d MiB are free on the file system of %s, but at least %d MiB are needed: free some space, or set %s to a directory with more space",
+			free>>20, string(d), minimum>>20, HomeVariable)
+	}
+	return nil
+}
+
+// writeFile replaces a whole file.
+func writeFile(path string, content []byte, mode fs.FileMode) error {
+	return explainWriteError(files.Replace(path, content, mode))
+}
+
+func readJSON(path string, into any) error {
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return fmt.Errorf("read %s: %w", path, err)
+	}
+	if err := json.Unmarshal(content, into); err != nil {
+		return fmt.Errorf("parse %s: %w", path, err)
+	}
+	return nil
+}
+
+func writeJSON(path string, value any) error {
+	content, err := json.MarshalIndent(value, "", "  ")
+	if err != nil {
+		return fmt.Errorf("encode %s: %w", path, err)
+	}
+	return writeFile(path, append(content, '\n'), 0o600)
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+// explainWriteError adds the next step to errors that the user can fix.
+func explainWriteError(err error) error {
+	switch {
+	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+		return fmt.Errorf("%w: free some space, or set %s to a directory on another file system", err, HomeVariable)
+	case errors.Is(err, syscall.EROFS), errors.Is(err, fs.ErrPermission):
+		return fmt.Errorf("%w: set %s to a writable directory", err, HomeVariable)
+	}
+	return err
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package standalone
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/process"
+)
+
+// findSuspended returns the processes of a running cluster that a signal has stopped. They keep the lock and their
+// ports, and answer nothing.
+func findSuspended(home dataDir, holder process.Identity) []processRecord {
+	all := []processRecord{{Name: "slipway", Identity: holder}}
+	var record runState
+	if readJSON(home.statePath(), &record) == nil && record.Identity == holder {
+		all = append(all, record.Processes...)
+	}
+	var suspended []processRecord
+	for _, p := range all {
+		if p.IsSuspended() {
+			suspended = append(suspended, p)
+		}
+	}
+	return suspended
+}
+
+// checkNotSuspended returns an error with the next step if a process of the running cluster is suspended.
+func checkNotSuspended(home dataDir, holder process.Identity) error {
+	var names, pids []string
+	for _, p := range findSuspended(home, holder) {
+		names, pids = append(names, fmt.Sprintf("%s (process %d)", p.Name, p.PID)), append(pids, strconv.Itoa(p.PID))
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return fmt.Errorf("SIGSTOP, Ctrl-Z or a debugger has suspended %s: continue with `kill -CONT %s`, or stop the management cluster with: %s",
+		strings.Join(names, " and "), strings.Join(pids, " "), home.command("down"))
+}
+
+// continueSuspended continues the suspended processes, so that they can stop cleanly, and returns their names.
+func continueSuspended(home dataDir, holder process.Identity) (names []string) {
+	for _, p := range findSuspended(home, holder) {
+		if p.Signal(syscall.SIGCONT) == nil {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}

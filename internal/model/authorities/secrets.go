@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package authorities
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/credentials"
+)
+
+// ReadSecret returns nil for a missing Secret. The option bypasses the engine's cache of Secrets.
+func ReadSecret(ctx context.Context, reader client.Reader, namespace, name string) (*corev1.Secret, error) {
+	secret := &corev1.Secret{}
+	if err := reader.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, secret, &client.GetOptions{}); err != nil {
+		return nil, client.IgnoreNotFound(fmt.Errorf("read Secret %s/%s: %w", namespace, name, err))
+	}
+	return secret, nil
+}
+
+// RotatablePair returns the pair in a Secret, which may be nil, or explains why it cannot be rotated.
+func RotatablePair(cluster *clusterv1.Cluster, purpose credentials.Purpose, secret *corev1.Secret, now time.Time) (pair credentials.Pair, problem string) {
+	title := fmt.Sprintf("Secret %s/%s", cluster.Namespace, credentials.SecretName(cluster.Name, purpose))
+	if secret == nil {
+		return pair, title + " does not exist; restore it"
+	}
+	pair, err := credentials.PairFromSecret(secret, purpose, now)
+	switch {
+	case err != nil:
+		problem = err.Error()
+	case !pair.HasKey():
+		problem = title + " has no " + credentials.KeyKey + ", so the authority is external; renew it where its key is kept"
+	case purpose != credentials.ServiceAccount && pair.IsIntermediate():
+		problem = "an external authority has issued the certificate in " + title + ", and a new one would be self-signed; renew it with that authority"
+	case secret.Type != credentials.SecretType || ptr.Deref(secret.Immutable, false):
+		problem = fmt.Sprintf("the controllers may not change %s; create it again with the same data, with the type %s and not immutable", title, credentials.SecretType)
+	}
+	return pair, problem
+}

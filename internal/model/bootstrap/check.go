@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package bootstrap
+
+import (
+	"slices"
+	"strings"
+
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/bootstrap/rules"
+)
+
+// Check returns the first setting that kubeadm would refuse on the machine, as an error with its path, value and fix. It reads
+// Spec, Step, KubernetesVersion, ControlPlaneEndpoint and Network of the Input, which are known before the machine has
+// certificates or a token. path is the path of Spec in its object.
+func Check(path string, in Input) error {
+	edited := editsConfiguration(in.Spec)
+	settings := rules.Settings{
+		Spec: in.Spec, Path: path, KubernetesVersion: in.KubernetesVersion, Network: in.Network, Endpoint: in.ControlPlaneEndpoint,
+		Replaced: func(value string) bool { return edited || usesJinja(value) },
+	}
+	findings := settings.Join
+	if in.Step == Init {
+		findings = settings.Init
+	}
+	for _, finding := range findings() {
+		return finding
+	}
+	return nil
+}
+
+// editsConfiguration reports whether commands or files of the user mention the folder of kubeadm's configuration. They may
+// then replace placeholders in it before kubeadm runs. Files whose content is not readable here count if a command names them.
+func editsConfiguration(spec bootstrapv1.KubeadmConfigSpec) bool {
+	const folder = "/run/kubeadm"
+	commands := strings.Join(slices.Concat(spec.BootCommands, spec.PreKubeadmCommands), "\n")
+	if strings.Contains(commands, folder) {
+		return true
+	}
+	return slices.ContainsFunc(spec.Files, func(file bootstrapv1.File) bool {
+		unreadable := file.ContentFrom.Secret.Name != "" || file.Encoding != ""
+		return strings.Contains(file.Content, folder) || unreadable && strings.Contains(commands, file.Path)
+	})
+}

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machines
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/version"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// maxKubeletMinorSkew is how many minor versions a kubelet may be older than the API server, by the version skew policy of
+// Kubernetes.
+const maxKubeletMinorSkew = 3
+
+// VersionedControlPlane is the control plane object of any provider.
+type VersionedControlPlane interface {
+	GetKind() string
+	GetName() string
+	DesiredVersion() string
+	RunningVersions() []string
+}
+
+// Preflight checks whether a new worker can join a control plane.
+type Preflight struct {
+	// Workers is the MachineSet or MachinePool. Its labels and annotations select the checks.
+	Workers metav1.Object
+	// TemplateOwner is the kind and name of the object in which the user changes Version.
+	TemplateOwner, Version string
+	// Kubeadm reports whether the worker joins with kubeadm.
+	Kubeadm bool
+	// ControlPlane is nil if it does not exist. MachineVersions are the versions of its Machines.
+	ControlPlane    VersionedControlPlane
+	MachineVersions []string
+}
+
+// Run explains why no worker can be created or replaced now; nil if one can. ref is the Cluster's controlPlaneRef. It checks
+// only control planes with a version.
+//
+// A control plane that is not initialized yet blocks nothing: by the contract, bootstrap providers wait for it, and hosts can
+// be prepared meanwhile.
+func (p Preflight) Run(ref clusterv1.ContractVersionedObjectReference) *plan.Decision {
+	if !ref.IsDefined() || p.Skips(clusterv1.MachineSetPreflightCheckAll) {
+		return nil
+	}
+	if p.ControlPlane == nil && len(p.MachineVersions) > 0 {
+		return new(plan.Wait("ControlPlaneNotFound", fmt.Sprintf("%s %s does not exist, but Machines of the control plane do; apply it again, then Machines are created", ref.Kind, ref.Name)))
+	}
+	if p.ControlPlane == nil || p.ControlPlane.DesiredVersion() == "" {
+		return nil
+	}
+	for _, check := range []struct {
+		name clusterv1.MachineSetPreflightCheck
+		run  func() *plan.Decision
+	}{
+		{clusterv1.MachineSetPreflightCheckControlPlaneIsStable, p.controlPlaneIsStable},
+		{clusterv1.MachineSetPreflightCheckKubernetesVersionSkew, p.kubernetesVersionSkew},
+		{clusterv1.MachineSetPreflightCheckKubeadmVersionSkew, p.kubeadmVersionSkew},
+		{clusterv1.MachineSetPreflightCheckControlPlaneVersionSkew, p.controlPlaneVersionSkew},
+	} {
+		if p.Skips(check.name) {
+			continue
+		}
+		if problem := check.run(); problem != nil {
+			return problem
+		}
+	}
+	return nil
+}
+
+// Skips reports whether an annotation disables a check.
+func (p Preflight) Skips(check clusterv1.MachineSetPreflightCheck) bool {
+	for listed := range strings.SplitSeq(p.Workers.GetAnnotations()[clusterv1.MachineSetSkipPreflightChecksAnnotation], ",") {
+		if listed := clusterv1.MachineSetPreflightCheck(strings.TrimSpace(listed)); listed == check || listed == clusterv1.MachineSetPreflightCheckAll {
+			return true
+		}
+	}
+	return false
+}
+
+// controlPlaneIsStable waits for the end of an upgrade.
+func (p Preflight) controlPlaneIsStable() *plan.Decision {
+	desired, lowest, problem := p.controlPlaneVersions()
+	switch {
+	case problem != nil:
+		return problem
+	case lowest.LessThan(desired):
+		return new(plan.Wait("ControlPlaneNotStable", fmt.Sprintf("%s is being upgraded from v%s to v%s; Machines are created afterwards",
+			p.controlPlaneName(), lowest, desired)))
+	default:
+		return nil
+	}
+}
+
+// kubernetesVersionSkew rejects kubelets that are newer than an API server, or too old for it. Kubernetes' policy compares minor
+// versions, so workers can get a patch release before the control plane.
+func (p Preflight) kubernetesVersionSkew() *plan.Decision {
+	wanted, problem := p.templateVersion()
+	if wanted == nil || problem != nil {
+		return problem
+	}
+	desired, lowest, problem := p.controlPlaneVersions()
+	switch {
+	case problem != nil:
+		return problem
+	case wanted.Major() > lowest.Major() || wanted.Major() == lowest.Major() && wanted.Minor() > lowest.Minor():
+		return new(plan.Block("KubernetesVersionSkew", fmt.Sprintf("spec.template.spec.version of %s, v%s, is newer than %s at v%s; upgrade the control plane first, or set the version to v%s",
+			p.TemplateOwner, wanted, p.controlPlaneName(), lowest, lowest)))
+	case wanted.Major() == desired.Major() && wanted.Minor()+maxKubeletMinorSkew < desired.Minor():
+		return new(plan.Block("KubernetesVersionSkew", fmt.Sprintf("spec.template.spec.version of %s, v%s, is more than %d minor versions older than %s at v%s; set it to %s",
+			p.TemplateOwner, wanted, maxKubeletMinorSkew, p.controlPlaneName(), desired, contract.FullVersion(p.ControlPlane.DesiredVersion()))))
+	default:
+		return nil
+	}
+}
+
+// kubeadmVersionSkew requires the minor version of the control plane, because kubeadm joins no other one.
+func (p Preflight) kubeadmVersionSkew() *plan.Decision {
+	wanted, problem := p.templateVersion()
+	if !p.Kubeadm || wanted == nil || problem != nil {
+		return problem
+	}
+	desired, _, problem := p.controlPlaneVersions()
+	if problem != nil {
+		return problem
+	}
+	if wanted.Major() != desired.Major() || wanted.Minor() != desired.Minor() {
+		return new(plan.Block("KubeadmVersionSkew", fmt.Sprintf("spec.template.spec.version of %s, v%s, has another minor version than %s at v%s, and kubeadm cannot join it; set the version to %s",
+			p.TemplateOwner, wanted, p.controlPlaneName(), desired, contract.FullVersion(p.ControlPlane.DesiredVersion()))))
+	}
+	return nil
+}
+
+// controlPlaneVersionSkew requires the version of the control plane in a managed topology. A Machine with another version
+// would be replaced at once.
+func (p Preflight) controlPlaneVersionSkew() *plan.Decision {
+	wanted, problem := p.templateVersion()
+	if _, managed := p.Workers.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]; !managed || wanted == nil || problem != nil {
+		return problem
+	}
+	desired, _, problem := p.controlPlaneVersions()
+	if problem != nil {
+		return problem
+	}
+	if text := p.ControlPlane.DesiredVersion(); contract.IsOlder(p.Version, text) || contract.IsOlder(text, p.Version) {
+		return new(plan.Wait("ControlPlaneVersionSkew", fmt.Sprintf("%s has version v%s and %s has v%s; Machines are created after the topology has updated the version",
+			p.TemplateOwner, wanted, p.controlPlaneName(), desired)))
+	}
+	return nil
+}
+
+// templateVersion is nil if the template has no version.
+func (p Preflight) templateVersion() (*version.Version, *plan.Decision) {
+	text := p.Version
+	if text == "" {
+		return nil, nil
+	}
+	parsed, err := version.ParseSemantic(text)
+	if err != nil {
+		return nil, new(plan.Block("InvalidVersion", fmt.Sprintf("spec.template.spec.version of %s, %q, is not a Kubernetes version; write it as v1.37.1", p.TemplateOwner, text)))
+	}
+	return parsed, nil
+}
+
+// controlPlaneVersions returns the desired version of a control plane and the lowest running one. If none is older, both are
+// the same.
+func (p Preflight) controlPlaneVersions() (desired, lowest *version.Version, problem *plan.Decision) {
+	desired, err := contract.ParseVersion(p.ControlPlane.DesiredVersion())
+	if err != nil {
+		return nil, nil, new(plan.Block("InvalidControlPlaneVersion", fmt.Sprintf("spec.version of %s, %q, is not a Kubernetes version; correct it there", p.controlPlaneName(), p.ControlPlane.DesiredVersion())))
+	}
+	lowest = desired
+	for _, text := range slices.Concat(p.ControlPlane.RunningVersions(), p.MachineVersions) {
+		if !contract.IsOlder(text, p.ControlPlane.DesiredVersion()) {
+			continue
+		}
+		if parsed, err := contract.ParseVersion(text); err == nil && parsed.LessThan(lowest) {
+			lowest = parsed
+		}
+	}
+	return desired, lowest, nil
+}
+
+func (p Preflight) controlPlaneName() string {
+	return p.ControlPlane.GetKind() + " " + p.ControlPlane.GetName()
+}

@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package topology
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"k8s.io/apimachinery/pkg/util/version"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/contract"
+)
+
+// maxSkew is the number of minor versions that workers may be older than the control plane.
+const maxSkew = 3
+
+// Annotations with which users control upgrades.
+const (
+	// UpgradeConcurrencyAnnotation on a Cluster is the number of groups of workers that are upgraded at the same time.
+	UpgradeConcurrencyAnnotation = "topology.cluster.x-k8s.io/upgrade-concurrency"
+	// DeferUpgradeAnnotation on a group of workers of a topology excludes it from upgrades.
+	DeferUpgradeAnnotation = "topology.cluster.x-k8s.io/defer-upgrade"
+	// HoldUpgradeSequenceAnnotation on a group of workers of a topology also excludes all that follow it.
+	HoldUpgradeSequenceAnnotation = "topology.cluster.x-k8s.io/hold-upgrade-sequence"
+)
+
+// Upgrade is the next step of an upgrade.
+type Upgrade struct {
+	Versions Versions
+	// ControlPlanePending explains why the control plane does not get its next version yet; empty if it has the version of
+	// the topology.
+	ControlPlanePending string
+	// Pending, Deferred and NotCreated are workers that wait for their next version,
+	// are excluded from the upgrade, or are created after the control plane's upgrade.
+	Pending, Deferred, NotCreated []Group
+}
+
+// Complete reports whether everything that is not deferred has the version of the topology.
+func (u Upgrade) Complete() bool {
+	return u.ControlPlanePending == "" && len(u.Pending) == 0 && len(u.NotCreated) == 0
+}
+
+// Awaits reports whether a group has yet to get its next version. Its other changes wait too: they would replace its machines
+// once more, and may fit only the new version, as an image does.
+func (u Upgrade) Awaits(group Group) bool {
+	return slices.Contains(u.Pending, group) || slices.Contains(u.Deferred, group)
+}
+
+// NextVersions returns the next step to the version of the topology. The control plane is upgraded first, by one minor
+// version at a time. Workers follow when the control plane has its last version, or when they would be too old for its next
+// one.
+func NextVersions(cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, existing Existing) (Upgrade, error) {
+	topology := cluster.Spec.Topology
+	target := contract.FullVersion(topology.Version)
+	upgrade := Upgrade{Versions: Versions{ControlPlane: target, Workers: map[Group]string{}}}
+	if existing.ControlPlane == nil || existing.ControlPlane.DesiredVersion() == "" {
+		return upgrade, nil
+	}
+	current := existing.ControlPlane.DesiredVersion()
+	if current != contract.FullVersion(current) && contract.SameVersion(current, target) {
+		current = target // the provider has shortened it
+	}
+	if extension := class.Spec.Upgrade.External.GenerateUpgradePlanExtension; extension != "" && current != target {
+		return upgrade, fmt.Errorf("ClusterClass %s plans upgrades by %s, but runtime extensions are not supported: replace spec.upgrade by spec.kubernetesVersions", class.Name, extension)
+	}
+	path, err := upgradePath(current, target, class.Spec.KubernetesVersions)
+	if err != nil {
+		return upgrade, err
+	}
+	concurrency, err := upgradeConcurrency(cluster)
+	if err != nil {
+		return upgrade, err
+	}
+	upgrade.Versions.ControlPlane = current
+	step := nextStep{current: contract.FullVersion(current), existing: existing, busy: controlPlaneBusy(existing.ControlPlane), sequence: upgradeSequence(topology.Workers)}
+	if len(path) > 0 {
+		step.next = path[0]
+	}
+	step.planWorkers(concurrency, &upgrade)
+	step.planNewWorkers(&upgrade)
+	if step.next == "" {
+		return upgrade, nil
+	}
+	switch workers := step.blockingWorkers(); {
+	case step.busy != "":
+		upgrade.ControlPlanePending = fmt.Sprintf("the control plane gets %s when it is stable: %s", step.next, step.busy)
+	case len(workers) > 0:
+		upgrade.ControlPlanePending = fmt.Sprintf("the control plane gets %s after the upgrade of %s", step.next, GroupsText(workers))
+	default:
+		upgrade.Versions.ControlPlane = step.next
+		if step.next != target {
+			upgrade.ControlPlanePending = fmt.Sprintf("the control plane reaches %s through %s", target, step.next)
+		}
+	}
+	return upgrade, nil
+}
+
+// upgradePath returns the next versions of a control plane, without the current one.
+func upgradePath(from, to string, known []string) ([]string, error) {
+	have, err := contract.ParseVersion(from)
+	if err != nil {
+		return nil, fmt.Errorf("the control plane's version: %w", err)
+	}
+	want, err := contract.ParseVersion(to)
+	if err != nil {
+		return nil, fmt.Errorf("spec.topology.version: %w", err)
+	}
+	switch {
+	case from == to:
+		return nil, nil
+	case want.LessThan(have):
+		return nil, fmt.Errorf("spec.topology.version is %s, but the control plane has %s, and Kubernetes cannot be downgraded: set %s or newer", to, from, from)
+	case want.Major() != have.Major():
+		return nil, fmt.Errorf("spec.topology.version %s has another major version than the control plane (%s)", to, from)
+	}
+	var path []string
+	for minor := have.Minor() + 1; minor < want.Minor(); minor++ {
+		newest := newestOf(known, want.Major(), minor)
+		if newest == "" {
+			return nil, fmt.Errorf("the control plane cannot skip Kubernetes v%d.%d on its way from %s to %s: add a v%[1]d.%[2]d release to spec.kubernetesVersions of the ClusterClass, or set it in spec.topology.version first",
+				want.Major(), minor, from, to)
+		}
+		path = append(path, newest)
+	}
+	return append(path, to), nil
+}
+
+func newestOf(known []string, major, minor uint) string {
+	var newest *version.Version
+	name := ""
+	for _, text := range known {
+		candidate, err := contract.ParseVersion(text)
+		if err == nil && candidate.Major() == major && candidate.Minor() == minor && (newest == nil || !candidate.LessThan(newest)) {
+			newest, name = candidate, contract.FullVersion(text)
+		}
+	}
+	return name
+}
+
+// controlPlaneBusy returns why a control plane must not get another version now; empty if it may.
+func controlPlaneBusy(controlPlane *contract.Object) string {
+	desired := controlPlane.DesiredVersion()
+	if !controlPlane.ControlPlaneInitialized() {
+		return "it is not initialized"
+	}
+	for _, running := range controlPlane.RunningVersions() {
+		if !contract.VersionReached(running, desired) {
+			return fmt.Sprintf("some of its machines have %s, not %s", running, desired)
+		}
+	}
+	counts := controlPlane.Replicas()
+	if counts.Desired == nil {
+		return ""
+	}
+	if controlPlane.ExternallyManagedControlPlane() {
+		counts.Ready = nil // k0s counts Machines, which have no Nodes then and are never Ready
+	}
+	for _, count := range []struct {
+		name  string
+		value *int32
+	}{{"exist", counts.Current}, {"are up to date", counts.UpToDate}, {"are ready", counts.Ready}} {
+		if count.value != nil && *count.value != *counts.Desired {
+			return fmt.Sprintf("%d of %d machines %s", *count.value, *counts.Desired, count.name)
+		}
+	}
+	return ""
+}
+
+// nextStep decides on the versions of workers.
+type nextStep struct {
+	// current and next are versions of the control plane; next is empty after the last one.
+	current, next string
+	busy          string
+	existing      Existing
+	sequence      []sequenced
+}
+
+// sequenced is a group in the order of upgrades.
+type sequenced struct {
+	Group
+	deferred bool
+}
+
+// upgradeSequence returns the MachineDeployments, then the MachinePools.
+func upgradeSequence(workers clusterv1.WorkersTopology) []sequenced {
+	var sequence []sequenced
+	held := false
+	add := func(group Group, metadata clusterv1.ObjectMeta) {
+		_, holds := metadata.Annotations[HoldUpgradeSequenceAnnotation]
+		_, defers := metadata.Annotations[DeferUpgradeAnnotation]
+		held = held || holds
+		sequence = append(sequence, sequenced{group, held || defers})
+	}
+	for i := range workers.MachineDeployments {
+		add(DeploymentGroup(workers.MachineDeployments[i].Name), workers.MachineDeployments[i].Metadata)
+	}
+	for i := range workers.MachinePools {
+		add(PoolGroup(workers.MachinePools[i].Name), workers.MachinePools[i].Metadata)
+	}
+	return sequence
+}
+
+// planWorkers selects the existing groups that get the current version of the control plane.
+func (n nextStep) planWorkers(concurrency int, upgrade *Upgrade) {
+	upgrading := 0
+	for _, one := range n.sequence {
+		if workers, exists := n.existing.Workers[one.Group]; exists && workers.IsUpgrading() {
+			upgrading++
+		}
+	}
+	for _, one := range n.sequence {
+		workers, exists := n.existing.Workers[one.Group]
+		if !exists {
+			continue
+		}
+		has := workers.MachineSpec().Version
+		upgrade.Versions.Workers[one.Group] = has
+		switch {
+		case has == n.current && n.next == "":
+		case one.deferred:
+			upgrade.Deferred = append(upgrade.Deferred, one.Group)
+		case has != n.current && n.busy == "" && (n.next == "" || tooOld(has, n.next)) && upgrading < concurrency:
+			upgrading++
+			upgrade.Versions.Workers[one.Group] = n.current
+		default:
+			upgrade.Pending = append(upgrade.Pending, one.Group)
+		}
+	}
+}
+
+// planNewWorkers delays new groups until the control plane has its last version, so that their machines are created once. If
+// a deferred group stops the control plane, they are created now, because they may be its successors.
+func (n nextStep) planNewWorkers(upgrade *Upgrade) {
+	stopped := slices.ContainsFunc(upgrade.Deferred, func(group Group) bool { return tooOld(upgrade.Versions.Workers[group], n.next) })
+	wait := n.next != "" && !stopped || isUpgrading(n.existing.ControlPlane)
+	for _, one := range n.sequence {
+		if _, exists := n.existing.Workers[one.Group]; !exists {
+			upgrade.Versions.Workers[one.Group] = n.current
+			if wait {
+				upgrade.NotCreated = append(upgrade.NotCreated, one.Group)
+			}
+		}
+	}
+}
+
+// KeepsRemoved reports whether a group that is no longer in the topology stays for now. While its possible successors wait
+// for the control plane, its Pods would have no other Nodes.
+func (u Upgrade) KeepsRemoved(workers ExistingWorkers) bool {
+	return len(u.NotCreated) > 0 && !tooOld(workers.MachineSpec().Version, u.Versions.ControlPlane)
+}
+
+// blockingWorkers returns the groups that are too old for the next version of the control plane, or whose machines are being
+// upgraded.
+func (n nextStep) blockingWorkers() []Group {
+	var groups []Group
+	for _, one := range n.sequence {
+		if workers, exists := n.existing.Workers[one.Group]; exists && (tooOld(workers.MachineSpec().Version, n.next) || workers.IsUpgrading()) {
+			groups = append(groups, one.Group)
+		}
+	}
+	return groups
+}
+
+// tooOld reports whether workers of a version may not run beside a control plane of another one.
+func tooOld(workers, controlPlane string) bool {
+	have, err := contract.ParseVersion(workers)
+	want, wantErr := contract.ParseVersion(controlPlane)
+	return err == nil && wantErr == nil && have.Minor()+maxSkew < want.Minor()
+}
+
+func isUpgrading(controlPlane *contract.Object) bool {
+	return slices.ContainsFunc(controlPlane.RunningVersions(), func(running string) bool {
+		return !contract.VersionReached(running, controlPlane.DesiredVersion())
+	})
+}
+
+func upgradeConcurrency(cluster *clusterv1.Cluster) (int, error) {
+	text, exists := cluster.Annotations[UpgradeConcurrencyAnnotation]
+	if !exists {
+		return 1, nil
+	}
+	concurrency, err := strconv.Atoi(text)
+	if err != nil || concurrency < 1 {
+		return 0, fmt.Errorf("annotation %s is %q: set a number of 1 or more", UpgradeConcurrencyAnnotation, text)
+	}
+	return concurrency, nil
+}

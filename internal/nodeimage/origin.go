@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nodeimage
+
+import (
+	"fmt"
+	"os"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/releases"
+)
+
+// FromEnvironment is the environment variable with the default of Options.From.
+const FromEnvironment = "SLIPWAY_FROM"
+
+// Values of Options.From.
+const (
+	// FromRelease uses official releases and never compiles Kubernetes.
+	FromRelease = "release"
+	// FromSource compiles all programs and downloads no release.
+	FromSource = "source"
+)
+
+// CheckVersion reports whether o.Version can be obtained with o.From and o.Checksum. It needs neither a
+// network nor a Go toolchain and writes nothing, so commands can call it before they change anything. It
+// does not check whether a release exists.
+func CheckVersion(o Options) error {
+	if _, err := o.from(); err != nil {
+		return err
+	}
+	_, err := findRelease(o.SourceDir, o.Version)
+	return err
+}
+
+// from returns the validated value of From or its default, which can be empty. It also validates
+// Checksum.
+func (o Options) from() (string, error) {
+	from, setting := o.From, "--from"
+	if from == "" {
+		from, setting = os.Getenv(FromEnvironment), FromEnvironment
+	}
+	if from != "" && from != FromRelease && from != FromSource {
+		return "", fmt.Errorf("%s is %q; use %s (official releases) or %s (compile everything), or leave it out to use releases where the network has them", setting, from, FromRelease, FromSource)
+	}
+	if o.Checksum != "" {
+		if _, err := releases.ParseChecksum(o.Checksum); err != nil {
+			return "", fmt.Errorf("--checksum must be that of the Kubernetes server archive: %w", err)
+		}
+	}
+	return from, nil
+}

@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nodeimage
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/releases"
+)
+
+// manifestFile is the file in the folder of packaged parts that lists them.
+const manifestFile = "parts.json"
+
+// packagedManifest lists the parts in a folder.
+type packagedManifest struct {
+	Architecture string         `json:"architecture"`
+	Parts        []packagedPart `json:"parts"`
+}
+
+// packagedPart is a compiled part. Its files are in the folder <name>-<version>, or <name> if it has no
+// version.
+type packagedPart struct {
+	Name    string            `json:"name"`
+	Version string            `json:"version,omitempty"`
+	Inputs  string            `json:"inputs"` // hash of the sources
+	Files   map[string]string `json:"files"`  // name -> sha256 in hexadecimal
+}
+
+func (p packagedPart) folder() string {
+	if p.Version == "" {
+		return p.Name
+	}
+	return p.Name + "-" + p.Version
+}
+
+func (p packagedPart) record() partRecord {
+	return partRecord{Version: p.Version, Origin: fromPackage, Inputs: p.Inputs, Files: slices.Sorted(maps.Keys(p.Files))}
+}
+
+// packagedFolder is the folder of the installed package with compiled parts.
+type packagedFolder struct {
+	dir     string
+	parts   []packagedPart
+	problem error // why the folder cannot be used
+}
+
+// installedPackage returns lib/slipway beside the directory of this program. It has no parts if the
+// program was not installed from a package.
+func installedPackage() packagedFolder {
+	executable, err := os.Executable()
+	if err == nil {
+		executable, err = filepath.EvalSymlinks(executable)
+	}
+	if err != nil {
+		return packagedFolder{}
+	}
+	return readPackaged(filepath.Join(filepath.Dir(filepath.Dir(executable)), "lib", "slipway"))
+}
+
+func readPackaged(dir string) packagedFolder {
+	folder := packagedFolder{dir: dir}
+	data, err := os.ReadFile(filepath.Join(dir, manifestFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return folder
+	}
+	var manifest packagedManifest
+	if err == nil {
+		err = json.Unmarshal(data, &manifest)
+	}
+	switch {
+	case err != nil:
+		folder.problem = fmt.Errorf("%s cannot be read: %w", manifestFile, err)
+	case manifest.Architecture != runtime.GOARCH:
+		folder.problem = fmt.Errorf("they are for the architecture %.20q, not %s", manifest.Architecture, runtime.GOARCH)
+	default:
+		folder.parts = manifest.Parts
+	}
+	return folder
+}
+
+// find returns the packaged programs that fit a part.
+func (f packagedFolder) find(a *acquisition, p part) (packagedPart, bool) {
+	for _, packaged := range f.parts {
+		if packaged.Name != p.name {
+			continue
+		}
+		if fits, err := a.fits(p, packaged.record()); fits && err == nil {
+			return packaged, true
+		}
+	}
+	return packagedPart{}, false
+}
+
+// copy copies the programs of a part to dir and compares them with the manifest.
+func (f packagedFolder) copy(a *acquisition, p part, dir string) (partRecord, error) {
+	packaged, _ := f.find(a, p)
+	for name, expected := range packaged.Files {
+		source := filepath.Join(f.dir, packaged.folder(), name)
+		if filepath.Base(name) != name || !filepath.IsLocal(packaged.folder()) {
+			return partRecord{}, fmt.Errorf("%s names the file %.80q, which is not in the folder of its program", filepath.Join(f.dir, manifestFile), source)
+		}
+		target := filepath.Join(dir, name)
+		if err := copyFile(source, target); err != nil {
+			return partRecord{}, fmt.Errorf("the package of slipway is damaged, install it again: %w", err)
+		}
+		sum, err := fileSum(target)
+		if err != nil {
+			return partRecord{}, err
+		}
+		if sum != expected {
+			return partRecord{}, fmt.Errorf("%s is damaged or does not belong to this package of slipway (its checksum is wrong); install the package again", source)
+		}
+	}
+	return packaged.record(), nil
+}
+
+// BuildPackaged compiles the programs that packages contain because they have no official release,
+// for all supported Kubernetes versions and one architecture ("amd64", "arm64"), and writes them with a
+// manifest to dir. Packages install dir as lib/slipway beside the bin directory of slipway.
+func BuildPackaged(ctx context.Context, o Options, arch, dir string) error {
+	if arch != "amd64" && arch != "arm64" {
+		return fmt.Errorf("build packaged programs: architecture is %q; use amd64 or arm64", arch)
+	}
+	source, err := o.source()
+	if err != nil {
+		return err
+	}
+	parts, err := packagedParts(source, arch)
+	if err != nil {
+		return err
+	}
+	t, err := findToolchain(ctx, filepath.Join(source, "runtime"))
+	if err != nil {
+		return err
+	}
+	t.arch = arch
+	target, err := filepath.Abs(dir)
+	if err != nil {
+		return fmt.Errorf("build packaged programs: %w", err)
+	}
+	building, err := makeUnfinished(target)
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(building)
+	manifest := packagedManifest{Architecture: arch}
+	for _, p := range parts {
+		entry, err := p.pack(ctx, o, t, building)
+		if err != nil {
+			return fmt.Errorf("build %s: %w", p, err)
+		}
+		manifest.Parts = append(manifest.Parts, entry)
+	}
+	data, err := json.MarshalIndent(manifest, "", "  ")
+	if err != nil {
+		return fmt.Errorf("encode list of packaged programs: %w", err)
+	}
+	if err := os.WriteFile(filepath.Join(building, manifestFile), append(data, '\n'), 0o644); err != nil {
+		return fmt.Errorf("write list of packaged programs: %w", err)
+	}
+	return replaceDir(building, target)
+}
+
+// packagedParts returns the parts without official releases, for all Kubernetes versions of a checkout.
+// Versions that several minors use are listed once.
+func packagedParts(source, arch string) ([]part, error) {
+	kubernetes, err := releasesIn(source)
+	if err != nil {
+		return nil, err
+	}
+	parts := []part{pausePart(source), imageStorePart(source), networkPart(source)}
+	known := map[string]bool{}
+	for _, r := range kubernetes {
+		for _, p := range []part{etcdPart(r), coreDNSPart(r)} {
+			released := slices.ContainsFunc(releases.PinnedVersions(p.project, arch), func(version string) bool { return minorOf(version) == minorOf(p.version) })
+			if !released && !known[p.String()] {
+				known[p.String()] = true
+				parts = append(parts, p)
+			}
+		}
+	}
+	return parts, nil
+}
+
+// pack compiles the part into its folder below dir and returns its entry in the manifest.
+func (p part) pack(ctx context.Context, o Options, t toolchain, dir string) (packagedPart, error) {
+	entry := packagedPart{Name: p.name, Version: p.version, Files: map[string]string{}}
+	target := filepath.Join(dir, entry.folder())
+	if err := os.Mkdir(target, 0o755); err != nil {
+		return packagedPart{}, err
+	}
+	record, err := p.compile(ctx, o, t, target)
+	if err != nil {
+		return packagedPart{}, err
+	}
+	entry.Inputs = record.Inputs
+	for _, name := range record.Files {
+		if entry.Files[name], err = fileSum(filepath.Join(target, name)); err != nil {
+			return packagedPart{}, err
+		}
+	}
+	return entry, nil
+}

@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nodeimage
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/tools/txtar"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/sources"
+)
+
+// SourceEnvironment is the environment variable with the root of a checkout or its nodeimage folder.
+const SourceEnvironment = "SLIPWAY_SOURCE"
+
+// sourceFolder is the nodeimage folder in a checkout.
+const sourceFolder = "internal/nodeimage"
+
+// Modules whose versions identify a build.
+const (
+	kubernetesModule     = "k8s.io/kubernetes"
+	etcdModule           = "go.etcd.io/etcd/server/v3"
+	coreDNSModule        = "github.com/coredns/coredns"
+	containerdModule     = "github.com/containerd/containerd/v2"
+	networkPluginsModule = "github.com/containernetworking/plugins"
+	runcModule           = "github.com/opencontainers/runc"
+)
+
+// release is a Kubernetes version of a supported minor version.
+type release struct {
+	version string // v1.37.1
+	pinned  string // the version in go.mod
+	dir     string // path of v1.37/
+	etcd    string // v3.7.0
+	coreDNS string // v1.14.6
+}
+
+// FindSource returns the nodeimage folder to build from: $SLIPWAY_SOURCE if set, else the folder in the
+// checkout of the executable (<checkout>/bin/slipway), else in the checkout of the working directory, else
+// a copy in the cache of the sources that the program contains.
+func FindSource() (string, error) { return Options{}.source() }
+
+// source returns the absolute path of SourceDir or its default.
+func (o Options) source() (string, error) {
+	if o.SourceDir != "" {
+		return filepath.Abs(o.SourceDir)
+	}
+	if checkout, err := findCheckout(); checkout != "" || err != nil {
+		return checkout, err
+	}
+	cache, err := o.cacheDir()
+	if err != nil {
+		return "", err
+	}
+	return unpackSources(sources.Archive, cache)
+}
+
+// findCheckout returns the nodeimage folder of the checkout that FindSource describes, or "" if there is
+// none.
+func findCheckout() (string, error) {
+	if dir := os.Getenv(SourceEnvironment); dir != "" {
+		// Earlier checkouts have the folder in their root.
+		for _, candidate := range []string{filepath.Join(dir, sourceFolder), filepath.Join(dir, "nodeimage"), dir} {
+			if isSource(candidate) {
+				return filepath.Abs(candidate)
+			}
+		}
+		return "", fmt.Errorf("find sources: %s is %q, which is not a checkout of slipway (no nodeimage folder with a Kubernetes version); unset it to use the sources in this program, or set it to a checkout", SourceEnvironment, dir)
+	}
+	var starts []string
+	if executable, err := os.Executable(); err == nil {
+		if resolved, err := filepath.EvalSymlinks(executable); err == nil {
+			executable = resolved
+		}
+		starts = append(starts, filepath.Dir(filepath.Dir(executable)))
+	}
+	if working, err := os.Getwd(); err == nil {
+		for dir := working; ; dir = filepath.Dir(dir) {
+			starts = append(starts, dir)
+			if dir == filepath.Dir(dir) {
+				break
+			}
+		}
+	}
+	for _, start := range starts {
+		if candidate := filepath.Join(start, sourceFolder); isSource(candidate) {
+			return candidate, nil
+		}
+	}
+	return "", nil
+}
+
+// isSource reports whether dir is the nodeimage folder of a checkout.
+func isSource(dir string) bool {
+	releases, err := readReleases(os.DirFS(dir), dir)
+	return err == nil && len(releases) > 0
+}
+
+// Versions returns the Kubernetes versions that can be built, newest first, from sourceDir or, if it is
+// empty, from the sources that FindSource finds. It writes nothing.
+func Versions(sourceDir string) ([]string, error) {
+	releases, err := releasesIn(sourceDir)
+	if err != nil {
+		return nil, err
+	}
+	return versionsOf(releases), nil
+}
+
+func versionsOf(releases []release) []string {
+	versions := make([]string, len(releases))
+	for i, r := range releases {
+		versions[i] = r.version
+	}
+	return versions
+}
+
+// releasesIn returns the releases in sourceDir or its default. Those of the embedded sources have no
+// absolute path.
+func releasesIn(sourceDir string) ([]release, error) {
+	if sourceDir == "" {
+		checkout, err := findCheckout()
+		if err != nil {
+			return nil, err
+		}
+		if checkout == "" {
+			embedded, err := txtar.FS(txtar.Parse(sources.Archive))
+			if err != nil {
+				return nil, fmt.Errorf("read the sources in this program: %w", err)
+			}
+			return readReleases(embedded, "")
+		}
+		sourceDir = checkout
+	}
+	absolute, err := filepath.Abs(sourceDir)
+	if err != nil {
+		return nil, fmt.Errorf("find sources: %w", err)
+	}
+	releases, err := readReleases(os.DirFS(absolute), absolute)
+	if err != nil {
+		return nil, err
+	}
+	if len(releases) == 0 {
+		return nil, fmt.Errorf("find sources: %s holds no Kubernetes version (a folder such as v1.37 with a go.mod)", sourceDir)
+	}
+	return releases, nil
+}
+
+// release returns the sources of the requested version in a folder that builds can use.
+func (o Options) release() (release, error) {
+	source, err := o.source()
+	if err != nil {
+		return release{}, err
+	}
+	return findRelease(source, o.Version)
+}
+
+var patchRelease = regexp.MustCompile(`^v1\.[0-9]{1,4}\.[0-9]{1,4}$`)
+
+// findRelease returns the release of a version, which can be any patch release of the minor versions in
+// sourceDir or its default (releasesIn). For others, the error names the available versions.
+func findRelease(sourceDir, version string) (release, error) {
+	releases, err := releasesIn(sourceDir)
+	if err != nil {
+		return release{}, err
+	}
+	wanted := "v" + strings.TrimPrefix(version, "v")
+	for _, r := range releases {
+		if r.version == wanted {
+			return r, nil
+		}
+	}
+	for _, r := range releases {
+		if patchRelease.MatchString(wanted) && minorOf(r.version) == minorOf(wanted) {
+			r.version = wanted
+			return r, nil
+		}
+	}
+	return release{}, fmt.Errorf("build Kubernetes %q: the available versions are %s, and other patch releases of these minor versions; the repository of slipway describes how to add one, in docs/checklists/add-a-kubernetes-version.md", version, strings.Join(versionsOf(releases), ", "))
+}
+
+var minorFolder = regexp.MustCompile(`^v1\.[0-9]+$`)
+
+// readReleases reads every v1.<minor> folder of a file system, newest version first. dir is its path.
+func readReleases(tree fs.FS, dir string) ([]release, error) {
+	entries, err := fs.ReadDir(tree, ".")
+	if err != nil {
+		return nil, fmt.Errorf("find sources in %s: %w", dir, err)
+	}
+	var releases []release
+	for _, entry := range entries {
+		if !entry.IsDir() || !minorFolder.MatchString(entry.Name()) {
+			continue
+		}
+		r, err := readRelease(tree, entry.Name(), dir)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		releases = append(releases, r)
+	}
+	slices.SortFunc(releases, func(a, b release) int { return compareVersions(b.version, a.version) })
+	return releases, nil
+}
+
+func readRelease(tree fs.FS, minor, dir string) (release, error) {
+	r := release{dir: filepath.Join(dir, minor)}
+	var err error
+	if r.pinned, err = requiredVersion(tree, minor+"/go.mod", kubernetesModule); err != nil {
+		return release{}, err
+	}
+	r.version = r.pinned
+	if r.etcd, err = requiredVersion(tree, minor+"/etcd/go.mod", etcdModule); err != nil {
+		return release{}, err
+	}
+	if r.coreDNS, err = requiredVersion(tree, minor+"/coredns/go.mod", coreDNSModule); err != nil {
+		return release{}, err
+	}
+	if !strings.HasPrefix(r.version, minor+".") {
+		return release{}, fmt.Errorf("read %s: it requires %s %s, which must not be in a folder named %s", filepath.Join(r.dir, "go.mod"), kubernetesModule, r.version, minor)
+	}
+	return r, nil
+}
+
+// requiredVersion returns the version at which a go.mod file requires a module. It parses only lines of
+// the form "[require] <module> <version> [// comment]", so that listing versions needs no Go toolchain.
+func requiredVersion(tree fs.FS, file, module string) (string, error) {
+	data, err := fs.ReadFile(tree, file)
+	if err != nil {
+		return "", fmt.Errorf("read module file: %w", err)
+	}
+	for line := range strings.Lines(string(data)) {
+		fields := strings.Fields(line)
+		if len(fields) > 0 && fields[0] == "require" {
+			fields = fields[1:]
+		}
+		if len(fields) >= 2 && fields[0] == module && strings.HasPrefix(fields[1], "v") {
+			return fields[1], nil
+		}
+	}
+	return "", fmt.Errorf("read module file %s: it does not require %s", file, module)
+}
+
+// compareVersions compares versions such as v1.37.1 by their numbers. Parts that are not numbers count
+// as 0.
+func compareVersions(a, b string) int {
+	left, right := versionNumbers(a), versionNumbers(b)
+	return slices.Compare(left[:], right[:])
+}
+
+func versionNumbers(version string) [3]int {
+	var numbers [3]int
+	for i, part := range strings.SplitN(strings.TrimPrefix(version, "v"), ".", 3) {
+		numbers[i], _ = strconv.Atoi(part)
+	}
+	return numbers
+}

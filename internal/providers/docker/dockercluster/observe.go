@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dockercluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
+	"github.com/slipway-project/slipway/internal/providers/docker/operations"
+	"github.com/slipway-project/slipway/internal/providers/docker/policy"
+)
+
+// Snapshot is the input of Plan.
+type Snapshot struct {
+	Now time.Time
+	// Kinds is the kind of the reconciled object; DockerCluster is its converted form.
+	Kinds         conversion.Kinds
+	DockerCluster *infrav1.DockerCluster
+	// Cluster is the owner; nil if there is none yet.
+	Cluster *clusterv1.Cluster
+	// LoadBalancer is unknown if the engine does not answer.
+	LoadBalancer plan.Known[containers.LoadBalancer]
+	// ImageError explains why the load balancer's image is missing or not allowed; empty if it exists or can be pulled.
+	// ImageReason is the reason for conditions; empty for a missing image.
+	ImageError, ImageReason string
+	// Containers are the containers of the cluster's machines.
+	Containers plan.Known[[]containers.Machine]
+	// Machines are the cluster's DockerMachines.
+	Machines []*infrav1.DockerMachine
+	// DeletingMachines are the sorted names of DockerMachines whose Machine is terminating. They are deleted later,
+	// when their nodes are drained.
+	DeletingMachines []string
+	// Template is the user's HAProxy template; empty without error if there is none.
+	Template    plan.Known[string]
+	LastFailure *plan.Failure
+}
+
+func observe(connector *containers.Connector, kinds conversion.Kinds) func(context.Context, engine.Reader, engine.Key) (Snapshot, error) {
+	return func(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
+		reader = kinds.Reader(reader)
+		snapshot := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure(), Kinds: kinds}
+		object := &infrav1.DockerCluster{}
+		if err := reader.Get(ctx, key, object); err != nil {
+			return snapshot, client.IgnoreNotFound(err)
+		}
+		snapshot.DockerCluster = object
+		cluster, owned := findCluster(object)
+		if !owned && object.DeletionTimestamp == nil {
+			return snapshot, nil
+		}
+		if owned {
+			owner := &clusterv1.Cluster{}
+			switch err := reader.Get(ctx, cluster, owner); {
+			case err == nil:
+				snapshot.Cluster = owner
+			case !apierrors.IsNotFound(err):
+				return snapshot, fmt.Errorf("read Cluster: %w", err)
+			}
+		}
+		cluster = observeContainers(ctx, connector, cluster, owned, &snapshot)
+		var err error
+		if snapshot.Machines, err = listDockerMachines(ctx, reader, cluster); err != nil {
+			return snapshot, err
+		}
+		if snapshot.DeletingMachines, err = deletingMachines(ctx, reader, cluster); err != nil {
+			return snapshot, err
+		}
+		snapshot.Template = observeTemplate(ctx, reader, object)
+		return snapshot, nil
+	}
+}
+
+// findCluster returns the DockerCluster's owner, or the Cluster named by its label if there is no owner.
+func findCluster(object *infrav1.DockerCluster) (cluster engine.Key, owned bool) {
+	if owners := engine.OwnerKeys(object, clusterKind.GroupKind()); len(owners) > 0 {
+		return owners[0], true
+	}
+	if label := object.Labels[clusterv1.ClusterNameLabel]; label != "" {
+		return engine.Key{Namespace: object.Namespace, Name: label}, false
+	}
+	return engine.Key{}, false
+}
+
+// observeContainers reads the cluster's containers. It returns the key of the Cluster, which it takes from the load
+// balancer if the DockerCluster has no owner any more: the load balancer is then found by UID.
+func observeContainers(ctx context.Context, connector *containers.Connector, cluster engine.Key, owned bool, snapshot *Snapshot) engine.Key {
+	docker, err := connector.Client(ctx)
+	if err != nil {
+		snapshot.LoadBalancer = plan.Unknown[containers.LoadBalancer](err, snapshot.Now)
+		snapshot.Containers = plan.Unknown[[]containers.Machine](err, snapshot.Now)
+		return cluster
+	}
+	var balancer containers.LoadBalancer
+	if !owned {
+		if balancer, err = docker.LoadBalancerByOwnerUID(ctx, string(snapshot.DockerCluster.UID)); balancer.Exists {
+			cluster = balancer.Cluster
+		}
+	}
+	if err == nil && !balancer.Exists && cluster.Name != "" {
+		balancer, err = docker.LoadBalancer(ctx, cluster)
+	}
+	snapshot.LoadBalancer = plan.Observed(balancer, err, snapshot.Now)
+	if cluster.Name == "" || err != nil {
+		// Avoid a second timeout if the engine does not answer.
+		snapshot.Containers = plan.Observed[[]containers.Machine](nil, err, snapshot.Now)
+		return cluster
+	}
+	if !balancer.Exists && snapshot.DockerCluster.DeletionTimestamp == nil {
+		var missing *containers.MissingImageError
+		var refused *policy.NotAllowedError
+		var unusable *policy.UnusableError
+		err := docker.PreflightLoadBalancer(ctx, loadBalancerImage(snapshot.DockerCluster))
+		switch {
+		case errors.As(err, &missing):
+			snapshot.ImageError = missing.Error()
+		case errors.As(err, &refused), errors.As(err, &unusable):
+			snapshot.ImageError, snapshot.ImageReason = err.Error(), operations.Reason(err)
+		}
+	}
+	nodes, err := docker.Machines(ctx, cluster)
+	snapshot.Containers = plan.Observed(nodes, err, snapshot.Now)
+	return cluster
+}
+
+func listDockerMachines(ctx context.Context, reader engine.Reader, cluster engine.Key) ([]*infrav1.DockerMachine, error) {
+	if cluster.Name == "" {
+		return nil, nil
+	}
+	list := &infrav1.DockerMachineList{}
+	if err := reader.List(ctx, list, client.InNamespace(cluster.Namespace), client.MatchingLabels{clusterv1.ClusterNameLabel: cluster.Name}, indexes.ForCluster(cluster.Name)); err != nil {
+		return nil, fmt.Errorf("list the cluster's Docker machines: %w", err)
+	}
+	machines := make([]*infrav1.DockerMachine, len(list.Items))
+	for i := range list.Items {
+		machines[i] = &list.Items[i]
+	}
+	return machines, nil
+}
+
+// deletingMachines returns the names of DockerMachines whose Machine is terminating.
+func deletingMachines(ctx context.Context, reader engine.Reader, cluster engine.Key) ([]string, error) {
+	if cluster.Name == "" {
+		return nil, nil
+	}
+	list := &clusterv1.MachineList{}
+	if err := reader.List(ctx, list, client.InNamespace(cluster.Namespace), client.MatchingLabels{clusterv1.ClusterNameLabel: cluster.Name}, indexes.ForCluster(cluster.Name)); err != nil {
+		return nil, fmt.Errorf("list Machines: %w", err)
+	}
+	var names []string
+	for i := range list.Items {
+		if machine := &list.Items[i]; machine.DeletionTimestamp != nil {
+			names = append(names, machine.Spec.InfrastructureRef.Name)
+		}
+	}
+	slices.Sort(names)
+	return names, nil
+}
+
+// observeTemplate reads the HAProxy template from the key "value" of the user's ConfigMap.
+func observeTemplate(ctx context.Context, reader engine.Reader, object *infrav1.DockerCluster) plan.Known[string] {
+	ref := object.Spec.LoadBalancer.CustomHAProxyConfigTemplateRef
+	if ref == nil {
+		return plan.KnownValue("", reader.Now())
+	}
+	configMap := &corev1.ConfigMap{}
+	key := engine.Key{Namespace: object.Namespace, Name: ref.Name}
+	if err := reader.APIReader().Get(ctx, key, configMap); err != nil {
+		return plan.Unknown[string](fmt.Errorf("read the HAProxy template: %w", err), reader.Now())
+	}
+	text, ok := configMap.Data["value"]
+	if !ok || text == "" {
+		return plan.Unknown[string](fmt.Errorf("ConfigMap %s has no HAProxy template under the key \"value\"", key), reader.Now())
+	}
+	return plan.KnownValue(text, reader.Now())
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dockercluster
+
+import (
+	"cmp"
+	"fmt"
+
+	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/operations"
+)
+
+// planLoadBalancer creates, starts and configures the load balancer. It is ready when there is nothing to do.
+func planLoadBalancer(s state) (decided plan.Decision, ready bool) {
+	if s.ownsBalancer && s.balancer.State == containers.StatePaused {
+		return plan.Block("ContainerPaused", fmt.Sprintf("the load balancer is paused; resume it with: docker unpause %s", s.balancer.Name)), false
+	}
+	// An invalid template must not keep the load balancer from running with its previous configuration.
+	if s.ownsBalancer && !s.balancer.NeverStarted() && !s.balancer.Running() {
+		return startLoadBalancer(s), false
+	}
+	if !s.Template.OK() {
+		return invalidConfig(s, s.Template.Err+"; create it, or correct "+s.Kinds.FieldPath(templateField)), false
+	}
+	config, backends, err := desiredConfig(s)
+	if err != nil {
+		return invalidConfig(s, err.Error()+"; correct the ConfigMap that "+s.Kinds.FieldPath(templateField)+" names"), false
+	}
+	if s.ImageError != "" && s.balancer.TakenBy == "" {
+		return plan.Block(cmp.Or(s.ImageReason, "ImageNotAvailable"), s.ImageError).RecheckAt(s.Now.Add(imageRecheck)), false
+	}
+	switch {
+	case !s.ownsBalancer || s.balancer.NeverStarted():
+		// CreateLoadBalancer reports the owner of a name that is taken.
+		return changeLoadBalancer(operations.CreateLoadBalancer{Ref: s.target, Backends: backends, Spec: containers.LoadBalancerSpec{
+			Cluster: s.clusterKey, OwnerUID: string(s.DockerCluster.UID), Image: loadBalancerImage(s.DockerCluster), Config: config, Address: desiredAddress(s),
+		}}), false
+	case s.balancer.ConfigDigest != containers.ConfigDigest(config):
+		return changeLoadBalancer(operations.UpdateLoadBalancer{Ref: s.target, Cluster: s.clusterKey, Config: config, Backends: backends}), false
+	default:
+		return plan.Decision{}, true
+	}
+}
+
+// startLoadBalancer starts a stopped load balancer, after a pause if its last run was short.
+func startLoadBalancer(s state) plan.Decision {
+	restart := s.balancer.RestartTime(s.Now)
+	if !restart.After(s.Now) {
+		return changeLoadBalancer(operations.StartLoadBalancer{Ref: s.target, Cluster: s.clusterKey})
+	}
+	when := " soon after its start and will be restarted after a pause"
+	if s.balancer.State == containers.StateRestarting {
+		when = ", and the container engine is about to restart it"
+	}
+	return plan.Wait("ContainerStops", fmt.Sprintf("the load balancer stopped with exit code %d%s; see \"docker logs %s\"",
+		s.balancer.ExitCode, when, s.balancer.Name)).RecheckAt(restart)
+}
+
+func changeLoadBalancer(operation plan.Operation) plan.Decision {
+	return plan.Act("BalancingLoad", "", operate(operation, "it routes clients to the control plane"))
+}
+
+func invalidConfig(s state, message string) plan.Decision {
+	return plan.Block("InvalidLoadBalancerConfig", message).RecheckAt(s.Now.Add(templateRecheck))
+}
+
+// loadBalancerImage returns the image set in the DockerCluster; empty for the default.
+func loadBalancerImage(cluster *infrav1.DockerCluster) string {
+	meta := cluster.Spec.LoadBalancer.ImageMeta
+	if meta == (infrav1.ImageMeta{}) {
+		return ""
+	}
+	return containers.LoadBalancerImage(meta.ImageRepository, meta.ImageTag)
+}
+
+// desiredConfig returns the load balancer's configuration and descriptions of its backends.
+func desiredConfig(s state) (config string, descriptions []string, err error) {
+	backends := desiredBackends(s)
+	for _, backend := range backends {
+		descriptions = append(descriptions, describeBackend(backend))
+	}
+	if s.Template.Value != "" {
+		config, err = containers.RenderHAProxyTemplate(s.Template.Value, backends)
+	} else {
+		config, err = containers.HAProxyConfig(backends)
+	}
+	return config, descriptions, err
+}
+
+func describeBackend(backend containers.Backend) string {
+	text := fmt.Sprintf("%s at %s:%d", backend.Name, backend.Address, backend.Port)
+	if backend.Weight != nil {
+		text += fmt.Sprintf(" with weight %d", *backend.Weight)
+	}
+	if backend.Backup {
+		text += " as a backup"
+	}
+	return text
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dockermachine
+
+import (
+	"context"
+	"strings"
+
+	"k8s.io/utils/ptr"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/docker/cloudconfig"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/operations"
+)
+
+// The conditions that the waiter awaits in a node.
+const (
+	bootEnds      = "boot"
+	bootstrapEnds = "bootstrap"
+)
+
+// observeNode reads the state inside a running container until its bootstrap is complete. Operations in progress are
+// awaited in the background, so that their end triggers a reconcile at once.
+func (o *observer) observeNode(ctx context.Context, docker *containers.Client, snapshot *Snapshot) {
+	key, container := keyOf(snapshot.DockerMachine), snapshot.Container.Value
+	cached := o.cache.get(key, container)
+	defer func() { o.cache.set(key, cached) }()
+	outdated := func(condition string) bool {
+		return !o.waiter.isWaiting(key, condition) || snapshot.Now.Sub(cached.readAt) >= nodeReadInterval
+	}
+
+	boot, err := cached.boot, error(nil)
+	if !boot.Ready && outdated(bootEnds) {
+		if boot, err = docker.BootState(ctx, key); err == nil {
+			cached.boot, cached.readAt = boot, snapshot.Now
+		}
+	}
+	snapshot.Boot = plan.Observed(boot, err, snapshot.Now)
+	if err != nil || !boot.Ready {
+		if snapshot.Now.Sub(container.Started) > bootGracePeriod {
+			diagnose(ctx, docker, snapshot)
+		}
+		o.waiter.start(key, bootEnds, func(ctx context.Context) error { return docker.WaitForBoot(ctx, key) })
+		return
+	}
+
+	network, err := o.missingNetworkImage(ctx, docker, container)
+	snapshot.NetworkImage = plan.Observed(network, err, snapshot.Now)
+	if len(desiredImages(*snapshot)) > 0 {
+		images, err := docker.NodeImages(ctx, key)
+		snapshot.LoadedImages = plan.Observed(images, err, snapshot.Now)
+	}
+
+	node := docker.Node(key)
+	bootstrap, err := cached.bootstrap, error(nil)
+	if bootstrap.Phase != cloudconfig.Running || outdated(bootstrapEnds) {
+		if bootstrap, err = cloudconfig.ReadState(ctx, node); err == nil {
+			cached.bootstrap, cached.readAt = bootstrap, snapshot.Now
+		}
+	}
+	snapshot.Bootstrap = plan.Observed(bootstrap, err, snapshot.Now)
+	if err == nil && bootstrap.Phase == cloudconfig.Running {
+		o.waiter.start(key, bootstrapEnds, func(ctx context.Context) error { return cloudconfig.Wait(ctx, node) })
+	}
+}
+
+// missingNetworkImage returns the pod network image if the engine has it and the node does not; else "". A label on
+// node images built by Slipway, inherited by containers, has the version that they include.
+func (o *observer) missingNetworkImage(ctx context.Context, docker *containers.Client, node containers.Machine) (string, error) {
+	_, tag, _ := strings.Cut(o.networkImage, ":")
+	if strings.HasPrefix(node.Labels[containers.LabelNetwork]+".", tag+".") {
+		return "", nil
+	}
+	image, err := docker.Image(ctx, o.networkImage)
+	if err != nil || !image.Exists {
+		return "", err
+	}
+	return o.networkImage, nil
+}
+
+// preflight checks whether the container can be created.
+func preflight(ctx context.Context, docker *containers.Client, snapshot *Snapshot) {
+	if snapshot.Machine == nil || snapshot.Machine.DeletionTimestamp != nil || snapshot.Cluster == nil || snapshot.DockerMachine.Spec.ProviderID != "" {
+		return
+	}
+	spec := machineSpec(*snapshot)
+	err := docker.PreflightMachine(ctx, spec)
+	if reason := operations.Reason(err); reason != "" {
+		snapshot.Diagnosis = plan.KnownValue(Diagnosis{Cause: err.Error(), Reason: reason}, snapshot.Now)
+	}
+	if spec.Role == containers.RoleWorker && awaitsFirstControlPlane(snapshot.Cluster) {
+		runs, err := docker.HasRunningControlPlane(ctx, spec.Cluster)
+		snapshot.WaitForControlPlane = err == nil && !runs
+	}
+}
+
+// awaitsFirstControlPlane reports whether a cluster will get a control plane and none has been initialized.
+func awaitsFirstControlPlane(cluster *clusterv1.Cluster) bool {
+	return cluster.Spec.ControlPlaneRef.Kind == "KubeadmControlPlane" && !ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false)
+}
+
+// diagnose finds out why a node does not boot. Errors are ignored: the outcome then shows the boot state only.
+func diagnose(ctx context.Context, docker *containers.Client, snapshot *Snapshot) {
+	found, err := docker.Diagnose(ctx, keyOf(snapshot.DockerMachine))
+	if err != nil {
+		return
+	}
+	diagnosis := Diagnosis{LastLine: cloudconfig.Redact(found.LastLine)}
+	if found.Cause != nil {
+		diagnosis.Cause, diagnosis.Reason = found.Cause.Error(), operations.Reason(found.Cause)
+	}
+	snapshot.Diagnosis = plan.KnownValue(diagnosis, snapshot.Now)
+}

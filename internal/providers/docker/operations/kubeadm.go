@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package operations
+
+import (
+	"bytes"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slipway-project/slipway/internal/providers/docker/cloudconfig"
+)
+
+// ignoredPreflightErrors are kubeadm checks that do not apply to containers: swap and kernel belong to the host, and
+// the bridge setting is not visible in a container.
+const ignoredPreflightErrors = "Swap,SystemVerification,FileContent--proc-sys-net-bridge-bridge-nf-call-iptables"
+
+// proxyConfiguration keeps kube-proxy from setting the host's connection-tracking limit, which fails in a container
+// and stops kube-proxy.
+const proxyConfiguration = `---
+apiVersion: kubeproxy.config.k8s.io/v1alpha1
+kind: KubeProxyConfiguration
+conntrack:
+  maxPerCore: 0
+`
+
+// kubeletSettings are disabled in every node, because the host decides about swap and the cgroup version.
+var kubeletSettings = []string{"failCgroupV1", "failSwapOn"}
+
+// ignorePreflightFlag is appended to kubeadm init and join.
+const ignorePreflightFlag = "--ignore-preflight-errors=" + ignoredPreflightErrors
+
+var (
+	// kubeadmCommand matches kubeadm init and join, with "phase" if it follows.
+	kubeadmCommand       = regexp.MustCompile(`\bkubeadm[ \t]+(?:init|join)\b(?:[ \t]+(phase)\b)?`)
+	clusterConfiguration = kindLine("ClusterConfiguration")
+	proxyKind            = kindLine("KubeProxyConfiguration")
+	kubeletKind          = kindLine("KubeletConfiguration")
+	documentStart        = regexp.MustCompile(`(?m)^---`)
+)
+
+func kindLine(kind string) *regexp.Regexp {
+	return regexp.MustCompile(`(?m)^kind:[ \t]*["']?` + kind + `["']?[ \t\r]*(?:#.*)?$`)
+}
+
+// AdaptToContainers returns a copy of the steps that works in a container: kubeadm ignores checks that do not apply,
+// kube-proxy keeps the host's limits, and the kubelet accepts the host's swap and cgroup version. The user's own
+// settings for kube-proxy and the kubelet have priority.
+func AdaptToContainers(steps []cloudconfig.Step) []cloudconfig.Step {
+	fitted := slices.Clone(steps)
+	for i, step := range fitted {
+		switch step := step.(type) {
+		case cloudconfig.Command:
+			step.Shell = addIgnorePreflightFlag(step.Shell)
+			if runsPreflight(step.Argv) {
+				step.Argv = append(slices.Clone(step.Argv), ignorePreflightFlag)
+			}
+			fitted[i] = step
+		case cloudconfig.WriteFile:
+			if clusterConfiguration.Match(step.Content) {
+				step.Content = addComponentConfigs(step.Content)
+				fitted[i] = step
+			}
+		}
+	}
+	return fitted
+}
+
+// addIgnorePreflightFlag adds the flag to kubeadm commands in a shell line. It skips single phases, which do not
+// accept it at that position.
+func addIgnorePreflightFlag(shell string) string {
+	return kubeadmCommand.ReplaceAllStringFunc(shell, func(found string) string {
+		if strings.HasSuffix(found, "phase") {
+			return found
+		}
+		return found + " " + ignorePreflightFlag
+	})
+}
+
+// runsPreflight reports whether a command is kubeadm init or join.
+func runsPreflight(argv []string) bool {
+	return len(argv) > 1 && path.Base(argv[0]) == "kubeadm" && (argv[1] == "init" || argv[1] == "join") && !(len(argv) > 2 && argv[2] == "phase")
+}
+
+// addComponentConfigs adds the settings for kube-proxy and the kubelet to kubeadm's configuration.
+func addComponentConfigs(content []byte) []byte {
+	fitted := append(bytes.TrimRight(bytes.Clone(content), "\n"), '\n')
+	if !proxyKind.Match(content) {
+		fitted = append(fitted, proxyConfiguration...)
+	}
+	if !kubeletKind.Match(content) {
+		fitted = append(fitted, "---\napiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"...)
+	}
+	return addKubeletSettings(fitted)
+}
+
+// addKubeletSettings adds missing settings to the kubelet's configuration.
+func addKubeletSettings(content []byte) []byte {
+	kind := kubeletKind.FindIndex(content)
+	begin, end := 0, len(content)
+	for _, start := range documentStart.FindAllIndex(content, -1) {
+		switch {
+		case start[0] < kind[0]:
+			begin = start[1]
+		default:
+			end = min(end, start[0])
+		}
+	}
+	var missing []byte
+	for _, setting := range kubeletSettings {
+		if !regexp.MustCompile(`(?m)^` + setting + `:`).Match(content[begin:end]) {
+			missing = append(missing, "\n"+setting+": false"...)
+		}
+	}
+	return slices.Concat(content[:kind[1]], missing, content[kind[1]:])
+}

@@ -1,0 +1,316 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package simulate
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology"
+)
+
+// ClusterEffect is the effect of a changed ClusterClass on one of its Clusters.
+type ClusterEffect struct {
+	// Cluster is "namespace/name".
+	Cluster string `json:"cluster"`
+	// ControlPlaneMachines and Workers are the numbers of machines that would be replaced.
+	ControlPlaneMachines int32 `json:"replacedControlPlaneMachines"`
+	Workers              int32 `json:"replacedWorkers"`
+	// Machines are their names.
+	Machines []string `json:"replacedMachines,omitempty"`
+	// rollingOut are the objects that would replace them.
+	rollingOut []types.UID
+	// Changes are the changed fields of the Cluster's objects.
+	Changes []string `json:"changes,omitempty"`
+	// Refused explains why the Cluster cannot follow the class.
+	Refused string `json:"refused,omitempty"`
+	// Postponed describes an upgrade that further changes wait for. The other fields do not include these changes.
+	Postponed string `json:"postponed,omitempty"`
+}
+
+// ClassForecast describes the effects of changed classes or templates on all Clusters of the classes.
+type ClassForecast struct {
+	Changes []Change        `json:"changes"`
+	Effects []ClusterEffect `json:"clusters"`
+	// Mistakes are defects in the changed classes themselves.
+	Mistakes []string `json:"mistakes,omitempty"`
+	// Rollouts are the waves of the classes that limit how many Clusters change at the same time.
+	Rollouts []ClassRollout `json:"rollouts,omitempty"`
+	// details adds the names of Machines to the text.
+	details bool
+}
+
+// topologyController is the name of the controller that applies classes.
+const topologyController = "topology"
+
+// AffectedClasses returns the existing classes that dry runs change, directly or by a template. Unchanged objects count only if
+// all are unchanged, because files often contain a class beside the Cluster that they change.
+func AffectedClasses(ctx context.Context, reader client.Reader, dryRuns []DryRunResult) ([]types.NamespacedName, error) {
+	classes := &clusterv1.ClusterClassList{}
+	if err := reader.List(ctx, classes); err != nil {
+		return nil, fmt.Errorf("list ClusterClasses: %w", err)
+	}
+	if changed := slices.DeleteFunc(slices.Clone(dryRuns), isUnchanged); len(changed) > 0 {
+		dryRuns = changed
+	}
+	var affected []types.NamespacedName
+	for i := range classes.Items {
+		class := &classes.Items[i]
+		if slices.ContainsFunc(dryRuns, func(run DryRunResult) bool { return changesClass(class, run.After) }) {
+			affected = append(affected, client.ObjectKeyFromObject(class))
+		}
+	}
+	return affected, nil
+}
+
+func isUnchanged(run DryRunResult) bool {
+	return run.Before != nil && len(Diff(run.Before, run.After).Fields) == 0
+}
+
+func changesClass(class *clusterv1.ClusterClass, object *unstructured.Unstructured) bool {
+	kind := object.GroupVersionKind().GroupKind()
+	if object.GetNamespace() != class.Namespace {
+		return false
+	}
+	if kind == clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind).GroupKind() {
+		return object.GetName() == class.Name
+	}
+	return slices.ContainsFunc(topology.TemplatesOf(class), func(used topology.UsedTemplate) bool {
+		ref := topology.ContractRef(used.Ref)
+		return ref.GroupKind() == kind && ref.Name == object.GetName()
+	})
+}
+
+// ForecastClasses returns the effects of changed classes, without the steps of each Cluster, so that it takes seconds for
+// hundreds of Clusters.
+func ForecastClasses(ctx context.Context, options ForecastOptions, classes []types.NamespacedName) (ClassForecast, error) {
+	clusters, err := clustersOfClasses(ctx, options.Source.Reader, classes)
+	if err != nil {
+		return ClassForecast{}, err
+	}
+	targets, changed := changedTopologies(options.DryRuns)
+	return ForecastTopologies(ctx, options, sortedUnion(classes, targets), sortedUnion(clusters, changed))
+}
+
+// ForecastTopologies returns the effects of dry runs on some Clusters of some classes.
+func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, clusters []types.NamespacedName) (ClassForecast, error) {
+	forecast := ClassForecast{Changes: []Change{}, Effects: []ClusterEffect{}, Mistakes: classMistakes(options.DryRuns), details: options.Details}
+	namespaces := map[string]bool{}
+	for _, key := range append(slices.Clone(classes), clusters...) {
+		namespaces[key.Namespace] = true
+	}
+	harmless := enumMembers(ctx, options)
+	for _, dryRun := range options.DryRuns {
+		forecast.Changes = append(forecast.Changes, Diff(dryRun.Before, dryRun.After, harmless...))
+	}
+	options.Source.Namespaces = slices.Sorted(maps.Keys(namespaces))
+	crds, err := ReadCRDs(ctx, options.Source.Reader, nil)
+	if err == nil {
+		err = useNamedVersions(ctx, options, crds)
+	}
+	if err != nil {
+		return forecast, err
+	}
+	simulator, err := New(Options{Scheme: options.Scheme, CRDs: crds, Start: options.Start, Controllers: options.Controllers})
+	if err != nil {
+		return forecast, err
+	}
+	simulator.enumMembers = harmless
+	if err := simulator.copyManagementObjects(ctx, options.Source); err != nil {
+		return forecast, fmt.Errorf("copy the management cluster: %w", err)
+	}
+	var newClusters []*unstructured.Unstructured // they belong to no wave
+	for _, dryRun := range options.DryRuns {
+		if dryRun.Before == nil && dryRun.After.GetKind() == clusterv1.ClusterKind {
+			newClusters = append(newClusters, dryRun.After)
+		} else {
+			simulator.Store.AcceptDryRun(dryRun.After)
+		}
+	}
+	for _, class := range classes {
+		rollout, err := simulator.forecastRollout(ctx, class)
+		if err != nil {
+			return forecast, err
+		}
+		if rollout != nil {
+			forecast.Rollouts = append(forecast.Rollouts, *rollout)
+		}
+	}
+	for _, cluster := range newClusters {
+		simulator.Store.AcceptDryRun(cluster)
+	}
+	simulator.removeWaves(classes)
+	simulator.validateClassWrites()
+	for _, cluster := range clusters {
+		effect, err := simulator.classEffect(ctx, cluster)
+		if err != nil {
+			return forecast, err
+		}
+		forecast.Effects = append(forecast.Effects, effect)
+	}
+	simulator.nameReplacedMachines(forecast.Effects)
+	for i := range forecast.Rollouts {
+		forecast.Rollouts[i].stopAtRefusal(forecast.Effects)
+	}
+	return forecast, nil
+}
+
+func clustersOfClasses(ctx context.Context, reader client.Reader, classes []types.NamespacedName) ([]types.NamespacedName, error) {
+	list := &clusterv1.ClusterList{}
+	if err := reader.List(ctx, list); err != nil {
+		return nil, fmt.Errorf("list Clusters: %w", err)
+	}
+	var found []types.NamespacedName
+	for i := range list.Items {
+		if cluster := &list.Items[i]; cluster.Spec.Topology.IsDefined() && slices.Contains(classes, topology.ClassOf(cluster)) {
+			found = append(found, client.ObjectKeyFromObject(cluster))
+		}
+	}
+	slices.SortFunc(found, func(a, b types.NamespacedName) int { return strings.Compare(a.String(), b.String()) })
+	return found, nil
+}
+
+// removeWaves removes the limits of classes, so that all Clusters get the changed class at once.
+func (s *Simulator) removeWaves(classes []types.NamespacedName) {
+	kind := clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind).GroupKind()
+	for _, key := range classes {
+		if class := s.Store.Find(kind, key); class != nil {
+			changed := class.DeepCopy()
+			annotations := changed.GetAnnotations()
+			delete(annotations, topology.MaxChangingAnnotation)
+			delete(annotations, topology.FirstAnnotation)
+			changed.SetAnnotations(annotations)
+			s.Store.Load(changed)
+		}
+	}
+}
+
+// classEffect lets only the topology controller act, and compares the objects of the Cluster.
+func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedName) (ClusterEffect, error) {
+	const maxSteps = 7 // the controller stores defaults, sets references and applies objects in separate steps
+	effect := ClusterEffect{Cluster: cluster.String()}
+	index := slices.IndexFunc(s.steppers, func(stepper *engine.Stepper) bool { return stepper.Name() == topologyController })
+	if index < 0 {
+		return effect, fmt.Errorf("this build has no controller %s", topologyController)
+	}
+	for range maxSteps {
+		existing := map[plan.Ref]*unstructured.Unstructured{}
+		next, err := s.steppers[index].Plan(ctx, cluster)
+		if err != nil {
+			return effect, err
+		}
+		switch {
+		case next.Outcome.Kind == plan.Blocked:
+			effect.Refused = next.Outcome.Message
+		case len(next.Violations) > 0:
+			effect.Refused = strings.Join(next.Violations, "; ")
+		case next.Outcome.Reason == clusterv1.PausedReason:
+			effect.Refused = next.Outcome.Message + ": resume it to see the effects"
+		}
+		if effect.Refused != "" {
+			return effect, nil
+		}
+		for _, action := range next.Planned {
+			ref := action.Target()
+			existing[ref] = s.Store.Find(ref.GroupKind(), client.ObjectKey{Namespace: ref.Namespace, Name: ref.Name})
+		}
+		if len(next.Planned) == 0 {
+			if next.Outcome.Reason == clusterv1.ClusterUpgradingReason {
+				effect.Postponed = next.Outcome.Message
+			}
+			return effect, nil
+		}
+		result, err := s.steppers[index].Reconcile(ctx, cluster)
+		if err != nil {
+			return effect, err
+		}
+		if result.Failure != nil {
+			effect.Refused = result.Failure.Message
+			return effect, nil
+		}
+		for _, action := range next.Planned {
+			ref := action.Target()
+			if after := s.Store.Find(ref.GroupKind(), client.ObjectKey{Namespace: ref.Namespace, Name: ref.Name}); after != nil {
+				s.addEffect(&effect, existing[ref], after)
+			}
+		}
+		s.addPoolMachines(&effect, existing)
+		effect.Changes = append(effect.Changes, deletions(next.Planned)...)
+	}
+	return effect, nil
+}
+
+// addEffect adds the changes of one object. A new template is compared with the one that it replaces.
+func (s *Simulator) addEffect(effect *ClusterEffect, before, after *unstructured.Unstructured) {
+	kind := after.GroupVersionKind().GroupKind()
+	if before == nil {
+		if previous := after.GetAnnotations()[topology.ReplacesAnnotation]; previous != "" {
+			before = s.Store.Find(kind, client.ObjectKey{Namespace: after.GetNamespace(), Name: previous})
+		}
+	}
+	if before == nil {
+		effect.Changes = append(effect.Changes, "new "+after.GetKind())
+		return
+	}
+	var fields []string
+	for _, change := range Diff(before, after, s.enumMembers...).Fields {
+		if !isBookkeeping(change.Path) {
+			fields = append(fields, after.GetKind()+" "+change.String())
+		}
+	}
+	effect.Changes = append(effect.Changes, fields...)
+	switch {
+	case kind == schema.GroupKind{Group: clusterGroup, Kind: clusterv1.MachineDeploymentKind}:
+		old, changed := &clusterv1.MachineDeployment{}, &clusterv1.MachineDeployment{}
+		if fromUnstructured(before, old) && fromUnstructured(after, changed) && !machines.EqualTemplates(old.Spec.Template, changed.Spec.Template) {
+			effect.Workers += ptr.Deref(old.Status.Replicas, 0)
+			effect.rollingOut = append(effect.rollingOut, before.GetUID())
+		}
+	case strings.HasPrefix(kind.Group, "controlplane.") && replacesControlPlane(before, after):
+		object := contract.Object{Unstructured: before, Contract: contract.V1Beta2}
+		effect.ControlPlaneMachines += ptr.Deref(object.Replicas().Current, 0)
+		effect.rollingOut = append(effect.rollingOut, before.GetUID())
+	}
+}
+
+// isBookkeeping reports whether the controllers choose the value of a field, not the author of the class.
+func isBookkeeping(path string) bool {
+	if strings.Contains(path, "metadata.labels") || strings.Contains(path, "metadata.annotations") || strings.HasPrefix(path, "spec.selector.") {
+		return strings.Contains(path, "slipway.dev/") || strings.Contains(path, clusterGroup+"/")
+	}
+	return strings.HasPrefix(path, "metadata.") || strings.HasSuffix(path, "Ref.name")
+}
+
+func fromUnstructured(object *unstructured.Unstructured, into any) bool {
+	return runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, into) == nil
+}
+
+// replacesControlPlane reports whether a control plane replaces its machines because of a change. Numbers, metadata and
+// settings for new or deleted machines change in place.
+func replacesControlPlane(before, after *unstructured.Unstructured) bool {
+	inPlace := []string{"metadata.", "spec.replicas", "spec.rollout", "spec.remediation", "spec.machineNaming", "spec.machineTemplate.metadata"}
+	if topology.SameKubeadmConfig(before, after, "spec", "kubeadmConfigSpec") {
+		inPlace = append(inPlace, "spec.kubeadmConfigSpec")
+	}
+	for _, field := range machines.InPlaceFields("/spec/machineTemplate/spec") {
+		inPlace = append(inPlace, strings.ReplaceAll(field[1:], "/", "."))
+	}
+	return slices.ContainsFunc(Diff(before, after).Fields, func(change FieldChange) bool {
+		return !slices.ContainsFunc(inPlace, func(prefix string) bool { return strings.HasPrefix(change.Path, prefix) })
+	})
+}

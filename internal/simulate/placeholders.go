@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package simulate
+
+import (
+	"crypto/rand"
+	"fmt"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/authorities"
+	"github.com/slipway-project/slipway/internal/model/credentials"
+)
+
+// placeholderSecrets returns data by Secret name for the clusters of a namespace: matching key pairs
+// and kubeconfigs. So controllers find complete credentials, whatever the real ones contain.
+func (s *Simulator) placeholderSecrets(namespace string) (map[string]map[string][]byte, error) {
+	secrets := map[string]map[string][]byte{}
+	pairs := map[credentials.Purpose]credentials.Pair{}
+	purposes := append(credentials.Purposes(), credentials.APIServerEtcdClient)
+	for _, cluster := range s.clusterObjects() {
+		if cluster.Namespace != namespace {
+			continue
+		}
+		for _, purpose := range purposes {
+			if _, created := pairs[purpose]; !created {
+				caPurpose := purpose
+				if purpose == credentials.APIServerEtcdClient {
+					caPurpose = credentials.EtcdCA
+				}
+				pair, err := credentials.NewPair(caPurpose, credentials.ECDSAP256, 0, s.now, rand.Reader)
+				if err != nil {
+					return nil, fmt.Errorf("create placeholder credentials: %w", err)
+				}
+				pairs[purpose] = pair
+			}
+			secrets[credentials.SecretName(cluster.Name, purpose)] = credentials.PairSecret(namespace, cluster.Name, purpose, atRotationStage(cluster, pairs[purpose])).Data
+		}
+		endpoint := cluster.Spec.ControlPlaneEndpoint
+		if !endpoint.IsValid() {
+			continue
+		}
+		kubeconfig, err := credentials.NewKubeconfig(cluster.Name, credentials.ServerURL(endpoint.Host, endpoint.Port), atRotationStage(cluster, pairs[credentials.ClusterCA]), credentials.ECDSAP256, s.now, rand.Reader)
+		if err != nil {
+			return nil, fmt.Errorf("create placeholder credentials: %w", err)
+		}
+		secrets[credentials.KubeconfigSecretName(cluster.Name)] = credentials.KubeconfigSecret(namespace, cluster.Name, kubeconfig).Data
+	}
+	return secrets, nil
+}
+
+// atRotationStage returns a pair in the stage that a rotation in progress expects. The placeholder is its own successor.
+func atRotationStage(cluster *clusterv1.Cluster, pair credentials.Pair) credentials.Pair {
+	progress, _ := authorities.ProgressOf(cluster) // the controller reports the error
+	switch progress.Current().Stage {
+	case credentials.OldSigns:
+		return pair.WithSuccessor(pair)
+	case credentials.NewSigns:
+		return pair.WithSuccessor(pair).Advance()
+	default:
+		return pair
+	}
+}
