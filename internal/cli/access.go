@@ -14,6 +14,8 @@ import (
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/standalone/access"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -77,7 +79,7 @@ func (t *tool) connectAccess(ctx context.Context, home string) (access.Manager, 
 
 func (t *tool) grantAccess(ctx context.Context, flags grantFlags) error {
 	if err := flags.request.Check(); err != nil {
-		return usageErrorf("%s", err)
+		return operations.UsageErrorf("%s", err)
 	}
 	manager, state, err := t.connectAccess(ctx, flags.home)
 	if err != nil {
@@ -86,7 +88,7 @@ func (t *tool) grantAccess(ctx context.Context, flags grantFlags) error {
 	listen := net.ParseIP(state.ListenAddress)
 	server, err := access.ServerURL(flags.server, listen, state.APIServerPort)
 	if err != nil {
-		return usageErrorf("%s", err)
+		return operations.UsageErrorf("%s", err)
 	}
 	var granted access.User
 	err = manager.Grant(ctx, flags.request, func(user access.User, token string) error {
@@ -101,7 +103,7 @@ func (t *tool) grantAccess(ctx context.Context, flags grantFlags) error {
 		_, err = terminal.Unwrap(t.out).Write(text)
 		return err
 	})
-	revoke := shellCommand("slipway access revoke %s%s", flags.request.Name, homeFlag(flags.home))
+	revoke := shell.Command("slipway access revoke %s%s", flags.request.Name, homeFlag(flags.home))
 	if errors.Is(err, access.ErrExists) {
 		return withHint(err, "For other rights or a new kubeconfig, first end the present one: %s", revoke)
 	}
@@ -184,7 +186,7 @@ the user has read keep working until slipway rotate authorities.`,
 
 func (t *tool) revokeAccess(ctx context.Context, home, name string) error {
 	if err := access.CheckName(name); err != nil {
-		return usageErrorf("%s", err)
+		return operations.UsageErrorf("%s", err)
 	}
 	manager, _, err := t.connectAccess(ctx, home)
 	if err != nil {

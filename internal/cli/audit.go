@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 type auditFlags struct {
@@ -44,7 +45,7 @@ To turn the log off, or to log other requests, start the management cluster with
 
 func (t *tool) audit(flags auditFlags) error {
 	if flags.since <= 0 {
-		return usageErrorf("--since must be positive, such as 24h")
+		return operations.UsageErrorf("--since must be positive, such as 24h")
 	}
 	entries, path, err := standalone.ReadAuditLog(flags.home, t.now().Add(-flags.since))
 	if err != nil {

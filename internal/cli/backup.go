@@ -19,6 +19,9 @@ import (
 	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 const recipientHelp = "age1... public key to encrypt for; repeatable (default: that of slipway backup key)"
@@ -53,7 +56,7 @@ the backup: they keep running without the management cluster.`,
 				}
 			}
 			if len(arguments) != 1 {
-				return usageErrorf("%s needs one file to write, such as slipway.age, or a subcommand: %s", command.CommandPath(), strings.Join(subcommandNames(command), ", "))
+				return operations.UsageErrorf("%s needs one file to write, such as slipway.age, or a subcommand: %s", command.CommandPath(), strings.Join(subcommandNames(command), ", "))
 			}
 			return nil
 		},
@@ -106,14 +109,14 @@ func (t *tool) backup(ctx context.Context, path string, flags backupFlags) error
 		return flags.output.print(t.out, backupOutput{File: path, Size: size, Taken: now.UTC()})
 	}
 	fmt.Fprintf(t.out, "%s\n", path)
-	p.println("To restore it: %s", shellCommand("slipway restore %s --key KEY-FILE", path))
+	p.println("To restore it: %s", shell.Command("slipway restore %s --key KEY-FILE", path))
 	return nil
 }
 
 // builtBinaries returns the directory of the built binaries. A backup never builds any.
 func builtBinaries(version string) (string, error) {
-	if !versionPattern.MatchString(version) {
-		version = defaultKubernetesVersion
+	if !operations.VersionPattern.MatchString(version) {
+		version = operations.DefaultVersion
 	}
 	dir, built, err := nodeimage.BuiltBinaries(nodeimage.Options{Version: version})
 	if err == nil && !built {
@@ -136,7 +139,7 @@ func backupRecipients(home string, given []string) (backup.Recipients, []string,
 	}
 	recipients, err := backup.ParseRecipients(given)
 	if err != nil {
-		return nil, nil, usageErrorf("--recipient: %s", err)
+		return nil, nil, operations.UsageErrorf("--recipient: %s", err)
 	}
 	return recipients, given, nil
 }
@@ -180,7 +183,7 @@ func (t *tool) backupKey(path, home string) error {
 	p := newProgress(t.err, t.now)
 	p.println("The key is in %s. Keep it apart from this machine: without it, no backup can be read.", path)
 	if saveErr != nil {
-		p.println("The public key was not saved (%s); pass it with --recipient.", oneLine(saveErr.Error()))
+		p.println("The public key was not saved (%s); pass it with --recipient.", phrase.OneLine(saveErr.Error()))
 		return nil
 	}
 	if len(previous) > 0 {
@@ -195,7 +198,7 @@ func (t *tool) backupKey(path, home string) error {
 func oneFile(purpose string) cobra.PositionalArgs {
 	return func(command *cobra.Command, arguments []string) error {
 		if len(arguments) != 1 {
-			return usageErrorf("%s needs one file %s", command.CommandPath(), purpose)
+			return operations.UsageErrorf("%s needs one file %s", command.CommandPath(), purpose)
 		}
 		return nil
 	}
@@ -223,14 +226,14 @@ Without a folder, print the schedule.`,
   slipway backup schedule --off`,
 		Args: func(command *cobra.Command, arguments []string) error {
 			if len(arguments) > 1 || (flags.off && len(arguments) > 0) {
-				return usageErrorf("%s takes one folder, or none with --off", command.CommandPath())
+				return operations.UsageErrorf("%s takes one folder, or none with --off", command.CommandPath())
 			}
 			return nil
 		},
 		RunE: func(command *cobra.Command, arguments []string) error {
 			for _, name := range []string{"every", "keep", "recipient"} {
 				if len(arguments) == 0 && command.Flags().Changed(name) {
-					return usageErrorf("--%[1]s has no effect without a folder; to set or change the schedule: slipway backup schedule FOLDER --%[1]s ...", name)
+					return operations.UsageErrorf("--%[1]s has no effect without a folder; to set or change the schedule: slipway backup schedule FOLDER --%[1]s ...", name)
 				}
 			}
 			switch {
@@ -257,10 +260,10 @@ Without a folder, print the schedule.`,
 
 func (t *tool) schedule(ctx context.Context, folder string, flags scheduleFlags) error {
 	if flags.every < standalone.MinBackupInterval || flags.every > standalone.MaxBackupInterval {
-		return usageErrorf("--every must be between %s and %s, such as 24h", formatInterval(standalone.Duration(standalone.MinBackupInterval)), formatInterval(standalone.Duration(standalone.MaxBackupInterval)))
+		return operations.UsageErrorf("--every must be between %s and %s, such as 24h", formatInterval(standalone.Duration(standalone.MinBackupInterval)), formatInterval(standalone.Duration(standalone.MaxBackupInterval)))
 	}
 	if flags.keep < 1 || flags.keep > standalone.MaxKeptBackups {
-		return usageErrorf("--keep must be between 1 and %d", standalone.MaxKeptBackups)
+		return operations.UsageErrorf("--keep must be between 1 and %d", standalone.MaxKeptBackups)
 	}
 	folder, err := filepath.Abs(folder)
 	if err != nil {
@@ -348,10 +351,10 @@ func backupLines(state standalone.BackupState, home string, now time.Time) []str
 		lines = append(lines, fmt.Sprintf("last backup %s ago: %s (%s), %d kept", age(now, result.LastAt), filepath.Base(result.Last), formatSize(result.LastSize), result.Kept))
 	}
 	if result.Problem != "" {
-		lines = append(lines, fmt.Sprintf("problem: the backup %s ago failed: %s", age(now, result.ProblemAt), oneLine(result.Problem)))
+		lines = append(lines, fmt.Sprintf("problem: the backup %s ago failed: %s", age(now, result.ProblemAt), phrase.OneLine(result.Problem)))
 	}
 	if result.Warning != "" {
-		lines = append(lines, "problem: "+oneLine(result.Warning))
+		lines = append(lines, "problem: "+phrase.OneLine(result.Warning))
 	}
 	return lines
 }

@@ -8,6 +8,9 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 const (
@@ -45,8 +48,8 @@ func checkNoSubcommand(command *cobra.Command, name string) error {
 	if hint == "" {
 		return nil
 	}
-	return withHint(usageErrorf("%s has no subcommand %q; %s", command.CommandPath(), name, hint),
-		"To write a file with this name: %s %s", command.CommandPath(), shellQuote("./"+name))
+	return withHint(operations.UsageErrorf("%s has no subcommand %q; %s", command.CommandPath(), name, hint),
+		"To write a file with this name: %s %s", command.CommandPath(), shell.Quote("./"+name))
 }
 
 // isMistyped is stricter than similarNames, because names such as monkey and schedule-1 are good names of files.

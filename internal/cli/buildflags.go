@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/nodeimage/releases"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 // buildFlags select where missing programs and images come from.
@@ -30,7 +31,7 @@ func (b *buildFlags) addFlags(command *cobra.Command) {
 	_ = command.RegisterFlagCompletionFunc("checksum", cobra.NoFileCompletions)
 	command.PreRunE = func(*cobra.Command, []string) error {
 		if b.from == nodeimage.FromSource && b.checksum != "" {
-			return usageErrorf("--checksum is for official releases and has no effect with --from source; omit one of them")
+			return operations.UsageErrorf("--checksum is for official releases and has no effect with --from source; omit one of them")
 		}
 		return nil
 	}

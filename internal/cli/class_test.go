@@ -10,6 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/operations/adoption"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 )
 
 func classWithWorkers(deployments, pools []string) *clusterv1.ClusterClass {
@@ -48,7 +50,7 @@ func TestWorkersOfClass(t *testing.T) {
 		{nil, nil, classFlags{}, "describes no workers"},
 		{one, nil, classFlags{workers: map[string]int{"a": 30000}}, "from 0 to 10000"},
 	} {
-		workers, err := workersOfClass(&clusterSpec{Workers: 2}, classWithWorkers(test.deployments, test.pools), test.flags)
+		workers, err := workersOfClass(&creation.Spec{Workers: 2}, classWithWorkers(test.deployments, test.pools), test.flags)
 		checkWorkersTopology(t, workers, err, test.want)
 	}
 }
@@ -68,8 +70,8 @@ func TestWorkersAdoption(t *testing.T) {
 		"--worker-class demo-gpu=CLASS": nil,
 		"or MachinePool other":          {"demo-gpu": "b", "other": "p"},
 	} {
-		adoption := workersAdoption{cluster: "demo", class: classWithWorkers([]string{"a", "b"}, []string{"p"}), chosen: chosen}
-		workers, err := adoption.addAll(deployments, pools)
+		adoption := adoption.WorkersAdoption{Cluster: "demo", Class: classWithWorkers([]string{"a", "b"}, []string{"p"}), Chosen: chosen}
+		workers, err := adoption.AddAll(deployments, pools)
 		checkWorkersTopology(t, workers, err, want)
 	}
 }

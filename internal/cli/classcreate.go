@@ -16,8 +16,12 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // createClusterOfClass creates a Cluster that refers to a ClusterClass. The class is evaluated first, so that wrong values are
@@ -25,17 +29,17 @@ import (
 func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) error {
 	ctx := command.Context()
 	if flags.class.class == "" {
-		return usageErrorf("--set, --workers and --pools need a class: add --class NAME")
+		return operations.UsageErrorf("--set, --workers and --pools need a class: add --class NAME")
 	}
 	for _, name := range []string{"provider", "image"} {
 		if command.Flags().Changed(name) {
-			return usageErrorf("--%s: the ClusterClass decides on it; omit the flag", name)
+			return operations.UsageErrorf("--%s: the ClusterClass decides on it; omit the flag", name)
 		}
 	}
-	if flags.request.workers > 0 && len(flags.class.workers)+len(flags.class.pools) > 0 {
-		return usageErrorf("--worker-machine-count: --workers and --pools state all workers; add the number there, such as --workers CLASS=%d", flags.request.workers)
+	if flags.request.Workers > 0 && len(flags.class.workers)+len(flags.class.pools) > 0 {
+		return operations.UsageErrorf("--worker-machine-count: --workers and --pools state all workers; add the number there, such as --workers CLASS=%d", flags.request.Workers)
 	}
-	spec, err := flags.request.validate()
+	spec, err := flags.request.Validate()
 	if err != nil {
 		return err
 	}
@@ -60,7 +64,7 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 	}
 	_, spec.InMemory, _ = unstructured.NestedMap(objects.Infrastructure.Object, "spec", "backend", "inMemory")
 	if !spec.InMemory {
-		cluster.Labels = map[string]string{networkLabel: networkDefault}
+		cluster.Labels = map[string]string{creation.NetworkLabel: creation.NetworkDefault}
 		if err := t.buildClassImages(ctx, m, flags, objects, spec.Version); err != nil {
 			return err
 		}
@@ -68,11 +72,11 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 	return t.applyClusterOfClass(ctx, m, spec, cluster, flags)
 }
 
-func clusterOfClass(spec *clusterSpec, class *clusterv1.ClusterClass, flags createFlags) (*clusterv1.Cluster, error) {
+func clusterOfClass(spec *creation.Spec, class *clusterv1.ClusterClass, flags createFlags) (*clusterv1.Cluster, error) {
 	values := flags.class.values
-	if _, isVariable := schemaAt(class, []string{replicasValue}); !isVariable {
+	if _, isVariable := creation.SchemaAt(class, []string{creation.ReplicasValue}); !isVariable {
 		values = slices.DeleteFunc(slices.Clone(values), func(one string) bool {
-			number, found := strings.CutPrefix(one, replicasValue+"=")
+			number, found := strings.CutPrefix(one, creation.ReplicasValue+"=")
 			if count, err := strconv.ParseInt(number, 10, 32); found && err == nil && count >= 0 {
 				spec.Workers = int32(count)
 				return true
@@ -80,11 +84,11 @@ func clusterOfClass(spec *clusterSpec, class *clusterv1.ClusterClass, flags crea
 			return false
 		})
 	}
-	variables, err := variableValues(class, values)
+	variables, err := creation.VariableValues(class, values)
 	if err != nil {
 		return nil, err
 	}
-	cluster := clusterManifest(*spec)
+	cluster := creation.ClusterManifest(*spec)
 	cluster.Labels = nil
 	cluster.Spec.InfrastructureRef, cluster.Spec.ControlPlaneRef = clusterv1.ContractVersionedObjectReference{}, clusterv1.ContractVersionedObjectReference{}
 	cluster.Spec.Topology = clusterv1.Topology{
@@ -99,26 +103,26 @@ func clusterOfClass(spec *clusterSpec, class *clusterv1.ClusterClass, flags crea
 }
 
 // workersOfClass returns one group for each class in the flags, and sets the total number of workers in spec.
-func workersOfClass(spec *clusterSpec, class *clusterv1.ClusterClass, flags classFlags) (clusterv1.WorkersTopology, error) {
+func workersOfClass(spec *creation.Spec, class *clusterv1.ClusterClass, flags classFlags) (clusterv1.WorkersTopology, error) {
 	var workers clusterv1.WorkersTopology
 	switch deployments, pools := topology.WorkerClasses(class); {
 	case spec.Workers == 0 || len(flags.workers)+len(flags.pools) > 0:
 	case len(deployments) == 1:
 		flags.workers = map[string]int{deployments[0]: int(spec.Workers)}
 	case len(deployments) > 1:
-		return workers, usageErrorf("ClusterClass %s has several classes of workers; choose with: --workers %s=1", class.Name, strings.Join(deployments, "=1,"))
+		return workers, operations.UsageErrorf("ClusterClass %s has several classes of workers; choose with: --workers %s=1", class.Name, strings.Join(deployments, "=1,"))
 	case len(pools) == 1:
 		flags.pools = map[string]int{pools[0]: int(spec.Workers)}
 	case len(pools) > 1:
-		return workers, usageErrorf("ClusterClass %s has several classes of pools; choose with: --pools %s=1", class.Name, strings.Join(pools, "=1,"))
+		return workers, operations.UsageErrorf("ClusterClass %s has several classes of pools; choose with: --pools %s=1", class.Name, strings.Join(pools, "=1,"))
 	default:
-		return workers, usageErrorf("ClusterClass %s describes no workers; set --worker-machine-count 0", class.Name)
+		return workers, operations.UsageErrorf("ClusterClass %s describes no workers; set --worker-machine-count 0", class.Name)
 	}
 	spec.Workers = 0
 	for _, counts := range []map[string]int{flags.workers, flags.pools} {
 		for _, name := range slices.Sorted(maps.Keys(counts)) {
 			if counts[name] < 0 || counts[name] > maxGroupMachines {
-				return workers, usageErrorf("%s=%d: set a number of machines from 0 to %d", name, counts[name], maxGroupMachines)
+				return workers, operations.UsageErrorf("%s=%d: set a number of machines from 0 to %d", name, counts[name], maxGroupMachines)
 			}
 			spec.Workers += int32(counts[name])
 		}
@@ -200,7 +204,7 @@ func (t *tool) buildClassImages(ctx context.Context, m *managementCluster, flags
 	return t.buildImages(ctx, m, flags.target, flags.from, missing, newProgress(t.err, t.now))
 }
 
-func (t *tool) applyClusterOfClass(ctx context.Context, m *managementCluster, spec clusterSpec, cluster *clusterv1.Cluster, flags createFlags) error {
+func (t *tool) applyClusterOfClass(ctx context.Context, m *managementCluster, spec creation.Spec, cluster *clusterv1.Cluster, flags createFlags) error {
 	objects := []*unstructured.Unstructured{plan.Intent(clustertree.ClusterKind, cluster)}
 	if !spec.InMemory {
 		needed, err := m.needsResourceSet(ctx, spec)
@@ -208,7 +212,7 @@ func (t *tool) applyClusterOfClass(ctx context.Context, m *managementCluster, sp
 			return err
 		}
 		if needed {
-			objects = append(objects, plan.Intent(clustertree.ClusterResourceSetKind, resourceSetManifest(spec)))
+			objects = append(objects, plan.Intent(clustertree.ClusterResourceSetKind, creation.ResourceSetManifest(spec)))
 		}
 	}
 	if flags.dryRun {
@@ -225,9 +229,9 @@ func (t *tool) applyClusterOfClass(ctx context.Context, m *managementCluster, sp
 	}
 	p := newProgress(t.err, t.now)
 	p.println("Cluster %s/%s of class %s %s: %s, %s, Kubernetes %s.", spec.Namespace, spec.Name, cluster.Spec.Topology.ClassRef.Name, createdText(created),
-		plural(int(spec.ControlPlanes), "control-plane machine"), plural(int(spec.Workers), "worker"), spec.Version)
+		phrase.Plural(int(spec.ControlPlanes), "control-plane machine"), phrase.Plural(int(spec.Workers), "worker"), spec.Version)
 	if flags.wait == 0 {
-		p.println("See its progress with: slipway describe cluster %s%s --watch", shellQuote(spec.Name), namespaceFlag(spec.Namespace))
+		p.println("See its progress with: slipway describe cluster %s%s --watch", shell.Quote(spec.Name), operations.NamespaceFlag(spec.Namespace))
 		return nil
 	}
 	if err := t.waitForCluster(ctx, m, client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}, flags.wait, p); err != nil {

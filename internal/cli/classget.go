@@ -20,6 +20,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -159,7 +161,7 @@ func (t *tool) describeClass(ctx context.Context, flags targetFlags, name string
 		if class.Namespace != m.namespace {
 			name = class.Namespace + "/" + class.Name
 		}
-		fmt.Fprintf(t.out, "\nNo cluster uses it. Create one with: slipway create cluster demo%s --class %s --wait\n", namespaceFlag(m.namespace), shellQuote(name))
+		fmt.Fprintf(t.out, "\nNo cluster uses it. Create one with: slipway create cluster demo%s --class %s --wait\n", operations.NamespaceFlag(m.namespace), shell.Quote(name))
 		return nil
 	}
 	fmt.Fprintln(t.out)

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 )
 
 func TestValuesStayAsTyped(t *testing.T) {
@@ -32,12 +33,12 @@ func TestValuesStayAsTyped(t *testing.T) {
 		"list=[1.30, no, 010]":                   `["1.30","no","010"]`,
 		"object={port: 0443, no: 1.10}":          `{"no":"1.10","port":443}`, "object.port=0443": `{"port":443}`,
 	} {
-		if got, err := variableValues(class, []string{given}); err != nil || string(got[0].Value.Raw) != want {
+		if got, err := creation.VariableValues(class, []string{given}); err != nil || string(got[0].Value.Raw) != want {
 			t.Errorf("--set %s: got %s, %v; want %s", given, got, err, want)
 		}
 	}
 	for _, given := range [][]string{{"hunter2"}, {"cuont=hunter2"}, {"list=[*hunter2]"}, {"list=[a]", "list=[hunter2]"}, {"object=1", "object.a=hunter2"}} {
-		if _, err := variableValues(class, given); err == nil || strings.Contains(err.Error(), "hunter2") {
+		if _, err := creation.VariableValues(class, given); err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("--set %s: got %v, want an error without the value", given, err)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 func (t *tool) rootCommand() *cobra.Command {
@@ -55,7 +57,7 @@ func commandGroup(name, short, example string, children ...*cobra.Command) *cobr
 			return unknownCommandError(command, arguments[0])
 		},
 		RunE: func(command *cobra.Command, _ []string) error {
-			return usageErrorf("%s needs a subcommand: %s", command.CommandPath(), strings.Join(subcommandNames(command), ", "))
+			return operations.UsageErrorf("%s needs a subcommand: %s", command.CommandPath(), strings.Join(subcommandNames(command), ", "))
 		},
 	}
 	command.AddCommand(children...)
@@ -79,16 +81,16 @@ func noArguments(command *cobra.Command, arguments []string) error {
 	if command.HasSubCommands() {
 		return unknownCommandError(command, arguments[0])
 	}
-	return usageErrorf("%s takes no arguments: %q", command.CommandPath(), arguments[0])
+	return operations.UsageErrorf("%s takes no arguments: %q", command.CommandPath(), arguments[0])
 }
 
 func oneName(kind string) cobra.PositionalArgs {
 	return func(command *cobra.Command, arguments []string) error {
 		switch {
 		case len(arguments) == 0:
-			return usageErrorf("%s needs the name of a %s", command.CommandPath(), kind)
+			return operations.UsageErrorf("%s needs the name of a %s", command.CommandPath(), kind)
 		case len(arguments) > 1:
-			return usageErrorf("%s takes one name of a %s, not %d: %s", command.CommandPath(), kind, len(arguments), strings.Join(arguments, " "))
+			return operations.UsageErrorf("%s takes one name of a %s, not %d: %s", command.CommandPath(), kind, len(arguments), strings.Join(arguments, " "))
 		}
 		return nil
 	}

@@ -5,6 +5,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -22,7 +23,7 @@ func (t *tool) completionCommand() *cobra.Command {
 		ValidArgs: shells,
 		Args: func(command *cobra.Command, arguments []string) error {
 			if len(arguments) != 1 {
-				return usageErrorf("%s needs a shell: %s", command.CommandPath(), sortedList(shells))
+				return operations.UsageErrorf("%s needs a shell: %s", command.CommandPath(), sortedList(shells))
 			}
 			return nil
 		},
@@ -38,7 +39,7 @@ func (t *tool) completionCommand() *cobra.Command {
 			case "zsh":
 				return root.GenZshCompletion(out)
 			default:
-				return usageErrorf("unknown shell %q; use one of: %s", arguments[0], sortedList(shells))
+				return operations.UsageErrorf("unknown shell %q; use one of: %s", arguments[0], sortedList(shells))
 			}
 		},
 	}

@@ -34,6 +34,8 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/proxies"
 )
 
@@ -118,7 +120,7 @@ func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
 		if _, err := os.Stat(path); err == nil {
 			existing++
 		} else if !errors.Is(err, fs.ErrNotExist) {
-			return none, fmt.Errorf("kubeconfig %s (from %s) cannot be read: %s", path, s.origin, innermostText(err))
+			return none, fmt.Errorf("kubeconfig %s (from %s) cannot be read: %s", path, s.origin, operations.InnermostText(err))
 		}
 	}
 	if existing == 0 {
@@ -155,7 +157,7 @@ func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
 	}
 	config, err := clientcmd.NewNonInteractiveClientConfig(*raw, contextName, &clientcmd.ConfigOverrides{}, nil).ClientConfig()
 	if err != nil {
-		return none, fmt.Errorf("kubeconfig %s (from %s) cannot be used: %s; correct the file, choose a context with --context, or another file with --kubeconfig", where, s.origin, oneLine(err.Error()))
+		return none, fmt.Errorf("kubeconfig %s (from %s) cannot be used: %s; correct the file, choose a context with --context, or another file with --kubeconfig", where, s.origin, phrase.OneLine(err.Error()))
 	}
 	// The API server has its own priority and fairness; a client-side limit only adds delay.
 	config.QPS = -1
@@ -167,7 +169,7 @@ func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
 
 // parseErrorText returns the parser's message without the file name, which the caller adds.
 func parseErrorText(err error) string {
-	text := oneLine(err.Error())
+	text := phrase.OneLine(err.Error())
 	if _, problem, found := strings.Cut(text, `": `); found {
 		return problem
 	}
@@ -198,7 +200,7 @@ func (t *tool) connect(ctx context.Context, flags targetFlags) (*managementClust
 	m.searchesDefault = flags.followsContext() && m.namespace != metav1.NamespaceDefault
 	// Users run suggested commands with --context or without it.
 	isOther := func(namespace string) bool { return namespace != "" && namespace != metav1.NamespaceDefault }
-	contextHasNamespace.Store(isOther(loaded.namespace) || isOther(loaded.currentNamespace))
+	operations.ContextHasNamespace.Store(isOther(loaded.namespace) || isOther(loaded.currentNamespace))
 	return m, nil
 }
 
@@ -215,7 +217,7 @@ func connectTo(ctx context.Context, config *rest.Config, origin string) (*manage
 	defer done()
 	c, err := client.New(config, client.Options{Scheme: known})
 	if err != nil {
-		return nil, fmt.Errorf("the kubeconfig (from %s) cannot be used: %s", origin, oneLine(innermostText(err)))
+		return nil, fmt.Errorf("the kubeconfig (from %s) cannot be used: %s", origin, phrase.OneLine(operations.InnermostText(err)))
 	}
 	system, untrusted := &corev1.Namespace{}, (*tls.CertificateVerificationError)(nil)
 	err = c.Get(asking, client.ObjectKey{Name: "kube-system"}, system)
@@ -232,11 +234,11 @@ func connectTo(ctx context.Context, config *rest.Config, origin string) (*manage
 	case apierrors.ReasonForError(err) != "":
 		return nil, fmt.Errorf("read namespace kube-system of %s: %w", config.Host, err)
 	case errors.As(err, &untrusted):
-		return nil, fmt.Errorf("the certificate of %s is not trusted by the kubeconfig (from %s): %s; use a current kubeconfig", config.Host, origin, oneLine(innermostText(err)))
+		return nil, fmt.Errorf("the certificate of %s is not trusted by the kubeconfig (from %s): %s; use a current kubeconfig", config.Host, origin, phrase.OneLine(operations.InnermostText(err)))
 	case errors.Is(asking.Err(), context.DeadlineExceeded):
 		return nil, unreachableError(config.Host, origin, fmt.Sprintf("no answer within %s", answerTimeout))
 	default:
-		return nil, unreachableError(config.Host, origin, oneLine(innermostText(err)))
+		return nil, unreachableError(config.Host, origin, phrase.OneLine(operations.InnermostText(err)))
 	}
 }
 

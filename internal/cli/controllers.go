@@ -20,6 +20,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/proxies"
 )
 
@@ -99,7 +100,7 @@ func addRunawayLimitFlag(command *cobra.Command, into *float64) {
 
 func checkRunawayLimit(limit float64) error {
 	if math.IsNaN(limit) || math.IsInf(limit, 0) || limit < 0 {
-		return usageErrorf("--runaway-limit must be 0 or more, such as 3 for three times the limits")
+		return operations.UsageErrorf("--runaway-limit must be 0 or more, such as 3 for three times the limits")
 	}
 	return nil
 }
@@ -191,15 +192,15 @@ func (f *controllersFlags) check() (Installation, error) {
 	}
 	switch {
 	case f.share && (f.dryRun || !f.leaderElect || f.namespace != ""):
-		err = usageErrorf("--share needs all namespaces and its own coordination; omit --namespace, --dry-run and --leader-elect=false")
+		err = operations.UsageErrorf("--share needs all namespaces and its own coordination; omit --namespace, --dry-run and --leader-elect=false")
 	case f.dryRun && f.install:
-		err = usageErrorf("--install writes objects and --dry-run does not; use only one of them")
+		err = operations.UsageErrorf("--install writes objects and --dry-run does not; use only one of them")
 	case f.dryRun && installation.Conversion != nil:
-		err = usageErrorf("--conversion-bind-address writes a certificate and --dry-run writes nothing; use only one of them")
+		err = operations.UsageErrorf("--conversion-bind-address writes a certificate and --dry-run writes nothing; use only one of them")
 	case f.inMemory && installation.Disabled.Has(PartMemory):
-		err = usageErrorf("--in-memory-clusters needs the provider that --disable=memory switches off; use only one of them")
+		err = operations.UsageErrorf("--in-memory-clusters needs the provider that --disable=memory switches off; use only one of them")
 	case installation.Disabled.Has(PartV1Beta1) && (!f.install || installation.Conversion == nil):
-		err = usageErrorf("--disable=v1beta1 changes the CRDs, and objects that were written in that version still need their conversion; add --install and --conversion-bind-address")
+		err = operations.UsageErrorf("--disable=v1beta1 changes the CRDs, and objects that were written in that version still need their conversion; add --install and --conversion-bind-address")
 	default:
 		err = f.checkNamespaces()
 	}
@@ -209,14 +210,14 @@ func (f *controllersFlags) check() (Installation, error) {
 // checkNamespaces validates --namespaces.
 func (f controllersFlags) checkNamespaces() error {
 	if len(f.namespaces) > 0 && (f.share || f.namespace != "") {
-		return usageErrorf("--namespaces cannot be combined with --namespace and --share; one process works in these namespaces, and others stand by")
+		return operations.UsageErrorf("--namespaces cannot be combined with --namespace and --share; one process works in these namespaces, and others stand by")
 	}
 	for i, name := range f.namespaces {
 		if problems := validation.IsDNS1123Label(name); len(problems) > 0 {
-			return usageErrorf("--namespaces: %q is not the name of a namespace: %s", name, problems[0])
+			return operations.UsageErrorf("--namespaces: %q is not the name of a namespace: %s", name, problems[0])
 		}
 		if slices.Contains(f.namespaces[:i], name) {
-			return usageErrorf("--namespaces: %s is given twice", name)
+			return operations.UsageErrorf("--namespaces: %s is given twice", name)
 		}
 	}
 	return nil

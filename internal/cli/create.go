@@ -18,22 +18,23 @@ import (
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
 const (
-	defaultPodCIDR     = "10.244.0.0/16"
-	defaultServiceCIDR = "10.96.0.0/16"
 	defaultWaitTimeout = 10 * time.Minute
-	// fieldOwner is the field manager of the command line.
-	fieldOwner = client.FieldOwner("slipway-cli")
 )
 
 type createFlags struct {
 	target  targetFlags
-	request clusterRequest
+	request creation.Request
 	wait    time.Duration
 	dryRun  bool
 	output  format
@@ -83,10 +84,10 @@ machines, use kubectl scale.`,
   slipway create cluster demo --class small --set cpu=4 --wait
 
   # only print the objects
-  slipway create cluster demo --kubernetes-version ` + defaultKubernetesVersion + ` --dry-run -o yaml`,
+  slipway create cluster demo --kubernetes-version ` + operations.DefaultVersion + ` --dry-run -o yaml`,
 		Args: oneName("cluster"),
 		RunE: func(command *cobra.Command, arguments []string) error {
-			flags.request.name, flags.request.namespace = arguments[0], flags.target.offlineNamespace()
+			flags.request.Name, flags.request.Namespace = arguments[0], flags.target.offlineNamespace()
 			changed := command.Flags().Changed
 			flags.replicasGiven = changed("control-plane-machine-count") || changed("worker-machine-count")
 			if flags.class.isUsed() {
@@ -100,14 +101,14 @@ machines, use kubectl scale.`,
 	flags.output.addFlag(command)
 	flags.from.addFlags(command)
 	f := command.Flags()
-	addVersionFlag(command, &flags.request.version)
-	f.IntVar(&flags.request.controlPlanes, "control-plane-machine-count", 1, "number of control-plane machines: 1, 3, 5 or 7")
-	f.IntVar(&flags.request.workers, "worker-machine-count", 0, "number of worker machines")
-	f.StringVar(&flags.request.podCIDR, "pod-cidr", defaultPodCIDR, "pod network")
-	f.StringVar(&flags.request.serviceCIDR, "service-cidr", defaultServiceCIDR, "service network")
-	f.StringVar(&flags.request.provider, "provider", providerDocker, "infrastructure of the machines: docker or memory")
-	f.StringVar(&flags.request.image, "image", "", "node image (default: slipway/node:<version>)")
-	f.BoolVar(&flags.request.healthChecks, "health-checks", true, "replace unhealthy machines automatically")
+	addVersionFlag(command, &flags.request.Version)
+	f.IntVar(&flags.request.ControlPlanes, "control-plane-machine-count", 1, "number of control-plane machines: 1, 3, 5 or 7")
+	f.IntVar(&flags.request.Workers, "worker-machine-count", 0, "number of worker machines")
+	f.StringVar(&flags.request.PodCIDR, "pod-cidr", creation.DefaultPodCIDR, "pod network")
+	f.StringVar(&flags.request.ServiceCIDR, "service-cidr", creation.DefaultServiceCIDR, "service network")
+	f.StringVar(&flags.request.Provider, "provider", creation.ProviderDocker, "infrastructure of the machines: docker or memory")
+	f.StringVar(&flags.request.Image, "image", "", "node image (default: slipway/node:<version>)")
+	f.BoolVar(&flags.request.HealthChecks, "health-checks", true, "replace unhealthy machines automatically")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "print the objects without writing them; needs no management cluster")
 	addWaitFlag(command, &flags.wait, "wait until all nodes are Ready")
 	flags.class.addFlags(command)
@@ -120,16 +121,16 @@ func addWaitFlag(command *cobra.Command, wait *time.Duration, help string) {
 }
 
 func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
-	spec, err := flags.request.validate()
+	spec, err := flags.request.Validate()
 	if err != nil {
 		return err
 	}
 	if flags.wait < 0 {
-		return usageErrorf("--wait must not be negative: %s", flags.wait)
+		return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
 	}
 	if flags.dryRun {
 		spec.WithResourceSet = !spec.InMemory
-		if err := printObjects(t.out, flags.output, clusterManifests(spec)); err != nil {
+		if err := printObjects(t.out, flags.output, creation.Manifests(spec)); err != nil {
 			return err
 		}
 		if !spec.InMemory {
@@ -154,10 +155,10 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 		return t.applyCluster(ctx, m, spec, flags)
 	}
 	images := imageCheck{
-		names: []string{containers.DefaultLoadBalancerImage, spec.nodeImage()}, from: flags.from, local: m.isLocal(),
+		names: []string{containers.DefaultLoadBalancerImage, spec.NodeImage()}, from: flags.from, local: m.isLocal(),
 	}
 	// Only node images of slipway contain the pod network's image.
-	if _, ours := findImageBuild(spec.nodeImage()); !ours && images.local {
+	if _, ours := machineimage.FindBuild(spec.NodeImage()); !ours && images.local {
 		images.names = append(images.names, network.Image())
 	}
 	missing, err := images.findBuilds(ctx, m.containerEngine(flags.target), t.printNote)
@@ -177,7 +178,7 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 }
 
 // beginCluster checks the namespace of a cluster, and reports whether its name is free.
-func (t *tool) beginCluster(ctx context.Context, m *managementCluster, spec clusterSpec) (isNew bool, err error) {
+func (t *tool) beginCluster(ctx context.Context, m *managementCluster, spec creation.Spec) (isNew bool, err error) {
 	key := client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}
 	if err = m.client.Get(ctx, key, &clusterv1.Cluster{}); client.IgnoreNotFound(err) != nil {
 		return false, fmt.Errorf("read Cluster %s: %w", key, err)
@@ -187,20 +188,20 @@ func (t *tool) beginCluster(ctx context.Context, m *managementCluster, spec clus
 }
 
 // checkObjects returns the objects of a cluster after the server has validated them.
-func (m *managementCluster) checkObjects(ctx context.Context, spec *clusterSpec) (objects []*unstructured.Unstructured, err error) {
+func (m *managementCluster) checkObjects(ctx context.Context, spec *creation.Spec) (objects []*unstructured.Unstructured, err error) {
 	if !spec.InMemory {
 		if spec.WithResourceSet, err = m.needsResourceSet(ctx, *spec); err != nil {
 			return nil, err
 		}
 	}
-	if objects, err = m.withoutRemovedChecks(ctx, clusterManifests(*spec)); err != nil {
+	if objects, err = m.withoutRemovedChecks(ctx, creation.Manifests(*spec)); err != nil {
 		return nil, err
 	}
 	return objects, m.dryRunCreate(ctx, *spec, objects)
 }
 
 // applyCluster writes the objects of a cluster and waits for it if requested.
-func (t *tool) applyCluster(ctx context.Context, m *managementCluster, spec clusterSpec, flags createFlags) error {
+func (t *tool) applyCluster(ctx context.Context, m *managementCluster, spec creation.Spec, flags createFlags) error {
 	applied, created, err := m.createObjects(ctx, spec, flags, func() ([]*unstructured.Unstructured, error) { return m.checkObjects(ctx, &spec) })
 	if err != nil {
 		return err
@@ -214,14 +215,14 @@ func (t *tool) applyCluster(ctx context.Context, m *managementCluster, spec clus
 	}
 	p := newProgress(t.err, t.now)
 	p.println("Cluster %s/%s %s: %s, %s, Kubernetes %s.", spec.Namespace, spec.Name, createdText(created),
-		plural(int(spec.ControlPlanes), "control-plane machine"), plural(int(spec.Workers), "worker"), spec.Version)
+		phrase.Plural(int(spec.ControlPlanes), "control-plane machine"), phrase.Plural(int(spec.Workers), "worker"), spec.Version)
 	if flags.replicasGiven {
 		for _, note := range kept {
 			p.println("%s", note)
 		}
 	}
 	if flags.wait == 0 {
-		p.println("See its progress with: slipway describe cluster %s%s --watch", shellQuote(spec.Name), namespaceFlag(spec.Namespace))
+		p.println("See its progress with: slipway describe cluster %s%s --watch", shell.Quote(spec.Name), operations.NamespaceFlag(spec.Namespace))
 		return nil
 	}
 	if err := t.waitForCluster(ctx, m, client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}, flags.wait, p); err != nil {
@@ -240,14 +241,14 @@ func createdText(created bool) string {
 	return "already exists"
 }
 
-func (t *tool) printClusterNextSteps(spec clusterSpec) {
-	namespace := namespaceFlag(spec.Namespace)
+func (t *tool) printClusterNextSteps(spec creation.Spec) {
+	namespace := operations.NamespaceFlag(spec.Namespace)
 	fmt.Fprintf(t.out, `
 Try next:
   slipway get kubeconfig %[1]s%[2]s --output-file %[1]s.kubeconfig
   kubectl --kubeconfig %[1]s.kubeconfig get nodes
   slipway describe cluster %[1]s%[2]s
-`, shellQuote(spec.Name), namespace)
+`, shell.Quote(spec.Name), namespace)
 }
 
 // printObjects prints objects as JSON, or else as YAML.
@@ -276,7 +277,7 @@ func (m *managementCluster) checkNamespace(ctx context.Context, name string) err
 	err := m.client.Get(ctx, client.ObjectKey{Name: name}, namespace)
 	switch {
 	case apierrors.IsNotFound(err):
-		return fmt.Errorf("namespace %s does not exist; create it with: kubectl create namespace %s", name, shellQuote(name))
+		return fmt.Errorf("namespace %s does not exist; create it with: kubectl create namespace %s", name, shell.Quote(name))
 	case apierrors.IsForbidden(err): // rights in a namespace need not include the namespace itself
 	case err != nil:
 		return fmt.Errorf("read namespace %s: %w", name, err)
@@ -288,10 +289,10 @@ func (m *managementCluster) checkNamespace(ctx context.Context, name string) err
 
 // needsResourceSet reports whether no ClusterResourceSet in the namespace selects the cluster. Such a cluster would
 // have no pod network.
-func (m *managementCluster) needsResourceSet(ctx context.Context, spec clusterSpec) (bool, error) {
+func (m *managementCluster) needsResourceSet(ctx context.Context, spec creation.Spec) (bool, error) {
 	sets := &addonsv1.ClusterResourceSetList{}
 	if err := m.client.List(ctx, sets, client.InNamespace(spec.Namespace)); err != nil {
 		return false, fmt.Errorf("list ClusterResourceSets: %w", err)
 	}
-	return len(clustertree.SelectResourceSets(sets.Items, clusterManifest(spec))) == 0, nil
+	return len(clustertree.SelectResourceSets(sets.Items, creation.ClusterManifest(spec))) == 0, nil
 }

@@ -13,8 +13,12 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/simulate"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // scalableKinds maps the kinds with spec.replicas to their names for kubectl.
@@ -63,9 +67,9 @@ func (m *managementCluster) withoutRemovedChecks(ctx context.Context, objects []
 }
 
 // keptReplicasNotes explains which requested numbers of machines create cluster ignores, and how to scale.
-func keptReplicasNotes(spec clusterSpec, objects []*unstructured.Unstructured) []string {
+func keptReplicasNotes(spec creation.Spec, objects []*unstructured.Unstructured) []string {
 	var notes []string
-	for _, requested := range clusterManifests(spec) {
+	for _, requested := range creation.Manifests(spec) {
 		kind := requested.GroupVersionKind()
 		want, have := replicasOf([]*unstructured.Unstructured{requested}, kind), replicasOf(objects, kind)
 		// A Cluster with a topology has no such objects.
@@ -74,7 +78,7 @@ func keptReplicasNotes(spec clusterSpec, objects []*unstructured.Unstructured) [
 			continue
 		}
 		notes = append(notes, fmt.Sprintf("%s %s keeps %s instead of %d; to change that: kubectl scale %s %s%s --replicas=%d",
-			kind.Kind, requested.GetName(), plural(int(have), "replica"), want, scalableKinds[kind], shellQuote(requested.GetName()), namespaceFlag(spec.Namespace), want))
+			kind.Kind, requested.GetName(), phrase.Plural(int(have), "replica"), want, scalableKinds[kind], shell.Quote(requested.GetName()), operations.NamespaceFlag(spec.Namespace), want))
 	}
 	return notes
 }
@@ -129,7 +133,7 @@ func (m *managementCluster) keepTemplateNames(ctx context.Context, objects []*un
 // specDifference lists the fields that differ from the live object, as " (...)"; empty if the dry run fails.
 func (m *managementCluster) specDifference(ctx context.Context, object, live *unstructured.Unstructured) string {
 	applied := object.DeepCopy()
-	if err := m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(applied), fieldOwner, client.DryRunAll, client.ForceOwnership); err != nil {
+	if err := m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(applied), operations.FieldOwner, client.DryRunAll, client.ForceOwnership); err != nil {
 		return ""
 	}
 	var fields []string

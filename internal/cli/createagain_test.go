@@ -13,6 +13,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 )
 
 // Creating a cluster again completes an interrupted creation. It does not add repairs to a cluster of an earlier version, or to one
@@ -22,7 +23,7 @@ func TestCreateAgainKeepsRepairs(t *testing.T) {
 	create := func(name string) {
 		t.Helper()
 		tool, _, output := newTool()
-		spec := newClusterSpec(t, func(r *clusterRequest) { r.name = name })
+		spec := newClusterSpec(t, func(r *creation.Request) { r.Name = name })
 		if err := tool.applyCluster(t.Context(), m, spec, createFlags{}); err != nil || !strings.Contains(output.String(), "already exists") {
 			t.Fatalf("create %s again: %s %v", name, output, err)
 		}
@@ -48,7 +49,7 @@ func TestCreateAgainKeepsRepairs(t *testing.T) {
 	}
 	// manifests returns the objects of a cluster without its MachineHealthChecks.
 	manifests := func(name string) []*unstructured.Unstructured {
-		return clusterManifests(newClusterSpec(t, func(r *clusterRequest) { r.name, r.healthChecks = name, false }))
+		return creation.Manifests(newClusterSpec(t, func(r *creation.Request) { r.Name, r.HealthChecks = name, false }))
 	}
 
 	earlier := manifests("earlier")
@@ -68,7 +69,7 @@ func TestCreateAgainKeepsRepairs(t *testing.T) {
 		t.Fatal(err)
 	}
 	create("interrupted")
-	expect("interrupted", certificatesExpiryDays, "interrupted-control-plane-health", "interrupted-workers-health")
+	expect("interrupted", creation.CertificatesExpiryDays, "interrupted-control-plane-health", "interrupted-workers-health")
 
 	removed := &clusterv1.MachineHealthCheck{}
 	removed.Namespace, removed.Name = "default", "interrupted-workers-health"
@@ -76,5 +77,5 @@ func TestCreateAgainKeepsRepairs(t *testing.T) {
 		t.Fatal(err)
 	}
 	create("interrupted")
-	expect("interrupted", certificatesExpiryDays, "interrupted-control-plane-health")
+	expect("interrupted", creation.CertificatesExpiryDays, "interrupted-control-plane-health")
 }

@@ -17,8 +17,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/simulate"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 type createFilesFlags struct {
@@ -51,7 +53,7 @@ change them with kubectl apply --server-side.`
 
 func (t *tool) createFiles(ctx context.Context, in io.Reader, flags createFilesFlags) error {
 	if flags.wait < 0 {
-		return usageErrorf("--wait must not be negative: %s", flags.wait)
+		return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
 	}
 	objects, remarks, err := readFiles(in, flags.files)
 	if err != nil {
@@ -69,23 +71,23 @@ func (t *tool) createFiles(ctx context.Context, in io.Reader, flags createFilesF
 		var warnings []string
 		t.warnOfNamesakeInFile(ctx, m, given)
 		if exists[i], err = m.checkNew(collectWarnings(ctx, &warnings), given.object, m.namespace, objects[:i]); err != nil {
-			return fmt.Errorf("%s: %w", given.position, withoutSecrets(err, given.object))
+			return fmt.Errorf("%s: %w", given.position, operations.WithoutSecrets(err, given.object))
 		}
 		for _, warning := range warnings {
 			remarks = append(remarks, fmt.Sprintf("%s %s: %s", given.object.GetKind(), given.object.GetName(), plan.RedactText(warning, given.object)))
 		}
 	}
 	for _, remark := range remarks {
-		fmt.Fprintln(t.err, "Warning: "+oneLine(remark))
+		fmt.Fprintln(t.err, "Warning: "+phrase.OneLine(remark))
 	}
 	for i, given := range objects {
 		created := false
 		if !exists[i] {
 			if created, err = m.createFromFile(ctx, given.object); err != nil {
-				return withHint(fmt.Errorf("%s: %w", given.position, withoutSecrets(err, given.object)), "Run the same command again to create the remaining objects")
+				return withHint(fmt.Errorf("%s: %w", given.position, operations.WithoutSecrets(err, given.object)), "Run the same command again to create the remaining objects")
 			}
 		}
-		fmt.Fprintf(t.out, "%s %s %s\n", given.object.GetKind(), oneLine(given.object.GetName()), createdText(created))
+		fmt.Fprintf(t.out, "%s %s %s\n", given.object.GetKind(), phrase.OneLine(given.object.GetName()), createdText(created))
 	}
 	deadline, p := t.now().Add(flags.wait), newProgress(t.err, t.now)
 	for _, given := range objects {

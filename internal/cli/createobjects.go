@@ -14,7 +14,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // onlyIfNew is a resource version that no object has. An apply with it creates a missing object, and has a conflict with an
@@ -26,7 +29,7 @@ var errCreatedMeanwhile = errors.New("another command has created it at the same
 
 // createObjects checks and writes the objects of a cluster. Of several commands that do so at the same time with different
 // requests, one succeeds: all write in the same order, none overwrites, and a command that finds a name taken checks again.
-func (m *managementCluster) createObjects(ctx context.Context, spec clusterSpec, flags createFlags, check func() ([]*unstructured.Unstructured, error)) (applied []*unstructured.Unstructured, created bool, err error) {
+func (m *managementCluster) createObjects(ctx context.Context, spec creation.Spec, flags createFlags, check func() ([]*unstructured.Unstructured, error)) (applied []*unstructured.Unstructured, created bool, err error) {
 	contested := flags.isNew
 	for attempt := 1; ; attempt++ {
 		objects, err := check()
@@ -49,7 +52,7 @@ func (m *managementCluster) createObjects(ctx context.Context, spec clusterSpec,
 // dryRunCreate validates all objects on the server before the first is written, and marks the missing ones with onlyIfNew.
 // Existing objects must match, because create never changes a cluster. Only the number of machines may differ: the user may
 // have scaled the cluster, and objects get the present number.
-func (m *managementCluster) dryRunCreate(ctx context.Context, spec clusterSpec, objects []*unstructured.Unstructured) error {
+func (m *managementCluster) dryRunCreate(ctx context.Context, spec creation.Spec, objects []*unstructured.Unstructured) error {
 	if err := m.keepTemplateNames(ctx, objects); err != nil {
 		return err
 	}
@@ -63,7 +66,7 @@ func (m *managementCluster) dryRunCreate(ctx context.Context, spec clusterSpec, 
 		}
 		if exists && live.GetDeletionTimestamp() != nil {
 			return fmt.Errorf("%s %s/%s is being deleted; wait for that (slipway delete cluster %s%s --wait), or choose another name",
-				object.GetKind(), object.GetNamespace(), object.GetName(), shellQuote(spec.Name), namespaceFlag(spec.Namespace))
+				object.GetKind(), object.GetNamespace(), object.GetName(), shell.Quote(spec.Name), operations.NamespaceFlag(spec.Namespace))
 		}
 		if exists {
 			object.SetResourceVersion("")
@@ -78,7 +81,7 @@ func (m *managementCluster) dryRunCreate(ctx context.Context, spec clusterSpec, 
 			return fmt.Errorf("%s %s/%s already exists and differs%s; choose another name than %s/%s, or change the existing objects with kubectl",
 				object.GetKind(), object.GetNamespace(), object.GetName(), m.specDifference(ctx, object, live), spec.Namespace, spec.Name)
 		case err != nil:
-			return fmt.Errorf("check %s %s: %w", object.GetKind(), object.GetName(), withoutSecrets(err, object))
+			return fmt.Errorf("check %s %s: %w", object.GetKind(), object.GetName(), operations.WithoutSecrets(err, object))
 		}
 	}
 	return nil
@@ -88,13 +91,13 @@ func (m *managementCluster) dryRunCreate(ctx context.Context, spec clusterSpec, 
 func (m *managementCluster) wouldChange(ctx context.Context, object, live *unstructured.Unstructured) (bool, error) {
 	for attempt := 1; ; attempt++ {
 		applied := object.DeepCopy()
-		err := m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(applied), fieldOwner, client.DryRunAll)
+		err := m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(applied), operations.FieldOwner, client.DryRunAll)
 		switch {
 		case isTaken(err):
 			return true, nil
 		case err != nil:
 			return false, err
-		case live.GetUID() == "" || applied.GetResourceVersion() == live.GetResourceVersion() || attempt == maxWriteAttempts:
+		case live.GetUID() == "" || applied.GetResourceVersion() == live.GetResourceVersion() || attempt == operations.MaxWriteAttempts:
 			return applied.GetGeneration() != live.GetGeneration(), nil
 		}
 		// The controllers complete the spec of a new object, which also raises its generation.
@@ -114,12 +117,12 @@ func (m *managementCluster) applyObjects(ctx context.Context, objects []*unstruc
 		if kind := object.GroupVersionKind(); kind != clustertree.ClusterKind && kind != clustertree.ClusterResourceSetKind {
 			written.SetOwnerReferences([]metav1.OwnerReference{*plan.OwnerReference(clustertree.ClusterKind, applied[0], false)})
 		}
-		err := m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(written), fieldOwner)
+		err := m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(written), operations.FieldOwner)
 		if object.GetResourceVersion() == onlyIfNew && isTaken(err) {
 			err = errCreatedMeanwhile
 		}
 		if err != nil {
-			return applied, fmt.Errorf("write %s %s: %w", object.GetKind(), object.GetName(), withoutSecrets(err, object))
+			return applied, fmt.Errorf("write %s %s: %w", object.GetKind(), object.GetName(), operations.WithoutSecrets(err, object))
 		}
 		written.SetManagedFields(nil)
 		applied = append(applied, written)

@@ -14,8 +14,11 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 func (t *tool) deleteCommand() *cobra.Command {
@@ -35,7 +38,7 @@ deleted object.`,
 		Args: oneName("cluster"),
 		RunE: func(command *cobra.Command, arguments []string) error {
 			if wait < 0 {
-				return usageErrorf("--wait must not be negative: %s", wait)
+				return operations.UsageErrorf("--wait must not be negative: %s", wait)
 			}
 			return t.deleteCluster(command.Context(), flags, arguments[0], wait)
 		},
@@ -71,7 +74,7 @@ func (t *tool) deleteCluster(ctx context.Context, flags targetFlags, name string
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("delete Cluster %s: %w", key, err)
 	}
-	if resume := resumeCommand(cluster); resume != "" {
+	if resume := operations.ResumeCommand(cluster); resume != "" {
 		p.println("Cluster %s is paused; its deletion begins after: %s", key, resume)
 	}
 	if wait == 0 {
@@ -79,7 +82,7 @@ func (t *tool) deleteCluster(ctx context.Context, flags targetFlags, name string
 		if again {
 			message = "Cluster %s is already being deleted; see the remaining objects with: slipway describe cluster %s%s"
 		}
-		p.println(message, key, shellQuote(name), namespaceFlag(key.Namespace))
+		p.println(message, key, shell.Quote(name), operations.NamespaceFlag(key.Namespace))
 		return nil
 	}
 	probe := m.newLivenessProbe("deletion", key, t.now)
@@ -127,7 +130,7 @@ func (t *tool) waitForDeletion(ctx, limit context.Context, w *clusterTreeWatch, 
 			continue
 		}
 		p.done("")
-		p.println("Cluster %s was deleted after %s.", key, formatDuration(t.now().Sub(began)))
+		p.println("Cluster %s was deleted after %s.", key, phrase.Duration(t.now().Sub(began)))
 		return nil
 	}
 }
@@ -139,22 +142,22 @@ func deletionDetail(tree clustertree.Tree) string {
 		return ""
 	}
 	if condition.Message != "" {
-		return firstLine(condition.Message)
+		return phrase.FirstLine(condition.Message)
 	}
 	return condition.Reason
 }
 
 func deletionTimeoutError(ctx context.Context, key client.ObjectKey, wait time.Duration, last clustertree.Tree) error {
-	see := shellCommand("slipway describe cluster %s%s --show-conditions", key.Name, namespaceFlag(key.Namespace))
+	see := shell.Command("slipway describe cluster %s%s --show-conditions", key.Name, operations.NamespaceFlag(key.Namespace))
 	if ctx.Err() != nil {
 		return fmt.Errorf("interrupted; the deletion of Cluster %s continues, see: %s", key, see)
 	}
 	left := objectNames(last)
 	cause := ""
 	if list := deletionProblems(last); len(list) > 0 {
-		cause = ": " + problemDetails(list[0])
+		cause = ": " + diagnosis.ProblemDetails(list[0])
 	}
-	return withHint(fmt.Errorf("Cluster %s still exists after %s, with %s left%s", key, wait, plural(len(left), "object"), cause), "The deletion continues; for details, run: %s", see)
+	return withHint(fmt.Errorf("Cluster %s still exists after %s, with %s left%s", key, wait, phrase.Plural(len(left), "object"), cause), "The deletion continues; for details, run: %s", see)
 }
 
 // deletionProblems returns the Deleting conditions of the remaining objects. Machines are first, because the others

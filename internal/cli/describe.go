@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 func (t *tool) describeCommand() *cobra.Command {
@@ -42,7 +44,7 @@ column for each value. --watch shows changes until Ctrl-C.`,
 				output.format = formatTable
 			}
 			if watch && output.format != formatTable {
-				return usageErrorf("--watch does not support -o %s; use only one of them", output.format)
+				return operations.UsageErrorf("--watch does not support -o %s; use only one of them", output.format)
 			}
 			return t.describeCluster(command.Context(), flags, arguments[0], options, output.format, watch)
 		},

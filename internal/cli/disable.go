@@ -7,12 +7,15 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 )
 
 // Parts that --disable switches off.
 const (
-	PartDocker  = providerDocker
-	PartMemory  = providerMemory
+	PartDocker  = creation.ProviderDocker
+	PartMemory  = creation.ProviderMemory
 	PartV1Beta1 = "v1beta1"
 
 	noParts = "none"
@@ -50,7 +53,7 @@ func parseDisabled(values []string) (Disabled, error) {
 	}
 	for _, value := range values {
 		if !slices.Contains(optionalParts, value) {
-			return nil, usageErrorf("--disable: %q is not one of %s; use %s alone to enable all", value, strings.Join(optionalParts, ", "), noParts)
+			return nil, operations.UsageErrorf("--disable: %q is not one of %s; use %s alone to enable all", value, strings.Join(optionalParts, ", "), noParts)
 		}
 		parts = append(parts, value)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 func (t *tool) downCommand() *cobra.Command {
@@ -41,7 +42,7 @@ func (t *tool) down(ctx context.Context, home string) error {
 	}
 	p.done(downDetail(done))
 	if done.Service != "" {
-		p.println("It was the service %s. To start it again: %s", done.Service, shellCommand("sudo systemctl start %s", done.Service))
+		p.println("It was the service %s. To start it again: %s", done.Service, shell.Command("sudo systemctl start %s", done.Service))
 	}
 	if done.Note != "" {
 		p.println("Note: %s", done.Note)

@@ -25,7 +25,10 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -48,7 +51,7 @@ func (t *tool) getClustersCommand() *cobra.Command {
   slipway get clusters --all-namespaces -o json`,
 		Args: func(_ *cobra.Command, arguments []string) error {
 			if len(arguments) > 0 {
-				return usageErrorf("slipway get clusters lists all clusters; for one, use: slipway describe cluster %s", shellQuote(arguments[0]))
+				return operations.UsageErrorf("slipway get clusters lists all clusters; for one, use: slipway describe cluster %s", shell.Quote(arguments[0]))
 			}
 			return nil
 		},
@@ -79,7 +82,7 @@ func (t *tool) getClusters(ctx context.Context, flags targetFlags, output format
 		if flags.allNamespaces {
 			where = "any namespace"
 		}
-		fmt.Fprintf(t.err, "No clusters in %s; create one with: slipway create cluster demo%s\n", where, namespaceFlag(m.namespace))
+		fmt.Fprintf(t.err, "No clusters in %s; create one with: slipway create cluster demo%s\n", where, operations.NamespaceFlag(m.namespace))
 		return nil
 	}
 	if err := writeTable(t.out, clusterRows(list.Items, flags.allNamespaces, t.now())); err != nil {
@@ -134,7 +137,7 @@ func certificatesHint(cluster clusterv1.Cluster) string {
 	if expiring.Reason == clusterv1.CertificatesExpiredReason {
 		state = "have expired"
 	}
-	return fmt.Sprintf("Certificates of %s %s; see: %s", cluster.Name, state, shellCommand("slipway why cluster/%s%s", cluster.Name, namespaceFlag(cluster.Namespace)))
+	return fmt.Sprintf("Certificates of %s %s; see: %s", cluster.Name, state, shell.Command("slipway why cluster/%s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace)))
 }
 
 // clusterRows formats the table of slipway get clusters.
@@ -233,7 +236,7 @@ func (t *tool) getKubeconfig(ctx context.Context, flags targetFlags, name string
 	if output == formatJSON {
 		converted, err := yaml.YAMLToJSON(text)
 		if err != nil {
-			return fmt.Errorf("Secret %s has an invalid kubeconfig (%s); delete the Secret to create it again", key, oneLine(err.Error()))
+			return fmt.Errorf("Secret %s has an invalid kubeconfig (%s); delete the Secret to create it again", key, phrase.OneLine(err.Error()))
 		}
 		var printed bytes.Buffer
 		if err := output.print(&printed, json.RawMessage(converted)); err != nil {
@@ -250,13 +253,13 @@ func (t *tool) getKubeconfig(ctx context.Context, flags targetFlags, name string
 
 // kubeconfigNotFound explains why a cluster has no kubeconfig.
 func kubeconfigNotFound(cluster *clusterv1.Cluster, secret client.ObjectKey) error {
-	name, namespace := cluster.Name, namespaceFlag(cluster.Namespace)
+	name, namespace := cluster.Name, operations.NamespaceFlag(cluster.Namespace)
 	switch {
 	case cluster.DeletionTimestamp != nil:
 		return fmt.Errorf("Cluster %s/%s is being deleted and has no kubeconfig any longer", cluster.Namespace, name)
 	case !cluster.Spec.ControlPlaneEndpoint.IsValid():
-		return fmt.Errorf("Cluster %s/%s has no kubeconfig yet, because its infrastructure is not provisioned; see its progress with: slipway describe cluster %s%s", cluster.Namespace, name, shellQuote(name), namespace)
+		return fmt.Errorf("Cluster %s/%s has no kubeconfig yet, because its infrastructure is not provisioned; see its progress with: slipway describe cluster %s%s", cluster.Namespace, name, shell.Quote(name), namespace)
 	default:
-		return fmt.Errorf("Cluster %s/%s has no kubeconfig yet (Secret %s does not exist); see its progress with: slipway describe cluster %s%s", cluster.Namespace, name, secret, shellQuote(name), namespace)
+		return fmt.Errorf("Cluster %s/%s has no kubeconfig yet (Secret %s does not exist); see its progress with: slipway describe cluster %s%s", cluster.Namespace, name, secret, shell.Quote(name), namespace)
 	}
 }

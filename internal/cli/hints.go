@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 // unknownCommandError suggests a similar command, or the only subcommand.
@@ -17,32 +19,32 @@ func unknownCommandError(command *cobra.Command, argument string) error {
 	have := subcommandNames(command)
 	path := command.CommandPath()
 	if closest := similarNames(argument, have); len(closest) > 0 {
-		return usageErrorf("unknown command %q; did you mean: %s %s?", argument, path, closest[0])
+		return operations.UsageErrorf("unknown command %q; did you mean: %s %s?", argument, path, closest[0])
 	}
 	if len(have) == 1 {
-		return usageErrorf("unknown command %q; did you mean: %s %s %s?", argument, path, have[0], argument)
+		return operations.UsageErrorf("unknown command %q; did you mean: %s %s %s?", argument, path, have[0], argument)
 	}
-	return usageErrorf("unknown command %q; %s has: %s", argument, path, strings.Join(have, ", "))
+	return operations.UsageErrorf("unknown command %q; %s has: %s", argument, path, strings.Join(have, ", "))
 }
 
 // flagError explains a wrong flag. For an unknown one it suggests similar flags, or the subcommand that has it.
 func flagError(command *cobra.Command, err error) error {
 	var unknown *pflag.NotExistError
 	if !errors.As(err, &unknown) || unknown.GetSpecifiedShortnames() != "" {
-		return usageErrorf("%s", err)
+		return operations.UsageErrorf("%s", err)
 	}
 	name := unknown.GetSpecifiedName()
 	for _, child := range command.Commands() {
 		if child.Flags().Lookup(name) != nil {
-			return usageErrorf("--%s is a flag of: %s", name, child.CommandPath())
+			return operations.UsageErrorf("--%s is a flag of: %s", name, child.CommandPath())
 		}
 	}
 	var have []string
 	command.Flags().VisitAll(func(flag *pflag.Flag) { have = append(have, flag.Name) })
 	if closest := similarFlags(name, have); len(closest) > 0 {
-		return usageErrorf("unknown flag --%s; did you mean --%s?", name, strings.Join(closest, " or --"))
+		return operations.UsageErrorf("unknown flag --%s; did you mean --%s?", name, strings.Join(closest, " or --"))
 	}
-	return usageErrorf("unknown flag --%s", name)
+	return operations.UsageErrorf("unknown flag --%s", name)
 }
 
 // similarFlags returns the flags with a similar spelling, and the ones that contain all words of the name.

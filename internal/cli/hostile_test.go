@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/operations/remedy"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -110,7 +111,7 @@ func runWithHostileText(t *testing.T, state hostileState, arguments []string) {
 			t.Fatalf("%s, slipway %q: %v", state, arguments, err)
 		}
 		for _, width := range []int{0, 60} {
-			checkPrinted(t, state, arguments, found.text(time.Now(), width))
+			checkPrinted(t, state, arguments, explanationText(found, time.Now(), width))
 		}
 		runSuggestions(t, state, found.Next)
 	}
@@ -130,7 +131,7 @@ func checkPrinted(t *testing.T, state hostileState, arguments []string, printed 
 }
 
 // runSuggestions runs the suggested commands with stub programs, and fails if the shell runs anything else.
-func runSuggestions(t *testing.T, state hostileState, steps []suggestion) {
+func runSuggestions(t *testing.T, state hostileState, steps []remedy.Suggestion) {
 	t.Helper()
 	bash, err := exec.LookPath("bash")
 	if err != nil {
@@ -138,13 +139,13 @@ func runSuggestions(t *testing.T, state hostileState, steps []suggestion) {
 	}
 	dir := t.TempDir()
 	for _, step := range steps {
-		if !step.command {
+		if !step.Command {
 			continue
 		}
-		script := exec.CommandContext(t.Context(), bash, "-c", "kubectl() { :; }; slipway() { :; }; docker() { :; }\n"+step.text)
+		script := exec.CommandContext(t.Context(), bash, "-c", "kubectl() { :; }; slipway() { :; }; docker() { :; }\n"+step.Text)
 		script.Dir = dir
 		if output, err := script.CombinedOutput(); err != nil {
-			t.Errorf("%s: bash fails on suggestion %s: %v\n%s", state, step.text, err, output)
+			t.Errorf("%s: bash fails on suggestion %s: %v\n%s", state, step.Text, err, output)
 		}
 	}
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {

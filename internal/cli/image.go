@@ -14,11 +14,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 func (t *tool) imageCommand() *cobra.Command {
 	return commandGroup("image", "Build and list node images",
-		`  slipway image build --kubernetes-version `+defaultKubernetesVersion+`
+		`  slipway image build --kubernetes-version `+operations.DefaultVersion+`
   slipway image list`,
 		t.imageBuildCommand(), t.imageBinariesCommand(), t.imageListCommand())
 }
@@ -44,7 +46,7 @@ The first build of a minor version takes ten to twenty minutes on two cores, an 
 
 The Debian packages come from the mirror in SLIPWAY_DEBIAN_MIRROR, else from this host's apt sources,
 else from Debian's servers. For later security fixes, build again with --no-cache.`,
-		Example: `  slipway image build --kubernetes-version ` + defaultKubernetesVersion + `
+		Example: `  slipway image build --kubernetes-version ` + operations.DefaultVersion + `
 
   # for clusters with another node image
   slipway image build --load-balancer --network`,
@@ -65,7 +67,7 @@ else from Debian's servers. For later security fixes, build again with --no-cach
 }
 
 func (t *tool) imageBuild(ctx context.Context, flags imageFlags, node bool) error {
-	version, err := parseKubernetesVersion(flags.version)
+	version, err := operations.ParseKubernetesVersion(flags.version)
 	if err != nil {
 		return err
 	}
@@ -149,7 +151,7 @@ func listImages(ctx context.Context) ([]listedImage, error) {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		return nil, fmt.Errorf("list the images of the container engine at %s: %s", api.DaemonHost(), oneLine(innermostText(err)))
+		return nil, fmt.Errorf("list the images of the container engine at %s: %s", api.DaemonHost(), phrase.OneLine(operations.InnermostText(err)))
 	}
 	var images []listedImage
 	for _, item := range found.Items {

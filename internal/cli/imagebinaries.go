@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 func (t *tool) imageBinariesCommand() *cobra.Command {
@@ -21,7 +22,7 @@ This needs neither root nor a container engine.`,
 		Example: `  $(slipway image binaries)/kubectl version --client`,
 		Args:    noArguments,
 		RunE: func(command *cobra.Command, _ []string) error {
-			version, err := parseKubernetesVersion(given)
+			version, err := operations.ParseKubernetesVersion(given)
 			if err != nil {
 				return err
 			}

@@ -17,40 +17,11 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
-
-// imageBuild describes how slipway builds an image.
-type imageBuild struct {
-	name  string
-	build nodeimage.Build
-	// version is the Kubernetes version of a node image; empty for other images.
-	version string
-	// command builds the image.
-	command string
-}
-
-// findImageBuild returns how to build an image; ok is false if slipway does not build it.
-func findImageBuild(name string) (b imageBuild, ok bool) {
-	short := strings.TrimPrefix(name, "docker.io/")
-	tag, isNode := strings.CutPrefix(short, containers.NodeRepository+":")
-	version := strings.ReplaceAll(tag, "_", "+")
-	switch {
-	case short == containers.DefaultLoadBalancerImage:
-		return imageBuild{name: name, build: nodeimage.BuildLoadBalancer, command: "slipway image build --load-balancer"}, true
-	case strings.HasPrefix(short, nodeimage.NetworkRepository+":"):
-		return imageBuild{name: name, build: nodeimage.BuildNetwork, command: "slipway image build --network"}, true
-	case isNode && versionPattern.MatchString(version):
-		return imageBuild{name: name, build: nodeimage.BuildNode, version: version, command: shellCommand("slipway image build --kubernetes-version %s", version)}, true
-	}
-	return imageBuild{}, false
-}
-
-// buildCommand returns the command that builds an image; empty if slipway does not build it.
-func buildCommand(image string) string {
-	b, _ := findImageBuild(image)
-	return b.command
-}
 
 // imageEngineHost returns the address of the container engine that runs the machines; empty if DOCKER_HOST is set or no
 // engine is recorded.
@@ -63,13 +34,13 @@ func imageEngineHost(kubeconfig string) string {
 
 // buildImages builds missing images. Objects are written after it, so an interruption changes nothing in the
 // management cluster.
-func (t *tool) buildImages(ctx context.Context, m *managementCluster, target targetFlags, from buildFlags, missing []imageBuild, p *progress) error {
+func (t *tool) buildImages(ctx context.Context, m *managementCluster, target targetFlags, from buildFlags, missing []machineimage.Build, p *progress) error {
 	var names []string
 	minutes := 0
 	for _, image := range missing {
-		names = append(names, image.name)
-		if image.version != "" {
-			minutes = max(minutes, nodeimage.ExpectedMinutes(from.options(image.version, p), true))
+		names = append(names, image.Name)
+		if image.Version != "" {
+			minutes = max(minutes, nodeimage.ExpectedMinutes(from.options(image.Version, p), true))
 		}
 	}
 	p.println("Building %s first, once for all clusters; this takes %s.", strings.Join(names, " and "), from.expectedTime(minutes))
@@ -81,16 +52,16 @@ func (t *tool) buildImages(ctx context.Context, m *managementCluster, target tar
 		build = nodeimage.BuildAll
 	}
 	for _, image := range missing {
-		options := from.options(image.version, p)
+		options := from.options(image.Version, p)
 		options.Docker = imageEngineHost(target.kubeconfig)
-		err := build(ctx, options, func(built nodeimage.Image) { p.println("%s", builtImageText(built)) }, image.build)
+		err := build(ctx, options, func(built nodeimage.Image) { p.println("%s", builtImageText(built)) }, image.Build)
 		if ctx.Err() != nil {
 			p.failed()
 			return withHint(ctx.Err(), "Nothing was written to the management cluster. Run the same command again to continue the build")
 		}
 		if err != nil {
 			p.failed()
-			return withHint(fmt.Errorf("build image %s: %w", image.name, err), "Nothing was written to the management cluster")
+			return withHint(fmt.Errorf("build image %s: %w", image.Name, err), "Nothing was written to the management cluster")
 		}
 	}
 	return nil
@@ -126,9 +97,9 @@ func (m *managementCluster) memoryClusterCommand(ctx context.Context, homes []st
 		if err := m.client.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceDefault, Name: name}, &clusterv1.Cluster{}); !apierrors.IsNotFound(err) {
 			return ""
 		}
-		command := "slipway create cluster " + name + string(namespaceFlag(metav1.NamespaceDefault)) + " --provider memory --wait"
+		command := "slipway create cluster " + name + string(operations.NamespaceFlag(metav1.NamespaceDefault)) + " --provider memory --wait"
 		if user, err := os.UserHomeDir(); err != nil || state.Kubeconfig != filepath.Join(user, ".slipway", "kubeconfig") {
-			command += shellCommand(" --kubeconfig %s", state.Kubeconfig)
+			command += shell.Command(" --kubeconfig %s", state.Kubeconfig)
 		}
 		return command
 	}

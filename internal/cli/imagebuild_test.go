@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/operations/machineimage"
 )
 
 func TestBuildImages(t *testing.T) {
@@ -23,9 +24,9 @@ func TestBuildImages(t *testing.T) {
 	t.Setenv("SLIPWAY_SOURCE", "../..")
 	version, checksum := olderVersion(t), "sha256:"+strings.Repeat("a1", 32)
 	m := &managementCluster{id: "m1", config: &rest.Config{Host: "https://127.0.0.1:6443"}}
-	balancer, _ := findImageBuild("slipway/haproxy:latest")
-	node, _ := findImageBuild("slipway/node:" + version)
-	missing := []imageBuild{balancer, node}
+	balancer, _ := machineimage.FindBuild("slipway/haproxy:latest")
+	node, _ := machineimage.FindBuild("slipway/node:" + version)
+	missing := []machineimage.Build{balancer, node}
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	for _, test := range []struct {
@@ -56,7 +57,7 @@ func TestBuildImages(t *testing.T) {
 				return test.failure
 			}
 			o.Progress("Compiling", true, "")
-			built(nodeimage.Image{Reference: missing[len(versions)-1].name, Size: 12_000_000})
+			built(nodeimage.Image{Reference: missing[len(versions)-1].Name, Size: 12_000_000})
 			return nil
 		}
 		err := tool.buildImages(ctx, m, targetFlags{}, buildFlags{from: nodeimage.FromSource, checksum: archiveChecksum(checksum)}, missing, newProgress(output, tool.now))

@@ -18,8 +18,11 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/simulate"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 // findEngineRecord returns the file that records the container engine of a management cluster. The last data directory
@@ -95,21 +98,21 @@ func findMissingImages(ctx context.Context, engine containers.Options, names []s
 
 // findBuilds returns the missing images that must be built. An image that cannot be built here is an error. The
 // engine can pull other images. If no engine answers here, the controllers may still reach one, so that is only a note.
-func (c imageCheck) findBuilds(ctx context.Context, engine containers.Options, note func(string, ...any)) ([]imageBuild, error) {
+func (c imageCheck) findBuilds(ctx context.Context, engine containers.Options, note func(string, ...any)) ([]machineimage.Build, error) {
 	missing, err := findMissingImages(ctx, engine, c.names)
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 		for _, name := range c.names {
-			if build, _ := findImageBuild(name); c.local && build.version != "" && c.from.checkVersion(build.version) != nil {
+			if build, _ := machineimage.FindBuild(name); c.local && build.Version != "" && c.from.checkVersion(build.Version) != nil {
 				return nil, errors.New(missingImageText(name, c.from))
 			}
 		}
 		note("cannot check whether image %s exists: %s", strings.Join(c.names, " and "), err)
 		return nil, nil
 	}
-	var builds []imageBuild
+	var builds []machineimage.Build
 	for _, name := range missing {
 		if canBePulled(name) {
 			note("image %s is not on this machine; the first machine pulls it", name)
@@ -120,8 +123,8 @@ func (c imageCheck) findBuilds(ctx context.Context, engine containers.Options, n
 			note("cannot check the container engine of a management cluster on another machine; here, %s", missingImageText(name, c.from))
 			continue
 		}
-		build, known := findImageBuild(name)
-		if !known || (build.version != "" && c.from.checkVersion(build.version) != nil) {
+		build, known := machineimage.FindBuild(name)
+		if !known || (build.Version != "" && c.from.checkVersion(build.Version) != nil) {
 			return nil, errors.New(missingImageText(name, c.from))
 		}
 		builds = append(builds, build)
@@ -131,9 +134,9 @@ func (c imageCheck) findBuilds(ctx context.Context, engine containers.Options, n
 
 // noteImages prints a note for images that are missing here. The manifests may be for another machine, so missing
 // images are no error.
-func (t *tool) noteImages(ctx context.Context, flags targetFlags, spec clusterSpec, from buildFlags) {
+func (t *tool) noteImages(ctx context.Context, flags targetFlags, spec creation.Spec, from buildFlags) {
 	engine := (&managementCluster{}).containerEngine(flags)
-	missing, err := findMissingImages(ctx, engine, []string{spec.nodeImage()})
+	missing, err := findMissingImages(ctx, engine, []string{spec.NodeImage()})
 	if err != nil {
 		return
 	}
@@ -146,24 +149,24 @@ func (t *tool) noteImages(ctx context.Context, flags targetFlags, spec clusterSp
 
 // canBePulled is false for images that only slipway builds.
 func canBePulled(image string) bool {
-	_, ours := findImageBuild(image)
+	_, ours := machineimage.FindBuild(image)
 	return !ours && !strings.HasPrefix(strings.TrimPrefix(image, "docker.io/"), containers.NodeRepository+":")
 }
 
 // missingImageText explains how to get a missing image that only slipway builds.
 func missingImageText(name string, from buildFlags) string {
-	build, known := findImageBuild(name)
+	build, known := machineimage.FindBuild(name)
 	if !known {
 		return fmt.Sprintf("image %s does not exist; list the available images with: slipway image list", name)
 	}
-	if build.version == "" {
-		return fmt.Sprintf("image %s does not exist; build it with: %s", name, build.command)
+	if build.Version == "" {
+		return fmt.Sprintf("image %s does not exist; build it with: %s", name, build.Command)
 	}
-	refused := from.checkVersion(build.version)
+	refused := from.checkVersion(build.Version)
 	if refused == nil {
-		return fmt.Sprintf("image %s does not exist; build it with: %s", name, build.command)
+		return fmt.Sprintf("image %s does not exist; build it with: %s", name, build.Command)
 	}
-	cause := strings.TrimPrefix(refused.Error(), fmt.Sprintf("build Kubernetes %q: ", build.version))
+	cause := strings.TrimPrefix(refused.Error(), fmt.Sprintf("build Kubernetes %q: ", build.Version))
 	return fmt.Sprintf("image %s does not exist and cannot be built: %s", name, cause)
 }
 
@@ -172,7 +175,7 @@ func missingImageText(name string, from buildFlags) string {
 func hostImages(hosts []simulate.Host) (names []string, first map[string]simulate.Host) {
 	first = map[string]simulate.Host{}
 	for _, host := range hosts {
-		path := nodeImagePath(host.Object)
+		path := machineimage.Path(host.Object)
 		if path == nil {
 			continue
 		}
@@ -203,7 +206,7 @@ func addImagesToForecast(ctx context.Context, m *managementCluster, flags target
 	}
 	missing, err := findMissingImages(ctx, m.containerEngine(flags), names)
 	if err != nil {
-		notChecked(oneLine(err.Error()))
+		notChecked(phrase.OneLine(err.Error()))
 		return
 	}
 	forecast.Pending = append(missingImageBlockers(missing, first), forecast.Pending...)

@@ -98,7 +98,7 @@ func TestFindBuilds(t *testing.T) {
 		if (note != "") != (test.note != "") || !strings.Contains(note, test.note) {
 			t.Errorf("%s, %s: got note %q, want %q", test.image, test.where, note, test.note)
 		}
-		if got := len(builds) == 1 && builds[0].name == test.image && (builds[0].version == test.build || test.build == "image"); got != (test.build != "") {
+		if got := len(builds) == 1 && builds[0].Name == test.image && (builds[0].Version == test.build || test.build == "image"); got != (test.build != "") {
 			t.Errorf("%s, %s: got builds %v", test.image, test.where, builds)
 		}
 	}

@@ -15,6 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/discovery"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 // oneObject validates the arguments of commands for one object: KIND/NAME or KIND NAME.
@@ -27,11 +29,11 @@ func parseObjectArgument(command *cobra.Command, arguments []string) (kind, name
 	path := command.CommandPath()
 	switch len(arguments) {
 	case 0:
-		return "", "", usageErrorf("%s needs an object, as KIND/NAME", path)
+		return "", "", operations.UsageErrorf("%s needs an object, as KIND/NAME", path)
 	case 1:
 		kind, name, _ = strings.Cut(arguments[0], "/")
 		if kind == "" || name == "" || strings.Contains(name, "/") {
-			return "", "", usageErrorf("%q is not an object; write KIND/NAME, such as %s", arguments[0], exampleObject(command, arguments[0]))
+			return "", "", operations.UsageErrorf("%q is not an object; write KIND/NAME, such as %s", arguments[0], exampleObject(command, arguments[0]))
 		}
 		return kind, name, nil
 	case 2:
@@ -39,7 +41,7 @@ func parseObjectArgument(command *cobra.Command, arguments []string) (kind, name
 			return arguments[0], arguments[1], nil
 		}
 	}
-	return "", "", usageErrorf("%s takes one object, not %d: %s", path, len(arguments), strings.Join(arguments, " "))
+	return "", "", operations.UsageErrorf("%s takes one object, not %d: %s", path, len(arguments), strings.Join(arguments, " "))
 }
 
 // clusterAPIGroupSuffix is the common suffix of Cluster API's groups.
@@ -92,9 +94,9 @@ func matchKind(served []*metav1.APIResourceList, word string) (schema.GroupVersi
 		return others[0], nil
 	}
 	if closest := similarNames(requested.Resource, known); len(closest) > 0 {
-		return schema.GroupVersionKind{}, usageErrorf("the management cluster does not serve kind %q; did you mean %s?", word, strings.Join(closest, " or "))
+		return schema.GroupVersionKind{}, operations.UsageErrorf("the management cluster does not serve kind %q; did you mean %s?", word, strings.Join(closest, " or "))
 	}
-	return schema.GroupVersionKind{}, usageErrorf("the management cluster does not serve kind %q, only %s", word, sortedList(known))
+	return schema.GroupVersionKind{}, operations.UsageErrorf("the management cluster does not serve kind %q, only %s", word, sortedList(known))
 }
 
 // getObject reads an object. The error lists existing names.

@@ -16,6 +16,7 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -66,11 +67,11 @@ func (t *tool) run(ctx context.Context, arguments []string) int {
 
 func (t *tool) reportError(command *cobra.Command, err error) int {
 	lines, cause := splitHints(err)
-	fmt.Fprintln(t.err, "slipway: "+indentFollowingLines(errorText(cause)))
+	fmt.Fprintln(t.err, "slipway: "+indentFollowingLines(operations.ErrorText(cause)))
 	for _, line := range lines {
 		fmt.Fprintln(t.err, terminal.EscapeLine(line))
 	}
-	if usage := (*usageError)(nil); errors.As(err, &usage) {
+	if usage := (*operations.UsageError)(nil); errors.As(err, &usage) {
 		fmt.Fprintf(t.err, "See '%s --help'.\n", command.CommandPath())
 		return exitUsage
 	}

@@ -20,11 +20,12 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 // Golden files contain a fixed default version, so that they stay the same when the real one changes.
 func TestMain(m *testing.M) {
-	defaultKubernetesVersion = "v1.37.1"
+	operations.DefaultVersion = "v1.37.1"
 	os.Exit(m.Run())
 }
 
@@ -185,8 +186,8 @@ func TestConnectErrors(t *testing.T) {
 				t.Fatal("no error")
 			}
 			for _, want := range test.want {
-				if !strings.Contains(errorText(err), want) {
-					t.Errorf("%q is missing %q", errorText(err), want)
+				if !strings.Contains(operations.ErrorText(err), want) {
+					t.Errorf("%q is missing %q", operations.ErrorText(err), want)
 				}
 			}
 		})
@@ -205,7 +206,7 @@ func TestErrorText(t *testing.T) {
 		{fmt.Errorf("wait: %w", context.Canceled), "interrupted"},
 		{fmt.Errorf("list Clusters: %w", apierrors.NewUnauthorized("x")), "list Clusters: the management cluster rejects the credentials of the kubeconfig; use a current one"},
 	} {
-		if got := errorText(test.err); got != test.want {
+		if got := operations.ErrorText(test.err); got != test.want {
 			t.Errorf("got %q\nwant %q", got, test.want)
 		}
 	}

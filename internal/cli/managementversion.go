@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 // managementBinaries is a Kubernetes version and the directory of its binaries.
@@ -54,8 +55,8 @@ func compatibleVersions(recorded string, offered []string) []string {
 // version, because a downgrade is not possible later. The note describes a change, or how to upgrade.
 func chooseVersion(recorded string, buildable []string) (chosen, note string) {
 	// Binaries built without a version record no valid version.
-	if !versionPattern.MatchString(recorded) {
-		return defaultKubernetesVersion, ""
+	if !operations.VersionPattern.MatchString(recorded) {
+		return operations.DefaultVersion, ""
 	}
 	chosen = recorded
 	if fit := compatibleVersions(recorded, buildable); len(fit) > 0 {
@@ -64,12 +65,12 @@ func chooseVersion(recorded string, buildable []string) (chosen, note string) {
 	if chosen != recorded {
 		return chosen, fmt.Sprintf("The management cluster is upgraded from Kubernetes %s to %s.", recorded, chosen)
 	}
-	wrote, newest := version.MustParseSemantic(recorded), version.MustParseSemantic(defaultKubernetesVersion)
+	wrote, newest := version.MustParseSemantic(recorded), version.MustParseSemantic(operations.DefaultVersion)
 	if newest.Major() != wrote.Major() || newest.Minor() != wrote.Minor()+1 {
 		return chosen, ""
 	}
 	return chosen, fmt.Sprintf("The management cluster stays at Kubernetes %s, the version of its data. To upgrade it to %s, without a way back: slipway up --kubernetes-version %s",
-		recorded, defaultKubernetesVersion, defaultKubernetesVersion)
+		recorded, operations.DefaultVersion, operations.DefaultVersion)
 }
 
 // findBinaries finds or builds the binaries of a version. If the build fails, for example without a network, it uses
@@ -94,7 +95,7 @@ func findBinaries(ctx context.Context, home string, options nodeimage.Options, e
 	if err != nil {
 		return managementBinaries{}, err
 	}
-	if !versionPattern.MatchString(recorded) {
+	if !operations.VersionPattern.MatchString(recorded) {
 		recorded = options.Version
 	}
 	for _, candidate := range compatibleVersions(recorded, built) {

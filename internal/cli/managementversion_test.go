@@ -11,29 +11,30 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 func TestChooseVersion(t *testing.T) {
-	newest := []string{defaultKubernetesVersion, "v1.36.3"}
+	newest := []string{operations.DefaultVersion, "v1.36.3"}
 	for _, c := range []struct {
 		recorded  string
 		buildable []string
 		want      string
 		note      string
 	}{
-		{"", newest, defaultKubernetesVersion, ""},
-		{"unknown", newest, defaultKubernetesVersion, ""},
-		{defaultKubernetesVersion, newest, defaultKubernetesVersion, ""},
-		{"v1.37.0", newest, defaultKubernetesVersion, "from Kubernetes v1.37.0 to " + defaultKubernetesVersion},
-		{"v1.36.3", newest, "v1.36.3", "slipway up --kubernetes-version " + defaultKubernetesVersion},
+		{"", newest, operations.DefaultVersion, ""},
+		{"unknown", newest, operations.DefaultVersion, ""},
+		{operations.DefaultVersion, newest, operations.DefaultVersion, ""},
+		{"v1.37.0", newest, operations.DefaultVersion, "from Kubernetes v1.37.0 to " + operations.DefaultVersion},
+		{"v1.36.3", newest, "v1.36.3", "slipway up --kubernetes-version " + operations.DefaultVersion},
 		{"v1.36.1", newest, "v1.36.3", "from Kubernetes v1.36.1 to v1.36.3"},
 		// The checkout has an older patch release: patch releases can read each other's data.
-		{"v1.37.9", newest, defaultKubernetesVersion, "from Kubernetes v1.37.9"},
+		{"v1.37.9", newest, operations.DefaultVersion, "from Kubernetes v1.37.9"},
 		// The checkout has the next minor version only.
 		{"v1.36.3", []string{"v1.38.0", "v1.37.2", "v1.37.10"}, "v1.37.10", "to v1.37.10"},
 		// Without a checkout, and without a compatible version.
 		{"v1.37.0", nil, "v1.37.0", ""},
-		{"v1.36.3", nil, "v1.36.3", "slipway up --kubernetes-version " + defaultKubernetesVersion},
+		{"v1.36.3", nil, "v1.36.3", "slipway up --kubernetes-version " + operations.DefaultVersion},
 		{"v1.99.0", newest, "v1.99.0", ""},
 	} {
 		got, note := chooseVersion(c.recorded, c.buildable)

@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,18 +19,6 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
-
-// contextHasNamespace is true if a command without -n would not mean the namespace default. Like the environment, it is a
-// fact of the process, on which every suggested command depends.
-var contextHasNamespace atomic.Bool
-
-// namespaceFlag returns " -n NAMESPACE" for a suggested command, or nothing for a namespace default that needs no flag.
-func namespaceFlag(namespace string) shellWords {
-	if namespace == metav1.NamespaceDefault && !contextHasNamespace.Load() {
-		return ""
-	}
-	return shellWords(shellCommand(" -n %s", namespace))
-}
 
 func (f targetFlags) followsContext() bool {
 	return f.namespace == "" || f.namespaceFlag != nil && !f.namespaceFlag.Changed

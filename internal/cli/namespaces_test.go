@@ -17,7 +17,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 )
 
 // commandLine runs commands against one management cluster.
@@ -83,7 +85,7 @@ func (c commandLine) inContextNamespace(namespace string) commandLine {
 	if err := clientcmd.WriteToFile(*config, c.kubeconfig); err != nil {
 		c.Fatal(err)
 	}
-	c.Cleanup(func() { contextHasNamespace.Store(false) })
+	c.Cleanup(func() { operations.ContextHasNamespace.Store(false) })
 	return c
 }
 
@@ -127,12 +129,12 @@ func testNamespaces(c commandLine) {
 func testTwins(c commandLine) {
 	// The other command writes its first objects between the check and the writes of this one.
 	for _, written := range []int{1, 4, 100} {
-		request := func(controlPlanes, workers int) clusterSpec {
-			return newClusterSpec(c.T, func(r *clusterRequest) {
-				r.name, r.provider, r.controlPlanes, r.workers = fmt.Sprint("late-", written), providerMemory, controlPlanes, workers
+		request := func(controlPlanes, workers int) creation.Spec {
+			return newClusterSpec(c.T, func(r *creation.Request) {
+				r.Name, r.Provider, r.ControlPlanes, r.Workers = fmt.Sprint("late-", written), creation.ProviderMemory, controlPlanes, workers
 			})
 		}
-		other, spec, checks := clusterManifests(request(1, 2)), request(1, 5), 0
+		other, spec, checks := creation.Manifests(request(1, 2)), request(1, 5), 0
 		_, created, err := c.m.createObjects(c.Context(), spec, createFlags{isNew: true}, func() ([]*unstructured.Unstructured, error) {
 			objects, err := c.m.checkObjects(c.Context(), &spec)
 			if checks++; checks == 1 && err == nil {

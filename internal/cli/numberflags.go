@@ -7,16 +7,15 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/slipway-project/slipway/internal/operations"
 )
-
-// leadingZeros make a number octal for pflag and YAML. People who type 010 mean ten.
-var leadingZeros = regexp.MustCompile(`^([-+]?)0[0_]*([0-9][0-9_]*)$`)
-
-func withoutLeadingZeros(number string) string { return leadingZeros.ReplaceAllString(number, "$1$2") }
 
 type decimalValue struct{ pflag.Value }
 
-func (v decimalValue) Set(text string) error { return v.Value.Set(withoutLeadingZeros(text)) }
+func (v decimalValue) Set(text string) error {
+	return v.Value.Set(operations.WithoutLeadingZeros(text))
+}
 
 var integerFlagType = regexp.MustCompile(`^u?int[0-9]*$`)
 

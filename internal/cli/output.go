@@ -199,18 +199,6 @@ func age(now, at time.Time) string {
 	return duration.HumanDuration(now.Sub(at))
 }
 
-// formatDuration formats a duration with tenths of a second: 1.2s, 1m01s.
-func formatDuration(d time.Duration) string {
-	if d < 0 {
-		d = 0
-	}
-	if d < time.Minute {
-		return fmt.Sprintf("%.1fs", d.Seconds())
-	}
-	d = d.Round(time.Second)
-	return fmt.Sprintf("%dm%02ds", int(d.Minutes()), int(d.Seconds())%60)
-}
-
 // sortedList joins sorted names with commas.
 func sortedList(names []string) string {
 	if len(names) == 0 {
@@ -219,15 +207,4 @@ func sortedList(names []string) string {
 	names = slices.Clone(names)
 	slices.Sort(names)
 	return strings.Join(names, ", ")
-}
-
-// oneLine replaces all white space by single spaces.
-func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
-
-// plural returns a count with its noun: "1 Machine", "2 Machines".
-func plural(count int, noun string) string {
-	if count == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", count, noun)
 }

@@ -10,20 +10,18 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/client-go/util/csaupgrade"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/simulate"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 type planFlags struct {
@@ -65,10 +63,10 @@ stored revisions of classes. The plan does not show durations, or the work of in
 		Args: noArguments,
 		RunE: func(command *cobra.Command, _ []string) error {
 			if len(flags.files) == 0 {
-				return usageErrorf("slipway plan needs a file (-f FILE) or a cluster (slipway plan cluster NAME)")
+				return operations.UsageErrorf("slipway plan needs a file (-f FILE) or a cluster (slipway plan cluster NAME)")
 			}
 			if flags.timeout < 0 {
-				return usageErrorf("--timeout must be 0 or more, not %s", flags.timeout)
+				return operations.UsageErrorf("--timeout must be 0 or more, not %s", flags.timeout)
 			}
 			return t.planFiles(command.Context(), command.InOrStdin(), flags)
 		},
@@ -140,9 +138,9 @@ func (t *tool) forecast(ctx context.Context, m *managementCluster, objects []fil
 			return none, err
 		}
 		if len(warnings) > 0 {
-			notes = append(notes, fmt.Sprintf("The management cluster warns of %s %s: %s.", applied.After.GetKind(), applied.After.GetName(), oneLine(plan.RedactText(strings.Join(warnings, ". "), applied.After))))
+			notes = append(notes, fmt.Sprintf("The management cluster warns of %s %s: %s.", applied.After.GetKind(), applied.After.GetName(), phrase.OneLine(plan.RedactText(strings.Join(warnings, ". "), applied.After))))
 		}
-		if applied.Before != nil && appliedClientSide(applied.Before.GetManagedFields()) {
+		if applied.Before != nil && operations.AppliedClientSide(applied.Before.GetManagedFields()) {
 			notes = append(notes, fmt.Sprintf("%s %s/%s was last applied without --server-side. The next kubectl apply, with or without it, also removes fields that are missing in %s. The plan does not show this.",
 				applied.After.GetKind(), applied.After.GetNamespace(), applied.After.GetName(), object.position))
 		}
@@ -172,14 +170,6 @@ func (t *tool) forecast(ctx context.Context, m *managementCluster, objects []fil
 	forecast.Notes = append(notes, forecast.Notes...)
 	addImagesToForecast(ctx, m, flags.target, &forecast)
 	return forecast, nil
-}
-
-// appliedClientSide reports whether kubectl apply without --server-side wrote the object, by its managed fields.
-// kubectl migrates such fields with a separate patch before it applies, so a dry run of the apply does not show which
-// fields it would remove.
-func appliedClientSide(fields []metav1.ManagedFieldsEntry) bool {
-	lastApplied := fieldpath.NewSet(fieldpath.MakePathOrDie("metadata", "annotations", corev1.LastAppliedConfigAnnotation))
-	return len(csaupgrade.FindFieldsOwners(fields, metav1.ManagedFieldsOperationUpdate, lastApplied)) > 0
 }
 
 // dryRunApply applies an object on the server without storing it, and returns the result.
@@ -214,10 +204,10 @@ func (m *managementCluster) dryRunApply(ctx context.Context, given fileObject, f
 	err = m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(object), options...)
 	if apierrors.IsConflict(err) {
 		return simulate.DryRunResult{}, fmt.Errorf("%s: %s %s: %s; to take over these fields, as with kubectl apply --server-side, add: --force-conflicts",
-			given.position, kind.Kind, object.GetName(), oneLine(innermostText(err)))
+			given.position, kind.Kind, object.GetName(), phrase.OneLine(operations.InnermostText(err)))
 	}
 	if err != nil {
-		return simulate.DryRunResult{}, fmt.Errorf("%s: %w", given.position, withoutSecrets(err, given.object))
+		return simulate.DryRunResult{}, fmt.Errorf("%s: %w", given.position, operations.WithoutSecrets(err, given.object))
 	}
 	return inStoredVersion(simulate.DryRunResult{Before: live, After: object})
 }
@@ -337,7 +327,7 @@ func controllerPlansText(all []simulate.ControllerPlan, full bool) string {
 		}
 		fmt.Fprintf(&out, "%s (controller %s): %s %s", looked.Object, looked.Controller, looked.Outcome, looked.Reason)
 		if looked.Message != "" {
-			fmt.Fprintf(&out, ": %s", oneLine(looked.Message))
+			fmt.Fprintf(&out, ": %s", phrase.OneLine(looked.Message))
 		}
 		out.WriteString("\n")
 		if full {

@@ -28,6 +28,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/machinedeployment"
 	"github.com/slipway-project/slipway/internal/controllers/machineset"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
@@ -201,7 +202,7 @@ func testInvalidFiles(t *testing.T, tool *tool, m *managementCluster, flags plan
 		options := flags
 		options.fieldManager, options.forceConflicts = "somebody", name != "conflict"
 		_, err = tool.forecast(t.Context(), m, objects, options)
-		if err == nil || !strings.Contains(errorText(err), test.want) || !strings.Contains(errorText(err), file) {
+		if err == nil || !strings.Contains(operations.ErrorText(err), test.want) || !strings.Contains(operations.ErrorText(err), file) {
 			t.Errorf("%s: got error %q, want the file and %q", name, errorTextOrNone(err), test.want)
 		}
 	}
@@ -211,7 +212,7 @@ func errorTextOrNone(err error) string {
 	if err == nil {
 		return "nothing"
 	}
-	return errorText(err)
+	return operations.ErrorText(err)
 }
 
 // encodeUTF16 encodes a text like PowerShell.

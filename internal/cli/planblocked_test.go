@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 
@@ -35,7 +36,7 @@ func testPlanExitCodes(c commandLine) {
 	ignition := c.file(strings.Replace(manifests, "  kubeadmConfigSpec:\n", "  kubeadmConfigSpec:\n    format: ignition\n", 1))
 	c.expect("plan -f "+ignition, 0, "Blocked InvalidConfiguration", `format "ignition"`)
 	c.expect("plan --fail-if-blocked -o json -f "+ignition, exitBlocked, `"outcome": "Blocked"`, "the plan is blocked at KubeadmConfig default/planned-")
-	c.expect("plan --fail-if-blocked -f "+c.file(strings.ReplaceAll(manifests, defaultKubernetesVersion, "v1.30.9")), 0,
+	c.expect("plan --fail-if-blocked -f "+c.file(strings.ReplaceAll(manifests, operations.DefaultVersion, "v1.30.9")), 0,
 		"Available; without effect: KubeadmConfig of Machine planned-", "clusterConfiguration.encryptionAlgorithm")
 }
 

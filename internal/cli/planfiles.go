@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/slipway-project/slipway/internal/model/manifest"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 // fileObject is an object and its position in a file.
@@ -77,13 +78,13 @@ func expandPath(name string) ([]string, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("%s: no such file or folder", name)
 	case err != nil:
-		return nil, fmt.Errorf("%s: cannot be read: %s", name, innermostText(err))
+		return nil, fmt.Errorf("%s: cannot be read: %s", name, operations.InnermostText(err))
 	case !info.IsDir():
 		return []string{name}, nil
 	}
 	entries, err := os.ReadDir(name)
 	if err != nil {
-		return nil, fmt.Errorf("%s: cannot be read: %s", name, innermostText(err))
+		return nil, fmt.Errorf("%s: cannot be read: %s", name, operations.InnermostText(err))
 	}
 	var paths []string
 	for _, entry := range entries {
@@ -99,14 +100,14 @@ func readFile(in io.Reader, path string) ([]byte, error) {
 	if path != "-" {
 		file, err := os.Open(path)
 		if err != nil {
-			return nil, fmt.Errorf("%s: cannot be read: %s", path, innermostText(err))
+			return nil, fmt.Errorf("%s: cannot be read: %s", path, operations.InnermostText(err))
 		}
 		defer func() { _ = file.Close() }() // read only
 		in = file
 	}
 	text, err := io.ReadAll(io.LimitReader(in, manifest.MaxBytes+1))
 	if err != nil {
-		return nil, fmt.Errorf("%s: cannot be read: %s", path, innermostText(err))
+		return nil, fmt.Errorf("%s: cannot be read: %s", path, operations.InnermostText(err))
 	}
 	return text, nil
 }

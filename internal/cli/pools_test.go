@@ -14,7 +14,9 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/upgrade"
 )
 
 // clusterWithPool returns a cluster with a MachinePool whose DockerMachinePool has a problem.
@@ -29,13 +31,13 @@ func clusterWithPool(t *testing.T, image string) []*unstructured.Unstructured {
 	}
 	infrastructure.Spec.Template.CustomImage = image
 	infrastructure.Status.Conditions = []metav1.Condition{conditions.False(clusterv1.ReadyCondition, "NoQuota", "no quota")}
-	return append(upgradableCluster(t, func(*clusterRequest) {}),
+	return append(upgradableCluster(t, func(*creation.Request) {}),
 		plan.LiveObject(clustertree.MachinePoolKind.WithVersion("v1beta2"), pool), plan.LiveObject(clustertree.DockerMachinePoolKind, infrastructure))
 }
 
 func TestUpgradePool(t *testing.T) {
 	for old, want := range map[string]string{"": "", "mine/node:v1.36.3": "mine/node:v1.37.1", "mine/node:v1.37.1": ""} {
-		u, err := planEditsOf(t, upgradeRequest{Version: "v1.37.1"}, clusterWithPool(t, old))
+		u, err := planEditsOf(t, upgrade.Request{Version: "v1.37.1"}, clusterWithPool(t, old))
 		if err != nil {
 			t.Fatalf("image %q: %v", old, err)
 		}
@@ -43,11 +45,11 @@ func TestUpgradePool(t *testing.T) {
 		if edit.PoolImage != nil {
 			image, _, _ = unstructured.NestedString(edit.PoolImage.Object, "spec", "template", "customImage")
 		}
-		if got := edit.summary(); got != "MachinePool default/pool: upgrading from v1.36.3 to v1.37.1." || image != want {
+		if got := edit.Summary(); got != "MachinePool default/pool: upgrading from v1.36.3 to v1.37.1." || image != want {
 			t.Errorf("image %q: got %q and new image %q, want image %q", old, got, image, want)
 		}
 	}
-	if _, err := planEditsOf(t, upgradeRequest{Version: "v1.37.1"}, clusterWithPool(t, "mine/node:latest")); err == nil || !strings.Contains(err.Error(), "--image") {
+	if _, err := planEditsOf(t, upgrade.Request{Version: "v1.37.1"}, clusterWithPool(t, "mine/node:latest")); err == nil || !strings.Contains(err.Error(), "--image") {
 		t.Errorf("an image without a version: got %v", err)
 	}
 }
@@ -65,7 +67,7 @@ func TestPoolInTree(t *testing.T) {
 	if len(chain) != 2 || chain[1].Condition.Reason != "NoQuota" {
 		t.Errorf("got causes %v", chain)
 	}
-	if poolUpgradeStep(tree, tree.MachinePools[0], "v1.36.3").Done {
+	if steps := upgrade.Steps(tree, "v1.36.3"); steps[len(steps)-1].Title != "Workers pool" || steps[len(steps)-1].Done {
 		t.Error("a pool without hosts counts as upgraded")
 	}
 }

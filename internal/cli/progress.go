@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -104,7 +105,7 @@ func (p *progress) setDetail(detail string) {
 	if p.columns > 0 {
 		p.draw()
 	} else if detail != "" {
-		p.printLine("  %s: %s (%s)", p.phase, detail, formatDuration(p.now().Sub(p.started)))
+		p.printLine("  %s: %s (%s)", p.phase, detail, phrase.Duration(p.now().Sub(p.started)))
 	}
 }
 
@@ -126,7 +127,7 @@ func (p *progress) setAmount(amount string) {
 	}
 	if now := p.now(); now.Sub(p.amountLogged) >= amountInterval {
 		p.amountLogged = now
-		p.printLine("  %s: %s (%s)", p.phase, amount, formatDuration(now.Sub(p.started)))
+		p.printLine("  %s: %s (%s)", p.phase, amount, phrase.Duration(now.Sub(p.started)))
 	}
 }
 
@@ -178,7 +179,7 @@ func (p *progress) finishLocked(mark, detail string) {
 	if detail != "" {
 		line += " (" + detail + ")"
 	}
-	took := formatDuration(p.now().Sub(p.started))
+	took := phrase.Duration(p.now().Sub(p.started))
 	switch {
 	case p.columns > 0:
 		fmt.Fprint(p.raw, clearLine)
@@ -196,7 +197,7 @@ func (p *progress) finishLocked(mark, detail string) {
 func (p *progress) draw() {
 	frames := []rune("⠋⠙⠹⠸⠼⠴⠦⠧⠇⠏")
 	since := p.now().Sub(p.started)
-	line := fmt.Sprintf(" %c %s  %s", frames[int(since/(100*time.Millisecond))%len(frames)], p.phase, formatDuration(since))
+	line := fmt.Sprintf(" %c %s  %s", frames[int(since/(100*time.Millisecond))%len(frames)], p.phase, phrase.Duration(since))
 	if p.amount != "" {
 		line += "  " + p.amount
 	} else if p.detail != "" {
@@ -205,7 +206,7 @@ func (p *progress) draw() {
 	if p.amount != "" && terminal.Width(line) >= p.columns { // the remaining time is more useful than the elapsed one
 		line = fmt.Sprintf(" %c %s  %s", frames[int(since/(100*time.Millisecond))%len(frames)], p.phase, p.amount)
 	}
-	fmt.Fprint(p.raw, clearLine+terminal.Truncate(terminal.EscapeLine(firstLine(line)), p.columns-1))
+	fmt.Fprint(p.raw, clearLine+terminal.Truncate(terminal.EscapeLine(phrase.FirstLine(line)), p.columns-1))
 }
 
 // clearLine returns the cursor to the start of its line and clears that line.
@@ -214,15 +215,6 @@ const clearLine = "\r\x1b[K"
 // printLine prints one line. It escapes line breaks in the values.
 func (p *progress) printLine(format string, values ...any) {
 	fmt.Fprintln(p.out, terminal.EscapeLine(fmt.Sprintf(format, values...)))
-}
-
-func firstLine(line string) string {
-	for i, r := range line {
-		if r == '\n' {
-			return line[:i] + " ..."
-		}
-	}
-	return line
 }
 
 // reporter returns a function for packages that report phases by name.

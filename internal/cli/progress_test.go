@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 // clock advances by a second at each call.
@@ -24,12 +27,12 @@ func TestPlainProgress(t *testing.T) {
 	if p.columns != 0 {
 		t.Fatal("a buffer counts as a terminal")
 	}
-	showSteps(p, []step{{Title: "Infrastructure", Detail: "DockerCluster demo: NotAvailable"}, {Title: "Control plane"}})
-	showSteps(p, []step{{Title: "Infrastructure", Detail: "DockerCluster demo: NotAvailable"}, {Title: "Control plane"}})
+	showSteps(p, []diagnosis.Step{{Title: "Infrastructure", Detail: "DockerCluster demo: NotAvailable"}, {Title: "Control plane"}})
+	showSteps(p, []diagnosis.Step{{Title: "Infrastructure", Detail: "DockerCluster demo: NotAvailable"}, {Title: "Control plane"}})
 	// The load balancer and the control plane became ready together: print both once, in order.
-	showSteps(p, []step{{Title: "Infrastructure", Done: true}, {Title: "Control plane", Done: true}, {Title: "Nodes", Detail: "0 of 1 Ready"}})
+	showSteps(p, []diagnosis.Step{{Title: "Infrastructure", Done: true}, {Title: "Control plane", Done: true}, {Title: "Nodes", Detail: "0 of 1 Ready"}})
 	p.println("a line in between")
-	showSteps(p, []step{{Title: "Infrastructure", Done: true}, {Title: "Control plane", Done: true}, {Title: "Nodes", Detail: "1 of 2 Ready"}})
+	showSteps(p, []diagnosis.Step{{Title: "Infrastructure", Done: true}, {Title: "Control plane", Done: true}, {Title: "Nodes", Detail: "1 of 2 Ready"}})
 	p.failed()
 	p.failed()
 	checkGolden(t, "progress-plain.txt", out.String())
@@ -129,7 +132,7 @@ func TestFormatDuration(t *testing.T) {
 	for d, want := range map[time.Duration]string{
 		-time.Second: "0.0s", 1234 * time.Millisecond: "1.2s", 59 * time.Second: "59.0s", 61 * time.Second: "1m01s", 3725 * time.Second: "62m05s",
 	} {
-		if got := formatDuration(d); got != want {
+		if got := phrase.Duration(d); got != want {
 			t.Errorf("%s: got %q, want %q", d, got, want)
 		}
 	}

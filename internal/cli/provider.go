@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/management/components"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 func (t *tool) providerCommand() *cobra.Command {
@@ -70,7 +71,7 @@ func (t *tool) listProviders(ctx context.Context, flags targetFlags, output form
 
 // describeHealth indents the output of the provider, so that no line of it looks like one of ours.
 func describeHealth(provider components.Provider) string {
-	text := oneLine(provider.Message)
+	text := phrase.OneLine(provider.Message)
 	for line := range strings.Lines(provider.Output) {
 		text += "\n  | " + strings.TrimSuffix(line, "\n")
 	}

@@ -17,6 +17,8 @@ import (
 	"github.com/slipway-project/slipway/internal/management/components"
 	"github.com/slipway-project/slipway/internal/model/manifest"
 	"github.com/slipway-project/slipway/internal/nodeimage/releases"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 const providerPollInterval = 250 * time.Millisecond
@@ -77,10 +79,10 @@ func (t *tool) providerInstallCommand(upgrade bool) *cobra.Command {
 
 func (t *tool) installProvider(ctx context.Context, in io.Reader, argument string, flags providerFlags) (err error) {
 	if flags.timeout < 0 {
-		return usageErrorf("--timeout must be 0 or more, not %s", flags.timeout)
+		return operations.UsageErrorf("--timeout must be 0 or more, not %s", flags.timeout)
 	}
 	if err := flags.request.Overrides.Check(); err != nil {
-		return usageErrorf("--env: %v", err)
+		return operations.UsageErrorf("--env: %v", err)
 	}
 	installer, err := t.connectInstaller(ctx, flags.target)
 	if err != nil {
@@ -102,7 +104,7 @@ func (t *tool) installProvider(ctx context.Context, in io.Reader, argument strin
 			p.failed()
 		}
 	}()
-	p.start(fmt.Sprintf("Applying %s of %s %s", plural(len(prepared.Objects), "object"), prepared.Name, prepared.Version))
+	p.start(fmt.Sprintf("Applying %s of %s %s", phrase.Plural(len(prepared.Objects), "object"), prepared.Name, prepared.Version))
 	if err := installer.Apply(ctx, prepared); err != nil {
 		return withHint(err, "Correct the cause and run the command again, or undo it with: slipway provider remove %s", prepared.Name)
 	}
@@ -133,7 +135,7 @@ func (t *tool) readComponents(ctx context.Context, in io.Reader, argument string
 		return nil, err
 	}
 	if flags.version != "" && source.Name != "" {
-		return nil, usageErrorf("--version is for a file or a URL; write %s:%s", source.Name, flags.version)
+		return nil, operations.UsageErrorf("--version is for a file or a URL; write %s:%s", source.Name, flags.version)
 	}
 	source.Implicit = source.Implicit && flags.version == ""
 	if source.Version = cmp.Or(flags.version, source.Version); flags.name != "" {
@@ -150,7 +152,7 @@ func (t *tool) readComponents(ctx context.Context, in io.Reader, argument string
 		return nil, err
 	}
 	if warning != "" {
-		fmt.Fprintln(t.err, "Warning: "+oneLine(warning))
+		fmt.Fprintln(t.err, "Warning: "+phrase.OneLine(warning))
 	}
 	raw, err := read(source)
 	if err != nil && source.URL != "" && ctx.Err() == nil {
@@ -169,7 +171,7 @@ func (t *tool) readComponents(ctx context.Context, in io.Reader, argument string
 func download(ctx context.Context, source components.Source) ([]byte, error) {
 	address, err := url.Parse(source.URL)
 	if err != nil {
-		return nil, errors.New("the URL is malformed: " + innermostText(err))
+		return nil, errors.New("the URL is malformed: " + operations.InnermostText(err))
 	}
 	local := address.Hostname() == "localhost" || net.ParseIP(address.Hostname()).IsLoopback()
 	if address.Scheme != "https" && (address.Scheme != "http" || !local) {

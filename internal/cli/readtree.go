@@ -16,7 +16,9 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // servedKinds returns the kinds that the server serves, with the preferred version.
@@ -159,6 +161,6 @@ func clusterNotFound(namespace, name string, existing []clusterv1.Cluster) error
 		}
 		return fmt.Errorf("Cluster %s/%s does not exist; namespace %s has: %s", namespace, name, namespace, sortedList(here))
 	default:
-		return fmt.Errorf("Cluster %s/%s does not exist, and namespace %s has no others; create it with: slipway create cluster %s%s", namespace, name, namespace, shellQuote(name), namespaceFlag(namespace))
+		return fmt.Errorf("Cluster %s/%s does not exist, and namespace %s has no others; create it with: slipway create cluster %s%s", namespace, name, namespace, shell.Quote(name), operations.NamespaceFlag(namespace))
 	}
 }

@@ -10,31 +10,33 @@ import (
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore/rules"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 )
 
-func validRequest() clusterRequest {
-	return clusterRequest{
-		namespace: "default", name: "demo", version: defaultKubernetesVersion, controlPlanes: 1, workers: 2,
-		podCIDR: defaultPodCIDR, serviceCIDR: defaultServiceCIDR, healthChecks: true,
+func validRequest() creation.Request {
+	return creation.Request{
+		Namespace: "default", Name: "demo", Version: operations.DefaultVersion, ControlPlanes: 1, Workers: 2,
+		PodCIDR: creation.DefaultPodCIDR, ServiceCIDR: creation.DefaultServiceCIDR, HealthChecks: true,
 	}
 }
 
 func TestManifests(t *testing.T) {
 	small := validRequest()
-	large := clusterRequest{
-		namespace: "team", name: "big", version: "1.36.3", image: "kindest/node:v1.36.3", controlPlanes: 3, workers: 0,
-		podCIDR: "10.128.0.0/14", serviceCIDR: "10.200.0.0/20",
+	large := creation.Request{
+		Namespace: "team", Name: "big", Version: "1.36.3", Image: "kindest/node:v1.36.3", ControlPlanes: 3, Workers: 0,
+		PodCIDR: "10.128.0.0/14", ServiceCIDR: "10.200.0.0/20",
 	}
-	for name, request := range map[string]clusterRequest{"small": small, "large": large} {
+	for name, request := range map[string]creation.Request{"small": small, "large": large} {
 		t.Run(name, func(t *testing.T) {
-			spec, err := request.validate()
+			spec, err := request.Validate()
 			if err != nil {
 				t.Fatal(err)
 			}
 			spec.WithResourceSet = name == "small"
 			var out strings.Builder
-			if err := printObjects(&out, formatYAML, clusterManifests(spec)); err != nil {
+			if err := printObjects(&out, formatYAML, creation.Manifests(spec)); err != nil {
 				t.Fatal(err)
 			}
 			checkGolden(t, "manifests/"+name+".yaml", out.String())
@@ -43,36 +45,36 @@ func TestManifests(t *testing.T) {
 }
 
 func TestValidateRequest(t *testing.T) {
-	if _, err := validRequest().validate(); err != nil {
+	if _, err := validRequest().Validate(); err != nil {
 		t.Fatal(err)
 	}
 	var out strings.Builder
-	for _, change := range []func(*clusterRequest){
-		func(r *clusterRequest) { r.name = "Demo_1" },
-		func(r *clusterRequest) { r.name = strings.Repeat("a", 64) },
-		func(r *clusterRequest) { r.namespace = "a.b" },
-		func(r *clusterRequest) { r.version = "1.37" },
-		func(r *clusterRequest) { r.version = "latest" },
-		func(r *clusterRequest) { r.controlPlanes = 0 },
-		func(r *clusterRequest) { r.controlPlanes = -1 },
-		func(r *clusterRequest) { r.controlPlanes = 2 },
-		func(r *clusterRequest) { r.controlPlanes = 9 },
-		func(r *clusterRequest) { r.workers = -1 },
-		func(r *clusterRequest) { r.workers = 6000 },
-		func(r *clusterRequest) { r.podCIDR = "10.244.0.0" },
-		func(r *clusterRequest) { r.podCIDR = "10.244.0.0/33" },
-		func(r *clusterRequest) { r.podCIDR = "10.244.1.0/16" },
-		func(r *clusterRequest) { r.podCIDR = "fd00::/48" },
-		func(r *clusterRequest) { r.podCIDR = "10.96.0.0/12" },
-		func(r *clusterRequest) { r.podCIDR = "10.244.0.0/23" },
-		func(r *clusterRequest) { r.podCIDR = "64.0.0.0/7" },
-		func(r *clusterRequest) { r.serviceCIDR = "10.0.0.0/8"; r.podCIDR = "192.168.0.0/16" },
-		func(r *clusterRequest) { r.serviceCIDR = "10.96.0.0/30" },
+	for _, change := range []func(*creation.Request){
+		func(r *creation.Request) { r.Name = "Demo_1" },
+		func(r *creation.Request) { r.Name = strings.Repeat("a", 64) },
+		func(r *creation.Request) { r.Namespace = "a.b" },
+		func(r *creation.Request) { r.Version = "1.37" },
+		func(r *creation.Request) { r.Version = "latest" },
+		func(r *creation.Request) { r.ControlPlanes = 0 },
+		func(r *creation.Request) { r.ControlPlanes = -1 },
+		func(r *creation.Request) { r.ControlPlanes = 2 },
+		func(r *creation.Request) { r.ControlPlanes = 9 },
+		func(r *creation.Request) { r.Workers = -1 },
+		func(r *creation.Request) { r.Workers = 6000 },
+		func(r *creation.Request) { r.PodCIDR = "10.244.0.0" },
+		func(r *creation.Request) { r.PodCIDR = "10.244.0.0/33" },
+		func(r *creation.Request) { r.PodCIDR = "10.244.1.0/16" },
+		func(r *creation.Request) { r.PodCIDR = "fd00::/48" },
+		func(r *creation.Request) { r.PodCIDR = "10.96.0.0/12" },
+		func(r *creation.Request) { r.PodCIDR = "10.244.0.0/23" },
+		func(r *creation.Request) { r.PodCIDR = "64.0.0.0/7" },
+		func(r *creation.Request) { r.ServiceCIDR = "10.0.0.0/8"; r.PodCIDR = "192.168.0.0/16" },
+		func(r *creation.Request) { r.ServiceCIDR = "10.96.0.0/30" },
 	} {
 		request := validRequest()
 		change(&request)
-		_, err := request.validate()
-		if usage := (*usageError)(nil); !errors.As(err, &usage) {
+		_, err := request.Validate()
+		if usage := (*operations.UsageError)(nil); !errors.As(err, &usage) {
 			t.Errorf("%+v: got error %v, want a usage error", request, err)
 			continue
 		}
@@ -97,14 +99,14 @@ func TestClusterNames(t *testing.T) {
 		long + "a": false, "a..b": false, "a.-b": false, "a-.b": false, ".a": false, "a.": false, "-a": false, "A": false, "a_b": false, "": false,
 	} {
 		request := validRequest()
-		request.name = name
-		spec, ours := request.validate()
-		for _, object := range clusterManifests(spec) {
+		request.Name = name
+		spec, ours := request.Validate()
+		for _, object := range creation.Manifests(spec) {
 			if theirs := server.Validate(nil, object, ""); theirs != nil && ours == nil {
 				t.Errorf("name %q: the server refuses %s %s: %v", name, object.GetKind(), object.GetName(), theirs)
 			}
 		}
-		cluster := plan.Intent(clustertree.ClusterKind, clusterManifest(newClusterSpec(t, func(*clusterRequest) {})))
+		cluster := plan.Intent(clustertree.ClusterKind, creation.ClusterManifest(newClusterSpec(t, func(*creation.Request) {})))
 		cluster.SetName(name)
 		if theirs := server.Validate(nil, cluster, ""); (theirs == nil) != valid || (ours == nil) != valid {
 			t.Errorf("name %q: the command line answers %v, the server %v; want valid: %t", name, ours, theirs, valid)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 type restoreFlags struct {
@@ -55,7 +56,7 @@ only replaced with --replace, and moved to a folder beside the new data.`,
 
 func (t *tool) restore(ctx context.Context, path string, flags restoreFlags) error {
 	if flags.check && flags.replace {
-		return usageErrorf("--replace has no effect with --check, which writes nothing; omit one of them")
+		return operations.UsageErrorf("--replace has no effect with --check, which writes nothing; omit one of them")
 	}
 	key, err := readKey(flags.key)
 	if err != nil {
@@ -102,7 +103,7 @@ func readKey(path string) (backup.Key, error) {
 	var from io.Reader = os.Stdin
 	switch path {
 	case "":
-		return nil, usageErrorf("--key is required: the file that was created with: slipway backup key FILE")
+		return nil, operations.UsageErrorf("--key is required: the file that was created with: slipway backup key FILE")
 	case "-":
 	default:
 		file, err := os.Open(path)

@@ -14,8 +14,11 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 const phaseRestored = "restored"
@@ -44,7 +47,7 @@ func (t *tool) compareRestored(ctx context.Context, home string, m *standalone.M
 	}
 	detail := "no changes since the backup"
 	if len(differences) > 0 {
-		detail = fmt.Sprintf("paused %s that changed since the backup", plural(len(differences), "cluster"))
+		detail = fmt.Sprintf("paused %s that changed since the backup", phrase.Plural(len(differences), "cluster"))
 	}
 	for _, d := range differences {
 		cluster := &clusterv1.Cluster{}
@@ -72,7 +75,7 @@ type backupDifference struct {
 func (d backupDifference) text() string {
 	var parts []string
 	if d.problem != "" {
-		parts = append(parts, "its containers cannot be read: "+oneLine(d.problem))
+		parts = append(parts, "its containers cannot be read: "+phrase.OneLine(d.problem))
 	}
 	if len(d.machinesWithoutContainer) > 0 {
 		parts = append(parts, "machines without a container: "+sortedList(d.machinesWithoutContainer))
@@ -81,7 +84,7 @@ func (d backupDifference) text() string {
 		parts = append(parts, "containers created after the backup: "+sortedList(d.unknownContainers))
 	}
 	return fmt.Sprintf("%s: %s; to continue with the state of the backup: %s", d.cluster, strings.Join(parts, ", "),
-		shellCommand("kubectl patch cluster %s%s --type=merge -p %s", d.cluster.Name, namespaceFlag(d.cluster.Namespace), `{"spec":{"paused":false}}`))
+		shell.Command("kubectl patch cluster %s%s --type=merge -p %s", d.cluster.Name, operations.NamespaceFlag(d.cluster.Namespace), `{"spec":{"paused":false}}`))
 }
 
 // findBackupDifferences compares all clusters of containers, including paused ones: an interrupted start may have

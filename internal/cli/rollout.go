@@ -4,7 +4,6 @@ package cli
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,14 +12,13 @@ import (
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -82,7 +80,7 @@ func parseRolloutKind(word string) (schema.GroupVersionKind, error) {
 			return kind, nil
 		}
 	}
-	return schema.GroupVersionKind{}, usageErrorf("%q has no rollout; use a machinedeployment (md) or a kubeadmcontrolplane (kcp)", word)
+	return schema.GroupVersionKind{}, operations.UsageErrorf("%q has no rollout; use a machinedeployment (md) or a kubeadmcontrolplane (kcp)", word)
 }
 
 func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.GroupVersionKind, name string, use nameUse, change rolloutChange) error {
@@ -105,9 +103,6 @@ func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.Group
 	return nil
 }
 
-// maxWriteAttempts limits retries after conflicts with controllers.
-const maxWriteAttempts = 10
-
 // changeRollout patches an object. The patch contains the resourceVersion for which change was computed.
 func (m *managementCluster) changeRollout(ctx context.Context, kind schema.GroupVersionKind, key client.ObjectKey, change rolloutChange, now time.Time) (string, error) {
 	for attempt := 1; ; attempt++ {
@@ -123,8 +118,8 @@ func (m *managementCluster) changeRollout(ctx context.Context, kind schema.Group
 		if err != nil || patch == nil {
 			return message, err
 		}
-		err = m.patch(ctx, object, patch)
-		if apierrors.IsConflict(err) && attempt < maxWriteAttempts {
+		err = operations.PatchUnchanged(ctx, m.client, object, patch)
+		if apierrors.IsConflict(err) && attempt < operations.MaxWriteAttempts {
 			continue
 		}
 		if err != nil {
@@ -153,33 +148,12 @@ func clusterNameOf(object *unstructured.Unstructured) string {
 	return ""
 }
 
-// pausedBy returns the field or annotation that pauses an object, and the command to resume it; empty if it is not
-// paused.
-func pausedBy(object *unstructured.Unstructured, cluster *clusterv1.Cluster) (cause, resume string) {
-	namespace := namespaceFlag(object.GetNamespace())
-	_, annotated := object.GetAnnotations()[clusterv1.PausedAnnotation]
-	paused, _, _ := unstructured.NestedBool(object.Object, "spec", "paused")
-	kind := strings.ToLower(object.GetKind())
-	switch {
-	case cluster != nil && ptr.Deref(cluster.Spec.Paused, false):
-		return "spec.paused of Cluster " + cluster.Name, resumeCommand(cluster)
-	case annotated && kind != "kubeadmcontrolplane":
-		return "annotation " + clusterv1.PausedAnnotation,
-			shellCommand("kubectl annotate %s.%s %s%s %s-", kind, object.GroupVersionKind().Group, object.GetName(), namespace, clusterv1.PausedAnnotation)
-	case annotated:
-		return "annotation " + clusterv1.PausedAnnotation, shellCommand("slipway rollout resume %s/%s%s", kind, object.GetName(), namespace)
-	case paused && kind == "machinedeployment":
-		return "spec.paused", shellCommand("slipway rollout resume %s/%s%s", kind, object.GetName(), namespace)
-	}
-	return "", ""
-}
-
 func restartChange(object *unstructured.Unstructured, cluster *clusterv1.Cluster, now time.Time) (map[string]any, string, error) {
 	title := fmt.Sprintf("%s %s/%s", object.GetKind(), object.GetNamespace(), object.GetName())
 	if object.GetDeletionTimestamp() != nil {
 		return nil, "", fmt.Errorf("%s is being deleted with its machines; there is nothing to restart", title)
 	}
-	if cause, resume := pausedBy(object, cluster); cause != "" {
+	if cause, resume := operations.PausedBy(object, cluster); cause != "" {
 		return nil, "", fmt.Errorf("%s is paused by %s; resume it first with: %s", title, cause, resume)
 	}
 	if text, _, _ := unstructured.NestedString(object.Object, "spec", "rollout", "after"); text != "" {
@@ -189,7 +163,7 @@ func restartChange(object *unstructured.Unstructured, cluster *clusterv1.Cluster
 	}
 	after := now.UTC().Format(time.RFC3339)
 	message := fmt.Sprintf("%s replaces its machines created before %s; see the progress with: slipway describe cluster %s%s --watch",
-		title, after, shellQuote(clusterNameOf(object)), namespaceFlag(object.GetNamespace()))
+		title, after, shell.Quote(clusterNameOf(object)), operations.NamespaceFlag(object.GetNamespace()))
 	return map[string]any{"spec": map[string]any{"rollout": map[string]any{"after": after}}}, message, nil
 }
 
@@ -198,7 +172,7 @@ func pauseChange(object *unstructured.Unstructured, _ *clusterv1.Cluster, _ time
 	if object.GetDeletionTimestamp() != nil {
 		return nil, "", fmt.Errorf("%s is being deleted; it cannot be paused", title)
 	}
-	resume := shellCommand("slipway rollout resume %s/%s%s", strings.ToLower(object.GetKind()), object.GetName(), namespaceFlag(object.GetNamespace()))
+	resume := shell.Command("slipway rollout resume %s/%s%s", strings.ToLower(object.GetKind()), object.GetName(), operations.NamespaceFlag(object.GetNamespace()))
 	if object.GetKind() == clustertree.MachineDeploymentKind.Kind {
 		if paused, _, _ := unstructured.NestedBool(object.Object, "spec", "paused"); paused {
 			return nil, title + " is already paused; resume it with: " + resume, nil
@@ -228,7 +202,7 @@ func resumeChange(object *unstructured.Unstructured, cluster *clusterv1.Cluster,
 	} else {
 		unstructured.RemoveNestedField(rest.Object, "metadata", "annotations", clusterv1.PausedAnnotation)
 	}
-	cause, resume := pausedBy(rest, cluster)
+	cause, resume := operations.PausedBy(rest, cluster)
 	if !paused {
 		patch = nil
 	}
@@ -239,19 +213,4 @@ func resumeChange(object *unstructured.Unstructured, cluster *clusterv1.Cluster,
 		return patch, title + " is resumed.", nil
 	}
 	return nil, title + " was not paused.", nil
-}
-
-// patch writes a merge patch, if the object has not changed since it was read.
-func (m *managementCluster) patch(ctx context.Context, object *unstructured.Unstructured, change map[string]any, options ...client.PatchOption) error {
-	body := &unstructured.Unstructured{Object: runtime.DeepCopyJSON(change)}
-	body.SetResourceVersion(object.GetResourceVersion())
-	text, err := json.Marshal(body.Object)
-	if err != nil {
-		return fmt.Errorf("encode change: %w", err)
-	}
-	target := &unstructured.Unstructured{}
-	target.SetGroupVersionKind(object.GroupVersionKind())
-	target.SetNamespace(object.GetNamespace())
-	target.SetName(object.GetName())
-	return m.client.Patch(ctx, target, client.RawPatch(types.MergePatchType, text), append(options, fieldOwner)...)
 }

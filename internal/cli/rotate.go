@@ -22,8 +22,11 @@ import (
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 const defaultRotationWait = 3 * time.Hour
@@ -58,7 +61,7 @@ During a rotation the command starts no other one, so you can run it again to wa
 		Args: oneName("cluster"),
 		RunE: func(command *cobra.Command, arguments []string) error {
 			if flags.wait < 0 {
-				return usageErrorf("--wait must not be negative: %s", flags.wait)
+				return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
 			}
 			return t.rotateAuthorities(command.Context(), flags, arguments[0])
 		},
@@ -95,19 +98,19 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 	if flags.dryRun {
 		return writeTable(t.out, rotationRows(tree))
 	}
-	kubeconfig := shellCommand("slipway get kubeconfig %s%s", name, namespaceFlag(key.Namespace))
+	kubeconfig := shell.Command("slipway get kubeconfig %s%s", name, operations.NamespaceFlag(key.Namespace))
 	p.println("Earlier kubeconfigs stop working in step 3 of %d. Once the first machine is being replaced, get a new one with: %s", len(authorities.Steps()), kubeconfig)
 	if flags.wait == 0 {
-		p.println("The controllers rotate the authorities; see the progress with: %s", shellCommand("slipway describe cluster %s%s --watch", name, namespaceFlag(key.Namespace)))
+		p.println("The controllers rotate the authorities; see the progress with: %s", shell.Command("slipway describe cluster %s%s --watch", name, operations.NamespaceFlag(key.Namespace)))
 		return nil
 	}
 	if err := t.waitFor(ctx, m, clusterWait{
 		key: key, timeout: flags.wait, operation: "rotation", targetState: "ready with new authorities", kinds: clustertree.Kinds(), problems: diagnosis.Problems,
-		steps: func(tree clustertree.Tree) []step { return rotationSteps(tree.Cluster, request) },
+		steps: func(tree clustertree.Tree) []diagnosis.Step { return rotationSteps(tree.Cluster, request) },
 	}, p); err != nil {
 		return err
 	}
-	p.println("Cluster %s has new authorities after %s. Get a kubeconfig that trusts only them with: %s", key, formatDuration(t.now().Sub(began)), kubeconfig)
+	p.println("Cluster %s has new authorities after %s. Get a kubeconfig that trusts only them with: %s", key, phrase.Duration(t.now().Sub(began)), kubeconfig)
 	return nil
 }
 
@@ -136,13 +139,13 @@ func (m *managementCluster) requestRotation(ctx context.Context, key client.Obje
 }
 
 func (m *managementCluster) checkRotation(ctx context.Context, object *unstructured.Unstructured, cluster *clusterv1.Cluster, now time.Time) error {
-	switch cause, resume := pausedBy(object, cluster); {
+	switch cause, resume := operations.PausedBy(object, cluster); {
 	case cluster.DeletionTimestamp != nil:
 		return errors.New("it is being deleted")
 	case cause != "":
 		return fmt.Errorf("it is paused by %s; resume it first with: %s", cause, resume)
 	case !ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false):
-		return fmt.Errorf("its control plane is not initialized yet; see: %s", shellCommand("slipway why cluster/%s%s", cluster.Name, namespaceFlag(cluster.Namespace)))
+		return fmt.Errorf("its control plane is not initialized yet; see: %s", shell.Command("slipway why cluster/%s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace)))
 	}
 	refusal, err := authorities.Refusal(ctx, m.client, cluster, now)
 	switch {
@@ -173,9 +176,9 @@ func manualRotationTasks(tree clustertree.Tree) []string {
 func rotationRows(tree clustertree.Tree) [][]string {
 	rows := [][]string{{"STEP", "REPLACES", "RESULT"}}
 	for i, one := range authorities.Steps() {
-		replaced := plural(len(tree.WorkerMachines()), "worker")
+		replaced := phrase.Plural(len(tree.WorkerMachines()), "worker")
 		if one.ControlPlane {
-			replaced = plural(len(tree.ControlPlaneMachines()), "control-plane machine")
+			replaced = phrase.Plural(len(tree.ControlPlaneMachines()), "control-plane machine")
 		}
 		rows = append(rows, []string{fmt.Sprint(i + 1), replaced, one.Title})
 	}
@@ -183,15 +186,15 @@ func rotationRows(tree clustertree.Tree) [][]string {
 }
 
 // rotationSteps returns the progress of one request.
-func rotationSteps(cluster *clusterv1.Cluster, request string) []step {
+func rotationSteps(cluster *clusterv1.Cluster, request string) []diagnosis.Step {
 	progress, _ := authorities.ProgressOf(cluster) // the condition reports the error
 	detail := "no controller has started the rotation yet"
 	if condition := conditions.Find(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition); condition != nil {
 		_, detail, _ = strings.Cut(condition.Message, ": ") // the title names the step already
 	}
-	var list []step
+	var list []diagnosis.Step
 	for i, one := range authorities.Steps() {
-		list = append(list, step{Title: one.Title, Done: progress.Request == request && (progress.Step == 0 || progress.Step > i+1), Detail: detail})
+		list = append(list, diagnosis.Step{Title: one.Title, Done: progress.Request == request && (progress.Step == 0 || progress.Step > i+1), Detail: detail})
 	}
 	return list
 }

@@ -18,6 +18,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 )
 
 type rotationObjects struct {
@@ -110,7 +111,7 @@ func TestRotationIsRequestedOnce(t *testing.T) {
 func TestRotationSteps(t *testing.T) {
 	for progress, firstOpen := range map[string]int{`{"request":"earlier"}`: 0, `{"request":"now","step":3}`: 2, `{"request":"now"}`: -1} {
 		cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{clusterv1.AuthorityRotationAnnotation: progress}}}
-		if got := slices.IndexFunc(rotationSteps(cluster, "now"), func(s step) bool { return !s.Done }); got != firstOpen {
+		if got := slices.IndexFunc(rotationSteps(cluster, "now"), func(s diagnosis.Step) bool { return !s.Done }); got != firstOpen {
 			t.Errorf("%s: the first open step has the index %d, want %d", progress, got, firstOpen)
 		}
 	}

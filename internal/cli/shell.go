@@ -3,60 +3,14 @@
 package cli
 
 import (
-	"fmt"
-	"regexp"
-	"slices"
-	"strings"
-
 	"github.com/slipway-project/slipway/internal/management/standalone"
-	"github.com/slipway-project/slipway/internal/system/terminal"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
-// shellWords is a part of a command that is already quoted.
-type shellWords string
-
-// shellCommand builds a command that a user can paste. It quotes string values, so that the shell reads each as one
-// word and runs nothing in it. It inserts values of type shellWords unchanged.
-func shellCommand(format string, values ...any) string {
-	values = slices.Clone(values)
-	for i, value := range values {
-		if text, ok := value.(string); ok {
-			values[i] = shellQuote(text)
-		}
-	}
-	return fmt.Sprintf(format, values...)
-}
-
-// unquotedWord matches words that need no quotes in any shell.
-var unquotedWord = regexp.MustCompile(`^[A-Za-z0-9_@%+:,./-]+$`)
-
-// shellQuote quotes a text as one word.
-func shellQuote(text string) string {
-	switch {
-	case unquotedWord.MatchString(text):
-		return text
-	case terminal.EscapeLine(text) == text:
-		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-	}
-	// bash and zsh decode octal escapes between these quotes, so no control character is printed.
-	var out strings.Builder
-	for i := range len(text) {
-		switch b := text[i]; {
-		case b == '\'' || b == '\\':
-			out.WriteString(`\` + string(b))
-		case b >= ' ' && b < 0x7f:
-			out.WriteByte(b)
-		default:
-			fmt.Fprintf(&out, `\%03o`, b)
-		}
-	}
-	return "$'" + out.String() + "'"
-}
-
 // homeFlag returns " --home DIRECTORY", or nothing for the default data directory.
-func homeFlag(home string) shellWords {
+func homeFlag(home string) shell.Words {
 	if standalone.IsDefaultHome(home) {
 		return ""
 	}
-	return shellWords(shellCommand(" --home %s", home))
+	return shell.Words(shell.Command(" --home %s", home))
 }

@@ -20,6 +20,9 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 const (
@@ -73,7 +76,7 @@ higher number to add clusters; it does not change existing ones. --delete delete
 				return err
 			}
 			if flags.wait < 0 {
-				return usageErrorf("--wait must not be negative: %s", flags.wait)
+				return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
 			}
 			if flags.remove {
 				return t.deleteFleet(command.Context(), flags)
@@ -97,25 +100,25 @@ higher number to add clusters; it does not change existing ones. --delete delete
 
 func (f fleetFlags) validateName() error {
 	if problems := validation.IsDNS1123Label(f.name); len(problems) > 0 || len(f.name) > 40 {
-		return usageErrorf("--name: %q is not a valid name for a fleet: use at most 40 lower-case letters, digits and '-', and start and end with a letter or digit", f.name)
+		return operations.UsageErrorf("--name: %q is not a valid name for a fleet: use at most 40 lower-case letters, digits and '-', and start and end with a letter or digit", f.name)
 	}
 	return nil
 }
 
 // validate returns the specification of the first cluster, or a usage error.
-func (f fleetFlags) validate() (clusterSpec, error) {
+func (f fleetFlags) validate() (creation.Spec, error) {
 	switch {
 	case f.clusters < 1 || f.clusters > 99999:
-		return clusterSpec{}, usageErrorf("--clusters must be between 1 and 99999, not %d", f.clusters)
+		return creation.Spec{}, operations.UsageErrorf("--clusters must be between 1 and 99999, not %d", f.clusters)
 	case f.class.isUsed() && f.class.class == "":
-		return clusterSpec{}, usageErrorf("--set, --workers and --pools need a class: add --class NAMESPACE/NAME")
+		return creation.Spec{}, operations.UsageErrorf("--set, --workers and --pools need a class: add --class NAMESPACE/NAME")
 	case f.machines < f.controlPlanes:
-		return clusterSpec{}, usageErrorf("--machines-per-cluster: %d is less than the %d control-plane machines", f.machines, f.controlPlanes)
+		return creation.Spec{}, operations.UsageErrorf("--machines-per-cluster: %d is less than the %d control-plane machines", f.machines, f.controlPlanes)
 	}
-	return clusterRequest{
-		namespace: f.name, name: f.clusterName(1), version: f.version, controlPlanes: f.controlPlanes, workers: f.machines - f.controlPlanes,
-		podCIDR: "10.128.0.0/9", serviceCIDR: defaultServiceCIDR, provider: providerMemory,
-	}.validate()
+	return creation.Request{
+		Namespace: f.name, Name: f.clusterName(1), Version: f.version, ControlPlanes: f.controlPlanes, Workers: f.machines - f.controlPlanes,
+		PodCIDR: "10.128.0.0/9", ServiceCIDR: creation.DefaultServiceCIDR, Provider: creation.ProviderMemory,
+	}.Validate()
 }
 
 func (f fleetFlags) clusterName(number int) string { return fmt.Sprintf("%s-%05d", f.name, number) }
@@ -137,7 +140,7 @@ func (t *tool) createFleet(ctx context.Context, flags fleetFlags) error {
 		return err
 	}
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: flags.name, Labels: map[string]string{fleetLabel: flags.name}}}
-	if err := m.client.Create(ctx, namespace, fieldOwner); err != nil && !apierrors.IsAlreadyExists(err) {
+	if err := m.client.Create(ctx, namespace, operations.FieldOwner); err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("create namespace %s: %w", flags.name, err)
 	}
 	if err := checkForeignClusters(ctx, m.client, flags); err != nil {
@@ -148,7 +151,7 @@ func (t *tool) createFleet(ctx context.Context, flags fleetFlags) error {
 		return err
 	}
 	p, began := newProgress(t.err, t.now), t.now()
-	p.start(fmt.Sprintf("Creating %s of %s each", plural(flags.clusters, "cluster"), plural(flags.machines, "machine")))
+	p.start(fmt.Sprintf("Creating %s of %s each", phrase.Plural(flags.clusters, "cluster"), phrase.Plural(flags.machines, "machine")))
 	turn := func(context.Context, string) error { return nil }
 	if flags.wait > 0 {
 		turn = m.limitPendingClusters(flags)
@@ -166,7 +169,7 @@ func (t *tool) createFleet(ctx context.Context, flags fleetFlags) error {
 		return countAvailable(list), max(flags.clusters, len(list))
 	})
 	if err == nil {
-		p.println("%s are Available after %s.", plural(flags.clusters, "cluster"), formatDuration(t.now().Sub(began)))
+		p.println("%s are Available after %s.", phrase.Plural(flags.clusters, "cluster"), phrase.Duration(t.now().Sub(began)))
 	}
 	return err
 }
@@ -307,7 +310,7 @@ func (t *tool) deleteFleet(ctx context.Context, flags fleetFlags) error {
 	if err := m.client.List(ctx, list, client.InNamespace(flags.name), client.MatchingLabels{fleetLabel: flags.name}); err != nil {
 		return fmt.Errorf("list the Clusters of fleet %s: %w", flags.name, err)
 	}
-	p.start("Deleting " + plural(len(list.Items), "cluster"))
+	p.start("Deleting " + phrase.Plural(len(list.Items), "cluster"))
 	for i := range list.Items {
 		uid := list.Items[i].UID
 		err := m.client.Delete(ctx, &list.Items[i], client.PropagationPolicy(metav1.DeletePropagationBackground), client.Preconditions{UID: &uid})
@@ -330,7 +333,7 @@ func (t *tool) deleteFleet(ctx context.Context, flags fleetFlags) error {
 	if err != nil {
 		return err
 	}
-	p.println("Fleet %s was deleted after %s.", flags.name, formatDuration(t.now().Sub(began)))
+	p.println("Fleet %s was deleted after %s.", flags.name, phrase.Duration(t.now().Sub(began)))
 	kept, err := deleteFleetNamespace(ctx, m.client, flags.name)
 	if kept != "" {
 		p.println("Namespace %s remains: %s.", flags.name, kept)
@@ -356,7 +359,7 @@ func deleteFleetNamespace(ctx context.Context, c client.Client, name string) (ke
 		return "", fmt.Errorf("list the Clusters in namespace %s: %w", name, err)
 	}
 	if len(others.Items) > 0 {
-		return "it has " + plural(len(others.Items), "cluster") + " outside of the fleet", nil
+		return "it has " + phrase.Plural(len(others.Items), "cluster") + " outside of the fleet", nil
 	}
 	uid := namespace.UID
 	if err := client.IgnoreNotFound(c.Delete(ctx, namespace, client.Preconditions{UID: &uid})); err != nil {

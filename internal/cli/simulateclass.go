@@ -8,19 +8,21 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 )
 
 // fleetManifests returns the objects of one cluster of a fleet, the Cluster first.
 type fleetManifests func(name string) []*unstructured.Unstructured
 
 // fleetManifests evaluates the class of a fleet, if it has one, so that wrong values are refused before anything is written.
-func (m *managementCluster) fleetManifests(ctx context.Context, flags fleetFlags, spec clusterSpec) (fleetManifests, error) {
+func (m *managementCluster) fleetManifests(ctx context.Context, flags fleetFlags, spec creation.Spec) (fleetManifests, error) {
 	if !flags.class.isUsed() {
 		return func(name string) []*unstructured.Unstructured {
 			one := spec
 			one.Name = name
-			return clusterManifests(one)
+			return creation.Manifests(one)
 		}, nil
 	}
 	class, err := m.getClass(ctx, flags.class.key(flags.name))
@@ -36,7 +38,7 @@ func (m *managementCluster) fleetManifests(ctx context.Context, flags fleetFlags
 		return nil, err
 	}
 	if _, inMemory, _ := unstructured.NestedMap(objects.Infrastructure.Object, "spec", "backend", "inMemory"); !inMemory {
-		return nil, usageErrorf("--class: ClusterClass %s describes real machines; choose a class of clusters in memory, such as examples/class/memory.yaml", class.Name)
+		return nil, operations.UsageErrorf("--class: ClusterClass %s describes real machines; choose a class of clusters in memory, such as examples/class/memory.yaml", class.Name)
 	}
 	return func(name string) []*unstructured.Unstructured {
 		intent := plan.Intent(clustertree.ClusterKind, cluster)

@@ -19,8 +19,10 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 // statusReport is the output of slipway status.
@@ -85,14 +87,14 @@ func (t *tool) status(ctx context.Context, home string, output format) error {
 	}
 	report := statusReport{ManagementCluster: state, Clusters: []clusterSummary{}, Orphans: []orphanSummary{}}
 	if report.Backups, err = standalone.ReadBackupState(home); err != nil {
-		report.Problem = errorText(err)
+		report.Problem = operations.ErrorText(err)
 	}
 	if from, restored, _ := standalone.ReadRestoreRecord(home); restored {
 		report.Restored = &from
 	}
 	if state.Running && !state.Suspended && state.Kubeconfig != "" {
 		if err := fillStatus(ctx, &report); err != nil {
-			report.Problem = errorText(err)
+			report.Problem = operations.ErrorText(err)
 		}
 	}
 	if output != formatTable {
@@ -149,7 +151,7 @@ func summarizeCluster(cluster clusterv1.Cluster) clusterSummary {
 			s.Message = found.Message
 		}
 	}
-	if resume := resumeCommand(&cluster); resume != "" {
+	if resume := operations.ResumeCommand(&cluster); resume != "" {
 		s.Message = "paused, so its status may be outdated; to resume: " + resume
 	}
 	return s
@@ -238,7 +240,7 @@ func writeStatus(out io.Writer, report statusReport, now time.Time) error {
 	} else {
 		rows := [][]string{{"NAMESPACE", "CLUSTER", "PHASE", "AVAILABLE", "AGE", "MESSAGE"}}
 		for _, c := range report.Clusters {
-			rows = append(rows, []string{c.Namespace, c.Name, orDash(c.Phase), c.Available, age(now, c.Since), firstLine(c.Message)})
+			rows = append(rows, []string{c.Namespace, c.Name, orDash(c.Phase), c.Available, age(now, c.Since), phrase.FirstLine(c.Message)})
 		}
 		if err := writeTable(out, truncateLastColumn(rows, terminalWidth(out))); err != nil {
 			return err
@@ -247,7 +249,7 @@ func writeStatus(out io.Writer, report statusReport, now time.Time) error {
 	if len(report.Orphans) == 0 {
 		return nil
 	}
-	fmt.Fprintf(out, "\n%s without an object:\n", plural(len(report.Orphans), "orphan"))
+	fmt.Fprintf(out, "\n%s without an object:\n", phrase.Plural(len(report.Orphans), "orphan"))
 	if report.Restored != nil {
 		fmt.Fprintf(out, "Careful: the list includes everything created after the restored backup of %s, and it may be in use.\n", report.Restored.BackupTime.Local().Format(time.DateTime))
 	}

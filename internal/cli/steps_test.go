@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 )
 
@@ -19,24 +20,24 @@ import (
 func TestCreationSteps(t *testing.T) {
 	forEachRecordedTree(t, func(t *testing.T, name string, tree clustertree.Tree, _ time.Time) {
 		var out strings.Builder
-		for _, s := range creationSteps(tree) {
+		for _, s := range creation.Steps(tree) {
 			fmt.Fprintf(&out, "%s done=%t %s\n", s.Title, s.Done, s.Detail)
 		}
 		out.WriteString("\nproblems:\n")
 		// Users see only the first problem; the others show the order.
 		list := diagnosis.Problems(tree)
 		for _, found := range list[:min(4, len(list))] {
-			fmt.Fprintf(&out, "needsAction=%t %s\n", found.NeedsAction, problemDetails(found))
+			fmt.Fprintf(&out, "needsAction=%t %s\n", found.NeedsAction, diagnosis.ProblemDetails(found))
 		}
 		checkGolden(t, "steps/"+name+".txt", out.String())
-		if allDone(creationSteps(tree)) != (name == "ready") {
-			t.Errorf("allDone is %t", allDone(creationSteps(tree)))
+		if diagnosis.AllDone(creation.Steps(tree)) != (name == "ready") {
+			t.Errorf("allDone is %t", diagnosis.AllDone(creation.Steps(tree)))
 		}
 	})
 }
 
 func TestCreationStepsWithoutCluster(t *testing.T) {
-	if allDone(creationSteps(clustertree.Tree{})) {
+	if diagnosis.AllDone(creation.Steps(clustertree.Tree{})) {
 		t.Error("a missing Cluster is ready")
 	}
 }
@@ -86,7 +87,7 @@ func TestWaitContinuesDuringReplacement(t *testing.T) {
 		problems := diagnosis.Problems(tree)
 		c.reportReplacements(p, problems)
 		if stuck, _ := c.persistentProblem(problems, now.Add(after)); stuck != nil {
-			t.Errorf("the wait ends after %s because of %s", after, problemDetails(*stuck))
+			t.Errorf("the wait ends after %s because of %s", after, diagnosis.ProblemDetails(*stuck))
 		}
 	}
 	checkGolden(t, "replacements.txt", out.String())
@@ -94,7 +95,7 @@ func TestWaitContinuesDuringReplacement(t *testing.T) {
 	// A replacement after the end of the wait does not help it.
 	late := withoutLateReplacements(diagnosis.Problems(tree), now)
 	c.persistentProblem(late, now)
-	if stuck, _ := c.persistentProblem(late, now.Add(problemGracePeriod)); stuck == nil || !strings.Contains(problemDetails(*stuck), "delete Machine") {
+	if stuck, _ := c.persistentProblem(late, now.Add(problemGracePeriod)); stuck == nil || !strings.Contains(diagnosis.ProblemDetails(*stuck), "delete Machine") {
 		t.Errorf("the wait continues although no Machine is replaced before its end: %v", stuck)
 	}
 
@@ -132,7 +133,7 @@ func TestDropRepeatedCauses(t *testing.T) {
 		"": "", "one": "one", "a: x; b: y": "a: x; b: y",
 		"APIServerPodHealthy: no Node; SchedulerPodHealthy: no Node; EtcdPodHealthy: no Node; Member x: silent": "APIServerPodHealthy: no Node; Member x: silent",
 	} {
-		if got := dropRepeatedCauses(text); got != want {
+		if got := diagnosis.DropRepeatedCauses(text); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 )
 
 // treeRow is an object in the tree of slipway describe cluster.
@@ -148,7 +149,7 @@ func (o treeOptions) newRow(role string, object clustertree.Object, summary stri
 		if deleting := conditions.Find(object.Conditions, clusterv1.DeletingCondition); deleting != nil {
 			row.Condition = deleting
 		}
-	} else if changing := changingCondition(object.Conditions); changing != nil && row.Condition != nil && row.Condition.Status == metav1.ConditionTrue {
+	} else if changing := diagnosis.ChangingCondition(object.Conditions); changing != nil && row.Condition != nil && row.Condition.Status == metav1.ConditionTrue {
 		row.Condition = changing
 	}
 	if _, paused := object.GetAnnotations()[clusterv1.PausedAnnotation]; paused {
@@ -158,21 +159,6 @@ func (o treeOptions) newRow(role string, object clustertree.Object, summary stri
 		row.Conditions = object.Conditions
 	}
 	return row
-}
-
-// changingCondition returns the condition that reports a change of a healthy object, certificates that a user has to
-// renew, or fields without effect; nil for none.
-func changingCondition(all []metav1.Condition) *metav1.Condition {
-	for _, name := range []string{
-		clusterv1.RotatingAuthoritiesCondition,
-		clusterv1.RemediatingCondition, clusterv1.UpdatingCondition, clusterv1.RollingOutCondition, clusterv1.ScalingDownCondition, clusterv1.ScalingUpCondition,
-		clusterv1.CertificatesExpiringCondition, clusterv1.FieldsIgnoredCondition,
-	} {
-		if found := conditions.Find(all, name); found != nil && found.Status == metav1.ConditionTrue {
-			return found
-		}
-	}
-	return nil
 }
 
 // healthCheckRow shows the number of healthy machines and of all machines.

@@ -20,10 +20,10 @@ import (
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
-
-// defaultKubernetesVersion is the version of management and workload clusters if the user passes none.
-var defaultKubernetesVersion = nodeimage.PinnedVersions()[0]
 
 // stopTimeout limits the graceful stop; package standalone kills slower processes.
 const stopTimeout = 45 * time.Second
@@ -138,7 +138,7 @@ func (flags *upFlags) addFlags(command *cobra.Command) {
 	f.BoolVarP(&flags.verbose, "verbose", "v", false, "print the controllers' log to standard error")
 	addVersionFlag(command, &flags.kubernetesVersion)
 	version := f.Lookup(flagKubernetesVersion)
-	version.Usage, version.DefValue = "version of Kubernetes (default: that of the data, else "+defaultKubernetesVersion+")", ""
+	version.Usage, version.DefValue = "version of Kubernetes (default: that of the data, else "+operations.DefaultVersion+")", ""
 }
 
 // check normalizes the flags and rejects wrong ones, copies and foreign directories. It runs before the build, which
@@ -149,10 +149,10 @@ func (flags *upFlags) check() (err error) {
 	}
 	for _, name := range []string{flagMetricsAddress, flagProfilerAddress, flagRunawayLimit} {
 		if flags.noControllers && flags.given(name) {
-			return usageErrorf("--%s is for the controllers and has no effect with --%s; omit one of them", name, flagNoControllers)
+			return operations.UsageErrorf("--%s is for the controllers and has no effect with --%s; omit one of them", name, flagNoControllers)
 		}
 	}
-	if flags.kubernetesVersion, err = parseKubernetesVersion(flags.kubernetesVersion); err != nil {
+	if flags.kubernetesVersion, err = operations.ParseKubernetesVersion(flags.kubernetesVersion); err != nil {
 		return err
 	}
 	if flags.disable, err = parseDisabled(flags.disable); err != nil {
@@ -234,7 +234,7 @@ func (t *tool) upDetached(ctx context.Context, flags upFlags, p *progress, began
 		p.failed()
 		return err
 	}
-	p.println("The management cluster is ready after %s and runs in the background; stop it with: slipway down%s", formatDuration(t.now().Sub(began)), homeFlag(flags.home))
+	p.println("The management cluster is ready after %s and runs in the background; stop it with: slipway down%s", phrase.Duration(t.now().Sub(began)), homeFlag(flags.home))
 	if flags.verbose {
 		p.println("The controllers' log is in %s.", state.LogPath())
 	}
@@ -319,10 +319,10 @@ func (t *tool) upForeground(ctx context.Context, flags upFlags, p *progress, beg
 			log.Error(err, "record readiness")
 		}
 		if standalone.ServiceName() != "" {
-			p.println("The management cluster is ready after %s.", formatDuration(t.now().Sub(began)))
+			p.println("The management cluster is ready after %s.", phrase.Duration(t.now().Sub(began)))
 			return
 		}
-		p.println("The management cluster is ready after %s and runs until Ctrl-C.", formatDuration(t.now().Sub(began)))
+		p.println("The management cluster is ready after %s and runs until Ctrl-C.", phrase.Duration(t.now().Sub(began)))
 		t.printReady(ctx, flags, m.KubeconfigPath(), flags.kubernetesVersion)
 	}
 	// The programs of providers run in any case: without their webhooks, the API refuses changes of their objects.
@@ -386,10 +386,10 @@ func (t *tool) printKubeconfigUse(kubeconfig, version string) {
 	fmt.Fprintf(t.out, `
 Kubeconfig: %s
 To use it:  export KUBECONFIG=%s
-`, kubeconfig, shellQuote(kubeconfig))
+`, kubeconfig, shell.Quote(kubeconfig))
 	if _, err := exec.LookPath("kubectl"); err != nil {
 		if binaries, built, _ := nodeimage.BuiltBinaries(nodeimage.Options{Version: version}); built {
-			fmt.Fprintf(t.out, "kubectl:    export PATH=%s:$PATH\n", shellQuote(binaries))
+			fmt.Fprintf(t.out, "kubectl:    export PATH=%s:$PATH\n", shell.Quote(binaries))
 		}
 	}
 }
@@ -411,8 +411,8 @@ Try next:
   slipway %s
   slipway status%s
 `, next, homeFlag(home))
-	if paused := slices.DeleteFunc(clusters, func(c clusterv1.Cluster) bool { return resumeCommand(&c) == "" }); len(paused) > 0 {
-		fmt.Fprintf(t.err, "\nWarning: Slipway does not reconcile %s; see: slipway status%s\n", plural(len(paused), "paused cluster"), homeFlag(home))
+	if paused := slices.DeleteFunc(clusters, func(c clusterv1.Cluster) bool { return operations.ResumeCommand(&c) == "" }); len(paused) > 0 {
+		fmt.Fprintf(t.err, "\nWarning: Slipway does not reconcile %s; see: slipway status%s\n", phrase.Plural(len(paused), "paused cluster"), homeFlag(home))
 	}
 }
 

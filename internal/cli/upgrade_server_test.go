@@ -5,6 +5,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -19,7 +20,9 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/upgrade"
 )
 
 // fakeControllers replaces machines with an outdated version, for a cluster with one control-plane machine and one
@@ -76,7 +79,7 @@ func (c fakeControllers) replaceMachines(ctx context.Context, object metav1.Obje
 			ownerKind = clustertree.MachineSetKind
 		}
 		machine := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{
-			Namespace: object.GetNamespace(), Name: object.GetName() + "-" + versionInObjectName(version), Labels: map[string]string{clusterv1.ClusterNameLabel: "demo"},
+			Namespace: object.GetNamespace(), Name: object.GetName() + "-" + creation.VersionInObjectName(version), Labels: map[string]string{clusterv1.ClusterNameLabel: "demo"},
 			OwnerReferences: []metav1.OwnerReference{*plan.OwnerReference(ownerKind, owner, true)},
 		}}
 		for key, value := range labels {
@@ -84,7 +87,9 @@ func (c fakeControllers) replaceMachines(ctx context.Context, object metav1.Obje
 		}
 		secret := "data"
 		machine.Spec = clusterv1.MachineSpec{
-			ClusterName: "demo", Version: version, Bootstrap: clusterv1.Bootstrap{DataSecretName: &secret}, InfrastructureRef: ref(clustertree.DockerMachineKind, machine.Name),
+			ClusterName: "demo", Version: version, Bootstrap: clusterv1.Bootstrap{DataSecretName: &secret}, InfrastructureRef: clusterv1.ContractVersionedObjectReference{
+				APIGroup: clustertree.DockerMachineKind.Group, Kind: clustertree.DockerMachineKind.Kind, Name: machine.Name,
+			},
 		}
 		if c.management.client.Create(ctx, machine) == nil {
 			machine.Status.Conditions = []metav1.Condition{{Type: clusterv1.AvailableCondition, Status: metav1.ConditionTrue, Reason: clusterv1.AvailableReason, LastTransitionTime: metav1.Now()}}
@@ -119,13 +124,13 @@ func keyObject(object metav1.Object) client.Object {
 }
 
 // createCluster creates a cluster and starts its controllers; stop ends them.
-func (c fakeControllers) createCluster(ctx context.Context, change func(*clusterRequest)) (stop func()) {
+func (c fakeControllers) createCluster(ctx context.Context, change func(*creation.Request)) (stop func()) {
 	c.t.Helper()
-	spec := newClusterSpec(c.t, func(r *clusterRequest) {
-		r.version, r.workers = "v1.36.3", 1
+	spec := newClusterSpec(c.t, func(r *creation.Request) {
+		r.Version, r.Workers = "v1.36.3", 1
 		change(r)
 	})
-	if _, err := c.management.applyObjects(ctx, clusterManifests(spec)); err != nil {
+	if _, err := c.management.applyObjects(ctx, creation.Manifests(spec)); err != nil {
 		c.t.Fatal(err)
 	}
 	deployment := &clusterv1.MachineDeployment{}
@@ -154,29 +159,30 @@ func (c fakeControllers) createCluster(ctx context.Context, change func(*cluster
 func TestUpgradeOnAPIServer(t *testing.T) {
 	running, m := startManagementCluster(t)
 	c := fakeControllers{t: t, management: m}
-	stop := c.createCluster(t.Context(), func(*clusterRequest) {})
+	stop := c.createCluster(t.Context(), func(*creation.Request) {})
 	key := client.ObjectKey{Namespace: "default", Name: "demo"}
-	flags := upgradeFlags{target: targetFlags{namespace: "default"}, request: upgradeRequest{Version: "v1.37.1"}, wait: time.Minute}
+	flags := upgradeFlags{target: targetFlags{namespace: "default"}, request: upgrade.Request{Version: "v1.37.1"}, wait: time.Minute}
 	var output outputBuffer
 	tool := &tool{out: &output, err: &output, now: time.Now}
 	settle := func() {
 		t.Helper()
 		p := newProgress(&output, time.Now)
-		at := clusterWait{key: key, timeout: time.Minute, operation: "creation", targetState: "ready", kinds: clustertree.Kinds(), problems: diagnosis.Problems, steps: func(tree clustertree.Tree) []step { return upgradeSteps(tree, "v1.36.3") }}
+		at := clusterWait{key: key, timeout: time.Minute, operation: "creation", targetState: "ready", kinds: clustertree.Kinds(), problems: diagnosis.Problems, steps: func(tree clustertree.Tree) []diagnosis.Step { return upgrade.Steps(tree, "v1.36.3") }}
 		if err := tool.waitFor(t.Context(), m, at, p); err != nil {
 			t.Fatal(err)
 		}
 	}
 	upgrade := func(ctx context.Context) error {
 		t.Helper()
-		u, err := m.planUpgrade(ctx, flags, "demo")
+		upgrading := tool.newUpgrader(m, key, newProgress(&output, time.Now))
+		u, err := upgrading.Plan(ctx, flags.request)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := m.dryRunUpgrade(ctx, u); err != nil {
+		if err := upgrading.DryRun(ctx, u); err != nil {
 			t.Fatal(err)
 		}
-		return tool.runUpgrade(ctx, m, flags, u, key, newProgress(&output, time.Now))
+		return upgrading.Run(ctx, upgrade.Stage{Request: flags.request}, u, flags.wait)
 	}
 	workers := func() string {
 		t.Helper()
@@ -220,7 +226,7 @@ func TestUpgradeOnAPIServer(t *testing.T) {
 	} {
 		output.waitFor(t, want)
 	}
-	spec := newClusterSpec(t, func(r *clusterRequest) { r.version, r.workers = "v1.37.1", 1 })
+	spec := newClusterSpec(t, func(r *creation.Request) { r.Version, r.Workers = "v1.37.1", 1 })
 	creating, _, failures := newTool()
 	if err := creating.applyCluster(t.Context(), m, spec, createFlags{}); err != nil || !strings.Contains(failures.String(), "already exists") {
 		t.Errorf("create cluster of that version: %v %s", err, failures)
@@ -253,27 +259,29 @@ func TestUpgradeOverSeveralMinorVersions(t *testing.T) {
 		t.Fatalf("versions %v, %v", known, err)
 	}
 	to, between, from := known[0], known[1], minorBefore(known[1])
-	defer fakeControllers{t: t, management: m}.createCluster(t.Context(), func(r *clusterRequest) { r.version, r.provider = from, providerMemory })()
-	upgrade := func(flags string) string {
+	defer fakeControllers{t: t, management: m}.createCluster(t.Context(), func(r *creation.Request) { r.Version, r.Provider = from, creation.ProviderMemory })()
+	runCommand := func(flags string) string {
 		tool, out, failures := newTool()
 		if code := tool.run(t.Context(), strings.Fields("upgrade cluster demo --to "+to+" "+flags+" --kubeconfig "+running.KubeconfigPath())); code != 0 {
 			t.Fatalf("exit code %d\n%s\n%s", code, out, failures)
 		}
 		return out.String() + failures.String()
 	}
+	reader, _, _ := newTool()
+	upgrading := reader.newUpgrader(m, client.ObjectKey{Namespace: "default", Name: "demo"}, newProgress(io.Discard, time.Now))
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
-		tree, err := m.planUpgrade(t.Context(), upgradeFlags{target: targetFlags{namespace: "default"}, request: upgradeRequest{Version: between}}, "demo")
-		if err == nil && len(tree.Workers) == 1 {
+		edits, err := upgrading.Plan(t.Context(), upgrade.Request{Version: between})
+		if err == nil && len(edits.Workers) == 1 {
 			break
 		}
 		if time.Now().After(deadline) {
 			t.Fatal(err)
 		}
 	}
-	if printed := upgrade("--dry-run"); !strings.Contains(printed, "version: "+between) || !strings.Contains(printed, "run the command again for "+to) || strings.Contains(printed, "kind: MachineDeployment") {
+	if printed := runCommand("--dry-run"); !strings.Contains(printed, "version: "+between) || !strings.Contains(printed, "run the command again for "+to) || strings.Contains(printed, "kind: MachineDeployment") {
 		t.Errorf("--dry-run:\n%s", printed)
 	}
-	output := upgrade("--wait=1m")
+	output := runCommand("--wait=1m")
 	for _, want := range []string{
 		"KubeadmControlPlane default/demo-control-plane: upgrading from " + from + " to " + between + ".", "next is " + to + ".",
 		"KubeadmControlPlane default/demo-control-plane: upgrading from " + between + " to " + to + ".",
@@ -295,7 +303,7 @@ func minorBefore(of string) string {
 func TestCommandsOnAPIServer(t *testing.T) {
 	running, m := startManagementCluster(t)
 	target := targetFlags{kubeconfig: running.KubeconfigPath(), namespace: "default"}
-	if _, err := m.applyObjects(t.Context(), clusterManifests(newClusterSpec(t, func(*clusterRequest) {}))); err != nil {
+	if _, err := m.applyObjects(t.Context(), creation.Manifests(newClusterSpec(t, func(*creation.Request) {}))); err != nil {
 		t.Fatal(err)
 	}
 	var watched outputBuffer

@@ -17,14 +17,18 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/operations/machineimage"
+	"github.com/slipway-project/slipway/internal/operations/upgrade"
 )
 
 // upgradableCluster returns the objects of create cluster and a control-plane Machine, all healthy.
-func upgradableCluster(t *testing.T, change func(*clusterRequest)) []*unstructured.Unstructured {
+func upgradableCluster(t *testing.T, change func(*creation.Request)) []*unstructured.Unstructured {
 	t.Helper()
-	objects := clusterManifests(newClusterSpec(t, func(r *clusterRequest) {
-		r.version, r.workers = "v1.36.3", 1
+	objects := creation.Manifests(newClusterSpec(t, func(r *creation.Request) {
+		r.Version, r.Workers = "v1.36.3", 1
 		change(r)
 	}))
 	for _, object := range objects {
@@ -51,7 +55,7 @@ func setConditions(object *unstructured.Unstructured, list ...metav1.Condition) 
 	_ = unstructured.SetNestedSlice(object.Object, items, "status", "conditions")
 }
 
-func templatesFrom(objects []*unstructured.Unstructured) templateReader {
+func templatesFrom(objects []*unstructured.Unstructured) clustertree.TemplateReader {
 	return func(kind schema.GroupKind, name string) (*unstructured.Unstructured, error) {
 		for _, object := range objects {
 			if object.GroupVersionKind().GroupKind() == kind && object.GetName() == name {
@@ -73,19 +77,19 @@ func objectOfKind(t *testing.T, objects []*unstructured.Unstructured, kind strin
 	return nil
 }
 
-func planEditsOf(t *testing.T, request upgradeRequest, objects []*unstructured.Unstructured) (upgrade, error) {
+func planEditsOf(t *testing.T, request upgrade.Request, objects []*unstructured.Unstructured) (upgrade.Plan, error) {
 	t.Helper()
 	tree, err := clustertree.New(objects, "demo")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return request.planEdits(tree, templatesFrom(objects))
+	return request.PlanEdits(tree, templatesFrom(objects))
 }
 
 // The golden files have the objects that an upgrade writes, in order.
 func TestUpgradeEdits(t *testing.T) {
 	for name, test := range map[string]struct {
-		request upgradeRequest
+		request upgrade.Request
 		change  func(t *testing.T, objects []*unstructured.Unstructured) []*unstructured.Unstructured
 	}{
 		"created": {},
@@ -98,17 +102,17 @@ func TestUpgradeEdits(t *testing.T) {
 		}},
 		"no-image":           {change: withoutImages},
 		"other-provider":     {change: withOtherProvider},
-		"image-given":        {request: upgradeRequest{Image: "registry.local/node:nightly"}},
-		"control-plane-only": {request: upgradeRequest{ControlPlaneOnly: true}},
-		"own-templates": {request: upgradeRequest{ControlPlaneTemplate: "mine", WorkersTemplate: "mine"}, change: func(t *testing.T, objects []*unstructured.Unstructured) []*unstructured.Unstructured {
+		"image-given":        {request: upgrade.Request{Image: "registry.local/node:nightly"}},
+		"control-plane-only": {request: upgrade.Request{ControlPlaneOnly: true}},
+		"own-templates": {request: upgrade.Request{ControlPlaneTemplate: "mine", WorkersTemplate: "mine"}, change: func(t *testing.T, objects []*unstructured.Unstructured) []*unstructured.Unstructured {
 			mine := objectOfKind(t, objects, "DockerMachineTemplate").DeepCopy()
 			mine.SetName("mine")
-			setField(t, mine, "slipway/node:v1.37.1", templateImagePath...)
+			setField(t, mine, "slipway/node:v1.37.1", machineimage.TemplatePath...)
 			return append(objects, mine)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			objects := upgradableCluster(t, func(*clusterRequest) {})
+			objects := upgradableCluster(t, func(*creation.Request) {})
 			if test.change != nil {
 				objects = test.change(t, objects)
 			}
@@ -118,10 +122,10 @@ func TestUpgradeEdits(t *testing.T) {
 				t.Fatal(err)
 			}
 			var out strings.Builder
-			if err := printObjects(&out, formatYAML, u.objects()); err != nil {
+			if err := printObjects(&out, formatYAML, u.Objects()); err != nil {
 				t.Fatal(err)
 			}
-			fmt.Fprintf(&out, "---\nimages: %v\n", u.images())
+			fmt.Fprintf(&out, "---\nimages: %v\n", u.Images())
 			for _, note := range u.Notes {
 				out.WriteString("note: " + note + "\n")
 			}
@@ -133,7 +137,7 @@ func TestUpgradeEdits(t *testing.T) {
 func withoutImages(_ *testing.T, objects []*unstructured.Unstructured) []*unstructured.Unstructured {
 	for _, object := range objects {
 		if object.GetKind() == "DockerMachineTemplate" {
-			unstructured.RemoveNestedField(object.Object, templateImagePath...)
+			unstructured.RemoveNestedField(object.Object, machineimage.TemplatePath...)
 		}
 	}
 	return objects
@@ -168,11 +172,11 @@ func TestUpgradeMatchesTalkExample(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	u, err := planEditsOf(t, upgradeRequest{Version: nodeimage.PinnedVersions()[0], ControlPlaneOnly: true}, objects)
+	u, err := planEditsOf(t, upgrade.Request{Version: nodeimage.PinnedVersions()[0], ControlPlaneOnly: true}, objects)
 	if err != nil {
 		t.Fatal(err)
 	}
-	written := u.objects()
+	written := u.Objects()
 	for _, object := range written {
 		object.SetOwnerReferences(nil) // controllers set the owner in the example
 	}
@@ -183,7 +187,7 @@ func TestUpgradeMatchesTalkExample(t *testing.T) {
 
 // The printed manifest has a warning if kubectl would remove fields.
 func TestPrintUpgradeWarnsOfClientSideApply(t *testing.T) {
-	objects := upgradableCluster(t, func(*clusterRequest) {})
+	objects := upgradableCluster(t, func(*creation.Request) {})
 	fields := []metav1.ManagedFieldsEntry{{
 		Manager: "kubectl-client-side-apply", Operation: metav1.ManagedFieldsOperationUpdate, APIVersion: "cluster.x-k8s.io/v1beta2", FieldsType: "FieldsV1",
 		FieldsV1: metav1.NewFieldsV1(`{"f:metadata":{"f:annotations":{"f:kubectl.kubernetes.io/last-applied-configuration":{}}}}`),
@@ -194,7 +198,7 @@ func TestPrintUpgradeWarnsOfClientSideApply(t *testing.T) {
 			object.SetManagedFields(nil)
 		}
 		objectOfKind(t, objects, name).SetManagedFields(fields)
-		u, err := planEditsOf(t, upgradeRequest{Version: "v1.37.1"}, objects)
+		u, err := planEditsOf(t, upgrade.Request{Version: "v1.37.1"}, objects)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -210,8 +214,8 @@ func TestPrintUpgradeWarnsOfClientSideApply(t *testing.T) {
 
 // An upgrade does not repeat finished steps, and resumes at the next.
 func TestUpgradeResumes(t *testing.T) {
-	objects := upgradableCluster(t, func(*clusterRequest) {})
-	request := upgradeRequest{Version: "v1.37.1"}
+	objects := upgradableCluster(t, func(*creation.Request) {})
+	request := upgrade.Request{Version: "v1.37.1"}
 	first, err := planEditsOf(t, request, objects)
 	if err != nil {
 		t.Fatal(err)
@@ -219,7 +223,7 @@ func TestUpgradeResumes(t *testing.T) {
 	// Interrupted after the template.
 	objects = append(objects, first.ControlPlane.Template.DeepCopy())
 	second, err := planEditsOf(t, request, objects)
-	if err != nil || second.ControlPlane.Template != nil || !second.ControlPlane.needed() || second.ControlPlane.NewTemplate != first.ControlPlane.NewTemplate {
+	if err != nil || second.ControlPlane.Template != nil || !second.ControlPlane.Needed() || second.ControlPlane.NewTemplate != first.ControlPlane.NewTemplate {
 		t.Fatalf("after the template: %+v %v", second.ControlPlane, err)
 	}
 	// After the control plane, which is now rolling out and not healthy.
@@ -228,7 +232,7 @@ func TestUpgradeResumes(t *testing.T) {
 	setField(t, controlPlane, first.ControlPlane.NewTemplate, "spec", "machineTemplate", "spec", "infrastructureRef", "name")
 	setConditions(controlPlane, metav1.Condition{Type: "Available", Status: "False", Reason: "NotAvailable"})
 	third, err := planEditsOf(t, request, objects)
-	if err != nil || third.ControlPlane.needed() || len(third.Workers) != 1 || !third.Workers[0].needed() {
+	if err != nil || third.ControlPlane.Needed() || len(third.Workers) != 1 || !third.Workers[0].Needed() {
 		t.Fatalf("after the control plane: %+v %v", third, err)
 	}
 	// After the workers.
@@ -237,41 +241,23 @@ func TestUpgradeResumes(t *testing.T) {
 	setField(t, deployment, third.Workers[0].NewTemplate, "spec", "template", "spec", "infrastructureRef", "name")
 	objects = append(objects, third.Workers[0].Template)
 	fourth, err := planEditsOf(t, request, objects)
-	if err != nil || len(fourth.objects()) > 0 || len(fourth.images()) > 0 {
+	if err != nil || len(fourth.Objects()) > 0 || len(fourth.Images()) > 0 {
 		t.Fatalf("at the end: %+v %v", fourth, err)
-	}
-}
-
-func TestUpgradePath(t *testing.T) {
-	known := []string{"v1.37.3", "v1.36.8", "v1.36.10", "v1.35.12"}
-	for _, test := range []struct{ from, to, want string }{
-		{"v1.36.3", "v1.37.1", "v1.37.1"},
-		{"v1.36.3", "v1.36.8", "v1.36.8"},
-		{"v1.35.4", "v1.37.1", "v1.36.10 v1.37.1"},
-		{"v1.34.0", "v1.37.1", "v1.35.12 v1.36.10 v1.37.1"},
-		{"v1.33.0", "v1.37.1", "v1.37.1"}, // v1.34 is not known
-		{"v1.37.1", "v1.35.0", "v1.35.0"},
-		{"v1.35.0", "v2.0.0", "v2.0.0"},
-		{"", "v1.37.1", "v1.37.1"},
-	} {
-		if got := strings.Join(upgradePath(test.from, test.to, known), " "); got != test.want {
-			t.Errorf("from %q to %s: %s, want %s", test.from, test.to, got, test.want)
-		}
 	}
 }
 
 // Machines in memory have no image, so there are no notes on their templates.
 func TestUpgradeInMemory(t *testing.T) {
-	u, err := planEditsOf(t, upgradeRequest{Version: "v1.37.1"}, upgradableCluster(t, func(r *clusterRequest) { r.provider = providerMemory }))
+	u, err := planEditsOf(t, upgrade.Request{Version: "v1.37.1"}, upgradableCluster(t, func(r *creation.Request) { r.Provider = creation.ProviderMemory }))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(u.Notes) > 0 || len(u.Workers) != 1 {
 		t.Errorf("%d MachineDeployments, notes %q", len(u.Workers), u.Notes)
 	}
-	for _, edit := range u.allEdits() {
-		if !edit.needed() || edit.Template != nil || edit.OldTemplate != edit.NewTemplate {
-			t.Errorf("%s: %+v", edit.objectName(), edit)
+	for _, edit := range u.AllEdits() {
+		if !edit.Needed() || edit.Template != nil || edit.OldTemplate != edit.NewTemplate {
+			t.Errorf("%s: %+v", edit.ObjectName(), edit)
 		}
 	}
 }
@@ -282,12 +268,12 @@ func TestUpgradeRefusals(t *testing.T) {
 	var out strings.Builder
 	for _, test := range []struct {
 		name    string
-		request upgradeRequest
+		request upgrade.Request
 		change  func(list objects) objects
 	}{
-		{name: "downgrade", request: upgradeRequest{Version: "v1.36.2"}},
-		{name: "skip", request: upgradeRequest{Version: "v1.38.0"}},
-		{name: "major", request: upgradeRequest{Version: "v2.36.3"}},
+		{name: "downgrade", request: upgrade.Request{Version: "v1.36.2"}},
+		{name: "skip", request: upgrade.Request{Version: "v1.38.0"}},
+		{name: "major", request: upgrade.Request{Version: "v2.36.3"}},
 		{name: "deleting", change: func(list objects) objects {
 			now := metav1.Now()
 			objectOfKind(t, list, "Cluster").SetDeletionTimestamp(&now)
@@ -344,37 +330,37 @@ func TestUpgradeRefusals(t *testing.T) {
 			return list
 		}},
 		{name: "image by digest", change: func(list objects) objects {
-			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "kindest/node:v1.36.3@sha256:aaaa", templateImagePath...)
+			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "kindest/node:v1.36.3@sha256:aaaa", machineimage.TemplatePath...)
 			return list
 		}},
 		{name: "image without version", change: func(list objects) objects {
-			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "registry:5000/node:latest", templateImagePath...)
+			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "registry:5000/node:latest", machineimage.TemplatePath...)
 			return list
 		}},
 		{name: "image without tag", change: func(list objects) objects {
-			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "registry:5000/node", templateImagePath...)
+			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "registry:5000/node", machineimage.TemplatePath...)
 			return list
 		}},
-		{name: "named template missing", request: upgradeRequest{Version: "v1.37.1", ControlPlaneTemplate: "mine"}},
-		{name: "named template of another version", request: upgradeRequest{Version: "v1.37.1", WorkersTemplate: "demo-workers-v1-36-3"}},
-		{name: "image of another version", request: upgradeRequest{Version: "v1.37.1", Image: "kindest/node:v1.37.0@sha256:aaaa"}},
+		{name: "named template missing", request: upgrade.Request{Version: "v1.37.1", ControlPlaneTemplate: "mine"}},
+		{name: "named template of another version", request: upgrade.Request{Version: "v1.37.1", WorkersTemplate: "demo-workers-v1-36-3"}},
+		{name: "image of another version", request: upgrade.Request{Version: "v1.37.1", Image: "kindest/node:v1.37.0@sha256:aaaa"}},
 		{name: "image with its own versions", change: func(list objects) objects {
-			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "registry:5000/node:2.0.1", templateImagePath...)
+			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "registry:5000/node:2.0.1", machineimage.TemplatePath...)
 			return list
 		}},
-		{name: "image for another provider", request: upgradeRequest{Version: "v1.37.1", Image: "a:b"}, change: func(list objects) objects { return withOtherProvider(t, list) }},
+		{name: "image for another provider", request: upgrade.Request{Version: "v1.37.1", Image: "a:b"}, change: func(list objects) objects { return withOtherProvider(t, list) }},
 		{name: "workers paused", change: func(list objects) objects {
 			setField(t, objectOfKind(t, list, "MachineDeployment"), true, "spec", "paused")
 			return list
 		}},
-		{name: "workers too old for the new control plane", request: upgradeRequest{Version: "v1.37.1", ControlPlaneOnly: true}, change: func(list objects) objects {
+		{name: "workers too old for the new control plane", request: upgrade.Request{Version: "v1.37.1", ControlPlaneOnly: true}, change: func(list objects) objects {
 			setField(t, objectOfKind(t, list, "MachineDeployment"), "v1.33.4", "spec", "template", "spec", "version")
 			return list
 		}},
 		{name: "a machine too old for the new control plane", change: func(list objects) objects {
 			return append(list, standaloneMachine("demo-old", "v1.33.4"))
 		}},
-		{name: "workers of a newer minor", request: upgradeRequest{Version: "v1.37.1", ControlPlaneOnly: true}, change: func(list objects) objects {
+		{name: "workers of a newer minor", request: upgrade.Request{Version: "v1.37.1", ControlPlaneOnly: true}, change: func(list objects) objects {
 			setField(t, objectOfKind(t, list, "MachineDeployment"), "v1.38.0", "spec", "template", "spec", "version")
 			return list
 		}},
@@ -383,7 +369,7 @@ func TestUpgradeRefusals(t *testing.T) {
 			return list
 		}},
 	} {
-		list := upgradableCluster(t, func(*clusterRequest) {})
+		list := upgradableCluster(t, func(*creation.Request) {})
 		if test.change != nil {
 			list = test.change(list)
 		}
@@ -398,11 +384,11 @@ func TestUpgradeRefusals(t *testing.T) {
 		fmt.Fprintf(&out, "%s:\n  %s\n", test.name, err)
 	}
 	for _, flags := range []upgradeFlags{
-		{}, {request: upgradeRequest{Version: "1.37"}}, {request: upgradeRequest{Version: "v1.37.1"}, wait: -1},
-		{request: upgradeRequest{Version: "v1.37.1", ControlPlaneOnly: true, WorkersTemplate: "a"}}, {request: upgradeRequest{Version: "v1.37.1"}, output: formatJSON},
+		{}, {request: upgrade.Request{Version: "1.37"}}, {request: upgrade.Request{Version: "v1.37.1"}, wait: -1},
+		{request: upgrade.Request{Version: "v1.37.1", ControlPlaneOnly: true, WorkersTemplate: "a"}}, {request: upgrade.Request{Version: "v1.37.1"}, output: formatJSON},
 	} {
 		err := flags.validate(flags.output != formatTable)
-		if wrong := (*usageError)(nil); !errors.As(err, &wrong) {
+		if wrong := (*operations.UsageError)(nil); !errors.As(err, &wrong) {
 			t.Errorf("%+v: got error %v, want a usage error", flags, err)
 			continue
 		}
@@ -411,27 +397,9 @@ func TestUpgradeRefusals(t *testing.T) {
 	checkGolden(t, "upgrade/refusals.txt", out.String())
 }
 
-func TestReplaceVersions(t *testing.T) {
-	for old, want := range map[string]string{
-		"demo-control-plane-v1-36-3": "demo-control-plane-v1-37-1", "demo": "demo-v1-37-1", "a-v1-36-0-rc-1-big": "a-v1-37-1-big", "v1-35-0-to-v1-36-3": "v1-35-0-to-v1-37-1",
-	} {
-		if got := replaceNameVersion(old, "v1.37.1"); got != want {
-			t.Errorf("%s: got %s, want %s", old, got, want)
-		}
-	}
-	for old, want := range map[string][2]string{
-		"slipway/node:v1.36.3": {"v1.36.3", "slipway/node:v1.37.1"}, "registry:5000/node:1.36.3-debian": {"v1.36.3", "registry:5000/node:1.37.1-debian"},
-		"node:v1.36.0-rc.1": {"v1.36.0-rc.1", "node:v1.37.1"}, "node:v1.36.3_x1": {"v1.36.3+x1", "node:v1.37.1"}, "node:v1.37.1": {"v1.36.3", "node:v1.37.1"},
-	} {
-		if got, err := replaceImageVersion(old, want[0], "v1.37.1"); got != want[1] || err != nil {
-			t.Errorf("%s: got %s %v, want %s", old, got, err, want[1])
-		}
-	}
-}
-
 // A step is done when all machines have the new version and no old one is left.
 func TestUpgradeSteps(t *testing.T) {
-	objects := upgradableCluster(t, func(r *clusterRequest) { r.controlPlanes = 3 })
+	objects := upgradableCluster(t, func(r *creation.Request) { r.ControlPlanes = 3 })
 	controlPlane := objectOfKind(t, objects, "KubeadmControlPlane")
 	objects = objects[:len(objects)-1]
 	controlPlane.SetGeneration(2)
@@ -459,7 +427,7 @@ func TestUpgradeSteps(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := controlPlaneUpgradeStep(tree, "v1.37.1")
+		s := upgrade.ControlPlaneStep(tree, "v1.37.1")
 		fmt.Fprintf(&out, "%s: done=%t %s\n", state, s.Done, s.Detail)
 	}
 	a, b, c := machine("a", "v1.36.3", true, false), machine("b", "v1.36.3", true, false), machine("c", "v1.36.3", true, false)

@@ -14,7 +14,10 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/machineimage"
+	"github.com/slipway-project/slipway/internal/operations/upgrade"
 )
 
 // standaloneMachine returns a Machine without a MachineSet.
@@ -27,28 +30,36 @@ func standaloneMachine(name, version string) *unstructured.Unstructured {
 }
 
 // afterUpgrade returns the objects after all edits.
-func afterUpgrade(t *testing.T, u upgrade, objects []*unstructured.Unstructured) []*unstructured.Unstructured {
+func afterUpgrade(t *testing.T, u upgrade.Plan, objects []*unstructured.Unstructured) []*unstructured.Unstructured {
 	t.Helper()
-	for _, edit := range u.allEdits() {
+	for _, edit := range u.AllEdits() {
 		if edit.Template != nil {
 			objects = append(objects, edit.Template.DeepCopy())
 		}
-		object := objectOfKind(t, objects, edit.Kind.Kind)
-		setField(t, object, edit.To, edit.versionPath...)
-		setField(t, object, edit.NewTemplate, append(edit.refPath[:len(edit.refPath):len(edit.refPath)], "name")...)
+		mergeFields(objectOfKind(t, objects, edit.Kind.Kind).Object, edit.Patch())
 	}
 	return objects
+}
+
+func mergeFields(object, patch map[string]any) {
+	for name, value := range patch {
+		if fields, isObject := value.(map[string]any); isObject {
+			mergeFields(object[name].(map[string]any), fields)
+		} else {
+			object[name] = value
+		}
+	}
 }
 
 // With another image, the same upgrade replaces the machines. The first template remains, because another cluster may
 // use it.
 func TestUpgradeWithAnotherImage(t *testing.T) {
-	objects := upgradableCluster(t, func(*clusterRequest) {})
+	objects := upgradableCluster(t, func(*creation.Request) {})
 	for _, step := range []struct{ image, template string }{
 		{"registry.local/node:wrong", "demo-control-plane-v1-37-1"}, {"registry.local/node:right", "demo-control-plane-v1-37-1-2"},
 		{"", "demo-control-plane-v1-37-1-2"}, {"registry.local/node:right", "demo-control-plane-v1-37-1-2"}, {"registry.local/node:wrong", "demo-control-plane-v1-37-1"},
 	} {
-		u, err := planEditsOf(t, upgradeRequest{Version: "v1.37.1", Image: step.image}, objects)
+		u, err := planEditsOf(t, upgrade.Request{Version: "v1.37.1", Image: step.image}, objects)
 		if err != nil {
 			t.Fatalf("--image %q: %v", step.image, err)
 		}
@@ -58,12 +69,12 @@ func TestUpgradeWithAnotherImage(t *testing.T) {
 		if template != step.template {
 			t.Errorf("--image %q: got template %s, want %s", step.image, template, step.template)
 		}
-		found, _ := templatesFrom(objects)(dockerMachineTemplateKind.GroupKind(), template)
-		if image, _, _ := unstructured.NestedString(found.Object, templateImagePath...); step.image != "" && image != step.image {
+		found, _ := templatesFrom(objects)(clustertree.DockerMachineTemplateKind.GroupKind(), template)
+		if image, _, _ := unstructured.NestedString(found.Object, machineimage.TemplatePath...); step.image != "" && image != step.image {
 			t.Errorf("--image %q: got machines with %s", step.image, image)
 		}
 		// Templates are immutable.
-		if old, _ := templatesFrom(objects)(dockerMachineTemplateKind.GroupKind(), "demo-control-plane-v1-37-1"); nodeImageOf(old, "") != "registry.local/node:wrong" {
+		if old, _ := templatesFrom(objects)(clustertree.DockerMachineTemplateKind.GroupKind(), "demo-control-plane-v1-37-1"); upgrade.NodeImageOf(old, "") != "registry.local/node:wrong" {
 			t.Errorf("--image %q changed the first template", step.image)
 		}
 	}
@@ -71,9 +82,9 @@ func TestUpgradeWithAnotherImage(t *testing.T) {
 
 // An upgrade can use the template of another cluster. It then survives the deletion of that cluster.
 func TestUpgradeSharesTemplates(t *testing.T) {
-	objects := upgradableCluster(t, func(*clusterRequest) {})
+	objects := upgradableCluster(t, func(*creation.Request) {})
 	objectOfKind(t, objects, "Cluster").SetUID("mine")
-	first, err := planEditsOf(t, upgradeRequest{Version: "v1.37.1"}, objects)
+	first, err := planEditsOf(t, upgrade.Request{Version: "v1.37.1"}, objects)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +101,7 @@ func TestUpgradeSharesTemplates(t *testing.T) {
 	} {
 		existing := first.ControlPlane.Template.DeepCopy()
 		existing.SetOwnerReferences(test.owners)
-		u, err := planEditsOf(t, upgradeRequest{Version: "v1.37.1"}, append(objects[:len(objects):len(objects)], existing))
+		u, err := planEditsOf(t, upgrade.Request{Version: "v1.37.1"}, append(objects[:len(objects):len(objects)], existing))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -106,15 +117,15 @@ func TestUpgradeSharesTemplates(t *testing.T) {
 
 // Two MachineDeployments get different templates, even if the names would be equal.
 func TestUpgradeNamesTemplatesUniquely(t *testing.T) {
-	objects := upgradableCluster(t, func(*clusterRequest) {})
-	template, _ := templatesFrom(objects)(dockerMachineTemplateKind.GroupKind(), "demo-workers-v1-36-3")
+	objects := upgradableCluster(t, func(*creation.Request) {})
+	template, _ := templatesFrom(objects)(clustertree.DockerMachineTemplateKind.GroupKind(), "demo-workers-v1-36-3")
 	other := template.DeepCopy()
 	other.SetName("demo-workers-v1-36-2")
 	setField(t, other, []any{map[string]any{"hostPath": "/data", "containerPath": "/data"}}, "spec", "template", "spec", "extraMounts")
 	deployment := objectOfKind(t, objects, "MachineDeployment").DeepCopy()
 	deployment.SetName("demo-others")
 	setField(t, deployment, other.GetName(), "spec", "template", "spec", "infrastructureRef", "name")
-	u, err := planEditsOf(t, upgradeRequest{Version: "v1.37.1"}, append(objects, other, deployment))
+	u, err := planEditsOf(t, upgrade.Request{Version: "v1.37.1"}, append(objects, other, deployment))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,13 +145,13 @@ func TestUpgradeListsSkippedWorkers(t *testing.T) {
 	pool.SetName("demo-pool")
 	setField(t, pool, "demo", "spec", "clusterName")
 	setField(t, pool, "v1.36.3", "spec", "template", "spec", "version")
-	objects := append(upgradableCluster(t, func(*clusterRequest) {}), plan.LiveObject(clustertree.MachineSetKind, lone), pool, standaloneMachine("demo-alone", "v1.36.3"), standaloneMachine("demo-new", "v1.37.1"))
-	u, err := planEditsOf(t, upgradeRequest{Version: "v1.37.1"}, objects)
+	objects := append(upgradableCluster(t, func(*creation.Request) {}), plan.LiveObject(clustertree.MachineSetKind, lone), pool, standaloneMachine("demo-alone", "v1.36.3"), standaloneMachine("demo-new", "v1.37.1"))
+	u, err := planEditsOf(t, upgrade.Request{Version: "v1.37.1"}, objects)
 	if err != nil {
 		t.Fatal(err)
 	}
 	const want = ", except MachineSet demo-lone (v1.36.3), Machine demo-alone (v1.36.3), MachinePool demo-pool (v1.36.3)"
-	if got := u.exceptSkipped(); got != want {
+	if got := u.ExceptSkipped(); got != want {
 		t.Errorf("got %q\nwant %q", got, want)
 	}
 	if len(u.Notes) != 3 || !strings.Contains(u.Notes[0], "is not upgraded: a MachineSet without a MachineDeployment") {
@@ -170,7 +181,7 @@ func TestUpgradeHostedControlPlane(t *testing.T) {
 		"nothing":                                  {nil, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			objects := upgradableCluster(t, func(*clusterRequest) {})
+			objects := upgradableCluster(t, func(*creation.Request) {})
 			objects = objects[:len(objects)-1] // its Machine
 			hosted := objectOfKind(t, objects, "KubeadmControlPlane")
 			hosted.SetKind("HostedControlPlane")
@@ -178,8 +189,8 @@ func TestUpgradeHostedControlPlane(t *testing.T) {
 			hosted.Object["spec"] = map[string]any{"version": "v1.36.3", "replicas": int64(3)}
 			delete(hosted.Object, "status")
 			setField(t, objectOfKind(t, objects, "Cluster"), "HostedControlPlane", "spec", "controlPlaneRef", "kind")
-			u, err := planEditsOf(t, upgradeRequest{Version: "v1.37.1"}, objects)
-			if err != nil || !u.ControlPlane.needed() || u.ControlPlane.Template != nil {
+			u, err := planEditsOf(t, upgrade.Request{Version: "v1.37.1"}, objects)
+			if err != nil || !u.ControlPlane.Needed() || u.ControlPlane.Template != nil {
 				t.Fatalf("%+v %v", u.ControlPlane, err)
 			}
 			setField(t, hosted, "v1.37.1", "spec", "version")
@@ -190,7 +201,7 @@ func TestUpgradeHostedControlPlane(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if s := controlPlaneUpgradeStep(tree, "v1.37.1"); s.Done != test.done || (!s.Done && s.Detail == "") {
+			if s := upgrade.ControlPlaneStep(tree, "v1.37.1"); s.Done != test.done || (!s.Done && s.Detail == "") {
 				t.Errorf("got done=%t (%s), want %t", s.Done, fmt.Sprint(s.Title, ": ", s.Detail), test.done)
 			}
 		})
@@ -199,7 +210,7 @@ func TestUpgradeHostedControlPlane(t *testing.T) {
 
 // Problems of a machine that the upgrade replaces, such as a wrong image, do not end the wait.
 func TestUpgradeIgnoresProblemsOfReplacedMachines(t *testing.T) {
-	objects := upgradableCluster(t, func(*clusterRequest) {})
+	objects := upgradableCluster(t, func(*creation.Request) {})
 	machine := objectOfKind(t, objects, "Machine")
 	setField(t, machine, map[string]any{"apiGroup": clustertree.DockerMachineKind.Group, "kind": clustertree.DockerMachineKind.Kind, "name": "host"}, "spec", "infrastructureRef")
 	host := &unstructured.Unstructured{}
@@ -215,7 +226,7 @@ func TestUpgradeIgnoresProblemsOfReplacedMachines(t *testing.T) {
 			t.Fatal(err)
 		}
 		mend := 0
-		for _, found := range diagnosis.ControlPlaneProblems(withoutReplacedMachines(tree)) {
+		for _, found := range diagnosis.ControlPlaneProblems(upgrade.WithoutReplacedMachines(tree)) {
 			if found.NeedsAction {
 				mend++
 			}

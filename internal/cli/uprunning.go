@@ -17,6 +17,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // reportIfRunning prints how to use the management cluster if it already runs. Flags that ask for other settings than
@@ -48,7 +50,7 @@ func (t *tool) reportIfRunning(ctx context.Context, flags upFlags, p *progress) 
 	}
 	p.println("The management cluster already runs, since %s.", state.Since.Local().Format(time.DateTime))
 	if !state.Healthy {
-		p.println("Warning: it is not healthy: %s", oneLine(state.Message))
+		p.println("Warning: it is not healthy: %s", phrase.OneLine(state.Message))
 	}
 	if !state.SameBuild() {
 		p.println("Another build of slipway runs it; to use this one: %s", restartCommand(state))
@@ -61,7 +63,7 @@ func (t *tool) reportIfRunning(ctx context.Context, flags upFlags, p *progress) 
 func otherSettings(flags upFlags, state standalone.State) (others []string) {
 	differs := func(name string, different bool, running string) {
 		if different {
-			others = append(others, shellCommand("--"+name+"=%s", running))
+			others = append(others, shell.Command("--"+name+"=%s", running))
 		}
 	}
 	differs(standalone.FlagListenAddress, flags.listenAddress != "" && !net.ParseIP(flags.listenAddress).Equal(net.ParseIP(state.ListenAddress)), state.ListenAddress)
@@ -90,7 +92,7 @@ func parseUpArguments(arguments []string) upFlags {
 // restartCommand returns the commands that restart a running management cluster with this program and all controllers.
 func restartCommand(state standalone.State) string {
 	if state.Service != "" {
-		return shellCommand("sudo systemctl restart %s", state.Service)
+		return shell.Command("sudo systemctl restart %s", state.Service)
 	}
 	return fmt.Sprintf("slipway down%[1]s, then slipway up --detach%[1]s", homeFlag(state.Home))
 }

@@ -11,8 +11,12 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // problemGracePeriod is the time for which a problem must persist before it ends a wait. A stale cache or a restarting
@@ -26,7 +30,7 @@ type clusterWait struct {
 	// operation is "creation", "upgrade" or "deletion"; targetState is "ready" or "upgraded". Both are for messages.
 	operation, targetState string
 	kinds                  []schema.GroupKind
-	steps                  func(clustertree.Tree) []step
+	steps                  func(clustertree.Tree) []diagnosis.Step
 	problems               func(clustertree.Tree) []diagnosis.Problem
 }
 
@@ -36,10 +40,10 @@ func (t *tool) waitForCluster(ctx context.Context, m *managementCluster, key cli
 	began := t.now()
 	err := t.waitFor(ctx, m, clusterWait{
 		key: key, timeout: limit, operation: "creation", targetState: "ready",
-		kinds: clustertree.Kinds(), steps: creationSteps, problems: diagnosis.Problems,
+		kinds: clustertree.Kinds(), steps: creation.Steps, problems: diagnosis.Problems,
 	}, p)
 	if err == nil {
-		p.println("Cluster %s is ready after %s.", key, formatDuration(t.now().Sub(began)))
+		p.println("Cluster %s is ready after %s.", key, phrase.Duration(t.now().Sub(began)))
 	}
 	return err
 }
@@ -86,11 +90,11 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 		current = read
 		if current.Cluster == nil || current.Cluster.DeletionTimestamp != nil {
 			p.failed()
-			return fmt.Errorf("Cluster %s was deleted; create it again with: slipway create cluster %s%s", a.key, shellQuote(a.key.Name), namespaceFlag(a.key.Namespace))
+			return fmt.Errorf("Cluster %s was deleted; create it again with: slipway create cluster %s%s", a.key, shell.Quote(a.key.Name), operations.NamespaceFlag(a.key.Namespace))
 		}
 		list := a.steps(current)
 		showSteps(p, list)
-		if allDone(list) {
+		if diagnosis.AllDone(list) {
 			p.done("")
 			return nil
 		}
@@ -100,8 +104,8 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 		stuck, next := watcher.persistentProblem(problems, t.now())
 		if stuck != nil {
 			p.failed()
-			return withHint(fmt.Errorf("Cluster %s cannot become %s until you fix this problem: %s", a.key, a.targetState, problemDetails(*stuck)),
-				"The controllers then continue. For details, run: %s", shellCommand("slipway why %s/%s%s", strings.ToLower(stuck.Kind), stuck.GetName(), namespaceFlag(a.key.Namespace)))
+			return withHint(fmt.Errorf("Cluster %s cannot become %s until you fix this problem: %s", a.key, a.targetState, diagnosis.ProblemDetails(*stuck)),
+				"The controllers then continue. For details, run: %s", shell.Command("slipway why %s/%s%s", strings.ToLower(stuck.Kind), stuck.GetName(), operations.NamespaceFlag(a.key.Namespace)))
 		}
 		if next > 0 {
 			timer.Reset(next)
@@ -134,7 +138,7 @@ func (c *problemTracker) reportReplacements(p *progress, list []diagnosis.Proble
 	for _, problem := range list {
 		if replacement := problem.Replacement; replacement != nil && !c.replaced[replacement.Machine] {
 			c.replaced[replacement.Machine] = true
-			p.println("%s. No action is needed: %s.", problemSummary(problem), replacement)
+			p.println("%s. No action is needed: %s.", diagnosis.ProblemSummary(problem), replacement)
 		}
 	}
 }
@@ -166,7 +170,7 @@ func (c *problemTracker) persistentProblem(list []diagnosis.Problem, now time.Ti
 }
 
 // showSteps prints the finished steps up to the first open one, and the details of that one.
-func showSteps(p *progress, list []step) {
+func showSteps(p *progress, list []diagnosis.Step) {
 	for _, step := range list {
 		if step.Done {
 			p.finish(step.Title)
@@ -180,7 +184,7 @@ func showSteps(p *progress, list []step) {
 
 // waitError explains why a wait ended early.
 func (a clusterWait) waitError(ctx, waiting context.Context, last *clustertree.Tree, err error) error {
-	explain := shellCommand("slipway why cluster/%s%s", a.key.Name, namespaceFlag(a.key.Namespace))
+	explain := shell.Command("slipway why cluster/%s%s", a.key.Name, operations.NamespaceFlag(a.key.Namespace))
 	switch {
 	case ctx.Err() != nil:
 		return fmt.Errorf("interrupted; the controllers continue with Cluster %s, see: %s", a.key, explain)
@@ -190,7 +194,7 @@ func (a clusterWait) waitError(ctx, waiting context.Context, last *clustertree.T
 		return fmt.Errorf("Cluster %s is not %s after %s; see: %s", a.key, a.targetState, a.timeout, explain)
 	}
 	if list := a.problems(*last); len(list) > 0 {
-		return withHint(fmt.Errorf("Cluster %s is not %s after %s: %s", a.key, a.targetState, a.timeout, problemDetails(list[0])), "The controllers continue; for details, run: %s", explain)
+		return withHint(fmt.Errorf("Cluster %s is not %s after %s: %s", a.key, a.targetState, a.timeout, diagnosis.ProblemDetails(list[0])), "The controllers continue; for details, run: %s", explain)
 	}
 	return fmt.Errorf("Cluster %s is not %s after %s; the controllers continue, see: %s", a.key, a.targetState, a.timeout, explain)
 }

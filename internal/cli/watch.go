@@ -16,7 +16,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // clusterTreeWatch keeps a cluster tree up to date.
@@ -164,7 +167,7 @@ func (a *livenessProbe) probe(ctx context.Context, p *progress) error {
 		a.failingSince = sent
 	}
 	a.failures++
-	a.lastFailure = oneLine(innermostText(err))
+	a.lastFailure = phrase.OneLine(operations.InnermostText(err))
 	if a.failures == 2 {
 		p.println("   the management cluster at %s does not answer (%s)", a.host, a.lastFailure)
 	}
@@ -191,7 +194,7 @@ func connectionLostError(origin, host, cause, operation string, key client.Objec
 		return fmt.Errorf("the management cluster at %s no longer answers (%s); %s", host, cause, next)
 	}
 	return withHint(fmt.Errorf("the management cluster at %s no longer answers (%s); %s", host, cause, next),
-		"The %s of Cluster %s then continues, see: %s", operation, key, shellCommand("slipway describe cluster %s%s", key.Name, namespaceFlag(key.Namespace)))
+		"The %s of Cluster %s then continues, see: %s", operation, key, shell.Command("slipway describe cluster %s%s", key.Name, operations.NamespaceFlag(key.Namespace)))
 }
 
 // serverAnswered reports whether the error is an answer of a working server. A rejected request is one; 5xx codes, as

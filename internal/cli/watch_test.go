@@ -27,7 +27,10 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 // Users without the right to list see that, and not that the management cluster is gone.
@@ -55,7 +58,7 @@ func TestWatchForbidden(t *testing.T) {
 	ctx, done := context.WithTimeout(t.Context(), livenessProbeTimeout/2)
 	defer done()
 	_, err = m.watchClusterTree(ctx, "creation", client.ObjectKey{Namespace: "team", Name: "demo"}, clustertree.Kinds())
-	if err == nil || !strings.Contains(errorText(err), `forbidden: User "jo" cannot list clusters; use a kubeconfig with this permission`) {
+	if err == nil || !strings.Contains(operations.ErrorText(err), `forbidden: User "jo" cannot list clusters; use a kubeconfig with this permission`) {
 		t.Errorf("got error %v", err)
 	}
 	// Controllers need the id of the management cluster, which is a part of their container names.
@@ -163,11 +166,11 @@ func startManagementCluster(t *testing.T) (*standalone.ManagementCluster, *manag
 	return running, m
 }
 
-func newClusterSpec(t *testing.T, change func(*clusterRequest)) clusterSpec {
+func newClusterSpec(t *testing.T, change func(*creation.Request)) creation.Spec {
 	t.Helper()
 	request := validRequest()
 	change(&request)
-	spec, err := request.validate()
+	spec, err := request.Validate()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -206,8 +209,8 @@ func TestWaitEndsWhenManagementClusterStops(t *testing.T) {
 	running, m := startManagementCluster(t)
 	began := time.Now()
 	quick := func() time.Time { return began.Add(10 * time.Since(began)) }
-	held := newClusterSpec(t, func(r *clusterRequest) { r.name = "held" })
-	if _, err := m.applyObjects(t.Context(), clusterManifests(held)); err != nil {
+	held := newClusterSpec(t, func(r *creation.Request) { r.Name = "held" })
+	if _, err := m.applyObjects(t.Context(), creation.Manifests(held)); err != nil {
 		t.Fatal(err)
 	}
 	cluster := &clusterv1.Cluster{}
@@ -222,7 +225,7 @@ func TestWaitEndsWhenManagementClusterStops(t *testing.T) {
 	ended := map[string]chan error{"creation": make(chan error, 1), "deletion": make(chan error, 1)}
 	go func() {
 		tool := &tool{out: &creating, err: &creating, now: quick}
-		ended["creation"] <- tool.applyCluster(t.Context(), m, newClusterSpec(t, func(*clusterRequest) {}), createFlags{wait: time.Hour})
+		ended["creation"] <- tool.applyCluster(t.Context(), m, newClusterSpec(t, func(*creation.Request) {}), createFlags{wait: time.Hour})
 	}()
 	go func() {
 		tool := &tool{out: &deleting, err: &deleting, now: quick}
@@ -256,7 +259,7 @@ func TestCreateAgainKeepsReplicas(t *testing.T) {
 	if output := usable(); !strings.Contains(output, "slipway create cluster demo") {
 		t.Errorf("without clusters: got next steps %s", output)
 	}
-	spec := newClusterSpec(t, func(*clusterRequest) {})
+	spec := newClusterSpec(t, func(*creation.Request) {})
 	create := func(flags createFlags) (string, error) {
 		tool, _, output := newTool()
 		err := tool.applyCluster(t.Context(), m, spec, flags)
@@ -284,7 +287,7 @@ func TestCreateAgainKeepsReplicas(t *testing.T) {
 		}
 		_, scaled := read()
 		output, err := create(createFlags{replicasGiven: true})
-		if err != nil || !strings.Contains(output, "already exists: 1 control-plane machine, "+plural(int(count), "worker")) {
+		if err != nil || !strings.Contains(output, "already exists: 1 control-plane machine, "+phrase.Plural(int(count), "worker")) {
 			t.Errorf("scaled to %d: %s %v", count, output, err)
 		}
 		if suggested := strings.Contains(output, "kubectl scale machinedeployment demo-workers --replicas=2"); suggested != (count != 2) {
@@ -306,18 +309,18 @@ func TestCreateAgainKeepsReplicas(t *testing.T) {
 		t.Errorf("other pod network: %s %v", output, err)
 	}
 	// An upgrade in memory keeps the templates, whose names contain the old version.
-	inMemory := func(version string) clusterSpec {
-		return newClusterSpec(t, func(r *clusterRequest) { r.name, r.provider, r.version = "played", providerMemory, version })
+	inMemory := func(version string) creation.Spec {
+		return newClusterSpec(t, func(r *creation.Request) { r.Name, r.Provider, r.Version = "played", creation.ProviderMemory, version })
 	}
 	spec = inMemory("v1.36.3")
 	if output, err := create(createFlags{}); err != nil {
 		t.Fatal(output, err)
 	}
-	for _, object := range clusterManifests(spec) {
+	for _, object := range creation.Manifests(spec) {
 		if at, made := machineSpecPaths[object.GroupVersionKind()]; made {
 			change := map[string]any{}
 			_ = unstructured.SetNestedField(change, "v1.37.1", at.version...)
-			if err := m.patch(t.Context(), object, change); err != nil {
+			if err := operations.PatchUnchanged(t.Context(), m.client, object, change); err != nil {
 				t.Fatal(err)
 			}
 		}

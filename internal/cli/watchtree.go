@@ -13,6 +13,8 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -122,7 +124,7 @@ func renderScreen(heading, text string, width, height int) string {
 	lines := append([]string{heading}, strings.Split(strings.TrimSuffix(text, "\n"), "\n")...)
 	if room := max(height-1, 2); len(lines) > room {
 		left := len(lines) - room + 1
-		lines = append(lines[:room-1], fmt.Sprintf("... and %s", plural(left, "more line")))
+		lines = append(lines[:room-1], fmt.Sprintf("... and %s", phrase.Plural(left, "more line")))
 	}
 	var out strings.Builder
 	out.WriteString("\x1b[H")
@@ -192,9 +194,9 @@ func rowState(b treeRow) string {
 	if b.Condition == nil || b.Condition.Type == "" {
 		return strings.TrimRight(text, ":;")
 	}
-	text += " " + conditionStatus(*b.Condition)
+	text += " " + diagnosis.ConditionStatus(*b.Condition)
 	if b.Condition.Message != "" {
-		text += ": " + oneLine(b.Condition.Message)
+		text += ": " + phrase.OneLine(b.Condition.Message)
 	}
 	return text
 }

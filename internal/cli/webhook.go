@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/management/webhook"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 // newWebhookHandler returns the webhooks of slipway up.
@@ -44,13 +45,13 @@ func (f *conversionFlags) addFlags(command *cobra.Command) {
 func (f *conversionFlags) endpoint() (*webhook.Endpoint, error) {
 	if f.address == "0" {
 		if f.url != "" {
-			return nil, usageErrorf("--conversion-url needs --conversion-bind-address, such as :9443")
+			return nil, operations.UsageErrorf("--conversion-url needs --conversion-bind-address, such as :9443")
 		}
 		return nil, nil
 	}
 	f.url = strings.TrimSuffix(f.url, "/")
 	if parsed, err := url.Parse(f.url); f.url != "" && (err != nil || parsed.Hostname() == "" || f.url != "https://"+parsed.Host) {
-		return nil, usageErrorf("--conversion-url: %q must have the form https://HOST:PORT", f.url)
+		return nil, operations.UsageErrorf("--conversion-url: %q must have the form https://HOST:PORT", f.url)
 	}
 	return &webhook.Endpoint{URL: f.url}, nil
 }

@@ -6,18 +6,17 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/remedy"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -58,39 +57,40 @@ func (t *tool) why(ctx context.Context, flags targetFlags, word, name string, ou
 	if output != formatTable {
 		return output.print(t.out, found)
 	}
-	return found.write(t.out, t.now())
+	_, err = io.WriteString(t.out, explanationText(found, t.now(), terminalWidth(t.out)))
+	return err
 }
 
-func (t *tool) explain(ctx context.Context, flags targetFlags, word, name string) (explanation, error) {
+func (t *tool) explain(ctx context.Context, flags targetFlags, word, name string) (remedy.Explanation, error) {
 	m, err := t.connect(ctx, flags)
 	if err != nil {
-		return explanation{}, err
+		return remedy.Explanation{}, err
 	}
 	if err := m.checkInstalled(); err != nil {
-		return explanation{}, err
+		return remedy.Explanation{}, err
 	}
 	kind, err := m.findKind(word)
 	if err != nil {
-		return explanation{}, err
+		return remedy.Explanation{}, err
 	}
 	namespace, err := t.findNamespace(ctx, m, kind, name, harmlessUse)
 	if err != nil {
-		return explanation{}, err
+		return remedy.Explanation{}, err
 	}
 	object, err := m.getObject(ctx, kind, client.ObjectKey{Namespace: namespace, Name: name})
 	if err != nil {
-		return explanation{}, err
+		return remedy.Explanation{}, err
 	}
 	tree, err := m.readClusterTreeOf(ctx, object)
 	if err != nil {
-		return explanation{}, err
+		return remedy.Explanation{}, err
 	}
 	start := tree.Find(kind.Kind, name)
 	if start == nil {
 		outside := clustertree.OfUnstructured(object)
 		start = &outside
 	}
-	return advisor{tree: tree, managementID: m.id, readTemplate: m.templateReader(ctx, namespace)}.explainWithWarnings(*start), nil
+	return remedy.Advisor{Tree: tree, ManagementID: m.id, ReadTemplate: clustertree.NewTemplateReader(ctx, m.client, namespace)}.ExplainWithWarnings(*start), nil
 }
 
 // readClusterTreeOf reads the tree that contains an object; an empty tree if the object belongs to no Cluster.
@@ -108,96 +108,8 @@ func (m *managementCluster) readClusterTreeOf(ctx context.Context, object *unstr
 	return m.readClusterTree(ctx, cluster)
 }
 
-// explanation is the output of slipway why.
-type explanation struct {
-	Object string `json:"object"`
-	Ready  bool   `json:"done"`
-	// Chain begins with the object and ends with the root cause.
-	Chain     []explainedCause `json:"chain,omitempty"`
-	RootCause string           `json:"rootCause,omitempty"`
-	// NeedsAction is true if the root cause remains until a user acts.
-	NeedsAction bool `json:"needsAction"`
-	// Replacement explains how the Machine is replaced, if that solves the problem without a user.
-	Replacement string       `json:"replacement,omitempty"`
-	Next        []suggestion `json:"next,omitempty"`
-	// Child explains a part of the object that is not ready, if the object itself waits for nothing.
-	Child *explanation `json:"but,omitempty"`
-	Notes []string     `json:"notes,omitempty"`
-	// Warnings are problems that will stop the object unless a user acts.
-	Warnings []explainedCause `json:"warnings,omitempty"`
-	// AlsoNotReady lists other objects that are not ready.
-	AlsoNotReady []string `json:"notDoneEither,omitempty"`
-}
-
-type explainedCause struct {
-	Object    string           `json:"object"`
-	Condition metav1.Condition `json:"condition"`
-}
-
-// explainWithWarnings also reports what will stop the object later.
-func (a advisor) explainWithWarnings(start clustertree.Object) explanation {
-	e := a.explain(start)
-	for _, warning := range diagnosis.Warnings(a.tree, start) {
-		e.Warnings = append(e.Warnings, explainedCause{Object: warning.String(), Condition: warning.Condition})
-	}
-	return e
-}
-
-// explain explains why an object is not ready. If the object itself is ready, as a usable Cluster is, it explains the
-// control plane or else the first child that is not ready.
-func (a advisor) explain(start clustertree.Object) explanation {
-	chain := diagnosis.RootCause(a.tree, start)
-	if len(chain.Problems) > 0 {
-		return a.explainProblem(start, chain)
-	}
-	e := explanation{Object: start.String(), Ready: true, AlsoNotReady: chain.AlsoNotReady}
-	if len(chain.AlsoNotReady) == 0 {
-		return e
-	}
-	chosen := chain.AlsoNotReady[0]
-	if a.tree.ControlPlane != nil {
-		if controlPlane := clustertree.Of(a.tree.ControlPlane).String(); slices.Contains(chain.AlsoNotReady, controlPlane) {
-			chosen = controlPlane
-		}
-	}
-	kind, name, _ := strings.Cut(chosen, "/")
-	if object := a.tree.Find(kind, name); object != nil {
-		child := a.explain(*object)
-		e.Child, e.Ready = &child, false
-		e.AlsoNotReady = slices.DeleteFunc(chain.AlsoNotReady, func(other string) bool { return other == chosen || slices.Contains(child.AlsoNotReady, other) })
-	}
-	return e
-}
-
-func (a advisor) explainProblem(start clustertree.Object, chain diagnosis.Chain) explanation {
-	cause := chain.Problems[len(chain.Problems)-1]
-	e := explanation{
-		Object: start.String(), RootCause: causeText(cause), Next: a.suggest(cause), AlsoNotReady: chain.AlsoNotReady,
-		// Controllers do not create missing objects, whatever the conditions report.
-		NeedsAction: cause.NeedsAction || a.missingReference(cause.Object) != nil,
-	}
-	if cause.Replacement != nil {
-		e.Replacement = cause.Replacement.String()
-	}
-	for _, problem := range chain.Problems {
-		e.Chain = append(e.Chain, explainedCause{Object: problem.String(), Condition: problem.Condition})
-	}
-	e.stateConnectionOnce(cause)
-	if paused := diagnosis.RolloutPaused(start); paused != nil && chain.Problems[0].Condition.Type != paused.Type {
-		e.Notes = append(e.Notes, fmt.Sprintf("%s is also paused (spec.paused) and does not replace machines; resume it with: slipway rollout resume machinedeployment/%s%s",
-			start, shellQuote(start.GetName()), namespaceFlag(start.GetNamespace())))
-	}
-	return e
-}
-
-// write prints an explanation for people.
-func (e explanation) write(out io.Writer, now time.Time) error {
-	_, err := io.WriteString(out, e.text(now, terminalWidth(out)))
-	return err
-}
-
-// text formats an explanation for a terminal of the given width; 0 without a terminal.
-func (e explanation) text(now time.Time, width int) string {
+// explanationText formats an explanation for a terminal of the given width; 0 without a terminal.
+func explanationText(e remedy.Explanation, now time.Time, width int) string {
 	var text strings.Builder
 	line := func(format string, values ...any) {
 		text.WriteString(terminal.EscapeLine(fmt.Sprintf(format, values...)) + "\n")
@@ -224,7 +136,7 @@ func (e explanation) text(now time.Time, width int) string {
 	}
 	if e.RootCause != "" {
 		text.WriteString("\n")
-		if cause := "Root cause: " + oneLine(e.RootCause); width == 0 {
+		if cause := "Root cause: " + phrase.OneLine(e.RootCause); width == 0 {
 			line("%s", cause)
 		} else {
 			text.WriteString(strings.TrimPrefix(indentForeignText(cause, width), margin))
@@ -239,16 +151,16 @@ func (e explanation) text(now time.Time, width int) string {
 		}
 		for _, step := range e.Next {
 			prompt := ""
-			if step.command {
+			if step.Command {
 				prompt = "$ "
 			}
-			line("  %s%s", prompt, step.text)
+			line("  %s%s", prompt, step.Text)
 		}
 	}
 	if e.Child != nil {
 		line("But its %s is not ready:", e.Child.Object)
 		text.WriteString("\n")
-		text.WriteString(e.Child.text(now, width))
+		text.WriteString(explanationText(*e.Child, now, width))
 	}
 	for _, note := range e.Notes {
 		text.WriteString("\n")

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/remedy"
 )
 
 // explainObjects prints the output of slipway why for each object.
@@ -34,18 +35,16 @@ func explainObjects(t *testing.T, tree clustertree.Tree, now time.Time, chosen .
 			t.Fatalf("no %s found", title)
 		}
 		fmt.Fprintf(&out, "$ slipway why %s/%s\n", strings.ToLower(kind), name)
-		if err := (advisor{tree: tree, managementID: "m1"}).explainWithWarnings(*start).write(&out, now); err != nil {
-			t.Fatal(err)
-		}
+		out.WriteString(explanationText(remedy.Advisor{Tree: tree, ManagementID: "m1"}.ExplainWithWarnings(*start), now, 0))
 		out.WriteString("\n")
 	}
 	return out.String()
 }
 
-func stepText(steps []suggestion) string {
+func stepText(steps []remedy.Suggestion) string {
 	var lines []string
 	for _, step := range steps {
-		lines = append(lines, step.text)
+		lines = append(lines, step.Text)
 	}
 	return strings.Join(lines, "\n")
 }
@@ -88,7 +87,7 @@ func TestWhyAsJSON(t *testing.T) {
 	start := tree.Find("MachineSet", "demo-workers-x")
 	var out strings.Builder
 	output := formatJSON
-	if err := output.print(&out, advisor{tree: tree, managementID: "m1"}.explain(*start)); err != nil {
+	if err := output.print(&out, remedy.Advisor{Tree: tree, ManagementID: "m1"}.Explain(*start)); err != nil {
 		t.Fatal(err)
 	}
 	checkGolden(t, "chains/other-provider.json", out.String())
@@ -125,7 +124,7 @@ func TestSuggestions(t *testing.T) {
 			machine.Annotations = map[string]string{test.hook: ""}
 			last.Object = clustertree.OfMachine(machine)
 		}
-		got := stepText(advisor{tree: test.tree, managementID: "m1"}.suggest(last))
+		got := stepText(remedy.Advisor{Tree: test.tree, ManagementID: "m1"}.Suggest(last))
 		if !strings.Contains(got, test.want) || strings.Contains(got, test.unwelcome) {
 			t.Errorf("%s: got suggestions\n%s\nwant %q and not %q", name, got, test.want, test.unwelcome)
 		}
@@ -149,7 +148,7 @@ func TestSuggestionsIgnoreMessageText(t *testing.T) {
 		start.Conditions[0].Reason = reason
 		last := diagnosis.Problem{Object: start, Condition: start.Conditions[0]}
 		for _, f := range []clustertree.Tree{{}, {BlockedEvents: []eventsv1.Event{blocked}}} {
-			steps := stepText(advisor{tree: f, managementID: "m1"}.suggest(last))
+			steps := stepText(remedy.Advisor{Tree: f, ManagementID: "m1"}.Suggest(last))
 			if strings.Contains(steps, "rm -rf") || steps == "" {
 				t.Errorf("%s: got suggestions\n%s", reason, steps)
 			}
@@ -169,9 +168,7 @@ func TestWhyTemplateMissing(t *testing.T) {
 		tree.MachineDeployments[0] = deployment
 		var out strings.Builder
 		nothing := func(schema.GroupKind, string) (*unstructured.Unstructured, error) { return nil, nil }
-		if err := (advisor{tree: tree, managementID: "m1", readTemplate: nothing}).explain(clustertree.OfMachineDeployment(deployment)).write(&out, now); err != nil {
-			t.Fatal(err)
-		}
+		out.WriteString(explanationText(remedy.Advisor{Tree: tree, ManagementID: "m1", ReadTemplate: nothing}.Explain(clustertree.OfMachineDeployment(deployment)), now, 0))
 		checkGolden(t, "chains/missing-"+missing+".txt", out.String())
 	}
 }
@@ -203,7 +200,7 @@ func TestWhyTemplateChanged(t *testing.T) {
 		"a MachineSet without a MachineDeployment": {alone, clustertree.OfMachineSet(alone.MachineSets[0]), "kubectl get machine.cluster.x-k8s.io -l 'cluster.x-k8s.io/set-name=" + alone.MachineSets[0].Name},
 		"a control plane":                          {controlPlane, plane, "slipway rollout restart kubeadmcontrolplane/" + plane.Object.GetName()},
 	} {
-		e := advisor{tree: test.tree, managementID: "m1"}.explain(test.start)
+		e := remedy.Advisor{Tree: test.tree, ManagementID: "m1"}.Explain(test.start)
 		if steps := stepText(e.Next); !e.NeedsAction || !strings.Contains(steps, test.want) || strings.Contains(steps, "rm -rf") {
 			t.Errorf("%s: needs action %t, got suggestions\n%s\nwant %q", name, e.NeedsAction, steps, test.want)
 		}
@@ -221,7 +218,7 @@ func TestWhyEndpointDiffers(t *testing.T) {
 		Object:    *tree.Find(clustertree.ClusterKind.Kind, tree.Cluster.Name),
 		Condition: metav1.Condition{Type: clusterv1.RemoteConnectionProbeCondition, Status: metav1.ConditionFalse, Reason: clusterv1.ProbeFailedReason, Message: "Remote connection not established: " + message},
 	}
-	if steps := stepText(advisor{tree: tree, managementID: "m1"}.suggest(last)); !strings.Contains(steps, "kubectl edit cluster.cluster.x-k8s.io demo") {
+	if steps := stepText(remedy.Advisor{Tree: tree, ManagementID: "m1"}.Suggest(last)); !strings.Contains(steps, "kubectl edit cluster.cluster.x-k8s.io demo") {
 		t.Errorf("got suggestions\n%s", steps)
 	}
 }
@@ -237,13 +234,13 @@ func TestWhyHooks(t *testing.T) {
 	machine.Status.Conditions = []metav1.Condition{{
 		Type: clusterv1.DeletingCondition, Status: metav1.ConditionTrue, Reason: clusterv1.WaitingForPreTerminateHookReason, Message: "waiting until these annotations are removed",
 	}}
-	explain := func(title string, hooks ...string) explanation {
+	explain := func(title string, hooks ...string) remedy.Explanation {
 		machine.Annotations = map[string]string{}
 		for _, hook := range hooks {
 			machine.Annotations[hook] = ""
 		}
 		kind, name, _ := strings.Cut(title, "/")
-		return advisor{tree: tree, managementID: "m1"}.explain(*tree.Find(kind, name))
+		return remedy.Advisor{Tree: tree, ManagementID: "m1"}.Explain(*tree.Find(kind, name))
 	}
 	title := "Machine/" + machine.Name
 	waiting := explain(title, controlplanev1.PreTerminateHookCleanupAnnotation)
@@ -273,7 +270,7 @@ func readRecordedTree(t *testing.T, path string) (clustertree.Tree, time.Time) {
 func TestWhyAlwaysSuggests(t *testing.T) {
 	forEachRecordedTree(t, func(t *testing.T, _ string, tree clustertree.Tree, _ time.Time) {
 		for _, start := range tree.Objects() {
-			e := advisor{tree: tree, managementID: "m1"}.explain(start)
+			e := remedy.Advisor{Tree: tree, ManagementID: "m1"}.Explain(start)
 			if !e.Ready && e.Child == nil && (e.RootCause == "" || len(e.Next) == 0) {
 				t.Errorf("%s: no root cause or suggestion: %+v", start, e)
 			}

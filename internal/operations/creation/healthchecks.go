@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package creation
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+)
+
+// Replacing a machine that only starts slowly costs more than the delay of a repair. After a restart of the host or a night's
+// sleep, all machines return at the same time and within minutes.
+const (
+	nodeStartupTimeoutSeconds = 1800
+	nodeNotReadySeconds       = 600
+	// CertificatesExpiryDays is how long before the expiry of its certificates a control-plane machine is replaced.
+	CertificatesExpiryDays = 30
+)
+
+// healthCheckManifests returns the MachineHealthChecks of the control plane and of all workers. If more machines than the limit
+// are not healthy, they probably have a common cause, which new machines do not solve.
+func healthCheckManifests(p Spec) []*clusterv1.MachineHealthCheck {
+	controlPlane := metav1.LabelSelector{MatchLabels: map[string]string{clusterv1.MachineControlPlaneLabel: ""}}
+	workers := metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: clusterv1.MachineControlPlaneLabel, Operator: metav1.LabelSelectorOpDoesNotExist}}}
+	return []*clusterv1.MachineHealthCheck{
+		// As many as etcd tolerates. The KubeadmControlPlane replaces them one by one, and never the only one.
+		healthCheckManifest(p, "control-plane", controlPlane, max(int(p.ControlPlanes-1)/2, 1)),
+		healthCheckManifest(p, "workers", workers, 1),
+	}
+}
+
+func healthCheckManifest(p Spec, role string, selector metav1.LabelSelector, limit int) *clusterv1.MachineHealthCheck {
+	meta := p.objectMeta(p.Name + "-" + role + "-health")
+	meta.Annotations = map[string]string{clusterv1.DefaultHealthCheckAnnotation: ""}
+	notReady := func(status corev1.ConditionStatus) clusterv1.UnhealthyNodeCondition {
+		return clusterv1.UnhealthyNodeCondition{Type: corev1.NodeReady, Status: status, TimeoutSeconds: new(int32(nodeNotReadySeconds))}
+	}
+	return &clusterv1.MachineHealthCheck{
+		ObjectMeta: meta,
+		Spec: clusterv1.MachineHealthCheckSpec{
+			ClusterName: p.Name,
+			Selector:    selector,
+			Checks: clusterv1.MachineHealthCheckChecks{
+				NodeStartupTimeoutSeconds: new(int32(nodeStartupTimeoutSeconds)),
+				UnhealthyNodeConditions:   []clusterv1.UnhealthyNodeCondition{notReady(corev1.ConditionFalse), notReady(corev1.ConditionUnknown)},
+			},
+			Remediation: clusterv1.MachineHealthCheckRemediation{
+				TriggerIf: clusterv1.MachineHealthCheckRemediationTriggerIf{UnhealthyLessThanOrEqualTo: new(intstr.FromInt(limit))},
+			},
+		},
+	}
+}

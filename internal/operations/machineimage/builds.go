@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machineimage
+
+import (
+	"strings"
+
+	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/system/shell"
+)
+
+// Build describes how slipway builds an image.
+type Build struct {
+	Name  string
+	Build nodeimage.Build
+	// Version is the Kubernetes version of a node image; empty for other images.
+	Version string
+	// Command builds the image.
+	Command string
+}
+
+// FindBuild returns how to build an image; ok is false if slipway does not build it.
+func FindBuild(name string) (b Build, ok bool) {
+	short := strings.TrimPrefix(name, "docker.io/")
+	tag, isNode := strings.CutPrefix(short, containers.NodeRepository+":")
+	version := strings.ReplaceAll(tag, "_", "+")
+	switch {
+	case short == containers.DefaultLoadBalancerImage:
+		return Build{Name: name, Build: nodeimage.BuildLoadBalancer, Command: "slipway image build --load-balancer"}, true
+	case strings.HasPrefix(short, nodeimage.NetworkRepository+":"):
+		return Build{Name: name, Build: nodeimage.BuildNetwork, Command: "slipway image build --network"}, true
+	case isNode && operations.VersionPattern.MatchString(version):
+		return Build{Name: name, Build: nodeimage.BuildNode, Version: version, Command: shell.Command("slipway image build --kubernetes-version %s", version)}, true
+	}
+	return Build{}, false
+}
+
+// BuildCommand returns the command that builds an image; empty if slipway does not build it.
+func BuildCommand(image string) string {
+	b, _ := FindBuild(image)
+	return b.Command
+}
