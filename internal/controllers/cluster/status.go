@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
 func status(s state, outcome plan.Outcome) clusterv1.ClusterStatus {
@@ -106,7 +107,7 @@ func controlPlaneCounters(s state) *clusterv1.ClusterControlPlaneStatus {
 	}
 	for _, version := range s.controlPlane.Versions() {
 		if version.Replicas != nil && *version.Replicas > 0 {
-			shown.Versions = machines.AddVersions(shown.Versions, clusterv1.StatusVersion{Version: contract.FullVersion(version.Version), Replicas: *version.Replicas})
+			shown.Versions = machines.AddVersions(shown.Versions, clusterv1.StatusVersion{Version: versions.Full(version.Version), Replicas: *version.Replicas})
 		}
 	}
 	return shown
@@ -128,7 +129,7 @@ func workerCounters(s state) *clusterv1.WorkersStatus {
 			total++
 		}
 	}
-	counters, versions := machines.Count(s.workers), machines.Versions(s.workers)
+	counters, running := machines.Count(s.workers), machines.Versions(s.workers)
 	for _, pool := range s.Pools {
 		total += int(ptr.Deref(pool.Spec.Replicas, 1))
 		if len(machines.ControlledBy(s.workers, pool.UID)) > 0 {
@@ -138,11 +139,11 @@ func workerCounters(s state) *clusterv1.WorkersStatus {
 		counters.Ready += ptr.Deref(pool.Status.ReadyReplicas, 0)
 		counters.Available += ptr.Deref(pool.Status.AvailableReplicas, 0)
 		counters.UpToDate += ptr.Deref(pool.Status.UpToDateReplicas, 0)
-		versions = machines.AddVersions(versions, pool.Status.Versions...)
+		running = machines.AddVersions(running, pool.Status.Versions...)
 	}
 	desired := int32(min(total, math.MaxInt32))
 	return &clusterv1.WorkersStatus{
 		DesiredReplicas: &desired, Replicas: &counters.Replicas, ReadyReplicas: &counters.Ready,
-		AvailableReplicas: &counters.Available, UpToDateReplicas: &counters.UpToDate, Versions: versions,
+		AvailableReplicas: &counters.Available, UpToDateReplicas: &counters.UpToDate, Versions: running,
 	}
 }

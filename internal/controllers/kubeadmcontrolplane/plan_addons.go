@@ -19,6 +19,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
 const (
@@ -118,9 +119,6 @@ func blockOnAddon(reason, message string, s Snapshot) *plan.Decision {
 
 // unsupportedVersionChange blocks a spec.version that is earlier than that of a joined Machine, or more
 // than one minor version later.
-//
-// Source: Kubernetes' version skew policy. API servers of one cluster differ by at most one minor
-// version, and kubeadm neither skips a minor version nor downgrades.
 func unsupportedVersionChange(s *state) *plan.Decision {
 	wanted, err := version.ParseSemantic(s.ControlPlane.Spec.Version)
 	if err != nil {
@@ -131,13 +129,13 @@ func unsupportedVersionChange(s *state) *plan.Decision {
 		if err != nil || !machine.Status.NodeRef.IsDefined() {
 			continue
 		}
-		switch {
-		case wanted.LessThan(current):
+		switch versions.StepBetween(current, wanted) {
+		case versions.Downgrade:
 			return new(plan.Block("VersionDowngrade", fmt.Sprintf("spec.version is %s and Machine %s runs %s; a control plane cannot be downgraded: set spec.version to %s or later",
 				s.ControlPlane.Spec.Version, machine.Name, machine.Spec.Version, machine.Spec.Version)))
-		case wanted.Major() != current.Major() || wanted.Minor() > current.Minor()+1:
-			return new(plan.Block("VersionSkipped", fmt.Sprintf("spec.version is %s and Machine %s runs %s; a control plane is upgraded one minor version at a time: set spec.version to a v%d.%d version first",
-				s.ControlPlane.Spec.Version, machine.Name, machine.Spec.Version, current.Major(), current.Minor()+1)))
+		case versions.OtherMajor, versions.SkipsMinor:
+			return new(plan.Block("VersionSkipped", fmt.Sprintf("spec.version is %s and Machine %s runs %s; a control plane is upgraded one minor version at a time: set spec.version to a %s version first",
+				s.ControlPlane.Spec.Version, machine.Name, machine.Spec.Version, versions.NextMinor(current))))
 		}
 	}
 	return nil

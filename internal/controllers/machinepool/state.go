@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
 type reference = clusterv1.ContractVersionedObjectReference
@@ -109,7 +110,7 @@ func (s state) normalizedVersion(reported string) string {
 
 // hasVersion reports whether a kubelet is up to date. Managed node groups choose the patch version, which can be newer.
 func (s state) hasVersion(running string) bool {
-	return s.template.Version == "" || running != "" && !contract.IsOlder(running, s.template.Version)
+	return s.template.Version == "" || running != "" && !versions.IsOlder(running, s.template.Version)
 }
 
 // readySince returns when a Node became Ready.

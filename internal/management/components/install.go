@@ -26,7 +26,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/components/program"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
-	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
 // Installer changes the providers of a management cluster. Each operation can be repeated after an interruption.
@@ -122,7 +122,7 @@ func (p *Prepared) checkInstalled(installed *entry, upgrade bool) error {
 		return builtInError(p.Name)
 	case installed.GetNamespace() != p.Namespace:
 		return fmt.Errorf("provider %s is installed in namespace %s, and these components use %s; remove it first, which keeps its clusters", p.Name, installed.GetNamespace(), p.Namespace)
-	case p.implicit && contract.IsOlder(p.Version, installed.version()):
+	case p.implicit && versions.IsOlder(p.Version, installed.version()):
 		return fmt.Errorf("provider %[1]s is installed in version %[2]s, and the release that was found, %[3]s, is older; name the version: %[1]s:%[2]s keeps it, and %[1]s:%[3]s downgrades",
 			p.Name, installed.version(), p.Version)
 	case !upgrade && installed.version() != p.Version && !installed.has(unfinishedAnnotation):

@@ -17,6 +17,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/manifest"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
 const latestFolder = "latest"
@@ -37,7 +38,7 @@ func (s Source) Latest(read func(Source) ([]byte, error)) (chosen Source, warnin
 	if len(releases) == 0 {
 		return s, "", nil
 	}
-	slices.SortFunc(releases, func(a, b Source) int { return contract.CompareVersions(b.Version, a.Version) })
+	slices.SortFunc(releases, func(a, b Source) int { return versions.Compare(b.Version, a.Version) })
 	contracts, warning := releases[0].contracts(read)
 	for _, release := range releases {
 		// Without an entry, the labels of its CRDs decide.

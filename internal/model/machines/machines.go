@@ -20,8 +20,8 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
-	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/templates/names"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
 // MaxNameLength is the maximum length of a Machine's name.
@@ -105,21 +105,21 @@ func Versions(list []*clusterv1.Machine) []clusterv1.StatusVersion {
 			counts[machine.Spec.Version]++
 		}
 	}
-	var versions []clusterv1.StatusVersion
+	var all []clusterv1.StatusVersion
 	for version, count := range counts {
-		versions = append(versions, clusterv1.StatusVersion{Version: version, Replicas: count})
+		all = append(all, clusterv1.StatusVersion{Version: version, Replicas: count})
 	}
-	slices.SortFunc(versions, func(a, b clusterv1.StatusVersion) int { return contract.CompareVersions(a.Version, b.Version) })
-	return versions
+	slices.SortFunc(all, func(a, b clusterv1.StatusVersion) int { return versions.Compare(a.Version, b.Version) })
+	return all
 }
 
 // LowestVersion returns the lowest of several Kubernetes versions. It ignores invalid ones, and is
 // empty without a valid one.
-func LowestVersion(versions []string) string {
+func LowestVersion(all []string) string {
 	var lowest *version.Version
 	text := ""
-	for _, candidate := range versions {
-		parsed, err := contract.ParseVersion(candidate)
+	for _, candidate := range all {
+		parsed, err := versions.Parse(candidate)
 		if err == nil && (lowest == nil || parsed.LessThan(lowest)) {
 			lowest, text = parsed, candidate
 		}

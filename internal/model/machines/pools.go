@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
 // InPool reports whether a Machine represents a host of a MachinePool, which boots from the pool's bootstrap data. The label
@@ -27,14 +27,14 @@ func ReplicasManagedExternally(pool *clusterv1.MachinePool) bool {
 }
 
 // AddVersions adds numbers of machines to a list that is sorted like the result of Versions. It changes that list.
-func AddVersions(versions []clusterv1.StatusVersion, more ...clusterv1.StatusVersion) []clusterv1.StatusVersion {
+func AddVersions(all []clusterv1.StatusVersion, more ...clusterv1.StatusVersion) []clusterv1.StatusVersion {
 	for _, added := range more {
-		at, found := slices.BinarySearchFunc(versions, added, func(a, b clusterv1.StatusVersion) int { return contract.CompareVersions(a.Version, b.Version) })
+		at, found := slices.BinarySearchFunc(all, added, func(a, b clusterv1.StatusVersion) int { return versions.Compare(a.Version, b.Version) })
 		if found {
-			versions[at].Replicas += added.Replicas
+			all[at].Replicas += added.Replicas
 		} else {
-			versions = slices.Insert(versions, at, added)
+			all = slices.Insert(all, at, added)
 		}
 	}
-	return versions
+	return all
 }

@@ -11,13 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
-
-// maxKubeletMinorSkew is how many minor versions a kubelet may be older than the API server, by the version skew policy of
-// Kubernetes.
-const maxKubeletMinorSkew = 3
 
 // VersionedControlPlane is the control plane object of any provider.
 type VersionedControlPlane interface {
@@ -98,8 +94,7 @@ func (p Preflight) controlPlaneIsStable() *plan.Decision {
 	}
 }
 
-// kubernetesVersionSkew rejects kubelets that are newer than an API server, or too old for it. Kubernetes' policy compares minor
-// versions, so workers can get a patch release before the control plane.
+// kubernetesVersionSkew rejects kubelets that are newer than an API server, or too old for it.
 func (p Preflight) kubernetesVersionSkew() *plan.Decision {
 	wanted, problem := p.templateVersion()
 	if wanted == nil || problem != nil {
@@ -109,12 +104,12 @@ func (p Preflight) kubernetesVersionSkew() *plan.Decision {
 	switch {
 	case problem != nil:
 		return problem
-	case wanted.Major() > lowest.Major() || wanted.Major() == lowest.Major() && wanted.Minor() > lowest.Minor():
+	case versions.KubeletTooNew(wanted, lowest):
 		return new(plan.Block("KubernetesVersionSkew", fmt.Sprintf("spec.template.spec.version of %s, v%s, is newer than %s at v%s; upgrade the control plane first, or set the version to v%s",
 			p.TemplateOwner, wanted, p.controlPlaneName(), lowest, lowest)))
-	case wanted.Major() == desired.Major() && wanted.Minor()+maxKubeletMinorSkew < desired.Minor():
+	case versions.KubeletTooOld(wanted, desired):
 		return new(plan.Block("KubernetesVersionSkew", fmt.Sprintf("spec.template.spec.version of %s, v%s, is more than %d minor versions older than %s at v%s; set it to %s",
-			p.TemplateOwner, wanted, maxKubeletMinorSkew, p.controlPlaneName(), desired, contract.FullVersion(p.ControlPlane.DesiredVersion()))))
+			p.TemplateOwner, wanted, versions.MaxKubeletSkew, p.controlPlaneName(), desired, versions.Full(p.ControlPlane.DesiredVersion()))))
 	default:
 		return nil
 	}
@@ -130,9 +125,9 @@ func (p Preflight) kubeadmVersionSkew() *plan.Decision {
 	if problem != nil {
 		return problem
 	}
-	if wanted.Major() != desired.Major() || wanted.Minor() != desired.Minor() {
+	if !versions.KubeadmCanJoin(wanted, desired) {
 		return new(plan.Block("KubeadmVersionSkew", fmt.Sprintf("spec.template.spec.version of %s, v%s, has another minor version than %s at v%s, and kubeadm cannot join it; set the version to %s",
-			p.TemplateOwner, wanted, p.controlPlaneName(), desired, contract.FullVersion(p.ControlPlane.DesiredVersion()))))
+			p.TemplateOwner, wanted, p.controlPlaneName(), desired, versions.Full(p.ControlPlane.DesiredVersion()))))
 	}
 	return nil
 }
@@ -148,7 +143,7 @@ func (p Preflight) controlPlaneVersionSkew() *plan.Decision {
 	if problem != nil {
 		return problem
 	}
-	if text := p.ControlPlane.DesiredVersion(); contract.IsOlder(p.Version, text) || contract.IsOlder(text, p.Version) {
+	if text := p.ControlPlane.DesiredVersion(); versions.IsOlder(p.Version, text) || versions.IsOlder(text, p.Version) {
 		return new(plan.Wait("ControlPlaneVersionSkew", fmt.Sprintf("%s has version v%s and %s has v%s; Machines are created after the topology has updated the version",
 			p.TemplateOwner, wanted, p.controlPlaneName(), desired)))
 	}
@@ -171,16 +166,16 @@ func (p Preflight) templateVersion() (*version.Version, *plan.Decision) {
 // controlPlaneVersions returns the desired version of a control plane and the lowest running one. If none is older, both are
 // the same.
 func (p Preflight) controlPlaneVersions() (desired, lowest *version.Version, problem *plan.Decision) {
-	desired, err := contract.ParseVersion(p.ControlPlane.DesiredVersion())
+	desired, err := versions.Parse(p.ControlPlane.DesiredVersion())
 	if err != nil {
 		return nil, nil, new(plan.Block("InvalidControlPlaneVersion", fmt.Sprintf("spec.version of %s, %q, is not a Kubernetes version; correct it there", p.controlPlaneName(), p.ControlPlane.DesiredVersion())))
 	}
 	lowest = desired
 	for _, text := range slices.Concat(p.ControlPlane.RunningVersions(), p.MachineVersions) {
-		if !contract.IsOlder(text, p.ControlPlane.DesiredVersion()) {
+		if !versions.IsOlder(text, p.ControlPlane.DesiredVersion()) {
 			continue
 		}
-		if parsed, err := contract.ParseVersion(text); err == nil && parsed.LessThan(lowest) {
+		if parsed, err := versions.Parse(text); err == nil && parsed.LessThan(lowest) {
 			lowest = parsed
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
 // withBuiltins returns the variables with values that describe the cluster and the part of it that a template is for.
@@ -40,7 +40,7 @@ func clusterBuiltins(cluster *clusterv1.Cluster, labels map[string]string) map[s
 		"name": cluster.Name, "namespace": cluster.Namespace, "uid": string(cluster.UID),
 		"metadata": metadataBuiltins(mergeMetadata(clusterv1.ObjectMeta{Labels: cluster.Labels, Annotations: annotations}, clusterv1.ObjectMeta{Labels: labels})),
 		"topology": map[string]any{
-			"version": contract.FullVersion(topology.Version), "class": topology.ClassRef.Name, "classNamespace": namespace,
+			"version": versions.Full(topology.Version), "class": topology.ClassRef.Name, "classNamespace": namespace,
 			"classRef": map[string]any{"name": topology.ClassRef.Name, "namespace": namespace},
 		},
 	}

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
 // Group identifies a MachineDeployment or a MachinePool in a topology.
@@ -104,7 +105,7 @@ func (w ExistingWorkers) IsUpgrading() bool {
 	}
 	// These versions can be the kubelets', for which clouds choose the patch version and a suffix.
 	return slices.ContainsFunc(w.Pool.Status.Versions, func(running clusterv1.StatusVersion) bool {
-		return contract.IsOlder(running.Version, w.MachineSpec().Version)
+		return versions.IsOlder(running.Version, w.MachineSpec().Version)
 	})
 }
 
@@ -182,7 +183,7 @@ func (b *builder) checkAutoscaler(group Group, replicas *int32, metadata cluster
 }
 
 func (b *builder) workersVersion(group Group) string {
-	return cmp.Or(b.Versions.Workers[group], contract.FullVersion(b.Cluster.Spec.Topology.Version))
+	return cmp.Or(b.Versions.Workers[group], versions.Full(b.Cluster.Spec.Topology.Version))
 }
 
 func (b *builder) workersBuiltins(group Group, class, name string, replicas *int32, metadata clusterv1.ObjectMeta) map[string]any {

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
 // Mistakes returns the defects of a class that can be found without a Cluster. They stop only the Clusters that they affect.
@@ -105,12 +105,12 @@ func (m *mistakes) checkAmount(path string, amount *intstr.IntOrString) {
 func (m *mistakes) checkVersions() {
 	var previous string
 	for _, text := range m.class.Spec.KubernetesVersions {
-		release, err := contract.ParseVersion(text)
+		release, err := versions.Parse(text)
 		if err != nil {
 			m.add("kubernetesVersions: %v", err)
 			continue
 		}
-		if before, err := contract.ParseVersion(previous); err == nil && (text == previous || release.LessThan(before) || release.Minor() > before.Minor()+1) {
+		if before, err := versions.Parse(previous); err == nil && (text == previous || versions.StepBetween(before, release) != versions.Supported) {
 			m.add("kubernetesVersions has %s after %s: list the versions in ascending order, with a release of each minor version", text, previous)
 		}
 		previous = text

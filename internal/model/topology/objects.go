@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
 // FieldManager owns the fields that a ClusterClass states.
@@ -136,7 +137,7 @@ func newBuilder(input Input, earlierRules bool) (b *builder, err error) {
 	b.patcher = patcher{evaluator: evaluator{cancel: input.Cancel, earlierRules: earlierRules}, secrets: b.resolver.secrets}
 	b.builtins = clusterBuiltins(input.Cluster, b.clusterLabels())
 	topology := &input.Cluster.Spec.Topology
-	if listed := input.Class.Spec.KubernetesVersions; len(listed) > 0 && !slices.ContainsFunc(listed, func(one string) bool { return contract.FullVersion(one) == contract.FullVersion(topology.Version) }) {
+	if listed := input.Class.Spec.KubernetesVersions; len(listed) > 0 && !slices.ContainsFunc(listed, func(one string) bool { return versions.Full(one) == versions.Full(topology.Version) }) {
 		b.warn("spec.kubernetesVersions of ClusterClass %s does not list %s: add it, or choose a listed version", input.Class.Name, topology.Version)
 	}
 	b.variables, err = b.resolver.resolve(variableList{path: "/spec/topology/variables", given: topology.Variables}, nil)

@@ -7,14 +7,10 @@ import (
 	"slices"
 	"strconv"
 
-	"k8s.io/apimachinery/pkg/util/version"
-
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
-
-// maxSkew is the number of minor versions that workers may be older than the control plane.
-const maxSkew = 3
 
 // Annotations with which users control upgrades.
 const (
@@ -53,13 +49,13 @@ func (u Upgrade) Awaits(group Group) bool {
 // one.
 func NextVersions(cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, existing Existing) (Upgrade, error) {
 	topology := cluster.Spec.Topology
-	target := contract.FullVersion(topology.Version)
+	target := versions.Full(topology.Version)
 	upgrade := Upgrade{Versions: Versions{ControlPlane: target, Workers: map[Group]string{}}}
 	if existing.ControlPlane == nil || existing.ControlPlane.DesiredVersion() == "" {
 		return upgrade, nil
 	}
 	current := existing.ControlPlane.DesiredVersion()
-	if current != contract.FullVersion(current) && contract.SameVersion(current, target) {
+	if current != versions.Full(current) && versions.Same(current, target) {
 		current = target // the provider has shortened it
 	}
 	if extension := class.Spec.Upgrade.External.GenerateUpgradePlanExtension; extension != "" && current != target {
@@ -74,7 +70,7 @@ func NextVersions(cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, exi
 		return upgrade, err
 	}
 	upgrade.Versions.ControlPlane = current
-	step := nextStep{current: contract.FullVersion(current), existing: existing, busy: controlPlaneBusy(existing.ControlPlane), sequence: upgradeSequence(topology.Workers)}
+	step := nextStep{current: versions.Full(current), existing: existing, busy: controlPlaneBusy(existing.ControlPlane), sequence: upgradeSequence(topology.Workers)}
 	if len(path) > 0 {
 		step.next = path[0]
 	}
@@ -99,44 +95,28 @@ func NextVersions(cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, exi
 
 // upgradePath returns the next versions of a control plane, without the current one.
 func upgradePath(from, to string, known []string) ([]string, error) {
-	have, err := contract.ParseVersion(from)
+	have, err := versions.Parse(from)
 	if err != nil {
 		return nil, fmt.Errorf("the control plane's version: %w", err)
 	}
-	want, err := contract.ParseVersion(to)
+	want, err := versions.Parse(to)
 	if err != nil {
 		return nil, fmt.Errorf("spec.topology.version: %w", err)
 	}
-	switch {
+	switch step := versions.StepBetween(have, want); {
 	case from == to:
 		return nil, nil
-	case want.LessThan(have):
+	case step == versions.Downgrade:
 		return nil, fmt.Errorf("spec.topology.version is %s, but the control plane has %s, and Kubernetes cannot be downgraded: set %s or newer", to, from, from)
-	case want.Major() != have.Major():
+	case step == versions.OtherMajor:
 		return nil, fmt.Errorf("spec.topology.version %s has another major version than the control plane (%s)", to, from)
 	}
-	var path []string
-	for minor := have.Minor() + 1; minor < want.Minor(); minor++ {
-		newest := newestOf(known, want.Major(), minor)
-		if newest == "" {
-			return nil, fmt.Errorf("the control plane cannot skip Kubernetes v%d.%d on its way from %s to %s: add a v%[1]d.%[2]d release to spec.kubernetesVersions of the ClusterClass, or set it in spec.topology.version first",
-				want.Major(), minor, from, to)
-		}
-		path = append(path, newest)
+	path, missing := versions.Between(have, want, known)
+	if missing != "" {
+		return nil, fmt.Errorf("the control plane cannot skip Kubernetes %s on its way from %s to %s: "+
+			"add a %[1]s release to spec.kubernetesVersions of the ClusterClass, or set it in spec.topology.version first", missing, from, to)
 	}
 	return append(path, to), nil
-}
-
-func newestOf(known []string, major, minor uint) string {
-	var newest *version.Version
-	name := ""
-	for _, text := range known {
-		candidate, err := contract.ParseVersion(text)
-		if err == nil && candidate.Major() == major && candidate.Minor() == minor && (newest == nil || !candidate.LessThan(newest)) {
-			newest, name = candidate, contract.FullVersion(text)
-		}
-	}
-	return name
 }
 
 // controlPlaneBusy returns why a control plane must not get another version now; empty if it may.
@@ -146,7 +126,7 @@ func controlPlaneBusy(controlPlane *contract.Object) string {
 		return "it is not initialized"
 	}
 	for _, running := range controlPlane.RunningVersions() {
-		if !contract.VersionReached(running, desired) {
+		if !versions.Reached(running, desired) {
 			return fmt.Sprintf("some of its machines have %s, not %s", running, desired)
 		}
 	}
@@ -265,14 +245,14 @@ func (n nextStep) blockingWorkers() []Group {
 
 // tooOld reports whether workers of a version may not run beside a control plane of another one.
 func tooOld(workers, controlPlane string) bool {
-	have, err := contract.ParseVersion(workers)
-	want, wantErr := contract.ParseVersion(controlPlane)
-	return err == nil && wantErr == nil && have.Minor()+maxSkew < want.Minor()
+	have, err := versions.Parse(workers)
+	want, wantErr := versions.Parse(controlPlane)
+	return err == nil && wantErr == nil && versions.KubeletTooOld(have, want)
 }
 
 func isUpgrading(controlPlane *contract.Object) bool {
 	return slices.ContainsFunc(controlPlane.RunningVersions(), func(running string) bool {
-		return !contract.VersionReached(running, controlPlane.DesiredVersion())
+		return !versions.Reached(running, controlPlane.DesiredVersion())
 	})
 }
 

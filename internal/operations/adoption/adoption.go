@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
@@ -87,7 +87,7 @@ func (r Request) manifests(tree clustertree.Tree) ([]*unstructured.Unstructured,
 		return nil, err
 	}
 	topology := clusterv1.Topology{
-		ClassRef: clusterv1.ClusterClassRef{Name: class.Name}, Version: contract.FullVersion(tree.ControlPlane.DesiredVersion()), Variables: variables,
+		ClassRef: clusterv1.ClusterClassRef{Name: class.Name}, Version: versions.Full(tree.ControlPlane.DesiredVersion()), Variables: variables,
 		ControlPlane: clusterv1.ControlPlaneTopology{Replicas: tree.ControlPlane.Replicas().Desired},
 	}
 	if class.Namespace != cluster.Namespace {

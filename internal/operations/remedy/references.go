@@ -8,8 +8,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
@@ -53,7 +53,7 @@ func exampleManifest(r clustertree.Reference) string {
 	if version == "" {
 		version = operations.DefaultVersion
 	}
-	spec := creation.Spec{Namespace: r.From.GetNamespace(), Version: contract.FullVersion(version)}
+	spec := creation.Spec{Namespace: r.From.GetNamespace(), Version: versions.Full(version)}
 	var object *unstructured.Unstructured
 	switch r.Kind {
 	case clustertree.DockerMachineTemplateKind.GroupKind():

@@ -12,8 +12,8 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
-	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -54,7 +54,7 @@ func (r Request) validateCluster(tree clustertree.Tree) error {
 	if cause, resume := operations.PausedBy(tree.ControlPlane.Unstructured, tree.Cluster); cause != "" {
 		return fmt.Errorf("%s is paused by %s; resume it first with: %s", controlPlaneName(tree), cause, resume)
 	}
-	from := contract.FullVersion(tree.ControlPlane.DesiredVersion())
+	from := versions.Full(tree.ControlPlane.DesiredVersion())
 	if from == "" || from == r.Version {
 		return nil
 	}
@@ -66,10 +66,6 @@ func (r Request) validateCluster(tree clustertree.Tree) error {
 	}
 	return validateControlPlaneSettled(tree, from)
 }
-
-// maxKubeletSkew is the number of minor versions by which a kubelet may be older than the API server. It must not be
-// newer (https://kubernetes.io/releases/version-skew-policy).
-const maxKubeletSkew = 3
 
 // validateKubeletSkew rejects a control plane version that existing kubelets do not support. Workers are upgraded after
 // the control plane.
@@ -106,10 +102,10 @@ func (r Request) validateKubeletSkew(tree clustertree.Tree, from string) error {
 		}
 		title := fmt.Sprintf("%s %s/%s", each.kind, tree.Cluster.Namespace, each.name)
 		switch {
-		case have.Minor()+maxKubeletSkew < want.Minor():
+		case versions.KubeletTooOld(have, want):
 			return fmt.Errorf("%s is at %s, more than %d minor versions older than %s: its kubelet does not work with such a control plane; %s",
-				title, each.version, maxKubeletSkew, r.Version, each.replace)
-		case have.Minor() > want.Minor():
+				title, each.version, versions.MaxKubeletSkew, r.Version, each.replace)
+		case versions.KubeletTooNew(have, want):
 			return fmt.Errorf("%s is at %s, newer than %s: a kubelet must not be newer than its control plane; first set it to %s, with a template for that version",
 				title, each.version, r.Version, from)
 		}
@@ -127,7 +123,7 @@ func validateControlPlaneSettled(tree clustertree.Tree, from string) error {
 	list := tree.ControlPlaneMachines()
 	other := 0
 	for _, machine := range list {
-		if !contract.SameVersion(machine.Spec.Version, from) {
+		if !versions.Same(machine.Spec.Version, from) {
 			other++
 		}
 	}
@@ -157,7 +153,7 @@ func validateControlPlaneSettled(tree clustertree.Tree, from string) error {
 
 // validateVersionStep rejects downgrades and steps over a minor version.
 func validateVersionStep(title, from, to string) error {
-	have, err := contract.ParseVersion(from)
+	have, err := versions.Parse(from)
 	if err != nil {
 		return fmt.Errorf("%s has version %q, which is not a version of Kubernetes; correct it first", title, from)
 	}
@@ -165,14 +161,14 @@ func validateVersionStep(title, from, to string) error {
 	if err != nil {
 		return operations.UsageErrorf("--to: %q is not a complete version of Kubernetes, such as %s", to, operations.DefaultVersion)
 	}
-	switch {
-	case contract.IsOlder(to, from):
+	switch step := versions.StepBetween(have, want); {
+	case versions.IsOlder(to, from):
 		return fmt.Errorf("%s is at %s, and %s is older: Kubernetes does not support downgrades; choose %s or newer", title, from, to, from)
-	case want.Major() != have.Major():
-		return fmt.Errorf("%s is at %s, and %s has another major version, which is not supported; choose one of v%d.%d", title, from, to, have.Major(), have.Minor()+1)
-	case want.Minor() > have.Minor()+1:
-		return fmt.Errorf("%s is at %s, and %s skips a minor version, which Kubernetes does not support; first upgrade to v%d.%d, including the workers",
-			title, from, to, have.Major(), have.Minor()+1)
+	case step == versions.OtherMajor:
+		return fmt.Errorf("%s is at %s, and %s has another major version, which is not supported; choose one of %s", title, from, to, versions.NextMinor(have))
+	case step == versions.SkipsMinor:
+		return fmt.Errorf("%s is at %s, and %s skips a minor version, which Kubernetes does not support; first upgrade to %s, including the workers",
+			title, from, to, versions.NextMinor(have))
 	}
 	return nil
 }

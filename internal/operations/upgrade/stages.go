@@ -7,35 +7,17 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/util/version"
-
-	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
-// upgradePath returns the versions through which a control plane reaches a version: the newest known patch release of
-// each minor version in between, and the version itself. If one of them is not known, it returns only the version, which
-// is then refused because it skips a minor version.
-func upgradePath(from, to string, known []string) []string {
-	have, err := contract.ParseVersion(from)
-	want, wantErr := version.ParseSemantic(to)
-	if err != nil || wantErr != nil || have.Major() != want.Major() {
-		return []string{to}
-	}
-	var path []string
-	for minor := have.Minor() + 1; minor < want.Minor(); minor++ {
-		var newest *version.Version
-		for _, name := range known {
-			candidate, err := version.ParseSemantic(name)
-			if err == nil && candidate.Major() == want.Major() && candidate.Minor() == minor && (newest == nil || newest.LessThan(candidate)) {
-				newest = candidate
-			}
-		}
-		if newest == nil {
-			return []string{to}
-		}
-		path = append(path, "v"+newest.String())
+// upgradePath returns the versions through which a control plane reaches a version, which is the last. If one of them is not known,
+// it returns only that version, which is then refused because it skips a minor version.
+func upgradePath(from, to string, known []string) (path []string) {
+	have, err := versions.Parse(from)
+	if want, wantErr := versions.Parse(to); err == nil && wantErr == nil {
+		path, _ = versions.Between(have, want, known)
 	}
 	return append(path, to)
 }
@@ -58,7 +40,7 @@ func (u Upgrader) Stages(ctx context.Context, request Request, known []string, d
 	if tree.ControlPlane == nil || tree.Cluster.Spec.Topology.IsDefined() {
 		return []Stage{{Request: request}}, nil // Plan explains the problem
 	}
-	from := contract.FullVersion(tree.ControlPlane.DesiredVersion())
+	from := versions.Full(tree.ControlPlane.DesiredVersion())
 	path := upgradePath(from, request.Version, known)
 	if len(path) > 1 && (request.Image != "" || request.ControlPlaneTemplate != "") {
 		return nil, operations.UsageErrorf("--image and --control-plane-template are for one version, and a control plane reaches %s through %s; run the command with --to %s first",
@@ -77,7 +59,7 @@ func (u Upgrader) Stages(ctx context.Context, request Request, known []string, d
 // isRollingOut reports whether a control plane still replaces machines of an older version.
 func isRollingOut(tree clustertree.Tree, version string) bool {
 	for _, machine := range tree.ControlPlaneMachines() {
-		if !contract.VersionReached(machine.Spec.Version, version) && validateVersionStep("", machine.Spec.Version, version) == nil {
+		if !versions.Reached(machine.Spec.Version, version) && validateVersionStep("", machine.Spec.Version, version) == nil {
 			return true
 		}
 	}

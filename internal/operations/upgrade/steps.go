@@ -13,7 +13,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
-	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/system/phrase"
@@ -70,7 +70,7 @@ func ControlPlaneStep(tree clustertree.Tree, to string) diagnosis.Step {
 		return diagnosis.Step{Title: title, Detail: "it does not exist"}
 	}
 	counters := tree.ControlPlane.Replicas()
-	settled := contract.SameVersion(tree.ControlPlane.DesiredVersion(), to)
+	settled := versions.Same(tree.ControlPlane.DesiredVersion(), to)
 	if observed, found, _ := unstructured.NestedInt64(tree.ControlPlane.Object, "status", "observedGeneration"); found {
 		settled = settled && observed >= tree.ControlPlane.GetGeneration()
 	}
@@ -124,10 +124,10 @@ func hasHostedControlPlane(tree clustertree.Tree) bool {
 // hostedUpgradeStep is done when the provider reports the version. If it reports none, its conditions count; without
 // conditions either, the upgrade does not wait.
 func hostedUpgradeStep(tree clustertree.Tree, title, to string, settled bool) diagnosis.Step {
-	versions := tree.ControlPlane.Versions()
-	reported := len(versions) > 0
-	for _, version := range versions {
-		if !contract.VersionReached(version.Version, to) {
+	running := tree.ControlPlane.Versions()
+	reported := len(running) > 0
+	for _, version := range running {
+		if !versions.Reached(version.Version, to) {
 			return diagnosis.Step{Title: title, Detail: fmt.Sprintf("its provider still reports %s, not %s", version.Version, to)}
 		}
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package contract
+package versions
 
 import (
 	"cmp"
@@ -33,8 +33,8 @@ func parseVersion(text string) (providerVersion, bool) {
 	return providerVersion{release, parts[2] != "", parts[4]}, err == nil
 }
 
-// ParseVersion returns the Kubernetes release of a version that a provider has written or accepted.
-func ParseVersion(text string) (*version.Version, error) {
+// Parse returns the Kubernetes release of a version that a provider has written or accepted.
+func Parse(text string) (*version.Version, error) {
 	parsed, ok := parseVersion(text)
 	if !ok {
 		return nil, fmt.Errorf("%q is not a Kubernetes version such as v1.37.1", text)
@@ -42,8 +42,8 @@ func ParseVersion(text string) (*version.Version, error) {
 	return parsed.release, nil
 }
 
-// FullVersion adds the v and the patch version that a Machine requires. It does not change an invalid version.
-func FullVersion(text string) string {
+// Full adds the v and the patch version that a Machine requires. It does not change an invalid version.
+func Full(text string) string {
 	parsed, ok := parseVersion(text)
 	switch {
 	case !ok:
@@ -80,9 +80,9 @@ func (v providerVersion) compare(other providerVersion) int {
 	}
 }
 
-// VersionReached reports whether a running version needs no upgrade to the desired one. A newer one needs none: services
+// Reached reports whether a running version needs no upgrade to the desired one. A newer one needs none: services
 // upgrade by themselves. Within a release, a desired build such as +rke2r2 counts too.
-func VersionReached(running, desired string) bool {
+func Reached(running, desired string) bool {
 	if running == desired {
 		return true
 	}
@@ -110,11 +110,11 @@ func buildReached(have, want string) bool {
 	return have == want || errLeft == nil && errRight == nil && strings.TrimRight(have, digits) == name && left > right
 }
 
-// SameVersion reports whether two texts name one version, such as 1.33 and v1.33.2.
-func SameVersion(a, b string) bool { return VersionReached(a, b) && VersionReached(b, a) }
+// Same reports whether two texts name one version, such as 1.33 and v1.33.2.
+func Same(a, b string) bool { return Reached(a, b) && Reached(b, a) }
 
-// CompareVersions orders versions from old to new, and invalid ones first.
-func CompareVersions(a, b string) int {
+// Compare orders versions from old to new, and invalid ones first.
+func Compare(a, b string) int {
 	order := func(text string) providerVersion {
 		if parsed, ok := parseVersion(text); ok {
 			return providerVersion{release: parsed.release, hasPatch: true}

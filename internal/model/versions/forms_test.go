@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package contract
+package versions
 
 import (
 	"slices"
@@ -36,7 +36,7 @@ func TestVersionsOfProviders(t *testing.T) {
 		{"v1.34.0-rc1+k3s1", "v1.34.0+k3s1", true, false},
 		{"latest", "v1.33.2", false, false},
 	} {
-		if older, reached := IsOlder(test.running, test.desired), VersionReached(test.running, test.desired); older != test.older || reached != test.reached {
+		if older, reached := IsOlder(test.running, test.desired), Reached(test.running, test.desired); older != test.older || reached != test.reached {
 			t.Errorf("%s for %s: older is %t, reached is %t", test.running, test.desired, older, reached)
 		}
 	}
@@ -44,7 +44,7 @@ func TestVersionsOfProviders(t *testing.T) {
 
 func TestFullVersion(t *testing.T) {
 	for text, want := range map[string]string{"1.33": "v1.33.0", "v1.33.": "v1.33.0", "1.33.2": "v1.33.2", "v1.33.2-k0s.0": "v1.33.2-k0s.0", "": "", "1": "1"} {
-		if got := FullVersion(text); got != want {
+		if got := Full(text); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}
@@ -52,7 +52,7 @@ func TestFullVersion(t *testing.T) {
 
 func TestCompareVersions(t *testing.T) {
 	want := strings.Fields("latest v1.9.0 1.33 v1.33.0 v1.33.9 v1.33.10 v1.34.0-rc.1 v1.34.0")
-	if got := slices.SortedFunc(slices.Values(slices.Sorted(slices.Values(want))), CompareVersions); !slices.Equal(got, want) {
+	if got := slices.SortedFunc(slices.Values(slices.Sorted(slices.Values(want))), Compare); !slices.Equal(got, want) {
 		t.Errorf("got %v", got)
 	}
 }
@@ -61,10 +61,10 @@ func FuzzVersions(f *testing.F) {
 	f.Add("v1.33.2+rke2r1", "1.33")
 	f.Add("v1.34.0-rc.01", "99999999999999999999.1")
 	f.Fuzz(func(t *testing.T, a, b string) {
-		if IsOlder(a, b) && (IsOlder(b, a) || VersionReached(a, b) || CompareVersions(a, b) >= 0) || CompareVersions(a, b) != -CompareVersions(b, a) {
+		if IsOlder(a, b) && (IsOlder(b, a) || Reached(a, b) || Compare(a, b) >= 0) || Compare(a, b) != -Compare(b, a) {
 			t.Errorf("%q and %q have no consistent order", a, b)
 		}
-		if release, err := ParseVersion(a); err == nil && !release.EqualTo(version.MustParseSemantic(release.String())) {
+		if release, err := Parse(a); err == nil && !release.EqualTo(version.MustParseSemantic(release.String())) {
 			t.Errorf("%q is no release", a)
 		}
 	})
