@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // checkAccess reports files that this user cannot read or write, for example after a start with sudo or
@@ -37,7 +39,7 @@ func (d dataDir) checkAccess() error {
 				return &DamageError{Problem: "the file system of " + string(d) + " is read-only",
 					NextStep: "mount it for writing (the kernel remounts it read-only after disk errors: see dmesg), or set " + HomeVariable + " to a directory on another file system"}
 			case errors.Is(err, fs.ErrPermission):
-				quoted := shellQuote(string(d))
+				quoted := shell.Quote(string(d))
 				return &DamageError{Problem: path + " is not readable and writable for this user", NextStep: fmt.Sprintf("change the owner of the data directory with `sudo chown -R %d:%d %s && chmod -R u+rwX %s`, or set %s to another directory",
 					os.Getuid(), os.Getgid(), quoted, quoted, HomeVariable)}
 			case err != nil && !errors.Is(err, fs.ErrNotExist):

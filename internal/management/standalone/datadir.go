@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // HomeVariable is the environment variable with the data directory.
@@ -68,7 +70,7 @@ func (d dataDir) command(arguments string) string {
 	if IsDefaultHome(string(d)) {
 		return "slipway " + arguments
 	}
-	return fmt.Sprintf("slipway %s --home %s", arguments, shellQuote(string(d)))
+	return fmt.Sprintf("slipway %s --home %s", arguments, shell.Quote(string(d)))
 }
 
 func (d dataDir) lockPath() string       { return d.path("lock") }

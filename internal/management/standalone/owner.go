@@ -11,10 +11,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/slipway-project/slipway/internal/management/standalone/process"
 	"github.com/slipway-project/slipway/internal/system/files"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 const ownerFile = "owner.json"
@@ -53,7 +53,7 @@ type CopyError struct {
 func (e *CopyError) Error() string {
 	other := ""
 	if e.Other != e.Home && exists(e.Other) {
-		other = fmt.Sprintf("To use the other copy, add --home %s to the command. ", shellQuote(e.Other))
+		other = fmt.Sprintf("To use the other copy, add --home %s to the command. ", shell.Quote(e.Other))
 	}
 	takeOver := dataDir(e.Home).command("up --" + FlagTakeOver)
 	if e.otherRuns {
@@ -61,17 +61,6 @@ func (e *CopyError) Error() string {
 	}
 	return fmt.Sprintf("%s %s. Two running copies would delete each other's nodes, so nothing was started, stopped or changed. %sTo replace the other copy with this one: %s",
 		e.Home, e.reason, other, takeOver)
-}
-
-// shellQuote quotes a path if necessary.
-func shellQuote(path string) string {
-	plain := func(r rune) bool {
-		return r == '/' || r == '.' || r == '-' || r == '_' || r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
-	}
-	if path != "" && strings.IndexFunc(path, func(r rune) bool { return !plain(r) }) < 0 {
-		return path
-	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }
 
 // readOwner returns false if the directory was never claimed.

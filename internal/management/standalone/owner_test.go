@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // newClaimedHome returns a data directory with data that was started once.
@@ -247,7 +249,7 @@ func TestInvalidOwnerFile(t *testing.T) {
 
 func TestShellQuote(t *testing.T) {
 	for path, want := range map[string]string{"/a/b-c_1.x": "/a/b-c_1.x", "/a b": "'/a b'", "/it's": `'/it'\''s'`, "": "''", "/ä": "'/ä'"} {
-		if got := shellQuote(path); got != want {
+		if got := shell.Quote(path); got != want {
 			t.Errorf("%q: %s, want %s", path, got, want)
 		}
 	}

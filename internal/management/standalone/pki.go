@@ -14,11 +14,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math/big"
 	"net"
 	"os"
 	"slices"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/model/credentials"
 )
 
 const (
@@ -228,14 +229,9 @@ func replacementReason(home dataDir, spec certificateSpec, ca authority, now tim
 
 // writePair writes the key first, so that a certificate without a key always means a lost key.
 func writePair(home dataDir, name string, template, parent *x509.Certificate, key, parentKey crypto.Signer) (*x509.Certificate, error) {
-	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
+	raw, err := credentials.Sign(template, parent, key.Public(), parentKey, rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("create serial number of %s: %w", name, err)
-	}
-	template.SerialNumber = serial.Add(serial, big.NewInt(1))
-	raw, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), parentKey)
-	if err != nil {
-		return nil, fmt.Errorf("sign certificate %s: %w", name, err)
+		return nil, err
 	}
 	certificate, err := x509.ParseCertificate(raw)
 	if err != nil {

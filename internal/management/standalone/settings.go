@@ -8,6 +8,7 @@ import (
 	"io/fs"
 
 	"github.com/slipway-project/slipway/internal/system/files"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // settings stay the same between starts.
@@ -58,7 +59,7 @@ func (d dataDir) readSettings() (settings, error) {
 	if err != nil {
 		return settings{}, &DamageError{Problem: d.settingsPath() + " is damaged", Cause: errors.Unwrap(err), NextStep: fmt.Sprintf(
 			"restore a backup with `%s`, or start with new ports and the Kubernetes version that ran last: mv %s %s && %s",
-			d.command("restore FILE"), shellQuote(d.settingsPath()), shellQuote(d.settingsPath()+".damaged"), d.command("up --kubernetes-version VERSION"))}
+			d.command("restore FILE"), shell.Quote(d.settingsPath()), shell.Quote(d.settingsPath()+".damaged"), d.command("up --kubernetes-version VERSION"))}
 	}
 	return s, nil
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // cloud-init writes files before it creates users, accepts owners by name only, and stops writing at the first unknown owner. The
@@ -96,5 +97,5 @@ func quoteShell(text string) string {
 	case !strings.ContainsAny(text, "\"$`\\"):
 		return `"` + text + `"`
 	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	return shell.Literal(text)
 }

@@ -79,13 +79,8 @@ func newAuthority(purpose Purpose, algorithm Algorithm, validity time.Duration, 
 	if err != nil {
 		return Pair{}, fmt.Errorf("make %s CA: %w", purpose, err)
 	}
-	serial, err := newSerial(random)
-	if err != nil {
-		return Pair{}, fmt.Errorf("make %s CA: %w", purpose, err)
-	}
 	template := &x509.Certificate{
-		SerialNumber: serial,
-		Subject:      pkix.Name{CommonName: purpose.commonName()},
+		Subject: pkix.Name{CommonName: purpose.commonName()},
 		// kubeadm adds a SAN to its CAs too: etcd's Go clients and newer verifiers ignore common names.
 		DNSNames:              []string{purpose.commonName()},
 		NotBefore:             now.Add(-clockSkew).UTC(),
@@ -124,10 +119,6 @@ func newClientCertificate(ca Pair, subject pkix.Name, algorithm Algorithm, valid
 	if err != nil {
 		return Pair{}, err
 	}
-	serial, err := newSerial(random)
-	if err != nil {
-		return Pair{}, err
-	}
 	notBefore, notAfter := now.Add(-clockSkew).UTC(), now.Add(validity).UTC()
 	if notBefore.Before(caCert.NotBefore) {
 		notBefore = caCert.NotBefore
@@ -136,7 +127,6 @@ func newClientCertificate(ca Pair, subject pkix.Name, algorithm Algorithm, valid
 		notAfter = caCert.NotAfter
 	}
 	template := &x509.Certificate{
-		SerialNumber:          serial,
 		Subject:               subject,
 		NotBefore:             notBefore,
 		NotAfter:              notAfter,
@@ -147,11 +137,22 @@ func newClientCertificate(ca Pair, subject pkix.Name, algorithm Algorithm, valid
 	return signCertificate(template, caCert, key, caKey, random)
 }
 
+// Sign gives a template a random serial number and signs it for a key. It returns the certificate in DER.
+func Sign(template, parent *x509.Certificate, key crypto.PublicKey, parentKey crypto.PrivateKey, random io.Reader) (der []byte, err error) {
+	if template.SerialNumber, err = newSerial(random); err == nil {
+		der, err = x509.CreateCertificate(random, template, parent, key, parentKey)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("sign certificate %q: %w", template.Subject.CommonName, err)
+	}
+	return der, nil
+}
+
 // signCertificate creates and signs the certificate for key and encodes both.
 func signCertificate(template, parent *x509.Certificate, key, parentKey crypto.Signer, random io.Reader) (Pair, error) {
-	der, err := x509.CreateCertificate(random, template, parent, key.Public(), parentKey)
+	der, err := Sign(template, parent, key.Public(), parentKey, random)
 	if err != nil {
-		return Pair{}, fmt.Errorf("sign certificate %q: %w", template.Subject.CommonName, err)
+		return Pair{}, err
 	}
 	private, err := encodeKey(key)
 	if err != nil {

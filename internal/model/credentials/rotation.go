@@ -102,9 +102,6 @@ func newAdminCertificate(ca Pair, algorithm Algorithm, now time.Time, random io.
 	}
 	template := *next
 	template.SignatureAlgorithm, template.AuthorityKeyId = x509.UnknownSignatureAlgorithm, old.SubjectKeyId
-	if template.SerialNumber, err = newSerial(random); err != nil {
-		return Pair{}, err
-	}
 	crossSigned, err := signCertificate(&template, old, nextKey, oldKey, random)
 	if err != nil {
 		return Pair{}, err

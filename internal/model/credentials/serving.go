@@ -16,12 +16,8 @@ func NewWebhookAuthority(name string, validity time.Duration, now time.Time, ran
 	if err != nil {
 		return Pair{}, err
 	}
-	serial, err := newSerial(random)
-	if err != nil {
-		return Pair{}, err
-	}
 	template := &x509.Certificate{
-		SerialNumber: serial, Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-clockSkew).UTC(), NotAfter: now.Add(validity).UTC(),
+		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-clockSkew).UTC(), NotAfter: now.Add(validity).UTC(),
 		KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign, BasicConstraintsValid: true, IsCA: true, MaxPathLenZero: true,
 	}
 	return signCertificate(template, template, key, key, random)
@@ -37,12 +33,8 @@ func NewServingCertificate(ca Pair, hosts []string, random io.Reader) (Pair, err
 	if err != nil {
 		return Pair{}, err
 	}
-	serial, err := newSerial(random)
-	if err != nil {
-		return Pair{}, err
-	}
 	template := &x509.Certificate{
-		SerialNumber: serial, Subject: pkix.Name{CommonName: "webhook"}, NotBefore: caCert.NotBefore, NotAfter: caCert.NotAfter,
+		Subject: pkix.Name{CommonName: "webhook"}, NotBefore: caCert.NotBefore, NotAfter: caCert.NotAfter,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, BasicConstraintsValid: true,
 	}
 	for _, host := range hosts {

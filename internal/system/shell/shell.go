@@ -30,13 +30,16 @@ func Command(format string, values ...any) string {
 // unquotedWord matches words that need no quotes in any shell.
 var unquotedWord = regexp.MustCompile(`^[A-Za-z0-9_@%+:,./-]+$`)
 
-// Quote quotes a text as one word.
+// Literal quotes a text as one word of a script for any POSIX shell. Control characters stay as they are.
+func Literal(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
+
+// Quote quotes a text as one word of a command that is printed for a user, if it needs quotes.
 func Quote(text string) string {
 	switch {
 	case unquotedWord.MatchString(text):
 		return text
 	case terminal.EscapeLine(text) == text:
-		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+		return Literal(text)
 	}
 	// bash and zsh decode octal escapes between these quotes, so no control character is printed.
 	var out strings.Builder

@@ -7,6 +7,8 @@ import (
 	"encoding/base64"
 	"fmt"
 	"strings"
+
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // Files of a run in the node. The state is on the node's volume and survives a restart. The script contains secrets
@@ -112,7 +114,7 @@ func Script(steps []Step) string {
 				out.WriteString(commandScript(command, number, isLast))
 				continue
 			}
-			fmt.Fprintf(&out, "slipway_begin %d %s\nset -e\n%s\n", number, shellQuote(step.Title()), strings.TrimRight(stepScript(step), "\n"))
+			fmt.Fprintf(&out, "slipway_begin %d %s\nset -e\n%s\n", number, shell.Literal(step.Title()), strings.TrimRight(stepScript(step), "\n"))
 		}
 		i += count
 		out.WriteString(") </dev/null &\nslipway_wait\n")
@@ -151,10 +153,10 @@ func stepScript(step Step) string {
 	case KubeletArgument:
 		return kubeletArgumentScript(s)
 	case Skipped:
-		return fmt.Sprintf("printf '%%s\\n' %s >> %s/skipped", shellQuote(oneLine(s.What+": "+s.Why)), stateDirectory)
+		return fmt.Sprintf("printf '%%s\\n' %s >> %s/skipped", shell.Literal(oneLine(s.What+": "+s.Why)), stateDirectory)
 	}
 	// An unknown kind of step must fail.
-	return fmt.Sprintf("printf '%%s\\n' %s; exit 1", shellQuote(fmt.Sprintf("slipway: unsupported step %T", step)))
+	return fmt.Sprintf("printf '%%s\\n' %s; exit 1", shell.Literal(fmt.Sprintf("slipway: unsupported step %T", step)))
 }
 
 // writeFileScript writes a temporary file and renames it, so that readers never see a partial file. This does not
@@ -162,11 +164,11 @@ func stepScript(step Step) string {
 // followed.
 func writeFileScript(s WriteFile) string {
 	var out strings.Builder
-	fmt.Fprintf(&out, "file=%s\nif [ -L \"$file\" ]; then file=\"$(readlink -f \"$file\")\"; fi\nif [ -d \"$file\" ]; then echo \"slipway: $file is a directory\" >&2; exit 1; fi\nmkdir -p \"$(dirname \"$file\")\"\n", shellQuote(s.Path))
+	fmt.Fprintf(&out, "file=%s\nif [ -L \"$file\" ]; then file=\"$(readlink -f \"$file\")\"; fi\nif [ -d \"$file\" ]; then echo \"slipway: $file is a directory\" >&2; exit 1; fi\nmkdir -p \"$(dirname \"$file\")\"\n", shell.Literal(s.Path))
 	// As in cloud-init, a change of the owner follows that of the mode, and removes the bits setuid and setgid.
 	protect := fmt.Sprintf("chmod %04o \"%%[1]s\"", s.Mode)
 	if owner := cmp.Or(s.Owner, "root:root"); s.Owner != "" || s.Append || s.Mode&0o6000 != 0 {
-		protect += "; chown " + strings.ReplaceAll(shellQuote(owner), "%", "%%") + " \"%[1]s\""
+		protect += "; chown " + strings.ReplaceAll(shell.Literal(owner), "%", "%%") + " \"%[1]s\""
 	}
 	if s.Append {
 		out.WriteString("base64 -d >> \"$file\" <<'CONTENT'\n")
@@ -197,7 +199,7 @@ func commandText(s Command) string {
 	}
 	words := make([]string, len(s.Argv))
 	for i, word := range s.Argv {
-		words[i] = shellQuote(word)
+		words[i] = shell.Literal(word)
 	}
 	return strings.Join(words, " ")
 }
@@ -205,7 +207,7 @@ func commandText(s Command) string {
 // commandScript returns the shell code of a command in a shared shell. An incomplete text waits for the next command;
 // the last one always runs, so that the shell reports its syntax error.
 func commandScript(s Command, number int, isLast bool) string {
-	read := fmt.Sprintf("slipway_read %d %s %s\n", number, shellQuote(s.Title()), shellQuote(commandText(s)))
+	read := fmt.Sprintf("slipway_read %d %s %s\n", number, shell.Literal(s.Title()), shell.Literal(commandText(s)))
 	const run = "slipway_command=\"$slipway_text\" slipway_text=\neval \"$slipway_command\"\nslipway_check \"$?\"\n"
 	if isLast {
 		return read + run
@@ -225,12 +227,7 @@ case " $was " in *" $argument "*) exit 0 ;; esac
 # A file may lack its last line break.
 if [ -s "$file" ] && [ -n "$(tail -c 1 "$file")" ]; then echo >> "$file"; fi
 printf 'KUBELET_EXTRA_ARGS="%%s"\n' "${was:+$was }$argument" >> "$file"
-`, shellQuote("--"+s.Name+"="+s.Value))
-}
-
-// shellQuote quotes text as one shell word.
-func shellQuote(text string) string {
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+`, shell.Literal("--"+s.Name+"="+s.Value))
 }
 
 func oneLine(text string) string {

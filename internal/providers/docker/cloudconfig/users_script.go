@@ -5,6 +5,8 @@ package cloudconfig
 import (
 	"fmt"
 	"strings"
+
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // sudoersFile is cloud-init's file for the rules of all users.
@@ -14,15 +16,15 @@ const sudoersFile = "/etc/sudoers.d/90-cloud-init-users"
 // users and groups have the same numbers.
 func createUserScript(s CreateUser) string {
 	var out strings.Builder
-	name := shellQuote(s.Name)
+	name := shell.Literal(s.Name)
 	fmt.Fprintf(&out, "if id -u %s >/dev/null 2>&1; then\necho %s\nelse\n", name,
-		shellQuote("slipway: user "+s.Name+" exists; its groups, home, shell and expiration are not changed"))
+		shell.Literal("slipway: user "+s.Name+" exists; its groups, home, shell and expiration are not changed"))
 	groups := s.Groups
 	if s.PrimaryGroup != "" {
 		groups = append(groups[:len(groups):len(groups)], s.PrimaryGroup)
 	}
 	for _, group := range groups {
-		fmt.Fprintf(&out, "getent group %[1]s >/dev/null || groupadd %[1]s\n", shellQuote(group))
+		fmt.Fprintf(&out, "getent group %[1]s >/dev/null || groupadd %[1]s\n", shell.Literal(group))
 	}
 	options := []string{"-m"}
 	for _, option := range []struct{ flag, value string }{
@@ -30,7 +32,7 @@ func createUserScript(s CreateUser) string {
 		{"-e", s.ExpireDate}, {"-f", s.InactiveDays},
 	} {
 		if option.value != "" {
-			options = append(options, option.flag, shellQuote(option.value))
+			options = append(options, option.flag, shell.Literal(option.value))
 		}
 	}
 	fmt.Fprintf(&out, "useradd %s %s\n%sfi\n", strings.Join(options, " "), name, passwordScript(s.Name, s.InitialPasswordHash))
@@ -44,7 +46,7 @@ func createUserScript(s CreateUser) string {
 	if len(s.AuthorizedKeys) > 0 {
 		fmt.Fprintf(&out, "home=\"$(getent passwd %s | cut -d: -f6)\"\nmkdir -p -m 0700 \"$home/.ssh\"\n", name)
 		for _, key := range s.AuthorizedKeys {
-			fmt.Fprintf(&out, "grep -qxF -- %[1]s \"$home/.ssh/authorized_keys\" 2>/dev/null || printf '%%s\\n' %[1]s >> \"$home/.ssh/authorized_keys\"\n", shellQuote(key))
+			fmt.Fprintf(&out, "grep -qxF -- %[1]s \"$home/.ssh/authorized_keys\" 2>/dev/null || printf '%%s\\n' %[1]s >> \"$home/.ssh/authorized_keys\"\n", shell.Literal(key))
 		}
 		fmt.Fprintf(&out, "chmod 0600 \"$home/.ssh/authorized_keys\"\nchown -R %s: \"$home/.ssh\"\n", name)
 	}
@@ -67,9 +69,9 @@ if ! grep -Eqs '^[#@]includedir[[:space:]]+/etc/sudoers\.d/?[[:space:]]*$' /etc/
 (umask 0337; echo '#includedir /etc/sudoers.d' >> /etc/sudoers)
 fi
 (umask 0337; printf '%%s\n' '' %s >> %s)
-`, shellQuote("# User rules for "+s.Name), sudoersFile)
+`, shell.Literal("# User rules for "+s.Name), sudoersFile)
 	for _, rule := range s.Sudo {
-		fmt.Fprintf(&out, "printf '%%s\\n' %s >> %s\n", shellQuote(s.Name+" "+rule), sudoersFile)
+		fmt.Fprintf(&out, "printf '%%s\\n' %s >> %s\n", shell.Literal(s.Name+" "+rule), sudoersFile)
 	}
 	return out.String()
 }

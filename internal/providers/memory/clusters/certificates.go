@@ -11,7 +11,6 @@ import (
 	"crypto/x509/pkix"
 	"errors"
 	"fmt"
-	"math/big"
 	"net"
 	"net/http"
 	"sync"
@@ -32,21 +31,17 @@ func (s *Server) issueCertificate(authority credentials.Pair, name string, names
 	if err != nil {
 		return nil, fmt.Errorf("sign certificate %s: %w", name, err)
 	}
-	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
-	if err != nil {
-		return nil, fmt.Errorf("sign certificate %s: %w", name, err)
-	}
 	until := from.Add(certificateValidity)
 	if until.After(signer.Leaf.NotAfter) {
 		until = signer.Leaf.NotAfter
 	}
-	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
-		SerialNumber: serial, Subject: pkix.Name{CommonName: name}, DNSNames: names, IPAddresses: addresses,
+	der, err := credentials.Sign(&x509.Certificate{
+		Subject: pkix.Name{CommonName: name}, DNSNames: names, IPAddresses: addresses,
 		NotBefore: from.Add(-time.Hour), NotAfter: until,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-	}, signer.Leaf, s.key.Public(), signer.PrivateKey)
+	}, signer.Leaf, s.key.Public(), signer.PrivateKey, rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("sign certificate %s: %w", name, err)
+		return nil, err
 	}
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: s.key}, nil
 }
