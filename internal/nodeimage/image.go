@@ -13,8 +13,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-
-	"github.com/slipway-project/slipway/internal/nodeimage/sources"
 )
 
 // files are the files that are copied into images.
@@ -22,9 +20,9 @@ import (
 //go:embed files
 var files embed.FS
 
-// builderSources is the source code of this package.
+// builderSources is the source code of this package. The patterns leave out its tests.
 //
-//go:embed *.go
+//go:embed *[^t].go *[^s]t.go
 var builderSources embed.FS
 
 // Build is BuildNode, BuildLoadBalancer or BuildNetwork.
@@ -154,9 +152,6 @@ func hashBuilder(hash contentHash) error {
 		return fmt.Errorf("hash builder: %w", err)
 	}
 	for _, entry := range entries {
-		if !sources.IsSource(entry.Name()) {
-			continue
-		}
 		data, err := builderSources.ReadFile(entry.Name())
 		if err != nil {
 			return fmt.Errorf("hash builder: %w", err)
