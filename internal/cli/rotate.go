@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/engine/rotation"
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -147,7 +148,7 @@ func (m *managementCluster) checkRotation(ctx context.Context, object *unstructu
 	case !ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false):
 		return fmt.Errorf("its control plane is not initialized yet; see: %s", shell.Command("slipway why cluster/%s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace)))
 	}
-	refusal, err := authorities.Refusal(ctx, m.client, cluster, now)
+	refusal, err := rotation.Refusal(ctx, m.client, cluster, now)
 	switch {
 	case refusal != "":
 		return errors.New(refusal)

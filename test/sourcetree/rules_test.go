@@ -149,15 +149,15 @@ func TestPackageNamesAndDepth(t *testing.T) {
 // imports lists for each area what it may import from others. "/..." includes the packages below a folder.
 var imports = map[string][]string{
 	"deploy": {}, "inmemory": {}, "system": {},
-	"model":       {"api/...", "deploy"},
+	"model":       {"api/...", "deploy", "system/shell"},
 	"nodeimage":   {"system/..."},
 	"engine":      {"api/...", "model/...", "system/..."},
-	"controllers": {"api/...", "model/...", "deploy/...", "engine", "engine/indexes"},
+	"controllers": {"api/...", "model/...", "deploy/...", "engine", "engine/indexes", "engine/rotation"},
 	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/indexes"},
 	"simulate":    {"api/...", "model/...", "inmemory/...", "engine"},
 	"management":  {"api/...", "model/...", "system/..."},
-	"operations":  {"api/...", "model/...", "system/...", "engine", "simulate"},
-	"cli":         {"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "management/...", "operations/...", "nodeimage/...", "providers/..."},
+	"operations":  {"api/...", "model/...", "system/...", "engine", "simulate", "nodeimage", "providers/docker/..."},
+	"cli":         {"api/...", "model/...", "system/...", "deploy/...", "engine", "engine/rotation", "simulate", "management/...", "operations/...", "nodeimage/...", "providers/..."},
 	"cmd": {
 		"api/...", "model/...", "deploy/...", "engine/...", "controllers/...", "providers/...", "simulate", "management/...", "cli",
 	},
@@ -278,24 +278,32 @@ func TestPlansArePure(t *testing.T) {
 		if strings.HasPrefix(folder, "internal/controllers/") || strings.HasPrefix(folder, "internal/providers/docker/docker") || strings.HasPrefix(folder, "internal/providers/memory/dev") || folder == "internal/providers/pools/" || folder == "internal/providers/capacity/" {
 			return strings.HasPrefix(name, "plan") || strings.HasPrefix(name, "state") || strings.HasPrefix(name, "status")
 		}
-		return slices.Contains([]string{"internal/model/plan/", "internal/model/contract/", "internal/model/conditions/", "internal/model/conversion/", "internal/model/etcd/", "internal/model/machines/"}, folder)
+		return strings.HasPrefix(folder, "internal/model/")
 	})
 	impureImports := regexp.MustCompile(`^(os|net|net/http|math/rand|math/rand/v2|crypto/rand|k8s\.io/client-go|sigs\.k8s\.io/controller-runtime)$|^(os|k8s\.io/client-go|sigs\.k8s\.io/controller-runtime)/`)
 	impureCalls := []string{"time.Now", "time.Since", "time.Until", "time.Sleep", "time.After", "time.Tick", "metav1.Now"}
+	// Pure code may use these names of impure packages, and the types of kubeconfigs.
+	pureNames := []string{"net.JoinHostPort", "net.SplitHostPort", "net.ParseIP", "clientcmd.Load", "clientcmd.Write", "client.Object"}
 	for _, path := range pure {
 		set, file := parse(t, path)
+		impure := map[string]bool{}
 		for _, spec := range file.Imports {
-			if imported := strings.Trim(spec.Path.Value, `"`); impureImports.MatchString(imported) {
-				t.Errorf("%s imports %s", path, imported)
+			imported := strings.Trim(spec.Path.Value, `"`)
+			name := filepath.Base(strings.TrimSuffix(imported, "/v2"))
+			if spec.Name != nil {
+				name = spec.Name.Name
 			}
+			impure[name] = impureImports.MatchString(imported) && !strings.HasPrefix(imported, "k8s.io/client-go/tools/clientcmd/api")
 		}
 		ast.Inspect(file, func(node ast.Node) bool {
 			selector, ok := node.(*ast.SelectorExpr)
 			if !ok {
 				return true
 			}
-			if of, ok := selector.X.(*ast.Ident); ok && slices.Contains(impureCalls, of.Name+"."+selector.Sel.Name) {
-				t.Errorf("%s: %s.%s", set.Position(selector.Pos()), of.Name, selector.Sel.Name)
+			if of, ok := selector.X.(*ast.Ident); ok {
+				if name := of.Name + "." + selector.Sel.Name; slices.Contains(impureCalls, name) || impure[of.Name] && !slices.Contains(pureNames, name) {
+					t.Errorf("%s: %s", set.Position(selector.Pos()), name)
+				}
 			}
 			return true
 		})

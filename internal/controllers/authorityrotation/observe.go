@@ -16,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/engine/rotation"
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -68,7 +69,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return s, nil
 	}
 	if progress.Step == 0 {
-		s.Problem, err = authorities.Refusal(ctx, reader.APIReader(), cluster, s.Now)
+		s.Problem, err = rotation.Refusal(ctx, reader.APIReader(), cluster, s.Now)
 		return s, err
 	}
 	if err := observeStep(ctx, reader, &s, progress); err != nil {
@@ -92,7 +93,7 @@ func confirmProgress(ctx context.Context, reader engine.Reader, s *Snapshot) err
 }
 
 func observeStep(ctx context.Context, reader engine.Reader, s *Snapshot, progress authorities.Progress) error {
-	controlPlane, problem, err := authorities.ReadControlPlane(ctx, reader, s.Cluster)
+	controlPlane, problem, err := rotation.ReadControlPlane(ctx, reader, s.Cluster)
 	if s.Problem = problem; controlPlane == nil {
 		return err
 	}

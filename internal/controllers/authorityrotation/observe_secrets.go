@@ -15,6 +15,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/rotation"
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 )
@@ -23,7 +24,7 @@ import (
 func observeSecrets(ctx context.Context, reader engine.Reader, s *Snapshot, progress authorities.Progress, config bootstrapv1.ClusterConfiguration) (map[credentials.Purpose]credentials.Pair, error) {
 	pairs := map[credentials.Purpose]credentials.Pair{}
 	for _, purpose := range credentials.Purposes() {
-		secret, err := authorities.ReadSecret(ctx, reader.APIReader(), s.Cluster.Namespace, credentials.SecretName(s.Cluster.Name, purpose))
+		secret, err := rotation.ReadSecret(ctx, reader.APIReader(), s.Cluster.Namespace, credentials.SecretName(s.Cluster.Name, purpose))
 		if err != nil {
 			return nil, err
 		}
@@ -42,7 +43,7 @@ func observeSecrets(ctx context.Context, reader engine.Reader, s *Snapshot, prog
 			return nil, nil
 		}
 	}
-	secret, err := authorities.ReadSecret(ctx, reader.APIReader(), s.Cluster.Namespace, credentials.KubeconfigSecretName(s.Cluster.Name))
+	secret, err := rotation.ReadSecret(ctx, reader.APIReader(), s.Cluster.Namespace, credentials.KubeconfigSecretName(s.Cluster.Name))
 	if secret != nil {
 		kubeconfig, invalid := credentials.ParseKubeconfig(secret.Data[credentials.KubeconfigKey])
 		s.KubeconfigCurrent = invalid == nil && bytes.Equal(bytes.TrimSpace(kubeconfig.CAData), bytes.TrimSpace(pairs[credentials.ClusterCA].Cert))

@@ -3,26 +3,15 @@
 package authorities
 
 import (
-	"context"
 	"fmt"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 )
-
-// ReadSecret returns nil for a missing Secret. The option bypasses the engine's cache of Secrets.
-func ReadSecret(ctx context.Context, reader client.Reader, namespace, name string) (*corev1.Secret, error) {
-	secret := &corev1.Secret{}
-	if err := reader.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, secret, &client.GetOptions{}); err != nil {
-		return nil, client.IgnoreNotFound(fmt.Errorf("read Secret %s/%s: %w", namespace, name, err))
-	}
-	return secret, nil
-}
 
 // RotatablePair returns the pair in a Secret, which may be nil, or explains why it cannot be rotated.
 func RotatablePair(cluster *clusterv1.Cluster, purpose credentials.Purpose, secret *corev1.Secret, now time.Time) (pair credentials.Pair, problem string) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package authorities
+// Package rotation reads whether the certificate authorities of a Cluster can be rotated, for the controller and for the command.
+package rotation
 
 import (
 	"cmp"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/version"
@@ -20,6 +22,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 )
 
@@ -37,7 +40,7 @@ func Refusal(ctx context.Context, reader client.Reader, cluster *clusterv1.Clust
 		if err != nil {
 			return "", err
 		}
-		if _, problem := RotatablePair(cluster, purpose, secret, now); problem != "" {
+		if _, problem := authorities.RotatablePair(cluster, purpose, secret, now); problem != "" {
 			return problem, nil
 		}
 	}
@@ -66,6 +69,15 @@ func ReadControlPlane(ctx context.Context, reader client.Reader, cluster *cluste
 		return nil, "", fmt.Errorf("read KubeadmControlPlane %s: %w", ref.Name, err)
 	}
 	return found, "", nil
+}
+
+// ReadSecret returns nil for a missing Secret. The option bypasses the engine's cache of Secrets.
+func ReadSecret(ctx context.Context, reader client.Reader, namespace, name string) (*corev1.Secret, error) {
+	secret := &corev1.Secret{}
+	if err := reader.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, secret, &client.GetOptions{}); err != nil {
+		return nil, client.IgnoreNotFound(fmt.Errorf("read Secret %s/%s: %w", namespace, name, err))
+	}
+	return secret, nil
 }
 
 // authorityArguments make a component use other files than the rotated ones.
@@ -133,7 +145,7 @@ func workersRefusal(ctx context.Context, reader client.Reader, cluster *clusterv
 	for _, pool := range pools.Items {
 		switch {
 		case pool.Spec.ClusterName != cluster.Name:
-		case len(pool.Spec.ProviderIDList) > 0 && len(MachinesOfPool(all.Items, &pool)) == 0:
+		case len(pool.Spec.ProviderIDList) > 0 && len(authorities.MachinesOfPool(all.Items, &pool)) == 0:
 			return fmt.Sprintf("the hosts of MachinePool %s have no Machines, so they cannot be replaced; scale it to 0 for the rotation", pool.Name), nil
 		default:
 			sources["MachinePool "+pool.Name] = pool.Spec.Template.Spec.Bootstrap.ConfigRef
