@@ -33,10 +33,10 @@ func checkGolden(t *testing.T, path, got string) {
 	}
 	want, err := os.ReadFile(path)
 	if err != nil {
-		t.Fatalf("%v; create it with: go test ./cli -update", err)
+		t.Fatalf("%v; create it with: go test ./internal/cli -update", err)
 	}
 	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s (-want +got); update it with: go test ./cli -update\n%s", path, diff)
+		t.Errorf("%s (-want +got); update it with: go test ./internal/cli -update\n%s", path, diff)
 	}
 }
 

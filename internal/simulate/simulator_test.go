@@ -201,10 +201,10 @@ func golden(t *testing.T, name, got string) {
 	}
 	want, err := os.ReadFile(path)
 	if err != nil {
-		t.Fatalf("%v; create it with: go test ./simulate -update", err)
+		t.Fatalf("%v; create it with: go test ./internal/simulate -update", err)
 	}
 	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s (-want +got; update it with: go test ./simulate -update):\n%s", path, diff)
+		t.Errorf("%s (-want +got; update it with: go test ./internal/simulate -update):\n%s", path, diff)
 	}
 }
 
