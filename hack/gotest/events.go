@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// event is a line of go test -json.
+type event struct {
+	Action, Package, Test, Output string
+	Elapsed                       float64
+}
+
+// result is the end of a test.
+type result struct {
+	Package, Test string
+	Seconds       float64
+	Skipped       bool
+	// Reason is the last line that a skipped test has printed.
+	Reason string
+}
+
+var (
+	// frame matches the lines that only -v prints.
+	frame    = regexp.MustCompile(`^(=== |\s*--- (PASS|SKIP)|PASS\n|\? .*\[no test files\])`)
+	position = regexp.MustCompile(`^\s*\S+\.go:\d+: ?`)
+)
+
+// follow prints what go test prints without -json: all output if verbose, else that of packages and of tests that fail or never end.
+func follow(events io.Reader, out io.Writer, verbose bool) (results []result) {
+	running := map[[2]string][]string{}
+	flush := func(key [2]string, show bool) {
+		if show && !verbose {
+			fmt.Fprint(out, strings.Join(running[key], ""))
+		}
+		delete(running, key)
+	}
+	for lines := bufio.NewReader(events); ; {
+		line, err := lines.ReadBytes('\n')
+		var e event
+		if json.Unmarshal(line, &e) != nil {
+			e = event{Output: string(line)}
+		}
+		key := [2]string{e.Package, e.Test}
+		switch {
+		case e.Output != "":
+			if verbose || e.Test == "" && !frame.MatchString(e.Output) {
+				fmt.Fprint(out, e.Output)
+			}
+			if e.Test != "" && !frame.MatchString(e.Output) {
+				running[key] = append(running[key], e.Output)
+			}
+		case e.Test != "" && slices.Contains([]string{"pass", "fail", "skip"}, e.Action):
+			ended := result{Package: e.Package, Test: e.Test, Seconds: e.Elapsed, Skipped: e.Action == "skip"}
+			if printed := running[key]; ended.Skipped && len(printed) > 0 {
+				ended.Reason = strings.TrimSpace(position.ReplaceAllString(printed[len(printed)-1], ""))
+			}
+			results = append(results, ended)
+			flush(key, e.Action == "fail")
+		}
+		// A panic or a timeout ends a package before its tests.
+		if e.Test == "" && e.Action == "fail" || err != nil {
+			for _, key := range slices.SortedFunc(maps.Keys(running), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
+				if key[0] == e.Package || err != nil {
+					flush(key, true)
+				}
+			}
+		}
+		if err != nil {
+			return results
+		}
+	}
+}
+
+// printSkipped lists the tests that have no other result, by their reasons and packages.
+func printSkipped(out io.Writer, results []result) {
+	seen := map[[2]string]bool{}
+	for _, r := range results {
+		if !r.Skipped {
+			seen[[2]string{r.Package, r.Test}] = true
+		}
+	}
+	byReason := map[string]map[string][]string{}
+	for _, r := range slices.Backward(results) { // the last run is the most capable one
+		if key := [2]string{r.Package, r.Test}; !seen[key] {
+			if seen[key] = true; byReason[r.Reason] == nil {
+				byReason[r.Reason] = map[string][]string{}
+			}
+			byReason[r.Reason][r.Package] = append(byReason[r.Reason][r.Package], r.Test)
+		}
+	}
+	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
+		fmt.Fprintf(out, "SKIPPED: %s\n", reason)
+		for _, path := range slices.Sorted(maps.Keys(byReason[reason])) {
+			names := slices.Sorted(slices.Values(byReason[reason][path]))
+			fmt.Fprintf(out, "    %s: %s\n", strings.TrimPrefix(path, "github.com/slipway-project/slipway/"), strings.Join(names, " "))
+		}
+	}
+}
