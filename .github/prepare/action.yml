@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: Apache-2.0
+name: Prepare
+description: Installs Go, and allows the user namespaces that tests create.
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-go@v6
+      with:
+        go-version: stable
+        cache-dependency-path: "**/go.sum"
+    - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      shell: bash
