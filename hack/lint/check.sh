@@ -14,24 +14,31 @@ export CGO_ENABLED=0
 GOFLAGS="$(go env GOFLAGS | sed 's/-trimpath//') -trimpath"
 export GOFLAGS
 
-# Modules with code of this project. The others only pin versions, so only their tidiness is checked.
-ours=(. api api/gen internal/nodeimage/network internal/nodeimage/runtime test/upstream test/upstream/classes test/upstream/helm test/upstream/kindnode test/upstream/v1beta1)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
-# existing prints the folders that are modules.
-existing() { for folder; do [ -e "$folder/go.mod" ] && printf '%s\n' "$folder"; done; }
+# sources NAME prints the files of a name, without build output.
+sources() { find . -name "$1" -not -path './.git/*' -not -path './.cache/*' -not -path './bin/*'; }
+
+# modules_with_code prints the folders of modules with packages. The others only pin versions. The modules of Kubernetes versions
+# have only its entry points, whose types would take as long to load as Kubernetes takes to compile.
+modules_with_code() {
+	local file
+	for file in $(sources go.mod | grep -v '/nodeimage/v1\.'); do
+		[ -z "$(cd "$(dirname "$file")" && GOWORK=off go list -e -find -f '{{.Dir}}' ./... 2>/dev/null)" ] || dirname "$file"
+	done
+}
 
 check_format() {
 	local wrong
-	wrong=$(find . -name '*.go' -not -path './.git/*' -not -path './.cache/*' -not -path './bin/*' -print0 | xargs -0 gofmt -l)
+	wrong=$(sources '*.go' | xargs -d '\n' gofmt -l)
 	[ -z "$wrong" ] || { printf 'not formatted (gofmt -w):\n%s\n' "$wrong"; return 1; }
 }
 
 check_lint() {
 	local module code=0
 	GOGC=400 GOMEMLIMIT=2GiB GOWORK=off go build -modfile=hack/lint/go.mod -o "$scratch/golangci-lint" github.com/golangci/golangci-lint/v2/cmd/golangci-lint || return 1
-	for module in $(existing "${ours[@]}"); do
+	for module in $(modules_with_code); do
 		(cd "$module" && GOWORK=$([ "$module" = . ] || echo off) "$scratch/golangci-lint" run --config "$root/.golangci.yml" ./...) || { echo "in module $module"; code=1; }
 	done
 	return $code
@@ -53,11 +60,11 @@ tidy_difference() {
 
 check_tidy() {
 	local file code=0
-	while IFS= read -r -d '' file; do
+	for file in $(sources go.mod); do
 		(tidy_difference "$(dirname "$file")") >"$scratch/tidy" 2>&1 && continue
 		printf 'not tidy: %s (go mod tidy; in the root folder hack/module tidy)\n%s\n' "$file" "$(head -n 20 "$scratch/tidy")"
 		code=1
-	done < <(find . -name go.mod -not -path './.git/*' -not -path './.cache/*' -not -path './bin/*' -print0)
+	done
 	return $code
 }
 
@@ -78,14 +85,8 @@ check_generated() {
 	return $code
 }
 
-# check_tests runs golden tests and other fast tests.
-check_tests() {
-	local code=0
-	go test ./internal/model/plan/... ./internal/model/contract ./internal/model/conditions ./internal/model/machines ./internal/model/bootstrap ./internal/model/credentials ./internal/engine ./internal/controllers/... ./deploy/... \
-		./internal/providers/docker/dockercluster ./internal/providers/docker/dockermachine ./internal/providers/docker/operations ./test/sourcetree || code=1
-	(cd api && go test ./...) || code=1
-	return $code
-}
+# check_tests runs golden tests and the rules for the source tree. Go's cache has their results after make test.
+check_tests() { go run ./hack/gotest ./internal/model/... ./internal/controllers/... ./internal/providers/docker/... ./deploy/... ./test/sourcetree; }
 
 failed=()
 steps=("$@")
