@@ -7,7 +7,7 @@ SHELL := bash
 .ONESHELL:
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build controllers-image prerequisites quickstart binaries images test check pins gen e2e e2e-long e2e-aws e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-upgrade bench-scale clean clean-images
+.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-aws e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-upgrade bench-scale clean clean-images
 
 # All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
 # would then fail without -buildvcs=false.
@@ -24,6 +24,11 @@ VERSION := $(lastword $(KUBERNETES))
 FROM := $(lastword $(filter-out $(lastword $(KUBERNETES)),$(KUBERNETES)))
 # Modules with tests outside the root module.
 MODULES := api internal/nodeimage/network internal/nodeimage/runtime
+# The packages in which goroutines share the most.
+RACE := ./internal/management/standalone/... ./internal/engine/... ./internal/providers/memory/...
+# It runs go test, and lists the skipped tests.
+GOTEST := $(CURDIR)/bin/gotest
+EXPORT_BINARIES = SLIPWAY_TEST_BINARIES=$$(SLIPWAY_SOURCE=$$PWD bin/slipway image binaries --kubernetes-version $(VERSION)); export SLIPWAY_TEST_BINARIES
 # Architectures of packages. Each takes several minutes on two cores the first time.
 ARCH := amd64,arm64
 HOME_DIR = $${SLIPWAY_HOME:-$$HOME/.slipway}
@@ -101,16 +106,25 @@ test-install: dist binaries ## install the .deb in an empty Debian, then use go 
 	SLIPWAY_TEST_INSTALL=$$(ls $$PWD/bin/dist/*_$(ARCH).deb) SLIPWAY_TEST_INSTALL_BINARIES=$(CACHE_DIR)/binaries \
 		go test -count=1 -timeout 40m -v ./test/install
 
-test: build ## run the tests that need no container engine
-	@export SLIPWAY_SOURCE=$$PWD
-	export SLIPWAY_TEST_BINARIES=$$(bin/slipway image binaries --kubernetes-version $(VERSION))
+gotest:
+	@hack/prerequisites go
+	go build -o $(GOTEST) ./hack/gotest
+
+test: gotest ## run the tests that need neither Kubernetes binaries nor a container engine
+	@$(GOTEST) -timeout 30m ./...
+	for module in $(MODULES); do (cd $$module && GOWORK=off $(GOTEST) ./...); done
+
+# Go's cache has the results of the packages that use no binaries from make test. test-race runs the packages of RACE.
+test-servers: build gotest ## run the tests on real API servers, and the comparisons with Cluster API's CRDs and conversions
+	@$(EXPORT_BINARIES)
 	# The first packages take longest, and mostly wait for their servers.
-	go test -p $$(($$(nproc) + 1)) -timeout 30m ./cmd/slipway ./test/integration ./internal/management/standalone ./...
-	for module in $(MODULES); do (cd $$module && GOWORK=off go test ./...); done
+	$(GOTEST) -timeout 30m -p $$(($$(nproc) + 1)) ./cmd/slipway ./test/integration $$(go list ./... | grep -vxFf <(go list $(RACE)))
 	# -count=1: Go's cache does not notice changes in deploy/, which is outside these modules
-	(cd test/upstream && GOWORK=off $(FAST_GO) test -count=1 ./...)
-	(cd test/upstream/helm && GOWORK=off $(FAST_GO) test -count=1 ./...)
-	(cd test/upstream/v1beta1 && GOWORK=off $(FAST_GO) test -count=1 ./...)
+	for module in test/upstream test/upstream/helm test/upstream/v1beta1; do (cd $$module && GOWORK=off GOGC=400 $(GOTEST) -count=1 ./...); done
+
+test-race: build gotest ## run the tests of the concurrent packages with the race detector, which needs a C compiler
+	@$(EXPORT_BINARIES)
+	CGO_ENABLED=1 $(GOTEST) -race -timeout 30m -p $$(($$(nproc) + 1)) $(RACE)
 
 # SEED runs one seed and prints its log, SHRINK=1 with as few steps as violate the same invariant. SEEDS is the number of seeds,
 # FROM the first one.
@@ -160,12 +174,13 @@ e2e-vm: dist images ## install the .deb in an emulated Debian 12 with cgroup v2,
 from-images: prerequisites build
 	@SLIPWAY_SOURCE=$$PWD bin/slipway image build --kubernetes-version $(FROM)
 
-test-containers: build
+test-containers: build gotest
 	@hack/prerequisites tests
-	export SLIPWAY_TEST_BINARIES=$$(SLIPWAY_SOURCE=$$PWD bin/slipway image binaries --kubernetes-version $(VERSION))
-	SLIPWAY_TEST_DOCKER=1 go test -count=1 -timeout 20m ./internal/providers/docker/... ./internal/nodeimage
+	$(EXPORT_BINARIES)
+	SLIPWAY_TEST_DOCKER=1 $(GOTEST) -count=1 -timeout 20m ./internal/providers/docker/... ./internal/nodeimage
+	SLIPWAY_TEST_PYTHON=/usr/bin/python3 $(GOTEST) -count=1 ./internal/model/bootstrap
 	if [ "$$(id -u)" = 0 ]; then
-		(cd internal/nodeimage/network && GOWORK=off SLIPWAY_TEST_NETNS=1 go test -count=1 ./...)
+		(cd internal/nodeimage/network && GOWORK=off SLIPWAY_TEST_NETNS=1 $(GOTEST) -count=1 ./...)
 	else
 		echo "internal/nodeimage/network: skipped the tests in network namespaces, which require root"
 	fi
@@ -173,12 +188,12 @@ test-containers: build
 # FAULTS is the number of faults. The test prints the seed that selects them; SLIPWAY_TEST_SHARE_SEED repeats a seed.
 test-sharing: FAULTS := 15
 test-sharing: build binaries ## kill, pause and stop three processes that share the clusters (20 seconds a fault)
-	@export SLIPWAY_TEST_BINARIES=$$(SLIPWAY_SOURCE=$$PWD bin/slipway image binaries --kubernetes-version $(VERSION))
+	@$(EXPORT_BINARIES)
 	SLIPWAY_TEST_SHARE_FAULTS=$(FAULTS) go test -count=1 -timeout 60m -v -run TestProcessesShareClusters ./cmd/slipway
 
 # RUN selects tests by name; test/e2e/doc.go describes SLIPWAY_E2E_KILLS and other variables.
-test-e2e: build
-	@SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_VERSION=$(VERSION) go test -count=1 -timeout 120m -v $(if $(RUN),-run '$(RUN)') ./test/e2e
+test-e2e: build gotest
+	@SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_VERSION=$(VERSION) $(GOTEST) -count=1 -timeout 120m -v $(if $(RUN),-run '$(RUN)') ./test/e2e
 
 # The engines come from dockerd in PATH, which must be version 29 or later for nftables.
 test-engines: build ## test Pods on container engines with userns-remap and nftables, as root (5 minutes)

@@ -59,18 +59,31 @@ func TestHAProxyConfig(t *testing.T) {
 	}
 }
 
-// haproxyEnv lists HAProxy programs, separated by colons, such as the program in a custom load balancer image.
+// haproxyEnv lists further HAProxy programs, separated by colons, such as the program in a custom load balancer image.
 const haproxyEnv = "SLIPWAY_TEST_HAPROXY"
 
 // Each program checks the default configurations without serving them.
 func TestHAProxyAcceptsConfig(t *testing.T) {
-	programs := filepath.SplitList(os.Getenv(haproxyEnv))
+	var programs [][]string
+	for _, program := range filepath.SplitList(os.Getenv(haproxyEnv)) {
+		programs = append(programs, []string{program})
+	}
+	if os.Getenv(dockerVariable) != "" {
+		programs = append(programs, strings.Fields("docker run --rm --pull never --network none --interactive --entrypoint haproxy "+DefaultLoadBalancerImage))
+	}
 	if len(programs) == 0 {
-		t.Skipf("set %s to the paths of HAProxy programs", haproxyEnv)
+		t.Skipf("needs a container engine: set %s=1, or set %s to the paths of HAProxy programs", dockerVariable, haproxyEnv)
 	}
 	for _, program := range programs {
 		for _, file := range []string{"haproxy-empty.golden.cfg", "haproxy-three.golden.cfg"} {
-			if output, err := exec.CommandContext(t.Context(), program, "-c", "-f", filepath.Join("testdata", file)).CombinedOutput(); err != nil {
+			config, err := os.Open(filepath.Join("testdata", file))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer config.Close()
+			command := exec.CommandContext(t.Context(), program[0], append(program[1:], "-c", "-f", "/dev/stdin")...)
+			command.Stdin = config
+			if output, err := command.CombinedOutput(); err != nil {
 				t.Errorf("%s does not accept %s: %v\n%s", program, file, err, output)
 			}
 		}
