@@ -61,6 +61,8 @@ func (r *reconciler) reconcileRecorded(ctx context.Context, key Key) (reconcile.
 
 func (r *reconciler) reportSetAside(ctx context.Context, key Key, object client.Object) error {
 	target := fmt.Sprintf("--namespace %s %s.%s %s", key.Namespace, strings.ToLower(r.kind.Kind), r.kind.Group, key.Name)
+	// slipway.dev/retry is an annotation that users set to a new value, so that a controller tries an object again that it has
+	// set aside. No code reads it: any change of the annotations has this effect.
 	message := fmt.Sprintf("the process crashed repeatedly while controller %s reconciled this object, so that controller skips it; "+
 		"a change of the object tries it again; after a change of an object that it uses, run: kubectl annotate --overwrite %s slipway.dev/retry=$(date +%%s)", r.name, target)
 	if object.GetDeletionTimestamp() != nil {

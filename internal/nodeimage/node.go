@@ -200,8 +200,9 @@ func (b *nodeBuild) config(content string) (imageConfig, error) {
 		StopSignal: "SIGRTMIN+3",
 		WorkingDir: "/",
 		Labels: map[string]string{
-			contentLabel:                       content,
-			NetworkLabel:                       agent,
+			contentLabel: content,
+			NetworkLabel: agent,
+			// slipway.dev/kubernetes-version is the label on node images with their version of Kubernetes.
 			"slipway.dev/kubernetes-version":   b.release.version,
 			EtcdLabel:                          b.release.etcd,
 			"org.opencontainers.image.title":   b.reference,

@@ -22,7 +22,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
-// tokenAnnotation holds the ID of the bootstrap token in the bootstrap data. Data for the
+// tokenAnnotation on a Secret with bootstrap data holds the ID of the bootstrap token in it. Data for the
 // initialization has none.
 const tokenAnnotation = "slipway.dev/bootstrap-token"
 

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// shardsLabel is on the leases of the processes that share clusters. Its value is Options.Name.
+	// shardsLabel is on the leases of the processes that share clusters. Its value is the name that these processes have in common.
 	shardsLabel = "slipway.dev/shards"
 	// sharedHolder holds the lease of leader election while several processes share the clusters. They do not
 	// need it, but it stops a process that runs without sharing. Leases in clusters have this value: it must

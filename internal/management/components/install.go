@@ -108,6 +108,8 @@ func (i Installer) Prepare(ctx context.Context, request Request, now time.Time) 
 // recordSettings changes the Pod template with the Secrets and ConfigMaps, because a process reads them only at its start.
 func (p *Prepared) recordSettings(deployment *appsv1.Deployment) error {
 	text, err := json.Marshal(slices.Concat(p.ofKind("Secret"), p.ofKind("ConfigMap")))
+	// slipway.dev/settings is an annotation on the Pod template of a provider. It holds a hash of the provider's Secrets and
+	// ConfigMaps, so that new Pods start when they change.
 	metav1.SetMetaDataAnnotation(&deployment.Spec.Template.ObjectMeta, "slipway.dev/settings", fmt.Sprintf("%.8x", sha256.Sum256(text)))
 	return err
 }

@@ -26,11 +26,13 @@ import (
 // built-in providers.
 const ClusterAPIVersion = "v1.14.2"
 
-// Annotations of entries in the inventory.
+// Annotations of entries in the inventory, which are objects of the kind Provider.
 const (
+	// builtInAnnotation marks a provider that is part of Slipway, and so cannot be installed or removed.
 	builtInAnnotation = "slipway.dev/built-in"
 	// kindsAnnotation lists the kinds of the provider's objects as Kind.group, for their removal.
-	kindsAnnotation  = "slipway.dev/kinds"
+	kindsAnnotation = "slipway.dev/kinds"
+	// expiryAnnotation holds the first expiry of the certificates that Slipway has issued for the provider, as RFC 3339.
 	expiryAnnotation = "slipway.dev/certificates-expire"
 	// unfinishedAnnotation is set until all objects are applied.
 	unfinishedAnnotation = "slipway.dev/unfinished"

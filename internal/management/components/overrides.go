@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// overridesAnnotation on a Deployment records Overrides for upgrades.
+// overridesAnnotation on the Deployment of a provider records the user's overrides, so that upgrades keep them.
 const overridesAnnotation = "slipway.dev/overrides"
 
 // Overrides are a user's additions to the container of a provider.

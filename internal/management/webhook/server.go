@@ -31,6 +31,7 @@ import (
 )
 
 const (
+	// secretType is the type of the Secret in kube-system with the certificate authorities of Slipway's webhooks.
 	secretType corev1.SecretType = "slipway.dev/webhook-authority"
 	// syncInterval limits how long v1beta1 fails after the Secret was deleted, or an installation removed the bundle.
 	syncInterval = 10 * time.Second

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// TemplateRevisionAnnotation has the TemplateRevision from which an object was created.
+// TemplateRevisionAnnotation on an object that was created from a template identifies the content of the template at that time.
 const TemplateRevisionAnnotation = "slipway.dev/template-revision"
 
 // TemplateRevision identifies the objects that a template describes, by its spec.template.spec without the given

@@ -23,15 +23,15 @@ const (
 	RoleLoadBalancer Role = "load-balancer"
 )
 
-// Labels on all containers, volumes and networks created by this package.
+// Labels on all containers, volumes and networks that the Docker provider creates.
 const (
-	// LabelManagementCluster holds Options.ManagementID. Objects with another value are not ours.
+	// LabelManagementCluster holds the ID of the management cluster. Objects with another value are not ours.
 	LabelManagementCluster = "slipway.dev/management-cluster"
 	// LabelCluster holds "namespace/name" of the DockerCluster's Cluster.
 	LabelCluster = "slipway.dev/cluster"
 	// LabelMachine holds "namespace/name" of the DockerMachine, on node containers and their volumes.
 	LabelMachine = "slipway.dev/machine"
-	// LabelRole holds a Role.
+	// LabelRole holds the role of a container, such as control-plane, worker or load-balancer.
 	LabelRole = "slipway.dev/role"
 	// LabelUID holds the UID of the owner, which distinguishes it from later objects of the same name.
 	LabelUID = "slipway.dev/uid"
@@ -47,7 +47,7 @@ const (
 	// included image of the pod network's agent.
 	LabelNetwork = "slipway.dev/network"
 
-	// labelProbe marks the temporary network of findFreeSubnet.
+	// labelProbe marks the temporary network that is created to find a free subnet.
 	labelProbe = "slipway.dev/probe"
 
 	// Labels used by kind, so that tools that look for kind's nodes find ours.

@@ -15,9 +15,9 @@ import (
 // in the engine. It has none of the labels of machines and load balancers, so that it is not mistaken for one of
 // their volumes.
 const (
-	// LabelOwnerOf holds Options.ManagementID.
+	// LabelOwnerOf holds the ID of the management cluster.
 	LabelOwnerOf = "slipway.dev/owner-of"
-	// LabelClaim holds the owner's claim; see Options.Claims.
+	// LabelClaim holds the owner's claim, which distinguishes copies of the management cluster's data.
 	LabelClaim = "slipway.dev/claim"
 	// LabelPlace holds the owner's location for users.
 	LabelPlace = "slipway.dev/place"

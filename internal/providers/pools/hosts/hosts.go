@@ -14,8 +14,10 @@ import (
 
 // Annotations that a pool sets when it creates a host. They keep their values when the MachinePool changes.
 const (
+	// BootstrapSecretAnnotation names the Secret with the bootstrap data of the host.
 	BootstrapSecretAnnotation = "slipway.dev/bootstrap-secret"
-	FailureDomainAnnotation   = "slipway.dev/failure-domain"
+	// FailureDomainAnnotation holds the failure domain of the host, if any.
+	FailureDomainAnnotation = "slipway.dev/failure-domain"
 )
 
 // BootstrapSecret returns the name of the Secret with the bootstrap data; empty if there is none yet.
