@@ -149,12 +149,13 @@ check: ## run linters, golden tests, and checks of generated files and modules
 pins: ## report pinned versions that have been outdated for more than 60 days
 	@go run ./hack/pins
 
-gen: ## generate CRDs, RBAC rules, the dependency graph, the sources that the program contains, and versions in the manual
+gen: ## generate CRDs, RBAC rules, the dependency graph, the sources that the program contains, and the reference and versions in the manual
 	@hack/prerequisites go
 	api/gen/run.sh
 	go test ./cmd/slipway -update
 	go test ./internal/nodeimage/sources -update
 	hack/update-versions
+	go run ./hack/reference
 
 e2e: images test-containers test-e2e ## run the tests on containers (20 minutes)
 

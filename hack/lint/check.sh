@@ -82,6 +82,7 @@ check_generated() {
 	go test ./cmd/slipway || code=1 # RBAC and the dependency graph
 	go test ./internal/nodeimage/sources || code=1
 	hack/update-versions --check || code=1
+	go run ./hack/reference -check || code=1
 	return $code
 }
 
