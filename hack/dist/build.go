@@ -22,6 +22,8 @@ type build struct {
 	folder string
 	// programs are the Go programs in the folder, by their path in it.
 	programs []string
+	// tracked are the files of the checkout that git knows.
+	tracked []string
 }
 
 func compile(ctx context.Context, r release, arch, folder string) (build, error) {
@@ -46,6 +48,9 @@ func compile(ctx context.Context, r release, arch, folder string) (build, error)
 		}
 	}}
 	if err := nodeimage.BuildPackaged(ctx, options, arch, filepath.Join(folder, "lib", "slipway")); err != nil {
+		return b, err
+	}
+	if b.tracked, err = trackedFiles(ctx, "."); err != nil {
 		return b, err
 	}
 	b.programs, err = executables(folder)

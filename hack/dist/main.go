@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command dist builds the packages of a release from a checkout: for each architecture a .tar.gz and a .deb with the
-// program, the compiled parts of node images that have no official release, manual pages and completions, and the bill
-// of materials of each package. Two builds of one commit give the same bytes.
+// program, the compiled parts of node images that have no official release, the manual, examples, manual pages and
+// completions, and the bill of materials of each package. Two builds of one commit give the same bytes.
 package main
 
 import (

@@ -110,9 +110,12 @@ func (b build) programFiles() (tree, error) {
 	return files, files.addFolder("", b.folder)
 }
 
-// documents returns manual pages, completions and licenses, below share/.
+// documents returns the manual, examples, manual pages, completions and licenses, below share/.
 func (b build) documents(ctx context.Context) (tree, error) {
-	files := tree{}
+	files, err := manual(os.DirFS("."), b.tracked, b.commit)
+	if err != nil {
+		return nil, err
+	}
 	root := cli.Commands(cli.Wiring{Version: b.program})
 	for name, page := range manualPages(root, b.program) {
 		files["share/man/man1/"+name] = file{content: page}
@@ -167,7 +170,7 @@ func (b build) debianFiles(program, documents tree) (tree, error) {
 		case base == "LICENSE": // in copyright
 		case folder == "share/zsh/site-functions/": // for files of the administrator
 			files["usr/share/zsh/vendor-completions/"+base] = f
-		case folder == "share/man/man1/" || folder == "share/doc/slipway/":
+		case folder == "share/man/man1/" || base == "third-party-licenses.txt": // not the manual, whose links would break
 			small, err := compress(f.content)
 			if err != nil {
 				return nil, err

@@ -41,6 +41,7 @@ func testBuild(t *testing.T) build {
 		}
 	}
 	b := build{release: release{program: "v1.2.3", packages: "1.2.3", commit: "0123456789ab", date: time.Unix(1e9, 0).UTC()}, arch: "amd64", folder: folder}
+	b.tracked = []string{"README.md", "docs/reference/kinds.md", "examples/memory.yaml"}
 	if b.programs, err = executables(folder); err != nil || !slices.Equal(b.programs, []string{"bin/slipway"}) {
 		t.Fatalf("programs: %q, %v", b.programs, err)
 	}
@@ -60,6 +61,7 @@ func TestPackages(t *testing.T) {
 	for _, name := range []string{
 		"bin/slipway", "lib/slipway/parts.json", "share/doc/slipway/LICENSE", "share/man/man1/slipway-up.1",
 		"share/bash-completion/completions/slipway", "share/zsh/site-functions/_slipway", "share/fish/vendor_completions.d/slipway.fish",
+		"share/doc/slipway/README.md", "share/doc/slipway/docs/reference/kinds.md", "share/doc/slipway/examples/memory.yaml",
 	} {
 		if len(files[top+"/"+name]) == 0 {
 			t.Errorf("the archive has no %s", name)
