@@ -155,9 +155,12 @@ var imports = map[string][]string{
 	"controllers": {"api/...", "model/...", "deploy/...", "engine", "engine/indexes", "engine/rotation"},
 	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/indexes"},
 	"simulate":    {"api/...", "model/...", "inmemory/...", "engine"},
-	"management":  {"api/...", "model/...", "system/..."},
-	"operations":  {"api/...", "model/...", "system/...", "engine", "simulate", "nodeimage", "providers/docker/..."},
-	"cli":         {"api/...", "model/...", "system/...", "deploy/...", "engine", "engine/rotation", "simulate", "management/...", "operations/...", "nodeimage/...", "providers/..."},
+	"management":  {"api/...", "model/...", "system/...", "inmemory/apistore/rules"},
+	"operations":  {"api/...", "model/...", "system/...", "deploy/network", "engine", "simulate", "nodeimage", "providers/docker/..."},
+	"cli": {
+		"api/...", "model/...", "system/...", "inmemory/apistore", "deploy/...", "engine", "engine/rotation", "simulate", "management/...",
+		"operations/...", "nodeimage/...", "providers/...",
+	},
 	"cmd": {
 		"api/...", "model/...", "deploy/...", "engine/...", "controllers/...", "providers/...", "simulate", "management/...", "cli",
 	},

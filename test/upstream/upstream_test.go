@@ -49,7 +49,7 @@ var kinds = []struct{ file, module, folder string }{
 }
 
 // ourFolder is outside this module, where Go's test cache does not notice changes: run these tests with
-// -count=1, as make test does.
+// -count=1, as make test-servers does.
 const ourFolder = "../../deploy/crds"
 
 func TestCRDsAgainstUpstream(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 )
 
-// versionForm matches what providers write: v1.33.2, 1.33.2, v1.33, v1.34.0-rc.1, v1.33.2+rke2r1, v1.33.2-eks-5e0fdde. Only
+// versionForm matches the versions of providers: v1.33.2, 1.33.2, v1.33, v1.34.0-rc.1, v1.33.2+rke2r1, v1.33.2-eks-5e0fdde. Only
 // alpha, beta and rc precede a release; any other suffix names a distribution of it.
 var versionForm = regexp.MustCompile(`^v?(\d+\.\d+)(?:\.(\d*))?(-(?:alpha|beta|rc)[.\d]*)?(?:[-+]([-+.0-9A-Za-z]+))?$`)
 
@@ -56,7 +56,7 @@ func Full(text string) string {
 }
 
 // IsOlder reports whether a is an earlier Kubernetes release than b; false if one is invalid. A version without a patch
-// version stands for all of them, because services such as EKS choose it themselves.
+// version matches all of them, because services such as EKS choose it themselves.
 func IsOlder(a, b string) bool {
 	if a == b {
 		return false

@@ -27,7 +27,7 @@ const adoptionOwner = client.FieldOwner("slipway-adopt")
 // Request names the class that a cluster is to follow.
 type Request struct {
 	Class *clusterv1.ClusterClass
-	// Values are those of variables, such as cpu=4.
+	// Values set variables, such as cpu=4.
 	Values []string
 	// WorkerClasses are classes by the names of MachineDeployments and MachinePools.
 	WorkerClasses map[string]string

@@ -37,7 +37,7 @@ const (
 	neverRemoveImages = "100"
 )
 
-// Spec is a validated clusterRequest.
+// Spec is a validated Request.
 type Spec struct {
 	Namespace, Name string
 	Version         string // v1.37.1

@@ -27,7 +27,7 @@ func (s Suggestion) MarshalJSON() ([]byte, error) { return json.Marshal(s.Text) 
 
 func advice(text string) Suggestion { return Suggestion{Text: text} }
 
-// run returns a command. It quotes string values like shellCommand.
+// run returns a command. It quotes string values like shell.Command.
 func run(format string, values ...any) Suggestion {
 	return Suggestion{Text: shell.Command(format, values...), Command: true}
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
-// Request holds the flags of slipway upgrade cluster.
+// Request names the version and the images or templates of an upgrade.
 type Request struct {
 	// Version is valid, with its v: v1.37.1.
 	Version string

@@ -16,7 +16,7 @@ import (
 type Words string
 
 // Command builds a command that a user can paste. It quotes string values, so that the shell reads each as one
-// word and runs nothing in it. It inserts values of type shellWords unchanged.
+// word and runs nothing in it. It inserts values of type Words unchanged.
 func Command(format string, values ...any) string {
 	values = slices.Clone(values)
 	for i, value := range values {

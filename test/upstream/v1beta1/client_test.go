@@ -25,7 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
-// startManagementCluster runs bin/slipway, which make test builds, with a cluster in memory.
+// startManagementCluster runs bin/slipway, which make test-servers builds, with a cluster in memory.
 func startManagementCluster(t *testing.T) client.WithWatch {
 	t.Helper()
 	binaries := os.Getenv("SLIPWAY_TEST_BINARIES")
