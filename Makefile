@@ -126,6 +126,11 @@ test-race: build gotest ## run the tests of the concurrent packages with the rac
 	@$(EXPORT_BINARIES)
 	CGO_ENABLED=1 $(GOTEST) -race -timeout 30m -p $$(($$(nproc) + 1)) $(RACE)
 
+# docs/adr/0016-fewer-writes.md describes the numbers. A commit that raises one says why.
+.PHONY: guard
+guard: ## compare the writes and allocations for one cluster with the committed numbers (UPDATE=1 records new ones)
+	@go test -count=1 -v -run '^TestGuard$$' ./internal/simulate $(if $(UPDATE),-update)
+
 # SEED runs one seed and prints its log, SHRINK=1 with as few steps as violate the same invariant. SEEDS is the number of seeds,
 # FROM the first one.
 sim: ## run the controllers in seeded simulations with faults, in memory (SEEDS=1000, or SEED=42 for one with its log)
