@@ -242,7 +242,7 @@ func (inv *invariants) checkDeleted(object *unstructured.Unstructured) {
 	inv.checkDeletedUID(object, findSame(actor.process.cache, object))
 	owned := slices.ContainsFunc(object.GetOwnerReferences(), func(r metav1.OwnerReference) bool { return r.Name == actor.key.Name })
 	orphaned := object.GetKind() == machineKind.Kind || object.GetKind() == clusterv1.MachineSetKind
-	if !owned && object.GetKind() != actor.kind && orphaned {
+	if !owned && object.GetKind() != actor.kind && orphaned && !inv.rotatesPoolMachine(object) {
 		sim.reportViolation(invariantForeignObjects, "%s deletes %s, which it does not own", actor, kindAndName(object))
 	}
 	machine, ok := sim.store.Typed(object).(*clusterv1.Machine)
@@ -250,11 +250,16 @@ func (inv *invariants) checkDeleted(object *unstructured.Unstructured) {
 		return
 	}
 	owner := metav1.GetControllerOf(machine)
-	if owner == nil || owner.Kind != clusterv1.MachineSetKind || inv.clusterDeleting() {
+	if owner == nil || inv.clusterDeleting() {
 		return
 	}
-	inv.checkDeleteAnnotation(machine, owner)
-	inv.checkAvailable(machine, owner)
+	switch owner.Kind {
+	case clusterv1.MachineSetKind:
+		inv.checkDeleteAnnotation(machine, owner)
+		inv.checkAvailable(machine, owner)
+	case poolKind.Kind:
+		inv.checkPoolAvailable(machine)
+	}
 }
 
 // checkDeletedUID checks that the deleted object is the one that the process had seen, and not a later

@@ -10,6 +10,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -89,13 +90,28 @@ func (sim *simulation) unmetPoolGoals() (replicas int, problems []string) {
 	if slices.Min(counts) != replicas || slices.Max(counts) != replicas || pool.DeletionTimestamp != nil {
 		problems = append(problems, fmt.Sprintf("the pool of %d has %v Machines, provider IDs, Nodes, available and up-to-date replicas", replicas, counts))
 	}
+	image := sim.imageOf(infraPoolKind, poolName, "spec", "template")
 	for _, machine := range owned {
 		if why := sim.machineProblem(machine, pool.Spec.Template.Spec.Version); why != "" {
 			problems = append(problems, "Machine "+machine.Name+": "+why)
+		}
+		// The status would count a host as up to date if its provider overlooked the change.
+		if have := sim.imageOf(infraMachineKind, machine.Name, "spec"); have != image {
+			problems = append(problems, fmt.Sprintf("Machine %s has the image %q, want %q", machine.Name, have, image))
 		}
 	}
 	if data := sim.find(secretKind, poolName); data == nil || !sim.workload.tokenValid(secretValue(data, "value")) {
 		problems = append(problems, "the pool has no bootstrap data with a valid token")
 	}
 	return replicas, problems
+}
+
+// imageOf returns the image below a path in an object of the provider; empty if the object does not exist.
+func (sim *simulation) imageOf(kind schema.GroupVersionKind, name string, path ...string) string {
+	object := sim.find(kind, name)
+	if object == nil {
+		return ""
+	}
+	image, _, _ := unstructured.NestedString(object.Object, append(path, "customImage")...)
+	return image
 }

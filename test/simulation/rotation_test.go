@@ -11,7 +11,7 @@ import (
 
 var rotationSeeds = flag.Uint64("rotation-seeds", 0, "number of seeds to whose steps TestRotation adds a rotation of the authorities")
 
-// A rotation takes as long as several other runs, so seeds do not draw it.
+// A rotation takes as long as several other runs, so random steps do not include it, and only one scenario does.
 func TestRotation(t *testing.T) {
 	r := testRunner(t)
 	check := func(name string, seed uint64, start initialCluster, steps ...Step) {

@@ -230,6 +230,14 @@ var scenarios = map[string]scenario{
 	"dead machine of a pool during an upgrade": {drawSeed: 0x39c8e57b10fa64d3, start: withPool, steps: []Step{
 		at(10, "the user upgrades everything at once", 0, 0), at(12, "an instance of a worker dies", 0, 0), at(13, "an instance of a worker dies", 0, 1),
 	}},
+	// Without a rollout, only the health check gets the host replaced.
+	"dead machine of a pool": {drawSeed: 0xa35c7e90d1b4628f, start: withPool, steps: []Step{
+		at(10, "an instance of a worker dies", 0, 0), at(11, "an instance of a worker dies", 0, 1),
+	}},
+	// The rotation replaces the Machines of a pool itself, and relies on the owners of all others.
+	"rotation of the authorities with a pool": {drawSeed: 0x1f84d6b2793ce05a, start: withPool, steps: []Step{
+		at(5, "the user rotates the authorities", 0, 0), at(100, "the process dies during a write and restarts", 0, 2),
+	}},
 	"a pool that is orphaned, restored and deleted": {drawSeed: 0x8e05b6f1c3d9274a, start: withPool, steps: []Step{
 		at(10, "the user deletes the pool with --cascade=orphan and applies it again", 30*time.Second, 0),
 		at(120, "the user scales the pool", 0, 4), at(121, "the user deletes the pool", 0, 0), at(122, "the process dies during a write and restarts", 0, 1),
