@@ -50,7 +50,9 @@ func Named(names string) ([]Mutant, error) {
 // All returns all mutants, grouped by area.
 func All() []Mutant {
 	var mutants []Mutant
-	for _, group := range [][]Mutant{engineMutants, controlPlaneMutants, workerMutants, machineMutants, clusterMutants, classMutants} {
+	for _, group := range [][]Mutant{
+		engineMutants, controlPlaneMutants, workerMutants, poolMutants, machineMutants, clusterMutants, classMutants, authorityMutants,
+	} {
 		mutants = append(mutants, group...)
 	}
 	return mutants
