@@ -126,7 +126,7 @@ test-race: build gotest ## run the tests of the concurrent packages with the rac
 	@$(EXPORT_BINARIES)
 	CGO_ENABLED=1 $(GOTEST) -race -timeout 30m -p $$(($$(nproc) + 1)) $(RACE)
 
-# docs/adr/0016-fewer-writes.md describes the numbers. A commit that raises one says why.
+# docs/adr/0016-fewer-writes.md describes the numbers. A commit that raises one explains why.
 .PHONY: guard
 guard: ## compare the writes and allocations for one cluster with the committed numbers (UPDATE=1 records new ones)
 	@go test -count=1 -v -run '^TestGuard$$' ./internal/simulate $(if $(UPDATE),-update)

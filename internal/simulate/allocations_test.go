@@ -16,13 +16,14 @@ import (
 // allocations are objects on the heap and their size.
 type allocations struct{ objects, bytes int64 }
 
-// countAllocations returns what the controllers and the engine allocate during run. The heap profile records each allocation
-// with its stack, which tells them from those of the simulator and of other goroutines.
+// countAllocations returns the allocations of the controllers and the engine during run. The heap profile records the stack
+// of each, so the simulator and other goroutines can be left out.
 func countAllocations(run func()) allocations {
 	// Collections and moves between processors empty each sync.Pool, at times that depend on the machine and its load.
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(math.MaxInt64))
+	runtime.GC() // with the next collection, all pools start empty
 	before, rate := profiledAllocations(), runtime.MemProfileRate
 	func() {
 		defer func() { runtime.MemProfileRate = rate }()

@@ -16,7 +16,7 @@ const (
 	// A cost may be this many percent above or below its committed number. A number that stays too high would hide the next increase.
 	percentAbove, percentBelow = 5, 10
 
-	howToRaise = `avoid the increase, or raise the number with "make guard UPDATE=1"; the commit must say why it is needed`
+	howToRaise = `avoid the increase, or raise the number with "make guard UPDATE=1"; the commit must explain why it is needed`
 	howToLower = `lower the number with "make guard UPDATE=1"`
 )
 
@@ -52,7 +52,7 @@ func checkCost(t *testing.T, name string, counted int64) {
 	}
 }
 
-// costAdvice says what to do about a cost outside the tolerance; empty for one within it.
+// costAdvice returns the advice for a cost outside the tolerance; empty for one within it.
 func costAdvice(committed, counted int64) string {
 	switch {
 	case counted*100 > committed*(100+percentAbove):

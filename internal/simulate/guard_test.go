@@ -4,6 +4,7 @@ package simulate
 
 import (
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -107,7 +108,7 @@ func checkRequests(t *testing.T, path, got string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(string(want), got); diff != "" {
+	if diff := cmp.Diff(strings.Split(string(want), "\n"), strings.Split(got, "\n")); diff != "" {
 		t.Errorf("the write requests differ from %s (-committed +counted):\n%s\nIf there are fewer, %s. If there are more, %s.", path, diff, howToLower, howToRaise)
 	}
 }
