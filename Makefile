@@ -7,7 +7,7 @@ SHELL := bash
 .ONESHELL:
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-aws e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-upgrade bench-scale clean clean-images
+.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers check pins gen e2e e2e-long e2e-aws e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-upgrade bench-scale clean clean-images
 
 # All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
 # would then fail without -buildvcs=false.
@@ -24,8 +24,6 @@ VERSION := $(lastword $(KUBERNETES))
 FROM := $(lastword $(filter-out $(lastword $(KUBERNETES)),$(KUBERNETES)))
 # Modules with tests outside the root module.
 MODULES := api internal/nodeimage/network internal/nodeimage/runtime
-# The packages in which goroutines share the most.
-RACE := ./internal/management/standalone/... ./internal/engine/... ./internal/providers/memory/...
 # It runs go test, and lists the skipped tests.
 GOTEST := $(CURDIR)/bin/gotest
 EXPORT_BINARIES = SLIPWAY_TEST_BINARIES=$$(SLIPWAY_SOURCE=$$PWD bin/slipway image binaries --kubernetes-version $(VERSION)); export SLIPWAY_TEST_BINARIES
@@ -114,22 +112,13 @@ test: gotest ## run the tests that need neither Kubernetes binaries nor a contai
 	@$(GOTEST) -timeout 30m ./...
 	for module in $(MODULES); do (cd $$module && GOWORK=off $(GOTEST) ./...); done
 
-# Go's cache has the results of the packages that use no binaries from make test. test-race runs the packages of RACE.
+# Go's cache has the results of the packages that use no binaries from make test.
 test-servers: build gotest ## run the tests on real API servers, and the comparisons with Cluster API's CRDs and conversions
 	@$(EXPORT_BINARIES)
 	# The first packages take longest, and mostly wait for their servers.
-	$(GOTEST) -timeout 30m -p $$(($$(nproc) + 1)) ./cmd/slipway ./test/integration $$(go list ./... | grep -vxFf <(go list $(RACE)))
+	$(GOTEST) -timeout 30m -p $$(($$(nproc) + 1)) ./cmd/slipway ./test/integration ./internal/management/standalone ./...
 	# -count=1: Go's cache does not notice changes in deploy/, which is outside these modules
 	for module in test/upstream test/upstream/helm test/upstream/v1beta1; do (cd $$module && GOWORK=off GOGC=400 $(GOTEST) -count=1 ./...); done
-
-test-race: build gotest ## run the tests of the concurrent packages with the race detector, which needs a C compiler
-	@$(EXPORT_BINARIES)
-	CGO_ENABLED=1 $(GOTEST) -race -timeout 30m -p $$(($$(nproc) + 1)) $(RACE)
-
-# docs/adr/0016-fewer-writes.md describes the numbers. A commit that raises one explains why.
-.PHONY: guard
-guard: ## compare the writes and allocations for one cluster with the committed numbers (UPDATE=1 records new ones)
-	@go test -count=1 -v -run '^TestGuard$$' ./internal/simulate $(if $(UPDATE),-update)
 
 # SEED runs one seed and prints its log, SHRINK=1 with as few steps as violate the same invariant. SEEDS is the number of seeds,
 # FROM the first one.

@@ -46,7 +46,7 @@ type Spec struct {
 	PodCIDR         string
 	ServiceCIDR     string
 	WithResourceSet bool // create the ClusterResourceSet of the pod network
-	Image       string
+	Image           string
 	HealthChecks    bool // create MachineHealthChecks
 	// InMemory creates machines in the memory of the controllers' process, not containers.
 	InMemory bool
