@@ -112,12 +112,15 @@ var deliberateDifferences = []deliberate{
 			strings.Contains(toJSON(get(d.inputs.Class, "/spec/patches")), `"path":"/spec/template/metadata"`)
 	}},
 	{"reversed-range", "`unhealthyInRange: \"[3-1]\"` is refused", func(d difference) bool {
-		return d.aspect == aspectRefusal && d.isProbe("reversed range") && strings.Contains(d.slipway, "from the smaller number")
+		return d.aspect == aspectRefusal && d.isProbe("reversed range") && strings.Contains(d.slipway, "unhealthyInRange has to go from")
 	}},
 	{"null-for-empty", "An object whose last field is removed can be `null`", func(d difference) bool {
 		return d.aspect == aspectObject && d.upstream == "{}" && d.slipway == "null"
 	}},
 	{"empty-taints", "`taints: []` is accepted", func(d difference) bool { return d.acceptsMore("empty taints") }},
+	{"unused-template", "A missing template stops only the Clusters that use it", func(d difference) bool {
+		return d.acceptsMore("missing template of unused workers")
+	}},
 	{"pool-taints", "MachinePools can have taints", func(d difference) bool {
 		return d.acceptsMore() && strings.Contains(d.upstream, "taints feature for MachinePools")
 	}},
