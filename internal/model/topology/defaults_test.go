@@ -31,9 +31,9 @@ func TestDefaultsStayWithTheirItems(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := newResolver(class, step.cluster)
-		value, err := r.resolveOne("v", "v", given)
-		if got, _ := json.Marshal(value); err != nil || string(got) != step.want || !sameJSON(forSpec(given, value), given) {
-			t.Errorf("%s: got %s and %v in the spec, want %s and the given value; %v", step.name, got, forSpec(given, value), step.want, err)
+		value, inSpec, err := r.resolveOne("v", "v", given)
+		if got, _ := json.Marshal(value); err != nil || string(got) != step.want || !sameJSON(inSpec, given) {
+			t.Errorf("%s: got %s and %v in the spec, want %s and the given value; %v", step.name, got, inSpec, step.want, err)
 		}
 		stored, err := r.stored()
 		if err != nil {

@@ -81,14 +81,13 @@ func (r *resolver) resolve(list variableList, inherited map[string]any) (map[str
 			}
 			given = map[string]any{} // server-side apply leaves null when it removes the last field
 		}
-		value, err := r.resolveOne(list.key(name), name, given)
+		value, inSpec, err := r.resolveOne(list.key(name), name, given)
 		if errors.Is(err, errTooMuchWork) {
 			return nil, fmt.Errorf("variables of ClusterClass %s: %w", r.class.Name, err)
 		} else if err != nil {
 			problems = append(problems, err.Error())
 			continue
 		}
-		inSpec := forSpec(given, value)
 		changed = changed || !sameJSON(inSpec, given)
 		if value != nil {
 			values[name], stored.Variables = value, append(stored.Variables, map[string]any{"name": name, "value": inSpec})
@@ -104,11 +103,11 @@ func (r *resolver) resolve(list variableList, inherited map[string]any) (map[str
 	return values, nil
 }
 
-// resolveOne returns the value of a variable with its defaults; nil if it has none. Stored defaults that the class does not
-// accept any more give way to its present ones, because no user has chosen them.
-func (r *resolver) resolveOne(key, name string, given any) (any, error) {
+// resolveOne returns the value of a variable with its defaults; nil if it has none. inSpec is the form that the Cluster
+// stores. Stored defaults that the class does not accept any more give way to its present ones, because no user has chosen them.
+func (r *resolver) resolveOne(key, name string, given any) (value, inSpec any, err error) {
 	refilled, filled := r.before.refill(key, given)
-	value, err := r.check(key, name, refilled)
+	value, err = r.check(key, name, refilled)
 	if err != nil && len(r.before.Filled[key]) > 0 && !errors.Is(err, errTooMuchWork) {
 		given, filled = without(given, filled), nil
 		value, err = r.check(key, name, given)
@@ -116,7 +115,7 @@ func (r *resolver) resolveOne(key, name string, given any) (any, error) {
 	if err == nil {
 		r.after.addFilled(key, given, value, filled)
 	}
-	return value, err
+	return value, forSpec(given, value), err
 }
 
 func (r *resolver) check(key, name string, given any) (any, error) {
