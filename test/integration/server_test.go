@@ -200,7 +200,7 @@ func startControllersWith(t *testing.T, conn *transport, namespace string, engin
 // adminClient returns a client with all permissions.
 func adminClient(t *testing.T) client.WithWatch {
 	t.Helper()
-	if managementCluster == nil {
+	if os.Getenv(binariesVariable) == "" { // Go's test cache does not see the variables that TestMain reads
 		t.Skipf("set %s to a folder with etcd and the Kubernetes binaries", binariesVariable)
 	}
 	config := rest.CopyConfig(managementCluster.AdminConfig())
