@@ -1,5 +1,5 @@
 # The default pod network: routes between the nodes, masquerading, and the CNI configuration of each node.
-# The nodes must be on one network. Its program is internal/nodeimage/network; docs/adr/0006-default-pod-network.md says why.
+# The nodes must be on one network. Its program is nodeimage/network; docs/adr/0006-default-pod-network.md says why.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
