@@ -74,7 +74,7 @@ quickstart: prerequisites build ## start a management cluster and create the clu
 		"  kubectl scale machinedeployment quickstart-workers --replicas=3  # add a worker" \
 		"  kubectl --kubeconfig bin/quickstart.kubeconfig get nodes --watch" \
 		"  slipway delete cluster quickstart --wait" \
-		"make clean removes everything."
+		"make clean removes the clusters and their data."
 
 binaries: build ## build the Kubernetes binaries of VERSION (default: the newest)
 	@SLIPWAY_SOURCE=$$PWD bin/slipway image binaries --kubernetes-version $(VERSION)
