@@ -81,7 +81,7 @@ var deliberateDifferences = []deliberate{
 	{"outdated-default", "A stored default that a changed schema refuses is replaced", func(d difference) bool {
 		return d.acceptsMore("default outside a stricter schema")
 	}},
-	{"exact-patches", "Patches do what they say", func(d difference) bool {
+	{"exact-patches", "Patches apply as written", func(d difference) bool {
 		return d.aspect == aspectObject && (d.isProbe("remove spec") && d.role == infrastructureRole && d.slipway == "null" ||
 			d.isProbe("patch of the machine template") && strings.HasPrefix(d.path, "/spec/machineTemplate/") && d.upstream == "" ||
 			strings.HasSuffix(d.path, "/from_two_indexes") && d.upstream == "["+d.slipway+"]")
