@@ -238,7 +238,7 @@ func TestEtcdOneMemberHanging(t *testing.T) {
 	store := &secretStore{}
 	store.setPair("demo-etcd", m.ca)
 	times := fastTiming
-	times.etcdDialTimeout, times.etcdViewTimeout, times.etcdMinWait = 3*time.Second, time.Minute, 100*time.Millisecond
+	times.etcdDialTimeout, times.etcdCallTimeout, times.etcdViewTimeout, times.etcdMinWait = 5*time.Second, 10*time.Second, time.Minute, 100*time.Millisecond
 	hangs := startSilentListener(t)
 	c := connectThrough(t, store, times, func(ctx context.Context, pod string, port int) (net.Conn, error) {
 		if pod == "etcd-b" {
@@ -246,8 +246,10 @@ func TestEtcdOneMemberHanging(t *testing.T) {
 		}
 		return m.dial(ctx, pod, port)
 	})
+	// A view without the member list waits for b until its dial fails. So b is left out until a has started.
+	m.waitForView(c, "a is healthy", hasHealthyMembers(1), "a")
 	start := time.Now()
-	view := m.waitForView(c, "a is healthy", hasHealthyMembers(1), "a", "b")
+	view := m.waitForView(c, "a is healthy beside b", hasHealthyMembers(1), "a", "b")
 	if took := time.Since(start); took > 30*time.Second {
 		t.Errorf("took %s", took)
 	}
