@@ -7,7 +7,7 @@ SHELL := bash
 .ONESHELL:
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers check pins gen e2e e2e-long e2e-aws e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-upgrade bench-scale clean clean-images
+.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-aws e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-upgrade bench-scale clean clean-images
 
 # All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
 # would then fail without -buildvcs=false.
@@ -26,6 +26,10 @@ FROM := $(lastword $(filter-out $(lastword $(KUBERNETES)),$(KUBERNETES)))
 MODULES := api internal/nodeimage/network internal/nodeimage/runtime
 # It runs go test, and lists the skipped tests.
 GOTEST := $(CURDIR)/bin/gotest
+# Compiler, linker, simulations and API servers make much garbage. Tests on containers keep the settings that users have.
+FAST_GOTEST := GOGC=$${GOGC:-400} $(GOTEST)
+# Packages whose goroutines share state.
+CONCURRENT := ./internal/management/standalone/... ./internal/engine/... ./internal/providers/memory/...
 EXPORT_BINARIES = SLIPWAY_TEST_BINARIES=$$(SLIPWAY_SOURCE=$$PWD bin/slipway image binaries --kubernetes-version $(VERSION)); export SLIPWAY_TEST_BINARIES
 # Architectures of packages. Each takes several minutes on two cores the first time.
 ARCH := amd64,arm64
@@ -109,16 +113,22 @@ gotest:
 	go build -o $(GOTEST) ./hack/gotest
 
 test: gotest ## run the tests that need neither Kubernetes binaries nor a container engine
-	@$(GOTEST) -timeout 30m ./...
-	for module in $(MODULES); do (cd $$module && GOWORK=off $(GOTEST) ./...); done
+	@$(FAST_GOTEST) -timeout 30m ./...
+	for module in $(MODULES); do (cd $$module && GOWORK=off $(FAST_GOTEST) ./...); done
 
-# Go's cache has the results of the packages that use no binaries from make test.
+# Go's cache has the results of the packages that use no binaries from make test. make test-race runs those of CONCURRENT.
 test-servers: build gotest ## run the tests on real API servers, and the comparisons with Cluster API's CRDs and conversions
 	@$(EXPORT_BINARIES)
 	# The first packages take longest, and mostly wait for their servers.
-	$(GOTEST) -timeout 30m -p $$(($$(nproc) + 1)) ./cmd/slipway ./test/integration ./internal/management/standalone ./...
+	others=$$(go list ./... | grep -vxF "$$(go list $(CONCURRENT))")
+	$(FAST_GOTEST) -timeout 30m -p $$(($$(nproc) + 1)) ./cmd/slipway ./test/integration $$others
 	# -count=1: Go's cache does not notice changes in deploy/, which is outside these modules
-	for module in test/upstream test/upstream/helm test/upstream/v1beta1; do (cd $$module && GOWORK=off GOGC=400 $(GOTEST) -count=1 ./...); done
+	for module in test/upstream test/upstream/helm test/upstream/v1beta1; do (cd $$module && GOWORK=off $(FAST_GOTEST) -count=1 ./...); done
+
+# The race detector requires a C compiler.
+test-race: build gotest ## run the tests of the engine, the management cluster and clusters in memory on real API servers, with the race detector
+	@$(EXPORT_BINARIES)
+	CGO_ENABLED=1 $(FAST_GOTEST) -race -timeout 30m $(CONCURRENT)
 
 # SEED runs one seed and prints its log, SHRINK=1 with as few steps as violate the same invariant. SEEDS is the number of seeds,
 # FROM the first one.

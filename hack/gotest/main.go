@@ -35,7 +35,8 @@ func main() {
 }
 
 func runTests(arguments []string) error {
-	command := exec.Command("go", append([]string{"test", "-json"}, arguments...)...)
+	// make check runs go vet.
+	command := exec.Command("go", append([]string{"test", "-json", "-vet=off"}, arguments...)...)
 	command.Stderr = os.Stderr
 	events, err := command.StdoutPipe()
 	if err != nil {

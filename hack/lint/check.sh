@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Checks format, lint (including go vet), tidiness of all modules, go install, generated files, project rules and golden tests. It changes
-# nothing in the tree. Run it from any folder:
+# Checks format, line length, lint (including go vet), tidiness of all modules, go install, generated files, project rules and golden tests.
+# It changes nothing in the tree. Run it from any folder:
 #
-#   hack/lint/check.sh              all steps: format lint tidy install generated tests
+#   hack/lint/check.sh              all steps: format length lint tidy install generated tests
 #   hack/lint/check.sh lint tidy    only these steps
 #
 # It requires Go and its module cache, or a network to fill it.
@@ -33,6 +33,18 @@ check_format() {
 	local wrong
 	wrong=$(sources '*.go' | xargs -d '\n' gofmt -l)
 	[ -z "$wrong" ] || { printf 'not formatted (gofmt -w):\n%s\n' "$wrong"; return 1; }
+}
+
+# check_length limits the lines that were written after a commit; older ones get shorter when they change. Markers for generators
+# cannot be wrapped.
+check_length() {
+	local since=1f78ea01 long
+	git cat-file -e "$since" 2>/dev/null || { echo "the history is incomplete (git fetch --unshallow)"; return 1; }
+	long=$(git diff --find-renames --unified=0 --no-color --no-ext-diff --no-prefix "$since" -- '*.go' '*.ts' '*.tsx' '*.sh' ':!*zz_generated*' |
+		LC_ALL=C awk '/^\+\+\+ / { file = $2; next }
+			/^@@ / { line = $3 + 0; next }
+			/^\+/ { gsub(/[\200-\277]/, ""); if (length > 161 && !/\/\/ \+kubebuilder:/) print file ":" line; line++ }') || return 1
+	[ -z "$long" ] || { printf 'lines with more than 160 characters:\n%s\n' "$long"; return 1; }
 }
 
 check_lint() {
@@ -91,9 +103,9 @@ check_tests() { go run ./hack/gotest ./internal/model/... ./internal/controllers
 
 failed=()
 steps=("$@")
-[ ${#steps[@]} -gt 0 ] || steps=(format lint tidy install generated tests)
+[ ${#steps[@]} -gt 0 ] || steps=(format length lint tidy install generated tests)
 for step in "${steps[@]}"; do
-	declare -F "check_$step" >/dev/null || { echo "check.sh: unknown step $step; steps are format lint tidy install generated tests" >&2; exit 2; }
+	declare -F "check_$step" >/dev/null || { echo "check.sh: unknown step $step; steps are format length lint tidy install generated tests" >&2; exit 2; }
 	began=$SECONDS
 	if output=$("check_$step" 2>&1); then
 		printf 'ok    %-10s %4ds\n' "$step" $((SECONDS - began))
