@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package jobs
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/slipway-project/slipway/nodeimage/host/undo"
+)
+
+const namespaceFolder = "/run/netns"
+
+// Stop stops and disables Kubernetes on the host, and keeps its data.
+func (h *Host) Stop() error {
+	return h.job("stop", "stop", func() error {
+		if !h.tree.Exists(recordFile) { // units with these names are not the agent's
+			return nil
+		}
+		return h.stop()
+	})
+}
+
+func (h *Host) stop() error {
+	// An installation that ended early has not replaced the host's own units, if it has any.
+	var units []string
+	for _, unit := range []string{endpointUnit, kubeletUnit, containerdUnit} {
+		if h.isDone("install") || strings.Contains(h.tree.Text(unitFolder+"/"+unit), programFolder) {
+			units = append(units, unit)
+			if err := h.tree.Remove(wantsFolder + "/" + unit); err != nil {
+				return err
+			}
+		}
+	}
+	// Stopping the bootstrap ends only its script, not the command that the script waits for. The unit may not exist.
+	_ = h.systemctl("kill", "--signal=KILL", bootstrapUnit)
+	return inOrder(
+		func() error { return h.stopUnits(append([]string{bootstrapUnit, bootCommandsUnit}, units...)...) },
+		func() error {
+			if s, err := h.settings(); err == nil && s.Endpoint != nil { // otherwise an address expires by itself
+				return h.system.dropEndpoint(*s.endpoint())
+			}
+			return nil
+		},
+		h.killContainers,
+		func() error { return h.sync(wantsFolder) },
+	)
+}
+
+// Clean returns the host to its recorded state.
+func (h *Host) Clean() error {
+	return h.job("clean", "clean", func() error {
+		r, err := h.loadRecord()
+		if err == nil && r != nil {
+			err = h.restore(r)
+		}
+		if err != nil {
+			return err
+		}
+		// Without the record, a second run leaves later changes alone.
+		for _, path := range append(h.tree.Glob(doneFolder+"/i*"), recordFile, copiesFolder, uploadFolder, retiredFile) {
+			if err := h.tree.RemoveAll(path, nil); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (h *Host) restore(r *record) error {
+	namespaces := slices.DeleteFunc(h.tree.Glob(namespaceFolder+"/cni-*"), func(path string) bool { return slices.Contains(r.Namespaces, path) })
+	changed := r.Files.Names(h.tree, true)
+	return inOrder(
+		h.stop,
+		func() error { return h.system.restoreNetwork(r.Network, namespaces) },
+		func() error { return h.removeNamespaces(r, namespaces) },
+		func() error { return h.unmountAll(r.Files.NewMounts) },
+		h.removeCgroups,
+		func() error { return h.removeUsers(r) },
+		func() error { return r.Files.Restore(h.tree) },
+		func() error { return h.relabel(r.Files.Names(h.tree, false)) },
+		func() error { return h.restoreKernel(r) },
+		func() error { return h.systemctl("daemon-reload") },
+		func() error {
+			// It fails for units that systemd has already forgotten.
+			_ = h.systemctl("reset-failed", containerdUnit, kubeletUnit, endpointUnit, bootstrapUnit, bootCommandsUnit, "kubepods*", "cri-containerd-*")
+			return h.sync(append(changed, "/etc", "/opt", "/usr/local", "/var/lib")...)
+		},
+	)
+}
+
+// unmountAll unmounts until choose returns nothing. Mounts may be stacked, and one may hide or contain others.
+func (h *Host) unmountAll(choose func(undo.Mounts) []string) error {
+	var failure error
+	for range 20 {
+		now, err := h.tree.Mounts()
+		if err != nil {
+			return err
+		}
+		points := choose(now)
+		if len(points) == 0 {
+			return nil
+		}
+		failure = fmt.Errorf("%s is mounted again and again", points[0])
+		for _, point := range slices.Backward(slices.DeleteFunc(slices.Clone(points), func(point string) bool { return isBelowAny(point, points) })) {
+			if err := h.system.unmount(h.tree.At(point)); err != nil {
+				failure = fmt.Errorf("unmount %s: %w", point, err)
+			}
+		}
+	}
+	return advice{failure, "Unmount it, or reboot the host."}
+}
+
+func isBelowAny(path string, folders []string) bool {
+	return slices.ContainsFunc(folders, func(folder string) bool { return strings.HasPrefix(path, folder+"/") })
+}
+
+// removeNamespaces removes the network namespaces of Pods. Their folder is shared with "ip netns", and may be mounted on itself.
+func (h *Host) removeNamespaces(r *record, namespaces []string) error {
+	err := h.unmountAll(func(now undo.Mounts) []string {
+		return slices.DeleteFunc(slices.Clone(namespaces), func(path string) bool { return now[path] == 0 })
+	})
+	for _, path := range namespaces {
+		err = errors.Join(err, h.tree.Remove(path))
+	}
+	if err != nil || len(h.tree.Glob(namespaceFolder+"/*")) > 0 {
+		return err
+	}
+	err = h.unmountAll(func(now undo.Mounts) []string {
+		if now[namespaceFolder] > r.Files.Mounts[namespaceFolder] {
+			return []string{namespaceFolder}
+		}
+		return nil
+	})
+	if err != nil || r.NamespaceFolder {
+		return err
+	}
+	return h.tree.Remove(namespaceFolder)
+}
+
+// removeCgroups removes the kubelet's slices. With cgroup v1, systemd leaves their folders in the hierarchies that it does not manage.
+func (h *Host) removeCgroups() error {
+	if err := h.stopUnits("kubepods.slice"); err != nil {
+		return err
+	}
+	var groups []string
+	for _, pattern := range []string{"kubepods", "kubepods.slice", "*/kubepods", "*/kubepods.slice"} {
+		for _, top := range h.tree.Glob("/sys/fs/cgroup/" + pattern) {
+			_ = filepath.WalkDir(h.tree.At(top), func(path string, entry fs.DirEntry, err error) error {
+				if err == nil && entry.IsDir() {
+					groups = append(groups, path)
+				}
+				return nil
+			})
+		}
+	}
+	for _, group := range slices.Backward(groups) {
+		_ = syscall.Rmdir(group) // an empty group that remains has no effect
+	}
+	var err error
+	for _, path := range h.tree.Glob("/run/systemd/system.control/kubepods*") {
+		err = errors.Join(err, h.tree.RemoveAll(path, nil))
+	}
+	return err
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package jobs
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"log"
+	"os"
+	"slices"
+	"strings"
+)
+
+// modules are loaded at install and at boot. Pod networks with a bridge need br_netfilter. nf_conntrack is loaded early so that its
+// sysctls can be recorded before kube-proxy changes them.
+var modules = []string{"overlay", "br_netfilter", "nf_conntrack"}
+
+// moduleDependencies are loaded with them. Each precedes its own dependencies.
+var moduleDependencies = []string{"bridge", "stp", "llc", "nf_defrag_ipv4", "nf_defrag_ipv6"}
+
+// networkSysctls are changed by install, kube-proxy or CNI plugins. The order matters: a change of forwarding for all interfaces
+// also sets it for each one, and sets accept_redirects.
+var networkSysctls = []string{
+	"net/ipv4/ip_forward", "net/ipv4/conf/default/forwarding", "net/ipv4/conf/*/forwarding", "net/ipv4/conf/all/accept_redirects",
+	"net/ipv6/conf/all/forwarding", "net/ipv6/conf/*/forwarding",
+	"net/ipv4/conf/*/route_localnet", "net/ipv4/conf/all/arp_ignore", "net/ipv4/conf/all/arp_announce",
+	"net/ipv4/conf/all/rp_filter", "net/ipv4/conf/all/src_valid_mark", "net/bridge/bridge-nf-call-*",
+	"net/netfilter/nf_conntrack_tcp_timeout_established", "net/netfilter/nf_conntrack_tcp_timeout_close_wait",
+	"net/netfilter/nf_conntrack_tcp_be_liberal", "net/netfilter/nf_conntrack_udp_timeout*",
+	"net/ipv4/vs/conntrack", "net/ipv4/vs/conn_reuse_mode", "net/ipv4/vs/expire_*",
+}
+
+// machineSysctls are changed by the kubelet or kube-proxy, and apply to all containers of a kernel.
+var machineSysctls = []string{
+	"vm/overcommit_memory", "vm/panic_on_oom", "kernel/panic", "kernel/panic_on_oops", "kernel/keys/root_maxkeys", "kernel/keys/root_maxbytes",
+	"net/netfilter/nf_conntrack_buckets", "net/netfilter/nf_conntrack_max",
+}
+
+type sysctl struct {
+	Path  string `json:"path"`
+	Value string `json:"value"`
+}
+
+func (h *Host) recordKernel(r *record, s settings) {
+	h.recordSysctls(r, s)
+	if s.Container {
+		return
+	}
+	for _, name := range slices.Concat(modules, moduleDependencies) {
+		if !h.tree.Exists("/sys/module/" + name) {
+			r.Modules = append(r.Modules, name)
+		}
+	}
+}
+
+func (h *Host) recordSysctls(r *record, s settings) {
+	patterns := networkSysctls
+	if !s.Container {
+		patterns = slices.Concat(patterns, machineSysctls)
+	}
+	for _, pattern := range patterns {
+		for _, path := range h.tree.Glob("/proc/sys/" + pattern) {
+			value := strings.TrimSpace(h.tree.Text(path))
+			if value != "" && !slices.ContainsFunc(r.Sysctls, func(old sysctl) bool { return old.Path == path }) {
+				r.Sysctls = append(r.Sysctls, sysctl{path, value})
+			}
+		}
+	}
+}
+
+func (h *Host) prepareKernel(r *record, s settings) error {
+	if !s.Container {
+		// A module may be built in, or not needed. containerd and kube-proxy report one that they miss.
+		if err := h.system.run(nil, "modprobe", append([]string{"-a"}, modules...)...); err != nil {
+			log.Print(err)
+		}
+		h.recordSysctls(r, s)
+		if err := h.saveRecord(r); err != nil {
+			return err
+		}
+	}
+	return h.setSysctl(sysctl{"/proc/sys/net/ipv4/ip_forward", "1"})
+}
+
+// setSysctl ignores a sysctl that has disappeared with its interface or module.
+func (h *Host) setSysctl(s sysctl) error {
+	value, err := os.ReadFile(h.tree.At(s.Path))
+	if errors.Is(err, fs.ErrNotExist) || strings.TrimSpace(string(value)) == s.Value {
+		return nil
+	}
+	h.tree.Changing()
+	if err := os.WriteFile(h.tree.At(s.Path), []byte(s.Value+"\n"), 0o644); err != nil {
+		return fmt.Errorf("set a sysctl to %s: %w", s.Value, err)
+	}
+	return nil
+}
+
+func (h *Host) restoreKernel(r *record) (err error) {
+	for _, s := range r.Sysctls {
+		err = errors.Join(err, h.setSysctl(s))
+	}
+	// The kernel does not count bridges as users of their module, and would delete them with it.
+	hasBridges := len(h.tree.Glob("/sys/class/net/*/bridge")) > 0
+	for _, name := range r.Modules {
+		if name != "bridge" || !hasBridges {
+			h.system.unloadModule(name)
+		}
+	}
+	return err
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package jobs
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/slipway-project/slipway/nodeimage/host/undo"
+)
+
+// killLimit is the time for killed processes to end.
+const killLimit = 30 * time.Second
+
+// process reads from /proc. The values of a process that has ended are empty.
+type process struct {
+	tree undo.Tree
+	pid  int
+}
+
+func (p process) path(name string) string { return fmt.Sprintf("/proc/%d/%s", p.pid, name) }
+
+func (p process) link(name string) string {
+	target, _ := os.Readlink(p.tree.At(p.path(name)))
+	return target
+}
+
+// status returns the first value of a field.
+func (p process) status(field string) string {
+	_, after, _ := strings.Cut(p.tree.Text(p.path("status")), "\n"+field+":\t")
+	return after[:max(0, strings.IndexAny(after, " \t\n"))]
+}
+
+// shares reports whether the process is in the same namespace as the agent.
+func (p process) shares(namespace string) bool {
+	own, err := os.Readlink(p.tree.At("/proc/self/ns/" + namespace))
+	return err == nil && own == p.link("ns/"+namespace)
+}
+
+// isAPIServer is false for the API server of another cluster that runs in a Pod, which has a network namespace of its own.
+func (p process) isAPIServer() bool {
+	program, _, _ := strings.Cut(p.tree.Text(p.path("cmdline")), "\x00")
+	return filepath.Base(program) == "kube-apiserver" && p.shares("net")
+}
+
+// isInstalled reports whether the process runs a program of the node archive, such as a shim.
+func (p process) isInstalled() bool { return undo.Within(p.link("exe"), binFolder) && p.shares("mnt") }
+
+// isInPod compares the process's cgroups with those of systemd, because the host may itself be a container, or run other clusters' nodes.
+func (p process) isInPod(systemdGroups string) bool {
+	groups := "\n" + p.tree.Text(p.path("cgroup"))
+	for line := range strings.Lines(systemdGroups) {
+		root := strings.TrimSuffix(strings.TrimSuffix(strings.TrimSpace(line), "init.scope"), "/")
+		if strings.Contains(groups, "\n"+root+"/kubepods.slice/") || strings.Contains(groups, "\n"+root+"/kubepods/") {
+			return true
+		}
+	}
+	return false
+}
+
+// processes returns the live processes that match.
+func (h *Host) processes(match func(process) bool) []int {
+	var pids []int
+	for _, path := range h.tree.Glob("/proc/[0-9]*") {
+		pid, err := strconv.Atoi(filepath.Base(path))
+		p := process{h.tree, pid}
+		// The first thread of a process is a zombie while the others still end.
+		if err == nil && pid != 1 && pid != os.Getpid() && match(p) && (p.status("State") != "Z" || p.status("Threads") != "1") {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
+}
+
+// killAll kills the processes that match, and waits for their end.
+func (h *Host) killAll(match func(process) bool) error {
+	for deadline := time.Now().Add(killLimit); ; {
+		pids := h.processes(match)
+		if len(pids) == 0 {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			return advice{fmt.Errorf("process %d does not end, and may be waiting for a disk or a file server", pids[0]), "Reboot the host."}
+		}
+		for _, pid := range pids {
+			h.system.signal(pid, syscall.SIGKILL)
+		}
+		if len(h.processes(match)) > 0 {
+			time.Sleep(20 * time.Millisecond)
+		}
+	}
+}
+
+// killContainers does not ask containerd, which may be broken. The shims end last, because they collect their children.
+func (h *Host) killContainers() error {
+	systemdGroups, shims := h.tree.Text("/proc/1/cgroup"), h.processes(process.isInstalled)
+	isContainer := func(p process) bool {
+		parent, _ := strconv.Atoi(p.status("PPid"))
+		return p.isInPod(systemdGroups) || slices.Contains(shims, parent)
+	}
+	return inOrder(
+		func() error { return h.killAll(isContainer) },
+		func() error {
+			return h.killAll(func(p process) bool { return p.isInstalled() || p.isInPod(systemdGroups) })
+		},
+	)
+}

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package jobs
+
+import (
+	"fmt"
+	"strings"
+)
+
+const (
+	unitFolder  = "/etc/systemd/system"
+	wantsFolder = unitFolder + "/multi-user.target.wants"
+
+	containerdUnit   = "containerd.service"
+	kubeletUnit      = "kubelet.service"
+	endpointUnit     = "slipway-endpoint.service"
+	bootstrapUnit    = "slipway-bootstrap.service"
+	bootCommandsUnit = "slipway-boot-commands.service"
+)
+
+// unitEnd completes the section Service. The agent's folder is first in PATH, so that containerd runs the matching runc.
+const unitEnd = `Environment=PATH=` + binFolder + `:` + searchPath + `
+Restart=always
+
+[Install]
+WantedBy=multi-user.target
+`
+
+const containerdService = `[Unit]
+Description=containerd container runtime
+After=network.target local-fs.target
+StartLimitIntervalSec=0
+
+[Service]
+Type=notify
+ExecStart=` + binFolder + `/containerd
+Delegate=yes
+KillMode=process
+RestartSec=1
+LimitNPROC=infinity
+LimitCORE=infinity
+TasksMax=infinity
+%s` + unitEnd
+
+const kubeletService = `[Unit]
+Description=kubelet: the Kubernetes node agent
+After=containerd.service network-online.target
+Wants=containerd.service network-online.target
+StartLimitIntervalSec=0
+# kubeadm writes this file.
+ConditionPathExists=/var/lib/kubelet/config.yaml
+
+[Service]
+ExecStart=` + binFolder + `/kubelet
+RestartSec=1
+CPUAccounting=true
+MemoryAccounting=true
+` + unitEnd
+
+const kubeadmDropIn = `[Service]
+Environment="KUBELET_KUBECONFIG_ARGS=--bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf --kubeconfig=/etc/kubernetes/kubelet.conf"
+Environment="KUBELET_CONFIG_ARGS=--config=/var/lib/kubelet/config.yaml --config-dir=/etc/kubernetes/kubelet.conf.d"
+EnvironmentFile=-/var/lib/kubelet/kubeadm-flags.env
+EnvironmentFile=-/etc/default/kubelet
+ExecStart=
+ExecStart=` + binFolder + `/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELET_KUBEADM_ARGS $KUBELET_EXTRA_ARGS
+`
+
+// The agent needs little CPU, but needs it in time.
+const endpointService = `[Unit]
+Description=Virtual IP of the Kubernetes control plane
+After=network.target
+StartLimitIntervalSec=0
+ConditionPathExists=!` + retiredFile + `
+
+[Service]
+ExecStart=` + programFolder + `/slipway-host endpoint
+RestartSec=200ms
+TimeoutStopSec=5
+Nice=-10
+%s` + unitEnd
+
+const kubeletConfig = `apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+failSwapOn: false
+makeIPTablesUtilChains: false
+`
+
+const containerdConfig = `version = 4
+
+# Unused plugins slow down the start, and one creates /opt/containerd.
+disabled_plugins = [
+  "io.containerd.snapshotter.v1.blockfile",
+  "io.containerd.snapshotter.v1.erofs",
+  "io.containerd.differ.v1.erofs",
+  "io.containerd.internal.v1.opt",
+  "io.containerd.tracing.processor.v1.otlp",
+  "io.containerd.internal.v1.tracing",
+]
+
+[plugins."io.containerd.cri.v1.images"]
+  snapshotter = "overlayfs"
+
+[plugins."io.containerd.cri.v1.images".pinned_images]
+  sandbox = %q
+
+[plugins."io.containerd.cri.v1.runtime"]
+  # A host that is a container cannot lower oom_score_adj.
+  restrict_oom_score_adj = %t
+  tolerate_missing_hugetlb_controller = true
+  stats_collect_period = "15s"
+
+[plugins."io.containerd.cri.v1.runtime".containerd]
+  default_runtime_name = "runc"
+
+[plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc]
+  runtime_type = "io.containerd.runc.v2"
+
+[plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc.options]
+  SystemdCgroup = true
+
+[plugins."io.containerd.cri.v1.runtime".cni]
+  bin_dirs = ["/opt/cni/bin"]
+  conf_dir = "/etc/cni/net.d"
+`
+
+// configuration returns the content of the files that install writes, by path.
+func configuration(s settings, pauseImage string) map[string]string {
+	protection, kubelet := "OOMScoreAdjust=-999\n", kubeletConfig
+	if s.Container {
+		protection = ""
+	}
+	if s.AllowCgroupV1 {
+		kubelet += "failCgroupV1: false\n"
+	}
+	files := map[string]string{
+		unitFolder + "/" + containerdUnit:                 fmt.Sprintf(containerdService, protection),
+		unitFolder + "/" + kubeletUnit:                    kubeletService,
+		unitFolder + "/kubelet.service.d/10-kubeadm.conf": kubeadmDropIn,
+		"/etc/kubernetes/kubelet.conf.d/10-slipway.conf":  kubelet,
+		"/etc/containerd/config.toml":                     fmt.Sprintf(containerdConfig, pauseImage, s.Container),
+		// The name sorts last, because hardened hosts turn forwarding off in 99-sysctl.conf.
+		"/etc/sysctl.d/zz-slipway.conf": "net.ipv4.ip_forward = 1\n",
+	}
+	if !s.Container {
+		files["/etc/modules-load.d/slipway.conf"] = strings.Join(modules, "\n") + "\n"
+	}
+	if s.Endpoint != nil {
+		files[unitFolder+"/"+endpointUnit] = fmt.Sprintf(endpointService, "CPUWeight=1000\n"+protection)
+	}
+	return files
+}
