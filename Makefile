@@ -23,7 +23,7 @@ KUBERNETES := $(shell sed -n 's/^\tk8s\.io\/kubernetes \(v[0-9.]*\)$$/\1/p' inte
 VERSION := $(lastword $(KUBERNETES))
 FROM := $(lastword $(filter-out $(lastword $(KUBERNETES)),$(KUBERNETES)))
 # Modules with tests outside the root module.
-MODULES := api internal/nodeimage/network internal/nodeimage/runtime
+MODULES := api internal/nodeimage/host internal/nodeimage/network internal/nodeimage/runtime
 # It runs go test, and lists the skipped tests.
 GOTEST := $(CURDIR)/bin/gotest
 # Compiler, linker, simulations and API servers make much garbage. Tests on containers keep the settings that users have.
@@ -185,9 +185,9 @@ test-containers: build gotest
 	SLIPWAY_TEST_DOCKER=1 $(GOTEST) -count=1 -timeout 20m ./internal/providers/docker/... ./internal/nodeimage
 	SLIPWAY_TEST_PYTHON=/usr/bin/python3 $(GOTEST) -count=1 ./internal/model/bootstrap
 	if [ "$$(id -u)" = 0 ]; then
-		(cd internal/nodeimage/network && GOWORK=off SLIPWAY_TEST_NETNS=1 $(GOTEST) -count=1 ./...)
+		for module in host network; do (cd internal/nodeimage/$$module && GOWORK=off SLIPWAY_TEST_NETNS=1 $(GOTEST) -count=1 ./...); done
 	else
-		echo "internal/nodeimage/network: skipped the tests in network namespaces, which require root"
+		echo "internal/nodeimage: skipped the tests in network namespaces, which require root"
 	fi
 
 # FAULTS is the number of faults. The test prints the seed that selects them; SLIPWAY_TEST_SHARE_SEED repeats a seed.
