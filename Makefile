@@ -290,13 +290,13 @@ clean: ## remove the clusters, the management cluster, its data and bin/
 	rm -rf bin .cache
 	echo "Kept images and their cache; make clean-images removes them."
 
-clean-images: clean ## run clean, and remove the images and their cache
+clean-images: clean ## run clean, and remove the images, the bundles for hosts and their cache
 	@hack/prerequisites engine
 	docker images -q --filter reference=slipway/node --filter reference=slipway/haproxy --filter reference=slipway.dev/network | sort -u | xargs -r docker rmi -f >/dev/null
 	hack/prerequisites stop-engine
 	cache=$(CACHE_DIR)
 	# In caches of earlier versions, base belongs to root.
-	for part in binaries debian images debs sources build.lock base; do
+	for part in binaries debian images hosts debs sources build.lock base; do
 		[ ! -e "$$cache/$$part" ] || rm -rf "$$cache/$$part" 2>/dev/null || sudo rm -rf "$$cache/$$part"
 	done
 	rm -rf .cache

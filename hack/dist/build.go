@@ -18,7 +18,7 @@ import (
 type build struct {
 	release
 	arch string
-	// folder contains bin/slipway, and lib/slipway with the parts of node images.
+	// folder contains bin/slipway, and lib/slipway with the parts of node images and bundles.
 	folder string
 	// programs are the Go programs in the folder, by their path in it.
 	programs []string

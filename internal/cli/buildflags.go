@@ -4,10 +4,13 @@ package cli
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/nodeimage/releases"
 	"github.com/slipway-project/slipway/internal/operations"
 )
@@ -75,6 +78,23 @@ func (o *programOrigin) Set(value string) error {
 
 // Type implements pflag.Value.
 func (o *programOrigin) Type() string { return nodeimage.FromRelease + "|" + nodeimage.FromSource }
+
+// hostArchitecture is the value of --architecture.
+type hostArchitecture string
+
+func (a *hostArchitecture) String() string { return string(*a) }
+
+// Set implements pflag.Value.
+func (a *hostArchitecture) Set(value string) error {
+	if !slices.Contains(bundles.Architectures, value) {
+		return fmt.Errorf("unknown architecture %q; use %s", value, strings.Join(bundles.Architectures, " or "))
+	}
+	*a = hostArchitecture(value)
+	return nil
+}
+
+// Type implements pflag.Value.
+func (a *hostArchitecture) Type() string { return strings.Join(bundles.Architectures, "|") }
 
 // archiveChecksum is the value of --checksum.
 type archiveChecksum string

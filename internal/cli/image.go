@@ -3,9 +3,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -14,12 +16,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 func (t *tool) imageCommand() *cobra.Command {
-	return commandGroup("image", "Build and list node images",
+	return commandGroup("image", "Build and list node images and bundles for hosts",
 		`  slipway image build --kubernetes-version `+operations.DefaultVersion+`
   slipway image list`,
 		t.imageBuildCommand(), t.imageBinariesCommand(), t.imageListCommand())
@@ -29,6 +32,8 @@ type imageFlags struct {
 	version      string
 	loadBalancer bool
 	network      bool
+	hosts        bool
+	architecture hostArchitecture
 	from         buildFlags
 	noCache      bool
 }
@@ -42,6 +47,9 @@ func (t *tool) imageBuildCommand() *cobra.Command {
 registry. Also build the images of the load balancer, slipway/haproxy, and of the pod network,
 slipway.dev/network, if they are missing: clusters need them with any node image.
 
+With --hosts, build the bundle for your own hosts instead: Kubernetes, containerd and the images, which the
+management cluster sends to them. That needs neither root nor a container engine.
+
 The first build of a minor version takes ten to twenty minutes on two cores, an unchanged one seconds.
 
 The Debian packages come from the mirror in SLIPWAY_DEBIAN_MIRROR, else from this host's apt sources,
@@ -49,16 +57,26 @@ else from Debian's servers. For later security fixes, build again with --no-cach
 		Example: `  slipway image build --kubernetes-version ` + operations.DefaultVersion + `
 
   # for clusters with another node image
-  slipway image build --load-balancer --network`,
+  slipway image build --load-balancer --network
+
+  # for your own hosts
+  slipway image build --hosts --architecture arm64`,
 		Args: noArguments,
 		RunE: func(command *cobra.Command, _ []string) error {
-			node := !flags.loadBalancer && !flags.network || command.Flags().Changed("kubernetes-version")
+			if command.Flags().Changed("architecture") && !flags.hosts {
+				return operations.UsageErrorf("--architecture needs --hosts; images for containers have the architecture of this machine")
+			}
+			flags.architecture = cmp.Or(flags.architecture, hostArchitecture(runtime.GOARCH))
+			node := !flags.hosts && (!flags.loadBalancer && !flags.network || command.Flags().Changed("kubernetes-version"))
 			return t.imageBuild(command.Context(), flags, node)
 		},
 	}
 	f := command.Flags()
 	f.BoolVar(&flags.loadBalancer, "load-balancer", false, "build only the image of the load balancer, unless --kubernetes-version is set")
 	f.BoolVar(&flags.network, "network", false, "build only the image of the pod network, unless --kubernetes-version is set")
+	f.BoolVar(&flags.hosts, "hosts", false, "build the bundle for hosts instead of the node image")
+	f.Var(&flags.architecture, "architecture", "architecture of the hosts (default: that of this machine)")
+	_ = command.RegisterFlagCompletionFunc("architecture", cobra.FixedCompletions(bundles.Architectures, cobra.ShellCompDirectiveNoFileComp))
 	flags.from.addSourceFlag(command)
 	flags.from.addFlags(command)
 	f.BoolVar(&flags.noCache, "no-cache", false, "build everything again")
@@ -94,6 +112,9 @@ func imageBuilds(flags imageFlags, node bool) []nodeimage.Build {
 	if node {
 		builds = append(builds, nodeimage.BuildNode)
 	}
+	if flags.hosts {
+		builds = append(builds, nodeimage.HostBundle(string(flags.architecture)))
+	}
 	return builds
 }
 
@@ -117,11 +138,11 @@ func (t *tool) imageListCommand() *cobra.Command {
 	var output format
 	command := &cobra.Command{
 		Use:     "list",
-		Short:   "List existing and buildable images",
+		Short:   "List existing and buildable images, and bundles for hosts",
 		Example: `  slipway image list`,
 		Args:    noArguments,
 		RunE: func(command *cobra.Command, _ []string) error {
-			images, err := listImages(command.Context())
+			images, err := t.listImagesAndBundles(command.Context())
 			if err != nil {
 				return err
 			}
@@ -137,6 +158,25 @@ func (t *tool) imageListCommand() *cobra.Command {
 
 // builtRepositories lists the repositories of the images that slipway image build makes.
 var builtRepositories = []string{nodeimage.NodeRepository, nodeimage.LoadBalancerRepository, nodeimage.NetworkRepository}
+
+// listImagesAndBundles lists the bundles also without a container engine, which users of hosts do not need.
+func (t *tool) listImagesAndBundles(ctx context.Context) ([]listedImage, error) {
+	built, err := bundles.List("")
+	if err != nil {
+		t.printNote("cannot list bundles: %s", err)
+	}
+	images, err := listImages(ctx)
+	if err != nil {
+		if len(built) == 0 || ctx.Err() != nil {
+			return nil, err
+		}
+		t.printNote("cannot list images for containers: %s", err)
+	}
+	for _, bundle := range built {
+		images = append(images, listedImage{Name: nodeimage.HostBundleName(bundle.Version, bundle.Architecture), Present: true, Size: bundle.Size()})
+	}
+	return images, nil
+}
 
 func listImages(ctx context.Context) ([]listedImage, error) {
 	api, err := nodeimage.Connect(ctx, imageEngineHost(""))

@@ -16,11 +16,13 @@ import (
 // stay in use whatever their origin is, unless the user requests an origin or NoCache. So the result does
 // not depend on the network of the day.
 type acquisition struct {
-	options  Options
-	from     string // FromRelease, FromSource or "" for any origin
-	cache    string
-	client   *releases.Client
-	packaged packagedFolder
+	options Options
+	from    string // FromRelease, FromSource or "" for any origin
+	cache   string
+	// architecture is that of the programs.
+	architecture string
+	client       *releases.Client
+	packaged     packagedFolder
 
 	tools       *toolchain       // set by toolchain
 	unavailable map[string]error // release files that the probe did not find, by URL
@@ -29,7 +31,7 @@ type acquisition struct {
 }
 
 func newAcquisition(o Options) (*acquisition, error) {
-	a := &acquisition{options: o, settled: map[string]bool{}, unavailable: map[string]error{}}
+	a := &acquisition{options: o, architecture: runtime.GOARCH, settled: map[string]bool{}, unavailable: map[string]error{}}
 	var err error
 	if a.from, err = o.from(); err != nil {
 		return nil, err
@@ -49,7 +51,36 @@ func newAcquisition(o Options) (*acquisition, error) {
 	return a, nil
 }
 
-func (a *acquisition) dir(set binarySet) string { return filepath.Join(a.cache, "binaries", set.name) }
+// newAcquisitions returns the acquisitions for the programs of an architecture, and for the programs that run during the build.
+// They are the same one for the architecture of this machine.
+func newAcquisitions(o Options, architecture string) (target, native *acquisition, err error) {
+	if target, err = newAcquisition(o); err != nil || architecture == runtime.GOARCH {
+		return target, target, err
+	}
+	target.architecture, target.packaged = architecture, packagedFolder{}
+	o.Checksum, o.NoCache = "", false // they are meant for the programs in the result
+	native, err = newAcquisition(o)
+	return target, native, err
+}
+
+// isNative reports whether the programs run on this machine.
+func (a *acquisition) isNative() bool { return a.architecture == runtime.GOARCH }
+
+// canCompile reports whether the architecture allows compiling a part. The C compiler and its libraries are for this
+// machine only.
+func (a *acquisition) canCompile(p part) bool {
+	return a.isNative() || !p.containsC()
+}
+
+// binaries returns the directory of all sets.
+func (a *acquisition) binaries() string {
+	if a.isNative() {
+		return filepath.Join(a.cache, "binaries")
+	}
+	return filepath.Join(a.cache, "binaries", a.architecture)
+}
+
+func (a *acquisition) dir(set binarySet) string { return filepath.Join(a.binaries(), set.name) }
 
 // path identifies a part of a set.
 func (a *acquisition) path(set binarySet, p part) string { return filepath.Join(a.dir(set), p.name) }
@@ -61,10 +92,7 @@ func (a *acquisition) missing(set binarySet) ([]part, error) {
 		return nil, err
 	}
 	var missing []part
-	for _, p := range set.parts {
-		if set.needed != nil && !slices.Contains(set.needed, p.name) {
-			continue
-		}
+	for _, p := range set.neededParts() {
 		path := a.path(set, p)
 		record, found := records[p.name]
 		if a.settled[path] {
@@ -90,7 +118,7 @@ func (a *acquisition) fits(p part, record partRecord) (bool, error) {
 	version := record.Version == p.version || (released && record.Version == official.version) ||
 		(!p.exact && p.version != "" && isLaterPatch(p.version, record.Version))
 	if record.Origin == fromRelease {
-		if !version || a.from == FromSource {
+		if !version || (a.from == FromSource && a.canCompile(p)) {
 			return false, nil
 		}
 		sum := a.client.Checksum(a.releaseFile(p, record.Version))
@@ -109,7 +137,7 @@ func (a *acquisition) fits(p part, record partRecord) (bool, error) {
 
 // releaseFile returns the release file of a part.
 func (a *acquisition) releaseFile(p part, version string) releases.File {
-	file := releases.Release(p.project, version, runtime.GOARCH)
+	file := releases.Release(p.project, version, a.architecture)
 	if p.project == releases.KubernetesServer && a.options.Checksum != "" {
 		file.Checksum = a.options.Checksum
 	}
@@ -130,7 +158,7 @@ func (a *acquisition) official(p part) (officialRelease, bool) {
 	}
 	version := p.version
 	if !p.exact {
-		known := a.client.Versions(p.project, runtime.GOARCH)
+		known := a.client.Versions(p.project, a.architecture)
 		if !slices.Contains(known, version) {
 			i := slices.IndexFunc(known, func(other string) bool { return minorOf(other) == minorOf(version) })
 			if i < 0 && p.anyRelease && len(known) > 0 {
@@ -152,7 +180,7 @@ func (a *acquisition) hash(hash contentHash, sets ...binarySet) (complete bool, 
 		if err != nil || len(missing) > 0 {
 			return false, err
 		}
-		for _, p := range set.parts {
+		for _, p := range set.neededParts() {
 			record, err := a.record(set, p.name)
 			if err != nil {
 				return false, err
@@ -180,7 +208,7 @@ func (a *acquisition) record(set binarySet, name string) (partRecord, error) {
 func (a *acquisition) programs(sets ...binarySet) ([]billedProgram, error) {
 	var programs []billedProgram
 	for _, set := range sets {
-		for _, p := range set.parts {
+		for _, p := range set.neededParts() {
 			record, err := a.record(set, p.name)
 			if err != nil {
 				return nil, err

@@ -120,7 +120,7 @@ func (b base) install(ctx context.Context, o Options, e engine, cache string) er
 		return err
 	}
 	o.phase(installPhase, "downloading")
-	sets, err := downloadPackages(ctx, archive, work)
+	sets, err := downloadPackages(ctx, archive, wantedPackages(archive), work)
 	if err != nil {
 		return err
 	}

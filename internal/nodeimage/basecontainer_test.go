@@ -12,6 +12,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -60,7 +61,7 @@ func TestDebs(t *testing.T) {
 			names = append(names, fields[1])
 		}
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(mergedDirs(), name) })
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(mergedDirs(runtime.GOARCH), name) })
 	want := []string{"usr/lib/x/libx.so.1", "usr/lib64/ld.so", "usr/share/doc/libx/copyright", "slipway/install", "slipway/essential/libx.deb", "slipway/other/x.deb"}
 	if diff := cmp.Diff(want, names); diff != "" {
 		t.Error(diff)

@@ -16,8 +16,11 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeimage/debian"
 )
 
+// netfilterPackages contain the programs that kube-proxy runs.
+var netfilterPackages = []string{"iptables", "nftables", "conntrack"}
+
 // programPackages contain the programs that are copied into other images.
-var programPackages = []string{loadBalancerPackage, "iptables", "nftables", "conntrack"}
+var programPackages = append([]string{loadBalancerPackage}, netfilterPackages...)
 
 // archivedPackage is a downloaded package.
 type archivedPackage struct {
@@ -40,11 +43,11 @@ func wantedPackages(archive *debian.Archive) [3][]string {
 	return [3][]string{essential, slices.Concat(essential, nodePackages), slices.Concat(essential, programPackages)}
 }
 
-// downloadPackages resolves the dependencies of all packages and downloads the missing ones. It decompresses
+// downloadPackages resolves the dependencies of the wanted packages and downloads the missing ones. It decompresses
 // packages into work while others are still downloading.
-func downloadPackages(ctx context.Context, archive *debian.Archive, work string) (packageSets, error) {
+func downloadPackages(ctx context.Context, archive *debian.Archive, wanted [3][]string, work string) (packageSets, error) {
 	var resolved [3][]debian.Package
-	for i, names := range wantedPackages(archive) {
+	for i, names := range wanted {
 		var err error
 		if resolved[i], err = archive.Resolve(names); err != nil {
 			return packageSets{}, fmt.Errorf("resolve dependencies of Debian packages: %w\nA mirror is incomplete while it is updated; run this again later, or set %s to another mirror", err, debian.MirrorEnvironment)

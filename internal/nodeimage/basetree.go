@@ -66,15 +66,17 @@ func (t *exportedTree) close() { _ = t.file.Close() }
 
 // packages returns the list that the installation has written.
 func (t *exportedTree) packages() []debianPackage {
-	list, ok := t.files[installDir+"/packages"]
-	if !ok {
-		return nil
+	return parsePackages(t.text(installDir + "/packages"))
+}
+
+// text returns the content of a file, or "" if it cannot be read.
+func (t *exportedTree) text(name string) string {
+	file := t.files[name]
+	text := make([]byte, file.header.Size)
+	if _, err := t.file.ReadAt(text, file.offset); err != nil {
+		return ""
 	}
-	text := make([]byte, list.header.Size)
-	if _, err := t.file.ReadAt(text, list.offset); err != nil {
-		return nil
-	}
-	return parsePackages(string(text))
+	return string(text)
 }
 
 // remove removes a file, or a directory and everything in it.

@@ -106,6 +106,11 @@ type binarySet struct {
 	needed []string // names of the parts to obtain; nil for all
 }
 
+// neededParts returns the parts to obtain.
+func (s binarySet) neededParts() []part {
+	return slices.DeleteFunc(slices.Clone(s.parts), func(p part) bool { return s.needed != nil && !slices.Contains(s.needed, p.name) })
+}
+
 // managementParts are the parts of a kubernetesSet that a management cluster needs.
 var managementParts = []string{"etcd", "kubernetes"}
 
@@ -119,6 +124,11 @@ func kubernetesSet(r release) binarySet {
 // without a node image.
 func networkSet(source string) binarySet {
 	return binarySet{name: "network", parts: []part{networkPart(source)}}
+}
+
+// hostAgentSet returns the program that installs and removes everything else on hosts.
+func hostAgentSet(source string) binarySet {
+	return binarySet{name: "host", parts: []part{hostAgentPart(source)}}
 }
 
 // runtimeSet returns the container runtime and the network plugins, which do not depend on the

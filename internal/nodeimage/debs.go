@@ -19,19 +19,19 @@ import (
 
 // mergedDirs returns the directories of the root that are links into /usr. Packages of this Debian
 // release contain some files under both paths.
-func mergedDirs() []string {
+func mergedDirs(architecture string) []string {
 	dirs := []string{"bin", "lib", "sbin"}
-	if runtime.GOARCH == "amd64" {
+	if architecture == "amd64" {
 		dirs = append(dirs, "lib32", "lib64", "libx32")
 	}
 	return dirs
 }
 
 // mergedPath returns the path of a packaged file in a system with merged directories, relative to the
-// root.
+// root. It serves all architectures, because amd64 has the merged directories of all.
 func mergedPath(name string) string {
 	name = strings.TrimPrefix(path.Clean("/"+name), "/")
-	if first, _, _ := strings.Cut(name, "/"); slices.Contains(mergedDirs(), first) {
+	if first, _, _ := strings.Cut(name, "/"); slices.Contains(mergedDirs("amd64"), first) {
 		return "usr/" + name
 	}
 	return name
@@ -80,7 +80,7 @@ func writeInstallLayer(ctx context.Context, sets packageSets, file string) (err 
 		}
 	}()
 	w := installLayer{archive: tar.NewWriter(output), directories: map[string]bool{}}
-	for _, dir := range mergedDirs() {
+	for _, dir := range mergedDirs(runtime.GOARCH) {
 		if err := errors.Join(w.directory("usr/"+dir), w.link(dir, "usr/"+dir)); err != nil {
 			return fmt.Errorf("write layer: %w", err)
 		}

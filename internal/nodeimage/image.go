@@ -25,7 +25,7 @@ var files embed.FS
 //go:embed *[^t].go *[^s]t.go
 var builderSources embed.FS
 
-// Build is BuildNode, BuildLoadBalancer or BuildNetwork.
+// Build is BuildNode, BuildLoadBalancer, BuildNetwork or the result of HostBundle.
 type Build func(context.Context, Options) (Image, error)
 
 // BuildAll builds images in order and passes each to built. Images share their common parts: with

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 )
 
 // unfinishedPrefix is the prefix of directories that are still being built. The holder of the lock can
@@ -105,8 +107,12 @@ func waitForLock(ctx context.Context, o Options, file *os.File, path string) err
 
 // removeUnfinished removes unfinished directories from the cache and its subdirectories.
 func removeUnfinished(cache string) error {
-	for _, dir := range []string{cache, filepath.Join(cache, "binaries"), filepath.Join(cache, baseFolder), filepath.Join(cache, "images")} {
-		if err := removeUnfinishedIn(dir); err != nil {
+	folders := []string{".", "binaries", baseFolder, "images", bundles.Folder}
+	for _, architecture := range bundles.Architectures {
+		folders = append(folders, filepath.Join("binaries", architecture))
+	}
+	for _, folder := range folders {
+		if err := removeUnfinishedIn(filepath.Join(cache, folder)); err != nil {
 			return err
 		}
 	}

@@ -34,19 +34,17 @@ func BuildNode(ctx context.Context, o Options) (Image, error) {
 
 // nodeBuild is one build of a node image.
 type nodeBuild struct {
-	options       Options
-	cache, source string
-	release       release
-	engine        engine
-	record        record
-	reference     string
+	nodeContent
+	options   Options
+	cache     string
+	engine    engine
+	record    record
+	reference string
 
 	parts                                 *acquisition
 	runtimeSet, networkSet, kubernetesSet binarySet
 
-	// Set by prepare.
-	base                         base
-	runtime, network, kubernetes string // directories of binaries
+	base base // set by prepare
 }
 
 func newNodeBuild(ctx context.Context, o Options) (*nodeBuild, error) {
@@ -68,12 +66,12 @@ func newNodeBuild(ctx context.Context, o Options) (*nodeBuild, error) {
 		return nil, err
 	}
 	b := &nodeBuild{
-		options: o, cache: parts.cache, source: source, release: found, engine: e, parts: parts,
+		nodeContent: nodeContent{source: source, release: found}, options: o, cache: parts.cache, engine: e, parts: parts,
 		runtimeSet: runtime, networkSet: networkSet(source), kubernetesSet: kubernetesSet(found),
 		record:    record{dir: filepath.Join(parts.cache, "images"), name: "node-" + found.version},
 		reference: NodeRepository + ":" + found.version,
 	}
-	b.runtime, b.network, b.kubernetes = parts.dir(b.runtimeSet), parts.dir(b.networkSet), parts.dir(b.kubernetesSet)
+	b.locate(parts, parts, b.runtimeSet, b.networkSet, b.kubernetesSet)
 	return b, nil
 }
 
@@ -117,6 +115,7 @@ func (b *nodeBuild) prepare(ctx context.Context) error {
 	}
 	var err error
 	b.base, err = ensureBase(ctx, b.options, b.cache)
+	b.netfilter = b.base.netfilter()
 	return err
 }
 

@@ -32,10 +32,11 @@ func testNodeBuild(t *testing.T) *nodeBuild {
 			t.Fatal(err)
 		}
 	}
-	return &nodeBuild{
-		source: filepath.Join(dir, "source"), kubernetes: filepath.Join(dir, "k"), runtime: filepath.Join(dir, "r"), network: filepath.Join(dir, "n"), base: base{dir: filepath.Join(dir, "base")},
+	return &nodeBuild{nodeContent: nodeContent{
+		source: filepath.Join(dir, "source"), kubernetes: filepath.Join(dir, "k"), runtime: filepath.Join(dir, "r"), network: filepath.Join(dir, "n"),
+		netfilter: filepath.Join(dir, "base/netfilter"), kubeadm: filepath.Join(dir, "k/kubeadm"),
 		release: release{version: "v1.37.1", pinned: "v1.37.1", dir: "/x/nodeimage/v1.37", etcd: "v3.7.0", coreDNS: "v1.14.6"},
-	}
+	}}
 }
 
 func TestPlanImages(t *testing.T) {
@@ -79,7 +80,7 @@ func TestPlanImages(t *testing.T) {
 	if info, err := os.Stat(filepath.Join(work, "users/tmp")); err != nil || info.Mode()&os.ModeSticky == 0 || info.Mode().Perm() != 0o777 {
 		t.Errorf("/tmp is %v, %v", info.Mode(), err)
 	}
-	if imageNamed(kubeadm137, "pause") != "registry.k8s.io/pause:3.10.2" || imageNamed(kubeadm137, "proxy") != "" {
+	if imageNamed(images, "pause") != "registry.k8s.io/pause:3.10.2" || imageNamed(images, "proxy") != "" {
 		t.Error("imageNamed")
 	}
 }

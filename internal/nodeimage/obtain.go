@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -89,6 +88,9 @@ func (a *acquisition) probe(ctx context.Context, parts []part) error {
 func (a *acquisition) origins(p part) []string {
 	_, packaged := a.packaged.find(a, p)
 	_, released := a.official(p)
+	if !a.canCompile(p) {
+		return []string{fromRelease} // runc, whose releases are pinned for each architecture
+	}
 	return originOrder(a.from, packaged, released)
 }
 
@@ -121,7 +123,7 @@ func (a *acquisition) checkPossible(ctx context.Context, p part) error {
 		case fromSource:
 			if _, noGo := findGo(); noGo != nil {
 				err = errors.New("Go, which could compile it, is not installed")
-			} else if slices.ContainsFunc(p.programs, func(one program) bool { return one.c }) {
+			} else if p.containsC() {
 				err = findCompiler(ctx)
 			}
 		}
@@ -151,13 +153,17 @@ func (a *acquisition) explain(p part, problems []error) error {
 	switch {
 	case noGo != nil && slices.Contains(origins, fromSource):
 		next = append(next, "install "+requiredGo)
-		if p.project == "" {
+		if p.project == "" && a.isNative() {
 			next = append(next, "install the package of slipway, which contains "+p.String())
 		}
-	case noGo == nil && a.from == FromRelease && slices.Contains(origins, fromRelease):
+	case noGo == nil && a.from == FromRelease && slices.Contains(origins, fromRelease) && a.canCompile(p):
 		next = append(next, "compile it with --from source")
 	}
-	text := fmt.Sprintf("obtain %s: %s", p, strings.Join(reason, "; "))
+	name := p.String()
+	if !a.isNative() {
+		name += " for " + a.architecture
+	}
+	text := fmt.Sprintf("obtain %s: %s", name, strings.Join(reason, "; "))
 	if len(next) > 0 {
 		text += "; " + strings.Join(next, ", or ")
 	}
@@ -269,7 +275,7 @@ func (a *acquisition) noticeFallback(p part, problems []error) {
 
 // fromOtherSet links the programs of a part that another Kubernetes version in the cache also uses.
 func (a *acquisition) fromOtherSet(p part, dir string) (partRecord, bool, error) {
-	folders, err := filepath.Glob(filepath.Join(a.cache, "binaries", "v*"))
+	folders, err := filepath.Glob(filepath.Join(a.binaries(), "v*"))
 	if err != nil || p.version == "" {
 		return partRecord{}, false, err
 	}
@@ -316,7 +322,7 @@ func (a *acquisition) download(ctx context.Context, p part, dir string) (partRec
 		}
 		record.Checksum = "sha256:" + sum
 	}
-	programs := p.archived(official.version, runtime.GOARCH)
+	programs := p.archived(official.version, a.architecture)
 	if err := releases.Unpack(archive, dir, programs); err != nil {
 		return partRecord{}, err
 	}
@@ -335,6 +341,7 @@ func (a *acquisition) compile(ctx context.Context, p part, dir string) (partReco
 		if err != nil {
 			return partRecord{}, err
 		}
+		t.arch = a.architecture
 		a.tools = &t
 	}
 	err := checkSpace([]spaceNeed{

@@ -4,8 +4,8 @@ package nodeimage
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 )
 
 // Progress receives the phases of a build. At the start of a phase, and whenever the phase continues
@@ -15,8 +15,8 @@ type Progress func(phase string, done bool, detail string)
 
 // Options configure a build.
 type Options struct {
-	// Version is the Kubernetes version, for example "v1.37.1"; the leading v is optional. BuildNode
-	// and Binaries use it.
+	// Version is the Kubernetes version, for example "v1.37.1"; the leading v is optional. BuildNode,
+	// BuildHostBundle and Binaries use it.
 	Version string
 	// SourceDir is the nodeimage folder of a checkout. Defaults to the result of FindSource.
 	SourceDir string
@@ -47,7 +47,7 @@ type Options struct {
 	rebuilt map[string]bool
 }
 
-// Image is a built image.
+// Image is a built image. For a bundle, Reference is its folder in the cache, Size that of its files, and ID is empty.
 type Image struct {
 	// Reference is the name of the image in the engine, for example "slipway/node:v1.37.1".
 	Reference string
@@ -62,24 +62,7 @@ type Image struct {
 }
 
 // cacheDir returns the absolute path of CacheDir or its default.
-func (o Options) cacheDir() (string, error) {
-	dir := o.CacheDir
-	if dir == "" {
-		dir = os.Getenv("SLIPWAY_CACHE")
-	}
-	if dir == "" {
-		user, err := os.UserCacheDir()
-		if err != nil {
-			return "", fmt.Errorf("find cache directory: %w; set SLIPWAY_CACHE to a directory", err)
-		}
-		dir = filepath.Join(user, "slipway")
-	}
-	absolute, err := filepath.Abs(dir)
-	if err != nil {
-		return "", fmt.Errorf("find cache directory: %w", err)
-	}
-	return absolute, nil
-}
+func (o Options) cacheDir() (string, error) { return bundles.CacheDir(o.CacheDir) }
 
 // mustRebuild reports whether NoCache requires a new build of a directory.
 func (o Options) mustRebuild(dir string) bool { return o.NoCache && !o.rebuilt[dir] }

@@ -16,7 +16,7 @@ const FromEnvironment = "SLIPWAY_FROM"
 const (
 	// FromRelease uses official releases and never compiles Kubernetes.
 	FromRelease = "release"
-	// FromSource compiles all programs and downloads no release.
+	// FromSource compiles all programs and downloads no release, except runc for another architecture.
 	FromSource = "source"
 )
 

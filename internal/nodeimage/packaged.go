@@ -177,7 +177,7 @@ func packagedParts(source, arch string) ([]part, error) {
 	if err != nil {
 		return nil, err
 	}
-	parts := []part{pausePart(source), imageStorePart(source), networkPart(source)}
+	parts := []part{pausePart(source), imageStorePart(source), networkPart(source), hostAgentPart(source)}
 	known := map[string]bool{}
 	for _, r := range kubernetes {
 		for _, p := range []part{etcdPart(r), coreDNSPart(r)} {

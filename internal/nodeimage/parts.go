@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/slipway-project/slipway/internal/nodeimage/releases"
 )
@@ -44,7 +45,7 @@ type part struct {
 func (p part) String() string {
 	name := map[string]string{
 		"kubernetes": "Kubernetes", "coredns": "CoreDNS", "cni-plugins": "CNI plugins", "network": "the Pod network's agent",
-		"imagestore": "the writer of image stores", "pause": "the pause program",
+		"imagestore": "the writer of image stores", "pause": "the pause program", "host": "the agent of hosts",
 	}[p.name]
 	if name == "" {
 		name = p.name
@@ -53,6 +54,11 @@ func (p part) String() string {
 		return name
 	}
 	return name + " " + p.version
+}
+
+// containsC reports whether compiling the part needs a C compiler.
+func (p part) containsC() bool {
+	return slices.ContainsFunc(p.programs, func(one program) bool { return one.c })
 }
 
 // compiledFrom adds the module and its folders from which the part is compiled.
@@ -127,7 +133,7 @@ func containerdPart(source, version string) part {
 		}},
 		project: releases.ContainerdRuntime,
 		archived: func(string, string) map[string]string {
-			return archivedIn("bin/", "containerd", "containerd-shim-runc-v2", "ctr")
+			return archivedIn("bin/", containerdPrograms...)
 		},
 	}.compiledFrom(module)
 }
@@ -166,6 +172,11 @@ func imageStorePart(source string) part {
 func networkPart(source string) part {
 	module := filepath.Join(source, "network")
 	return part{name: "network", sources: []string{module}, programs: []program{{output: networkProgram, module: module, pkgs: []string{"."}}}}
+}
+
+func hostAgentPart(source string) part {
+	module := filepath.Join(source, "host")
+	return part{name: "host", sources: []string{module}, programs: []program{{output: hostAgentProgram, module: module, pkgs: []string{"."}}}}
 }
 
 // archivedIn returns the paths of programs in a folder of an archive.

@@ -79,15 +79,19 @@ type billedProgram struct {
 // built from and the release files that contain them, and its Debian packages. content is the hash in the
 // image's label. The caller sets created to a fixed time, so that the output is reproducible.
 func encodeSBOM(reference, content string, created time.Time, programs []billedProgram, debian []debianPackage) ([]byte, error) {
-	image := spdxPackage{ID: "SPDXRef-Image", Name: reference, Version: content, Purpose: "CONTAINER"}
-	document := newSBOM(image, content, created)
+	return encodeContents(spdxPackage{ID: "SPDXRef-Image", Name: reference, Version: content, Purpose: "CONTAINER"}, created, programs, debian)
+}
+
+// encodeContents returns the bill of materials of an image or a bundle, whose version is the hash of its inputs.
+func encodeContents(subject spdxPackage, created time.Time, programs []billedProgram, debian []debianPackage) ([]byte, error) {
+	document := newSBOM(subject, subject.Version, created)
 	for _, p := range debian {
-		document.add(image.ID, "CONTAINS", debianEntry(p))
+		document.add(subject.ID, "CONTAINS", debianEntry(p))
 	}
 	programs = slices.Clone(programs)
 	slices.SortFunc(programs, func(a, b billedProgram) int { return strings.Compare(a.path, b.path) })
 	for _, p := range programs {
-		if err := document.addProgram(image.ID, filepath.Base(p.path), p); err != nil {
+		if err := document.addProgram(subject.ID, filepath.Base(p.path), p); err != nil {
 			return nil, err
 		}
 	}

@@ -38,6 +38,9 @@ var maskedUnits = []string{
 	"remote-fs.target", "cryptsetup.target", "integritysetup.target", "veritysetup.target",
 }
 
+// dpkgDatabase is the directory of the package database in a stripped tree.
+const dpkgDatabase = "usr/lib/sysimage/dpkg"
+
 // engineFiles are files that container engines add to every file system.
 var engineFiles = []string{".dockerenv", "run/.containerenv", "dev/*", "proc/*", "sys/*", installDir}
 
@@ -59,8 +62,8 @@ func (t *exportedTree) strip() {
 	// The engine copies /var to a volume for every node, so the many small files of the package
 	// database are moved out of it.
 	t.addDirectory("usr/lib/sysimage")
-	t.move("var/lib/dpkg", "usr/lib/sysimage/dpkg")
-	t.addLink("var/lib/dpkg", "../../usr/lib/sysimage/dpkg")
+	t.move("var/lib/dpkg", dpkgDatabase)
+	t.addLink("var/lib/dpkg", "../../"+dpkgDatabase)
 	// If the file is empty but exists, systemd uses the machine ID that the entry point writes.
 	t.addEmpty("etc/machine-id", 0o444)
 }

@@ -21,30 +21,37 @@ type layerInfo struct {
 	size   int64
 }
 
-// describeLayer returns the digest and size of dir's archive without storing it. The result is
-// reproducible: files are sorted by name, and owner and time are fixed.
+// describeLayer returns the digest and size of dir's archive without storing it.
 func (s *imageStore) describeLayer(dir string) (layerInfo, error) {
 	if known, ok := s.layers[dir]; ok {
 		return known, nil
 	}
 	digester := digest.Canonical.Digester()
 	counter := &countingWriter{next: digester.Hash()}
-	archive := tar.NewWriter(counter)
+	if err := writeLayer(counter, dir); err != nil {
+		return layerInfo{}, err
+	}
+	info := layerInfo{digest: digester.Digest(), size: counter.written}
+	s.layers[dir] = info
+	return info, nil
+}
+
+// writeLayer writes dir's archive. It is reproducible: files are sorted by name, and owner and time are fixed.
+func writeLayer(w io.Writer, dir string) error {
+	archive := tar.NewWriter(w)
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || path == dir {
 			return err
 		}
 		return addToArchive(archive, dir, path, entry)
 	})
+	if err == nil {
+		err = archive.Close()
+	}
 	if err != nil {
-		return layerInfo{}, fmt.Errorf("archive layer %s: %w", dir, err)
+		return fmt.Errorf("archive layer %s: %w", dir, err)
 	}
-	if err := archive.Close(); err != nil {
-		return layerInfo{}, fmt.Errorf("archive layer %s: %w", dir, err)
-	}
-	info := layerInfo{digest: digester.Digest(), size: counter.written}
-	s.layers[dir] = info
-	return info, nil
+	return nil
 }
 
 func addToArchive(archive *tar.Writer, dir, path string, entry fs.DirEntry) error {

@@ -11,13 +11,15 @@
 // for every node, while they can remain in the read-only node image. The store has only
 // manifests and configurations, no layer archives: containerd does not read archives after unpacking
 // them, and can be configured to delete them (discard_unpacked_layers). Such images run, but nodes cannot
-// export them.
+// export them; this program can.
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
+	"runtime"
 )
 
 // specification defines the images and their location.
@@ -29,8 +31,12 @@ type specification struct {
 	SnapshotsDir string `json:"snapshotsDir"`
 	// SnapshotsPath is the path of SnapshotsDir on the node.
 	SnapshotsPath string `json:"snapshotsPath"`
+	// Architecture is that of the images' programs. Defaults to that of this program.
+	Architecture string `json:"architecture,omitempty"`
 	// Images are the images to write, in order.
 	Images []imageSpecification `json:"images"`
+	// Export requests an archive of some of the images. Optional.
+	Export *exportSpecification `json:"export,omitempty"`
 }
 
 // imageSpecification defines one image.
@@ -66,8 +72,13 @@ func run() error {
 		return err
 	}
 	for _, image := range spec.Images {
-		if err := store.add(image); err != nil {
+		if err := store.add(image, cmp.Or(spec.Architecture, runtime.GOARCH)); err != nil {
 			return fmt.Errorf("add image %s: %w", image.Name, err)
+		}
+	}
+	if spec.Export != nil {
+		if err := store.export(*spec.Export); err != nil {
+			return fmt.Errorf("export images: %w", err)
 		}
 	}
 	if err := store.close(); err != nil {

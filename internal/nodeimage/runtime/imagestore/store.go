@@ -11,7 +11,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 
 	"github.com/containerd/containerd/v2/core/content"
@@ -90,7 +89,7 @@ func (s *imageStore) close() error {
 }
 
 // add unpacks an image's layers and stores its configuration, manifest and name.
-func (s *imageStore) add(spec imageSpecification) error {
+func (s *imageStore) add(spec imageSpecification, architecture string) error {
 	var diffIDs []digest.Digest
 	var descriptors []ocispec.Descriptor
 	for _, dir := range spec.Layers {
@@ -108,7 +107,7 @@ func (s *imageStore) add(spec imageSpecification) error {
 		}
 	}
 	config, err := s.writeJSON(ocispec.MediaTypeImageConfig, ocispec.Image{
-		Platform: ocispec.Platform{Architecture: runtime.GOARCH, OS: "linux"},
+		Platform: ocispec.Platform{Architecture: architecture, OS: "linux"},
 		Config: ocispec.ImageConfig{
 			User: spec.User, Entrypoint: spec.Entrypoint, WorkingDir: "/",
 			Env: []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"},

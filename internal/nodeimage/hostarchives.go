@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nodeimage
+
+import (
+	"archive/tar"
+	"context"
+	"io"
+	"path/filepath"
+
+	"github.com/klauspost/compress/zstd"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+)
+
+// hostRoot is the directory on a host with everything but containerd's root, relative to the root.
+const hostRoot = "opt/slipway-host"
+
+// writeHostArchives writes the node archive and the add-on archive to a directory, which also receives temporary files.
+func (c *nodeContent) writeHostArchives(ctx context.Context, dir string) (node, addons bundles.File, err error) {
+	tree := filepath.Join(dir, "tree")
+	if err := c.placeHostPrograms(filepath.Join(tree, hostRoot)); err != nil {
+		return node, addons, err
+	}
+	images, err := c.storedImages(ctx, filepath.Join(dir, "images"))
+	if err != nil {
+		return node, addons, err
+	}
+	if err := writeFile(tree, hostRoot+"/pause-image", []byte(imageNamed(images, "pause")+"\n"), 0o644); err != nil {
+		return node, addons, err
+	}
+	export := imageExport{Path: filepath.Join(dir, "addons.tar"), Images: []string{imageNamed(images, "kube-proxy"), imageNamed(images, "coredns")}}
+	if err := c.writeImageStore(ctx, tree, "/"+hostRoot+"/snapshots", images, &export); err != nil {
+		return node, addons, err
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() (err error) {
+		node, err = writeBundleFile(filepath.Join(dir, "node"), 0o644, compressed(ctx, func(w io.Writer) error { return writeHostTree(w, tree) }))
+		return err
+	})
+	group.Go(func() (err error) {
+		addons, err = writeBundleFile(filepath.Join(dir, "addons"), 0o644, compressed(ctx, contentOf(export.Path)))
+		return err
+	})
+	err = group.Wait()
+	return node, addons, err
+}
+
+// placeHostPrograms links the programs of a host into a directory.
+func (c *nodeContent) placeHostPrograms(root string) error {
+	for _, group := range []struct {
+		from, to string
+		names    []string
+	}{
+		{c.kubernetes, "bin", nodePrograms}, {c.runtime, "bin", containerdPrograms}, {c.runtime, "bin", []string{"runc"}}, {c.runtime, "cni", networkPlugins},
+	} {
+		for _, name := range group.names {
+			if err := placeProgram(group.from, name, filepath.Join(root, group.to)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// writeHostTree writes the two directories of the node archive. It leaves out their parents, whose modes are the host's own.
+// No hard link leads from one to the other, because /opt and /var can be separate file systems.
+func writeHostTree(w io.Writer, tree string) error {
+	archive := tar.NewWriter(w)
+	for _, dir := range []string{hostRoot, containerdRoot} {
+		files := layerWriter{archive: archive, dir: tree, owners: ownedByRoot, names: map[inode]string{}}
+		if err := filepath.WalkDir(filepath.Join(tree, dir), files.add); err != nil {
+			return err
+		}
+	}
+	return archive.Close()
+}
+
+// compressed returns a function that writes the same as write, compressed with zstd. ADR 45 compares the levels.
+func compressed(ctx context.Context, write func(io.Writer) error) func(io.Writer) error {
+	return func(w io.Writer) error {
+		encoder, err := zstd.NewWriter(interruptibleWriter{ctx, w}, zstd.WithEncoderLevel(zstd.SpeedDefault))
+		if err != nil {
+			return err
+		}
+		if err := write(encoder); err != nil {
+			_ = encoder.Close()
+			return err
+		}
+		return encoder.Close()
+	}
+}
+
+// interruptibleWriter fails after its context has ended.
+type interruptibleWriter struct {
+	ctx  context.Context
+	next io.Writer
+}
+
+func (w interruptibleWriter) Write(p []byte) (int, error) {
+	if err := w.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return w.next.Write(p)
+}

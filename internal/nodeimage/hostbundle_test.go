@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nodeimage
+
+import (
+	"archive/tar"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/nodeimage/releases"
+)
+
+// otherArchitecture is the supported architecture that this machine does not have.
+var otherArchitecture = map[string]string{"amd64": "arm64", "arm64": "amd64"}[runtime.GOARCH]
+
+func succeed(t *testing.T, steps ...error) {
+	t.Helper()
+	if err := errors.Join(steps...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// bundleFixture is a cache in which one small program, which answers like kubeadm, replaces all parts but imagestore.
+type bundleFixture struct {
+	options Options
+	release release
+	program []byte
+}
+
+func newBundleFixture(t *testing.T) bundleFixture {
+	t.Helper()
+	t.Setenv(FromEnvironment, "")
+	all, err := releasesIn(".")
+	succeed(t, err)
+	r := all[0]
+	source := writeTree(t, map[string]string{"host/main.go": "1", "network/version.txt": "v0.1.0\n"})
+	for _, dir := range []string{"runtime", filepath.Base(r.dir)} {
+		succeed(t, os.CopyFS(filepath.Join(source, dir), os.DirFS(dir)))
+	}
+	version := fmt.Sprintf(`{"clientVersion": {"gitVersion": %q}}`, r.version)
+	images := fmt.Sprintf("r.io/kube-apiserver:%s r.io/kube-proxy:%[1]s r.io/coredns/coredns:%s r.io/pause:3", r.version, r.coreDNS)
+	kubeadm := writeTree(t, map[string]string{"go.mod": "module example.com/kubeadm\n\ngo 1.26.0\n", "main.go": fmt.Sprintf(
+		"package main\nimport \"os\"\nfunc main() { os.Stdout.WriteString(map[string]string{`version`: %q, `config`: %q}[os.Args[1]]) }\n", version, images)})
+	succeed(t, testToolchain(t).build(t.Context(), kubeadm, filepath.Join(kubeadm, "kubeadm"), "", nil, []string{"."}))
+	program, err := os.ReadFile(filepath.Join(kubeadm, "kubeadm"))
+	succeed(t, err)
+	return bundleFixture{options: Options{SourceDir: source, CacheDir: t.TempDir(), Version: r.version}, release: r, program: program}
+}
+
+// fill puts the missing parts of an architecture into the cache. Each program ends with the mark.
+func (f bundleFixture) fill(t *testing.T, architecture, mark string) {
+	t.Helper()
+	b, err := newBundleBuild(f.options, architecture)
+	succeed(t, err)
+	for _, set := range b.targetSets() {
+		missing, err := b.target.missing(set)
+		succeed(t, err)
+		for _, p := range missing {
+			stage, record := t.TempDir(), partRecord{Version: p.version, Origin: fromSource, Files: p.programs[0].files()}
+			record.Inputs, err = p.inputs()
+			content := append(slices.Clone(f.program), mark...)
+			if p.name == "kubernetes" {
+				content = append(content, make([]byte, 4<<20)...) // makes its snapshot a large one
+			}
+			for _, name := range record.Files {
+				succeed(t, err, os.WriteFile(filepath.Join(stage, name), content, 0o755))
+			}
+			for _, name := range p.links["kubernetes"] {
+				record.Files = append(record.Files, name)
+				succeed(t, os.Symlink("kubernetes", filepath.Join(stage, name)))
+			}
+			succeed(t, install(stage, b.target.dir(set), set, p.name, record))
+		}
+	}
+	// One file is both a program in /opt and part of a small snapshot in /var.
+	succeed(t, os.Remove(filepath.Join(b.runtime, "pause")), os.Link(filepath.Join(b.runtime, "runc"), filepath.Join(b.runtime, "pause")))
+	if !b.target.isNative() {
+		succeed(t, os.Chmod(filepath.Join(b.kubernetes, "kubernetes"), 0o644)) // it cannot run here
+	}
+	netfilter := ownNetfilter(f.options.CacheDir, architecture)
+	succeed(t, writeFile(netfilter.netfilter(), "usr/sbin/nft", []byte("nft"), 0o755),
+		os.WriteFile(netfilter.list(), []byte(`{"Node": [{"Name": "nftables", "Version": "1"}]}`), 0o644))
+}
+
+// readBundleArchive returns the headers and the contents of an archive's files by name.
+func readBundleArchive(t *testing.T, file bundles.File) (map[string]*tar.Header, map[string][]byte) {
+	t.Helper()
+	if sum, err := fileSum(file.Path); err != nil || sum != file.SHA256 {
+		t.Fatalf("%s has the hash %s, %v", file.Path, sum, err)
+	}
+	input, err := os.Open(file.Path)
+	succeed(t, err)
+	defer input.Close()
+	decoder, err := zstd.NewReader(input)
+	succeed(t, err)
+	defer decoder.Close()
+	headers, contents := map[string]*tar.Header{}, map[string][]byte{}
+	for archive := tar.NewReader(decoder); ; {
+		header, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			return headers, contents
+		}
+		succeed(t, err)
+		headers[header.Name] = header
+		contents[header.Name], err = io.ReadAll(archive)
+		succeed(t, err)
+	}
+}
+
+func TestHostBundle(t *testing.T) {
+	f := newBundleFixture(t)
+	for _, architecture := range []string{runtime.GOARCH, otherArchitecture} {
+		f.fill(t, architecture, architecture)
+		bundle, err := BuildHostBundle(t.Context(), f.options, architecture)
+		succeed(t, err)
+		store := checkNodeArchive(t, bundle)
+		want := []string{"r.io/kube-proxy:" + f.release.version, "r.io/coredns/coredns:" + f.release.coreDNS}
+		if diff := cmp.Diff(want, checkAddonArchive(t, bundle, store)); diff != "" {
+			t.Error(diff)
+		}
+		bill, err := os.ReadFile(filepath.Join(filepath.Dir(bundle.Agent.Path), bundleSBOM))
+		succeed(t, err)
+		for name, listed := range map[string]bool{bundle.Agent.SHA256: true, "runc": true, "nftables": true, imageStoreProgram: false} {
+			if strings.Contains(string(bill), `"`+name+`"`) != listed {
+				t.Errorf("the bill of materials lists %s: %v", name, !listed)
+			}
+		}
+	}
+	checkReplacement(t, f)
+}
+
+// checkNodeArchive returns the archive's files.
+func checkNodeArchive(t *testing.T, bundle bundles.Bundle) map[string][]byte {
+	t.Helper()
+	headers, contents := readBundleArchive(t, bundle.Node)
+	var programs []string
+	large, linked := 0, 0
+	for _, name := range slices.Sorted(maps.Keys(headers)) {
+		header := headers[name]
+		if !strings.HasPrefix(name, "opt/slipway-host/") && !strings.HasPrefix(name, "var/lib/containerd/") || header.Uid != 0 {
+			t.Errorf("the node archive has %s of user %d", name, header.Uid)
+		}
+		if header.Typeflag == tar.TypeLink && header.Linkname[:4] != name[:4] {
+			t.Errorf("%s is a hard link to %s", name, header.Linkname)
+		}
+		if header.Typeflag == tar.TypeSymlink && headers[header.Linkname[1:]+"/"] != nil && strings.HasPrefix(header.Linkname, "/opt/slipway-host/snapshots/") {
+			linked++
+		}
+		if header.Size > 4<<20 {
+			large++
+		}
+		if program, found := strings.CutPrefix(name, "opt/slipway-host/"); found && header.Typeflag != tar.TypeDir && !strings.HasPrefix(program, "snapshots/") {
+			programs = append(programs, program)
+		}
+	}
+	want := "bin/containerd bin/containerd-shim-runc-v2 bin/ctr bin/kubeadm bin/kubectl bin/kubelet bin/kubernetes bin/runc " +
+		"cni/bridge cni/host-local cni/loopback cni/portmap cni/ptp pause-image"
+	if diff := cmp.Diff(strings.Fields(want), programs); diff != "" {
+		t.Error(diff)
+	}
+	if pause := string(contents["opt/slipway-host/pause-image"]); large != 1 || linked != 1 || pause != "r.io/pause:3\n" {
+		t.Errorf("%d copies of Kubernetes, %d links to snapshots, pause image %q", large, linked, pause)
+	}
+	if !strings.HasSuffix(string(contents["opt/slipway-host/bin/runc"]), bundle.Architecture) {
+		t.Errorf("runc is not that for %s", bundle.Architecture)
+	}
+	return contents
+}
+
+// checkAddonArchive returns the names of the images, which must be complete and the same as in the node archive.
+func checkAddonArchive(t *testing.T, bundle bundles.Bundle, store map[string][]byte) (names []string) {
+	t.Helper()
+	_, contents := readBundleArchive(t, bundle.Addons)
+	type descriptor struct {
+		Digest      string
+		Annotations map[string]string
+	}
+	blob := func(d descriptor) []byte {
+		data := contents["blobs/"+strings.Replace(d.Digest, ":", "/", 1)]
+		if fmt.Sprintf("sha256:%x", sha256.Sum256(data)) != d.Digest {
+			t.Fatalf("the add-on archive lacks %s", d.Digest)
+		}
+		return data
+	}
+	var index struct{ Manifests []descriptor }
+	succeed(t, json.Unmarshal(contents["index.json"], &index))
+	for _, image := range index.Manifests {
+		var manifest struct {
+			Config descriptor
+			Layers []descriptor
+		}
+		var config struct{ Architecture string }
+		succeed(t, json.Unmarshal(blob(image), &manifest))
+		succeed(t, json.Unmarshal(blob(manifest.Config), &config))
+		for _, layer := range manifest.Layers {
+			blob(layer)
+		}
+		stored := store["var/lib/containerd/io.containerd.content.v1.content/blobs/"+strings.Replace(image.Digest, ":", "/", 1)]
+		if config.Architecture != bundle.Architecture || len(manifest.Layers) < 2 || stored == nil {
+			t.Errorf("%v is for %s, has %d layers, and is in the node archive: %v", image, config.Architecture, len(manifest.Layers), stored != nil)
+		}
+		names = append(names, image.Annotations["io.containerd.image.name"])
+	}
+	return names
+}
+
+func checkReplacement(t *testing.T, f bundleFixture) {
+	t.Helper()
+	build := func(reused bool) bundles.Bundle {
+		t.Helper()
+		if image, err := HostBundle(runtime.GOARCH)(t.Context(), f.options); err != nil || image.Reused != reused {
+			t.Fatalf("%+v, %v; want Reused to be %v", image, err, reused)
+		}
+		bundle, err := bundles.Find(f.options.CacheDir, f.options.Version, runtime.GOARCH)
+		succeed(t, err)
+		return bundle
+	}
+	first := build(true)
+	before, err := os.Stat(first.Addons.Path)
+	succeed(t, err, writeFile(f.options.SourceDir, "host/main.go", []byte("2"), 0o644))
+	f.fill(t, runtime.GOARCH, "second agent")
+	killed := filepath.Join(f.options.CacheDir, bundles.Folder, unfinishedPrefix+"killed")
+	succeed(t, os.Mkdir(killed, 0o755))
+	second := build(false)
+	if after, err := os.Stat(second.Addons.Path); err != nil || !os.SameFile(before, after) || second.Node != first.Node || second.Agent == first.Agent {
+		t.Errorf("another agent must replace only its own file: %+v became %+v, %v", first, second, err)
+	}
+	for _, path := range []string{first.Agent.Path, killed} {
+		if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("%s remains: %v", path, err)
+		}
+	}
+	succeed(t, os.Truncate(second.Addons.Path, 10))
+	if third := build(false); third.Addons != second.Addons {
+		t.Errorf("the damaged add-on archive %+v became %+v", second.Addons, third.Addons)
+	}
+}
+
+func TestHostBundleRefusals(t *testing.T) {
+	f := newBundleFixture(t)
+	_, err := BuildHostBundle(t.Context(), f.options, "x86_64")
+	expectError(t, err, `"x86_64"`, "amd64 or arm64")
+
+	// A node image has used Debian's runc.
+	f.fill(t, runtime.GOARCH, "")
+	set, err := runtimeSet(f.options.SourceDir)
+	succeed(t, err, install("", filepath.Join(f.options.CacheDir, "binaries", set.name), set, "runc", partRecord{Origin: fromBase}))
+	startMirror(t, nil)
+	noGo(t)
+	_, err = BuildHostBundle(t.Context(), f.options, runtime.GOARCH)
+	expectError(t, err, "obtain runc", releases.MirrorEnvironment)
+}
+
+func TestProgramsOfAnotherArchitecture(t *testing.T) {
+	t.Setenv(FromEnvironment, "")
+	r := release{version: "v1.36.3", pinned: "v1.36.3", dir: filepath.Join(checkout(t, "v1.36.3"), "internal/nodeimage/v1.36")}
+	set := binarySet{name: r.version, parts: []part{kubernetesPart(r)}}
+	startMirror(t, map[releases.File]map[string]string{
+		releases.Kubernetes(r.version, "amd64"): kubernetesArchive("amd64 "), releases.Kubernetes(r.version, "arm64"): kubernetesArchive("arm64 "),
+	})
+	target, native, err := newAcquisitions(Options{CacheDir: t.TempDir()}, otherArchitecture)
+	succeed(t, err)
+	succeed(t, native.ensure(t.Context(), set), target.ensure(t.Context(), set))
+	for a, architecture := range map[*acquisition]string{target: otherArchitecture, native: runtime.GOARCH} {
+		if content, err := os.ReadFile(filepath.Join(a.dir(set), "kubelet")); err != nil || string(content) != architecture+" kubelet" {
+			t.Errorf("the kubelet for %s is %q, %v", architecture, content, err)
+		}
+	}
+	// This machine's C compiler is of no use.
+	runc := runcPart(".", "v1.5.3")
+	target.from, runc.substitute = FromSource, ""
+	err = target.ensure(t.Context(), binarySet{name: "runtime", parts: []part{runc}})
+	expectError(t, err, "runc v1.5.3 for "+otherArchitecture, "runc."+otherArchitecture, releases.MirrorEnvironment)
+}

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nodeimage
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// imageStoreProgram writes containerd's image store during the build. It is not part of node
+	// images.
+	imageStoreProgram = "imagestore"
+	// networkProgram is the binary of the pod network's agent.
+	networkProgram = "slipway-network"
+	// containerdRoot is containerd's directory on a node, relative to the root.
+	containerdRoot = "var/lib/containerd"
+)
+
+// networkEntrypoint is the entry point of the agent's image.
+var networkEntrypoint = []string{"/usr/local/bin/" + networkProgram}
+
+// nodeContent is what node images and bundles for hosts have in common: the programs of a node, and the images
+// that are made of them.
+type nodeContent struct {
+	source       string
+	release      release
+	architecture string
+	// Directories with the programs of the node's architecture.
+	runtime, network, kubernetes, netfilter string
+	// Programs that run during the build, and so have the architecture of this machine.
+	kubeadm, imageStore string
+}
+
+// locate sets the paths of the programs. native is target unless the node has another architecture than this machine.
+func (c *nodeContent) locate(target, native *acquisition, runtime, network, kubernetes binarySet) {
+	c.architecture = target.architecture
+	c.runtime, c.network, c.kubernetes = target.dir(runtime), target.dir(network), target.dir(kubernetes)
+	c.kubeadm, c.imageStore = filepath.Join(native.dir(kubernetes), "kubeadm"), filepath.Join(native.dir(runtime), imageStoreProgram)
+}
+
+// storedImages returns the images that a node has from its start, and writes their layers under work.
+func (c *nodeContent) storedImages(ctx context.Context, work string) ([]storedImage, error) {
+	references, err := c.kubeadmImages(ctx)
+	if err != nil {
+		return nil, err
+	}
+	layers, err := c.writeImageLayers(work)
+	if err != nil {
+		return nil, err
+	}
+	return c.planImages(references, layers)
+}
+
+// kubeadmImages returns the images that the built kubeadm uses.
+func (c *nodeContent) kubeadmImages(ctx context.Context) ([]string, error) {
+	output, err := command{
+		program: c.kubeadm,
+		args:    []string{"config", "images", "list", "--kubernetes-version", c.release.version},
+	}.run(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("list the images of kubeadm: %w", err)
+	}
+	return strings.Fields(output), nil
+}
+
+// kubeadmDate returns the build date of kubeadm, which depends on its version only. It returns an error if
+// kubeadm has another version, for example because a mirror serves the wrong files.
+func (c *nodeContent) kubeadmDate(ctx context.Context) (time.Time, error) {
+	output, err := command{program: c.kubeadm, args: []string{"version", "-o", "json"}}.run(ctx)
+	if err != nil {
+		return time.Time{}, fmt.Errorf("read the version of kubeadm: %w", err)
+	}
+	var reported struct {
+		ClientVersion struct {
+			GitVersion string    `json:"gitVersion"`
+			BuildDate  time.Time `json:"buildDate"`
+		} `json:"clientVersion"`
+	}
+	if err := json.Unmarshal([]byte(output), &reported); err != nil {
+		return time.Time{}, fmt.Errorf("read the version of kubeadm: %w", err)
+	}
+	if version := reported.ClientVersion.GitVersion; version != c.release.version {
+		return time.Time{}, fmt.Errorf("the programs in %s have the version %.40q instead of %s; replace them with: "+
+			"slipway image binaries --kubernetes-version %[3]s --from release|source", filepath.Dir(c.kubeadm), version, c.release.version)
+	}
+	return reported.ClientVersion.BuildDate, nil
+}
+
+// imageNamed returns the reference of the image whose repository ends in name, or "".
+func imageNamed(images []storedImage, name string) string {
+	for _, image := range images {
+		repository, _, _ := strings.Cut(path.Base(image.Name), ":")
+		if repository == name {
+			return image.Name
+		}
+	}
+	return ""
+}
+
+// storedImage is an image in the input of imageStoreProgram.
+type storedImage struct {
+	Name       string   `json:"name"`
+	Layers     []string `json:"layers"`
+	Entrypoint []string `json:"entrypoint"`
+	User       string   `json:"user,omitempty"`
+}
+
+// placeProgram links a program of a directory into another one. Compiled programs of Kubernetes are
+// symbolic links to one binary, which is placed with them once.
+func placeProgram(from, name, to string) error {
+	if err := os.MkdirAll(to, 0o755); err != nil {
+		return err
+	}
+	if target, err := os.Readlink(filepath.Join(from, name)); err == nil {
+		if err := linkFile(filepath.Join(from, target), filepath.Join(to, target)); err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+	}
+	return copyLinked(filepath.Join(from, name), filepath.Join(to, name))
+}
+
+// writeImageLayers writes the layers of the preloaded images under work and returns their directories by
+// the name of the image. Compiled components of Kubernetes are one binary and share a layer.
+func (c *nodeContent) writeImageLayers(work string) (map[string]string, error) {
+	layers := map[string]string{"netfilter": c.netfilter, "users": filepath.Join(work, "users")}
+	if err := writeUsers(layers["users"]); err != nil {
+		return nil, err
+	}
+	for _, program := range []struct{ layer, dir, name string }{
+		{"kube-apiserver", c.kubernetes, "kube-apiserver"}, {"kube-controller-manager", c.kubernetes, "kube-controller-manager"},
+		{"kube-scheduler", c.kubernetes, "kube-scheduler"}, {"kube-proxy", c.kubernetes, "kube-proxy"},
+		{"etcd", c.kubernetes, "etcd"}, {"coredns", c.kubernetes, "coredns"}, {"pause", c.runtime, "pause"}, {"network", c.network, networkProgram},
+	} {
+		layers[program.layer] = filepath.Join(work, program.layer)
+		if shared, err := os.Readlink(filepath.Join(program.dir, program.name)); err == nil {
+			layers[program.layer] = filepath.Join(work, shared)
+		}
+		if err := placeProgram(program.dir, program.name, filepath.Join(layers[program.layer], "usr/local/bin")); err != nil {
+			return nil, err
+		}
+	}
+	// The usual images of these programs have them at these paths.
+	for _, name := range []string{"coredns", "pause"} {
+		if err := os.Symlink("usr/local/bin/"+name, filepath.Join(layers[name], name)); err != nil {
+			return nil, err
+		}
+	}
+	return layers, nil
+}
+
+// planImages returns the images to preload: the images of kubeadm and the pod network's agent.
+func (c *nodeContent) planImages(kubeadmImages []string, layers map[string]string) ([]storedImage, error) {
+	version, series, err := networkTags(c.source)
+	if err != nil {
+		return nil, err
+	}
+	var images []storedImage
+	for _, reference := range append(slices.Clone(kubeadmImages), NetworkRepository+":"+version, NetworkRepository+":"+series) {
+		image, err := c.planImage(reference)
+		if err != nil {
+			return nil, err
+		}
+		for i, name := range image.Layers {
+			image.Layers[i] = layers[name]
+		}
+		images = append(images, image)
+	}
+	return images, nil
+}
+
+// planImage returns the definition of an image that kubeadm uses, with the names of its layers.
+func (c *nodeContent) planImage(reference string) (storedImage, error) {
+	name, tag, _ := strings.Cut(path.Base(reference), ":")
+	image := storedImage{Name: reference, Entrypoint: []string{name}}
+	switch name {
+	case "kube-apiserver", "kube-controller-manager", "kube-scheduler":
+		image.Layers = []string{"users", name}
+		return image, c.checkPin(reference, tag, c.release.version, "go.mod")
+	case "kube-proxy":
+		image.Layers = []string{"users", name, "netfilter"}
+		return image, c.checkPin(reference, tag, c.release.version, "go.mod")
+	case "etcd":
+		// kubeadm's tag consists of the etcd version and the revision of the image: 3.7.0-0.
+		version, _, _ := strings.Cut(tag, "-")
+		image.Layers = []string{"users", "etcd"}
+		if isLaterPatch("v"+version, c.release.etcd) {
+			return image, nil
+		}
+		return image, c.checkPin(reference, "v"+version, c.release.etcd, "etcd/go.mod")
+	case "coredns":
+		image.Layers, image.Entrypoint, image.User = []string{"users", "coredns"}, []string{"/coredns"}, "65532:65532"
+		return image, c.checkPin(reference, tag, c.release.coreDNS, "coredns/go.mod")
+	case "pause":
+		image.Layers, image.Entrypoint, image.User = []string{"pause"}, []string{"/pause"}, "65535:65535"
+		return image, nil
+	case path.Base(NetworkRepository):
+		image.Layers, image.Entrypoint = []string{"users", "network"}, networkEntrypoint
+		return image, nil
+	}
+	return storedImage{}, fmt.Errorf("kubeadm %s uses image %s, which this package cannot build; see docs/checklists/add-a-kubernetes-version.md",
+		c.release.version, reference)
+}
+
+// checkPin returns an error if kubeadm uses another version of an image than the checkout pins.
+func (c *nodeContent) checkPin(reference, asked, pinned, file string) error {
+	if asked == pinned {
+		return nil
+	}
+	if c.release.version != c.release.pinned {
+		return fmt.Errorf("kubeadm %s uses %s, but this slipway provides %s; use a later slipway, or Kubernetes %s",
+			c.release.version, reference, pinned, c.release.pinned)
+	}
+	return fmt.Errorf("kubeadm %s uses %s, but internal/nodeimage/%s/%s pins %s; pin the version that kubeadm uses and run go mod tidy there",
+		c.release.version, reference, filepath.Base(c.release.dir), file, pinned)
+}
+
+// isLaterPatch reports whether a version is a later patch release than another one of the same minor
+// version. Patch releases of etcd use the same data and the same protocol.
+func isLaterPatch(old, later string) bool {
+	return minorOf(old) == minorOf(later) && compareVersions(later, old) > 0
+}
+
+// imageExport is a request to imageStoreProgram for an archive of some images, which containerd can import.
+type imageExport struct {
+	Path   string   `json:"path"`
+	Images []string `json:"images"`
+}
+
+// writeImageStore runs imageStoreProgram, which writes containerd's root directory to a node's tree. snapshots is the
+// directory on the node for the large ones. export is optional.
+func (c *nodeContent) writeImageStore(ctx context.Context, tree, snapshots string, images []storedImage, export *imageExport) error {
+	spec, err := json.Marshal(struct {
+		Root          string        `json:"root"`
+		SnapshotsDir  string        `json:"snapshotsDir"`
+		SnapshotsPath string        `json:"snapshotsPath"`
+		Architecture  string        `json:"architecture"`
+		Images        []storedImage `json:"images"`
+		Export        *imageExport  `json:"export,omitempty"`
+	}{filepath.Join(tree, containerdRoot), filepath.Join(tree, snapshots), snapshots, c.architecture, images, export})
+	if err != nil {
+		return fmt.Errorf("encode image store: %w", err)
+	}
+	if _, err := (command{program: c.imageStore, stdin: bytes.NewReader(spec)}).run(ctx); err != nil {
+		return fmt.Errorf("write image store: %w", err)
+	}
+	return nil
+}
