@@ -63,7 +63,7 @@ func (h *Host) Clean() error {
 			return err
 		}
 		// Without the record, a second run leaves later changes alone.
-		for _, path := range append(h.tree.Glob(doneFolder+"/i*"), recordFile, copiesFolder, uploadFolder, retiredFile) {
+		for _, path := range append(h.tree.Glob(doneFolder+"/images-*"), doneFolder+"/install", recordFile, copiesFolder, uploadFolder, retiredFile) {
 			if err := h.tree.RemoveAll(path, nil); err != nil {
 				return err
 			}

@@ -99,7 +99,8 @@ func (r Record) kubernetesChains(_ []*nftables.Table, chains []*nftables.Chain, 
 	}
 	for _, one := range rules {
 		table := tableKey(one.chain.Table)
-		if !ours[chainKey(one.chain)] && (ours[table+" "+one.target] || one.calico && ours[table+" cali-PREROUTING"] || one.calico && ours[table+" cali-FORWARD"]) {
+		ofCalico := one.calico && (ours[table+" cali-PREROUTING"] || ours[table+" cali-FORWARD"])
+		if !ours[chainKey(one.chain)] && (ours[table+" "+one.target] || ofCalico) {
 			jumps = append(jumps, func(conn *nftables.Conn) error {
 				return conn.DelRule(&nftables.Rule{Table: one.chain.Table, Chain: one.chain, Handle: one.handle})
 			})
