@@ -66,7 +66,7 @@ func TestNetnsCleanKeepsTheAdministratorsNetwork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The sysctls of a container are those of the network namespace.
+	// A container's sysctls belong to its network namespace.
 	h, r := &Host{system: &testHost{}}, &record{}
 	h.recordKernel(r, settings{Container: true})
 	shell(t, kubernetesAdds+"\n"+administratorAdds)

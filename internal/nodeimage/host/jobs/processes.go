@@ -52,7 +52,7 @@ func (p process) isAPIServer() bool {
 // isInstalled reports whether the process runs a program of the node archive, such as a shim.
 func (p process) isInstalled() bool { return undo.Within(p.link("exe"), binFolder) && p.shares("mnt") }
 
-// isInPod compares the process's cgroups with those of systemd, because the host may itself be a container, or run other clusters' nodes.
+// isInPod compares the process's cgroups with systemd's, because the host may itself be a container, or run other clusters' nodes.
 func (p process) isInPod(systemdGroups string) bool {
 	groups := "\n" + p.tree.Text(p.path("cgroup"))
 	for line := range strings.Lines(systemdGroups) {

@@ -41,7 +41,7 @@ type record struct {
 	Namespaces      []string `json:"namespaces"`
 	NamespaceFolder bool     `json:"namespaceFolder"`
 	Sysctls         []sysctl `json:"sysctls"`
-	// Modules are those that install loads.
+	// Modules were not loaded before install.
 	Modules []string `json:"modules"`
 	// Users maps an account of the bootstrap to whether it existed, and Groups lists the groups that existed.
 	Users  map[string]bool `json:"users"`

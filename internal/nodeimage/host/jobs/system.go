@@ -26,7 +26,7 @@ const searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 // commandLimit ends a program that hangs.
 const commandLimit = 10 * time.Minute
 
-// system has all effects on a host other than those on its files, so that tests can replace them.
+// system has all effects on a host except changes of files, so that tests can replace them.
 type system interface {
 	run(input io.Reader, program string, args ...string) error
 	signal(pid int, signal syscall.Signal)
