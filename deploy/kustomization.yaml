@@ -30,6 +30,11 @@ resources:
 - crds/infrastructure.cluster.x-k8s.io_dockermachinepooltemplates.yaml
 - crds/infrastructure.cluster.x-k8s.io_dockermachines.yaml
 - crds/infrastructure.cluster.x-k8s.io_dockermachinetemplates.yaml
+- crds/infrastructure.slipway.dev_hostclusters.yaml
+- crds/infrastructure.slipway.dev_hostclustertemplates.yaml
+- crds/infrastructure.slipway.dev_hostmachines.yaml
+- crds/infrastructure.slipway.dev_hostmachinetemplates.yaml
+- crds/infrastructure.slipway.dev_hosts.yaml
 - crds/ipam.cluster.x-k8s.io_ipaddressclaims.yaml
 - crds/ipam.cluster.x-k8s.io_ipaddresses.yaml
 - inventory/protection.yaml

@@ -13,9 +13,9 @@ CGO_ENABLED=0 go build -trimpath -o "$tool/bounds" ./bounds
 header="$tool/header.txt"
 echo '// SPDX-License-Identifier: Apache-2.0' >"$header"
 cd "$here/.."
-"$tool/controller-gen" object:headerFile="$header" paths=./core/...\;./bootstrap/...\;./controlplane/...\;./addons/...\;./ipam/...\;./infrastructure/...
+"$tool/controller-gen" object:headerFile="$header" paths=./core/...\;./bootstrap/...\;./controlplane/...\;./addons/...\;./ipam/...\;./infrastructure/...\;./hosts/...
 if [ "${1:-}" = object ]; then exit 0; fi
 "$tool/controller-gen" crd:crdVersions=v1,generateEmbeddedObjectMeta=true,ignoreUnexportedFields=true \
-	paths=./core/...\;./bootstrap/...\;./controlplane/...\;./addons/...\;./ipam/...\;./infrastructure/... \
+	paths=./core/...\;./bootstrap/...\;./controlplane/...\;./addons/...\;./ipam/...\;./infrastructure/...\;./hosts/... \
 	output:crd:dir="$here/../../deploy/crds"
 "$tool/bounds" "$here/../../deploy/crds"
