@@ -182,7 +182,7 @@ from-images: prerequisites build
 test-containers: build gotest
 	@hack/prerequisites tests
 	$(EXPORT_BINARIES)
-	SLIPWAY_TEST_DOCKER=1 $(GOTEST) -count=1 -timeout 20m ./internal/providers/docker/... ./internal/nodeimage
+	SLIPWAY_TEST_DOCKER=1 $(GOTEST) -count=1 -timeout 20m ./internal/providers/docker/... ./internal/providers/cloudconfig ./internal/nodeimage
 	SLIPWAY_TEST_PYTHON=/usr/bin/python3 $(GOTEST) -count=1 ./internal/model/bootstrap
 	if [ "$$(id -u)" = 0 ]; then
 		for module in host network; do (cd internal/nodeimage/$$module && GOWORK=off SLIPWAY_TEST_NETNS=1 $(GOTEST) -count=1 ./...); done

@@ -99,7 +99,7 @@ check_generated() {
 }
 
 # check_tests runs golden tests and the rules for the source tree. Go's cache has their results after make test.
-check_tests() { go run ./hack/gotest ./internal/model/... ./internal/controllers/... ./internal/providers/docker/... ./deploy/... ./test/sourcetree; }
+check_tests() { go run ./hack/gotest ./internal/model/... ./internal/controllers/... ./internal/providers/... ./deploy/... ./test/sourcetree; }
 
 failed=()
 steps=("$@")

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
+	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
 // Controller returns the controller for DockerMachines. networkImage is the image of the default pod network's agent,
@@ -38,7 +39,7 @@ func DevController(docker *containers.Connector, networkImage string) engine.Con
 func controller[Status any](docker *containers.Connector, networkImage string, kinds conversion.Kinds,
 	toObject func(*infrav1.DockerMachine) client.Object, toStatus func(infrav1.DockerMachineStatus) Status,
 ) engine.Controller[Snapshot, Status] {
-	observer := &observer{connector: docker, waiter: newWaiter(), networkImage: networkImage, kinds: kinds}
+	observer := &observer{connector: docker, waiter: waiter.New(), networkImage: networkImage, kinds: kinds}
 	return engine.Controller[Snapshot, Status]{
 		Name: controllerNames[kinds], Kind: kinds.MachineGVK(),
 		Inputs: []engine.Input{
@@ -54,7 +55,7 @@ func controller[Status any](docker *containers.Connector, networkImage string, k
 			// Bootstrap data, read when the bootstrap starts.
 			engine.ReadsUncached(&corev1.Secret{}),
 			engine.WatchesSystem(operations.System, func(ctx context.Context, reader engine.Reader, enqueue func(engine.Key)) error {
-				observer.waiter.run(ctx, enqueue)
+				observer.waiter.Run(ctx, enqueue)
 				for event := range docker.Events(ctx) {
 					for _, key := range dockerMachinesForEvent(ctx, kinds.Reader(reader), event) {
 						enqueue(key)

@@ -13,9 +13,10 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/providers/docker/cloudconfig"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
+	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
 // Snapshot is the input of Plan.
@@ -83,7 +84,7 @@ const bootGracePeriod = 30 * time.Second
 // observer reads machines and awaits operations in progress in the background.
 type observer struct {
 	connector *containers.Connector
-	waiter    *waiter
+	waiter    *waiter.Waiter
 	cache     nodeCache
 	// networkImage is the image of the default pod network's agent.
 	networkImage string

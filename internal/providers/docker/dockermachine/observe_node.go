@@ -10,7 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/providers/docker/cloudconfig"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
 )
@@ -28,7 +28,7 @@ func (o *observer) observeNode(ctx context.Context, docker *containers.Client, s
 	cached := o.cache.get(key, container)
 	defer func() { o.cache.set(key, cached) }()
 	outdated := func(condition string) bool {
-		return !o.waiter.isWaiting(key, condition) || snapshot.Now.Sub(cached.readAt) >= nodeReadInterval
+		return !o.waiter.IsWaiting(key, condition) || snapshot.Now.Sub(cached.readAt) >= nodeReadInterval
 	}
 
 	boot, err := cached.boot, error(nil)
@@ -42,7 +42,7 @@ func (o *observer) observeNode(ctx context.Context, docker *containers.Client, s
 		if snapshot.Now.Sub(container.Started) > bootGracePeriod {
 			diagnose(ctx, docker, snapshot)
 		}
-		o.waiter.start(key, bootEnds, func(ctx context.Context) error { return docker.WaitForBoot(ctx, key) })
+		o.waiter.Start(key, bootEnds, func(ctx context.Context) error { return docker.WaitForBoot(ctx, key) })
 		return
 	}
 
@@ -62,7 +62,7 @@ func (o *observer) observeNode(ctx context.Context, docker *containers.Client, s
 	}
 	snapshot.Bootstrap = plan.Observed(bootstrap, err, snapshot.Now)
 	if err == nil && bootstrap.Phase == cloudconfig.Running {
-		o.waiter.start(key, bootstrapEnds, func(ctx context.Context) error { return cloudconfig.Wait(ctx, node) })
+		o.waiter.Start(key, bootstrapEnds, func(ctx context.Context) error { return cloudconfig.Wait(ctx, node) })
 	}
 }
 

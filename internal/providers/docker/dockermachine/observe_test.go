@@ -19,8 +19,9 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/providers/docker/cloudconfig"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
 // fakeReader reads from a fake API server.
@@ -42,7 +43,7 @@ func observeMachine(t *testing.T, docker *fakeEngine) Snapshot {
 		t.Fatal(err)
 	}
 	object := &infrav1.DockerMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "m", UID: "dm-uid"}}
-	observer := &observer{connector: docker.connector, waiter: newWaiter(), networkImage: "slipway.dev/network:v0.1"}
+	observer := &observer{connector: docker.connector, waiter: waiter.New(), networkImage: "slipway.dev/network:v0.1"}
 	reader := fakeReader{fake.NewClientBuilder().WithScheme(scheme).WithObjects(object).Build()}
 	snapshot, err := observer.observe(t.Context(), reader, engine.Key{Namespace: "default", Name: "m"})
 	if err != nil || !snapshot.Container.OK() || !snapshot.Container.Value.Exists {
@@ -138,31 +139,6 @@ func TestNetworkImage(t *testing.T) {
 			}
 		})
 	}
-}
-
-// The first end of a wait is reported at once. Waits that end immediately are repeated only after a pause.
-func TestWaiterInterval(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithCancel(t.Context())
-		defer cancel()
-		began, key := time.Now(), engine.Key{Namespace: "default", Name: "m"}
-		var first time.Duration
-		var waits atomic.Int32
-		waiter := newWaiter()
-		waiter.run(ctx, func(key engine.Key) {
-			if waits.Load() == 1 {
-				first = time.Since(began)
-			}
-			waiter.start(key, "boot", func(context.Context) error { waits.Add(1); return nil })
-		})
-		waiter.start(key, "boot", func(context.Context) error { waits.Add(1); return nil })
-		time.Sleep(10*time.Second + time.Millisecond)
-		if first != 0 || waits.Load() != 11 {
-			t.Errorf("the first wait was reported after %s, and there were %d waits in 10 s", first, waits.Load())
-		}
-		cancel()
-		synctest.Wait()
-	})
 }
 
 // Cached state is valid for one run of the container.

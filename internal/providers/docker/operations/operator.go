@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/providers/docker/cloudconfig"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
@@ -131,5 +131,5 @@ func startBootstrap(ctx context.Context, docker *containers.Client, operation St
 	if err := docker.TagPauseImage(ctx, operation.Machine); err != nil {
 		return err
 	}
-	return cloudconfig.Start(ctx, node, cloudconfig.WithProviderID(AdaptToContainers(steps), operation.ProviderID), operation.Timeout)
+	return cloudconfig.Start(ctx, node, cloudconfig.WithProviderID(cloudconfig.AdaptToContainers(steps), operation.ProviderID), operation.Timeout)
 }

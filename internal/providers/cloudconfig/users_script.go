@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
-// sudoersFile is cloud-init's file for the rules of all users.
-const sudoersFile = "/etc/sudoers.d/90-cloud-init-users"
+// SudoersFile is cloud-init's file for the rules of all users.
+const SudoersFile = "/etc/sudoers.d/90-cloud-init-users"
 
 // createUserScript follows cloud-init: most fields apply to new users only, and groups are created in its order, so that
 // users and groups have the same numbers.
@@ -69,9 +69,9 @@ if ! grep -Eqs '^[#@]includedir[[:space:]]+/etc/sudoers\.d/?[[:space:]]*$' /etc/
 (umask 0337; echo '#includedir /etc/sudoers.d' >> /etc/sudoers)
 fi
 (umask 0337; printf '%%s\n' '' %s >> %s)
-`, shell.Literal("# User rules for "+s.Name), sudoersFile)
+`, shell.Literal("# User rules for "+s.Name), SudoersFile)
 	for _, rule := range s.Sudo {
-		fmt.Fprintf(&out, "printf '%%s\\n' %s >> %s\n", shell.Literal(s.Name+" "+rule), sudoersFile)
+		fmt.Fprintf(&out, "printf '%%s\\n' %s >> %s\n", shell.Literal(s.Name+" "+rule), SudoersFile)
 	}
 	return out.String()
 }

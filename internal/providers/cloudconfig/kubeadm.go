@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package operations
+package cloudconfig
 
 import (
 	"bytes"
@@ -8,8 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/slipway-project/slipway/internal/providers/docker/cloudconfig"
 )
 
 // ignoredPreflightErrors are kubeadm checks that do not apply to containers: swap and kernel belong to the host, and
@@ -28,8 +26,7 @@ conntrack:
 // kubeletSettings are disabled in every node, because the host decides about swap and the cgroup version.
 var kubeletSettings = []string{"failCgroupV1", "failSwapOn"}
 
-// ignorePreflightFlag is appended to kubeadm init and join.
-const ignorePreflightFlag = "--ignore-preflight-errors=" + ignoredPreflightErrors
+const ignoreFlag = "--ignore-preflight-errors="
 
 var (
 	// kubeadmCommand matches kubeadm init and join, with "phase" if it follows.
@@ -47,35 +44,38 @@ func kindLine(kind string) *regexp.Regexp {
 // AdaptToContainers returns a copy of the steps that works in a container: kubeadm ignores checks that do not apply,
 // kube-proxy keeps the host's limits, and the kubelet accepts the host's swap and cgroup version. The user's own
 // settings for kube-proxy and the kubelet have priority.
-func AdaptToContainers(steps []cloudconfig.Step) []cloudconfig.Step {
-	fitted := slices.Clone(steps)
+func AdaptToContainers(steps []Step) []Step {
+	fitted := IgnorePreflightErrors(steps, ignoredPreflightErrors)
 	for i, step := range fitted {
-		switch step := step.(type) {
-		case cloudconfig.Command:
-			step.Shell = addIgnorePreflightFlag(step.Shell)
-			if runsPreflight(step.Argv) {
-				step.Argv = append(slices.Clone(step.Argv), ignorePreflightFlag)
-			}
-			fitted[i] = step
-		case cloudconfig.WriteFile:
-			if clusterConfiguration.Match(step.Content) {
-				step.Content = addComponentConfigs(step.Content)
-				fitted[i] = step
-			}
+		if file, ok := step.(WriteFile); ok && clusterConfiguration.Match(file.Content) {
+			file.Content = addComponentConfigs(file.Content)
+			fitted[i] = file
 		}
 	}
 	return fitted
 }
 
-// addIgnorePreflightFlag adds the flag to kubeadm commands in a shell line. It skips single phases, which do not
-// accept it at that position.
-func addIgnorePreflightFlag(shell string) string {
-	return kubeadmCommand.ReplaceAllStringFunc(shell, func(found string) string {
-		if strings.HasSuffix(found, "phase") {
-			return found
+// IgnorePreflightErrors returns a copy of the steps in which kubeadm init and join ignore the checks of a list with commas. It skips
+// single phases, which do not accept the flag at that position.
+func IgnorePreflightErrors(steps []Step, checks string) []Step {
+	flag, fitted := ignoreFlag+checks, slices.Clone(steps)
+	for i, step := range fitted {
+		command, ok := step.(Command)
+		if !ok {
+			continue
 		}
-		return found + " " + ignorePreflightFlag
-	})
+		command.Shell = kubeadmCommand.ReplaceAllStringFunc(command.Shell, func(found string) string {
+			if strings.HasSuffix(found, "phase") {
+				return found
+			}
+			return found + " " + flag
+		})
+		if runsPreflight(command.Argv) {
+			command.Argv = append(slices.Clone(command.Argv), flag)
+		}
+		fitted[i] = command
+	}
+	return fitted
 }
 
 // runsPreflight reports whether a command is kubeadm init or join.

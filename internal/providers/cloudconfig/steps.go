@@ -97,11 +97,14 @@ func (CreateUser) step()      {}
 func (KubeletArgument) step() {}
 func (Skipped) step()         {}
 
-// WithProviderID returns a copy of the steps in which the kubelet registers its Node with this provider ID. The new
-// step follows the files, which may replace /etc/default/kubelet, and precedes the first runcmd, which may start the
-// kubelet.
+// WithProviderID returns a copy of the steps in which the kubelet registers its Node with this provider ID.
 func WithProviderID(steps []Step, providerID string) []Step {
-	argument := KubeletArgument{Name: "provider-id", Value: providerID}
+	return WithKubeletArgument(steps, KubeletArgument{Name: "provider-id", Value: providerID})
+}
+
+// WithKubeletArgument returns a copy of the steps with one more. It follows the files, which may replace /etc/default/kubelet, and
+// precedes the first runcmd, which may start the kubelet.
+func WithKubeletArgument(steps []Step, argument KubeletArgument) []Step {
 	at := len(steps)
 	for i, step := range steps {
 		if command, ok := step.(Command); ok && strings.HasPrefix(command.Origin, sectionRun) {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
-	"github.com/slipway-project/slipway/internal/providers/docker/cloudconfig"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package dockermachine
+// Package waiter awaits work in machines in the background, so that its end triggers a reconcile at once.
+package waiter
 
 import (
 	"context"
@@ -11,9 +12,9 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 )
 
-// waiter runs background waits, at most one per machine and condition. When a wait ends, successfully or not, it
+// Waiter runs background waits, at most one per machine and condition. When a wait ends, successfully or not, it
 // enqueues the machine.
-type waiter struct {
+type Waiter struct {
 	mu      sync.Mutex
 	ctx     context.Context
 	enqueue func(engine.Key)
@@ -31,20 +32,21 @@ type waitKey struct {
 // at once or the machine does not show the result yet.
 const waitInterval = time.Second
 
-func newWaiter() *waiter {
-	return &waiter{waiting: map[waitKey]bool{}, ended: map[waitKey]time.Time{}}
+// New returns a Waiter that waits for nothing before Run.
+func New() *Waiter {
+	return &Waiter{waiting: map[waitKey]bool{}, ended: map[waitKey]time.Time{}}
 }
 
-// run sets the context and the function that enqueues machines.
-func (w *waiter) run(ctx context.Context, enqueue func(engine.Key)) {
+// Run sets the context and the function that enqueues machines.
+func (w *Waiter) Run(ctx context.Context, enqueue func(engine.Key)) {
 	w.mu.Lock()
 	w.ctx, w.enqueue = ctx, enqueue
 	w.mu.Unlock()
 }
 
-// start starts a wait unless it is in progress. Before run it does nothing, because plans are also rechecked
+// Start starts a wait unless it is in progress. Before Run it does nothing, because plans are also rechecked
 // periodically.
-func (w *waiter) start(machine engine.Key, condition string, wait func(context.Context) error) {
+func (w *Waiter) Start(machine engine.Key, condition string, wait func(context.Context) error) {
 	key := waitKey{machine, condition}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -71,8 +73,8 @@ func (w *waiter) start(machine engine.Key, condition string, wait func(context.C
 	}()
 }
 
-// isWaiting reports whether a wait is in progress.
-func (w *waiter) isWaiting(machine engine.Key, condition string) bool {
+// IsWaiting reports whether a wait is in progress.
+func (w *Waiter) IsWaiting(machine engine.Key, condition string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.waiting[waitKey{machine, condition}]

@@ -10,5 +10,5 @@
 // of both. Unsupported parts become Skipped steps and are reported. Two differences are on purpose: a failed command ends the
 // run, and some input works that cloud-init fails on, such as numeric owners of files.
 //
-// The package accesses neither the management cluster nor Docker: callers pass a Node that runs commands.
+// The package accesses neither the management cluster nor the node itself: callers pass a Node that runs commands.
 package cloudconfig

@@ -18,7 +18,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/nodeimage"
-	"github.com/slipway-project/slipway/internal/providers/docker/cloudconfig"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
@@ -238,7 +238,7 @@ func cloudInitImage(t *testing.T) string {
 	}
 	image := fmt.Sprintf("localhost/slipway-cloudinit:%d", os.Getpid())
 	t.Cleanup(func() { _ = exec.Command("docker", "rmi", image).Run() })
-	if output, err := exec.CommandContext(t.Context(), "../../../../test/upstream/cloudinit/build", node, image).CombinedOutput(); err != nil {
+	if output, err := exec.CommandContext(t.Context(), "../../../test/upstream/cloudinit/build", node, image).CombinedOutput(); err != nil {
 		t.Fatalf("build an image with cloud-init: %v\n%s", err, output)
 	}
 	return image

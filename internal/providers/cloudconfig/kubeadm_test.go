@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package operations
+package cloudconfig
 
 import (
 	"slices"
@@ -8,8 +8,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/slipway-project/slipway/internal/providers/docker/cloudconfig"
 )
 
 const kubeletConfiguration = "---\napiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nfailCgroupV1: false\nfailSwapOn: false\n"
@@ -17,20 +15,20 @@ const kubeletConfiguration = "---\napiVersion: kubelet.config.k8s.io/v1beta1\nki
 func TestAdaptToContainers(t *testing.T) {
 	config := "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
 	own := config + "---\nkind: KubeProxyConfiguration\nmode: nftables\n"
-	given := []cloudconfig.Step{
-		cloudconfig.WriteFile{Path: "/run/kubeadm/kubeadm.yaml", Content: []byte(config)},
-		cloudconfig.WriteFile{Path: "/run/kubeadm/own.yaml", Content: []byte(own)},
-		cloudconfig.WriteFile{Path: "/etc/other", Content: []byte("nothing to do with it")},
+	given := []Step{
+		WriteFile{Path: "/run/kubeadm/kubeadm.yaml", Content: []byte(config)},
+		WriteFile{Path: "/run/kubeadm/own.yaml", Content: []byte(own)},
+		WriteFile{Path: "/etc/other", Content: []byte("nothing to do with it")},
 	}
-	want := []cloudconfig.Step{
-		cloudconfig.WriteFile{Path: "/run/kubeadm/kubeadm.yaml", Content: []byte(config + proxyConfiguration + kubeletConfiguration)},
-		cloudconfig.WriteFile{Path: "/run/kubeadm/own.yaml", Content: []byte(own + kubeletConfiguration)},
-		cloudconfig.WriteFile{Path: "/etc/other", Content: []byte("nothing to do with it")},
+	want := []Step{
+		WriteFile{Path: "/run/kubeadm/kubeadm.yaml", Content: []byte(config + proxyConfiguration + kubeletConfiguration)},
+		WriteFile{Path: "/run/kubeadm/own.yaml", Content: []byte(own + kubeletConfiguration)},
+		WriteFile{Path: "/etc/other", Content: []byte("nothing to do with it")},
 	}
 	if diff := cmp.Diff(want, AdaptToContainers(given)); diff != "" {
 		t.Errorf("steps (-want +got):\n%s", diff)
 	}
-	if diff := cmp.Diff([]byte(config), given[0].(cloudconfig.WriteFile).Content); diff != "" {
+	if diff := cmp.Diff([]byte(config), given[0].(WriteFile).Content); diff != "" {
 		t.Errorf("the input was changed (-want +got):\n%s", diff)
 	}
 }
@@ -46,8 +44,8 @@ func TestKubeletSettings(t *testing.T) {
 		{"first", "kind: KubeletConfiguration\n" + proxy + "---\nkind: ClusterConfiguration\n", "kind: KubeletConfiguration\nfailCgroupV1: false\nfailSwapOn: false\n" + proxy + "---\nkind: ClusterConfiguration\n"},
 		{"no line break at the end", strings.TrimSpace(cluster), cluster + kubeletConfiguration},
 	} {
-		fitted := AdaptToContainers([]cloudconfig.Step{cloudconfig.WriteFile{Content: []byte(test.given)}})
-		if diff := cmp.Diff(test.want, string(fitted[0].(cloudconfig.WriteFile).Content)); diff != "" {
+		fitted := AdaptToContainers([]Step{WriteFile{Content: []byte(test.given)}})
+		if diff := cmp.Diff(test.want, string(fitted[0].(WriteFile).Content)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", test.name, diff)
 		}
 	}
@@ -63,7 +61,7 @@ func TestKubeadmCommands(t *testing.T) {
 		"kubeadm init\tphase kubeconfig":                  "kubeadm init\tphase kubeconfig",
 		"echo kubeadm; kubeadm reset; kubeadm config":     "echo kubeadm; kubeadm reset; kubeadm config",
 	} {
-		if got := AdaptToContainers([]cloudconfig.Step{cloudconfig.Command{Shell: given}})[0].(cloudconfig.Command).Shell; got != want {
+		if got := AdaptToContainers([]Step{Command{Shell: given}})[0].(Command).Shell; got != want {
 			t.Errorf("%q becomes %q, want %q", given, got, want)
 		}
 	}
@@ -76,7 +74,7 @@ func TestKubeadmCommands(t *testing.T) {
 		if changed {
 			want = append(slices.Clone(argv), flag)
 		}
-		if diff := cmp.Diff(want, AdaptToContainers([]cloudconfig.Step{cloudconfig.Command{Argv: argv}})[0].(cloudconfig.Command).Argv); diff != "" {
+		if diff := cmp.Diff(want, AdaptToContainers([]Step{Command{Argv: argv}})[0].(Command).Argv); diff != "" {
 			t.Errorf("%q (-want +got):\n%s", given, diff)
 		}
 	}

@@ -3,6 +3,7 @@
 package cloudconfig
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -14,6 +15,8 @@ type Metadata struct {
 	InstanceID    string // distinguishes this machine from earlier ones of the same name
 	// Address is the node's IP address; "" if unknown.
 	Address string
+	// Platform is the name of the provider; "" for docker.
+	Platform string
 }
 
 // lookup returns the value of an instance-data expression. Like cloud-init, it accepts standardized keys with and
@@ -35,7 +38,7 @@ func (m Metadata) lookup(expression string) (value string, known bool) {
 	case "local_ipv4", "local_address":
 		return m.Address, m.Address != ""
 	case "cloud_name", "platform", "cloud_id":
-		return "docker", true
+		return cmp.Or(m.Platform, "docker"), true
 	case "region", "availability_zone":
 		return "", true
 	}
