@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hosts
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/util/version"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+)
+
+const (
+	// minFreeBytes has room for the upload, the programs, and etcd's first files. The kubelet evicts images below minFreePercent.
+	minFreeBytes, minFreePercent = 4 << 30, 15
+	// maxClockOffset leaves a margin to the five minutes by which certificates are backdated.
+	maxClockOffset = 4 * time.Minute
+	// noticeableClockOffset is above the precision of an inspection.
+	noticeableClockOffset = 5 * time.Second
+)
+
+var minKernel = version.MajorMinor(5, 4)
+
+// findings collects the results of checks. Messages have no figures that change all the time, because each change is a write.
+type findings struct {
+	ignored []hostsv1.Check
+	list    []hostsv1.Finding
+}
+
+func (f *findings) fail(check hostsv1.Check, message, remedy string) {
+	if slices.Contains(f.ignored, check) {
+		f.warn(check, message+" (ignored)", remedy)
+		return
+	}
+	if slices.Contains(hostsv1.IgnorableChecks(), check) {
+		remedy += fmt.Sprintf(", or add %s to spec.ignoreChecks", check)
+	}
+	f.list = append(f.list, hostsv1.Finding{Check: check, Severity: hostsv1.SeverityError, Message: message, Remedy: remedy})
+}
+
+func (f *findings) warn(check hostsv1.Check, message, remedy string) {
+	f.list = append(f.list, hostsv1.Finding{Check: check, Severity: hostsv1.SeverityWarning, Message: message, Remedy: remedy})
+}
+
+// CheckFree returns the findings of a host without a claim. others are the Hosts of its namespace, and may include it.
+func CheckFree(host *hostsv1.Host, facts Facts, others []hostsv1.Host) []hostsv1.Finding {
+	f := &findings{ignored: host.Spec.IgnoreChecks}
+	f.checkSystem(facts)
+	f.checkLeftovers(facts)
+	f.checkIdentity(host, facts.System, others)
+	f.checkNetwork(host, facts, others)
+	f.checkOperation(facts)
+	if facts.Swap {
+		f.warn(hostsv1.CheckSwap, "swap is on; Pods do not use it, but the kubelet and containerd slow down when they are swapped out",
+			"leave it, or run swapoff -a and remove it from /etc/fstab and zram")
+	}
+	if facts.SELinux {
+		f.warn(hostsv1.CheckSELinux, "SELinux is enforcing, and Pods will run without its separation", "use the host only for workloads that do not need it")
+	}
+	if small := tooSmallForControlPlane(facts.System); small != "" {
+		f.warn(hostsv1.CheckSize, "the host has "+small, "use it as a worker, or enlarge it")
+	}
+	return f.list
+}
+
+// CheckInUse returns the findings of a host that serves a machine.
+func CheckInUse(host *hostsv1.Host, facts Facts) []hostsv1.Finding {
+	f := &findings{ignored: host.Spec.IgnoreChecks}
+	if len(facts.StoppedServices) > 0 {
+		units := strings.Join(facts.StoppedServices, " ")
+		f.fail(hostsv1.CheckServices, "services of the node do not run: "+units, fmt.Sprintf("run \"systemctl start %s\" on the host", units))
+	}
+	f.checkOperation(facts)
+	return f.list
+}
+
+// Errors describes the errors among findings with their remedies; empty if there are none.
+func Errors(list []hostsv1.Finding) string {
+	var texts []string
+	for _, finding := range list {
+		if finding.Severity == hostsv1.SeverityError {
+			texts = append(texts, finding.Message+"; "+finding.Remedy)
+		}
+	}
+	return strings.Join(texts, ". Also, ")
+}
+
+func (f *findings) checkSystem(facts Facts) {
+	if facts.NoSystemd {
+		f.fail(hostsv1.CheckSystem, "the host does not run systemd", "install a distribution with systemd")
+	}
+	if architecture := facts.System.Architecture; architecture != "amd64" && architecture != "arm64" {
+		f.fail(hostsv1.CheckSystem, fmt.Sprintf("the architecture is %q", architecture), "use a host with amd64 or arm64")
+	}
+	if len(facts.MissingPrograms) > 0 {
+		f.fail(hostsv1.CheckSystem, "programs are missing: "+strings.Join(facts.MissingPrograms, ", "), "install coreutils, util-linux, mount, grep and sed")
+	}
+	if kernel, err := version.ParseGeneric(facts.System.Kernel); err == nil && kernel.LessThan(minKernel) {
+		f.fail(hostsv1.CheckKernel, fmt.Sprintf("Linux %s is older than %s", facts.System.Kernel, minKernel), "install a newer kernel")
+	}
+	if facts.CgroupV1 {
+		f.fail(hostsv1.CheckCgroupV2, "the host has cgroup v1, which Kubernetes has deprecated", "boot it with systemd.unified_cgroup_hierarchy=1")
+	}
+}
+
+func (f *findings) checkLeftovers(facts Facts) {
+	if len(facts.Runtimes) > 0 {
+		f.fail(hostsv1.CheckRuntime, "another container runtime is installed: "+strings.Join(facts.Runtimes, ", "),
+			"uninstall it and remove its data, because the node brings its own containerd")
+	}
+	if len(facts.Leftovers) > 0 {
+		f.fail(hostsv1.CheckOldCluster, "the host has files of another cluster: "+strings.Join(facts.Leftovers, ", "),
+			"if that cluster is gone, remove it with its own tool, such as kubeadm reset or k3s-uninstall.sh, and delete these paths")
+	}
+	if len(facts.Ports) > 0 {
+		f.fail(hostsv1.CheckPorts, "ports of Kubernetes are in use: "+strings.Trim(fmt.Sprint(facts.Ports), "[]"), "stop the programs that \"ss -ltnp\" shows there")
+	}
+}
+
+// checkIdentity finds clones. Both get the error, unless one of them serves a machine already.
+func (f *findings) checkIdentity(host *hostsv1.Host, system hostsv1.HostSystem, others []hostsv1.Host) {
+	if name := system.Hostname; len(validation.IsDNS1123Subdomain(name)) > 0 || name == "localhost" || strings.HasPrefix(name, "localhost.") {
+		f.fail(hostsv1.CheckSystem, fmt.Sprintf("the host name %q cannot be the name of a Node", name), "set another with hostnamectl set-hostname")
+	}
+	for _, identity := range []struct {
+		what, remedy string
+		of           func(hostsv1.HostSystem) string
+		report       func(hostsv1.Check, string, string)
+	}{
+		{"machine ID", "if it is a clone, remove /etc/machine-id, run systemd-machine-id-setup and reboot; if it is the same machine, remove one Host",
+			func(s hostsv1.HostSystem) string { return s.MachineID }, f.fail},
+		{"host name", "set another with hostnamectl set-hostname", func(s hostsv1.HostSystem) string { return s.Hostname }, f.fail},
+		{"MAC address", "give the machine another in its hypervisor", func(s hostsv1.HostSystem) string { return s.MACAddress }, f.fail},
+		// Only cloud providers and some storage drivers use it, and cheap boards all have the same.
+		{"product UUID", "give the machine another in its hypervisor", func(s hostsv1.HostSystem) string { return s.ProductUUID }, f.warn},
+	} {
+		value := identity.of(system)
+		if at := slices.IndexFunc(others, func(other hostsv1.Host) bool {
+			return other.Name != host.Name && value != "" && identity.of(other.Status.System) == value
+		}); at >= 0 {
+			identity.report(hostsv1.CheckIdentity, fmt.Sprintf("Host %s has the same %s", others[at].Name, identity.what), identity.remedy)
+		}
+	}
+}
+
+func (f *findings) checkNetwork(host *hostsv1.Host, facts Facts, others []hostsv1.Host) {
+	own := NodeAddress(facts.System)
+	switch {
+	case !own.IsValid() && host.Spec.NodeAddress != "":
+		f.fail(hostsv1.CheckNetwork, "no interface has the address "+host.Spec.NodeAddress, "correct spec.nodeAddress")
+	case !own.IsValid():
+		f.fail(hostsv1.CheckNetwork, "the host has no IPv4 address", "give it one, and name it in spec.nodeAddress")
+	}
+	if facts.NoDefaultRoute {
+		f.warn(hostsv1.CheckNetwork, "the host has no default route, so its own programs cannot reach the addresses of Services",
+			"add one, even to a gateway that leads nowhere")
+	}
+	if at := slices.IndexFunc(others, func(other hostsv1.Host) bool {
+		system := other.Status.System
+		return other.Name != host.Name && own.Contains(NodeAddress(system).Addr()) && system.MTU != facts.System.MTU
+	}); at >= 0 {
+		f.warn(hostsv1.CheckNetwork, fmt.Sprintf("the MTU is %d, and %d on Host %s, so large packets may get lost", facts.System.MTU, others[at].Status.System.MTU,
+			others[at].Name), "set the same MTU in the whole network")
+	}
+	if facts.NetworkManager {
+		f.warn(hostsv1.CheckNetworkManager, "NetworkManager runs, and may take over the interfaces of other Pod networks than the default one",
+			"list their interfaces in its setting unmanaged-devices")
+	}
+}
+
+// checkOperation has the checks that matter as long as a node runs.
+func (f *findings) checkOperation(facts Facts) {
+	// Images and Pods fill the disk of a node, and its kubelet looks after that.
+	if !facts.Installed && (facts.FreeBytes < minFreeBytes || facts.FreePercent < minFreePercent) {
+		f.fail(hostsv1.CheckDisk, fmt.Sprintf("/var/lib or /opt has less than %d GiB or %d%% free", minFreeBytes>>30, minFreePercent), "free some space")
+	}
+	const synchronize = "synchronize it, for example with timedatectl set-ntp true"
+	direction := "ahead of"
+	if facts.ClockOffset < 0 {
+		direction = "behind"
+	}
+	switch offset := facts.ClockOffset.Abs(); {
+	case offset >= maxClockOffset:
+		f.fail(hostsv1.CheckClock, fmt.Sprintf("the clock is more than %.0f minutes %s that of the management cluster, so certificates would be refused",
+			maxClockOffset.Minutes(), direction), synchronize)
+	case offset >= noticeableClockOffset:
+		f.warn(hostsv1.CheckClock, fmt.Sprintf("the clock is more than %s %s that of the management cluster", noticeableClockOffset, direction), synchronize)
+	}
+	if len(facts.Firewalls) > 0 {
+		f.fail(hostsv1.CheckFirewall, "a firewall runs, which may drop the traffic of nodes and Pods: "+strings.Join(facts.Firewalls, ", "),
+			"switch it off, or let it pass and forward all traffic among hosts and Pods")
+	}
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hosts
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+)
+
+// APIServerPort returns the port on which the API servers of a Cluster listen.
+func APIServerPort(cluster *clusterv1.Cluster) int32 {
+	return cmp.Or(cluster.Spec.ClusterNetwork.APIServerPort, 6443)
+}
+
+// Endpoint returns the endpoint of a cluster with its defaults. Its host is empty if neither object has one.
+func Endpoint(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec) clusterv1.APIEndpoint {
+	own, general := infrastructure.ControlPlaneEndpoint, cluster.Spec.ControlPlaneEndpoint
+	return clusterv1.APIEndpoint{Host: cmp.Or(own.Host, general.Host), Port: cmp.Or(own.Port, general.Port, APIServerPort(cluster))}
+}
+
+// EndpointProblem says why a new cluster cannot have its endpoint, with the next step; empty if it can. all are the Hosts of its
+// namespace, and others the HostClusters that were there before it.
+func EndpointProblem(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, all []hostsv1.Host, others []hostsv1.HostCluster) string {
+	endpoint := Endpoint(cluster, infrastructure)
+	if endpoint.Host == "" {
+		return "the endpoint is missing; set spec.controlPlaneEndpoint.host to a free address in the hosts' network, or to that of your load balancer"
+	}
+	if general := cluster.Spec.ControlPlaneEndpoint; general.IsValid() && general != endpoint {
+		return fmt.Sprintf("Cluster %s has another spec.controlPlaneEndpoint; set the endpoint in one place", cluster.Name)
+	}
+	virtual := infrastructure.EndpointType != hostsv1.EndpointLoadBalancer
+	for _, other := range others {
+		taken := other.Spec.ControlPlaneEndpoint
+		if taken == endpoint || taken.Host == endpoint.Host && (virtual || other.Spec.EndpointType != hostsv1.EndpointLoadBalancer) {
+			if other.Namespace != cluster.Namespace {
+				return fmt.Sprintf("a cluster in another namespace has the endpoint %s; choose another address", endpoint.Host)
+			}
+			return fmt.Sprintf("HostCluster %s has the endpoint %s; choose another address", other.Name, endpoint.Host)
+		}
+	}
+	if !virtual {
+		return ""
+	}
+	address, err := netip.ParseAddr(endpoint.Host)
+	if err != nil || !address.Is4() || !address.IsGlobalUnicast() {
+		return fmt.Sprintf("a virtual IP must be an IPv4 address of the hosts' network, not %q; for a load balancer set spec.endpointType to LoadBalancer",
+			endpoint.Host)
+	}
+	if port := APIServerPort(cluster); endpoint.Port != port {
+		return fmt.Sprintf("the API servers listen on port %d, not %d; set spec.clusterNetwork.apiServerPort of the Cluster to the endpoint's", port, endpoint.Port)
+	}
+	for i := range all {
+		network := NodeAddress(all[i].Status.System)
+		if all[i].Spec.Address == endpoint.Host || network.Addr() == address {
+			return fmt.Sprintf("%s is the address of Host %s; a virtual IP must be free", address, all[i].Name)
+		}
+		if network.Contains(address) && network.Bits() < 31 && (address == network.Masked().Addr() || !network.Contains(address.Next())) {
+			return fmt.Sprintf("%s is the first or last address of the network %s; choose another", address, network.Masked())
+		}
+	}
+	return ""
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hosts
+
+import (
+	"time"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+)
+
+// Facts are what an inspection finds on a host. The zero value of each problem means that the host does not have it.
+type Facts struct {
+	System hostsv1.HostSystem
+	// ClaimID is the id in the host's claim file, and ClaimOwner its description; both are empty without a claim.
+	ClaimID, ClaimOwner string
+
+	NoSystemd       bool
+	MissingPrograms []string
+	CgroupV1        bool
+	// FreeBytes is the free space of the fuller one of /var/lib and /opt, and FreePercent the free share of /var/lib.
+	FreeBytes, FreePercent int64
+	// ClockOffset is how far the host's clock is ahead, at least.
+	ClockOffset time.Duration
+	Swap        bool
+	// Firewalls and Runtimes are names of services or programs, Leftovers are paths, and Ports are those of Kubernetes that are in use.
+	Firewalls, Runtimes, Leftovers []string
+	Ports                          []int
+	NoDefaultRoute                 bool
+	NetworkManager, SELinux        bool
+
+	// Installed is true after the installation, and Stopped after the services were stopped for a quarantine.
+	Installed, Stopped bool
+	// StoppedServices are the units of the node that should run and do not.
+	StoppedServices []string
+}
+
+// Problem is why the controllers cannot run commands on a host.
+type Problem struct {
+	// Reason is HostUnreachable, HostKeyChanged, LoginFailed or SudoFailed.
+	Reason string
+	// Message is the cause, and Remedy the next step.
+	Message, Remedy string
+}
+
+func (p *Problem) Error() string { return p.Message + "; " + p.Remedy }
+
+// FailureReason is the reason for conditions.
+func (p *Problem) FailureReason() string { return p.Reason }
+
+// Finding returns the problem as the result of a check.
+func (p *Problem) Finding() hostsv1.Finding {
+	check := hostsv1.CheckConnection
+	switch p.Reason {
+	case hostsv1.HostKeyChangedReason:
+		check = hostsv1.CheckHostKey
+	case hostsv1.LoginFailedReason:
+		check = hostsv1.CheckLogin
+	case hostsv1.SudoFailedReason:
+		check = hostsv1.CheckSudo
+	}
+	return hostsv1.Finding{Check: check, Severity: hostsv1.SeverityError, Message: p.Message, Remedy: p.Remedy}
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hosts
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+)
+
+// kubeadm refuses smaller control planes.
+const controlPlaneCPUs, controlPlaneMemory = 2, 1700 << 20
+
+// Need is what a machine requires of a Host.
+type Need struct {
+	hostsv1.HostMachineSettings
+	// ClusterSelector is that of the HostCluster; may be nil.
+	ClusterSelector *metav1.LabelSelector
+	// FailureDomain is that of the Machine; empty for any.
+	FailureDomain string
+	ControlPlane  bool
+	// VirtualIP is the address that the machine may have to hold; invalid for none.
+	VirtualIP netip.Addr
+	// Ranges are the addresses of Pods and Services.
+	Ranges []netip.Prefix
+}
+
+// NeedOf returns the requirements of a machine of a cluster.
+func NeedOf(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, settings hostsv1.HostMachineSettings, controlPlane bool, domain string) Need {
+	need := Need{HostMachineSettings: settings, ClusterSelector: infrastructure.HostSelector, FailureDomain: domain, ControlPlane: controlPlane}
+	if controlPlane && infrastructure.EndpointType != hostsv1.EndpointLoadBalancer {
+		need.VirtualIP, _ = netip.ParseAddr(Endpoint(cluster, infrastructure).Host) // the HostCluster reports another text
+	}
+	for _, block := range slices.Concat(cluster.Spec.ClusterNetwork.Pods.CIDRBlocks, cluster.Spec.ClusterNetwork.Services.CIDRBlocks) {
+		if prefix, err := netip.ParsePrefix(block); err == nil {
+			need.Ranges = append(need.Ranges, prefix)
+		}
+	}
+	return need
+}
+
+// NodeAddress returns a host's address with the length of its network's prefix; invalid if it is unknown.
+func NodeAddress(system hostsv1.HostSystem) netip.Prefix {
+	prefix, _ := netip.ParsePrefix(system.NodeAddress)
+	return prefix
+}
+
+// Free reports whether a machine can claim a Host.
+func Free(host *hostsv1.Host) bool { return Busy(host) == "" }
+
+// Busy says why no machine can claim a Host, in words that follow its name; empty if it is free.
+func Busy(host *hostsv1.Host) string {
+	_, paused := host.Annotations[clusterv1.PausedAnnotation]
+	switch claim := host.Spec.Claim; {
+	case host.Status.State == hostsv1.HostQuarantined || claim != nil && claim.Phase == hostsv1.ClaimQuarantined:
+		return "quarantined (see slipway host release)"
+	case claim != nil && claim.Phase == hostsv1.ClaimActive:
+		return "in use"
+	case claim != nil || host.Status.State == hostsv1.HostCleaning:
+		return "being cleaned"
+	case host.DeletionTimestamp != nil:
+		return "being removed"
+	case paused:
+		return "paused"
+	case host.Status.State == hostsv1.HostAvailable:
+		return ""
+	case host.Status.State == hostsv1.HostForeign:
+		return "claimed by another management cluster or an unknown machine"
+	}
+	var failed []string
+	for _, finding := range host.Status.Findings {
+		if finding.Severity == hostsv1.SeverityError && !slices.Contains(failed, string(finding.Check)) {
+			failed = append(failed, string(finding.Check))
+		}
+	}
+	if len(failed) == 0 {
+		return "not checked yet"
+	}
+	return fmt.Sprintf("failing the check %s (see slipway host check)", strings.Join(failed, ", "))
+}
+
+// Mismatch says why a Host does not meet the requirements, in words that follow its name; empty if it does. It judges a Host that
+// has never answered by its spec alone.
+func (n Need) Mismatch(host *hostsv1.Host) string {
+	for _, selector := range []*metav1.LabelSelector{n.ClusterSelector, n.HostSelector} {
+		if selector == nil {
+			continue
+		}
+		parsed, err := metav1.LabelSelectorAsSelector(selector)
+		if err != nil {
+			return fmt.Sprintf("not selected, because hostSelector is invalid (%v)", err)
+		}
+		if !parsed.Matches(labels.Set(host.Labels)) {
+			return "not selected by hostSelector " + parsed.String()
+		}
+	}
+	if n.FailureDomain != "" && host.Spec.FailureDomain != n.FailureDomain {
+		return "not in failure domain " + n.FailureDomain
+	}
+	system := host.Status.System
+	if system.Architecture == "" {
+		return ""
+	}
+	network := NodeAddress(system)
+	overlap := slices.IndexFunc(n.Ranges, network.Overlaps)
+	switch least := n.Minimum; {
+	case n.Architecture != "" && system.Architecture != n.Architecture:
+		return "not " + n.Architecture
+	case system.CPUs < least.CPUs:
+		return fmt.Sprintf("with fewer than %d CPUs", least.CPUs)
+	case least.Memory != nil && system.Memory.Cmp(*least.Memory) < 0:
+		return fmt.Sprintf("with less than %s of memory", least.Memory)
+	case least.Storage != nil && system.Storage.Cmp(*least.Storage) < 0:
+		return fmt.Sprintf("with less than %s of storage", least.Storage)
+	case n.ControlPlane && !slices.Contains(host.Spec.IgnoreChecks, hostsv1.CheckSize) && tooSmallForControlPlane(system) != "":
+		return "with " + tooSmallForControlPlane(system)
+	case overlap >= 0:
+		return fmt.Sprintf("in a network that overlaps the Cluster's range %s", n.Ranges[overlap])
+	case n.VirtualIP.IsValid() && network.IsValid() && !network.Contains(n.VirtualIP):
+		return fmt.Sprintf("not in the network of the virtual IP %s", n.VirtualIP)
+	}
+	return ""
+}
+
+func tooSmallForControlPlane(system hostsv1.HostSystem) string {
+	if system.CPUs < controlPlaneCPUs || system.Memory.Value() < controlPlaneMemory {
+		return fmt.Sprintf("less than the %d CPUs and %d MiB of a control plane", controlPlaneCPUs, controlPlaneMemory>>20)
+	}
+	return ""
+}
+
+// Explain says why none of the Hosts of a namespace can be claimed, with one clause for each cause.
+func (n Need) Explain(all []hostsv1.Host) string {
+	if len(all) == 0 {
+		return "the namespace has no Hosts; add some with slipway host add"
+	}
+	var causes []string
+	names := map[string][]string{}
+	for i := range all {
+		cause := n.Mismatch(&all[i])
+		if cause == "" {
+			cause = Busy(&all[i])
+		}
+		if cause == "" {
+			cause = "chosen by another machine"
+		}
+		if names[cause] == nil {
+			causes = append(causes, cause)
+		}
+		names[cause] = append(names[cause], all[i].Name)
+	}
+	slices.Sort(causes)
+	for i, cause := range causes {
+		const shown = 3
+		list := slices.Sorted(slices.Values(names[cause]))
+		if len(list) > shown+1 {
+			list = append(list[:shown], fmt.Sprintf("%d more", len(list)-shown))
+		}
+		causes[i] = fmt.Sprintf("%s: %s", cause, strings.Join(list, ", "))
+	}
+	return fmt.Sprintf("no Host fits (%s); add one with slipway host add", strings.Join(causes, "; "))
+}
