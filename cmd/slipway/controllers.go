@@ -26,6 +26,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/cli"
@@ -53,6 +54,8 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/docker/dockercluster"
 	"github.com/slipway-project/slipway/internal/providers/docker/dockermachine"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
+	hosts "github.com/slipway-project/slipway/internal/providers/hosts/operations"
+	"github.com/slipway-project/slipway/internal/providers/hosts/remote"
 	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
 	"github.com/slipway-project/slipway/internal/providers/memory/devcluster"
 	"github.com/slipway-project/slipway/internal/providers/memory/devmachine"
@@ -66,6 +69,7 @@ func newScheme() (*runtime.Scheme, error) {
 	known := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		scheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme,
+		hostsv1.AddToScheme,
 	} {
 		if err := add(known); err != nil {
 			return nil, fmt.Errorf("make scheme: %w", err)
@@ -134,7 +138,7 @@ func memoryControllers(fleet *clusters.Server) []registeredController {
 }
 
 // enabledControllers returns the controllers that the options select.
-func enabledControllers(docker *containers.Connector, fleet *clusters.Server, options cli.ControllerOptions) []registeredController {
+func enabledControllers(docker *containers.Connector, fleet *clusters.Server, machines hosts.Reader, options cli.ControllerOptions) []registeredController {
 	enabled, withDocker := coreControllers(), !options.Disabled.Has(cli.PartDocker)
 	if withDocker {
 		enabled = append(enabled, dockerControllers(docker)...)
@@ -147,6 +151,9 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, op
 	if options.InMemory {
 		enabled = append(enabled, memoryControllers(fleet)...)
 	}
+	if !options.Disabled.Has(cli.PartHosts) {
+		enabled = append(enabled, hostsControllers(machines)...)
+	}
 	if options.DefaultNetwork {
 		enabled = append(enabled, register(defaultnetwork.Controller()))
 	}
@@ -155,7 +162,7 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, op
 
 // declarations returns the declarations of all controllers, for RBAC and the dependency graph.
 func declarations() []engine.Declaration {
-	all := enabledControllers(nil, nil, cli.ControllerOptions{InMemory: true, DefaultNetwork: true})
+	all := enabledControllers(nil, nil, nil, cli.ControllerOptions{InMemory: true, DefaultNetwork: true})
 	declared := make([]engine.Declaration, len(all))
 	for i, registered := range all {
 		declared[i] = registered.declaration
@@ -169,16 +176,9 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	if err != nil {
 		return err
 	}
-	missing, err := checkRights(ctx, known, &options)
+	mgr, err := newCheckedManager(ctx, known, &options)
 	if err != nil {
 		return err
-	}
-	mgr, err := newManager(known, options)
-	if err != nil {
-		return err
-	}
-	if err := mgr.Add(missing); err != nil {
-		return fmt.Errorf("add the check of missing rights: %w", err)
 	}
 	connections := workload.New(workload.Options{Secrets: mgr.GetAPIReader(), Clusters: mgr.GetCache(), Log: options.Log.WithName("workload")})
 	if err := mgr.Add(connections); err != nil {
@@ -205,7 +205,11 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	if err != nil {
 		return err
 	}
+	pool := remote.NewPool()
+	defer pool.Close()
+	machines := hosts.NewClient(pool, mgr.GetAPIReader())
 	operators := map[string]engine.Operator{
+		hosts.System:      machines,
 		memory.System:     memory.NewOperator(fleet, mgr.GetAPIReader()),
 		operations.System: operations.NewOperator(docker, mgr.GetAPIReader()),
 		etcd.System:       workload.NewEtcdOperator(connections),
@@ -219,7 +223,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	e := engine.New(mgr, engine.Options{
 		Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers, Crashes: crashes,
 	})
-	for _, registration := range enabledControllers(docker, fleet, options) {
+	for _, registration := range enabledControllers(docker, fleet, machines, options) {
 		if err := registration.add(e); err != nil {
 			return err
 		}
@@ -228,6 +232,25 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 		return err
 	}
 	return mgr.Start(ctx)
+}
+
+// newCheckedManager removes from the options what the controllers have no kinds or rights for.
+func newCheckedManager(ctx context.Context, known *runtime.Scheme, options *cli.ControllerOptions) (manager.Manager, error) {
+	if err := disableMissingHosts(ctx, known, options); err != nil {
+		return nil, err
+	}
+	missing, err := checkRights(ctx, known, options)
+	if err != nil {
+		return nil, err
+	}
+	mgr, err := newManager(known, *options)
+	if err != nil {
+		return nil, err
+	}
+	if err := mgr.Add(missing); err != nil {
+		return nil, fmt.Errorf("add the check of missing rights: %w", err)
+	}
+	return mgr, nil
 }
 
 // openCrashRecord returns nil if there is no record: the controllers matter more than their protection.

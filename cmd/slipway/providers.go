@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/cli"
@@ -30,6 +31,9 @@ func servesDevKinds(disabled cli.Disabled) bool {
 func enabledCRDs(disabled cli.Disabled) ([]*apiextensionsv1.CustomResourceDefinition, error) {
 	crds, err := deploy.CRDs()
 	return slices.DeleteFunc(crds, func(crd *apiextensionsv1.CustomResourceDefinition) bool {
+		if crd.Spec.Group == hostsv1.GroupVersion.Group {
+			return disabled.Has(cli.PartHosts)
+		}
 		if strings.HasPrefix(crd.Spec.Names.Kind, "Dev") {
 			return !servesDevKinds(disabled)
 		}

@@ -24,6 +24,7 @@ spec:
       - controlplane.cluster.x-k8s.io
       - infrastructure.cluster.x-k8s.io
       - addons.cluster.x-k8s.io
+      - infrastructure.slipway.dev
       apiVersions:
       - '*'
       operations:

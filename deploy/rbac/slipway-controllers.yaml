@@ -499,6 +499,89 @@ rules:
   verbs:
   - patch
 - apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hostclusters
+  verbs:
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hostclusters/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hostclusters/status
+  verbs:
+  - patch
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hostmachines
+  verbs:
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hostmachines/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hostmachines/status
+  verbs:
+  - patch
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hostmachinetemplates
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hostmachinetemplates/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hostmachinetemplates/status
+  verbs:
+  - patch
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hosts
+  verbs:
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hosts/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hosts/status
+  verbs:
+  - patch
+- apiGroups:
   - ""
   resourceNames:
   - kube-system
@@ -580,6 +663,11 @@ rules:
   - dockermachinepooltemplates.infrastructure.cluster.x-k8s.io
   - dockermachines.infrastructure.cluster.x-k8s.io
   - dockermachinetemplates.infrastructure.cluster.x-k8s.io
+  - hostclusters.infrastructure.slipway.dev
+  - hostclustertemplates.infrastructure.slipway.dev
+  - hostmachines.infrastructure.slipway.dev
+  - hostmachinetemplates.infrastructure.slipway.dev
+  - hosts.infrastructure.slipway.dev
   - ipaddressclaims.ipam.cluster.x-k8s.io
   - ipaddresses.ipam.cluster.x-k8s.io
   resources:

@@ -16,12 +16,13 @@ import (
 const (
 	PartDocker  = creation.ProviderDocker
 	PartMemory  = creation.ProviderMemory
+	PartHosts   = "hosts"
 	PartV1Beta1 = "v1beta1"
 
 	noParts = "none"
 )
 
-var optionalParts = []string{PartDocker, PartMemory, PartV1Beta1}
+var optionalParts = []string{PartDocker, PartHosts, PartMemory, PartV1Beta1}
 
 // Disabled lists the parts of Slipway that are switched off.
 type Disabled []string
@@ -38,7 +39,8 @@ func (d Disabled) flagValue() string {
 }
 
 func addDisableFlag(command *cobra.Command, into *[]string, defaultText string) {
-	command.Flags().StringSliceVar(into, "disable", nil, "switch off the built-in providers docker and memory, or the API version v1beta1; or none (default: "+defaultText+")")
+	command.Flags().StringSliceVar(into, "disable", nil,
+		"switch off the built-in providers docker, hosts and memory, or the API version v1beta1; or none (default: "+defaultText+")")
 	_ = command.RegisterFlagCompletionFunc("disable", cobra.FixedCompletions(append(slices.Clone(optionalParts), noParts), cobra.ShellCompDirectiveNoFileComp))
 }
 

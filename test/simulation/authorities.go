@@ -16,7 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
-	"github.com/slipway-project/slipway/internal/providers/docker/cloudconfig"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
 const clusterCAFile = "/etc/kubernetes/pki/ca.crt"

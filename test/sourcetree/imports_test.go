@@ -22,10 +22,10 @@ var imports = map[string][]string{
 	"nodeimage":   {"system/..."},
 	"engine":      {"api/...", "model/...", "system/..."},
 	"controllers": {"api/...", "model/...", "deploy/...", "engine", "engine/indexes", "engine/rotation"},
-	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/indexes"},
+	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/indexes", "nodeimage/bundles"},
 	"simulate":    {"api/...", "model/...", "inmemory/...", "engine"},
 	"management":  {"api/...", "model/...", "system/...", "inmemory/apistore/rules"},
-	"operations":  {"api/...", "model/...", "system/...", "deploy/network", "engine", "simulate", "nodeimage", "providers/docker/..."},
+	"operations":  {"api/...", "model/...", "system/...", "deploy/network", "engine", "simulate", "nodeimage/...", "providers/..."},
 	"cli": {
 		"api/...", "model/...", "system/...", "inmemory/apistore", "deploy/...", "engine", "engine/rotation", "simulate", "management/...",
 		"operations/...", "nodeimage/...", "providers/...",
@@ -39,11 +39,12 @@ var imports = map[string][]string{
 
 // leaves are packages of providers without dependencies on the engine and API objects.
 var leaves = map[string][]string{
-	"providers/docker/containers":  {"system/...", "model/templates", "providers/docker/policy"},
-	"providers/docker/cloudconfig": {"system/shell"},
-	"providers/docker/policy":      {},
-	"providers/docker/operations":  {"model/plan", "providers/docker/containers", "providers/docker/cloudconfig", "providers/docker/policy"},
-	"providers/memory/clusters":    {"inmemory/...", "model/bootstrap", "model/credentials", "providers/docker/cloudconfig"},
+	"providers/docker/containers": {"system/...", "model/templates", "providers/docker/policy"},
+	"providers/cloudconfig":       {"system/shell"},
+	"providers/hosts/remote":      {"api/hosts/...", "model/hosts"},
+	"providers/docker/policy":     {},
+	"providers/docker/operations": {"model/plan", "providers/docker/containers", "providers/cloudconfig", "providers/docker/policy"},
+	"providers/memory/clusters":   {"inmemory/...", "model/bootstrap", "model/credentials", "providers/cloudconfig"},
 }
 
 type listed struct {
@@ -147,7 +148,8 @@ func TestPlansArePure(t *testing.T) {
 		if !isGo(path) || strings.HasSuffix(name, "_test.go") {
 			return false
 		}
-		if strings.HasPrefix(folder, "internal/controllers/") || strings.HasPrefix(folder, "internal/providers/docker/docker") || strings.HasPrefix(folder, "internal/providers/memory/dev") || folder == "internal/providers/pools/" || folder == "internal/providers/capacity/" {
+		if strings.HasPrefix(folder, "internal/controllers/") || strings.HasPrefix(folder, "internal/providers/docker/docker") || strings.HasPrefix(folder, "internal/providers/memory/dev") ||
+			strings.HasPrefix(folder, "internal/providers/hosts/host") || folder == "internal/providers/pools/" || folder == "internal/providers/capacity/" {
 			return strings.HasPrefix(name, "plan") || strings.HasPrefix(name, "state") || strings.HasPrefix(name, "status")
 		}
 		return strings.HasPrefix(folder, "internal/model/")

@@ -10,6 +10,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
 )
@@ -24,7 +25,8 @@ func forObject(ctx context.Context, reader client.Reader, object client.Object) 
 		name = object.Name
 	case *addonsv1.ClusterResourceSetBinding:
 		name = cmp.Or(object.Spec.ClusterName, object.Name)
-	case *addonsv1.ClusterResourceSet, *clusterv1.ClusterClass, *infrav1.DockerMachineTemplate, *infrav1.DevMachineTemplate:
+	case *addonsv1.ClusterResourceSet, *clusterv1.ClusterClass, *infrav1.DockerMachineTemplate, *infrav1.DevMachineTemplate,
+		*hostsv1.Host, *hostsv1.HostMachineTemplate:
 		// They affect many clusters, so each has its own shard.
 		return ForCluster(object.GetNamespace(), "/"+object.GetName()), true
 	default:

@@ -58,6 +58,7 @@ func Objects(name string, subjects []rbacv1.Subject) []client.Object {
 // fencedGroups are the API groups whose objects belong to clusters.
 var fencedGroups = []string{
 	"cluster.x-k8s.io", "bootstrap.cluster.x-k8s.io", "controlplane.cluster.x-k8s.io", "infrastructure.cluster.x-k8s.io", "addons.cluster.x-k8s.io",
+	"infrastructure.slipway.dev",
 }
 
 // rbacObjects returns the permissions to use the leases and the table, and to impersonate only oneself with the

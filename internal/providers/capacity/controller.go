@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
 )
 
-// Status is the status of both kinds.
+// Status is the status of all kinds.
 type Status = infrav1.DevMachineTemplateStatus
 
 // Snapshot is the input of a plan for a template.
@@ -32,6 +32,8 @@ type Snapshot struct {
 	Edited  bool
 	// Machine describes a new machine.
 	Machine plan.Known[Status]
+	// UnknownReason is the reason if Machine is unknown; empty if the container engine is the cause.
+	UnknownReason string `json:",omitempty"`
 }
 
 // DockerController returns the controller for DockerMachineTemplates.
@@ -62,10 +64,15 @@ func controller(kind string, docker *containers.Connector, newTemplate func() cl
 	}
 }
 
-func observe(ctx context.Context, template client.Object, manager string, docker *containers.Connector, now time.Time) Snapshot {
-	s := Snapshot{Now: now, Template: template, Edited: slices.ContainsFunc(template.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
+// edited reports whether somebody else has written the status.
+func edited(template client.Object, manager string) bool {
+	return slices.ContainsFunc(template.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
 		return entry.Subresource == "status" && entry.Manager != manager
-	})}
+	})
+}
+
+func observe(ctx context.Context, template client.Object, manager string, docker *containers.Connector, now time.Time) Snapshot {
+	s := Snapshot{Now: now, Template: template, Edited: edited(template, manager)}
 	switch template := template.(type) {
 	case *infrav1.DockerMachineTemplate:
 		s.Current = Status(template.Status)

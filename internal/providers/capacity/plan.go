@@ -15,7 +15,7 @@ const retryInterval = time.Minute
 // Plan returns the plan for a template. Values that a user has written stay, such as a smaller share of the host.
 func Plan(s Snapshot) plan.Plan[Status] {
 	if !s.Machine.OK() {
-		return plan.New(plan.Wait("ContainerEngineUnavailable", s.Machine.Err).RecheckAt(s.Now.Add(retryInterval)), s.Current)
+		return plan.New(plan.Wait(cmp.Or(s.UnknownReason, "ContainerEngineUnavailable"), s.Machine.Err).RecheckAt(s.Now.Add(retryInterval)), s.Current)
 	}
 	status := *s.Machine.Value.DeepCopy()
 	if s.Edited {

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/providers/capacity"
+	"github.com/slipway-project/slipway/internal/providers/hosts/host"
+	"github.com/slipway-project/slipway/internal/providers/hosts/hostcluster"
+	"github.com/slipway-project/slipway/internal/providers/hosts/hostmachine"
+	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
+)
+
+// hostsControllers returns the controllers of the provider for hosts.
+func hostsControllers(remote operations.Reader) []registeredController {
+	return []registeredController{
+		register(host.Controller(remote)), register(hostcluster.Controller()), register(hostmachine.Controller(remote)), register(capacity.HostsController()),
+	}
+}
+
+// disableMissingHosts lets the other controllers start on an installation of an earlier version, which has neither the kinds for hosts
+// nor the rights to them.
+func disableMissingHosts(ctx context.Context, known *runtime.Scheme, options *cli.ControllerOptions) error {
+	if options.Disabled.Has(cli.PartHosts) {
+		return nil
+	}
+	c, err := client.New(options.Config, client.Options{Scheme: known})
+	if err != nil {
+		return fmt.Errorf("connect to look for Hosts: %w", err)
+	}
+	namespaces := watchedNamespaces(*options)
+	if len(namespaces) == 0 {
+		namespaces = []string{""}
+	}
+	for _, namespace := range namespaces {
+		err = c.List(ctx, &hostsv1.HostList{}, client.InNamespace(namespace), client.Limit(1))
+		if !meta.IsNoMatchError(err) && !apierrors.IsForbidden(err) {
+			return nil
+		}
+	}
+	options.Log.Info("the provider for hosts is off; to use it, install this version's kinds and rights, and start the controllers again", "cause", err.Error())
+	options.Disabled = append(slices.Clone(options.Disabled), cli.PartHosts)
+	return nil
+}

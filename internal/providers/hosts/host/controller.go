@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package host
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
+)
+
+// Controller returns the controller for Hosts.
+func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.HostStatus] {
+	observer := &observer{remote: remote}
+	return engine.Controller[Snapshot, hostsv1.HostStatus]{
+		Name: "host", Kind: hosts.HostKind,
+		Inputs: []engine.Input{
+			engine.For(&hostsv1.Host{}),
+			engine.Watches(&hostsv1.Host{}, similarHosts).WhenChanged(func(host client.Object) string { return identity(host.(*hostsv1.Host)) }),
+			engine.Watches(&hostsv1.HostMachine{}, func(_ context.Context, _ engine.Reader, object client.Object) []engine.Key {
+				if claim := object.(*hostsv1.HostMachine).Spec.Claim; claim != nil {
+					return []engine.Key{{Namespace: object.GetNamespace(), Name: claim.Host}}
+				}
+				return nil
+			}).WhenChanged(func(machine client.Object) string { return fmt.Sprint(machine.GetGeneration()) }),
+			// Keys, which the operations read.
+			engine.ReadsUncached(&corev1.Secret{}),
+		},
+		Outputs: []engine.Output{engine.Writes(hosts.HostKind, "patch", "patch status"), engine.Operates(operations.System)},
+		Observe: observer.observe,
+		Object: func(s Snapshot) client.Object {
+			if s.Host == nil {
+				return nil
+			}
+			return s.Host
+		},
+		Plan: Plan, Invariants: invariants,
+		// Workers mostly wait for hosts, and those that are off must not delay the others.
+		Concurrency: 100,
+	}
+}
+
+// identity has the fields that the checks compare among Hosts.
+func identity(host *hostsv1.Host) string {
+	system := host.Status.System
+	return fmt.Sprint(system.Hostname, " ", system.MachineID, " ", system.MACAddress, " ", system.ProductUUID, " ", system.NodeAddress, " ", system.MTU)
+}
+
+// similarHosts returns the Hosts that may be clones of one, and those that were. The warnings about others can wait for their next check.
+func similarHosts(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
+	changed := object.(*hostsv1.Host).Status.System
+	if changed.Hostname == "" {
+		return nil
+	}
+	return engine.KeysWhere(ctx, reader, &hostsv1.HostList{}, func(other *hostsv1.Host) bool {
+		system := other.Status.System
+		return other.Status.State == hostsv1.HostUnfit ||
+			system.Hostname == changed.Hostname || system.MachineID == changed.MachineID || system.MACAddress == changed.MACAddress
+	}, client.InNamespace(object.GetNamespace()))
+}
+
+// invariants returns the rules that a plan violates.
+func invariants(s Snapshot, decided plan.Plan[hostsv1.HostStatus]) []string {
+	var violations []string
+	for _, action := range decided.Actions {
+		if claim := s.Host.Spec.Claim; action.Verb() == "operate" && (claim == nil || claim.Phase == hostsv1.ClaimActive) {
+			violations = append(violations, fmt.Sprintf("%s: stop or clean only a host whose claim has ended", action))
+		}
+	}
+	return violations
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package host
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
+)
+
+// Snapshot is the input of Plan.
+type Snapshot struct {
+	Now  time.Time
+	Host *hostsv1.Host
+	// Others are the Hosts of the namespace, sorted by name. They are read for a Host without a claim.
+	Others []hostsv1.Host
+	// Machine is the HostMachine that has made the Host's active claim; nil if there is none.
+	Machine     *hostsv1.HostMachine
+	Inspection  Inspection
+	LastFailure *plan.Failure
+}
+
+// Inspection is what the host has answered at a time. Facts are the zero value if there is a Problem.
+type Inspection struct {
+	At      time.Time
+	Facts   hosts.Facts
+	Problem *hosts.Problem
+}
+
+type observer struct {
+	remote operations.Reader
+	// inspections has the last savedInspection by engine.Key, so that events cause no connections.
+	inspections sync.Map
+}
+
+type savedInspection struct {
+	Inspection
+	// occasion describes the objects at the time of the inspection.
+	occasion string
+}
+
+func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
+	s, host := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure()}, &hostsv1.Host{}
+	if err := reader.Get(ctx, key, host); err != nil {
+		o.inspections.Delete(key)
+		return s, client.IgnoreNotFound(err)
+	}
+	s.Host = host
+	var err error
+	switch claim := host.Spec.Claim; {
+	case claim == nil:
+		list := &hostsv1.HostList{}
+		err = reader.List(ctx, list, client.InNamespace(key.Namespace))
+		s.Others = list.Items
+		slices.SortFunc(s.Others, func(a, b hostsv1.Host) int { return strings.Compare(a.Name, b.Name) })
+	case claim.Phase == hostsv1.ClaimActive && claim.Machine != "":
+		// The cache may show the Host's new claim before the machine's.
+		if s.Machine, err = readHolder(ctx, reader, host); err == nil && s.Machine == nil {
+			s.Machine, err = readHolder(ctx, reader.APIReader(), host)
+		}
+	}
+	if err != nil {
+		return s, err
+	}
+	s.Inspection = o.inspect(ctx, s)
+	return s, ctx.Err()
+}
+
+func readHolder(ctx context.Context, reader client.Reader, host *hostsv1.Host) (*hostsv1.HostMachine, error) {
+	machine := &hostsv1.HostMachine{}
+	if err := reader.Get(ctx, engine.Key{Namespace: host.Namespace, Name: host.Spec.Claim.Machine}, machine); err != nil || !hosts.Holds(machine, host) {
+		return nil, client.IgnoreNotFound(err)
+	}
+	return machine, nil
+}
+
+// inspect asks the host if the last answer is due, the objects have changed, or an operation may have changed the host.
+func (o *observer) inspect(ctx context.Context, s Snapshot) Inspection {
+	key := client.ObjectKeyFromObject(s.Host)
+	occasion := fmt.Sprintln(s.Host.UID, s.Host.Generation, s.Host.Annotations[hostsv1.CheckAnnotation], s.Machine != nil, hasClaimFile(s.Machine))
+	if value, ok := o.inspections.Load(key); ok {
+		saved := value.(savedInspection)
+		s.Inspection = saved.Inspection
+		if saved.occasion == occasion && s.Now.Before(nextInspection(s)) && !needsOperation(s) {
+			return saved.Inspection
+		}
+	}
+	facts, err := o.remote.Inspect(ctx, s.Host)
+	inspection := Inspection{At: s.Now, Facts: facts, Problem: operations.ProblemOf(err)}
+	if ctx.Err() == nil {
+		o.inspections.Store(key, savedInspection{inspection, occasion})
+	}
+	return inspection
+}

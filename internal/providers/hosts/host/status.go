@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package host
+
+import (
+	"cmp"
+	"fmt"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+func findings(s Snapshot) []hostsv1.Finding {
+	facts, claim := s.Inspection.Facts, s.Host.Spec.Claim
+	claimError := func(message, remedy string) []hostsv1.Finding {
+		return []hostsv1.Finding{{Check: hostsv1.CheckClaim, Severity: hostsv1.SeverityError, Message: message, Remedy: remedy}}
+	}
+	switch {
+	case s.Inspection.Problem != nil:
+		return []hostsv1.Finding{s.Inspection.Problem.Finding()}
+	case claim == nil && facts.ClaimID != "":
+		return claimError("the host has a claim that this Host does not know: "+cmp.Or(facts.ClaimOwner, facts.ClaimID),
+			fmt.Sprintf("delete that machine in its management cluster; if that is gone, run slipway host release %s --force", s.Host.Name))
+	case claim == nil:
+		return hosts.CheckFree(s.Host, facts, s.Others)
+	case hasClaimFile(s.Machine) && !hasClaim(s):
+		return claimError("the host has lost the claim of HostMachine "+claim.Machine+", because it was installed again or released elsewhere",
+			"delete its Machine to replace it")
+	case claim.Phase == hostsv1.ClaimActive:
+		return hosts.CheckInUse(s.Host, facts)
+	}
+	return nil
+}
+
+func stateOf(s Snapshot, found []hostsv1.Finding) hostsv1.HostState {
+	switch claim := s.Host.Spec.Claim; {
+	case claim == nil && s.Inspection.Problem != nil:
+		return hostsv1.HostUnreachable
+	case claim == nil && s.Inspection.Facts.ClaimID != "":
+		return hostsv1.HostForeign
+	case claim == nil && hosts.Errors(found) != "":
+		return hostsv1.HostUnfit
+	case claim == nil:
+		return hostsv1.HostAvailable
+	case claim.Phase == hostsv1.ClaimActive && s.Machine != nil:
+		return hostsv1.HostClaimed
+	case claim.Phase == hostsv1.ClaimReleasing, claim.Phase == hostsv1.ClaimActive && s.Inspection.Problem == nil && !hasClaim(s):
+		return hostsv1.HostCleaning
+	}
+	return hostsv1.HostQuarantined
+}
+
+func status(s Snapshot, found []hostsv1.Finding, outcome plan.Outcome) hostsv1.HostStatus {
+	next := hostsv1.HostStatus{
+		State: stateOf(s, found), System: s.Inspection.Facts.System, Findings: found, Checked: s.Host.Annotations[hostsv1.CheckAnnotation],
+	}
+	reachable := conditions.True(hostsv1.ReachableCondition, "Reachable", "")
+	if problem := s.Inspection.Problem; problem != nil {
+		next.System, reachable = s.Host.Status.System, conditions.False(hostsv1.ReachableCondition, problem.Reason, problem.Error())
+	} else if !hasClaim(s) {
+		next.ForeignClaimID = s.Inspection.Facts.ClaimID
+	}
+	ready := conditions.True(clusterv1.ReadyCondition, string(next.State), "")
+	switch usable := next.State == hostsv1.HostAvailable || next.State == hostsv1.HostClaimed; {
+	case s.LastFailure != nil:
+		ready = conditions.False(clusterv1.ReadyCondition, s.LastFailure.Reason, s.LastFailure.Message)
+	case !usable || hosts.Errors(found) != "":
+		ready = conditions.False(clusterv1.ReadyCondition, outcome.Reason, outcome.Message)
+	}
+	next.Conditions = conditions.Update(s.Host.Status.Conditions, s.Host.Generation, s.Now, ready, reachable,
+		lifecycle.DeletingCondition(s.Host, clusterv1.DeletingReason, outcome.Message, s.LastFailure),
+		lifecycle.PausedCondition(lifecycle.Paused(nil, s.Host)))
+	return next
+}

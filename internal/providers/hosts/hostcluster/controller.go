@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package hostcluster reconciles HostClusters. It only validates the endpoint: the control planes or the user's load balancer serve it,
+// so there is nothing to create or delete.
+package hostcluster
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+)
+
+// Snapshot is the input of Plan.
+type Snapshot struct {
+	Now         time.Time
+	HostCluster *hostsv1.HostCluster
+	// Cluster is the owner; nil if there is none yet.
+	Cluster *clusterv1.Cluster
+	// Hosts are those of the namespace, and Earlier the HostClusters of all namespaces whose endpoints take precedence. Both are sorted,
+	// and read only until the HostCluster is provisioned.
+	Hosts   []hostsv1.Host
+	Earlier []hostsv1.HostCluster
+}
+
+// Controller returns the controller for HostClusters.
+func Controller() engine.Controller[Snapshot, hostsv1.HostClusterStatus] {
+	nothing := func(context.Context, engine.Reader, client.Object) []engine.Key { return nil }
+	return engine.Controller[Snapshot, hostsv1.HostClusterStatus]{
+		Name: "hostcluster", Kind: kind,
+		Inputs: []engine.Input{
+			engine.For(&hostsv1.HostCluster{}),
+			engine.Watches(&clusterv1.Cluster{}, func(_ context.Context, _ engine.Reader, object client.Object) []engine.Key {
+				if ref := object.(*clusterv1.Cluster).Spec.InfrastructureRef; ref.Kind == kind.Kind && ref.APIGroup == kind.Group {
+					return []engine.Key{{Namespace: object.GetNamespace(), Name: ref.Name}}
+				}
+				return nil
+			}).WhenChanged(func(object client.Object) string {
+				paused, _ := lifecycle.Paused(object.(*clusterv1.Cluster), object)
+				return fmt.Sprint(object.GetGeneration(), paused)
+			}),
+			// An invalid endpoint is checked again after a pause.
+			engine.Watches(&hostsv1.Host{}, nothing),
+		},
+		Outputs: []engine.Output{engine.Writes(kind, "patch", "patch status")},
+		Observe: observe,
+		Object: func(s Snapshot) client.Object {
+			if s.HostCluster == nil {
+				return nil
+			}
+			return s.HostCluster
+		},
+		Plan: Plan,
+	}
+}
+
+func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
+	s, object := Snapshot{Now: reader.Now()}, &hostsv1.HostCluster{}
+	if err := reader.Get(ctx, key, object); err != nil {
+		return s, client.IgnoreNotFound(err)
+	}
+	s.HostCluster = object
+	owners := engine.OwnerKeys(object, clusterv1.GroupVersion.WithKind("Cluster").GroupKind())
+	if len(owners) == 0 {
+		return s, nil
+	}
+	cluster := &clusterv1.Cluster{}
+	if err := reader.Get(ctx, owners[0], cluster); err != nil {
+		return s, client.IgnoreNotFound(err)
+	}
+	if s.Cluster = cluster; provisioned(object) {
+		return s, nil
+	}
+	all, others := &hostsv1.HostList{}, &hostsv1.HostClusterList{}
+	if err := cmp.Or(reader.List(ctx, all, client.InNamespace(key.Namespace)), reader.List(ctx, others)); err != nil {
+		return s, err
+	}
+	s.Hosts = slices.SortedFunc(slices.Values(all.Items), func(a, b hostsv1.Host) int { return strings.Compare(a.Name, b.Name) })
+	s.Earlier = slices.DeleteFunc(others.Items, func(other hostsv1.HostCluster) bool { return !provisioned(&other) && byAge(other, *object) >= 0 })
+	slices.SortFunc(s.Earlier, byAge)
+	return s, nil
+}
+
+func byAge(a, b hostsv1.HostCluster) int {
+	return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name))
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hostcluster
+
+import (
+	"time"
+
+	"k8s.io/utils/ptr"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+const recheckInterval = 10 * time.Second
+
+var kind = hostsv1.GroupVersion.WithKind(hostsv1.HostClusterKind)
+
+// Plan decides the next actions for a HostCluster.
+func Plan(s Snapshot) plan.Plan[hostsv1.HostClusterStatus] {
+	decided, object := decide(s), s.HostCluster
+	var status hostsv1.HostClusterStatus
+	ready := conditions.False(clusterv1.ReadyCondition, decided.Outcome.Reason, decided.Outcome.Message)
+	if provisioned(object) || decided.Outcome.Kind == plan.Converged {
+		status.Initialization.Provisioned, ready = ptr.To(true), conditions.True(clusterv1.ReadyCondition, clusterv1.ReadyReason, "")
+	}
+	status.Conditions = conditions.Update(object.Status.Conditions, object.Generation, s.Now, ready, lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, object)))
+	return plan.New(decided, status)
+}
+
+func decide(s Snapshot) plan.Decision {
+	object := s.HostCluster
+	if paused, why := lifecycle.Paused(s.Cluster, object); paused {
+		return plan.Wait(clusterv1.PausedReason, why)
+	}
+	if provisioned(object) {
+		return plan.Converge(clusterv1.ProvisionedReason)
+	}
+	if s.Cluster == nil {
+		return plan.Wait("WaitingForCluster", "no Cluster owns this HostCluster yet")
+	}
+	if problem := hosts.EndpointProblem(s.Cluster, object.Spec, s.Hosts, s.Earlier); problem != "" {
+		return plan.Block(hostsv1.InvalidEndpointReason, problem).RecheckAt(s.Now.Add(recheckInterval))
+	}
+	if endpoint := hosts.Endpoint(s.Cluster, object.Spec); endpoint != object.Spec.ControlPlaneEndpoint {
+		return plan.Act("SettingEndpoint", "", hosts.PatchSpec(kind, object, "the Cluster needs host and port",
+			plan.PatchOperation{Op: "add", Path: "/spec/controlPlaneEndpoint", Value: endpoint}))
+	}
+	return plan.Converge(clusterv1.ProvisionedReason)
+}
+
+func provisioned(object *hostsv1.HostCluster) bool {
+	return ptr.Deref(object.Status.Initialization.Provisioned, false)
+}

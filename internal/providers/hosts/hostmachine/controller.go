@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hostmachine
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
+	"github.com/slipway-project/slipway/internal/providers/waiter"
+)
+
+// Controller returns the controller for HostMachines.
+func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.HostMachineStatus] {
+	observer := &observer{remote: remote, waiter: waiter.New()}
+	return engine.Controller[Snapshot, hostsv1.HostMachineStatus]{
+		Name: "hostmachine", Kind: hosts.MachineKind,
+		Inputs: []engine.Input{
+			engine.For(&hostsv1.HostMachine{}),
+			engine.Watches(&hostsv1.Host{}, forHost),
+			engine.Watches(&clusterv1.Machine{}, forMachine).WhenChanged(machineFingerprint),
+			engine.Watches(&clusterv1.Cluster{}, func(ctx context.Context, reader engine.Reader, cluster client.Object) []engine.Key {
+				return ofCluster(ctx, reader, cluster.GetNamespace(), cluster.GetName())
+			}).WhenChanged(func(object client.Object) string {
+				return fmt.Sprint(object.GetGeneration(), infrastructureProvisioned(object.(*clusterv1.Cluster)))
+			}),
+			engine.Watches(&hostsv1.HostCluster{}, func(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
+				return engine.KeysWhere(ctx, reader, &hostsv1.HostMachineList{}, func(machine *hostsv1.HostMachine) bool { return !bootstrapped(machine) },
+					client.InNamespace(object.GetNamespace()))
+			}),
+			// Keys and bootstrap data, which the operations read.
+			engine.ReadsUncached(&corev1.Secret{}),
+			engine.WatchesSystem(operations.System, func(ctx context.Context, _ engine.Reader, enqueue func(engine.Key)) error {
+				observer.waiter.Run(ctx, enqueue)
+				<-ctx.Done()
+				return nil
+			}),
+		},
+		Outputs: []engine.Output{
+			engine.Writes(hosts.MachineKind, "patch", "patch status"), engine.Writes(hosts.HostKind, "patch"), engine.Writes(machineKind, "patch"),
+			engine.Operates(operations.System),
+		},
+		Observe: observer.observe,
+		Object: func(s Snapshot) client.Object {
+			if s.HostMachine == nil {
+				return nil
+			}
+			return s.HostMachine
+		},
+		Plan: Plan, Invariants: invariants,
+		DebouncedStatusFields: []string{"addresses"},
+		// A worker mostly waits for an upload or an installation.
+		Concurrency: 100,
+	}
+}
+
+// forHost returns the machines that have chosen a Host, and those without one.
+func forHost(ctx context.Context, reader engine.Reader, host client.Object) []engine.Key {
+	return engine.KeysWhere(ctx, reader, &hostsv1.HostMachineList{}, func(machine *hostsv1.HostMachine) bool {
+		return machine.Spec.Claim == nil || machine.Spec.Claim.Host == host.GetName()
+	}, client.InNamespace(host.GetNamespace()))
+}
+
+// forMachine returns the HostMachine of a Machine. For a control plane it returns all of the cluster: they need the images of its
+// version, or wait for it to take their clients.
+func forMachine(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
+	machine := object.(*clusterv1.Machine)
+	ref := machine.Spec.InfrastructureRef
+	if ref.Kind != hosts.MachineKind.Kind || ref.APIGroup != hosts.MachineKind.Group {
+		return nil
+	}
+	keys := []engine.Key{{Namespace: machine.Namespace, Name: ref.Name}}
+	if machines.IsControlPlane(machine) {
+		keys = append(keys, ofCluster(ctx, reader, machine.Namespace, machine.Spec.ClusterName)...)
+	}
+	return keys
+}
+
+// machineFingerprint leaves out the conditions that repeat those of the HostMachine, whose every change would else ask the host again.
+func machineFingerprint(object client.Object) string {
+	machine := object.(*clusterv1.Machine)
+	return fmt.Sprint(machine.Generation, machine.Labels, machine.Annotations, machine.Status.NodeRef, machines.ServesAPI(machine), awaitsHooks(machine))
+}
+
+func ofCluster(ctx context.Context, reader engine.Reader, namespace, cluster string) []engine.Key {
+	return engine.KeysWhere(ctx, reader, &hostsv1.HostMachineList{}, func(*hostsv1.HostMachine) bool { return true }, inCluster(namespace, cluster)...)
+}
+
+func inCluster(namespace, cluster string) []client.ListOption {
+	return []client.ListOption{client.InNamespace(namespace), client.MatchingLabels{clusterv1.ClusterNameLabel: cluster}, indexes.ForCluster(cluster)}
+}
+
+// invariants returns the rules that a plan violates.
+func invariants(s Snapshot, decided plan.Plan[hostsv1.HostMachineStatus]) []string {
+	var violations []string
+	for _, action := range decided.Actions {
+		if action.Verb() == "operate" && !holdsActiveClaim(s) {
+			violations = append(violations, fmt.Sprintf("%s: change only a host whose Host has this machine's active claim", action))
+		}
+	}
+	return violations
+}

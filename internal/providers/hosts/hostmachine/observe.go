@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hostmachine
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
+	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
+	"github.com/slipway-project/slipway/internal/providers/waiter"
+)
+
+// Snapshot is the input of Plan.
+type Snapshot struct {
+	Now         time.Time
+	HostMachine *hostsv1.HostMachine
+	// Machine is the owner, Cluster and HostCluster are its cluster, and Host is that of spec.claim; each is nil if it does not exist.
+	Machine     *clusterv1.Machine
+	Cluster     *clusterv1.Cluster
+	HostCluster *hostsv1.HostCluster
+	Host        *hostsv1.Host
+	// Hosts and Siblings are the Hosts and HostMachines of the namespace. They are read while the machine has no claim.
+	Hosts    []hostsv1.Host
+	Siblings []hostsv1.HostMachine
+	// OtherControlPlanes counts the other control planes that serve, and OtherVersions are the sorted versions of control planes whose
+	// add-on images the node needs.
+	OtherControlPlanes int
+	OtherVersions      []string
+	// NodeNameHolder is another Machine whose Node has the host's name; empty for none.
+	NodeNameHolder string
+	// Facts are read before the claim file is created, and Progress afterwards while there is work on the host. Problem is why they
+	// could not be read.
+	Facts    *hosts.Facts
+	Progress *operations.Progress
+	Problem  *hosts.Problem
+	// Bundles has those of the Machine's version and of OtherVersions that exist.
+	Bundles     map[string]operations.Bundle
+	LastFailure *plan.Failure
+}
+
+type observer struct {
+	remote operations.Reader
+	waiter *waiter.Waiter
+}
+
+func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
+	s := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure()}
+	var err error
+	if s.HostMachine, err = get[hostsv1.HostMachine](ctx, reader, key.Namespace, key.Name); s.HostMachine == nil {
+		return s, err
+	}
+	if err := cmp.Or(observeOwners(ctx, reader, &s), observeHosts(ctx, reader, &s)); err != nil {
+		return s, err
+	}
+	if s.Machine == nil || s.Cluster == nil || !holdsActiveClaim(s) {
+		return s, nil
+	}
+	if err := observeOtherMachines(ctx, reader, &s); err != nil {
+		return s, err
+	}
+	if paused, _ := lifecycle.Paused(s.Cluster, s.HostMachine); !paused && s.HostMachine.DeletionTimestamp == nil {
+		o.observeHost(ctx, &s)
+	}
+	return s, ctx.Err()
+}
+
+// get returns nil for an object that does not exist.
+func get[T any, Pointer interface {
+	*T
+	client.Object
+}](ctx context.Context, reader client.Reader, namespace, name string) (*T, error) {
+	object := new(T)
+	if err := reader.Get(ctx, engine.Key{Namespace: namespace, Name: name}, Pointer(object)); err != nil {
+		return nil, client.IgnoreNotFound(err)
+	}
+	return object, nil
+}
+
+func observeOwners(ctx context.Context, reader engine.Reader, s *Snapshot) (err error) {
+	owner, namespace := metav1.GetControllerOf(s.HostMachine), s.HostMachine.Namespace
+	if owner == nil || owner.Kind != machineKind.Kind {
+		return nil
+	}
+	machine, err := get[clusterv1.Machine](ctx, reader, namespace, owner.Name)
+	if machine == nil || machine.UID != owner.UID {
+		return err
+	}
+	s.Machine = machine
+	if s.Cluster, err = get[clusterv1.Cluster](ctx, reader, namespace, machine.Spec.ClusterName); s.Cluster != nil && hasHostCluster(s.Cluster) {
+		s.HostCluster, err = get[hostsv1.HostCluster](ctx, reader, namespace, s.Cluster.Spec.InfrastructureRef.Name)
+	}
+	return err
+}
+
+func observeHosts(ctx context.Context, reader engine.Reader, s *Snapshot) (err error) {
+	namespace := s.HostMachine.Namespace
+	if claim := s.HostMachine.Spec.Claim; claim != nil {
+		s.Host, err = get[hostsv1.Host](ctx, reader, namespace, claim.Host)
+		if err == nil && s.HostMachine.DeletionTimestamp != nil && !hosts.Holds(s.HostMachine, s.Host) {
+			// After a restart the cache may be older than the claim, which nobody would release then.
+			s.Host, err = get[hostsv1.Host](ctx, reader.APIReader(), namespace, claim.Host)
+		}
+		return err
+	}
+	all, siblings := &hostsv1.HostList{}, &hostsv1.HostMachineList{}
+	err = cmp.Or(reader.List(ctx, all, client.InNamespace(namespace)), reader.List(ctx, siblings, client.InNamespace(namespace)))
+	s.Hosts, s.Siblings = all.Items, siblings.Items
+	slices.SortFunc(s.Hosts, func(a, b hostsv1.Host) int { return strings.Compare(a.Name, b.Name) })
+	return err
+}
+
+func observeOtherMachines(ctx context.Context, reader engine.Reader, s *Snapshot) error {
+	list, own := &clusterv1.MachineList{}, s.Machine
+	if err := reader.List(ctx, list, inCluster(own.Namespace, own.Spec.ClusterName)...); err != nil {
+		return err
+	}
+	s.OtherControlPlanes = machines.OtherServingControlPlanes(list.Items, own)
+	for i := range list.Items {
+		other := &list.Items[i]
+		if other.UID != own.UID && other.Status.NodeRef.IsDefined() && other.Status.NodeRef.Name == s.Host.Status.System.Hostname {
+			s.NodeNameHolder = max(s.NodeNameHolder, other.Name)
+		}
+		// A control plane that has joined is replaced before the add-ons get the version of a newer one.
+		if machines.IsControlPlane(other) && other.Spec.Version != own.Spec.Version && !(machines.IsControlPlane(own) && bootstrapped(s.HostMachine)) {
+			s.OtherVersions = append(s.OtherVersions, other.Spec.Version)
+		}
+	}
+	slices.Sort(s.OtherVersions)
+	s.OtherVersions = slices.Compact(s.OtherVersions)
+	return nil
+}
+
+// observeHost connects to the host only if the machine has work there.
+func (o *observer) observeHost(ctx context.Context, s *Snapshot) {
+	if s.HostMachine.Spec.ProviderID == "" {
+		facts, err := o.remote.Inspect(ctx, s.Host)
+		if s.Problem = operations.ProblemOf(err); err == nil {
+			s.Facts = &facts
+		}
+		return
+	}
+	versions := unmarkedVersions(*s)
+	if !bootstrapped(s.HostMachine) {
+		versions = append(versions, s.Machine.Spec.Version)
+	}
+	s.Bundles = map[string]operations.Bundle{}
+	for _, version := range versions {
+		if bundle, err := o.remote.Bundle(version, s.Host.Status.System.Architecture); err == nil {
+			s.Bundles[version] = bundle
+		}
+	}
+	// A joined node does not wait for a host that is known to be off.
+	if bootstrapped(s.HostMachine) && (len(s.Bundles) == 0 || machines.Deleting(s.Machine) || isUnreachable(s.Host)) {
+		return
+	}
+	progress, err := o.remote.Progress(ctx, s.Host)
+	if s.Problem = operations.ProblemOf(err); err != nil {
+		return
+	}
+	if s.Progress = &progress; progress.Bootstrap.Phase == cloudconfig.Running {
+		host := s.Host
+		o.waiter.Start(client.ObjectKeyFromObject(s.HostMachine), "bootstrap", func(ctx context.Context) error { return o.remote.WaitForBootstrap(ctx, host) })
+	}
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hostmachine
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// recheckInterval applies to what causes no event: hosts, bundles, and the Nodes of other Machines.
+const recheckInterval = 10 * time.Second
+
+// Plan decides the next actions for a HostMachine.
+func Plan(s Snapshot) plan.Plan[hostsv1.HostMachineStatus] {
+	decided := decide(s)
+	result := plan.New(decided, status(s, decided.Outcome))
+	if result.Warning = missingImagesWarning(s); result.Warning.Reason != "" {
+		result.Recheck = plan.Earliest(result.Recheck, s.Now.Add(recheckInterval))
+	}
+	return result
+}
+
+func decide(s Snapshot) plan.Decision {
+	if paused, why := lifecycle.Paused(s.Cluster, s.HostMachine); paused {
+		return plan.Wait(clusterv1.PausedReason, why)
+	}
+	switch {
+	case s.HostMachine.DeletionTimestamp != nil:
+		return planDeletion(s)
+	case s.Machine == nil:
+		return plan.Wait("WaitingForMachine", "no Machine owns this HostMachine yet")
+	case s.Machine.DeletionTimestamp != nil:
+		return planHandover(s)
+	case s.Cluster == nil:
+		return plan.Wait("WaitingForCluster", fmt.Sprintf("Cluster %s does not exist yet", s.Machine.Spec.ClusterName))
+	case s.Machine.Spec.Version == "":
+		return plan.Block("VersionMissing", fmt.Sprintf("Machine %s has no spec.version, so it is unknown what to install; set it", s.Machine.Name))
+	case !slices.Contains(s.HostMachine.Finalizers, hostsv1.MachineFinalizer):
+		return plan.Act("Claiming", "", plan.AddFinalizer(hosts.MachineKind, s.HostMachine, hostsv1.MachineFinalizer))
+	case !infrastructureProvisioned(s.Cluster) || hasHostCluster(s.Cluster) && s.HostCluster == nil:
+		return plan.Wait(clusterv1.WaitingForClusterInfrastructureReadyReason, fmt.Sprintf("the infrastructure of Cluster %s is not provisioned yet", s.Cluster.Name))
+	case s.HostMachine.Spec.ProviderID == "":
+		return planClaim(s)
+	case s.HostMachine.Spec.Claim == nil:
+		return plan.Block(hostsv1.HostLostReason, fmt.Sprintf("spec.providerID is set without spec.claim; delete Machine %s to replace it", s.Machine.Name))
+	case hostForgotClaim(s):
+		return plan.Act("Claiming", "", claimHost(s, s.Host, s.HostMachine.Spec.Claim.ID, "the host has the machine's claim file"))
+	case !holdsActiveClaim(s) || s.Progress != nil && s.Progress.ClaimID != s.HostMachine.Spec.Claim.ID:
+		return plan.Block(hostsv1.HostLostReason, fmt.Sprintf("Host %s was removed, released or installed again; restore the Host, or delete Machine %s to replace it",
+			s.HostMachine.Spec.Claim.Host, s.Machine.Name))
+	}
+	return planNode(s)
+}
+
+// planDeletion waits until the Host is clean or quarantined. In quarantine the Host keeps the claim, and a successor can use another.
+func planDeletion(s Snapshot) plan.Decision {
+	finish := func(reason string) plan.Decision {
+		return lifecycle.Finish(hosts.MachineKind, s.HostMachine, hostsv1.MachineFinalizer, reason)
+	}
+	switch claim := s.HostMachine.Spec.Claim; {
+	case !slices.Contains(s.HostMachine.Finalizers, hostsv1.MachineFinalizer):
+		return finish("")
+	case hasHandoverHook(s.Machine):
+		// The user deleted the HostMachine before its Machine. Nothing would remove the hook later.
+		return plan.Act(clusterv1.DeletingReason, "", removeHandoverHook(s, "its HostMachine is being deleted, so no handover is possible"))
+	case claim != nil && hostForgotClaim(s):
+		released := &hostsv1.HostClaim{ID: claim.ID, Machine: s.HostMachine.Name, Phase: hostsv1.ClaimReleasing}
+		return plan.Act(clusterv1.DeletingReason, "", hosts.SetClaim(s.Host, released, "its HostMachine is being deleted"))
+	case !hosts.Holds(s.HostMachine, s.Host):
+		return finish("no Host has its claim")
+	case s.Host.Spec.Claim.Phase == hostsv1.ClaimActive:
+		return plan.Act(clusterv1.DeletingReason, "", hosts.SetPhase(s.Host, hostsv1.ClaimReleasing, "", "its HostMachine is being deleted"))
+	case s.Host.Spec.Claim.Phase == hostsv1.ClaimQuarantined:
+		return finish(fmt.Sprintf("Host %s is quarantined", s.Host.Name))
+	}
+	message := fmt.Sprintf("waiting for the clean-up of Host %s", s.Host.Name)
+	if ready := conditions.Find(s.Host.Status.Conditions, clusterv1.ReadyCondition); ready != nil && ready.Message != "" {
+		message += ": " + ready.Message
+	}
+	return plan.Wait(clusterv1.DeletingReason, message)
+}

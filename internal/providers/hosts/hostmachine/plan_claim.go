@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hostmachine
+
+import (
+	"fmt"
+	"slices"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
+)
+
+// planClaim leads to a provider ID. Nothing but the claim file is on the host before that, so the machine can still choose another.
+func planClaim(s Snapshot) plan.Decision {
+	claim := s.HostMachine.Spec.Claim
+	switch {
+	case claim == nil:
+		return choose(s)
+	case s.Host != nil && hosts.Free(s.Host) && need(s).Mismatch(s.Host) == "" || hostForgotClaim(s):
+		return plan.Act("Claiming", "", claimHost(s, s.Host, claim.ID, "the machine has chosen it"))
+	case !holdsActiveClaim(s):
+		return plan.Act("Claiming", "", setClaim(s, nil, fmt.Sprintf("Host %s is not available", claim.Host)))
+	}
+	if why := unusable(s); why != "" {
+		return plan.Act("Claiming", why, hosts.SetPhase(s.Host, hostsv1.ClaimReleasing, "", why), setClaim(s, nil, "it chooses another Host"))
+	}
+	owner := fmt.Sprintf("Machine %s/%s of Cluster %s", s.Machine.Namespace, s.Machine.Name, s.Cluster.Name)
+	// A later machine on the same Host has another ID, so nobody mistakes one's Node for the other's.
+	providerID := fmt.Sprintf("slipway://%s/%s", s.Host.Name, claim.ID)
+	return plan.Act("Claiming", "",
+		operations.Do(operations.Claim{On: on(s), Owner: owner}, "so that no other management cluster takes it"),
+		hosts.PatchSpec(hosts.MachineKind, s.HostMachine, "the host has its claim file", plan.PatchOperation{Op: "add", Path: "/spec/providerID", Value: providerID}))
+}
+
+// unusable says why the machine gives its Host back; empty if it keeps it. The Host's status may be old, so this checks again.
+func unusable(s Snapshot) string {
+	switch {
+	case s.Problem != nil:
+		return s.Problem.Error()
+	case s.Facts.ClaimID != "" && s.Facts.ClaimID != s.HostMachine.Spec.Claim.ID:
+		return "the host has another claim: " + s.Facts.ClaimOwner
+	}
+	return hosts.Errors(hosts.CheckFree(s.Host, *s.Facts, nil))
+}
+
+func choose(s Snapshot) plan.Decision {
+	chosen, peers := map[string]bool{}, map[string]int{}
+	for i := range s.Siblings {
+		sibling := &s.Siblings[i]
+		if sibling.Spec.Claim == nil || sibling.DeletionTimestamp != nil {
+			continue
+		}
+		chosen[sibling.Spec.Claim.Host] = true
+		_, controlPlane := sibling.Labels[clusterv1.MachineControlPlaneLabel]
+		at := slices.IndexFunc(s.Hosts, func(host hostsv1.Host) bool { return host.Name == sibling.Spec.Claim.Host })
+		if at >= 0 && controlPlane && sibling.Labels[clusterv1.ClusterNameLabel] == s.Cluster.Name {
+			peers[s.Hosts[at].Spec.FailureDomain]++
+		}
+	}
+	candidates := slices.DeleteFunc(slices.Clone(s.Hosts), func(host hostsv1.Host) bool { return chosen[host.Name] })
+	id := hosts.NewClaimID(s.HostMachine)
+	host := need(s).Choose(candidates, peers, id)
+	if host == nil {
+		// A sibling that gives up its choice causes no event for this machine.
+		return plan.Block(hostsv1.NoHostFitsReason, need(s).Explain(s.Hosts)).RecheckAt(s.Now.Add(recheckInterval))
+	}
+	return plan.Act("Claiming", "",
+		setClaim(s, &hostsv1.MachineClaim{Host: host.Name, ID: id}, fmt.Sprintf("Host %s is free and fits", host.Name)),
+		claimHost(s, host, id, "the machine has chosen it"))
+}
+
+// setClaim replaces the whole spec, which may not exist yet.
+func setClaim(s Snapshot, claim *hostsv1.MachineClaim, reason string) plan.Patch {
+	spec := s.HostMachine.Spec
+	spec.Claim = claim
+	return hosts.PatchSpec(hosts.MachineKind, s.HostMachine, reason, plan.PatchOperation{Op: "add", Path: "/spec", Value: spec})
+}
+
+func claimHost(s Snapshot, host *hostsv1.Host, id, reason string) plan.Patch {
+	return hosts.SetClaim(host, &hostsv1.HostClaim{ID: id, Machine: s.HostMachine.Name, Cluster: s.Cluster.Name, Phase: hostsv1.ClaimActive}, reason)
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hostmachine
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/utils/ptr"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
+	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
+)
+
+const defaultBootstrapTimeoutSeconds = 900
+
+// planNode installs and bootstraps the node on the claimed host. It installs at once, while the bootstrap data may still be missing.
+func planNode(s Snapshot) plan.Decision {
+	later := s.Now.Add(recheckInterval)
+	if bootstrapped(s.HostMachine) {
+		if hook, needed := addHandoverHook(s); needed {
+			return plan.Act("Marking", "", hook)
+		}
+		if decided, needed := planImages(s); needed {
+			return decided
+		}
+		if s.Problem != nil {
+			return plan.Converge(clusterv1.ProvisionedReason).RecheckAt(later)
+		}
+		return plan.Converge(clusterv1.ProvisionedReason)
+	}
+	if s.Problem != nil {
+		return plan.Block(s.Problem.Reason, fmt.Sprintf("Host %s: %s, or delete Machine %s to use another", s.Host.Name, s.Problem, s.Machine.Name)).RecheckAt(later)
+	}
+	if !s.Progress.Installed {
+		return planInstallation(s)
+	}
+	switch state := s.Progress.Bootstrap; {
+	case state.Phase == cloudconfig.Running && state.KubeletError != "":
+		return plan.Block("KubeletRestarting", fmt.Sprintf("%s; correct the kubelet's arguments or the host; \"journalctl -u kubelet\" on Host %s shows more",
+			state, s.Host.Name)).RecheckAt(later)
+	case state.Phase == cloudconfig.Running:
+		return plan.Wait("Bootstrapping", state.String()).RecheckAt(later)
+	case state.Phase == cloudconfig.Succeeded:
+		return plan.Converge(clusterv1.ProvisionedReason)
+	case state.Phase == cloudconfig.Failed:
+		return plan.Block("BootstrapFailed", fmt.Sprintf("%s; delete Machine %s to replace it", state, s.Machine.Name))
+	}
+	if decided, needed := planImages(s); needed {
+		return decided
+	}
+	return startBootstrap(s)
+}
+
+func planInstallation(s Snapshot) plan.Decision {
+	version, system := s.Machine.Spec.Version, s.Host.Status.System
+	address := hosts.NodeAddress(system)
+	if !address.IsValid() {
+		return plan.Wait("WaitingForHost", fmt.Sprintf("Host %s does not report its address yet", s.Host.Name))
+	}
+	bundle, found := s.Bundles[version]
+	if !found {
+		return plan.Block(hostsv1.BundleNotAvailableReason, fmt.Sprintf("the controllers have no programs of %s for %s hosts; run %s",
+			version, system.Architecture, buildCommand(s, version))).RecheckAt(s.Now.Add(recheckInterval))
+	}
+	if decided, needed := upload(s, bundle.Agent, bundle.Node); needed {
+		return decided
+	}
+	settings := operations.Settings{
+		Archive: bundle.Node.SHA256, NodeAddress: address.Addr().String(), Container: system.Container,
+		AllowCgroupV1: slices.Contains(s.Host.Spec.IgnoreChecks, hostsv1.CheckCgroupV2),
+	}
+	if virtual := need(s).VirtualIP; virtual.IsValid() {
+		settings.Endpoint = &operations.Endpoint{Address: virtual.String(), Port: hosts.APIServerPort(s.Cluster)}
+	}
+	return plan.Act("Installing", fmt.Sprintf("installing %s on Host %s", version, s.Host.Name),
+		operations.Do(operations.Install{On: on(s), Agent: bundle.Agent.SHA256, Settings: settings}, "the host has received the programs"))
+}
+
+func buildCommand(s Snapshot, version string) string {
+	return fmt.Sprintf("slipway image build --hosts --kubernetes-version %s --architecture %s", version, s.Host.Status.System.Architecture)
+}
+
+// upload continues with the first file that the host has not received completely.
+func upload(s Snapshot, files ...operations.File) (decided plan.Decision, needed bool) {
+	for _, file := range files {
+		if received := s.Progress.Received[file.SHA256]; received < file.Size {
+			action := operations.Do(operations.Upload{On: on(s), File: file, Offset: received}, "hosts download nothing themselves")
+			action.NoEvent = received > 0
+			return plan.Act("Sending", fmt.Sprintf("sending %s to Host %s: %d%%", file.Name, s.Host.Name, 100*received/file.Size), action), true
+		}
+	}
+	return plan.Decision{}, false
+}
+
+func startBootstrap(s Snapshot) plan.Decision {
+	secret, hostname := ptr.Deref(s.Machine.Spec.Bootstrap.DataSecretName, ""), s.Host.Status.System.Hostname
+	switch {
+	case secret == "":
+		return plan.Wait(clusterv1.WaitingForBootstrapDataReason, fmt.Sprintf("the bootstrap data of Machine %s does not exist yet", s.Machine.Name))
+	case hostname == "":
+		return plan.Wait("WaitingForHost", fmt.Sprintf("Host %s does not report its name yet", s.Host.Name))
+	case s.NodeNameHolder != "":
+		// The deletion of that Machine would remove the new Node.
+		return plan.Wait("WaitingForNodeName", fmt.Sprintf("Node %s still belongs to Machine %s", hostname, s.NodeNameHolder)).RecheckAt(s.Now.Add(time.Second))
+	}
+	return plan.Act("Bootstrapping", "", operations.Do(operations.StartBootstrap{
+		On: on(s), Secret: secret, ProviderID: s.HostMachine.Spec.ProviderID, Hostname: hostname, Settings: s.Progress.Settings,
+		IgnoreSize: slices.Contains(s.Host.Spec.IgnoreChecks, hostsv1.CheckSize),
+		Timeout:    time.Duration(cmp.Or(s.HostMachine.Spec.BootstrapTimeoutSeconds, defaultBootstrapTimeoutSeconds)) * time.Second,
+	}, "the node is installed and its bootstrap data exists"))
+}

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package operations
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"math/bits"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+)
+
+var (
+	architectures   = map[string]string{"x86_64": "amd64", "aarch64": "arm64"}
+	kubernetesPorts = []int{2379, 2380, 6443, 10250, 10257, 10259}
+	claimIDForm     = regexp.MustCompile(`^[-A-Za-z0-9.]{1,100}$`)
+)
+
+// mostItems limits the lists of a host's status and messages.
+const mostItems = 20
+
+// Inspect implements Reader.
+func (c *Client) Inspect(ctx context.Context, host *hostsv1.Host) (hosts.Facts, error) {
+	node, err := c.nodeOf(ctx, host)
+	if err != nil {
+		return hosts.Facts{}, err
+	}
+	before := time.Now()
+	found, err := read(ctx, node, inspectScript)
+	if err != nil {
+		return hosts.Facts{}, err
+	}
+	return factsOf(found, host.Spec.NodeAddress, before, time.Now())
+}
+
+// factsOf interprets the output of inspectScript, which ran between two times.
+func factsOf(r report, nodeAddress string, before, after time.Time) (hosts.Facts, error) {
+	first := func(key string) []string { return r[key][:min(len(r[key]), mostItems)] }
+	facts := hosts.Facts{
+		System: systemOf(r), ClaimID: r.value("claim"), NoSystemd: !r.has("systemd"), MissingPrograms: first("missing"), CgroupV1: !r.has("cgroup2"),
+		Swap: r.has("swap"), Firewalls: first("firewall"), Runtimes: first("runtime"), Leftovers: first("leftover"),
+		NetworkManager: r.value("unit NetworkManager") == "active", SELinux: r.value("selinux") == "1",
+		Installed: slices.Contains(r["done"], "install"), Stopped: slices.Contains(r["done"], "stop"),
+	}
+	if r.has("claim") && !claimIDForm.MatchString(facts.ClaimID) {
+		return hosts.Facts{}, fmt.Errorf("/var/lib/slipway/host/claim on the host is damaged: it begins with %.40q", facts.ClaimID)
+	}
+	if len(r["claim"]) > 1 {
+		facts.ClaimOwner = r["claim"][1]
+	}
+	if r.value("unit firewalld") == "active" {
+		facts.Firewalls = append([]string{"firewalld"}, facts.Firewalls...)
+	}
+	for _, port := range kubernetesPorts {
+		if slices.Contains(r["port"], fmt.Sprintf("%04X", port)) {
+			facts.Ports = append(facts.Ports, port)
+		}
+	}
+	// The host's time has whole seconds.
+	if at := time.Unix(r.number("time"), 0); at.After(after) {
+		facts.ClockOffset = at.Sub(after)
+	} else if at = at.Add(time.Second); at.Before(before) {
+		facts.ClockOffset = at.Sub(before)
+	}
+	addSpace(&facts, r["space"])
+	addNetwork(&facts, r, nodeAddress)
+	if facts.Installed && !facts.Stopped {
+		holdsEndpoint := r.has("endpoint") && !slices.Contains(r["done"], "handover")
+		for unit, needed := range map[string]bool{"containerd": true, "kubelet": r.has("configured"), "slipway-endpoint": holdsEndpoint} {
+			if state := r.value("unit " + unit); needed && (state == "inactive" || state == "failed") {
+				facts.StoppedServices = append(facts.StoppedServices, unit)
+			}
+		}
+		slices.Sort(facts.StoppedServices)
+	}
+	return facts, nil
+}
+
+func systemOf(r report) hostsv1.HostSystem {
+	system := hostsv1.HostSystem{
+		Hostname: strings.ToLower(r.value("hostname")), OperatingSystem: strings.Trim(r.value("system"), `"'`), Kernel: r.value("kernel"),
+		Architecture: cmp.Or(architectures[r.value("architecture")], r.value("architecture")), Container: r.has("container"),
+		MachineID: r.value("machine-id"), ProductUUID: r.value("product-uuid"), CPUs: int32(min(r.number("cpus"), 1<<20)),
+		Memory: mebibytes(r.number("memory") << 10),
+	}
+	for _, key := range slices.Sorted(maps.Keys(r)) {
+		if name, ok := strings.CutPrefix(key, "disk "); ok && r.number(key) > 0 && !system.Container && len(system.Disks) < 128 {
+			system.Disks = append(system.Disks, hostsv1.Disk{Name: name, Size: mebibytes(r.number(key) * 512)})
+		}
+	}
+	return system
+}
+
+// mebibytes rounds down, which keeps sizes readable and equal from boot to boot.
+func mebibytes(size int64) resource.Quantity {
+	return *resource.NewQuantity(size>>20<<20, resource.BinarySI)
+}
+
+// addSpace reads the block size, the blocks and the free blocks of /var/lib, then those of /opt.
+func addSpace(facts *hosts.Facts, lines []string) {
+	for i, line := range lines {
+		var size, blocks, free int64
+		if _, err := fmt.Sscan(line, &size, &blocks, &free); err != nil || blocks <= 0 {
+			continue
+		}
+		if i == 0 {
+			// The size of some file systems changes with the use of their pool.
+			facts.System.Storage = mebibytes(max(0, size*blocks) >> 30 << 30)
+			facts.FreeBytes, facts.FreePercent = size*free, 100*free/blocks
+		}
+		facts.FreeBytes = min(facts.FreeBytes, size*free)
+	}
+}
+
+// route is a line of /proc/net/route.
+type route struct {
+	device      string
+	destination netip.Prefix
+	direct      bool
+}
+
+func parseRoutes(lines []string) []route {
+	var routes []route
+	for _, line := range lines {
+		fields := strings.Fields(line)
+		if len(fields) < 8 {
+			continue
+		}
+		// Both architectures are little-endian.
+		destination, _ := strconv.ParseUint(fields[1], 16, 32)
+		mask, _ := strconv.ParseUint(fields[7], 16, 32)
+		address := netip.AddrFrom4([4]byte(binary.LittleEndian.AppendUint32(nil, uint32(destination))))
+		routes = append(routes, route{fields[0], netip.PrefixFrom(address, bits.OnesCount64(mask)), fields[2] == "00000000"})
+	}
+	return routes
+}
+
+// addNetwork finds the node's address: the wanted one, else the one of the connection, else the first that has a network.
+func addNetwork(facts *hosts.Facts, r report, wanted string) {
+	routes := parseRoutes(r["route"])
+	facts.NoDefaultRoute = !slices.ContainsFunc(routes, func(one route) bool { return one.destination.Bits() == 0 })
+	candidates := []string{wanted}
+	if wanted == "" {
+		connection := strings.Fields(r.value("connection"))
+		candidates = slices.Concat(connection[min(2, len(connection)):min(3, len(connection))], r["address"])
+	}
+	for _, candidate := range candidates {
+		address, err := netip.ParseAddr(candidate)
+		if err != nil || !address.IsGlobalUnicast() || !slices.Contains(r["address"], candidate) {
+			continue
+		}
+		length, device := 32, ""
+		for _, one := range routes {
+			if one.direct && one.destination.Bits() > 0 && one.destination.Contains(address) && (device == "" || one.destination.Bits() > length) {
+				length, device = one.destination.Bits(), one.device
+			}
+		}
+		facts.System.NodeAddress = netip.PrefixFrom(address, length).String()
+		facts.System.MACAddress, facts.System.MTU = r.value("mac "+device), int32(min(r.number("mtu "+device), 1<<20))
+		return
+	}
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package operations
+
+// exitNotOurs is the exit code of a script that finds another claim, or none.
+const exitNotOurs = 70
+
+// prologue precedes each script. Tests set SLIPWAY_ROOT; sudo and sshd pass no such variable on.
+//
+//   - ours ends the script unless the claim file has an id, and its release has not begun.
+//   - hold is ours with a shared lock, for which a release waits. So a delayed command starts nothing on a host that is being cleaned.
+//   - job runs a job of the agent, or waits for the one that an earlier connection has started, and fails without its marker.
+const prologue = `root=${SLIPWAY_ROOT:-}
+dir=$root/var/lib/slipway/host agent=$root/opt/slipway-host/slipway-host unit=slipway-host-job.service
+umask 077
+fail() { echo "$1" >&2; exit "${2:-1}"; }
+claimed() { [ "$(head -n 1 "$dir/claim" 2>/dev/null)" = "$1" ]; }
+ours() { claimed "$1" && [ ! -e "$dir/releasing" ] || fail "the host does not have this machine's claim" 70; }
+hold() { ours "$1"; exec 8<"$dir/claim"; flock -s -w 30 8 || fail "the claim file stays locked"; ours "$1"; }
+busy() { case $(systemctl is-active $unit 2>/dev/null) in active | activating | deactivating) return 0 ;; esac; return 1; }
+job() {
+  marker=$dir/done/$1; shift
+  while busy; do sleep 0.5; done
+  [ ! -e "$marker" ] || return 0
+  rm -f "$dir/error"
+  output=$(systemd-run --quiet --collect --unit=$unit --service-type=oneshot --property=TimeoutStartSec=8min "$agent" "$@" 2>&1 8<&-)
+  [ -e "$marker" ] || fail "$(cat "$dir/error" 2>/dev/null || echo "the agent did not finish; see journalctl -u $unit on the host. $output")"
+}
+`
+
+// claimScript links a complete file, which fails if one exists. Its arguments are the id and the owner.
+const claimScript = `(umask 022; mkdir -p "$root/var/lib/slipway") && mkdir -p "$dir" || exit
+if [ ! -e "$dir/claim" ]; then
+  trap 'rm -f "$dir/claim.$$"' EXIT
+  printf '%s\n%s\n' "$1" "$2" > "$dir/claim.$$" && sync "$dir/claim.$$" || exit
+  ln "$dir/claim.$$" "$dir/claim" 2>/dev/null
+fi
+claimed "$1" || fail "the host has another claim: $(sed -n 2p "$dir/claim")" 70
+ours "$1"
+mkdir -p "$dir/incoming" "$dir/done" && sync "$dir"`
+
+// uploadScript writes at an offset, so that a delayed connection can only write the same bytes again. Its arguments are the id, the
+// file's hash and the offset.
+const uploadScript = `ours "$1"
+file=$dir/incoming/$2
+[ "$(stat -c %s "$file" 2>/dev/null || echo 0)" -ge "$3" ] || fail "the beginning of the upload is gone"
+exec dd of="$file" bs=1M seek="$3" oflag=seek_bytes conv=notrunc status=none`
+
+// installScript has the arguments id, the agent's hash, and the settings. The settings come after the agent: where they are, a release
+// needs it.
+const installScript = `hold "$1"
+if [ ! -e "$dir/done/install" ] && ! busy; then
+  file=$dir/incoming/$2
+  if [ "$(sha256sum < "$file" | cut -c 1-64)" != "$2" ]; then rm -f "$file"; fail "the agent was damaged on its way, and is sent again"; fi
+  (umask 022; mkdir -p "${agent%/*}") && cp "$file" "$agent.next" && chmod 0755 "$agent.next" && sync "$agent.next" && mv "$agent.next" "$agent" || exit
+  ! command -v restorecon >/dev/null || restorecon -R "${agent%/*}"
+  printf '%s\n' "$3" > "$dir/settings.next" && sync "${agent%/*}" "$dir/settings.next" && mv "$dir/settings.next" "$dir/settings.json" || exit
+fi
+job install install
+rm -f "$dir/incoming/$2"`
+
+// jobScript has the arguments id, marker, and those of the agent.
+const jobScript = `hold "$1"; shift; job "$@"`
+
+// recordScript passes standard input to the agent.
+const recordScript = `hold "$1"; "$agent" record`
+
+// heldScript runs its other arguments.
+const heldScript = `hold "$1"; shift; "$@" 8<&-`
+
+// releaseScript runs the job stop or clean, its second argument, after it has ended all work of the machine. After clean it removes
+// the rest, in an order that is safe to interrupt.
+const releaseScript = `claimed "$1" || exit 0
+if [ ! -e "$dir/releasing" ]; then
+  # A link needs no space on a full disk.
+  ln "$dir/claim" "$dir/releasing" || exit
+  systemctl stop $unit 2>/dev/null
+fi
+flock -w 500 "$dir/claim" true || fail "a command of the machine does not end; reboot the host"
+if [ -e "$dir/settings.json" ]; then
+  [ -x "$agent" ] || [ -e "$dir/done/$2" ] || fail "$agent is missing, which has to undo the installation; install the host's system again"
+  rm -f "$dir"/incoming/*
+  job "$2" "$2"
+fi
+if [ "$2" = stop ]; then mkdir -p "$dir/done" && : > "$dir/done/stop"; exit; fi
+rm -f "$dir/settings.json" && rm -rf --one-file-system "${agent%/*}" "$root/var/lib/slipway/bootstrap" || exit
+for entry in "$dir"/*; do
+  case ${entry##*/} in claim | releasing) ;; *) rm -rf --one-file-system "$entry" || exit ;; esac
+done
+rm -f "$dir/releasing" && sync -f "$dir" && rm "$dir/claim" || exit
+rmdir "$dir" "$root/var/lib/slipway" 2>/dev/null
+exit 0`
+
+// progressScript prints one "key=value" in each line.
+const progressScript = `echo "claim=$(head -n 1 "$dir/claim" 2>/dev/null)"
+for marker in "$dir"/done/*; do echo "done=${marker##*/}"; done
+for file in "$dir"/incoming/*; do [ ! -f "$file" ] || echo "received=${file##*/} $(stat -c %s "$file")"; done
+[ ! -e "$dir/settings.json" ] || printf 'settings=%s\n' "$(cat "$dir/settings.json")"
+echo end=`
+
+// inspectScript prints one "key=value" in each line. It changes nothing, and reads /proc where a tool may be missing.
+const inspectScript = `exec 2>/dev/null
+show() { [ ! -r "$root$2" ] || { value=; read -r value < "$root$2"; printf '%s=%s\n' "$1" "$value"; }; }
+lines() { key=$1; shift; "$@" | sed "s/^/$key=/"; }
+echo "time=$(date +%s)"
+echo "connection=$SSH_CONNECTION"
+lines claim head -n 2 "$dir/claim"
+for marker in install stop handover; do [ ! -e "$dir/done/$marker" ] || echo "done=$marker"; done
+[ ! -e "$root/var/lib/kubelet/config.yaml" ] || echo configured=
+! grep -q '"endpoint"' "$dir/settings.json" || echo endpoint=
+show hostname /proc/sys/kernel/hostname
+show kernel /proc/sys/kernel/osrelease
+show machine-id /etc/machine-id
+show product-uuid /sys/class/dmi/id/product_uuid
+show selinux /sys/fs/selinux/enforce
+sed -n 's/^PRETTY_NAME=/system=/p' "$root/etc/os-release"
+echo "architecture=$(uname -m)"
+echo "cpus=$(nproc)"
+sed -n 's/^MemTotal: */memory=/p' "$root/proc/meminfo"
+lines swap sed 1d "$root/proc/swaps"
+[ ! -d "$root/run/systemd/system" ] || echo systemd=
+! systemd-detect-virt --quiet --container || echo container=
+[ ! -e "$root/sys/fs/cgroup/cgroup.controllers" ] || echo cgroup2=
+for program in cp dd flock losetup mount sha256sum stat sync systemctl systemd-run; do command -v $program >/dev/null || echo "missing=$program"; done
+stat -f -c 'space=%S %b %a' "$root/var/lib" "$root/opt"
+for disk in "$root"/sys/block/*; do [ ! -e "$disk/device" ] || show "disk ${disk##*/}" "${disk#"$root"}/size"; done
+lines route sed 1d "$root/proc/net/route"
+grep -B 1 '/32 host LOCAL' "$root/proc/net/fib_trie" | sed -n 's/^ *|-- /address=/p'
+while read -r name _; do
+  [ "$name" = "${last:-}" ] || { show "mac $name" "/sys/class/net/$name/address"; show "mtu $name" "/sys/class/net/$name/mtu"; }
+  last=$name
+done < "$root/proc/net/route"
+sed -n 's/^ *[0-9]*: [0-9A-F]*:\([0-9A-F]*\) [0-9A-F:]* 0A .*/port=\1/p' "$root/proc/net/tcp" "$root/proc/net/tcp6"
+set -- firewalld NetworkManager containerd kubelet slipway-endpoint
+for state in $(systemctl is-active "$@"); do echo "unit $1=$state"; shift; done
+! grep -q '^ENABLED=yes' "$root/etc/ufw/ufw.conf" || echo firewall=ufw
+! nft --terse list chains | grep -q 'hook \(input\|forward\) .*policy drop' || echo "firewall=nftables with the policy drop"
+for program in containerd dockerd crio cri-dockerd; do ! command -v $program >/dev/null || echo "runtime=$program"; done
+[ ! -e "$root/snap/bin/docker" ] || echo runtime=docker
+for path in /etc/kubernetes/kubelet.conf /etc/kubernetes/pki /var/lib/etcd/member \
+  /var/lib/kubelet/config.yaml /var/lib/kubelet/pki /usr/bin/kubelet /usr/local/bin/kubelet /var/lib/rancher/k3s /var/lib/rancher/rke2 /var/lib/k0s \
+  /var/snap/microk8s /var/lib/slipway/bootstrap; do
+  [ ! -e "$root$path" ] || echo "leftover=$path"
+done
+for path in "$root"/etc/kubernetes/manifests/* "$root"/etc/cni/net.d/* "$root"/var/lib/containerd/*; do
+  [ ! -e "$path" ] || [ "${path##*/}" = lost+found ] || echo "leftover=${path#"$root"}"
+done
+echo end=`

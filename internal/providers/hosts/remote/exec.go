@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package remote
+
+import (
+	"bytes"
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"golang.org/x/crypto/ssh"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+)
+
+const (
+	// begin precedes the output of a command. What comes before it is from the user's login scripts.
+	begin = "slipway-output"
+	// launcher reads the arguments from the first line of its input, one word in base64 for each, and runs them. It has one line and no
+	// single quotes or backslashes, so that fish and csh pass it on as POSIX shells do. sudo's PATH may lack /usr/local/bin.
+	launcher = `/bin/sh -c 'export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C SSH_CONNECTION="$1"; cd /; ` +
+		`read -r words || exit; set --; for word in $words; do word=$(echo "${word#_}" | base64 -d && echo .) || exit; set -- "$@" "${word%.}"; done; ` +
+		`echo ` + begin + `; exec "$@"' sh "$SSH_CONNECTION"`
+	sudo = "/usr/bin/sudo -n "
+	// maxOutput limits what a host can make this process store.
+	maxOutput = 1 << 20
+)
+
+// Node runs commands on one host.
+type Node struct {
+	pool   *Pool
+	target Target
+}
+
+// Node returns the way to run commands on a target. It connects at the first one.
+func (p *Pool) Node(target Target) Node { return Node{p, target} }
+
+// Exec runs a program as root. A non-zero exit code is not an error. The program may continue after an error.
+func (n Node) Exec(ctx context.Context, argv []string, stdin io.Reader) (stdout, stderr []byte, exitCode int, err error) {
+	type result struct {
+		stdout, stderr limitedBuffer
+		err            error
+	}
+	// The library cannot cancel its calls, but they end with the connection.
+	done := make(chan *result, 1)
+	go func() {
+		r := &result{}
+		r.err = n.run(ctx, argv, stdin, &r.stdout, &r.stderr)
+		done <- r
+	}()
+	var r *result
+	select {
+	case r = <-done:
+	case <-ctx.Done():
+	}
+	var (
+		exit    *ssh.ExitError
+		problem *hosts.Problem
+	)
+	switch {
+	case errors.Is(ctx.Err(), context.Canceled):
+		return nil, nil, 0, ctx.Err()
+	case ctx.Err() != nil:
+		return nil, nil, 0, unreachable(n.target.Server, ctx.Err())
+	case errors.As(r.err, &problem):
+		return nil, nil, 0, problem
+	case errors.As(r.err, &exit) && exit.Signal() == "":
+		exitCode = exit.ExitStatus()
+	case r.err != nil:
+		return nil, nil, 0, unreachable(n.target.Server, r.err)
+	}
+	_, stdout, begun := bytes.Cut(r.stdout.data, []byte(begin+"\n"))
+	if !begun {
+		return nil, nil, 0, n.notLaunched(string(r.stderr.data) + string(r.stdout.data))
+	}
+	return stdout, r.stderr.data, exitCode, nil
+}
+
+func (n Node) run(ctx context.Context, argv []string, stdin io.Reader, stdout, stderr io.Writer) error {
+	c, session, err := n.newSession(ctx)
+	if errors.Is(err, errStale) {
+		c, session, err = n.newSession(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	defer n.pool.release(c)
+	defer session.Close()
+	defer context.AfterFunc(ctx, func() { _ = session.Close() })()
+	words := make([]string, len(argv))
+	for i, argument := range argv {
+		words[i] = "_" + base64.StdEncoding.EncodeToString([]byte(argument)) // an empty argument is a word too
+	}
+	input := []io.Reader{strings.NewReader(strings.Join(words, " ") + "\n")}
+	if stdin != nil {
+		input = append(input, stdin)
+	}
+	session.Stdin, session.Stdout, session.Stderr = io.MultiReader(input...), stdout, stderr
+	if n.target.Server.User == "root" {
+		return session.Run(launcher)
+	}
+	return session.Run(sudo + launcher)
+}
+
+// errStale reports a connection that the host does not know any more, as after its reboot. No command has started on it.
+var errStale = errors.New("the connection is stale")
+
+func (n Node) newSession(ctx context.Context) (*connection, *ssh.Session, error) {
+	c, err := n.pool.acquire(ctx, n.target)
+	if err != nil {
+		return nil, nil, err
+	}
+	session, err := c.client.NewSession()
+	if err == nil {
+		return c, session, nil
+	}
+	n.pool.release(c)
+	if refused := (*ssh.OpenChannelError)(nil); errors.As(err, &refused) {
+		return nil, nil, err
+	}
+	n.pool.forget(n.target, c, false)
+	_ = c.client.Close()
+	return nil, nil, errStale
+}
+
+// notLaunched explains why the login or sudo did not start the launcher.
+func (n Node) notLaunched(output string) *hosts.Problem {
+	server := n.target.Server
+	problem := &hosts.Problem{Reason: hostsv1.SudoFailedReason}
+	switch {
+	case strings.Contains(output, "password is required"), strings.Contains(output, "authentication is required"), strings.Contains(output, "sudoers"):
+		problem.Message = fmt.Sprintf("sudo wants a password from %s on %s, or refuses this user", server.User, server)
+		problem.Remedy = fmt.Sprintf("add the line \"%s ALL=(ALL) NOPASSWD: ALL\" with visudo", server.User)
+	case strings.Contains(output, "tty"), strings.Contains(output, "terminal"):
+		problem.Message = fmt.Sprintf("sudo wants a terminal on %s", server)
+		problem.Remedy = fmt.Sprintf("add the line \"Defaults:%s !requiretty\" with visudo", server.User)
+	case strings.Contains(output, "/usr/bin/sudo"):
+		problem.Message, problem.Remedy = fmt.Sprintf("%s has no /usr/bin/sudo", server), "install sudo, or log in as root"
+	default:
+		lines := strings.Split(strings.TrimSpace(output), "\n")
+		problem.Reason, problem.Remedy = hostsv1.LoginFailedReason, "check the user's shell, and command= in authorized_keys"
+		problem.Message = fmt.Sprintf("%s runs no commands for %s: %.200q", server, server.User, lines[0])
+	}
+	return problem
+}
+
+// limitedBuffer drops what exceeds maxOutput.
+type limitedBuffer struct{ data []byte }
+
+func (b *limitedBuffer) Write(data []byte) (int, error) {
+	b.data = append(b.data, data[:min(len(data), maxOutput-len(b.data))]...)
+	return len(data), nil
+}

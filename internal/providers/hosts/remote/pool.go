@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package remote
+
+import (
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+)
+
+// Pool keeps one connection to each target. Hosts share the connection to their jump host, whose sshd refuses many logins at once.
+type Pool struct {
+	timing timing
+	ctx    context.Context
+	cancel context.CancelFunc
+
+	mu          sync.Mutex
+	connections map[Target]*connection
+}
+
+// connection is open or being opened. client and err are set when ready is closed.
+type connection struct {
+	ready  chan struct{}
+	client *ssh.Client
+	err    error
+	// users and lastUse belong to the lock of the Pool.
+	users   int
+	lastUse time.Time
+}
+
+// NewPool returns a Pool without connections.
+func NewPool() *Pool {
+	ctx, cancel := context.WithCancel(context.Background())
+	return &Pool{timing: defaultTiming, ctx: ctx, cancel: cancel, connections: map[Target]*connection{}}
+}
+
+// Close closes all connections.
+func (p *Pool) Close() { p.cancel() }
+
+// acquire returns the connection to a target, which stays open until release is called.
+func (p *Pool) acquire(ctx context.Context, target Target) (*connection, error) {
+	p.mu.Lock()
+	c := p.connections[target]
+	if c == nil {
+		c = &connection{ready: make(chan struct{})}
+		p.connections[target] = c
+		go p.maintain(target, c)
+	}
+	c.users++
+	p.mu.Unlock()
+	var err error
+	select {
+	case <-c.ready:
+		err = c.err
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	if err != nil {
+		p.release(c)
+		return nil, err
+	}
+	return c, nil
+}
+
+func (p *Pool) release(c *connection) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	c.users, c.lastUse = c.users-1, time.Now()
+}
+
+// forget makes the next command open a new connection. With onlyIdle it leaves one that is in use or was used lately.
+func (p *Pool) forget(target Target, c *connection, onlyIdle bool) (forgotten bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if onlyIdle && (c.users > 0 || time.Since(c.lastUse) < p.timing.idle) {
+		return false
+	}
+	if p.connections[target] == c {
+		delete(p.connections, target)
+	}
+	return true
+}
+
+// dialerFor returns the way to a target, and the function to call when its connection has ended.
+func (p *Pool) dialerFor(ctx context.Context, target Target) (dial dialer, done func(), err error) {
+	if target.Jump == (Server{}) {
+		return (&net.Dialer{}).DialContext, func() {}, nil
+	}
+	jump, err := p.acquire(ctx, Target{Server: target.Jump})
+	if err != nil {
+		return nil, nil, err
+	}
+	return jump.client.DialContext, func() { p.release(jump) }, nil
+}
+
+// maintain opens a connection, and keeps it alive until it is idle or lost.
+func (p *Pool) maintain(target Target, c *connection) {
+	dial, done, err := p.dialerFor(p.ctx, target)
+	if err == nil {
+		defer done()
+		c.client, err = p.timing.login(p.ctx, dial, target.Server)
+	}
+	if c.err = err; err != nil {
+		p.forget(target, c, false)
+		close(c.ready)
+		return
+	}
+	close(c.ready)
+	alive, lost := context.WithCancel(p.ctx)
+	defer lost()
+	context.AfterFunc(alive, func() {
+		p.forget(target, c, false)
+		_ = c.client.Close()
+	})
+	go func() {
+		_ = c.client.Wait()
+		lost()
+	}()
+	for {
+		select {
+		case <-alive.Done():
+			return
+		case <-time.After(p.timing.keepalive):
+		}
+		if p.forget(target, c, true) {
+			return
+		}
+		if _, _, err := c.client.SendRequest("keepalive@openssh.com", true, nil); err != nil {
+			return
+		}
+	}
+}
+
+// HostKey returns the key that a server shows, without logging in. It prefers the types of keys that the caller knows already. A jump
+// host must have its pinned key.
+func (p *Pool) HostKey(ctx context.Context, target Target, knownTypes ...string) (ssh.PublicKey, error) {
+	dial, done, err := p.dialerFor(ctx, target)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	shown := make(chan ssh.PublicKey, 1)
+	_, err = p.timing.connect(ctx, dial, target.Server, &ssh.ClientConfig{
+		HostKeyAlgorithms: algorithmsFor(knownTypes...),
+		HostKeyCallback: func(_ string, _ net.Addr, key ssh.PublicKey) error {
+			shown <- key
+			return errors.New("the key is known")
+		},
+	})
+	if len(shown) == 0 {
+		return nil, unreachable(target.Server, err)
+	}
+	return <-shown, nil
+}
