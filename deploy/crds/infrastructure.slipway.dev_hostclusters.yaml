@@ -218,7 +218,8 @@ spec:
         - message: 'the endpoint cannot be changed once it is provisioned, because
             it is in the certificates: set it back, or create another cluster'
           rule: '!has(oldSelf.status) || !has(oldSelf.status.initialization) || (self.spec.endpointType
-            == oldSelf.spec.endpointType && self.spec.?controlPlaneEndpoint == oldSelf.spec.?controlPlaneEndpoint)'
+            == oldSelf.spec.endpointType && has(self.spec.controlPlaneEndpoint) &&
+            self.spec.controlPlaneEndpoint == oldSelf.spec.controlPlaneEndpoint)'
     served: true
     storage: true
     subresources:

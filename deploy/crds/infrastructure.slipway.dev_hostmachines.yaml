@@ -286,8 +286,10 @@ spec:
         x-kubernetes-validations:
         - message: 'spec.providerID and spec.claim cannot be changed once the machine
             is on its Host: delete the Machine to replace it'
-          rule: '!oldSelf.?spec.?providerID.hasValue() || (self.?spec.?providerID
-            == oldSelf.?spec.?providerID && self.?spec.?claim == oldSelf.?spec.?claim)'
+          rule: '!has(oldSelf.spec) || !has(oldSelf.spec.providerID) || !has(oldSelf.spec.claim)
+            || (has(self.spec) && has(self.spec.providerID) && has(self.spec.claim)
+            && self.spec.providerID == oldSelf.spec.providerID && self.spec.claim
+            == oldSelf.spec.claim)'
     served: true
     storage: true
     subresources:

@@ -18,7 +18,7 @@ import (
 // +kubebuilder:storageversion
 // +kubebuilder:subresource:status
 // +kubebuilder:metadata:labels={"cluster.x-k8s.io/v1beta2=v1alpha1","clusterctl.cluster.x-k8s.io="}
-// +kubebuilder:validation:XValidation:rule="!oldSelf.?spec.?providerID.hasValue() || (self.?spec.?providerID == oldSelf.?spec.?providerID && self.?spec.?claim == oldSelf.?spec.?claim)",message="spec.providerID and spec.claim cannot be changed once the machine is on its Host: delete the Machine to replace it"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.spec) || !has(oldSelf.spec.providerID) || !has(oldSelf.spec.claim) || (has(self.spec) && has(self.spec.providerID) && has(self.spec.claim) && self.spec.providerID == oldSelf.spec.providerID && self.spec.claim == oldSelf.spec.claim)",message="spec.providerID and spec.claim cannot be changed once the machine is on its Host: delete the Machine to replace it"
 // +kubebuilder:printcolumn:name="Cluster",type="string",JSONPath=".metadata.labels['cluster\\.x-k8s\\.io/cluster-name']",description="Cluster of this object"
 // +kubebuilder:printcolumn:name="Host",type="string",JSONPath=".spec.claim.host",description="Host of the machine"
 // +kubebuilder:printcolumn:name="Failure domain",type="string",JSONPath=".status.failureDomain",description="Failure domain of the Host"
