@@ -29,7 +29,7 @@ GOTEST := $(CURDIR)/bin/gotest
 # Compiler, linker, simulations and API servers make much garbage. Tests on containers keep the settings that users have.
 FAST_GOTEST := GOGC=$${GOGC:-400} $(GOTEST)
 # Packages whose goroutines share state.
-CONCURRENT := ./internal/management/standalone/... ./internal/engine/... ./internal/providers/memory/...
+CONCURRENT := ./internal/management/standalone/... ./internal/engine/... ./internal/providers/memory/... ./internal/providers/hosts/remote/...
 EXPORT_BINARIES = SLIPWAY_TEST_BINARIES=$$(SLIPWAY_SOURCE=$$PWD bin/slipway image binaries --kubernetes-version $(VERSION)); export SLIPWAY_TEST_BINARIES
 # Architectures of packages. Each takes several minutes on two cores the first time.
 ARCH := amd64,arm64

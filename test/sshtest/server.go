@@ -23,9 +23,9 @@ type Options struct {
 	HostKeys []ssh.Signer
 	// UserKey is the only key with which users can log in.
 	UserKey *Key
-	// Shell is the login shell, and Noise what its start-up files print on both outputs.
+	// Shell is the login shell, and Noise the text of its start-up files on both outputs.
 	Shell, Noise string
-	// SudoError is what sudo prints before it fails. Without one, the command runs without sudo: the real one is never called.
+	// SudoError is the message with which sudo fails. Without one, the command runs without sudo: the real one is never called.
 	SudoError string
 	// Env is the environment of commands, besides PATH, SSH_CONNECTION and a temporary SLIPWAY_ROOT, which it may replace.
 	Env []string

@@ -47,7 +47,7 @@ var defaultTiming = timing{dial: 15 * time.Second, keepalive: 5 * time.Second, s
 // dialer opens a TCP connection, directly or through a jump host.
 type dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
-// watchedConn closes a connection on which nothing arrives. Connections through a jump host have no deadlines.
+// watchedConn closes a connection on which nothing arrives.
 type watchedConn struct {
 	net.Conn
 	silence  time.Duration
@@ -120,7 +120,7 @@ func (t timing) login(ctx context.Context, dial dialer, server Server) (*ssh.Cli
 }
 
 // algorithmsFor prefers the algorithms of some types of keys. A server has several keys, and would else show another than the known one.
-// The others follow, so that a server without such a key shows what it has.
+// The others follow, so that a server without such a key shows another.
 func algorithmsFor(keyTypes ...string) []string {
 	var preferred []string
 	for _, keyType := range append(keyTypes, ssh.KeyAlgoED25519, ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoRSA) {
@@ -139,9 +139,12 @@ func unreachable(server Server, err error) *hosts.Problem {
 		name    *net.DNSError
 		refused *ssh.OpenChannelError
 		common  *ssh.AlgorithmNegotiationError
+		ofJump  *hosts.Problem
 	)
 	message, remedy := "the connection to %s was lost", "check that the host is on and reachable"
 	switch {
+	case errors.As(err, &ofJump):
+		return ofJump
 	case errors.As(err, &name):
 		message, remedy = "the name of %s cannot be resolved", "correct the address or the DNS record"
 	case errors.Is(err, syscall.ECONNREFUSED):

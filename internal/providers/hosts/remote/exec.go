@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
@@ -18,7 +19,7 @@ import (
 )
 
 const (
-	// begin precedes the output of a command. What comes before it is from the user's login scripts.
+	// begin precedes the output of a command. Earlier output is from the user's login scripts.
 	begin = "slipway-output"
 	// launcher reads the arguments from the first line of its input, one word in base64 for each, and runs them. It has one line and no
 	// single quotes or backslashes, so that fish and csh pass it on as POSIX shells do. sudo's PATH may lack /usr/local/bin.
@@ -26,7 +27,7 @@ const (
 		`read -r words || exit; set --; for word in $words; do word=$(echo "${word#_}" | base64 -d && echo .) || exit; set -- "$@" "${word%.}"; done; ` +
 		`echo ` + begin + `; exec "$@"' sh "$SSH_CONNECTION"`
 	sudo = "/usr/bin/sudo -n "
-	// maxOutput limits what a host can make this process store.
+	// maxOutput limits the memory that the output of a host takes.
 	maxOutput = 1 << 20
 )
 
@@ -119,26 +120,27 @@ func (n Node) newSession(ctx context.Context) (*connection, *ssh.Session, error)
 		return c, session, nil
 	}
 	n.pool.release(c)
-	if refused := (*ssh.OpenChannelError)(nil); errors.As(err, &refused) {
-		return nil, nil, err
+	if n.pool.dropIfStale(n.target, c, err) {
+		err = errStale
 	}
-	n.pool.forget(n.target, c, false)
-	_ = c.client.Close()
-	return nil, nil, errStale
+	return nil, nil, err
 }
 
 // notLaunched explains why the login or sudo did not start the launcher.
 func (n Node) notLaunched(output string) *hosts.Problem {
 	server := n.target.Server
 	problem := &hosts.Problem{Reason: hostsv1.SudoFailedReason}
+	says := func(phrases ...string) bool {
+		return slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(output, phrase) })
+	}
 	switch {
-	case strings.Contains(output, "password is required"), strings.Contains(output, "authentication is required"), strings.Contains(output, "sudoers"):
+	case says("password is required", "authentication is required", "sudoers file", "is not allowed to", "may not run sudo"):
 		problem.Message = fmt.Sprintf("sudo wants a password from %s on %s, or refuses this user", server.User, server)
 		problem.Remedy = fmt.Sprintf("add the line \"%s ALL=(ALL) NOPASSWD: ALL\" with visudo", server.User)
-	case strings.Contains(output, "tty"), strings.Contains(output, "terminal"):
+	case says("must have a tty"): // login scripts complain about terminals too
 		problem.Message = fmt.Sprintf("sudo wants a terminal on %s", server)
 		problem.Remedy = fmt.Sprintf("add the line \"Defaults:%s !requiretty\" with visudo", server.User)
-	case strings.Contains(output, "/usr/bin/sudo"):
+	case says("/usr/bin/sudo"):
 		problem.Message, problem.Remedy = fmt.Sprintf("%s has no /usr/bin/sudo", server), "install sudo, or log in as root"
 	default:
 		lines := strings.Split(strings.TrimSpace(output), "\n")

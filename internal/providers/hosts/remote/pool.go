@@ -5,6 +5,7 @@ package remote
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"sync"
 	"time"
@@ -90,11 +91,49 @@ func (p *Pool) dialerFor(ctx context.Context, target Target) (dial dialer, done 
 	if target.Jump == (Server{}) {
 		return (&net.Dialer{}).DialContext, func() {}, nil
 	}
-	jump, err := p.acquire(ctx, Target{Server: target.Jump})
+	via := Target{Server: target.Jump}
+	jump, err := p.acquire(ctx, via)
 	if err != nil {
 		return nil, nil, err
 	}
-	return jump.client.DialContext, func() { p.release(jump) }, nil
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		channel, err := jump.client.DialContext(ctx, network, address)
+		if ctx.Err() == nil && p.dropIfStale(via, jump, err) {
+			var next *connection
+			if next, err = p.acquire(ctx, via); err == nil {
+				p.release(jump)
+				jump = next
+				channel, err = jump.client.DialContext(ctx, network, address)
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+		return detached(channel), nil
+	}, func() { p.release(jump) }, nil
+}
+
+// dropIfStale closes a connection on which the server has not even refused a new channel, as after its reboot.
+func (p *Pool) dropIfStale(target Target, c *connection, openErr error) (dropped bool) {
+	if refused := (*ssh.OpenChannelError)(nil); openErr == nil || errors.As(openErr, &refused) {
+		return false
+	}
+	p.forget(target, c, false)
+	_ = c.client.Close()
+	return true
+}
+
+// detached returns a connection whose reads and writes end when it is closed. Those of a channel end only when the jump host confirms,
+// which waits for minutes if it has data for a dead host.
+func detached(channel net.Conn) net.Conn {
+	near, far := net.Pipe()
+	relay := func(to, from net.Conn) {
+		_, _ = io.Copy(to, from)
+		_ = to.Close()
+	}
+	go relay(far, channel)
+	go relay(channel, far)
+	return near
 }
 
 // maintain opens a connection, and keeps it alive until it is idle or lost.
