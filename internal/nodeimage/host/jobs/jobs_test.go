@@ -81,6 +81,20 @@ func TestContainerLeavesTheKernelAlone(t *testing.T) {
 	}
 }
 
+func TestCleanRemovesOnlyANewAppArmorProfile(t *testing.T) {
+	const loaded = "ping (enforce)\n" + appArmorProfile + " (enforce)\n"
+	for before, want := range map[string]string{"ping (enforce)\n": appArmorProfile, loaded: ""} {
+		h := newTestHost(t)
+		h.write(map[string]string{appArmorFolder + "/profiles": before})
+		h.must(h.Install())
+		h.write(map[string]string{appArmorFolder + "/profiles": loaded})
+		h.must(h.Clean())
+		if got := h.tree.Text(appArmorFolder + "/.remove"); got != want {
+			t.Errorf("with the profiles %q, removed %q; want %q", before, got, want)
+		}
+	}
+}
+
 func TestInstallKilledAtEachStep(t *testing.T) {
 	whole := newTestHost(t)
 	before := whole.state()

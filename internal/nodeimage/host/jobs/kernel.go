@@ -16,7 +16,13 @@ import (
 // sysctls can be recorded before kube-proxy changes them.
 var modules = []string{"overlay", "br_netfilter", "nf_conntrack"}
 
-// moduleDependencies are loaded with them. Each precedes its own dependencies.
+// conntrackUsers are loaded by the kernel for the rules of kube-proxy and Pod networks, and would keep nf_conntrack loaded.
+var conntrackUsers = []string{
+	"xt_conntrack", "xt_nat", "xt_MASQUERADE", "xt_REDIRECT", "xt_CT",
+	"nft_ct", "nft_nat", "nft_masq", "nft_redir", "nft_chain_nat", "nf_conntrack_netlink", "nf_nat",
+}
+
+// moduleDependencies are loaded with modules. Each precedes its own dependencies.
 var moduleDependencies = []string{"bridge", "stp", "llc", "nf_defrag_ipv4", "nf_defrag_ipv6"}
 
 // networkSysctls are changed by install, kube-proxy or CNI plugins. The order matters: a change of forwarding for all interfaces
@@ -37,6 +43,12 @@ var machineSysctls = []string{
 	"net/netfilter/nf_conntrack_buckets", "net/netfilter/nf_conntrack_max",
 }
 
+// containerd loads its AppArmor profile for the first container, unless the kernel has one of that name.
+const (
+	appArmorFolder  = "/sys/kernel/security/apparmor"
+	appArmorProfile = "cri-containerd.apparmor.d"
+)
+
 type sysctl struct {
 	Path  string `json:"path"`
 	Value string `json:"value"`
@@ -47,11 +59,16 @@ func (h *Host) recordKernel(r *record, s settings) {
 	if s.Container {
 		return
 	}
-	for _, name := range slices.Concat(modules, moduleDependencies) {
+	r.NoProfile = !h.hasProfile()
+	for _, name := range slices.Concat(conntrackUsers, modules, moduleDependencies) {
 		if !h.tree.Exists("/sys/module/" + name) {
 			r.Modules = append(r.Modules, name)
 		}
 	}
+}
+
+func (h *Host) hasProfile() bool {
+	return strings.Contains("\n"+h.tree.Text(appArmorFolder+"/profiles"), "\n"+appArmorProfile+" (")
 }
 
 func (h *Host) recordSysctls(r *record, s settings) {
@@ -99,6 +116,11 @@ func (h *Host) setSysctl(s sysctl) error {
 func (h *Host) restoreKernel(r *record) (err error) {
 	for _, s := range r.Sysctls {
 		err = errors.Join(err, h.setSysctl(s))
+	}
+	if r.NoProfile && h.hasProfile() {
+		if err := os.WriteFile(h.tree.At(appArmorFolder+"/.remove"), []byte(appArmorProfile), 0o644); err != nil {
+			log.Print(err) // a profile that no process uses has no effect
+		}
 	}
 	// The kernel does not count bridges as users of their module, and would delete them with it.
 	hasBridges := len(h.tree.Glob("/sys/class/net/*/bridge")) > 0

@@ -43,6 +43,8 @@ type record struct {
 	Sysctls         []sysctl `json:"sysctls"`
 	// Modules were not loaded before install.
 	Modules []string `json:"modules"`
+	// NoProfile is whether the host's own kernel lacked containerd's AppArmor profile.
+	NoProfile bool `json:"noProfile"`
 	// Users maps an account of the bootstrap to whether it existed, and Groups lists the groups that existed.
 	Users  map[string]bool `json:"users"`
 	Groups []string        `json:"groups"`
