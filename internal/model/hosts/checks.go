@@ -159,6 +159,10 @@ func (f *findings) checkNetwork(host *hostsv1.Host, facts Facts, others []hostsv
 		f.warn(hostsv1.CheckNetwork, "the host has no default route, so its own programs cannot reach the addresses of Services",
 			"add one, even to a gateway that leads nowhere")
 	}
+	if facts.BadResolver != "" {
+		f.warn(hostsv1.CheckNetwork, facts.BadResolver+" has no name server, or one on loopback, so CoreDNS may not start on this host",
+			"configure only name servers at other addresses, even one that does not answer")
+	}
 	if at := slices.IndexFunc(others, func(other hostsv1.Host) bool {
 		system := other.Status.System
 		return other.Name != host.Name && own.Contains(NodeAddress(system).Addr()) && system.MTU != facts.System.MTU

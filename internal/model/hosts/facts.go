@@ -27,6 +27,8 @@ type Facts struct {
 	Ports                          []int
 	NoDefaultRoute                 bool
 	NetworkManager, SELinux        bool
+	// BadResolver is the file from which Pods get the host's name servers, if it has none or one on loopback.
+	BadResolver string
 
 	// Installed is true after the installation, and Stopped after the services were stopped for a quarantine.
 	Installed, Stopped bool

@@ -26,6 +26,7 @@ var (
 	architectures   = map[string]string{"x86_64": "amd64", "aarch64": "arm64"}
 	kubernetesPorts = []int{2379, 2380, 6443, 10250, 10257, 10259}
 	claimIDForm     = regexp.MustCompile(`^[-A-Za-z0-9.]{1,100}$`)
+	loopback        = regexp.MustCompile(`^(127\.|::1\b)`)
 )
 
 // mostItems limits the lists of a host's status and messages.
@@ -73,6 +74,9 @@ func factsOf(r report, nodeAddress string, before, after time.Time) (hosts.Facts
 		facts.ClockOffset = at.Sub(after)
 	} else if at = at.Add(time.Second); at.Before(before) {
 		facts.ClockOffset = at.Sub(before)
+	}
+	if !r.has("nameserver") || slices.ContainsFunc(r["nameserver"], loopback.MatchString) {
+		facts.BadResolver = r.value("resolver")
 	}
 	addSpace(&facts, r["space"])
 	addNetwork(&facts, r, nodeAddress)

@@ -124,6 +124,9 @@ lines swap sed 1d "$root/proc/swaps"
 for program in cp dd flock losetup mount sha256sum stat sync systemctl systemd-run; do command -v $program >/dev/null || echo "missing=$program"; done
 stat -f -c 'space=%S %b %a' "$root/var/lib" "$root/opt"
 for disk in "$root"/sys/block/*; do [ ! -e "$disk/device" ] || show "disk ${disk##*/}" "${disk#"$root"}/size"; done
+for file in /run/systemd/resolve/resolv.conf /etc/resolv.conf; do
+  [ ! -e "$root$file" ] || { echo "resolver=$file"; sed -n 's/^nameserver[[:space:]]*/nameserver=/p' "$root$file"; break; }
+done
 lines route sed 1d "$root/proc/net/route"
 grep -B 1 '/32 host LOCAL' "$root/proc/net/fib_trie" | sed -n 's/^ *|-- /address=/p'
 while read -r name _; do
