@@ -1,0 +1,7 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package testhosts runs containers that pass for empty Linux servers: Debian with systemd, sshd and sudo, and nothing of Kubernetes.
+// Their network has no route out of this machine. Tests and benchmarks of the provider for hosts use them.
+//
+// It needs the command docker. The first use builds the image from Debian's mirror with mmdebstrap, as root or with sudo.
+package testhosts

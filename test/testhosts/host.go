@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package testhosts
+
+import (
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+	"time"
+)
+
+// User is the account that may use sudo without a password.
+const User = "admin"
+
+const bootTimeout = 2 * time.Minute
+
+//go:embed boot
+var bootScript string
+
+// Host is a container that passes for a machine.
+type Host struct {
+	// Name is the host name.
+	Name string
+	// Bare removes the package tools, ip, ss, nft and tar.
+	Bare bool
+	// Jump is the only host from which sshd accepts the key; nil for any. It is started first.
+	Jump *Host
+	// Address is set by Start.
+	Address string
+
+	network *Network
+}
+
+// Start creates hosts, and waits until they have booted.
+func (n *Network) Start(ctx context.Context, hosts ...*Host) error {
+	for _, h := range hosts {
+		h.network, h.Address = n, n.address(firstHostByte+n.hosts)
+		n.hosts++
+	}
+	errs := make([]error, len(hosts))
+	var booting sync.WaitGroup
+	for i, h := range hosts {
+		booting.Go(func() {
+			if errs[i] = h.create(ctx); errs[i] == nil {
+				errs[i] = h.PowerOn(ctx)
+			}
+		})
+	}
+	booting.Wait()
+	return errors.Join(errs...)
+}
+
+func (h *Host) create(ctx context.Context) error {
+	n, key := h.network, h.network.publicKey
+	if h.Jump != nil {
+		key = fmt.Sprintf("from=%q %s", h.Jump.Address, key)
+	}
+	_, err := docker(ctx, nil, slices.Concat([]string{"create"}, n.privileges, []string{
+		"--pull=never", "--tty", "--name", h.container(), "--hostname", h.Name, "--label", n.label(), "--network", n.ID, "--ip", h.Address,
+		"--cgroupns=private", "--userns=host", "--tmpfs=/run", "--tmpfs=/tmp", "--volume=/var", "--env=container=docker", "--env=KEY=" + key,
+		"--env=NAMESERVER=" + n.address(gatewayByte), fmt.Sprint("--env=BARE=", h.Bare), fmt.Sprint("--env=LOW_DISK=", n.lowDisk),
+		image, "/bin/sh", "-c", bootScript,
+	})...)
+	return err
+}
+
+func (h *Host) container() string { return h.network.ID + "-" + h.Name }
+
+// Login returns USER@ADDRESS.
+func (h *Host) Login() string { return User + "@" + h.Address }
+
+// Run runs a script of bash as root, as at the console, and returns its standard output.
+func (h *Host) Run(ctx context.Context, script string) (string, error) {
+	return docker(ctx, nil, "exec", h.container(), "bash", "-c", script)
+}
+
+// PowerOff ends all processes at once. The disks stay.
+func (h *Host) PowerOff(ctx context.Context) error {
+	if _, err := docker(ctx, nil, "kill", h.container()); err != nil {
+		return err
+	}
+	_, err := docker(ctx, nil, "wait", h.container())
+	return err
+}
+
+// PowerOn returns when the host has booted.
+func (h *Host) PowerOn(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, bootTimeout)
+	defer cancel()
+	if _, err := docker(ctx, nil, "start", h.container()); err != nil {
+		return err
+	}
+	// With cgroup v2, a command that runs before systemd would keep it from passing controllers on. So sshd shows the progress.
+	for {
+		connection, err := net.DialTimeout("tcp", net.JoinHostPort(h.Address, "22"), time.Second)
+		if err == nil {
+			_ = connection.Close()
+			break
+		}
+		if ctx.Err() != nil {
+			log, _ := docker(context.WithoutCancel(ctx), nil, "logs", "--tail=20", h.container())
+			return fmt.Errorf("host %s does not boot: %w\n%s", h.Name, err, log)
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+	_, err := h.Run(ctx, "systemctl start multi-user.target")
+	return err
+}

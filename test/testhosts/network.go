@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package testhosts
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+)
+
+// The last bytes of addresses. The engine assigns the first 128 only. No machine has the address of the gateway.
+const (
+	firstHostByte = 11
+	virtualIPByte = 200
+	gatewayByte   = 254
+)
+
+// Network is a network with hosts.
+type Network struct {
+	// ID labels the network and its hosts in place of the id of a management cluster, so that the same scripts find leftovers of both.
+	ID string
+	// KeyFile has the private key that all hosts accept.
+	KeyFile string
+
+	subnet     netip.Prefix
+	publicKey  string
+	privileges []string
+	hosts      byte
+	// cgroupV1 and lowDisk describe the engine's machine, which all hosts share.
+	cgroupV1, lowDisk bool
+}
+
+// NewNetwork returns a Network that does not exist yet.
+func NewNetwork() *Network { return &Network{ID: "slipway-hosts-" + strings.ToLower(rand.Text()[:8])} }
+
+// Create creates the network, and the key in a folder. repository is the root of this repository. Call Remove also after an error.
+func (n *Network) Create(ctx context.Context, repository, folder string) error {
+	if err := errors.Join(ensureImage(ctx, repository), n.writeKey(folder)); err != nil {
+		return err
+	}
+	if err := n.inspectEngine(ctx); err != nil {
+		return err
+	}
+	// Only the engine knows a free subnet.
+	if _, err := docker(ctx, nil, "network", "create", "--label", n.label(), n.ID); err != nil {
+		return err
+	}
+	subnet, err := docker(ctx, nil, "network", "inspect", "--format", "{{(index .IPAM.Config 0).Subnet}}", n.ID)
+	if err != nil {
+		return err
+	}
+	if n.subnet, err = netip.ParsePrefix(strings.TrimSpace(subnet)); err != nil {
+		return fmt.Errorf("read the subnet of network %s: %w", n.ID, err)
+	}
+	if _, err := docker(ctx, nil, "network", "rm", n.ID); err != nil {
+		return err
+	}
+	_, err = docker(ctx, nil, "network", "create", "--label", n.label(), "--subnet", n.address(0)+"/24", "--ip-range", n.address(0)+"/25",
+		"--gateway", n.address(1), "--aux-address", "DefaultGatewayIPv4="+n.address(gatewayByte),
+		"--opt", "com.docker.network.bridge.enable_ip_masquerade=false", n.ID)
+	return err
+}
+
+func (n *Network) writeKey(folder string) error {
+	_, private, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		return err
+	}
+	block, err := ssh.MarshalPrivateKey(private, "")
+	if err != nil {
+		return err
+	}
+	public, err := ssh.NewPublicKey(private.Public())
+	if err != nil {
+		return err
+	}
+	n.KeyFile, n.publicKey = filepath.Join(folder, "id_ed25519"), strings.TrimSpace(string(ssh.MarshalAuthorizedKey(public)))
+	return os.WriteFile(n.KeyFile, pem.EncodeToMemory(block), 0o600)
+}
+
+// inspectEngine finds the rights that containers can have, as the provider for Docker does, and the faults that all hosts would have.
+func (n *Network) inspectEngine(ctx context.Context) error {
+	inspect := func() (string, error) {
+		arguments := append([]string{"run", "--rm", "--pull=never", "--label", n.label(), "--network=none", "--volume=/var"}, n.privileges...)
+		return docker(ctx, nil, append(arguments, image, "stat", "--file-system", "--format=%T %b %a", "/sys/fs/cgroup", "/var")...)
+	}
+	n.privileges = []string{"--privileged"}
+	output, err := inspect()
+	if err != nil {
+		n.privileges = []string{"--cap-add=ALL", "--cap-drop=SYS_RESOURCE", "--security-opt=systempaths=unconfined", "--security-opt=seccomp=unconfined",
+			"--security-opt=apparmor=unconfined", "--device-cgroup-rule=a *:* rwm", "--device=/dev/kmsg"}
+		if output, err = inspect(); err != nil {
+			return err
+		}
+	}
+	var cgroups, other string
+	var blocks, free int64
+	if _, err := fmt.Sscanf(output, "%s %s %s\n%s %d %d", &cgroups, &other, &other, &other, &blocks, &free); err != nil {
+		return fmt.Errorf("read %q: %w", output, err)
+	}
+	n.cgroupV1, n.lowDisk = cgroups != "cgroup2fs", free < blocks/4
+	return nil
+}
+
+// IgnoredChecks returns the checks that hosts may fail because of the engine's machine.
+func (n *Network) IgnoredChecks() []string {
+	var checks []string
+	if n.cgroupV1 {
+		checks = append(checks, "CgroupV2")
+	}
+	if n.lowDisk {
+		checks = append(checks, "Disk")
+	}
+	return checks
+}
+
+// VirtualIP returns an address that no host gets.
+func (n *Network) VirtualIP() string { return n.address(virtualIPByte) }
+
+func (n *Network) address(last byte) string {
+	bytes := n.subnet.Addr().As4()
+	bytes[3] = last
+	return netip.AddrFrom4(bytes).String()
+}
+
+func (n *Network) label() string { return containers.LabelManagementCluster + "=" + n.ID }
+
+// Remove removes the hosts with their volumes, and the network.
+func (n *Network) Remove() error {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	defer cancel()
+	var errs []error
+	for _, commands := range [][2]string{{"ps --all", "rm --force --volumes"}, {"network ls", "network rm"}} {
+		found, err := docker(ctx, nil, append(strings.Fields(commands[0]), "--quiet", "--filter", "label="+n.label())...)
+		if found != "" {
+			_, err = docker(ctx, nil, strings.Fields(commands[1]+" "+found)...)
+		}
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}
