@@ -503,6 +503,8 @@ rules:
   resources:
   - hostclusters
   verbs:
+  - create
+  - delete
   - get
   - list
   - patch
@@ -522,8 +524,21 @@ rules:
 - apiGroups:
   - infrastructure.slipway.dev
   resources:
+  - hostclustertemplates
+  verbs:
+  - create
+  - delete
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
   - hostmachines
   verbs:
+  - create
+  - delete
   - get
   - list
   - patch
@@ -545,8 +560,11 @@ rules:
   resources:
   - hostmachinetemplates
   verbs:
+  - create
+  - delete
   - get
   - list
+  - patch
   - watch
 - apiGroups:
   - infrastructure.slipway.dev

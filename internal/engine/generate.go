@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/contract"
 )
 
@@ -88,11 +89,7 @@ func addInputRules(scheme *runtime.Scheme, input Input, allow func(group, resour
 			allow(kind.Group, resourceOf(kind.GroupKind()), "get", "list", "watch")
 		}
 	default:
-		group, err := contract.ProviderGroup(input.Role)
-		if err != nil {
-			return err
-		}
-		allow(group, "*", "get", "list", "watch")
+		return addRoleRules(input.Role, allow, "get", "list", "watch")
 	}
 	return nil
 }
@@ -116,11 +113,24 @@ func addOutputRules(output Output, allow func(group, resource string, verbs ...s
 			allow(output.Kind.Group, resourceOf(output.Kind)+suffix, granted...)
 			continue
 		}
-		group, err := contract.ProviderGroup(output.Role)
-		if err != nil {
+		if err := addRoleRules(output.Role, allow, granted...); err != nil {
 			return err
 		}
-		allow(group, "*", granted...)
+	}
+	return nil
+}
+
+// addRoleRules covers the conventional group of a role, and the kinds of the built-in provider that has a group of its own.
+func addRoleRules(role string, allow func(group, resource string, verbs ...string), verbs ...string) error {
+	group, err := contract.ProviderGroup(role)
+	if err != nil {
+		return err
+	}
+	allow(group, "*", verbs...)
+	if strings.HasPrefix(role, "Infra") {
+		for _, resource := range []string{"hostclusters", "hostclustertemplates", "hostmachines", "hostmachinetemplates"} {
+			allow(hostsv1.GroupVersion.Group, resource, verbs...)
+		}
 	}
 	return nil
 }

@@ -58,3 +58,39 @@
   - get
   - list
   - watch
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hostclusters
+  verbs:
+  - delete
+  - get
+  - list
+  - watch
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hostclustertemplates
+  verbs:
+  - delete
+  - get
+  - list
+  - watch
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hostmachines
+  verbs:
+  - delete
+  - get
+  - list
+  - watch
+- apiGroups:
+  - infrastructure.slipway.dev
+  resources:
+  - hostmachinetemplates
+  verbs:
+  - delete
+  - get
+  - list
+  - watch
