@@ -31,7 +31,7 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 	if flags.class.class == "" {
 		return operations.UsageErrorf("--set, --workers and --pools need a class: add --class NAME")
 	}
-	for _, name := range []string{"provider", "image"} {
+	for _, name := range []string{"provider", "image", "endpoint", "load-balancer", "host-selector"} {
 		if command.Flags().Changed(name) {
 			return operations.UsageErrorf("--%s: the ClusterClass decides on it; omit the flag", name)
 		}
@@ -65,11 +65,33 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 	_, spec.InMemory, _ = unstructured.NestedMap(objects.Infrastructure.Object, "spec", "backend", "inMemory")
 	if !spec.InMemory {
 		cluster.Labels = map[string]string{creation.NetworkLabel: creation.NetworkDefault}
-		if err := t.buildClassImages(ctx, m, flags, objects, spec.Version); err != nil {
+		if objects.Infrastructure.GroupVersionKind() == clustertree.HostClusterKind {
+			err = t.prepareClassHosts(ctx, m, flags, spec, cluster, objects)
+		} else {
+			err = t.buildClassImages(ctx, m, flags, objects, spec.Version)
+		}
+		if err != nil {
 			return err
 		}
 	}
 	return t.applyClusterOfClass(ctx, m, spec, cluster, flags)
+}
+
+// prepareClassHosts is prepareHosts for a Cluster of a class, whose ranges it sets.
+func (t *tool) prepareClassHosts(ctx context.Context, m *managementCluster, flags createFlags, spec creation.Spec, cluster *clusterv1.Cluster,
+	objects topology.Objects,
+) error {
+	if err := m.checkEnabled(ctx, flags.target, PartHosts); err != nil {
+		return err
+	}
+	all, err := m.chooseRanges(ctx, &spec, flags)
+	if err != nil {
+		return err
+	}
+	cluster.Spec.ClusterNetwork = creation.ClusterManifest(spec).Spec.ClusterNetwork
+	return t.prepareHosts(ctx, m, flags, cluster, spec.Version, all, objects, func() error {
+		return m.dryRunCreate(ctx, spec, []*unstructured.Unstructured{plan.Intent(clustertree.ClusterKind, cluster)})
+	})
 }
 
 func clusterOfClass(spec *creation.Spec, class *clusterv1.ClusterClass, flags createFlags) (*clusterv1.Cluster, error) {

@@ -54,7 +54,7 @@ func (t *tool) getClasses(ctx context.Context, flags targetFlags, output format)
 		return err
 	}
 	if output != formatTable {
-		return t.printList(output, list, clusterv1.ClusterClassKind)
+		return t.printList(output, list, clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind))
 	}
 	if len(list.Items) == 0 {
 		fmt.Fprintln(t.err, "No classes; apply one, such as examples/class, or see all with: slipway get classes --all-namespaces")

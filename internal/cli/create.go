@@ -4,6 +4,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -41,7 +42,9 @@ type createFlags struct {
 	from    buildFlags
 	// replicasGiven is true if the user passed a number of machines.
 	replicasGiven bool
-	class         classFlags
+	// podsGiven and servicesGiven are true if the user passed these ranges.
+	podsGiven, servicesGiven bool
+	class                    classFlags
 	// isNew is true if the Cluster was missing when the command began.
 	isNew bool
 }
@@ -56,7 +59,7 @@ func (t *tool) createClusterCommand() *cobra.Command {
 	var flags createFlags
 	command := &cobra.Command{
 		Use:   "cluster NAME",
-		Short: "Create a cluster of containers or in memory",
+		Short: "Create a cluster of containers, on your own hosts, or in memory",
 		Long: `Create the objects of a cluster: Cluster, DockerCluster, KubeadmControlPlane, MachineDeployment, their
 templates, and a ClusterResourceSet for the pod network if the namespace has none. The controllers then
 create the machines; --wait shows their progress.
@@ -70,7 +73,11 @@ With --provider memory there are no containers. The process of the controllers s
 of the cluster, but runs no pods. Such a cluster is ready within seconds. When the process restarts, it
 restores the machines, but not the objects that you created in the cluster.
 
-Missing images are built first, which takes minutes the first time, also without --wait.
+With --provider hosts the machines are Hosts of slipway host add. The control planes hold --endpoint, a free
+address of their network, unless it is that of your --load-balancer. The endpoint and the number of Hosts are
+checked first. A machine is replaced after twenty minutes, which needs a spare Host.
+
+Missing images or bundles are built first, which takes minutes the first time, also without --wait.
 
 Run the command again to resume. It does not change an existing cluster; to change the number of
 machines, use kubectl scale.`,
@@ -79,6 +86,9 @@ machines, use kubectl scale.`,
 
   # try a cluster without a container engine
   slipway create cluster tryout --provider memory --wait
+
+  # three control planes on your own hosts, with a virtual IP
+  slipway create cluster prod --provider hosts --endpoint 10.0.0.100 --control-plane-machine-count 3 --wait
 
   # a cluster of a ClusterClass, with values for its variables
   slipway create cluster demo --class small --set cpu=4 --wait
@@ -90,6 +100,7 @@ machines, use kubectl scale.`,
 			flags.request.Name, flags.request.Namespace = arguments[0], flags.target.offlineNamespace()
 			changed := command.Flags().Changed
 			flags.replicasGiven = changed("control-plane-machine-count") || changed("worker-machine-count")
+			flags.podsGiven, flags.servicesGiven = changed("pod-cidr"), changed("service-cidr")
 			if flags.class.isUsed() {
 				return t.createClusterOfClass(command, flags)
 			}
@@ -97,6 +108,11 @@ machines, use kubectl scale.`,
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
+	flags.addFlags(command)
+	return command
+}
+
+func (flags *createFlags) addFlags(command *cobra.Command) {
 	flags.target.addFlags(command)
 	flags.output.addFlag(command)
 	flags.from.addFlags(command)
@@ -106,13 +122,15 @@ machines, use kubectl scale.`,
 	f.IntVar(&flags.request.Workers, "worker-machine-count", 0, "number of worker machines")
 	f.StringVar(&flags.request.PodCIDR, "pod-cidr", creation.DefaultPodCIDR, "pod network")
 	f.StringVar(&flags.request.ServiceCIDR, "service-cidr", creation.DefaultServiceCIDR, "service network")
-	f.StringVar(&flags.request.Provider, "provider", creation.ProviderDocker, "infrastructure of the machines: docker or memory")
+	f.StringVar(&flags.request.Provider, "provider", creation.ProviderDocker, "infrastructure of the machines: docker, hosts or memory")
+	f.StringVar(&flags.request.Endpoint, "endpoint", "", "for hosts: ADDRESS[:PORT] of the API servers, a free IPv4 address of the hosts' network")
+	f.BoolVar(&flags.request.LoadBalancer, "load-balancer", false, "for hosts: --endpoint is your load balancer, which forwards to port 6443 of the control planes")
+	f.StringVar(&flags.request.HostSelector, "host-selector", "", "for hosts: use only Hosts with these labels, such as rack=a")
 	f.StringVar(&flags.request.Image, "image", "", "node image (default: slipway/node:<version>)")
 	f.BoolVar(&flags.request.HealthChecks, "health-checks", true, "replace unhealthy machines automatically")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "print the objects without writing them; needs no management cluster")
 	addWaitFlag(command, &flags.wait, "wait until all nodes are Ready")
 	flags.class.addFlags(command)
-	return command
 }
 
 func addWaitFlag(command *cobra.Command, wait *time.Duration, help string) {
@@ -133,7 +151,7 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 		if err := printObjects(t.out, flags.output, creation.Manifests(spec)); err != nil {
 			return err
 		}
-		if !spec.InMemory {
+		if !spec.InMemory && spec.Hosts == nil {
 			t.noteImages(ctx, flags.target, spec, flags.from)
 		}
 		return nil
@@ -148,8 +166,11 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 	if flags.isNew, err = t.beginCluster(ctx, m, spec); err != nil {
 		return err
 	}
-	if err := m.checkEnabled(ctx, flags.target, spec.InMemory); err != nil {
+	if err := m.checkEnabled(ctx, flags.target, cmp.Or(flags.request.Provider, PartDocker)); err != nil {
 		return err
+	}
+	if spec.Hosts != nil {
+		return t.createClusterOnHosts(ctx, m, spec, flags)
 	}
 	if spec.InMemory {
 		return t.applyCluster(ctx, m, spec, flags)

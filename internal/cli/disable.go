@@ -16,7 +16,7 @@ import (
 const (
 	PartDocker  = creation.ProviderDocker
 	PartMemory  = creation.ProviderMemory
-	PartHosts   = "hosts"
+	PartHosts   = creation.ProviderHosts
 	PartV1Beta1 = "v1beta1"
 
 	noParts = "none"

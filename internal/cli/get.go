@@ -75,7 +75,7 @@ func (t *tool) getClusters(ctx context.Context, flags targetFlags, output format
 		return err
 	}
 	if output != formatTable {
-		return t.printList(output, list, clusterv1.ClusterKind)
+		return t.printList(output, list, clustertree.ClusterKind)
 	}
 	if len(list.Items) == 0 {
 		where := "namespace " + m.namespace
@@ -114,11 +114,11 @@ func (t *tool) listSelected(ctx context.Context, m *managementCluster, flags tar
 	return nil
 }
 
-// printList prints objects of the core group as kubectl does: with their kind, and without managed fields.
-func (t *tool) printList(output format, list client.ObjectList, kind string) error {
-	list.GetObjectKind().SetGroupVersionKind(clusterv1.GroupVersion.WithKind(kind + "List"))
+// printList prints objects as kubectl does: with their kind, and without managed fields.
+func (t *tool) printList(output format, list client.ObjectList, kind schema.GroupVersionKind) error {
+	list.GetObjectKind().SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
 	if err := meta.EachListItem(list, func(item runtime.Object) error {
-		item.GetObjectKind().SetGroupVersionKind(clusterv1.GroupVersion.WithKind(kind))
+		item.GetObjectKind().SetGroupVersionKind(kind)
 		item.(client.Object).SetManagedFields(nil)
 		return nil
 	}); err != nil {

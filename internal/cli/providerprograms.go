@@ -45,11 +45,7 @@ func (t *tool) connectInstaller(ctx context.Context, flags targetFlags) (compone
 }
 
 // checkEnabled refuses a built-in provider that slipway up has switched off. Its CRDs stay, so the server would accept its objects.
-func (m *managementCluster) checkEnabled(ctx context.Context, flags targetFlags, inMemory bool) error {
-	part := PartDocker
-	if inMemory {
-		part = PartMemory
-	}
+func (m *managementCluster) checkEnabled(ctx context.Context, flags targetFlags, part string) error {
 	state, local := findLocalState(ctx, m, kubeconfigHomes(flags.kubeconfig))
 	if !local || !Disabled(state.Disabled).Has(part) {
 		return nil
@@ -57,13 +53,17 @@ func (m *managementCluster) checkEnabled(ctx context.Context, flags targetFlags,
 	// Another provider may serve the same kinds.
 	providers, err := components.List(ctx, m.client, time.Time{})
 	if err != nil || slices.ContainsFunc(providers, func(p components.Provider) bool {
-		return p.Name == components.DockerProvider && p.Health != components.BuiltInHealth
+		return part != PartHosts && p.Name == components.DockerProvider && p.Health != components.BuiltInHealth
 	}) {
 		return err
 	}
 	rest := slices.DeleteFunc(slices.Clone(state.Disabled), func(one string) bool { return one == part })
+	advice := "Choose another with --provider, or switch it on"
+	if part == PartHosts { // also for commands without that flag
+		advice = "Switch it on"
+	}
 	return withHint(fmt.Errorf("provider %s is switched off in this management cluster", part),
-		"Choose another with --provider, or switch it on: slipway down%[1]s, then slipway up --disable=%[2]s%[1]s", homeFlag(state.Home), Disabled(rest).flagValue())
+		"%[3]s: slipway down%[1]s, then slipway up --disable=%[2]s%[1]s", homeFlag(state.Home), Disabled(rest).flagValue(), advice)
 }
 
 // runPrograms runs the programs of providers beside a management cluster until stop is called.

@@ -13,6 +13,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
 )
@@ -33,6 +34,11 @@ var (
 	DockerMachinePoolKind   = infrav1.GroupVersion.WithKind(infrav1.DockerMachinePoolKind)
 	DevMachinePoolKind      = infrav1.GroupVersion.WithKind(infrav1.DevMachinePoolKind)
 	DevMachineKind          = infrav1.GroupVersion.WithKind("DevMachine")
+
+	HostKind                = hostsv1.GroupVersion.WithKind(hostsv1.HostKind)
+	HostClusterKind         = hostsv1.GroupVersion.WithKind(hostsv1.HostClusterKind)
+	HostMachineKind         = hostsv1.GroupVersion.WithKind(hostsv1.HostMachineKind)
+	HostMachineTemplateKind = hostsv1.GroupVersion.WithKind(hostsv1.HostMachineTemplateKind)
 
 	ClusterResourceSetKind        = addonsv1.GroupVersion.WithKind("ClusterResourceSet")
 	ClusterResourceSetBindingKind = addonsv1.GroupVersion.WithKind("ClusterResourceSetBinding")
@@ -57,6 +63,10 @@ func Kinds(references ...clusterv1.ContractVersionedObjectReference) []schema.Gr
 		if kind.Kind != "" && !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 		}
+	}
+	// A new cluster has no Machine yet that refers to this kind.
+	if slices.Contains(kinds, HostClusterKind.GroupKind()) && !slices.Contains(kinds, HostMachineKind.GroupKind()) {
+		kinds = append(kinds, HostMachineKind.GroupKind())
 	}
 	return kinds
 }

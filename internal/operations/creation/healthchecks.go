@@ -15,6 +15,8 @@ import (
 const (
 	nodeStartupTimeoutSeconds = 1800
 	nodeNotReadySeconds       = 600
+	// A server can take a quarter of an hour to reboot. Its replacement needs a spare Host, and leaves the server in quarantine.
+	hostNotReadySeconds = 1200
 	// CertificatesExpiryDays is how long before the expiry of its certificates a control-plane machine is replaced.
 	CertificatesExpiryDays = 30
 )
@@ -34,8 +36,13 @@ func healthCheckManifests(p Spec) []*clusterv1.MachineHealthCheck {
 func healthCheckManifest(p Spec, role string, selector metav1.LabelSelector, limit int) *clusterv1.MachineHealthCheck {
 	meta := p.objectMeta(p.Name + "-" + role + "-health")
 	meta.Annotations = map[string]string{clusterv1.DefaultHealthCheckAnnotation: ""}
+	startupSeconds, notReadySeconds := int32(nodeStartupTimeoutSeconds), int32(nodeNotReadySeconds)
+	if p.Hosts != nil {
+		// No limit for the start: a machine may wait for a free Host, and its successor would wait too.
+		startupSeconds, notReadySeconds = 0, hostNotReadySeconds
+	}
 	notReady := func(status corev1.ConditionStatus) clusterv1.UnhealthyNodeCondition {
-		return clusterv1.UnhealthyNodeCondition{Type: corev1.NodeReady, Status: status, TimeoutSeconds: new(int32(nodeNotReadySeconds))}
+		return clusterv1.UnhealthyNodeCondition{Type: corev1.NodeReady, Status: status, TimeoutSeconds: &notReadySeconds}
 	}
 	return &clusterv1.MachineHealthCheck{
 		ObjectMeta: meta,
@@ -43,7 +50,7 @@ func healthCheckManifest(p Spec, role string, selector metav1.LabelSelector, lim
 			ClusterName: p.Name,
 			Selector:    selector,
 			Checks: clusterv1.MachineHealthCheckChecks{
-				NodeStartupTimeoutSeconds: new(int32(nodeStartupTimeoutSeconds)),
+				NodeStartupTimeoutSeconds: &startupSeconds,
 				UnhealthyNodeConditions:   []clusterv1.UnhealthyNodeCondition{notReady(corev1.ConditionFalse), notReady(corev1.ConditionUnknown)},
 			},
 			Remediation: clusterv1.MachineHealthCheckRemediation{

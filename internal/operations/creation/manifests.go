@@ -13,6 +13,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -50,10 +51,15 @@ type Spec struct {
 	HealthChecks    bool // create MachineHealthChecks
 	// InMemory creates machines in the memory of the controllers' process, not containers.
 	InMemory bool
+	// Hosts is the spec of the HostCluster; nil for other providers.
+	Hosts *hostsv1.HostClusterSpec
 }
 
 // infrastructureKinds returns the kinds of the infrastructure cluster and of its machine templates.
 func (p Spec) infrastructureKinds() (cluster, template schema.GroupVersionKind) {
+	if p.Hosts != nil {
+		return clustertree.HostClusterKind, clustertree.HostMachineTemplateKind
+	}
 	if p.InMemory {
 		return clustertree.DevClusterKind, clustertree.DevMachineTemplateKind
 	}
@@ -122,7 +128,11 @@ func ref(kind schema.GroupVersionKind, name string) clusterv1.ContractVersionedO
 	return clusterv1.ContractVersionedObjectReference{APIGroup: kind.Group, Kind: kind.Kind, Name: name}
 }
 
-func nodeRegistration() bootstrapv1.NodeRegistrationOptions {
+func (p Spec) nodeRegistration() bootstrapv1.NodeRegistrationOptions {
+	if p.Hosts != nil {
+		// A host has a disk of its own, which the kubelet protects. The socket is kubeadm's default: the configuration must not be empty.
+		return bootstrapv1.NodeRegistrationOptions{CRISocket: "unix:///var/run/containerd/containerd.sock"}
+	}
 	return bootstrapv1.NodeRegistrationOptions{KubeletExtraArgs: []bootstrapv1.Arg{
 		{Name: "eviction-hard", Value: new(neverEvict)},
 		{Name: "image-gc-high-threshold", Value: new(neverRemoveImages)},
@@ -142,6 +152,7 @@ func ClusterManifest(p Spec) *clusterv1.Cluster {
 				Pods:          clusterv1.NetworkRanges{CIDRBlocks: []string{p.PodCIDR}},
 				Services:      clusterv1.NetworkRanges{CIDRBlocks: []string{p.ServiceCIDR}},
 				ServiceDomain: "cluster.local",
+				APIServerPort: p.apiServerPort(),
 			},
 			InfrastructureRef: ref(infrastructure, p.Name),
 			ControlPlaneRef:   ref(clustertree.KubeadmControlPlaneKind, p.Name+"-control-plane"),
@@ -150,6 +161,9 @@ func ClusterManifest(p Spec) *clusterv1.Cluster {
 }
 
 func infrastructureManifest(p Spec) *unstructured.Unstructured {
+	if p.Hosts != nil {
+		return plan.Intent(clustertree.HostClusterKind, &hostsv1.HostCluster{ObjectMeta: p.objectMeta(p.Name), Spec: *p.Hosts})
+	}
 	if !p.InMemory {
 		return plan.Intent(clustertree.DockerClusterKind, &infrav1.DockerCluster{ObjectMeta: p.objectMeta(p.Name)})
 	}
@@ -157,6 +171,9 @@ func infrastructureManifest(p Spec) *unstructured.Unstructured {
 }
 
 func MachineTemplateManifest(p Spec, name string) *unstructured.Unstructured {
+	if p.Hosts != nil {
+		return hostTemplateManifest(p, name)
+	}
 	if !p.InMemory {
 		return plan.Intent(clustertree.DockerMachineTemplateKind, &infrav1.DockerMachineTemplate{
 			ObjectMeta: p.objectMeta(name),
@@ -197,8 +214,8 @@ func controlPlaneManifest(p Spec) *controlplanev1.KubeadmControlPlane {
 			},
 			KubeadmConfigSpec: bootstrapv1.KubeadmConfigSpec{
 				ClusterConfiguration: configuration,
-				InitConfiguration:    bootstrapv1.InitConfiguration{NodeRegistration: nodeRegistration()},
-				JoinConfiguration:    bootstrapv1.JoinConfiguration{NodeRegistration: nodeRegistration()},
+				InitConfiguration:    bootstrapv1.InitConfiguration{NodeRegistration: p.nodeRegistration()},
+				JoinConfiguration:    bootstrapv1.JoinConfiguration{NodeRegistration: p.nodeRegistration()},
 			},
 		},
 	}
@@ -232,7 +249,7 @@ func ConfigTemplateManifest(p Spec, name string) *bootstrapv1.KubeadmConfigTempl
 	return &bootstrapv1.KubeadmConfigTemplate{
 		ObjectMeta: p.objectMeta(name),
 		Spec: bootstrapv1.KubeadmConfigTemplateSpec{Template: bootstrapv1.KubeadmConfigTemplateResource{
-			Spec: bootstrapv1.KubeadmConfigSpec{JoinConfiguration: bootstrapv1.JoinConfiguration{NodeRegistration: nodeRegistration()}},
+			Spec: bootstrapv1.KubeadmConfigSpec{JoinConfiguration: bootstrapv1.JoinConfiguration{NodeRegistration: p.nodeRegistration()}},
 		}},
 	}
 }

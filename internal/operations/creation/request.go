@@ -24,12 +24,16 @@ type Request struct {
 	PodCIDR, ServiceCIDR string
 	Provider             string
 	HealthChecks         bool
+	// Endpoint, LoadBalancer and HostSelector are for ProviderHosts.
+	Endpoint, HostSelector string
+	LoadBalancer           bool
 }
 
 // The infrastructure providers of slipway create cluster.
 const (
 	ProviderDocker = "docker"
 	ProviderMemory = "memory"
+	ProviderHosts  = "hosts"
 )
 
 const (
@@ -52,11 +56,15 @@ func (r Request) Validate() (Spec, error) {
 	switch {
 	case r.Provider == ProviderMemory && r.Image != "":
 		return p, operations.UsageErrorf("--image: machines in memory have no image; omit the flag, or use --provider docker")
-	case r.Provider != ProviderMemory && r.Provider != ProviderDocker && r.Provider != "":
-		return p, operations.UsageErrorf("--provider: unknown provider %q; use %s for containers or %s for a cluster in memory", r.Provider, ProviderDocker, ProviderMemory)
+	case r.Provider != ProviderMemory && r.Provider != ProviderDocker && r.Provider != ProviderHosts && r.Provider != "":
+		return p, operations.UsageErrorf("--provider: unknown provider %q; use %s for containers, %s for your own machines, or %s for a cluster in memory",
+			r.Provider, ProviderDocker, ProviderHosts, ProviderMemory)
 	}
 	p.InMemory = r.Provider == ProviderMemory
 	var err error
+	if p.Hosts, err = r.validateHosts(); err != nil {
+		return p, err
+	}
 	if p.Version, err = operations.ParseKubernetesVersion(r.Version); err != nil {
 		return p, err
 	}

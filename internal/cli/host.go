@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/inventory"
+	"github.com/slipway-project/slipway/internal/system/terminal"
+)
+
+func (t *tool) hostCommand() *cobra.Command {
+	return commandGroup("host", "Manage the Linux hosts on which clusters run",
+		`  slipway host add admin@10.0.0.11 admin@10.0.0.12 admin@10.0.0.13 --key ~/.ssh/fleet
+  slipway host list`,
+		t.hostAddCommand(), t.hostListCommand(), t.hostCheckCommand(), t.hostReleaseCommand(), t.hostRemoveCommand())
+}
+
+func (t *tool) hostAddCommand() *cobra.Command {
+	var flags targetFlags
+	var request inventory.AddRequest
+	command := &cobra.Command{
+		Use:   "add [USER@]ADDRESS[:PORT]...",
+		Short: "Add Linux hosts that you reach by SSH",
+		Long: `Test the login and sudo on each host, store its key in a Secret, create its Host, and print the results of
+the controllers' checks. Nothing is installed until a cluster uses the Host. The user is root, or may use
+sudo without a password. The key is stored without its passphrase.
+
+The command reads ~/.ssh/config through ssh, and known_hosts. It asks before it trusts an unknown or a
+changed host key.
+
+Add an address again to update its Host, such as its keys or labels. Settings without a flag stay as they are.`,
+		Example: `  slipway host add admin@10.0.0.11 admin@10.0.0.12 --key ~/.ssh/fleet --failure-domain rack-a
+
+  # through a jump host, without questions
+  slipway host add root@10.0.0.13 --key ~/.ssh/fleet --jump me@gate.example.com --accept-new-keys`,
+		RunE: func(command *cobra.Command, arguments []string) error {
+			request.Destinations = arguments
+			if err := request.Validate(); err != nil {
+				return err
+			}
+			ctx := command.Context()
+			m, v, err := t.openInventory(ctx, flags)
+			if err != nil {
+				return err
+			}
+			if err := m.checkNamespace(ctx, v.Namespace); err != nil {
+				return err
+			}
+			return t.printChecked(v.Add(ctx, request))
+		},
+		ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	flags.addFlags(command)
+	f := command.Flags()
+	f.StringVar(&request.KeyFile, "key", "", "file with the private SSH key (default: IdentityFile of ~/.ssh/config, else the Host's present key)")
+	f.StringVar(&request.Name, "name", "", "name of the Host, for one host only (default: its host name, else its address)")
+	f.StringVar(&request.Jump, "jump", "", "jump host as [USER@]ADDRESS[:PORT], or none (default: ProxyJump of ~/.ssh/config)")
+	f.StringVar(&request.JumpKeyFile, "jump-key", "", "file with the private key for the jump host (default: its IdentityFile, else the host's key)")
+	f.StringArrayVar(&request.Labels, "label", nil, "label of the Hosts as KEY=VALUE; repeatable")
+	f.StringVar(&request.FailureDomain, "failure-domain", "", "failure domain of the Hosts, such as a rack")
+	f.StringVar(&request.NodeAddress, "node-address", "", "IPv4 address of the host in the cluster (default: the one at which SSH arrives)")
+	f.StringSliceVar(&request.IgnoreChecks, "ignore-check", nil, "accept the errors of a check: "+strings.Join(inventory.IgnorableChecks(), ", ")+"; repeatable")
+	f.BoolVar(&request.AcceptNewKeys, "accept-new-keys", false, "trust unknown host keys without asking, but never changed ones")
+	f.StringArrayVar(&request.HostKeys, "host-key", nil, "fingerprint SHA256:... of a host key to trust, also a changed one; repeatable")
+	_ = command.RegisterFlagCompletionFunc("ignore-check", cobra.FixedCompletions(inventory.IgnorableChecks(), cobra.ShellCompDirectiveNoFileComp))
+	return command
+}
+
+func (t *tool) hostListCommand() *cobra.Command {
+	var flags targetFlags
+	var output tableOrFormat
+	command := &cobra.Command{
+		Use: "list", Short: "List Hosts with their states", Args: noArguments,
+		Example: "  slipway host list\n  slipway host list --all-namespaces -o wide",
+		RunE: func(command *cobra.Command, _ []string) error {
+			return t.listHosts(command.Context(), flags, output.format)
+		},
+	}
+	flags.addFlags(command)
+	command.Flags().BoolVarP(&flags.allNamespaces, "all-namespaces", "A", false, "list the Hosts of all namespaces")
+	output.addFlag(command)
+	return command
+}
+
+func (t *tool) hostCheckCommand() *cobra.Command {
+	return t.hostVerbCommand(&cobra.Command{
+		Use: "check [NAME...]", Short: "Check Hosts, and print each finding with its remedy",
+		Long: `Make the controllers inspect the Hosts at once, all of the namespace without a name. The command fails if a
+Host has an error, or is neither Available nor Claimed.`,
+		Example: "  slipway host check\n  slipway host check node-1",
+	}, func(ctx context.Context, v inventory.Inventory, names []string) error {
+		checked, err := v.Check(ctx, names)
+		if err == nil && len(checked) == 0 {
+			t.printNoHosts("namespace "+v.Namespace, v.Namespace)
+		}
+		return t.printChecked(checked, err)
+	})
+}
+
+func (t *tool) hostReleaseCommand() *cobra.Command {
+	var force, yes bool
+	command := t.hostVerbCommand(&cobra.Command{
+		Use: "release NAME...", Short: "Clean quarantined Hosts, so that machines can use them", Args: someHosts,
+		Long: `Make the controllers remove the former node from each host, and wait for the result. A Host is quarantined if
+it could not be cleaned when its machine was deleted.
+
+A Foreign Host has the claim of another management cluster or of an unknown machine. --force destroys that node.`,
+		Example: "  slipway host release node-1",
+	}, func(ctx context.Context, v inventory.Inventory, names []string) error {
+		if yes {
+			v.Confirm = func(question string) (bool, error) {
+				warning, _, _ := strings.Cut(question, "\n")
+				t.warnf("%s", warning)
+				return true, nil
+			}
+		}
+		released, err := v.Release(ctx, names, force)
+		return errors.Join(err, t.printFindings(released))
+	})
+	command.Flags().BoolVar(&force, "force", false, "also release Foreign Hosts, which destroys their nodes")
+	command.Flags().BoolVar(&yes, "yes", false, "with --force, do not ask for confirmation")
+	return command
+}
+
+func (t *tool) hostRemoveCommand() *cobra.Command {
+	var force bool
+	command := t.hostVerbCommand(&cobra.Command{
+		Use: "remove NAME...", Short: "Remove Hosts that serve no machine", Args: someHosts,
+		Long:    "Delete the Hosts, and the Secrets of keys that no other Host uses. Nothing changes on the hosts.",
+		Example: "  slipway host remove node-1",
+	}, func(ctx context.Context, v inventory.Inventory, names []string) error {
+		return v.Remove(ctx, names, force)
+	})
+	command.Flags().BoolVar(&force, "force", false, "also remove quarantined Hosts, which may still run their nodes")
+	return command
+}
+
+// hostVerbCommand completes a command whose arguments are names of Hosts.
+func (t *tool) hostVerbCommand(command *cobra.Command, run func(context.Context, inventory.Inventory, []string) error) *cobra.Command {
+	var flags targetFlags
+	flags.addFlags(command)
+	command.RunE = func(command *cobra.Command, names []string) error {
+		_, v, err := t.openInventory(command.Context(), flags)
+		if err != nil {
+			return err
+		}
+		return run(command.Context(), v, names)
+	}
+	command.ValidArgsFunction = func(command *cobra.Command, given []string, begun string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		names, directive := t.completeNames(&flags, clustertree.HostKind)(command, nil, begun)
+		return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(given, name) }), directive
+	}
+	return command
+}
+
+func someHosts(command *cobra.Command, names []string) error {
+	if len(names) == 0 {
+		return operations.UsageErrorf("%s needs the name of a Host", command.CommandPath())
+	}
+	return nil
+}
+
+func (t *tool) openInventory(ctx context.Context, flags targetFlags) (*managementCluster, inventory.Inventory, error) {
+	m, err := t.connect(ctx, flags)
+	if err == nil {
+		err = m.checkInstalled()
+	}
+	if err == nil {
+		err = m.checkEnabled(ctx, flags, PartHosts)
+	}
+	if err != nil {
+		return nil, inventory.Inventory{}, err
+	}
+	v := inventory.Inventory{Client: m.client, Namespace: m.namespace, Report: func(format string, values ...any) {
+		fmt.Fprintln(t.err, terminal.EscapeLine(fmt.Sprintf(format, values...)))
+	}}
+	if user := t.newPrompt(ctx); user != nil {
+		v.Confirm, v.Passphrase = user.confirm, user.passphrase
+	}
+	return m, v, nil
+}
+
+func (t *tool) listHosts(ctx context.Context, flags targetFlags, output format) error {
+	m, err := t.connect(ctx, flags)
+	if err != nil {
+		return err
+	}
+	list := &hostsv1.HostList{}
+	if err := t.listSelected(ctx, m, flags, list, clustertree.HostKind); err != nil {
+		return err
+	}
+	switch {
+	case output == formatJSON || output == formatYAML:
+		return t.printList(output, list, clustertree.HostKind)
+	case len(list.Items) == 0 && flags.allNamespaces:
+		t.printNoHosts("any namespace", m.namespace)
+		return nil
+	case len(list.Items) == 0:
+		t.printNoHosts("namespace "+m.namespace, m.namespace)
+		return nil
+	}
+	return writeTable(t.out, hostRows(list.Items, flags.allNamespaces, output == formatWide))
+}
+
+func (t *tool) printNoHosts(where, namespace string) {
+	fmt.Fprintf(t.err, "No Hosts in %s; add some with: slipway host add USER@ADDRESS --key FILE%s\n", where, operations.NamespaceFlag(namespace))
+}
+
+func hostRows(list []hostsv1.Host, withNamespace, wide bool) [][]string {
+	rows := [][]string{{"NAMESPACE", "NAME", "ADDRESS", "STATE", "CLUSTER", "CPUS", "MEMORY", "FINDINGS", "MACHINE", "FAILURE DOMAIN", "ARCHITECTURE", "SYSTEM"}}
+	const narrow = 8
+	for _, host := range list {
+		system, claim, cpus, memory := host.Status.System, hostsv1.HostClaim{}, "", ""
+		if host.Spec.Claim != nil {
+			claim = *host.Spec.Claim
+		}
+		if system.CPUs > 0 {
+			cpus, memory = strconv.Itoa(int(system.CPUs)), fmt.Sprintf("%.1fGi", float64(system.Memory.Value())/(1<<30))
+		}
+		var checks []string
+		for _, finding := range host.Status.Findings {
+			checks = append(checks, string(finding.Check))
+		}
+		row := []string{
+			host.Namespace, host.Name, host.Spec.Address, string(host.Status.State), claim.Cluster, cpus, memory, strings.Join(slices.Compact(checks), ","),
+			claim.Machine, host.Spec.FailureDomain, system.Architecture, system.OperatingSystem,
+		}
+		for i := range row {
+			row[i] = orDash(row[i])
+		}
+		rows = append(rows, row)
+	}
+	for i := range rows {
+		if !wide {
+			rows[i] = rows[i][:narrow]
+		}
+		if !withNamespace {
+			rows[i] = rows[i][1:]
+		}
+	}
+	return rows
+}
+
+// printChecked prints the results of a check, and adds the Hosts with problems to its error.
+func (t *tool) printChecked(checked []hostsv1.Host, err error) error {
+	err = errors.Join(err, t.printFindings(checked))
+	var failed []string
+	for i := range checked {
+		if checked[i].Status.State != "" && inventory.Problem(&checked[i]) != "" {
+			failed = append(failed, checked[i].Name)
+		}
+	}
+	if len(failed) == 0 {
+		return err
+	}
+	return errors.Join(err, fmt.Errorf("not all Hosts can be used: %s; follow the remedies, then run: slipway host check%s",
+		strings.Join(failed, ", "), operations.NamespaceFlag(checked[0].Namespace)))
+}
+
+func (t *tool) printFindings(list []hostsv1.Host) error {
+	if len(list) == 0 {
+		return nil
+	}
+	if err := writeTable(t.out, hostRows(list, false, false)); err != nil {
+		return err
+	}
+	for i := range list {
+		host := &list[i]
+		show := func(label, message, remedy string) {
+			fmt.Fprintf(t.out, "\n%s\n  Remedy: %s\n", terminal.EscapeLine(host.Name+": "+label+": "+message), terminal.EscapeLine(remedy))
+		}
+		for _, finding := range host.Status.Findings {
+			show(fmt.Sprintf("%s (%s)", finding.Severity, finding.Check), finding.Message, finding.Remedy)
+		}
+		if inventory.Quarantined(host) {
+			show(string(hostsv1.HostQuarantined), inventory.Problem(host), inventory.Command("release", host))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package inventory
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/providers/hosts/remote"
+)
+
+const (
+	parallelHosts = 32
+	loginTimeout  = 40 * time.Second
+)
+
+// candidate is a host that is being added. After an error, the remaining steps skip it.
+type candidate struct {
+	argument string
+	settings sshSettings
+	server
+	// jump and existing may be nil.
+	jump     *server
+	existing *hostsv1.Host
+	hostname string
+	err      error
+}
+
+// addition is one call of Add.
+type addition struct {
+	Inventory
+	request AddRequest
+	config  sshConfig
+	pool    *remote.Pool
+	all     []hostsv1.Host
+	// Many hosts share a key file or a jump host, about which the user gets only one question.
+	keys  map[string]result[*privateKey]
+	jumps map[string]result[*server]
+}
+
+type result[T any] struct {
+	value T
+	err   error
+}
+
+func once[T any](results map[string]result[T], key string, compute func() (T, error)) (T, error) {
+	found, ok := results[key]
+	if !ok {
+		found.value, found.err = compute()
+		results[key] = found
+	}
+	return found.value, found.err
+}
+
+// Add creates or updates a Host for each destination on which it can run commands as root, and returns these Hosts after the
+// controllers' check. The error has a line for each other destination, of which nothing is stored.
+func (v Inventory) Add(ctx context.Context, request AddRequest) ([]hostsv1.Host, error) {
+	a, err := v.newAddition(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	defer a.pool.Close()
+	candidates := make([]*candidate, len(request.Destinations))
+	for i, argument := range request.Destinations {
+		candidates[i] = &candidate{argument: argument}
+	}
+	each := func(limit int, step func(context.Context, *candidate) error) {
+		var group errgroup.Group
+		group.SetLimit(limit)
+		for _, c := range candidates {
+			group.Go(func() error {
+				if c.err == nil && ctx.Err() == nil {
+					c.err = step(ctx, c)
+				}
+				return nil
+			})
+		}
+		_ = group.Wait() // the candidates have the errors
+	}
+	// Steps that may ask the user, or choose names, take one host at a time.
+	each(parallelHosts, a.resolve)
+	each(1, a.prepare)
+	candidates = withoutRepetitions(candidates)
+	each(parallelHosts, func(ctx context.Context, c *candidate) error {
+		return c.fetchKey(ctx, a.pool, c.jump, request.HostKeys)
+	})
+	each(1, func(_ context.Context, c *candidate) error { return v.trust(&c.server, request) })
+	each(parallelHosts, a.login)
+	oldKeys := keySecrets(a.all...)
+	each(1, a.store)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	return a.finish(ctx, candidates, oldKeys)
+}
+
+func (v Inventory) newAddition(ctx context.Context, request AddRequest) (*addition, error) {
+	if err := request.Validate(); err != nil {
+		return nil, err
+	}
+	a := &addition{Inventory: v, request: request, config: newSSHConfig(), keys: map[string]result[*privateKey]{}, jumps: map[string]result[*server]{}}
+	var err error
+	if a.all, err = List(ctx, v.Client, v.Namespace); err != nil {
+		return nil, err
+	}
+	for _, file := range []string{request.KeyFile, request.JumpKeyFile} {
+		if _, err := a.chooseKey(ctx, file, nil, nil); err != nil {
+			return nil, err
+		}
+	}
+	if file := a.config.file(); file != "" && a.config.program == "" {
+		v.Report("%s is not read, because ssh is not installed.", file)
+	}
+	a.pool = remote.NewPool()
+	return a, nil
+}
+
+func withoutRepetitions(candidates []*candidate) []*candidate {
+	seen := map[[2]string]bool{}
+	return slices.DeleteFunc(candidates, func(c *candidate) bool {
+		if c.err != nil {
+			return false
+		}
+		key := [2]string{c.remote().String(), c.jump.remote().String()}
+		repeated := seen[key]
+		seen[key] = true
+		return repeated
+	})
+}
+
+// login tests the key and sudo, and reads the host's name.
+func (a *addition) login(ctx context.Context, c *candidate) error {
+	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
+	defer cancel()
+	name, _, _, err := a.pool.Node(remote.Target{Server: c.remote(), Jump: c.jump.remote()}).Exec(ctx, []string{"cat", "/proc/sys/kernel/hostname"}, nil)
+	c.hostname = strings.ToLower(strings.TrimSpace(string(name)))
+	return err
+}
+
+func (a *addition) finish(ctx context.Context, candidates []*candidate, oldKeys []string) ([]hostsv1.Host, error) {
+	var names []string
+	var failures []error
+	for _, c := range candidates {
+		if c.err != nil {
+			failures = append(failures, fmt.Errorf("%s is not added: %w", c.argument, c.err))
+		} else {
+			names = append(names, c.existing.Name)
+		}
+	}
+	// A Host may have got another key, or could not be written after its key.
+	for _, key := range a.keys {
+		if key.err == nil && key.value.stored {
+			oldKeys = append(oldKeys, key.value.secret)
+		}
+	}
+	failures = append(failures, a.removeUnusedKeys(ctx, oldKeys))
+	if len(names) == 0 {
+		return nil, errors.Join(failures...)
+	}
+	// Clones show only after the controllers have inspected both.
+	added, err := a.named(ctx, names)
+	if err == nil {
+		_, err = a.wait(ctx, added, "checked", checkTimeout, func(_, now *hostsv1.Host) bool { return now == nil || now.Status.State != "" })
+	}
+	if err == nil {
+		added, err = a.Check(ctx, names)
+	}
+	return added, errors.Join(append(failures, err)...)
+}
+
+func sameServer(spec hostsv1.SSHServer, d destination) bool {
+	return strings.EqualFold(spec.Address, d.address) && cmp.Or(spec.Port, 22) == d.port
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package inventory
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+)
+
+// Group is the machines of a control plane or a MachineDeployment.
+type Group struct {
+	// Title names the group in a sentence.
+	Title    string
+	Need     hosts.Need
+	Replicas int
+}
+
+// Layout is a cluster on Hosts.
+type Layout struct {
+	Cluster        *clusterv1.Cluster
+	Infrastructure hostsv1.HostClusterSpec
+	// Groups begin with the control plane.
+	Groups []Group
+}
+
+// LayoutOf returns the layout of a Cluster's objects.
+func LayoutOf(cluster *clusterv1.Cluster, objects topology.Objects) (*Layout, error) {
+	layout, err := newLayout(cluster, objects.Infrastructure)
+	if err == nil {
+		_, err = layout.addGroup(objects.ControlPlane, objects.ControlPlaneMachines)
+	}
+	for _, workers := range objects.Workers {
+		if err == nil {
+			_, err = layout.addGroup(workers.Object, workers.Infrastructure)
+		}
+	}
+	return layout, err
+}
+
+// newLayout returns a layout without groups. infrastructure may be nil, or of another provider.
+func newLayout(cluster *clusterv1.Cluster, infrastructure *unstructured.Unstructured) (*Layout, error) {
+	layout := &Layout{Cluster: cluster}
+	if !isKind(infrastructure, hostsv1.HostClusterKind) {
+		return layout, nil
+	}
+	return layout, decode(infrastructure, &layout.Infrastructure, "spec")
+}
+
+// addGroup adds a control plane or a MachineDeployment, unless its machine template is nil or of another provider.
+func (l *Layout) addGroup(owner, template *unstructured.Unstructured) (added bool, err error) {
+	if !isKind(template, hostsv1.HostMachineTemplateKind) {
+		return false, nil
+	}
+	var settings hostsv1.HostMachineSettings
+	if err := decode(template, &settings, "spec", "template", "spec"); err != nil {
+		return false, err
+	}
+	replicas, found, _ := unstructured.NestedInt64(owner.Object, "spec", "replicas")
+	if !found {
+		replicas = 1
+	}
+	domain, _, _ := unstructured.NestedString(owner.Object, "spec", "template", "spec", "failureDomain")
+	l.Groups = append(l.Groups, Group{
+		Title: owner.GetKind() + " " + owner.GetName(), Replicas: int(replicas),
+		Need: hosts.NeedOf(l.Cluster, l.Infrastructure, settings, owner.GetKind() != clusterv1.MachineDeploymentKind, domain),
+	})
+	return true, nil
+}
+
+func isKind(object *unstructured.Unstructured, kind string) bool {
+	return object != nil && object.GetKind() == kind && object.GroupVersionKind().Group == hostsv1.GroupVersion.Group
+}
+
+func decode(object *unstructured.Unstructured, into any, path ...string) error {
+	content, _, err := unstructured.NestedMap(object.Object, path...)
+	if err == nil {
+		err = runtime.DefaultUnstructuredConverter.FromUnstructured(content, into)
+	}
+	if err != nil {
+		return fmt.Errorf("read %s %s: %w", object.GetKind(), object.GetName(), err)
+	}
+	return nil
+}
+
+// CheckNew returns an error if a new cluster cannot have its endpoint, or too few of the Hosts of its namespace fit.
+func (l *Layout) CheckNew(ctx context.Context, c client.Reader, all []hostsv1.Host) error {
+	others := &hostsv1.HostClusterList{}
+	err := c.List(ctx, others)
+	if apierrors.IsForbidden(err) {
+		err = c.List(ctx, others, client.InNamespace(l.Cluster.Namespace))
+	}
+	if err != nil {
+		return fmt.Errorf("list HostClusters: %w", err)
+	}
+	// The same command may be running a second time.
+	others.Items = slices.DeleteFunc(others.Items, func(other hostsv1.HostCluster) bool {
+		return other.Namespace == l.Cluster.Namespace && other.Name == l.Cluster.Name
+	})
+	if problem := hosts.EndpointProblem(l.Cluster, l.Infrastructure, all, others.Items); problem != "" {
+		return fmt.Errorf("Cluster %s cannot have its endpoint: %s", l.Cluster.Name, problem)
+	}
+	pool := slices.Clone(all)
+	for _, group := range l.Groups {
+		peers := map[string]int{}
+		for placed := range group.Replicas {
+			if !take(pool, group.Need, peers) {
+				return fmt.Errorf("%s needs %s and would get %d; for the rest, %s", group.Title, phrase.Plural(group.Replicas, "Host"), placed, group.Need.Explain(all))
+			}
+		}
+	}
+	return nil
+}
+
+// take claims a Host in a copy of the Hosts, as a machine would.
+func take(pool []hostsv1.Host, need hosts.Need, peers map[string]int) bool {
+	host := need.Choose(pool, peers, strconv.Itoa(len(peers)))
+	if host != nil {
+		host.Spec.Claim = &hostsv1.HostClaim{Phase: hostsv1.ClaimActive}
+		peers[host.Spec.FailureDomain]++
+	}
+	return host != nil
+}
+
+// Architectures returns the architectures of the Hosts that the cluster has or can get.
+func (l *Layout) Architectures(all []hostsv1.Host) []string {
+	var found []string
+	for i := range all {
+		host := &all[i]
+		own := host.Spec.Claim != nil && host.Spec.Claim.Cluster == l.Cluster.Name && host.Spec.Claim.Phase == hostsv1.ClaimActive
+		if architecture := host.Status.System.Architecture; architecture != "" && (own || hosts.Free(host) &&
+			slices.ContainsFunc(l.Groups, func(group Group) bool { return group.Replicas > 0 && group.Need.Mismatch(host) == "" })) {
+			found = append(found, architecture)
+		}
+	}
+	slices.Sort(found)
+	return slices.Compact(found)
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package inventory
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+)
+
+func (a *addition) resolve(ctx context.Context, c *candidate) error {
+	d, err := parseDestination(c.argument)
+	if err != nil {
+		return err
+	}
+	if c.settings, err = a.config.resolve(ctx, d); err != nil {
+		return err
+	}
+	c.destination = c.settings.destination
+	c.known, err = c.settings.knownKeys()
+	return err
+}
+
+// prepare finds the existing Host, the key and the jump host of a candidate. Flags count first, then the SSH configuration, then that Host.
+func (a *addition) prepare(ctx context.Context, c *candidate) error {
+	jumpText := cmp.Or(a.request.Jump, c.settings.jump)
+	var jump *sshSettings
+	var err error
+	if jumpText != "" && jumpText != NoJump {
+		if jump, err = a.resolveJump(ctx, jumpText); err != nil {
+			return err
+		}
+	}
+	if c.existing, err = a.findExisting(c, jump); err != nil {
+		return err
+	}
+	var old, oldJump *hostsv1.SSHServer
+	if c.existing != nil {
+		old, oldJump = &c.existing.Spec.SSHServer, c.existing.Spec.Jump
+		c.pin(c.existing, *old)
+		if c.settings.defaultUser {
+			c.user = old.User
+		}
+	}
+	if c.key, err = a.chooseKey(ctx, a.request.KeyFile, c.settings.identityFiles, old); err != nil {
+		return err
+	}
+	if c.key == nil {
+		return errors.New("the SSH configuration has no IdentityFile for it that exists; pass the private key with --key FILE")
+	}
+	if jumpText == "" && oldJump != nil {
+		jump = &sshSettings{destination: destination{oldJump.User, oldJump.Address, cmp.Or(oldJump.Port, 22)}, knownHosts: c.settings.knownHosts}
+	}
+	if jump == nil {
+		if a.request.JumpKeyFile != "" {
+			return errors.New("--jump-key has no effect, because it has no jump host; add --jump")
+		}
+		return nil
+	}
+	c.jump, err = a.prepareJump(ctx, *jump, oldJump, c.key)
+	return err
+}
+
+func (a *addition) resolveJump(ctx context.Context, text string) (*sshSettings, error) {
+	d, err := parseJump(text)
+	if err != nil {
+		return nil, err
+	}
+	settings, err := a.config.resolve(ctx, d)
+	if err != nil {
+		return nil, fmt.Errorf("jump host %s: %w", text, err)
+	}
+	if settings.jump != "" {
+		_, err = parseJump(settings.jump + "," + text)
+	}
+	return &settings, err
+}
+
+// findExisting returns the Host with the candidate's address, or nil. Behind another jump host, the same address is another machine.
+func (a *addition) findExisting(c *candidate, jump *sshSettings) (*hostsv1.Host, error) {
+	var found *hostsv1.Host
+	for i := range a.all {
+		host := &a.all[i]
+		if !sameServer(host.Spec.SSHServer, c.destination) {
+			continue
+		}
+		if host.Name == a.request.Name {
+			return host.DeepCopy(), nil
+		}
+		if jump != nil && host.Spec.Jump != nil && !sameServer(*host.Spec.Jump, jump.destination) {
+			continue
+		}
+		if found != nil {
+			return nil, fmt.Errorf("the Hosts %s and %s have this address; choose one with --name", found.Name, host.Name)
+		}
+		found = host.DeepCopy()
+	}
+	switch taken := find(a.all, a.request.Name); {
+	case taken != nil:
+		return nil, fmt.Errorf("Host %s has the address %s; choose another --name, or change spec.address of that Host if it has moved", taken.Name, taken.Spec.Address)
+	case found != nil && a.request.Name != "":
+		return nil, fmt.Errorf("Host %s has this address, and cannot be renamed; omit --name, or first run: %s", found.Name, Command("remove", found))
+	}
+	return found, nil
+}
+
+// chooseKey returns the key of the flag, else the first of the configured files that exists, else the stored one; nil without any.
+func (a *addition) chooseKey(ctx context.Context, file string, configured []string, old *hostsv1.SSHServer) (*privateKey, error) {
+	for _, path := range configured {
+		if _, err := os.Stat(path); err == nil && file == "" {
+			file = path
+		}
+	}
+	switch {
+	case file != "":
+		return once(a.keys, file, func() (*privateKey, error) { return a.readKey(file) })
+	case old != nil:
+		return a.storedKey(ctx, old.KeySecret)
+	}
+	return nil, nil
+}
+
+// prepareJump returns a jump host whose key is trusted. Without a key of its own, it gets the host's.
+func (a *addition) prepareJump(ctx context.Context, settings sshSettings, old *hostsv1.SSHServer, hostKey *privateKey) (*server, error) {
+	if old != nil && !sameServer(*old, settings.destination) {
+		old = nil
+	}
+	if old != nil && settings.defaultUser {
+		settings.user = old.User
+	}
+	key, err := a.chooseKey(ctx, a.request.JumpKeyFile, settings.identityFiles, old)
+	if err != nil {
+		return nil, err
+	}
+	jump := &server{destination: settings.destination, key: cmp.Or(key, hostKey)}
+	trusted, err := once(a.jumps, jump.remote().String(), func() (*server, error) {
+		for i := range a.all {
+			if spec := a.all[i].Spec.Jump; spec != nil && sameServer(*spec, jump.destination) {
+				jump.pin(&a.all[i], *spec)
+			}
+		}
+		if jump.known, err = settings.knownKeys(); err != nil {
+			return nil, err
+		}
+		if err := jump.fetchKey(ctx, a.pool, nil, a.request.HostKeys); err != nil {
+			return nil, err
+		}
+		return jump, a.trust(jump, a.request)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("jump host: %w", err)
+	}
+	jump.shown = trusted.shown
+	return jump, nil
+}
