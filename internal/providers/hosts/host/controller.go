@@ -23,7 +23,7 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 		Name: "host", Kind: hosts.HostKind,
 		Inputs: []engine.Input{
 			engine.For(&hostsv1.Host{}),
-			engine.Watches(&hostsv1.Host{}, similarHosts).WhenChanged(func(host client.Object) string { return identity(host.(*hostsv1.Host)) }),
+			engine.Watches(&hostsv1.Host{}, comparedHosts).WhenChanged(func(host client.Object) string { return identity(host.(*hostsv1.Host)) }),
 			engine.Watches(&hostsv1.HostMachine{}, func(_ context.Context, _ engine.Reader, object client.Object) []engine.Key {
 				if claim := object.(*hostsv1.HostMachine).Spec.Claim; claim != nil {
 					return []engine.Key{{Namespace: object.GetNamespace(), Name: claim.Host}}
@@ -53,16 +53,11 @@ func identity(host *hostsv1.Host) string {
 	return fmt.Sprint(system.Hostname, " ", system.MachineID, " ", system.MACAddress, " ", system.ProductUUID, " ", system.NodeAddress, " ", system.MTU)
 }
 
-// similarHosts returns the Hosts that may be clones of one, and those that were. The warnings about others can wait for their next check.
-func similarHosts(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
-	changed := object.(*hostsv1.Host).Status.System
-	if changed.Hostname == "" {
-		return nil
-	}
+// comparedHosts returns the free Hosts, whose checks compare them with one. Its earlier identity is unknown here, and rarely changes.
+func comparedHosts(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
+	inspected := object.(*hostsv1.Host).Status.System.Hostname != ""
 	return engine.KeysWhere(ctx, reader, &hostsv1.HostList{}, func(other *hostsv1.Host) bool {
-		system := other.Status.System
-		return other.Status.State == hostsv1.HostUnfit ||
-			system.Hostname == changed.Hostname || system.MachineID == changed.MachineID || system.MACAddress == changed.MACAddress
+		return other.Spec.Claim == nil && (inspected || other.Status.State == hostsv1.HostUnfit)
 	}, client.InNamespace(object.GetNamespace()))
 }
 

@@ -35,7 +35,7 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 				return fmt.Sprint(object.GetGeneration(), infrastructureProvisioned(object.(*clusterv1.Cluster)))
 			}),
 			engine.Watches(&hostsv1.HostCluster{}, func(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
-				return engine.KeysWhere(ctx, reader, &hostsv1.HostMachineList{}, func(machine *hostsv1.HostMachine) bool { return !bootstrapped(machine) },
+				return engine.KeysWhere(ctx, reader, &hostsv1.HostMachineList{}, func(*hostsv1.HostMachine) bool { return true },
 					client.InNamespace(object.GetNamespace()))
 			}),
 			// Keys and bootstrap data, which the operations read.
