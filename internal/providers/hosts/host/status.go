@@ -30,6 +30,9 @@ func findings(s Snapshot) []hostsv1.Finding {
 	case hasClaimFile(s.Machine) && !hasClaim(s):
 		return claimError("the host has lost the claim of HostMachine "+claim.Machine+", because it was installed again or released elsewhere",
 			"delete its Machine to replace it")
+	case hasClaimFile(s.Machine) && facts.Stopped:
+		return claimError("the node of HostMachine "+claim.Machine+" was stopped by a release that this Host does not know, as after a restore",
+			"delete its Machine to replace it")
 	case claim.Phase == hostsv1.ClaimActive:
 		return hosts.CheckInUse(s.Host, facts)
 	}
