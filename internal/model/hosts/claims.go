@@ -4,6 +4,7 @@ package hosts
 
 import (
 	"fmt"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -18,9 +19,10 @@ var (
 	MachineKind = hostsv1.GroupVersion.WithKind(hostsv1.HostMachineKind)
 )
 
-// NewClaimID returns the id for a machine's next claim. Each claim changes the generation, so no id is used twice.
-func NewClaimID(machine *hostsv1.HostMachine) string {
-	return fmt.Sprintf("%s.%d", machine.UID, machine.Generation)
+// NewClaimID returns the id for a machine's next claim. No id is used twice: each claim changes the generation, and the time differs if a
+// restore has set that back.
+func NewClaimID(machine *hostsv1.HostMachine, now time.Time) string {
+	return fmt.Sprintf("%s.%d.%d", machine.UID, machine.Generation, now.Unix())
 }
 
 // Holds reports whether a machine has made the claim that a Host has. Both may be nil.

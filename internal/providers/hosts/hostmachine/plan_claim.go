@@ -25,7 +25,8 @@ func planClaim(s Snapshot) plan.Decision {
 		return plan.Act("Claiming", "", setClaim(s, nil, fmt.Sprintf("Host %s is not available", claim.Host)))
 	}
 	if why := unusable(s); why != "" {
-		return plan.Act("Claiming", why, hosts.SetPhase(s.Host, hostsv1.ClaimReleasing, "", why), setClaim(s, nil, "it chooses another Host"))
+		// The machine gives up first. A stale or delayed release would else clean a host on which it has continued meanwhile.
+		return plan.Act("Claiming", why, setClaim(s, nil, "it chooses another Host"), hosts.SetPhase(s.Host, hostsv1.ClaimReleasing, "", why))
 	}
 	owner := fmt.Sprintf("Machine %s/%s of Cluster %s", s.Machine.Namespace, s.Machine.Name, s.Cluster.Name)
 	// A later machine on the same Host has another ID, so nobody mistakes one's Node for the other's.
@@ -61,8 +62,8 @@ func choose(s Snapshot) plan.Decision {
 		}
 	}
 	candidates := slices.DeleteFunc(slices.Clone(s.Hosts), func(host hostsv1.Host) bool { return chosen[host.Name] })
-	id := hosts.NewClaimID(s.HostMachine)
-	host := need(s).Choose(candidates, peers, id)
+	id := hosts.NewClaimID(s.HostMachine, s.Now)
+	host := need(s).Choose(candidates, peers, fmt.Sprintf("%s.%d", s.HostMachine.UID, s.HostMachine.Generation))
 	if host == nil {
 		// A sibling that gives up its choice causes no event for this machine.
 		return plan.Block(hostsv1.NoHostFitsReason, need(s).Explain(s.Hosts)).RecheckAt(s.Now.Add(recheckInterval))
