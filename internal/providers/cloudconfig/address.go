@@ -6,20 +6,25 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"regexp"
 	"slices"
 
 	"go.yaml.in/yaml/v3"
 )
 
-var nodeConfiguration = kindLine("(?:Init|Join)Configuration")
+var (
+	nodeConfiguration = kindLine("(?:Init|Join)Configuration")
+	// nodeIPArgument matches the argument in kubeadm's list or map, or as a flag. The same word may be part of a label or a comment.
+	nodeIPArgument = regexp.MustCompile(`(?m)^[^#\n]*(?:name: *["']?node-ip["']?[ \t\r]*(?:[,}]|$)|[ {]["']?node-ip["']?:|--node-ip[= ])`)
+)
 
 // WithNodeAddress returns a copy of the steps in which the kubelet and the API server use an address, unless the user names another.
 // By themselves they take that of the default route, or a virtual IP that the node holds.
 func WithNodeAddress(steps []Step, address string) []Step {
 	fitted, named := slices.Clone(steps), false
 	for i, step := range fitted {
-		if file, ok := step.(WriteFile); ok && nodeConfiguration.Match(file.Content) {
-			named = named || bytes.Contains(file.Content, []byte("node-ip"))
+		if file, ok := step.(WriteFile); ok && (file.Path == "/etc/default/kubelet" || nodeConfiguration.Match(file.Content)) {
+			named = named || nodeIPArgument.Match(file.Content)
 			file.Content = addAdvertiseAddress(file.Content, address)
 			fitted[i] = file
 		}
@@ -30,15 +35,15 @@ func WithNodeAddress(steps []Step, address string) []Step {
 	return WithKubeletArgument(fitted, KubeletArgument{Name: "node-ip", Value: address})
 }
 
-// addAdvertiseAddress leaves a file that is not valid YAML as it is, for kubeadm to report.
+// addAdvertiseAddress leaves a file as it is that describes no control plane, or is not valid YAML, which kubeadm reports.
 func addAdvertiseAddress(content []byte, address string) []byte {
 	var out bytes.Buffer
 	decoder, encoder := yaml.NewDecoder(bytes.NewReader(content)), yaml.NewEncoder(&out)
 	encoder.SetIndent(2)
-	for {
+	for found := false; ; {
 		var document yaml.Node
 		err := decoder.Decode(&document)
-		if errors.Is(err, io.EOF) && encoder.Close() == nil {
+		if errors.Is(err, io.EOF) && found && encoder.Close() == nil {
 			return out.Bytes()
 		}
 		if err != nil {
@@ -56,6 +61,7 @@ func addAdvertiseAddress(content []byte, address string) []byte {
 			controlPlane = field(root, "controlPlane")
 		}
 		if controlPlane != nil && controlPlane.Kind == yaml.MappingNode {
+			found = true
 			endpoint := defaultField(controlPlane, "localAPIEndpoint", &yaml.Node{Kind: yaml.MappingNode})
 			defaultField(endpoint, "advertiseAddress", &yaml.Node{Kind: yaml.ScalarNode, Value: address})
 		}
@@ -82,7 +88,7 @@ func defaultField(mapping *yaml.Node, key string, value *yaml.Node) *yaml.Node {
 		mapping.Content = append(mapping.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: key}, value)
 	case found != nil:
 		if found.Kind == yaml.ScalarNode && (found.Value == "" || found.Tag == "!!null") {
-			*found = *value
+			found.Kind, found.Tag, found.Style, found.Value = value.Kind, "", 0, value.Value // its anchor stays
 		}
 		return found
 	}

@@ -85,7 +85,7 @@ func record(ctx context.Context, node cloudconfig.Node, claimID string, steps []
 	return answer.ExistingUsers, nil
 }
 
-// adapt fits the steps to a host. The checks of hosts replace those of kubeadm for swap, kernel and cgroups.
+// adapt fits the steps to a host. The checks of hosts replace kubeadm's checks for swap, kernel and cgroups.
 func adapt(steps []cloudconfig.Step, operation StartBootstrap, existingUsers []string) []cloudconfig.Step {
 	if operation.Settings.Container {
 		steps = cloudconfig.AdaptToContainers(steps)

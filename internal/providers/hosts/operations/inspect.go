@@ -56,7 +56,8 @@ func factsOf(r report, nodeAddress string, before, after time.Time) (hosts.Facts
 		Installed: slices.Contains(r["done"], "install"), Stopped: slices.Contains(r["done"], "stop"),
 	}
 	if r.has("claim") && !claimIDForm.MatchString(facts.ClaimID) {
-		return hosts.Facts{}, fmt.Errorf("/var/lib/slipway/host/claim on the host is damaged: it begins with %.40q", facts.ClaimID)
+		return hosts.Facts{}, &hosts.Problem{Reason: hostsv1.HostUnreachableReason, Remedy: "restore that file, or install the host's system again",
+			Message: fmt.Sprintf("/var/lib/slipway/host/claim on the host is damaged: it begins with %.40q", facts.ClaimID)}
 	}
 	if len(r["claim"]) > 1 {
 		facts.ClaimOwner = r["claim"][1]
@@ -112,7 +113,7 @@ func mebibytes(size int64) resource.Quantity {
 	return *resource.NewQuantity(size>>20<<20, resource.BinarySI)
 }
 
-// addSpace reads the block size, the blocks and the free blocks of /var/lib, then those of /opt.
+// addSpace reads the block size, the blocks and the free blocks of /var/lib, then the same for /opt.
 func addSpace(facts *hosts.Facts, lines []string) {
 	for i, line := range lines {
 		var size, blocks, free int64
@@ -151,28 +152,44 @@ func parseRoutes(lines []string) []route {
 	return routes
 }
 
-// addNetwork finds the node's address: the wanted one, else the one of the connection, else the first that has a network.
+// addNetwork finds the node's address. An installed node keeps its address, also when Pods and the virtual IP add others. Else it is the
+// wanted one, or the address of the connection, or one in the network of the default route, or any.
 func addNetwork(facts *hosts.Facts, r report, wanted string) {
 	routes := parseRoutes(r["route"])
-	facts.NoDefaultRoute = !slices.ContainsFunc(routes, func(one route) bool { return one.destination.Bits() == 0 })
-	candidates := []string{wanted}
+	outward := slices.IndexFunc(routes, func(one route) bool { return one.destination.Bits() == 0 })
+	facts.NoDefaultRoute = outward < 0
+	candidates := []string{r.value("installed-address"), wanted}
 	if wanted == "" {
 		connection := strings.Fields(r.value("connection"))
-		candidates = slices.Concat(connection[min(2, len(connection)):min(3, len(connection))], r["address"])
+		candidates = append(candidates, connection[min(2, len(connection)):min(3, len(connection))]...)
+		for _, candidate := range r["address"] {
+			if address, err := netip.ParseAddr(candidate); err == nil && outward >= 0 && networkOf(address, routes).device == routes[outward].device {
+				candidates = append(candidates, candidate)
+				break
+			}
+		}
+		candidates = append(candidates, r["address"]...)
 	}
 	for _, candidate := range candidates {
 		address, err := netip.ParseAddr(candidate)
-		if err != nil || !address.IsGlobalUnicast() || !slices.Contains(r["address"], candidate) {
+		if err != nil || !address.Is4() || !address.IsGlobalUnicast() || !slices.Contains(r["address"], candidate) {
 			continue
 		}
-		length, device := 32, ""
-		for _, one := range routes {
-			if one.direct && one.destination.Bits() > 0 && one.destination.Contains(address) && (device == "" || one.destination.Bits() > length) {
-				length, device = one.destination.Bits(), one.device
-			}
-		}
-		facts.System.NodeAddress = netip.PrefixFrom(address, length).String()
-		facts.System.MACAddress, facts.System.MTU = r.value("mac "+device), int32(min(r.number("mtu "+device), 1<<20))
+		network := networkOf(address, routes)
+		facts.System.NodeAddress = netip.PrefixFrom(address, network.destination.Bits()).String()
+		facts.System.MACAddress, facts.System.MTU = r.value("mac "+network.device), int32(min(r.number("mtu "+network.device), 1<<20))
 		return
 	}
+}
+
+// networkOf returns the narrowest direct route to an address. Without one, the address is alone in its network and has no device.
+func networkOf(address netip.Addr, routes []route) route {
+	found := route{destination: netip.PrefixFrom(address, 32)}
+	for _, one := range routes {
+		length := one.destination.Bits()
+		if one.direct && length > 0 && one.destination.Contains(address) && (found.device == "" || length > found.destination.Bits()) {
+			found = one
+		}
+	}
+	return found
 }

@@ -78,7 +78,13 @@ type Install struct {
 	Settings Settings
 }
 
-func (o Install) String() string { return "install the programs of a node on Host " + o.Host }
+func (o Install) String() string {
+	text := fmt.Sprintf("install the programs of a node at %s on Host %s", o.Settings.NodeAddress, o.Host)
+	if endpoint := o.Settings.Endpoint; endpoint != nil {
+		text += fmt.Sprintf(", with the virtual IP %s for port %d", endpoint.Address, endpoint.Port)
+	}
+	return text
+}
 
 // Settings are the agent's settings.json.
 type Settings struct {

@@ -11,9 +11,9 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
-// Reader is what controllers read outside the API. Client implements it. Errors are a *hosts.Problem if no command could run.
+// Reader reads hosts and bundles for the controllers. Client implements it. Errors are a *hosts.Problem if no command could run.
 type Reader interface {
-	// Inspect returns the facts of a host, whoever has claimed it.
+	// Inspect returns the facts of a host, with any claim or none.
 	Inspect(ctx context.Context, host *hostsv1.Host) (hosts.Facts, error)
 	// Progress returns how far the machine on a host has come.
 	Progress(ctx context.Context, host *hostsv1.Host) (Progress, error)
@@ -23,7 +23,7 @@ type Reader interface {
 	Bundle(version, architecture string) (Bundle, error)
 }
 
-// Progress is what a host has recorded about its machine.
+// Progress is a host's record of its machine.
 type Progress struct {
 	// ClaimID is the id in the claim file; empty without one.
 	ClaimID string

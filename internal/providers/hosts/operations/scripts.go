@@ -7,6 +7,8 @@ const exitNotOurs = 70
 
 // prologue precedes each script. Tests set SLIPWAY_ROOT; sudo and sshd pass no such variable on.
 //
+//   - releasing looks for a second link to the claim file, so the link of an earlier claim does not count.
+//   - store writes with cat, because the printf of some shells hides that the disk is full.
 //   - ours ends the script unless the claim file has an id, and its release has not begun.
 //   - hold is ours with a shared lock, for which a release waits. So a delayed command starts nothing on a host that is being cleaned.
 //   - job runs a job of the agent, or waits for the one that an earlier connection has started, and fails without its marker.
@@ -14,8 +16,10 @@ const prologue = `root=${SLIPWAY_ROOT:-}
 dir=$root/var/lib/slipway/host agent=$root/opt/slipway-host/slipway-host unit=slipway-host-job.service
 umask 077
 fail() { echo "$1" >&2; exit "${2:-1}"; }
-claimed() { [ "$(head -n 1 "$dir/claim" 2>/dev/null)" = "$1" ]; }
-ours() { claimed "$1" && [ ! -e "$dir/releasing" ] || fail "the host does not have this machine's claim" 70; }
+claimed() { [ -n "$1" ] && [ "$(head -n 1 "$dir/claim" 2>/dev/null)" = "$1" ]; }
+releasing() { [ "$dir/releasing" -ef "$dir/claim" ]; }
+store() { printf '%s\n' "$2" | cat > "$1" && sync "$1"; }
+ours() { claimed "$1" && ! releasing || fail "the host does not have this machine's claim" 70; }
 hold() { ours "$1"; exec 8<"$dir/claim"; flock -s -w 30 8 || fail "the claim file stays locked"; ours "$1"; }
 busy() { case $(systemctl is-active $unit 2>/dev/null) in active | activating | deactivating) return 0 ;; esac; return 1; }
 job() {
@@ -32,8 +36,8 @@ job() {
 const claimScript = `(umask 022; mkdir -p "$root/var/lib/slipway") && mkdir -p "$dir" || exit
 if [ ! -e "$dir/claim" ]; then
   trap 'rm -f "$dir/claim.$$"' EXIT
-  printf '%s\n%s\n' "$1" "$2" > "$dir/claim.$$" && sync "$dir/claim.$$" || exit
-  ln "$dir/claim.$$" "$dir/claim" 2>/dev/null
+  store "$dir/claim.$$" "$(printf '%s\n%s' "$1" "$2")" || exit
+  output=$(ln "$dir/claim.$$" "$dir/claim" 2>&1) || [ -e "$dir/claim" ] || fail "$output"
 fi
 claimed "$1" || fail "the host has another claim: $(sed -n 2p "$dir/claim")" 70
 ours "$1"
@@ -54,12 +58,12 @@ if [ ! -e "$dir/done/install" ] && ! busy; then
   if [ "$(sha256sum < "$file" | cut -c 1-64)" != "$2" ]; then rm -f "$file"; fail "the agent was damaged on its way, and is sent again"; fi
   (umask 022; mkdir -p "${agent%/*}") && cp "$file" "$agent.next" && chmod 0755 "$agent.next" && sync "$agent.next" && mv "$agent.next" "$agent" || exit
   ! command -v restorecon >/dev/null || restorecon -R "${agent%/*}"
-  printf '%s\n' "$3" > "$dir/settings.next" && sync "${agent%/*}" "$dir/settings.next" && mv "$dir/settings.next" "$dir/settings.json" || exit
+  store "$dir/settings.next" "$3" && sync "${agent%/*}" && mv "$dir/settings.next" "$dir/settings.json" || exit
 fi
 job install install
 rm -f "$dir/incoming/$2"`
 
-// jobScript has the arguments id, marker, and those of the agent.
+// jobScript has the arguments id, marker, and the agent's arguments.
 const jobScript = `hold "$1"; shift; job "$@"`
 
 // recordScript passes standard input to the agent.
@@ -69,14 +73,16 @@ const recordScript = `hold "$1"; "$agent" record`
 const heldScript = `hold "$1"; shift; "$@" 8<&-`
 
 // releaseScript runs the job stop or clean, its second argument, after it has ended all work of the machine. After clean it removes
-// the rest, in an order that is safe to interrupt.
+// the rest, in an order that is safe to interrupt. It keeps the lock, because the release of a lost connection may still run.
 const releaseScript = `claimed "$1" || exit 0
-if [ ! -e "$dir/releasing" ]; then
+exec 8<"$dir/claim"
+if ! releasing; then
   # A link needs no space on a full disk.
-  ln "$dir/claim" "$dir/releasing" || exit
+  ln -f "$dir/claim" "$dir/releasing" || exit
   systemctl stop $unit 2>/dev/null
 fi
-flock -w 500 "$dir/claim" true || fail "a command of the machine does not end; reboot the host"
+flock -w 500 8 || fail "a command of the machine does not end; reboot the host"
+claimed "$1" || exit 0
 if [ -e "$dir/settings.json" ]; then
   [ -x "$agent" ] || [ -e "$dir/done/$2" ] || fail "$agent is missing, which has to undo the installation; install the host's system again"
   rm -f "$dir"/incoming/*
@@ -87,7 +93,7 @@ rm -f "$dir/settings.json" && rm -rf --one-file-system "${agent%/*}" "$root/var/
 for entry in "$dir"/*; do
   case ${entry##*/} in claim | releasing) ;; *) rm -rf --one-file-system "$entry" || exit ;; esac
 done
-rm -f "$dir/releasing" && sync -f "$dir" && rm "$dir/claim" || exit
+sync -f "$dir" && rm "$dir/claim" "$dir/releasing" && sync "$dir" || exit
 rmdir "$dir" "$root/var/lib/slipway" 2>/dev/null
 exit 0`
 
@@ -99,12 +105,15 @@ for file in "$dir"/incoming/*; do [ ! -f "$file" ] || echo "received=${file##*/}
 echo end=`
 
 // inspectScript prints one "key=value" in each line. It changes nothing, and reads /proc where a tool may be missing.
+// lines ends with a line break, which the last line of a file may lack.
 const inspectScript = `exec 2>/dev/null
 show() { [ ! -r "$root$2" ] || { value=; read -r value < "$root$2"; printf '%s=%s\n' "$1" "$value"; }; }
-lines() { key=$1; shift; "$@" | sed "s/^/$key=/"; }
+lines() { key=$1; shift; "$@" | sed "s/^/$key=/"; echo; }
 echo "time=$(date +%s)"
 echo "connection=$SSH_CONNECTION"
 lines claim head -n 2 "$dir/claim"
+[ ! -e "$dir/claim" ] || [ -s "$dir/claim" ] || echo claim=
+lines installed-address sed -n 's/.*"nodeAddress":"\([^"]*\)".*/\1/p' "$dir/settings.json"
 for marker in install stop handover; do [ ! -e "$dir/done/$marker" ] || echo "done=$marker"; done
 [ ! -e "$root/var/lib/kubelet/config.yaml" ] || echo configured=
 ! grep -q '"endpoint"' "$dir/settings.json" || echo endpoint=
@@ -113,7 +122,7 @@ show kernel /proc/sys/kernel/osrelease
 show machine-id /etc/machine-id
 show product-uuid /sys/class/dmi/id/product_uuid
 show selinux /sys/fs/selinux/enforce
-sed -n 's/^PRETTY_NAME=/system=/p' "$root/etc/os-release"
+lines system sed -n 's/^PRETTY_NAME=//p' "$root/etc/os-release"
 echo "architecture=$(uname -m)"
 echo "cpus=$(nproc)"
 sed -n 's/^MemTotal: */memory=/p' "$root/proc/meminfo"
@@ -125,7 +134,7 @@ for program in cp dd flock losetup mount sha256sum stat sync systemctl systemd-r
 stat -f -c 'space=%S %b %a' "$root/var/lib" "$root/opt"
 for disk in "$root"/sys/block/*; do [ ! -e "$disk/device" ] || show "disk ${disk##*/}" "${disk#"$root"}/size"; done
 for file in /run/systemd/resolve/resolv.conf /etc/resolv.conf; do
-  [ ! -e "$root$file" ] || { echo "resolver=$file"; sed -n 's/^nameserver[[:space:]]*/nameserver=/p' "$root$file"; break; }
+  [ ! -e "$root$file" ] || { echo "resolver=$file"; lines nameserver sed -n 's/^nameserver[[:space:]]*//p' "$root$file"; break; }
 done
 lines route sed 1d "$root/proc/net/route"
 grep -B 1 '/32 host LOCAL' "$root/proc/net/fib_trie" | sed -n 's/^ *|-- /address=/p'
