@@ -123,6 +123,8 @@ func (n Need) Mismatch(host *hostsv1.Host) string {
 		return "with " + tooSmallForControlPlane(system)
 	case overlap >= 0:
 		return fmt.Sprintf("in a network that overlaps the Cluster's range %s", n.Ranges[overlap])
+	case n.VirtualIP.IsValid() && network.Addr() == n.VirtualIP:
+		return fmt.Sprintf("at the address of the virtual IP %s", n.VirtualIP)
 	case n.VirtualIP.IsValid() && network.IsValid() && !network.Contains(n.VirtualIP):
 		return fmt.Sprintf("not in the network of the virtual IP %s", n.VirtualIP)
 	}
