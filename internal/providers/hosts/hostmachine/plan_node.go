@@ -23,6 +23,9 @@ const defaultBootstrapTimeoutSeconds = 900
 // planNode installs and bootstraps the node on the claimed host. It installs at once, while the bootstrap data may still be missing.
 func planNode(s Snapshot) plan.Decision {
 	later := s.Now.Add(recheckInterval)
+	if s.Problem != nil && s.Problem.Reason != hostsv1.HostUnreachableReason {
+		later = s.Now.Add(time.Minute) // servers ban clients whose logins fail more often
+	}
 	if bootstrapped(s.HostMachine) {
 		if hook, needed := addHandoverHook(s); needed {
 			return plan.Act("Marking", "", hook)
@@ -36,7 +39,8 @@ func planNode(s Snapshot) plan.Decision {
 		return plan.Converge(clusterv1.ProvisionedReason)
 	}
 	if s.Problem != nil {
-		return plan.Block(s.Problem.Reason, fmt.Sprintf("Host %s: %s, or delete Machine %s to use another", s.Host.Name, s.Problem, s.Machine.Name)).RecheckAt(later)
+		message := fmt.Sprintf("Host %s: %s. To use another Host, delete Machine %s", s.Host.Name, s.Problem, s.Machine.Name)
+		return plan.Block(s.Problem.Reason, message).RecheckAt(later)
 	}
 	if !s.Progress.Installed {
 		return planInstallation(s)
