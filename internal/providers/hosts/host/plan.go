@@ -59,8 +59,8 @@ func decide(s Snapshot, found []hostsv1.Finding) plan.Decision {
 	case claim.Phase == hostsv1.ClaimQuarantined && needsOperation(s):
 		return plan.Act("Stopping", "", operations.Do(operations.Stop{On: on(s)}, "it answers again, and its machine is gone"))
 	case claim.Phase == hostsv1.ClaimQuarantined && hasClaim(s):
-		return plan.Block(string(hostsv1.HostQuarantined), fmt.Sprintf("the host answers, and its node is stopped; to clean it, run slipway host release %s. "+
-			"It was quarantined because %s", host.Name, claim.Message))
+		return plan.Block(string(hostsv1.HostQuarantined), fmt.Sprintf("the host answers, and its node is stopped; to clean it, run slipway host release %s "+
+			"(cause of the quarantine: %s)", host.Name, claim.Message))
 	case claim.Phase == hostsv1.ClaimQuarantined:
 		return plan.Block(string(hostsv1.HostQuarantined), fmt.Sprintf("%s; then run slipway host release %s", claim.Message, host.Name))
 	case s.Machine == nil && s.Inspection.Problem == nil && !hasClaim(s):
