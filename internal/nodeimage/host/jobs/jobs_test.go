@@ -30,6 +30,7 @@ func (h *testHost) bootstrap() {
 		volume + "/data": "precious", "/proc/sys/kernel/panic": "10\n",
 		"/proc/self/mountinfo": h.tree.Text("/proc/self/mountinfo") + mountLine(volume) + mountLine("/run/netns/cni-1"),
 	})
+	h.must(os.MkdirAll(h.tree.At("/etc/ssl/certs"), 0o755))
 	h.active[kubeletUnit] = true
 	h.addProcess(20, binFolder+"/containerd-shim-runc-v2", "/machine/system.slice/containerd.service", "host")
 	h.addProcess(21, "/pause", "/machine/kubepods.slice/a.scope", "pod")

@@ -27,6 +27,9 @@ var kubernetesFolders = []string{
 	"/run/slipway", "/run/kubeadm", "/run/cluster-api", "/var/lib/cloud/sem", "/var/lib/cloud/instance/sem",
 }
 
+// mountedFolders are created for the Pods of the control plane and of kube-proxy, if the host lacks them.
+var mountedFolders = []string{"/etc/ssl/certs", "/lib/modules"}
+
 // kubernetesFiles are written by the same programs.
 var kubernetesFiles = []string{
 	"/etc/default/kubelet", "/run/xtables.lock", "/usr/local/bin/cloud-init-per",
@@ -91,6 +94,7 @@ func (h *Host) openRecord(s settings) (*record, error) {
 	}
 	r.Namespaces, r.NamespaceFolder = h.tree.Glob(namespaceFolder+"/*"), h.tree.Exists(namespaceFolder)
 	h.recordKernel(r, s)
+	r.Files.AddShared(h.tree, mountedFolders...)
 	return r, errors.Join(r.Files.Add(h.tree, undo.Filled, kubernetesFolders...), r.Files.Add(h.tree, undo.Written, kubernetesFiles...))
 }
 

@@ -76,6 +76,15 @@ func (r *Record) Add(t Tree, use Use, paths ...string) error {
 	return nil
 }
 
+// AddShared records folders that other programs may fill. Restore removes the missing ones if they are empty.
+func (r *Record) AddShared(t Tree, folders ...string) {
+	for _, path := range folders {
+		for path = t.Resolve(path); !t.Exists(path); path = filepath.Dir(path) {
+			r.Parents = append(r.Parents, path)
+		}
+	}
+}
+
 func (r *Record) covers(path string) bool {
 	return r.Added(path) || slices.ContainsFunc(r.Paths, func(e entry) bool { return e.Path == path })
 }
@@ -119,9 +128,7 @@ func (r *Record) add(t Tree, use Use, path string) error {
 	info, err := os.Lstat(t.At(path))
 	if missing(err) {
 		r.Paths = append(r.Paths, entry{Path: path, Kind: absent})
-		for parent := filepath.Dir(path); !t.Exists(parent); parent = filepath.Dir(parent) {
-			r.Parents = append(r.Parents, parent)
-		}
+		r.AddShared(t, filepath.Dir(path))
 		return nil
 	}
 	if err != nil {
