@@ -25,7 +25,7 @@ var bootScript string
 type Host struct {
 	// Name is the host name.
 	Name string
-	// Bare removes the package tools, ip, ss, nft and tar.
+	// Bare removes the package tools, ip, ss, nft, tar and zstd.
 	Bare bool
 	// Jump is the only host from which sshd accepts the key; nil for any. It is started first.
 	Jump *Host

@@ -114,16 +114,16 @@ func (n *Network) inspectEngine(ctx context.Context) error {
 	return nil
 }
 
-// IgnoredChecks returns the checks that hosts may fail because of the engine's machine.
-func (n *Network) IgnoredChecks() []string {
-	var checks []string
+// AddFlags returns the flags of slipway host add. They ignore the checks that hosts may fail because of the engine's machine.
+func (n *Network) AddFlags() []string {
+	flags := []string{"--key", n.KeyFile, "--accept-new-keys"}
 	if n.cgroupV1 {
-		checks = append(checks, "CgroupV2")
+		flags = append(flags, "--ignore-check", "CgroupV2")
 	}
 	if n.lowDisk {
-		checks = append(checks, "Disk")
+		flags = append(flags, "--ignore-check", "Disk")
 	}
-	return checks
+	return flags
 }
 
 // VirtualIP returns an address that no host gets.
