@@ -231,8 +231,7 @@ func (w *workloadCluster) expectAddons(t *testing.T, at string) {
 // newestImage returns the newest image of a repository in a control-plane node.
 func (w *workloadCluster) newestImage(t *testing.T, repository string) string {
 	t.Helper()
-	node := w.containerName(t, w.machineNames(t, true)[0])
-	output, err := w.exec(t, node, "ctr -n k8s.io images ls -q | grep '^"+repository+"' | sort -V | tail -n 1")
+	output, err := w.exec(t, w.nodes(t)[0].Name, "ctr -n k8s.io images ls -q | grep '^"+repository+"' | sort -V | tail -n 1")
 	if err != nil {
 		t.Fatal(err)
 	}

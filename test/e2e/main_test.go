@@ -20,11 +20,13 @@ import (
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/testhosts"
 )
 
 const (
-	enableVariable     = "SLIPWAY_TEST_E2E"
-	enableLongVariable = "SLIPWAY_E2E_UPGRADE"
+	enableVariable      = "SLIPWAY_TEST_E2E"
+	enableLongVariable  = "SLIPWAY_E2E_UPGRADE"
+	enableHostsVariable = "SLIPWAY_E2E_HOSTS"
 )
 
 const (
@@ -104,8 +106,8 @@ func commandEnv(home string) []string {
 	return append(inherited, "SLIPWAY_HOME="+home, "SLIPWAY_SOURCE="+repoRoot, containers.IsolatedVariable+"=true")
 }
 
-// managementClusters are the management clusters of the running tests.
-var managementClusters sync.Map
+// managementClusters and hostNetworks are those of the running tests.
+var managementClusters, hostNetworks sync.Map
 
 // cleanUpOnSignal removes the clusters of interrupted tests.
 func cleanUpOnSignal() {
@@ -116,6 +118,12 @@ func cleanUpOnSignal() {
 		fmt.Fprintf(os.Stderr, "%s: stopping\n", received)
 		managementClusters.Range(func(m, _ any) bool {
 			if err := m.(*managementCluster).removeResources(); err != nil {
+				fmt.Fprintln(os.Stderr, err)
+			}
+			return true
+		})
+		hostNetworks.Range(func(network, _ any) bool {
+			if err := network.(*testhosts.Network).Remove(); err != nil {
 				fmt.Fprintln(os.Stderr, err)
 			}
 			return true

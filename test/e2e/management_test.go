@@ -28,9 +28,11 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/testhosts"
 )
 
 // managementCluster is the management cluster of one test.
@@ -47,6 +49,8 @@ type managementCluster struct {
 	exited  chan error
 	// volumes are all volumes that containers were seen to use.
 	volumes nameSet
+	// hosts are the machines of its clusters by name; nil if they are on Docker.
+	hosts map[string]*testhosts.Host
 }
 
 // newManagementCluster prepares a data directory and starts nothing. At its end the test removes everything, and fails if
@@ -99,7 +103,7 @@ func (m *managementCluster) connectTo(kubeconfig, id string) {
 		id = string(namespace.UID)
 	}
 	m.id = id
-	m.recordID()
+	recordID(m.t, m.id, m.home)
 	docker, err := containers.New(m.t.Context(), containers.Options{ManagementID: m.id, Isolated: true, Logger: logr.Discard()})
 	if err != nil {
 		m.t.Fatal(err)
@@ -108,19 +112,19 @@ func (m *managementCluster) connectTo(kubeconfig, id string) {
 }
 
 // recordID appends the id and the data directory to a file, by which a script can find leftovers of killed tests.
-func (m *managementCluster) recordID() {
-	m.t.Helper()
+func recordID(t *testing.T, id, home string) {
+	t.Helper()
 	path := os.Getenv("SLIPWAY_E2E_IDS")
 	if path == "" {
 		return
 	}
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
-		m.t.Fatal(err)
+		t.Fatal(err)
 	}
-	_, err = fmt.Fprintln(file, m.id, m.home)
+	_, err = fmt.Fprintln(file, id, home)
 	if err := errors.Join(err, file.Close()); err != nil {
-		m.t.Fatal(err)
+		t.Fatal(err)
 	}
 }
 
@@ -134,6 +138,7 @@ func newClient(t *testing.T, kubeconfig string) client.Client {
 	types := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		scheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme,
+		hostsv1.AddToScheme,
 	} {
 		if err := add(types); err != nil {
 			t.Fatal(err)

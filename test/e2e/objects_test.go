@@ -18,6 +18,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 )
 
@@ -45,6 +46,10 @@ var kinds = []schema.GroupVersionKind{
 	infrav1.GroupVersion.WithKind("DockerMachine"),
 	infrav1.GroupVersion.WithKind("DockerMachinePool"),
 	infrav1.GroupVersion.WithKind("DockerMachineTemplate"),
+	hostsv1.GroupVersion.WithKind("Host"),
+	hostsv1.GroupVersion.WithKind("HostCluster"),
+	hostsv1.GroupVersion.WithKind("HostMachine"),
+	hostsv1.GroupVersion.WithKind("HostMachineTemplate"),
 }
 
 // defaultResourceSet is created by slipway create cluster. It belongs to no cluster and survives their deletion.

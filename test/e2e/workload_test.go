@@ -69,13 +69,13 @@ func (w *workloadCluster) problem(ctx context.Context, controlPlanes, workers in
 	if err := w.api.List(ctx, nodes); err != nil {
 		return err.Error()
 	}
-	found, err := w.management.docker.Machines(ctx, w.key)
+	found, err := w.listInstances(ctx)
 	if err != nil {
 		return err.Error()
 	}
 	want := controlPlanes + workers
 	if len(machines) != want || len(nodes.Items) != want || len(found) != want {
-		return fmt.Sprintf("%d Machines, %d nodes, %d containers; want %d of each", len(machines), len(nodes.Items), len(found), want)
+		return fmt.Sprintf("%d Machines, %d nodes, %d containers or Hosts; want %d of each", len(machines), len(nodes.Items), len(found), want)
 	}
 	controlPlaneMachines := 0
 	for _, machine := range machines {
@@ -103,8 +103,26 @@ func isControlPlaneMachine(machine clusterv1.Machine) bool {
 	return labeled
 }
 
-// machineProblem compares a Machine with its node and its container.
-func machineProblem(machine clusterv1.Machine, nodes []corev1.Node, found []containers.Machine) string {
+// instance is the container or the Host of a machine.
+type instance struct {
+	machine, name, providerID, state string
+	running                          bool
+}
+
+func (w *workloadCluster) listInstances(ctx context.Context) ([]instance, error) {
+	if w.management.hosts != nil {
+		return w.listClaimedHosts(ctx)
+	}
+	found, err := w.management.docker.Machines(ctx, w.key)
+	var instances []instance
+	for _, c := range found {
+		instances = append(instances, instance{c.Key.Name, c.Name, containers.ProviderID(c.Name), fmt.Sprint(c.State), c.Running()})
+	}
+	return instances, err
+}
+
+// machineProblem compares a Machine with its node and its instance.
+func machineProblem(machine clusterv1.Machine, nodes []corev1.Node, found []instance) string {
 	if machine.Status.Phase != string(clusterv1.MachinePhaseRunning) || !machine.DeletionTimestamp.IsZero() {
 		return "phase is " + machine.Status.Phase + ": " + formatConditions(machine.Status.Conditions)
 	}
@@ -116,15 +134,14 @@ func machineProblem(machine clusterv1.Machine, nodes []corev1.Node, found []cont
 	if !isReady(node) {
 		return "node " + node.Name + " is not Ready"
 	}
-	at = slices.IndexFunc(found, func(c containers.Machine) bool { return c.Key.Name == machine.Spec.InfrastructureRef.Name })
+	at = slices.IndexFunc(found, func(one instance) bool { return one.machine == machine.Spec.InfrastructureRef.Name })
 	if at < 0 {
-		return "it has no container"
+		return "it has no container or Host"
 	}
-	container := found[at]
-	if !container.Running() || container.Name != node.Name {
-		return fmt.Sprintf("container %s is %s", container.Name, container.State)
+	if !found[at].running || found[at].name != node.Name {
+		return fmt.Sprintf("%s is %s", found[at].name, found[at].state)
 	}
-	if want := containers.ProviderID(container.Name); machine.Spec.ProviderID != want || node.Spec.ProviderID != want {
+	if want := found[at].providerID; machine.Spec.ProviderID != want || node.Spec.ProviderID != want {
 		return fmt.Sprintf("provider ID is %q, and that of the node %q; want %q", machine.Spec.ProviderID, node.Spec.ProviderID, want)
 	}
 	return ""
@@ -206,6 +223,9 @@ func (w *workloadCluster) containerName(t *testing.T, machine string) string {
 // exec runs a script in a node.
 func (w *workloadCluster) exec(t *testing.T, node, script string) (string, error) {
 	t.Helper()
+	if host := w.management.hosts[node]; host != nil {
+		return host.Run(t.Context(), script)
+	}
 	container := w.findContainer(t, "node "+node, func(c containers.Machine) bool { return c.Name == node })
 	got, err := w.management.docker.Exec(t.Context(), container.Key, []string{"bash", "-c", script}, nil)
 	if err == nil && got.ExitCode != 0 {
