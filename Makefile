@@ -7,7 +7,7 @@ SHELL := bash
 .ONESHELL:
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-aws e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-upgrade bench-scale clean clean-images
+.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-hosts e2e-aws e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-scale clean clean-images
 
 # All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
 # would then fail without -buildvcs=false.
@@ -165,7 +165,11 @@ e2e: images test-containers test-e2e ## run the tests on containers (20 minutes)
 
 # FROM is the version that the tests upgrade to VERSION; both are those of examples/talk.
 e2e-long: export SLIPWAY_E2E_UPGRADE := 1
-e2e-long: images from-images test-containers test-e2e test-engines e2e-aws ## run them with upgrades, faults during upgrades, repair of five control planes, clusterctl and AWS (100 minutes)
+e2e-long: images from-images test-containers test-e2e test-engines e2e-hosts e2e-aws ## run them with upgrades, faults, five control planes, clusterctl, hosts and AWS (2 hours)
+
+e2e-hosts: prerequisites build gotest ## create, upgrade, repair and delete a cluster on six containers that pass for empty hosts, and give hosts faults (20 minutes)
+	@hack/prerequisites tests
+	SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_HOSTS=1 SLIPWAY_E2E_VERSION=$(VERSION) $(GOTEST) -count=1 -timeout 90m -v -run '$(or $(RUN),TestHosts.)' ./test/e2e
 
 e2e-aws: images from-images ## run the AWS provider against a simulated EC2, beside clusters of containers and in memory (10 minutes)
 	@test/aws/run $(FROM) $(VERSION)
@@ -198,7 +202,8 @@ test-sharing: build binaries ## kill, pause and stop three processes that share 
 
 # RUN selects tests by name; test/e2e/doc.go describes SLIPWAY_E2E_KILLS and other variables.
 test-e2e: build gotest
-	@SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_VERSION=$(VERSION) $(GOTEST) -count=1 -timeout 120m -v $(if $(RUN),-run '$(RUN)') ./test/e2e
+	@hack/prerequisites tests
+	SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_VERSION=$(VERSION) $(GOTEST) -count=1 -timeout 120m -v $(if $(RUN),-run '$(RUN)') ./test/e2e
 
 # The engines come from dockerd in PATH, which must be version 29 or later for nftables.
 test-engines: build ## test Pods on container engines with userns-remap and nftables, as root (5 minutes)
@@ -216,6 +221,10 @@ test-engines: build ## test Pods on container engines with userns-remap and nfta
 
 bench-quickstart: images ## measure cluster creation against plain kubeadm; updates docs/performance.md
 	@go run ./test/bench -kubernetes-version $(VERSION) -write docs/performance.md
+
+bench-hosts: prerequisites build ## measure the way from empty hosts to a cluster against a script over ssh; updates docs/performance.md
+	@hack/prerequisites tests
+	SLIPWAY_SOURCE=$$PWD go run ./test/bench -mode hosts -kubernetes-version $(VERSION) $(if $(RUNS),-runs $(RUNS)) -write docs/performance.md
 
 # RUNS is the number of upgrades from FROM to VERSION.
 bench-upgrade: images from-images ## measure scaling, upgrade and repair, and the availability of the API meanwhile; updates docs/performance.md
@@ -292,7 +301,8 @@ clean: ## remove the clusters, the management cluster, its data and bin/
 
 clean-images: clean ## run clean, and remove the images, the bundles for hosts and their cache
 	@hack/prerequisites engine
-	docker images -q --filter reference=slipway/node --filter reference=slipway/haproxy --filter reference=slipway.dev/network | sort -u | xargs -r docker rmi -f >/dev/null
+	docker images -q --filter reference=slipway/node --filter reference=slipway/haproxy --filter reference=slipway.dev/network \
+		--filter reference=slipway/test-host | sort -u | xargs -r docker rmi -f >/dev/null
 	hack/prerequisites stop-engine
 	cache=$(CACHE_DIR)
 	# In caches of earlier versions, base belongs to root.

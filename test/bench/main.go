@@ -3,12 +3,13 @@
 // Command bench measures the figures of docs/performance.md. Its modes are:
 //
 //	quickstart  the creation of a cluster until all nodes are Ready, by phase
+//	hosts       the same on empty hosts, over SSH
 //	upgrade     scaling, upgrade and repair of a cluster, by phase, the availability of its API meanwhile, and the CPU time
 //	            and memory of the management cluster
 //	scale       the cost of many clusters in memory, without containers, and of the same clusters with a ClusterClass
 //
-// The first two also measure a baseline: a script that does the same with kubeadm and without Slipway (baseline.sh,
-// baseline-upgrade.sh).
+// The first three also measure a baseline: a script that does the same with kubeadm and without Slipway (baseline.sh,
+// baseline-hosts.sh, baseline-upgrade.sh).
 //
 // It runs bin/slipway with its own data directory, on a network without a route out of the host, and removes everything at
 // the end. It prints the tables; with -write it also replaces them in a file.
@@ -38,7 +39,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
-// clusterName is the name of the cluster of quickstart and upgrade.
+// clusterName is the name of the cluster of quickstart, hosts and upgrade.
 const clusterName = "bench"
 
 // benchmark is one run of this command.
@@ -73,6 +74,7 @@ type mode struct {
 
 var modes = map[string]mode{
 	"quickstart": {measure: (*benchmark).measureQuickstart, makeTarget: "bench-quickstart"},
+	"hosts":      {measure: (*benchmark).measureHosts, makeTarget: "bench-hosts"},
 	"scale":      {measure: (*benchmark).measureScale, makeTarget: "bench-scale"},
 	"upgrade":    {measure: (*benchmark).measureUpgrade, makeTarget: "bench-upgrade"},
 }
@@ -80,10 +82,10 @@ var modes = map[string]mode{
 func main() {
 	b := benchmark{}
 	var outputPath, modeName string
-	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, upgrade or scale")
+	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade or scale")
 	flag.StringVar(&b.version, "kubernetes-version", nodeimage.PinnedVersions()[0], "Kubernetes version")
 	flag.StringVar(&b.fromVersion, "from-version", nodeimage.PinnedVersions()[1], "Kubernetes version before the upgrade")
-	flag.IntVar(&b.workers, "workers", 2, "number of workers in mode quickstart")
+	flag.IntVar(&b.workers, "workers", 2, "number of workers in the modes quickstart and hosts")
 	flag.IntVar(&b.runs, "runs", 3, "number of runs; the tables show medians")
 	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in mode scale, at least 2")
 	flag.StringVar(&b.jsonPath, "json", "", "file for the results of mode scale as JSON")
@@ -95,7 +97,7 @@ func main() {
 	context.AfterFunc(ctx, stop) // a second signal ends the process during the cleanup
 	selected, known := modes[modeName]
 	if !known {
-		fmt.Fprintf(os.Stderr, "bench: unknown mode %q: use quickstart, upgrade or scale\n", modeName)
+		fmt.Fprintf(os.Stderr, "bench: unknown mode %q: use quickstart, hosts, upgrade or scale\n", modeName)
 		os.Exit(2)
 	}
 	b.inMemory = modeName == "scale"

@@ -49,7 +49,7 @@ func (b *benchmark) measureQuickstart(ctx context.Context, networkManifest strin
 		}
 		logf("baseline %d: %s", i+1, times)
 		baseline = append(baseline, times)
-		if times, err = b.measureCreation(ctx); err != nil {
+		if times, err = b.measureCreation(ctx, time.Now(), b.completedPhases); err != nil {
 			return "", err
 		}
 		logf("slipway %d: %s", i+1, times)
@@ -66,17 +66,19 @@ func (b *benchmark) measureQuickstart(ctx context.Context, networkManifest strin
 	return b.quickstartTables(slipway, baseline, state, images), nil
 }
 
+// phaseReader returns the completed phases from the objects of the management cluster.
+type phaseReader func(ctx context.Context, management client.Client) ([]string, error)
+
 // measureCreation creates a cluster with Slipway and deletes it.
-func (b *benchmark) measureCreation(ctx context.Context) (phaseTimes, error) {
+func (b *benchmark) measureCreation(ctx context.Context, start time.Time, completedPhases phaseReader, flags ...string) (phaseTimes, error) {
 	management, err := newClient(b.kubeconfig())
 	if err != nil {
 		return nil, err
 	}
 	created := make(chan error, 1)
-	start := time.Now()
 	go func() {
-		_, err := b.slipway(ctx, "create", "cluster", clusterName, "--kubernetes-version", b.version,
-			"--worker-machine-count", fmt.Sprint(b.workers), "--wait=10m")
+		_, err := b.slipway(ctx, append([]string{"create", "cluster", clusterName, "--kubernetes-version", b.version,
+			"--worker-machine-count", fmt.Sprint(b.workers), "--wait=10m"}, flags...)...)
 		created <- err
 	}()
 	// The command also waits until the Cluster is Available, which is no phase.
@@ -91,7 +93,7 @@ func (b *benchmark) measureCreation(ctx context.Context) (phaseTimes, error) {
 		case <-time.After(100 * time.Millisecond):
 		}
 		elapsed := time.Since(start)
-		completed, err := b.completedPhases(ctx, management)
+		completed, err := completedPhases(ctx, management)
 		if err != nil {
 			return nil, err
 		}
