@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/credentials"
@@ -101,14 +102,23 @@ func (s *Simulator) Copy(ctx context.Context, source Source) (CopyResult, error)
 
 // copyManagementObjects copies the objects of the simulator's CRDs.
 func (s *Simulator) copyManagementObjects(ctx context.Context, source Source) error {
+	var hostsRefused error
 	for _, crd := range s.options.CRDs {
 		// No simulated controller reads clusterctl's inventory, and users of single namespaces may not.
 		if crd.Spec.Scope != apiextensionsv1.NamespaceScoped || crd.Spec.Group == "clusterctl."+clusterGroup {
 			continue
 		}
-		if err := s.copyKind(ctx, source, preferredVersion(crd)); err != nil {
+		err := s.copyKind(ctx, source, preferredVersion(crd))
+		if crd.Spec.Group == hostsv1.GroupVersion.Group && apierrors.IsForbidden(err) {
+			hostsRefused = err
+		} else if err != nil {
 			return err
 		}
+	}
+	// Roles for clusters of other providers need not name the kinds for hosts.
+	if hostsRefused != nil && (slices.ContainsFunc(source.Kinds, func(kind schema.GroupKind) bool { return kind.Group == hostsv1.GroupVersion.Group }) ||
+		slices.ContainsFunc(s.clusterObjects(), func(c *clusterv1.Cluster) bool { return refersTo(c.Spec.InfrastructureRef, hostClusterKind) })) {
+		return hostsRefused
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 )
@@ -36,7 +37,11 @@ func (s *Simulator) reconcileInfrastructure(cluster *clusterv1.Cluster) error {
 		return nil
 	}
 	existing := object.Unstructured
-	if host, _ := object.Endpoint(); host == "" {
+	if refersTo(cluster.Spec.InfrastructureRef, hostClusterKind) {
+		if existing = s.acceptEndpoint(cluster, object); existing == nil {
+			return nil
+		}
+	} else if host, _ := object.Endpoint(); host == "" {
 		var err error
 		existing, err = s.Store.Modify(existing, infrastructureManager, "", func(content map[string]any) {
 			endpoint := clusterv1.APIEndpoint{Host: exampleAddress(cluster.Namespace, cluster.Name), Port: apiServerPort}
@@ -109,6 +114,7 @@ func (s *Simulator) reconcileHost(machine *clusterv1.Machine) error {
 	object := s.providerObject(machine.Spec.InfrastructureRef, machine.Namespace)
 	key := types.NamespacedName{Namespace: machine.Namespace, Name: machine.Spec.ClusterName}
 	cluster := s.findCluster(key)
+	onHosts, architecture := refersTo(machine.Spec.InfrastructureRef, hosts.MachineKind), ""
 	switch {
 	case object == nil:
 		return nil
@@ -116,15 +122,25 @@ func (s *Simulator) reconcileHost(machine *clusterv1.Machine) error {
 		if c := s.clusters[key]; c != nil {
 			c.stopHost(object.ProviderID())
 		}
+		if onHosts {
+			s.returnHost(object)
+		}
 		return s.removeFinalizers(object.Unstructured)
 	case cluster == nil || isPaused(cluster, object) || !metav1.IsControlledBy(object, machine):
 		return nil
 	case object.Provisioned():
 		return s.joinHost(cluster, machine, object)
-	case machine.Spec.Bootstrap.DataSecretName == nil:
+	case onHosts:
+		claimed := s.claimHost(cluster, machine, object)
+		if claimed == nil {
+			return nil
+		}
+		architecture = claimed.Status.System.Architecture
+	}
+	if machine.Spec.Bootstrap.DataSecretName == nil {
 		return nil
 	}
-	s.hosts = append(s.hosts, Host{Machine: client.ObjectKeyFromObject(machine), Version: machine.Spec.Version, Object: object.Unstructured})
+	s.hosts = append(s.hosts, Host{Machine: client.ObjectKeyFromObject(machine), Version: machine.Spec.Version, Object: object.Unstructured, Architecture: architecture})
 	existing := s.Store.MustModify(object.Unstructured, "", func(content map[string]any) {
 		_ = unstructured.SetNestedField(content, "simulated:////"+machine.Name, "spec", "providerID")
 	})

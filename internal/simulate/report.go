@@ -118,7 +118,7 @@ func (s Summary) withReplicas(replicas int, conds []metav1.Condition) Summary {
 // pendingObjects returns the objects whose last plan was not converged. Several controllers may report
 // the same object.
 func (s *Simulator) pendingObjects() []PendingObject {
-	var pending []PendingObject
+	pending := slices.Clone(s.blocked)
 	for key, reconcile := range s.reconciles {
 		name := displayName(s.steppers[key.controller].Kind().Kind, key.key)
 		outcome := reconcile.result.Outcome

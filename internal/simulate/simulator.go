@@ -66,6 +66,8 @@ type Simulator struct {
 	actions            []Action
 	reconciles         map[reconcileKey]*lastReconcile
 	hosts              []Host
+	// blocked are the objects that the simulated infrastructure could not provision in the last round.
+	blocked []PendingObject
 	// untrackedChanges counts changes that no store shows.
 	untrackedChanges uint64
 	// idle is true if the last round of Run changed nothing.
@@ -88,6 +90,8 @@ type Host struct {
 	Version string
 	// Object is the provider's object for the host.
 	Object *unstructured.Unstructured
+	// Architecture is that of its Host; empty for other providers.
+	Architecture string
 }
 
 // New returns a simulator without objects.
@@ -206,6 +210,7 @@ func uidOf(owner any) types.UID {
 
 // simulateEnvironment does one round of work for everything that is not a controller of ours.
 func (s *Simulator) simulateEnvironment() error {
+	s.blocked = nil
 	if err := s.collectGarbage(); err != nil {
 		return err
 	}
