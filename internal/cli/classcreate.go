@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -66,6 +67,7 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 	if !spec.InMemory {
 		cluster.Labels = map[string]string{creation.NetworkLabel: creation.NetworkDefault}
 		if objects.Infrastructure.GroupVersionKind() == clustertree.HostClusterKind {
+			spec.Hosts = &hostsv1.HostClusterSpec{} // the class has the settings
 			err = t.prepareClassHosts(ctx, m, flags, spec, cluster, objects)
 		} else {
 			err = t.buildClassImages(ctx, m, flags, objects, spec.Version)
@@ -256,7 +258,7 @@ func (t *tool) applyClusterOfClass(ctx context.Context, m *managementCluster, sp
 		p.println("See its progress with: slipway describe cluster %s%s --watch", shell.Quote(spec.Name), operations.NamespaceFlag(spec.Namespace))
 		return nil
 	}
-	if err := t.waitForCluster(ctx, m, client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}, flags.wait, p); err != nil {
+	if err := t.waitForCluster(ctx, m, client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}, flags.wait, p, spec.InfrastructureRef()); err != nil {
 		return err
 	}
 	if flags.output == formatTable {

@@ -246,7 +246,7 @@ func (t *tool) applyCluster(ctx context.Context, m *managementCluster, spec crea
 		p.println("See its progress with: slipway describe cluster %s%s --watch", shell.Quote(spec.Name), operations.NamespaceFlag(spec.Namespace))
 		return nil
 	}
-	if err := t.waitForCluster(ctx, m, client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}, flags.wait, p); err != nil {
+	if err := t.waitForCluster(ctx, m, client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}, flags.wait, p, spec.InfrastructureRef()); err != nil {
 		return err
 	}
 	if flags.output == formatTable {

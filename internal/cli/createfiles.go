@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -92,7 +93,8 @@ func (t *tool) createFiles(ctx context.Context, in io.Reader, flags createFilesF
 	deadline, p := t.now().Add(flags.wait), newProgress(t.err, t.now)
 	for _, given := range objects {
 		if flags.wait > 0 && given.object.GroupVersionKind().GroupKind() == clustertree.ClusterKind.GroupKind() {
-			if err := t.waitForCluster(ctx, m, client.ObjectKeyFromObject(given.object), max(deadline.Sub(t.now()).Round(time.Second), time.Second), p); err != nil {
+			if err := t.waitForCluster(ctx, m, client.ObjectKeyFromObject(given.object), max(deadline.Sub(t.now()).Round(time.Second), time.Second), p,
+				infrastructureRefOf(given.object)); err != nil {
 				return err
 			}
 		}
@@ -155,4 +157,10 @@ const kubectlManager = "kubectl"
 
 func (m *managementCluster) applyAsKubectl(ctx context.Context, object *unstructured.Unstructured, options ...client.ApplyOption) error {
 	return m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(object), append(options, client.FieldOwner(kubectlManager))...)
+}
+
+func infrastructureRefOf(cluster *unstructured.Unstructured) clusterv1.ContractVersionedObjectReference {
+	reference, _, _ := unstructured.NestedMap(cluster.Object, "spec", "infrastructureRef")
+	kind := clustertree.ReferenceKind(reference)
+	return clusterv1.ContractVersionedObjectReference{APIGroup: kind.Group, Kind: kind.Kind}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/inventory"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -32,7 +33,7 @@ func (t *tool) deleteClusterCommand() *cobra.Command {
 		Use:   "cluster NAME",
 		Short: "Delete a cluster and its machines",
 		Long: `Delete a cluster: first its workers, then its control plane, then its infrastructure. --wait shows each
-deleted object.`,
+deleted object. Hosts are cleaned and become available; one that cannot be cleaned is quarantined.`,
 		Example: `  slipway delete cluster demo
   slipway delete cluster demo --wait=5m`,
 		Args: oneName("cluster"),
@@ -89,7 +90,26 @@ func (t *tool) deleteCluster(ctx context.Context, flags targetFlags, name string
 	defer probe.ticker.Stop()
 	limit, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	return t.waitForDeletion(ctx, limit, watched, probe, cluster, wait, p)
+	if err := t.waitForDeletion(ctx, limit, watched, probe, cluster, wait, p); err != nil {
+		return err
+	}
+	if cluster.Spec.InfrastructureRef.Kind == clustertree.HostClusterKind.Kind {
+		t.warnOfQuarantine(ctx, m, key)
+	}
+	return nil
+}
+
+// warnOfQuarantine names the Hosts of a deleted cluster that could not be cleaned.
+func (t *tool) warnOfQuarantine(ctx context.Context, m *managementCluster, cluster client.ObjectKey) {
+	all, err := inventory.List(ctx, m.client, cluster.Namespace)
+	if err != nil {
+		t.warnf("cannot check whether all Hosts were cleaned: %s", operations.ErrorText(err))
+	}
+	for i := range all {
+		if host := &all[i]; inventory.Quarantined(host) && host.Spec.Claim.Cluster == cluster.Name {
+			t.warnf("Host %s is quarantined: %s; then run: %s", host.Name, inventory.Problem(host), inventory.Command("release", host))
+		}
+	}
 }
 
 // waitForDeletion prints each deleted object until the Cluster is gone.

@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/discovery"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -71,7 +72,7 @@ func matchKind(served []*metav1.APIResourceList, word string) (schema.GroupVersi
 		if err != nil {
 			continue
 		}
-		ours := strings.HasSuffix(version.Group, clusterAPIGroupSuffix)
+		ours := strings.HasSuffix(version.Group, clusterAPIGroupSuffix) || version.Group == hostsv1.GroupVersion.Group
 		for _, resource := range list.APIResources {
 			if strings.Contains(resource.Name, "/") {
 				continue

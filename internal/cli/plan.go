@@ -51,7 +51,8 @@ each Cluster instead.
 The management cluster validates the files like "kubectl apply --server-side --dry-run=server". Then the
 controllers run in memory on a copy of its objects, with simulated infrastructure and nodes that always
 start. Nothing is written. Secrets are not read, except kubeconfigs, to connect to workload clusters, and
-stored revisions of classes. The plan does not show durations, or the work of infrastructure providers.`,
+stored revisions of classes. The plan does not show durations, or the work of infrastructure providers.
+Machines on Hosts get the real Hosts, so the plan shows if there are too few.`,
 		Example: `  slipway plan -f upgrade.yaml
   slipway plan -f upgrade.yaml --field-manager upgrade --force-conflicts -o json
 
@@ -169,6 +170,7 @@ func (t *tool) forecast(ctx context.Context, m *managementCluster, objects []fil
 	}
 	forecast.Notes = append(notes, forecast.Notes...)
 	addImagesToForecast(ctx, m, flags.target, &forecast)
+	addBundlesToForecast(m, &forecast)
 	return forecast, nil
 }
 

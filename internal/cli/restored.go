@@ -15,8 +15,11 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/inventory"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
+	hostoperations "github.com/slipway-project/slipway/internal/providers/hosts/operations"
+	"github.com/slipway-project/slipway/internal/providers/hosts/remote"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -42,6 +45,9 @@ func (t *tool) compareRestored(ctx context.Context, home string, m *standalone.M
 		return err
 	}
 	differences, err := findBackupDifferences(ctx, api, engine)
+	if err == nil {
+		differences, err = addChangedHosts(ctx, api, differences)
+	}
 	if err != nil {
 		return fmt.Errorf("compare clusters with the restored backup: %w", err)
 	}
@@ -63,11 +69,13 @@ func (t *tool) compareRestored(ctx context.Context, home string, m *standalone.M
 	return standalone.MarkRestoreCompared(home)
 }
 
-// backupDifference lists the differences between the restored objects of a cluster and its containers.
+// backupDifference lists the differences between the restored objects of a cluster and its containers or hosts.
 type backupDifference struct {
 	cluster types.NamespacedName
 	// machinesWithoutContainer were deleted after the backup; unknownContainers were created after it.
 	machinesWithoutContainer, unknownContainers []string
+	// changedHosts have lost their machine after the backup, or got another.
+	changedHosts []string
 	// problem explains why the comparison failed.
 	problem string
 }
@@ -82,6 +90,9 @@ func (d backupDifference) text() string {
 	}
 	if len(d.unknownContainers) > 0 {
 		parts = append(parts, "containers created after the backup: "+sortedList(d.unknownContainers))
+	}
+	if len(d.changedHosts) > 0 {
+		parts = append(parts, "Hosts whose machines have changed: "+sortedList(d.changedHosts))
 	}
 	return fmt.Sprintf("%s: %s; to continue with the state of the backup: %s", d.cluster, strings.Join(parts, ", "),
 		shell.Command("kubectl patch cluster %s%s --type=merge -p %s", d.cluster.Name, operations.NamespaceFlag(d.cluster.Namespace), `{"spec":{"paused":false}}`))
@@ -135,6 +146,26 @@ func findBackupDifferences(ctx context.Context, api *managementCluster, engine c
 		}
 	}
 	return changed, nil
+}
+
+// addChangedHosts adds the restored clusters whose hosts have other claims than in the backup.
+func addChangedHosts(ctx context.Context, api *managementCluster, differences []backupDifference) ([]backupDifference, error) {
+	pool := remote.NewPool()
+	defer pool.Close()
+	changed, err := inventory.ChangedHosts(ctx, api.client, hostoperations.NewClient(pool, api.client).Inspect)
+	if err != nil || len(changed) == 0 {
+		return differences, err
+	}
+	clusters := &clusterv1.ClusterList{}
+	if err := api.client.List(ctx, clusters); err != nil {
+		return nil, fmt.Errorf("list Clusters: %w", err)
+	}
+	for _, cluster := range clusters.Items {
+		if key := client.ObjectKeyFromObject(&cluster); len(changed[key]) > 0 {
+			differences = append(differences, backupDifference{cluster: key, changedHosts: changed[key]})
+		}
+	}
+	return differences, nil
 }
 
 // compareMachines finds machines without a container, and containers without a machine.

@@ -34,7 +34,7 @@ func (t *tool) rolloutCommand() *cobra.Command {
   slipway rollout pause kcp/demo-control-plane`,
 		t.rolloutVerbCommand("restart", "Replace all machines",
 			`Replace all existing machines, although nothing has changed, with the rollout strategy of the object. This
-sets spec.rollout.after to the current time.`, destructiveUse, restartChange),
+sets spec.rollout.after to the current time. On Hosts, it first checks that there are enough.`, destructiveUse, restartChange),
 		t.rolloutVerbCommand("pause", "Pause a rollout",
 			`Pause a rollout. A MachineDeployment (spec.paused) keeps its number of machines but replaces none. For a
 KubeadmControlPlane (annotation cluster.x-k8s.io/paused), the controller stops all work.`, harmlessUse, pauseChange),
@@ -66,7 +66,7 @@ func (t *tool) rolloutVerbCommand(verb, short, long string, use nameUse, change 
 			if err != nil {
 				return err
 			}
-			return t.rollout(command.Context(), flags, kind, name, use, change)
+			return t.rollout(command.Context(), flags, kind, name, use, change, verb == "restart")
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
@@ -83,7 +83,7 @@ func parseRolloutKind(word string) (schema.GroupVersionKind, error) {
 	return schema.GroupVersionKind{}, operations.UsageErrorf("%q has no rollout; use a machinedeployment (md) or a kubeadmcontrolplane (kcp)", word)
 }
 
-func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.GroupVersionKind, name string, use nameUse, change rolloutChange) error {
+func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.GroupVersionKind, name string, use nameUse, change rolloutChange, restart bool) error {
 	m, err := t.connect(ctx, flags)
 	if err != nil {
 		return err
@@ -95,7 +95,13 @@ func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.Group
 	if err != nil {
 		return err
 	}
-	message, err := m.changeRollout(ctx, kind, client.ObjectKey{Namespace: namespace, Name: name}, change, t.now())
+	key := client.ObjectKey{Namespace: namespace, Name: name}
+	if restart {
+		if err := t.prepareRestartOnHosts(ctx, m, flags, kind, key); err != nil {
+			return err
+		}
+	}
+	message, err := m.changeRollout(ctx, kind, key, change, t.now())
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -96,7 +97,7 @@ func newTreeRows(tree clustertree.Tree, o treeOptions) treeRow {
 			counters := tree.ControlPlane.Replicas()
 			controlPlane[0].setReplicas(counters.Current, counters.Desired, counters.Available, counters.Ready, counters.UpToDate)
 		}
-		controlPlane[0].Children = append(controlPlane[0].Children, o.machineRows(tree.ControlPlaneMachines())...)
+		controlPlane[0].Children = append(controlPlane[0].Children, o.machineRows(tree, tree.ControlPlaneMachines())...)
 	}
 	root.Children = append(root.Children, controlPlane...)
 	if workers := o.workersRow(tree); len(workers.Children) > 0 {
@@ -225,7 +226,7 @@ func (o treeOptions) workersRow(tree clustertree.Tree) treeRow {
 	setBranch := func(set clusterv1.MachineSet) treeRow {
 		b := o.newRow("", clustertree.OfMachineSet(set), clusterv1.MachinesReadyCondition)
 		b.setReplicas(set.Status.Replicas, set.Spec.Replicas, set.Status.AvailableReplicas, set.Status.ReadyReplicas, set.Status.UpToDateReplicas)
-		b.Children = o.machineRows(take(inSet(set)))
+		b.Children = o.machineRows(tree, take(inSet(set)))
 		return b
 	}
 	shown := map[string]bool{}
@@ -250,7 +251,7 @@ func (o treeOptions) workersRow(tree clustertree.Tree) treeRow {
 				mine = append(mine, take(inSet(set))...)
 			}
 		}
-		b.Children = append(b.Children, o.machineRows(mine)...)
+		b.Children = append(b.Children, o.machineRows(tree, mine)...)
 		workers.Children = append(workers.Children, b)
 	}
 	for _, set := range tree.MachineSets {
@@ -261,7 +262,7 @@ func (o treeOptions) workersRow(tree clustertree.Tree) treeRow {
 	for _, pool := range tree.MachinePools {
 		workers.Children = append(workers.Children, o.poolRow(tree, pool, take(func(m clusterv1.Machine) bool { return metav1.IsControlledBy(&m, &pool) })))
 	}
-	workers.Children = append(workers.Children, o.machineRows(left)...)
+	workers.Children = append(workers.Children, o.machineRows(tree, left)...)
 	return workers
 }
 
@@ -271,17 +272,18 @@ func (o treeOptions) poolRow(tree clustertree.Tree, pool clusterv1.MachinePool, 
 	row.Children = slices.Concat(
 		referencedRow(o, "", tree.PoolConfigs[pool.Name], pool.Spec.Template.Spec.Bootstrap.ConfigRef, clusterv1.ReadyCondition),
 		referencedRow(o, "", tree.InfraPools[pool.Name], pool.Spec.Template.Spec.InfrastructureRef, clusterv1.ReadyCondition),
-		o.machineRows(members))
+		o.machineRows(tree, members))
 	return row
 }
 
-// machineRows returns the rows of Machines. It groups Machines with the same state.
-func (o treeOptions) machineRows(list []clusterv1.Machine) []treeRow {
+// machineRows returns the rows of Machines. It groups Machines with the same state, except a few on Hosts, whose rows name these.
+func (o treeOptions) machineRows(tree clustertree.Tree, list []clusterv1.Machine) []treeRow {
+	const few = 20
 	var rows []treeRow
 	var groups [][]clusterv1.Machine
 	for _, machine := range list {
 		at := -1
-		if o.Grouping && !o.showsAllConditions(clustertree.MachineKind.Kind, machine.Name) {
+		if o.Grouping && (len(list) > few || tree.HostOf(machine.Name) == "") && !o.showsAllConditions(clustertree.MachineKind.Kind, machine.Name) {
 			at = slices.IndexFunc(groups, func(g []clusterv1.Machine) bool { return canGroup(g[0], machine) })
 		}
 		if at < 0 {
@@ -291,7 +293,15 @@ func (o treeOptions) machineRows(list []clusterv1.Machine) []treeRow {
 		}
 	}
 	for _, group := range groups {
-		rows = append(rows, o.machineGroupRow(group))
+		row := o.machineGroupRow(group)
+		if host := tree.HostOf(group[0].Name); host != "" && len(group) == 1 {
+			row.mark("Host " + host)
+			healthy := conditions.Find(tree.InfraMachines[group[0].Name].Conditions(), hostsv1.HostHealthyCondition)
+			if healthy != nil && healthy.Status == metav1.ConditionFalse && group[0].DeletionTimestamp == nil {
+				row.Condition = healthy
+			}
+		}
+		rows = append(rows, row)
 	}
 	return rows
 }

@@ -47,6 +47,9 @@ resume an interrupted upgrade, or with another --image to replace machines with 
 version, the images and the health of the control plane before it writes anything. A missing node image is
 built first, which takes minutes.
 
+On Hosts, each group needs a spare Host, or a strategy that deletes old machines first (maxSurge 0). The
+command checks that before it starts, and builds the missing bundles.
+
 Kubernetes upgrades control planes one minor version at a time. For a later version, the command upgrades the
 control plane step by step, with the newest patch release of each minor version in between, and then the workers
 directly to the last version.`,
@@ -115,6 +118,9 @@ func (t *tool) upgradeCluster(ctx context.Context, flags upgradeFlags, name stri
 	u := t.newUpgrader(m, client.ObjectKey{Namespace: flags.target.namespace, Name: name}, p)
 	stages, err := u.Stages(ctx, flags.request, known, flags.dryRun)
 	if err != nil {
+		return err
+	}
+	if err := t.prepareUpgradeOnHosts(ctx, m, flags, u, stages, p); err != nil {
 		return err
 	}
 	for _, stage := range stages {

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
@@ -36,11 +37,13 @@ type clusterWait struct {
 
 // waitForCluster shows the creation of a cluster until all its nodes are Ready. It returns early if a problem needs
 // action.
-func (t *tool) waitForCluster(ctx context.Context, m *managementCluster, key client.ObjectKey, limit time.Duration, p *progress) error {
+func (t *tool) waitForCluster(ctx context.Context, m *managementCluster, key client.ObjectKey, limit time.Duration, p *progress,
+	references ...clusterv1.ContractVersionedObjectReference,
+) error {
 	began := t.now()
 	err := t.waitFor(ctx, m, clusterWait{
 		key: key, timeout: limit, operation: "creation", targetState: "ready",
-		kinds: clustertree.Kinds(), steps: creation.Steps, problems: diagnosis.Problems,
+		kinds: clustertree.Kinds(references...), steps: creation.Steps, problems: diagnosis.Problems,
 	}, p)
 	if err == nil {
 		p.println("Cluster %s is ready after %s.", key, phrase.Duration(t.now().Sub(began)))

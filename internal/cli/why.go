@@ -33,6 +33,7 @@ condition, its reason and its age. At the end are the next steps.
 KIND is any kind of a cluster, including those of other providers, written as for kubectl.`,
 		Example: `  slipway why cluster/demo
   slipway why machine/demo-workers-x7k2p-4zq8d
+  slipway why host/node-1
   slipway why kcp/demo-control-plane -o json`,
 		Args: oneObject,
 		RunE: func(command *cobra.Command, arguments []string) error {

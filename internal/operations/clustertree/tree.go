@@ -177,6 +177,16 @@ func (c *collector) sort() {
 	}
 }
 
+// HostOf returns the name of the Host that a Machine has chosen; empty if it has none, or another provider.
+func (t Tree) HostOf(machine string) string {
+	infra := t.InfraMachines[machine]
+	if infra == nil || infra.GetKind() != HostMachineKind.Kind {
+		return ""
+	}
+	name, _, _ := unstructured.NestedString(infra.Object, "spec", "claim", "host")
+	return name
+}
+
 // ControlPlaneMachines returns the Machines of the control plane.
 func (t Tree) ControlPlaneMachines() []clusterv1.Machine {
 	return t.machines(func(m *clusterv1.Machine) bool { return machines.IsControlPlane(m) })

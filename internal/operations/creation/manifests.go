@@ -66,6 +66,12 @@ func (p Spec) infrastructureKinds() (cluster, template schema.GroupVersionKind) 
 	return clustertree.DockerClusterKind, clustertree.DockerMachineTemplateKind
 }
 
+// InfrastructureRef returns the reference to the infrastructure cluster.
+func (p Spec) InfrastructureRef() clusterv1.ContractVersionedObjectReference {
+	kind, _ := p.infrastructureKinds()
+	return ref(kind, p.Name)
+}
+
 // Manifests returns the objects of a cluster in the order in which they are applied. The Cluster is first, so
 // that it can own the others. The MachineDeployment is last: with it, the cluster is complete.
 func Manifests(p Spec) []*unstructured.Unstructured {
@@ -144,7 +150,6 @@ func ClusterManifest(p Spec) *clusterv1.Cluster {
 	if !p.InMemory { // pods do not run there and need no network
 		meta.Labels = map[string]string{NetworkLabel: NetworkDefault}
 	}
-	infrastructure, _ := p.infrastructureKinds()
 	return &clusterv1.Cluster{
 		ObjectMeta: meta,
 		Spec: clusterv1.ClusterSpec{
@@ -154,7 +159,7 @@ func ClusterManifest(p Spec) *clusterv1.Cluster {
 				ServiceDomain: "cluster.local",
 				APIServerPort: p.apiServerPort(),
 			},
-			InfrastructureRef: ref(infrastructure, p.Name),
+			InfrastructureRef: p.InfrastructureRef(),
 			ControlPlaneRef:   ref(clustertree.KubeadmControlPlaneKind, p.Name+"-control-plane"),
 		},
 	}

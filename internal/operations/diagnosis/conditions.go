@@ -11,6 +11,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -47,7 +48,7 @@ var readinessConditions = []string{
 	clusterv1.RemediatingCondition, clusterv1.RollingOutCondition,
 	clusterv1.ScalingDownCondition, clusterv1.ScalingUpCondition, clusterv1.MachinesReadyCondition, clusterv1.MachinesUpToDateCondition,
 	clusterv1.ControlPlaneMachinesReadyCondition, clusterv1.WorkerMachinesReadyCondition,
-	clusterv1.TopologyReconciledCondition, clusterv1.RemediationAllowedCondition, addonsv1.ResourcesAppliedCondition,
+	clusterv1.TopologyReconciledCondition, clusterv1.RemediationAllowedCondition, addonsv1.ResourcesAppliedCondition, hostsv1.HostHealthyCondition,
 }
 
 // notReadyRules return the condition by which an object is not ready. The first result decides.
@@ -134,6 +135,7 @@ var reportingKinds = []string{
 	clustertree.KubeadmControlPlaneKind.Kind, clustertree.KubeadmConfigKind.Kind,
 	clustertree.MachinePoolKind.Kind, clustertree.DockerMachinePoolKind.Kind, clustertree.DevMachinePoolKind.Kind,
 	clustertree.DockerClusterKind.Kind, clustertree.DockerMachineKind.Kind, clustertree.DevClusterKind.Kind, clustertree.DevMachineKind.Kind,
+	hostsv1.HostKind, hostsv1.HostClusterKind, hostsv1.HostMachineKind,
 }
 
 func notReported(object clustertree.Object) *metav1.Condition {

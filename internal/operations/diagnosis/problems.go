@@ -13,6 +13,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -33,6 +34,7 @@ var reasonsNeedingAction = map[string]bool{
 	"ContainerEngineUnavailable": true, "InvalidLoadBalancerConfig": true, "InvalidBootstrapData": true,
 	"BootstrapFailed": true, "ContainerDeleted": true, "TopologyNotServed": true,
 	"KubeletRestarting": true, "NotAllowedByPolicy": true, "InvalidPolicy": true,
+	hostsv1.NoHostFitsReason: true, hostsv1.HostLostReason: true, hostsv1.BundleNotAvailableReason: true,
 }
 
 // providerReasons need action, and only conditions that otherwise summarize others report them.
@@ -189,6 +191,7 @@ func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 	var own, summaries []Problem
 	for _, condition := range object.Conditions {
 		needsAction := conditionNeedsAction(condition) || BlockedEvent(tree, object.GetUID(), condition) != nil
+		needsAction = needsAction && !hostMayFollow(tree, condition)
 		var replacement *Replacement
 		if needsAction {
 			replacement = replacementFor(tree, object, condition)

@@ -153,7 +153,8 @@ func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condit
 	condition = a.evidence(object, condition)
 	return Problem{
 		Object: object, Condition: condition,
-		NeedsAction: a.needsAction(object) || condition.Type == clusterv1.PausedCondition || slices.Contains(rootReasons, condition.Reason),
+		NeedsAction: a.needsAction(object) || condition.Type == clusterv1.PausedCondition || slices.Contains(rootReasons, condition.Reason) ||
+			hostNeedsAction(object, condition),
 		Replacement: replacementFor(a.Tree, object, condition),
 	}
 }

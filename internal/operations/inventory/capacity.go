@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -40,11 +39,11 @@ type Layout struct {
 func LayoutOf(cluster *clusterv1.Cluster, objects topology.Objects) (*Layout, error) {
 	layout, err := newLayout(cluster, objects.Infrastructure)
 	if err == nil {
-		_, err = layout.addGroup(objects.ControlPlane, objects.ControlPlaneMachines)
+		err = layout.addGroup(objects.ControlPlane, objects.ControlPlaneMachines)
 	}
 	for _, workers := range objects.Workers {
 		if err == nil {
-			_, err = layout.addGroup(workers.Object, workers.Infrastructure)
+			err = layout.addGroup(workers.Object, workers.Infrastructure)
 		}
 	}
 	return layout, err
@@ -60,13 +59,13 @@ func newLayout(cluster *clusterv1.Cluster, infrastructure *unstructured.Unstruct
 }
 
 // addGroup adds a control plane or a MachineDeployment, unless its machine template is nil or of another provider.
-func (l *Layout) addGroup(owner, template *unstructured.Unstructured) (added bool, err error) {
+func (l *Layout) addGroup(owner, template *unstructured.Unstructured) error {
 	if !isKind(template, hostsv1.HostMachineTemplateKind) {
-		return false, nil
+		return nil
 	}
 	var settings hostsv1.HostMachineSettings
 	if err := decode(template, &settings, "spec", "template", "spec"); err != nil {
-		return false, err
+		return err
 	}
 	replicas, found, _ := unstructured.NestedInt64(owner.Object, "spec", "replicas")
 	if !found {
@@ -77,7 +76,7 @@ func (l *Layout) addGroup(owner, template *unstructured.Unstructured) (added boo
 		Title: owner.GetKind() + " " + owner.GetName(), Replicas: int(replicas),
 		Need: hosts.NeedOf(l.Cluster, l.Infrastructure, settings, owner.GetKind() != clusterv1.MachineDeploymentKind, domain),
 	})
-	return true, nil
+	return nil
 }
 
 func isKind(object *unstructured.Unstructured, kind string) bool {
@@ -117,7 +116,7 @@ func (l *Layout) CheckNew(ctx context.Context, c client.Reader, all []hostsv1.Ho
 		peers := map[string]int{}
 		for placed := range group.Replicas {
 			if !take(pool, group.Need, peers) {
-				return fmt.Errorf("%s needs %s and would get %d; for the rest, %s", group.Title, phrase.Plural(group.Replicas, "Host"), placed, group.Need.Explain(all))
+				return fmt.Errorf("%s needs %s and would get %d: %s", group.Title, phrase.Plural(group.Replicas, "Host"), placed, group.Need.Explain(all))
 			}
 		}
 	}
@@ -126,7 +125,7 @@ func (l *Layout) CheckNew(ctx context.Context, c client.Reader, all []hostsv1.Ho
 
 // take claims a Host in a copy of the Hosts, as a machine would.
 func take(pool []hostsv1.Host, need hosts.Need, peers map[string]int) bool {
-	host := need.Choose(pool, peers, strconv.Itoa(len(peers)))
+	host := need.Choose(pool, peers, "")
 	if host != nil {
 		host.Spec.Claim = &hostsv1.HostClaim{Phase: hostsv1.ClaimActive}
 		peers[host.Spec.FailureDomain]++

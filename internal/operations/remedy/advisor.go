@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -63,6 +64,7 @@ var advisersByReason = map[string]adviser{
 	"ImageNotAvailable":                   Advisor.forMissingImage,
 	"ContainerPaused":                     Advisor.forPausedContainer,
 	"NotAllowedByPolicy":                  Advisor.forDockerPolicy,
+	hostsv1.NoHostFitsReason:              Advisor.forNoHost,
 	"InvalidPolicy":                       Advisor.forDockerPolicy,
 }
 
@@ -74,6 +76,9 @@ var advisersByKind = map[string]adviser{
 	clustertree.DockerClusterKind.Kind:      Advisor.forLoadBalancer,
 	clustertree.DevClusterKind.Kind:         Advisor.forLoadBalancer,
 	clustertree.MachineHealthCheckKind.Kind: Advisor.forHealthCheck,
+	hostsv1.HostKind:                        Advisor.forHost,
+	hostsv1.HostMachineKind:                 Advisor.forHostMachine,
+	hostsv1.HostClusterKind:                 Advisor.forWrongField,
 }
 
 // advisersByEvent handle the reasons of blocked objects in the events of their controllers.

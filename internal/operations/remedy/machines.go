@@ -53,6 +53,9 @@ func (a Advisor) forMachine(cause diagnosis.Problem) []Suggestion {
 		return a.runInWorkload("describe node %s", node)
 	}
 	infra := a.Tree.InfraMachines[cause.GetName()]
+	if a.Tree.HostOf(cause.GetName()) != "" {
+		return a.forHostMachine(diagnosis.Problem{Object: clustertree.Of(infra)})
+	}
 	if infra == nil || !machineimage.UsesContainers(clustertree.Of(infra)) {
 		return nil
 	}
@@ -85,8 +88,13 @@ func (a Advisor) forDeletion(cause diagnosis.Problem) []Suggestion {
 	case clusterv1.WaitingForPreDrainHookReason, clusterv1.WaitingForPreTerminateHookReason:
 		return a.forHooks(cause)
 	}
-	if cause.Kind == clustertree.DockerMachineKind.Kind || cause.Kind == clustertree.DevMachineKind.Kind {
+	switch cause.Kind {
+	case clustertree.DockerMachineKind.Kind, clustertree.DevMachineKind.Kind:
 		return a.forContainer(cause)
+	case clustertree.HostMachineKind.Kind:
+		return a.forHostMachine(cause)
+	case clustertree.HostKind.Kind:
+		return a.forHost(cause)
 	}
 	return nil
 }

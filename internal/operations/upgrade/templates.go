@@ -55,8 +55,10 @@ func (r Request) chooseTemplate(e *Edit, cluster *clusterv1.Cluster, named, flag
 		image, _, _ = unstructured.NestedString(old.Object, path...)
 	}
 	switch {
-	case path == nil && kind == clustertree.DevMachineTemplateKind.GroupKind() && r.Image == "":
-		return "", nil // machines in memory have no image
+	case path == nil && r.Image == "" && (kind == clustertree.DevMachineTemplateKind.GroupKind() || kind == clustertree.HostMachineTemplateKind.GroupKind()):
+		return "", nil // machines in memory and on Hosts have no image
+	case kind == clustertree.HostMachineTemplateKind.GroupKind():
+		return "", operations.UsageErrorf("--image: Hosts have no image; omit the flag")
 	case path == nil && r.Image != "":
 		return "", operations.UsageErrorf("--image: slipway cannot set the image of a %s; create a template yourself, and choose it with %s", kind.Kind, flag)
 	case path == nil:
