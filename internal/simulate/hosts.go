@@ -102,7 +102,7 @@ func (s *Simulator) claimHost(cluster *clusterv1.Cluster, machine *clusterv1.Mac
 	}
 	own, all := s.Store.Typed(object.Unstructured).(*hostsv1.HostMachine), s.hostsIn(cluster.Namespace)
 	need := hosts.NeedOf(cluster, infrastructure, own.Spec.HostMachineSettings, machines.IsControlPlane(machine), machine.Spec.FailureDomain)
-	id := hosts.NewClaimID(own)
+	id := hosts.NewClaimID(own, s.now)
 	host := need.Choose(all, s.controlPlaneDomains(cluster, all), id)
 	if host == nil {
 		s.block(object, hostsv1.NoHostFitsReason, need.Explain(all))
