@@ -27,6 +27,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	ipamv1 "github.com/slipway-project/slipway/api/ipam/v1beta2"
 )
@@ -36,6 +37,7 @@ func scheme(t *testing.T) *runtime.Scheme {
 	s := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme, ipamv1.AddToScheme,
+		hostsv1.AddToScheme,
 	} {
 		if err := add(s); err != nil {
 			t.Fatal(err)
@@ -121,7 +123,7 @@ func TestRoundTrip(t *testing.T) {
 	s := scheme(t)
 	kinds := 0
 	for kind := range s.AllKnownTypes() {
-		if strings.HasSuffix(kind.Kind, "Options") || kind.Kind == "WatchEvent" || kind.Version != "v1beta2" {
+		if strings.HasSuffix(kind.Kind, "Options") || kind.Kind == "WatchEvent" || kind.Version != "v1beta2" && kind.GroupVersion() != hostsv1.GroupVersion {
 			continue
 		}
 		kinds++
@@ -151,8 +153,8 @@ func TestRoundTrip(t *testing.T) {
 			}
 		})
 	}
-	if kinds != 56 {
-		t.Errorf("%d kinds and lists are registered, want 56", kinds)
+	if kinds != 66 {
+		t.Errorf("%d kinds and lists are registered, want 66", kinds)
 	}
 }
 
@@ -186,7 +188,7 @@ func TestConditions(t *testing.T) {
 		&clusterv1.Cluster{}, &clusterv1.Machine{}, &clusterv1.MachineSet{}, &clusterv1.MachineDeployment{},
 		&clusterv1.MachinePool{}, &infrav1.DevMachinePool{}, &infrav1.DockerMachinePool{},
 		&bootstrapv1.KubeadmConfig{}, &controlplanev1.KubeadmControlPlane{}, &addonsv1.ClusterResourceSet{},
-		&infrav1.DockerCluster{}, &infrav1.DockerMachine{},
+		&infrav1.DockerCluster{}, &infrav1.DockerMachine{}, &hostsv1.Host{}, &hostsv1.HostCluster{}, &hostsv1.HostMachine{},
 	} {
 		object.SetConditions([]metav1.Condition{{Type: clusterv1.ReadyCondition}})
 		if got := object.GetConditions(); len(got) != 1 || got[0].Type != "Ready" {
@@ -202,6 +204,7 @@ func TestConditionNames(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("find files: %v, %v", files, err)
 	}
+	files = append(files, "hosts/v1alpha1/names.go")
 	seen := 0
 	for _, file := range files {
 		parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)

@@ -29,6 +29,7 @@ func TestCRDs(t *testing.T) {
 		"Cluster", "Machine", "MachineSet", "MachineDeployment", "MachinePool", "MachineDrainRule", "MachineHealthCheck", "KubeadmConfig", "KubeadmConfigTemplate",
 		"KubeadmControlPlane", "KubeadmControlPlaneTemplate", "ClusterResourceSet", "ClusterResourceSetBinding",
 		"DockerCluster", "DockerClusterTemplate", "DockerMachine", "DockerMachineTemplate",
+		"Host", "HostCluster", "HostClusterTemplate", "HostMachine", "HostMachineTemplate",
 	} {
 		if !kinds[kind] {
 			t.Errorf("no CRD for kind %s", kind)
@@ -47,6 +48,24 @@ func TestCRDs(t *testing.T) {
 }
 
 // kustomization.yaml lists all generated files; Kustomize has no patterns.
+// clusterctl move lists the CRDs with its label. It moves objects that a Cluster owns, and all objects of a CRD with the label for moves.
+func TestLabelsOfTheKindsForHosts(t *testing.T) {
+	definitions, err := deploy.CRDs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, definition := range definitions {
+		if definition.Spec.Group != "infrastructure.slipway.dev" {
+			continue
+		}
+		_, listed := definition.Labels["clusterctl.cluster.x-k8s.io"]
+		_, unowned := definition.Labels["clusterctl.cluster.x-k8s.io/move"]
+		if !listed || unowned != (definition.Spec.Names.Kind == "Host") || definition.Labels["cluster.x-k8s.io/v1beta2"] != definition.Spec.Versions[0].Name {
+			t.Errorf("CRD %s has the labels %v", definition.Name, definition.Labels)
+		}
+	}
+}
+
 func TestKustomizationIsComplete(t *testing.T) {
 	text, err := os.ReadFile("kustomization.yaml")
 	if err != nil {

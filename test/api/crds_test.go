@@ -26,6 +26,7 @@ func TestCRDs(t *testing.T) {
 	t.Run("scale", func(t *testing.T) { testScale(t, s) })
 	t.Run("ratcheting", func(t *testing.T) { testRatcheting(t, s) })
 	t.Run("versions", func(t *testing.T) { testControlPlaneVersions(t, s) })
+	t.Run("endpoint on hosts", func(t *testing.T) { testEndpointOnHosts(t, s) })
 	t.Run("examples", func(t *testing.T) { testExamples(t, s) })
 	t.Run("edited arguments", func(t *testing.T) { testEditedArguments(t, s) })
 	t.Run("rules of webhooks", func(t *testing.T) { testWebhookRules(t, s) })
@@ -46,6 +47,8 @@ func testDefaults(t *testing.T, s *server) {
 		{kind: "Machine", set: []string{"spec.deletion={nodeDrainTimeoutSeconds: 5}"}, path: "spec.deletion", want: "{nodeDrainTimeoutSeconds: 5, nodeDeletionTimeoutSeconds: 10}"},
 		{kind: "KubeadmControlPlane", path: "spec.kubeadmConfigSpec.format", want: "cloud-config"},
 		{kind: "KubeadmConfig", path: "spec.format", want: "cloud-config"},
+		{kind: "Host", path: "spec.port", want: "22"},
+		{kind: "HostCluster", set: []string{"spec="}, path: "spec", want: "{endpointType: VirtualIP}"},
 		{kind: "DockerMachine", path: "spec.bootstrapTimeout", want: ""},
 	} {
 		t.Run(strings.TrimSpace(test.kind+" "+test.path+" "+strings.Join(test.set, ", ")), func(t *testing.T) {

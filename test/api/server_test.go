@@ -169,7 +169,7 @@ func installCRDs(t *testing.T, extensions apiextensions.Interface) map[string]sc
 		if _, err := client.Create(t.Context(), crd, metav1.CreateOptions{}); err != nil {
 			t.Errorf("install %s: %v", crd.Name, err)
 		}
-		resources[crd.Spec.Names.Kind] = schema.GroupVersionResource{Group: crd.Spec.Group, Version: "v1beta2", Resource: crd.Spec.Names.Plural}
+		resources[crd.Spec.Names.Kind] = schema.GroupVersionResource{Group: crd.Spec.Group, Version: crd.Spec.Versions[0].Name, Resource: crd.Spec.Names.Plural}
 	}
 	if t.Failed() {
 		t.FailNow()

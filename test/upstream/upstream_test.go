@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"sigs.k8s.io/yaml"
@@ -90,6 +91,9 @@ func TestEveryCRDIsCompared(t *testing.T) {
 		t.Fatalf("find CRDs in %s: %v, %v", ourFolder, files, err)
 	}
 	for _, file := range files {
+		if strings.Contains(filepath.Base(file), ".slipway.dev_") {
+			continue // upstream has no such kinds
+		}
 		if !slices.ContainsFunc(kinds, func(k struct{ file, module, folder string }) bool { return k.file == filepath.Base(file) }) {
 			t.Errorf("%s is not compared with upstream: add it to kinds", file)
 		}

@@ -48,6 +48,9 @@ func forEachKind(t *testing.T, check func(t *testing.T, ours, theirs *crd)) {
 		t.Fatal(err)
 	}
 	for _, ours := range crds {
+		if ours.Spec.Group == "infrastructure.slipway.dev" && conversion.OldVersion(ours) == nil {
+			continue
+		}
 		theirs := &crd{}
 		for _, folder := range folders {
 			if text, err := os.ReadFile(filepath.Join(folder, "config/crd/bases", ours.Spec.Group+"_"+ours.Spec.Names.Plural+".yaml")); err == nil {
