@@ -131,10 +131,13 @@ test-race: build gotest ## run the tests of the engine, the management cluster a
 	CGO_ENABLED=1 $(FAST_GOTEST) -race -timeout 30m $(CONCURRENT)
 
 # SEED runs one seed and prints its log, SHRINK=1 with as few steps as violate the same invariant. SEEDS is the number of seeds,
-# FROM the first one.
+# FROM the first one. The provider for hosts has runs of its own: HOST_SEED is SEED for them, and HOST_SEEDS their number.
 sim: ## run the controllers in seeded simulations with faults, in memory (SEEDS=1000, or SEED=42 for one with its log)
 	@go build -o bin/sim ./test/simulation/run
-	bin/sim $(if $(SEED),-seed $(SEED) $(if $(SHRINK),-shrink),-seeds $(or $(SEEDS),1000) $(if $(filter command line,$(origin FROM)),-from $(FROM)))
+	$(if $(SEED)$(HOST_SEED),exec bin/sim $(if $(SEED),-seed $(SEED),-hosts -seed $(HOST_SEED)) $(if $(SHRINK),-shrink))
+	from=$(if $(filter command line,$(origin FROM)),$(FROM),1)
+	bin/sim -seeds $(or $(SEEDS),1000) -from $$from
+	bin/sim -hosts -seeds $(or $(HOST_SEEDS),$(SEEDS),1000) -from $$from
 
 # Each mutant is tried with the first SEEDS seeds, the most promising first, and at most TRIES of them. ONLY names some mutants;
 # go run ./test/mutants -list shows all.

@@ -25,6 +25,8 @@ type apiFaults struct {
 	// lateDeletesUntil is zero unless delete requests may time out and still arrive later, until this
 	// time.
 	lateDeletesUntil time.Time
+	// lateWritesUntil is the same for all other writes.
+	lateWritesUntil time.Time
 }
 
 // apiClient connects one process to an API server. Between two requests of a reconcile, other events
@@ -61,6 +63,8 @@ func (c *apiClient) write(what string, object any, do func() error) error {
 	}
 	weather, resource := sim.apiFaults, schema.GroupResource{Resource: what}
 	switch {
+	case weather.lateWritesUntil.After(sim.now) && sim.chance(0.3):
+		return c.writeLater(what, object, do)
 	case sim.chance(weather.conflicts):
 		sim.logRequest(what, object, "conflict")
 		return apierrors.NewConflict(resource, "", errors.New("the object has been modified; please apply your changes to the latest version and try again"))
@@ -86,6 +90,20 @@ func (c *apiClient) write(what string, object any, do func() error) error {
 		return fmt.Errorf("%s: %w", what, errTimeout)
 	}
 	return err
+}
+
+// writeLater delays a write, which may outlive its process.
+func (c *apiClient) writeLater(what string, object any, do func() error) error {
+	sim, sender := c.process.sim, c.process.sim.actor
+	sim.logRequest(what, object, "timed out, arrives later")
+	sim.after(sim.randomDuration(0, sim.apiFaults.lateWritesUntil.Sub(sim.now)), func() {
+		sim.actor = sender
+		if do() == nil {
+			sim.logRequest(what, object, "arrives late")
+		}
+		sim.actor = actor{}
+	})
+	return fmt.Errorf("%s: %w", what, errTimeout)
 }
 
 // logRequest logs a write request. Successful status updates are left out.

@@ -17,6 +17,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/controllers/authorityrotation"
@@ -33,6 +34,10 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/machineset"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/hosts/host"
+	"github.com/slipway-project/slipway/internal/providers/hosts/hostcluster"
+	"github.com/slipway-project/slipway/internal/providers/hosts/hostmachine"
+	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 	"github.com/slipway-project/slipway/internal/providers/pools"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
@@ -88,12 +93,17 @@ func poolControllers(next bool) []simulate.Controller {
 	return []simulate.Controller{adapt(next, machinepool.Controller()), adapt(next, pools.DockerController())}
 }
 
+func hostControllers(next bool, remote operations.Reader) []simulate.Controller {
+	return []simulate.Controller{adapt(next, host.Controller(remote)), adapt(next, hostmachine.Controller(remote)), adapt(next, hostcluster.Controller())}
+}
+
 // NewShippedRunner returns a Runner for the controllers that Slipway ships, without
 // infrastructure providers.
 func NewShippedRunner(ctx context.Context) (*Runner, error) {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		clientgoscheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme,
+		hostsv1.AddToScheme,
 	} {
 		if err := add(scheme); err != nil {
 			return nil, fmt.Errorf("create scheme: %w", err)

@@ -13,6 +13,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 )
 
 // unmetGoals lists the differences between the clusters and the requests of the user.
@@ -203,7 +204,7 @@ func (sim *simulation) conditionMessages() string {
 	var messages strings.Builder
 	for _, kind := range sim.store.Kinds() {
 		for _, object := range sim.store.All(kind) {
-			if !strings.HasSuffix(kind.Group, "cluster.x-k8s.io") {
+			if !strings.HasSuffix(kind.Group, "cluster.x-k8s.io") && kind.Group != hosts.HostKind.Group {
 				continue
 			}
 			list, _, _ := unstructured.NestedSlice(object.Object, "status", "conditions")

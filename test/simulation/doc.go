@@ -11,6 +11,9 @@
 // cache of the acting process, never against the reasoning of a plan. When the last fault is over, the
 // clusters must converge to the state that the user requested and then cause no more writes.
 //
+// The runs of Runner.ForHosts have the controllers of the provider for hosts instead (files hosts_*.go): one or two
+// management clusters share simulated hosts, and a model of the core controllers keeps their Machines.
+//
 // Package apistore is the Kubernetes API, and package etcdmodel the membership of etcd. This package holds
 // no logic of any controller.
 package simulation

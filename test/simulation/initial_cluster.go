@@ -134,10 +134,15 @@ type initialCluster struct {
 	inFleet bool
 	// withPool adds a MachinePool.
 	withPool bool
+	// sites is the number of management clusters that share hosts; 0 for a cluster in the cloud.
+	sites int
 }
 
 func (start initialCluster) String() string {
 	text := fmt.Sprintf("a cluster of %d control-plane machines and %d workers", start.controlPlanes, start.workers)
+	if start.sites > 0 {
+		return fmt.Sprintf("%s on %d hosts; management clusters: %d", text, serverCount, start.sites)
+	}
 	if start.ofClass {
 		text += " of a ClusterClass"
 	}

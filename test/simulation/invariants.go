@@ -65,6 +65,11 @@ const (
 	invariantMetadataReplacesNothing  = "changed labels of a class replace no machine"
 	invariantWaveSize                 = "a wave never exceeds its size"
 	invariantNoOrphans                = "a class leaves no orphans"
+	invariantOneMachinePerHost        = "one machine per host"
+	invariantOneBootstrap             = "a claim has one bootstrap, on a clean host"
+	invariantNodeKept                 = "the host of a living machine is not cleaned or stopped"
+	invariantNotAvailable             = "a host that may run a node is not free"
+	invariantQuarantineKept           = "only a release ends a quarantine"
 )
 
 // maxReconciles limits the reconciles of all controllers in one run.

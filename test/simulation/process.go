@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 
@@ -73,6 +74,9 @@ func (sim *simulation) startProcess() *process {
 		Now: p.localNow, Workloads: workloads{p}, Operators: map[string]engine.Operator{etcd.System: etcdOperator{p}}, Governor: governor, OmitText: true,
 		EventRecorder: &secretScanner{sim: sim}, Log: &secretScanner{sim: sim},
 	}
+	if sim.site != nil {
+		bench.Operators[operations.System], p.name = sim.site, sim.site.name+"/"+p.name
+	}
 	for i, controller := range sim.controllers(sim.nextVersion) {
 		stepper := controller(bench)
 		p.steppers = append(p.steppers, stepper)
@@ -92,6 +96,9 @@ func (sim *simulation) startProcess() *process {
 }
 
 func (sim *simulation) controllers(next bool) []simulate.Controller {
+	if sim.site != nil {
+		return hostControllers(next, sim.site)
+	}
 	controllers := sim.runner.options.Controllers(next)
 	if sim.ofClass { // the other runs stay as they are without these controllers
 		controllers = append(controllers, sim.runner.options.ClassControllers(next)...)

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore/rules"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 
@@ -36,6 +37,8 @@ type Runner struct {
 	ctx        context.Context
 	emptyStore *apistore.Store
 	settled    map[initialCluster]*simulation
+	// hostRules validate the kinds of the provider for hosts; nil unless the seeds are runs of that provider.
+	hostRules *rules.Rules
 }
 
 // NewRunner parses the CRD schemas once for all runs.
@@ -53,8 +56,15 @@ const convergenceTimeout = 90 * time.Minute
 // Run runs the simulation of a seed. The same seed gives the same run, including its log, which makes
 // the run slightly slower.
 func (r *Runner) Run(seed uint64, withLog bool) (Result, error) {
-	start, steps := drawScenario(seed)
+	start, steps := r.draw(seed)
 	return r.run(seed, start, steps, withLog)
+}
+
+func (r *Runner) draw(seed uint64) (initialCluster, []Step) {
+	if r.hostRules != nil {
+		return drawHostScenario(seed)
+	}
+	return drawScenario(seed)
 }
 
 func (r *Runner) run(seed uint64, start initialCluster, steps []Step, withLog bool) (result Result, err error) {
@@ -72,6 +82,10 @@ func (r *Runner) run(seed uint64, start initialCluster, steps []Step, withLog bo
 				sim.reportViolation(invariantNoPanic, "%v\n%s", reason, debug.Stack())
 			}
 		}()
+		if start.sites > 0 {
+			newDatacenter(sim, start).run(seed, steps)
+			return
+		}
 		if start.createdInRun {
 			sim.applyManifests(start)
 		}
@@ -100,7 +114,7 @@ func (r *Runner) run(seed uint64, start initialCluster, steps []Step, withLog bo
 // Shrink removes steps as long as the run violates the same invariant, and returns the smallest run
 // with its log.
 func (r *Runner) Shrink(found Result) (Result, error) {
-	start, _ := drawScenario(found.Seed)
+	start, _ := r.draw(found.Seed)
 	return r.shrink(found, start)
 }
 

@@ -21,15 +21,12 @@ import (
 // simulation is one run: a management cluster, the processes that run controllers on it, a cloud and a
 // workload cluster. It uses a single goroutine.
 type simulation struct {
+	*timeline
 	runner *Runner
-	random *rand.Rand
-	now    time.Time
-	events eventQueue
 	store  *apistore.Store
 	// history holds every state of the objects of a kind, in order. Caches replay it.
-	history          map[schema.GroupKind][]change
-	processes        []*process
-	processesStarted int
+	history   map[schema.GroupKind][]change
+	processes []*process
 	// nextVersion is true while new processes run the next version of the controllers.
 	nextVersion bool
 	cloud       *cloud
@@ -42,16 +39,26 @@ type simulation struct {
 	onTemplateCreated func()
 	// withPool is true if the cluster starts with a MachinePool.
 	withPool bool
-	// actor is the current writer; zero for users and the simulated environment.
-	actor actor
-	// interleaved is positive while other events run in the middle of a reconcile.
-	interleaved int
+	// site is nil unless the controllers are those of the provider for hosts.
+	site *site
 	// clusterDeleted is true after the user deleted the cluster.
 	clusterDeleted bool
 	// rotationRequested is true once the user has requested new authorities.
 	rotationRequested          bool
 	garbageCollectionScheduled bool
-	writes                     int
+}
+
+// timeline is the part of a run that its management clusters share.
+type timeline struct {
+	random *rand.Rand
+	now    time.Time
+	events eventQueue
+	// actor is the current writer; zero for users and the simulated environment.
+	actor actor
+	// interleaved is positive while other events run in the middle of a reconcile.
+	interleaved      int
+	processesStarted int
+	writes           int
 	// writeRequests counts the write requests of our processes, with or without an effect.
 	writeRequests int
 	reconciles    int
@@ -66,7 +73,8 @@ var epoch = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 // newSimulation returns a simulation with an empty management cluster.
 func (r *Runner) newSimulation(seed uint64) *simulation {
 	sim := &simulation{
-		runner: r, random: rand.New(rand.NewPCG(seed, 0x736c6970)), now: epoch, startedAt: epoch, history: map[schema.GroupKind][]change{},
+		timeline: &timeline{random: rand.New(rand.NewPCG(seed, 0x736c6970)), now: epoch, startedAt: epoch},
+		runner:   r, history: map[schema.GroupKind][]change{},
 	}
 	sim.cloud = &cloud{sim: sim, instances: map[types.UID]*instance{}, scheduled: map[types.NamespacedName]bool{}}
 	sim.workload = &workloadCluster{sim: sim, etcd: etcdmodel.Cluster{HealthInterval: etcdmodel.HealthInterval}, memberInstances: map[uint64]*instance{}}
@@ -181,6 +189,10 @@ func (sim *simulation) onChange(before, after *unstructured.Unstructured) {
 	sim.history[kind] = append(sim.history[kind], change{key: key, object: after, at: sim.now})
 	for _, p := range sim.processes {
 		p.scheduleCatchUp(kind)
+	}
+	if sim.site != nil {
+		sim.site.onChange(before, after)
+		return
 	}
 	if after == nil || after.GetDeletionTimestamp() != nil || before == nil {
 		sim.scheduleGarbageCollection()

@@ -45,7 +45,7 @@ var stepTypes map[string]stepType
 
 func init() {
 	stepTypes = map[string]stepType{}
-	for _, group := range []map[string]stepType{userActions, classActions, poolActions, faults} {
+	for _, group := range []map[string]stepType{userActions, classActions, poolActions, faults, hostSteps()} {
 		maps.Copy(stepTypes, group)
 	}
 }
@@ -67,12 +67,21 @@ func pickName[T any](seed, turn uint64, entries map[string]T, draw func(T) (draw
 // StepNames returns the names of all user actions and faults, sorted.
 func StepNames() []string { return slices.Sorted(maps.Keys(stepTypes)) }
 
-// ScenarioNames returns the names of all scenarios, sorted.
-func ScenarioNames() []string { return slices.Sorted(maps.Keys(scenarios)) }
+// ScenarioNames returns the names of all scenarios.
+func ScenarioNames() []string {
+	return slices.Concat(slices.Sorted(maps.Keys(scenarios)), slices.Sorted(maps.Keys(hostScenarios)))
+}
 
 // ScenarioOfSeed returns the name of the scenario that a seed runs: every fourth seed has one. It is
 // empty for seeds with random steps.
-func ScenarioOfSeed(seed uint64) string {
+func (r *Runner) ScenarioOfSeed(seed uint64) string {
+	if r.hostRules != nil {
+		return pickScenario(seed, hostScenarios)
+	}
+	return pickScenario(seed, scenarios)
+}
+
+func pickScenario(seed uint64, scenarios map[string]scenario) string {
 	if seed%4 != 0 {
 		return ""
 	}
@@ -84,7 +93,7 @@ const stepPeriod = 12 * time.Minute
 
 // drawScenario returns the initial cluster and the steps of a seed.
 func drawScenario(seed uint64) (initialCluster, []Step) {
-	if name := ScenarioOfSeed(seed); name != "" {
+	if name := pickScenario(seed, scenarios); name != "" {
 		return scenarios[name].start, scenarios[name].steps
 	}
 	random := rand.New(rand.NewPCG(seed, 0x776179))
@@ -119,8 +128,8 @@ func drawScenario(seed uint64) (initialCluster, []Step) {
 }
 
 // StepsOfSeed returns the steps of a seed without running it.
-func StepsOfSeed(seed uint64) []Step {
-	_, steps := drawScenario(seed)
+func (r *Runner) StepsOfSeed(seed uint64) []Step {
+	_, steps := r.draw(seed)
 	return steps
 }
 

@@ -30,6 +30,9 @@ type Mutant struct {
 	Seed uint64
 }
 
+// OfHosts reports whether the mutant needs the runs of the provider for hosts.
+func (m Mutant) OfHosts() bool { return strings.Contains(m.File, "/hosts/") }
+
 // Named returns the mutants with the given comma-separated names, or all if there are none.
 func Named(names string) ([]Mutant, error) {
 	all := All()
@@ -51,7 +54,7 @@ func Named(names string) ([]Mutant, error) {
 func All() []Mutant {
 	var mutants []Mutant
 	for _, group := range [][]Mutant{
-		engineMutants, controlPlaneMutants, workerMutants, poolMutants, machineMutants, clusterMutants, classMutants, authorityMutants,
+		engineMutants, controlPlaneMutants, workerMutants, poolMutants, machineMutants, clusterMutants, classMutants, authorityMutants, hostMutants,
 	} {
 		mutants = append(mutants, group...)
 	}

@@ -48,12 +48,22 @@ func run() error {
 		return err
 	}
 	// The settled clusters must be created without a mutant.
-	if err := runner.PrepareClusters(); err != nil {
+	if slices.ContainsFunc(wanted, func(m mutant.Mutant) bool { return !m.OfHosts() }) {
+		if err := runner.PrepareClusters(); err != nil {
+			return err
+		}
+	}
+	forHosts, err := runner.ForHosts()
+	if err != nil {
 		return err
 	}
-	s := search{runner: runner, highestSeed: *seeds, maxSeeds: *tries, passesUnmodified: map[uint64]bool{}}
+	searches := map[bool]*search{}
+	for ofHosts, runner := range map[bool]*simulation.Runner{false: runner, true: forHosts} {
+		searches[ofHosts] = &search{runner: runner, highestSeed: *seeds, maxSeeds: *tries, passesUnmodified: map[uint64]bool{}}
+	}
 	survived := 0
 	for _, m := range wanted {
+		s := searches[m.OfHosts()]
 		if *story {
 			if err := s.printLog(m); err != nil {
 				return err
@@ -153,9 +163,9 @@ func (s *search) orderedSeeds(m mutant.Mutant) []uint64 {
 		switch {
 		case seed == m.Seed:
 			return 0
-		case m.Scenario != "" && simulation.ScenarioOfSeed(seed) == m.Scenario:
+		case m.Scenario != "" && s.runner.ScenarioOfSeed(seed) == m.Scenario:
 			return 1
-		case m.Step != "" && slices.ContainsFunc(simulation.StepsOfSeed(seed), func(step simulation.Step) bool { return strings.Contains(step.Name, m.Step) }):
+		case m.Step != "" && slices.ContainsFunc(s.runner.StepsOfSeed(seed), func(step simulation.Step) bool { return strings.Contains(step.Name, m.Step) }):
 			return 2
 		}
 		return 3

@@ -7,6 +7,7 @@
 //	go run ./test/simulation/run -seed 42         # one seed, with its log
 //	go run ./test/simulation/run -seed 42 -shrink # a failing seed, with as few steps as possible
 //	go run ./test/simulation/run -seeds 300 -first # stops at the first violation
+//	go run ./test/simulation/run -hosts -seed 42  # the same for the provider for hosts
 package main
 
 import (
@@ -41,6 +42,7 @@ type options struct {
 	jobs        int
 	stopAtFirst bool
 	shrink      bool
+	hosts       bool
 	profile     string
 }
 
@@ -52,6 +54,7 @@ func run() error {
 	flag.IntVar(&o.jobs, "jobs", runtime.GOMAXPROCS(0), "number of parallel runs")
 	flag.BoolVar(&o.stopAtFirst, "first", false, "stop at the first violation")
 	flag.BoolVar(&o.shrink, "shrink", false, "with -seed: remove steps as long as the run violates the same invariant")
+	flag.BoolVar(&o.hosts, "hosts", false, "run the controllers of the provider for hosts")
 	flag.StringVar(&o.profile, "profile", "", "write a CPU profile to this file, and a profile of allocations to FILE.allocs")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -80,8 +83,16 @@ func run() error {
 	return runMany(ctx, o, os.Stdout)
 }
 
-func runOne(ctx context.Context, o options) error {
+func newRunner(ctx context.Context, o options) (*simulation.Runner, error) {
 	runner, err := simulation.NewShippedRunner(ctx)
+	if err != nil || !o.hosts {
+		return runner, err
+	}
+	return runner.ForHosts()
+}
+
+func runOne(ctx context.Context, o options) error {
+	runner, err := newRunner(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -119,7 +130,7 @@ func runMany(ctx context.Context, o options, out io.Writer) error {
 	failed := make(chan error, o.jobs)
 	for range o.jobs {
 		workers.Go(func() {
-			if err := runSeeds(seeds, results); err != nil {
+			if err := runSeeds(o, seeds, results); err != nil {
 				failed <- err
 				stop()
 			}
@@ -148,19 +159,23 @@ func runMany(ctx context.Context, o options, out io.Writer) error {
 	}
 	cost := fmt.Sprintf("%d seeds from %d in %s, with %.2f CPU seconds and %d reconciles each", done, o.from, time.Since(start).Truncate(time.Second),
 		(cpuTime()-cpu).Seconds()/float64(max(done, 1)), reconciles/max(done, 1))
+	name, variable := "simulation", "SEED"
+	if o.hosts {
+		name, variable = "simulation of hosts", "HOST_SEED"
+	}
 	if total == 0 {
-		fmt.Fprintf(out, "ok  \tsimulation: all invariants held: %s\n", cost)
+		fmt.Fprintf(out, "ok  \t%s: all invariants held: %s\n", name, cost)
 		return nil
 	}
 	for _, invariant := range slices.Sorted(maps.Keys(violations)) {
 		fmt.Fprintf(out, "%5d violated %q\n", violations[invariant], invariant)
 	}
-	return fmt.Errorf("%d of %s, violated an invariant; make sim SEED=<seed> prints the log of one", total, cost)
+	return fmt.Errorf("%d of %s, violated an invariant; make sim %s=<seed> prints the log of one", total, cost, variable)
 }
 
 // runSeeds runs seeds until the channel is closed. It always finishes the current one.
-func runSeeds(seeds <-chan uint64, results chan<- simulation.Result) error {
-	runner, err := simulation.NewShippedRunner(context.Background())
+func runSeeds(o options, seeds <-chan uint64, results chan<- simulation.Result) error {
+	runner, err := newRunner(context.Background(), o)
 	if err != nil {
 		return err
 	}

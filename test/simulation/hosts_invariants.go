@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+)
+
+// claimKey is a claim on one host.
+type claimKey struct{ host, id string }
+
+// living returns the machines with a provider ID for a host that nobody has deleted, by site and name. Those in a move count.
+func (d *datacenter) living(host string) map[string]claimKey {
+	found := map[string]claimKey{}
+	for _, s := range d.sites {
+		all := s.hostMachines()
+		for _, object := range s.arriving {
+			if machine := (&hostsv1.HostMachine{}); object.GroupVersionKind() == hosts.MachineKind &&
+				runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, machine) == nil {
+				all = append(all, machine)
+			}
+		}
+		for _, machine := range all {
+			if claim := machine.Spec.Claim; machine.DeletionTimestamp == nil && machine.Spec.ProviderID != "" && claim.Host == host {
+				found[s.name+"/"+machine.Name] = claimKey{host, claim.ID}
+			}
+		}
+	}
+	return found
+}
+
+// checkOwner is called when a host accepts a machine's command.
+func (d *datacenter) checkOwner(host *server, machine string) {
+	if host.owner != machine {
+		d.sim.reportViolation(invariantOneMachinePerHost, "%s accepts a command of %s, but belongs to %s", host.name, machine, host.owner)
+	}
+}
+
+func (d *datacenter) checkBootstrap(host *server) {
+	key := claimKey{host.name, host.claim}
+	if d.bootstrapped[key] {
+		d.sim.reportViolation(invariantOneBootstrap, "%s is bootstrapped again for %s", host.name, host.owner)
+	}
+	if d.bootstrapped[key] = true; host.has(oldCluster) || host.has(otherRuntime) {
+		d.sim.reportViolation(invariantOneBootstrap, "%s is bootstrapped, although it has another cluster or runtime", host.name)
+	}
+}
+
+// checkRelease is called before a host is stopped or cleaned.
+func (d *datacenter) checkRelease(host *server) {
+	if key := (claimKey{host.name, host.claim}); d.living(host.name)[host.owner] == key && !d.forfeited[key] {
+		d.sim.reportViolation(invariantNodeKept, "%s is released, although its machine %s lives", host.name, host.owner)
+	}
+}
+
+// checkNotPaused checks the cache of the actor, before an operation or a write.
+func (s *site) checkNotPaused() {
+	kind := hosts.HostKind.GroupKind()
+	if s.actor.kind != kind.Kind {
+		s.invariants.checkPaused(s.find(clusterKind, clusterName))
+	} else if host := s.observedByActor(kind, s.actor.key); host != nil && host.GetAnnotations()[clusterv1.PausedAnnotation] != "" {
+		s.reportViolation(invariantPaused, "%s acts", s.actor)
+	}
+}
+
+// validate applies the rules of the CRDs. They are slow, so it checks a sample of the writes.
+func (s *site) validate(before, after *unstructured.Unstructured, subresource string) error {
+	if s.actor.process == nil || after.GroupVersionKind().Group != hosts.HostKind.Group || s.writes%16 != 0 {
+		return nil
+	}
+	err := s.runner.hostRules.Validate(before, after, subresource)
+	if err != nil {
+		s.reportViolation(invariantPlanRules, "%s: %v", s.actor, err)
+	}
+	return err
+}
+
+// onChange is called after each change in the site's API.
+func (s *site) onChange(before, after *unstructured.Unstructured) {
+	s.scheduleMachines()
+	if s.actor.process == nil {
+		return
+	}
+	if !onlyStatusChanged(before, after) {
+		s.checkNotPaused()
+	}
+	s.invariants.checkFinalizers(before, after)
+	if after == nil {
+		return
+	}
+	for _, part := range []string{"spec", "status"} {
+		eachString(after.Object[part], func(text string) { s.invariants.checkNoSecret(text, "an object") })
+	}
+	switch object := s.store.Typed(after).(type) {
+	case *hostsv1.Host:
+		s.checkHost(s.store.Typed(before).(*hostsv1.Host), object)
+	case *hostsv1.HostMachine:
+		if object.Spec.ProviderID != s.store.Typed(before).(*hostsv1.HostMachine).Spec.ProviderID {
+			s.center.checkAlone(object.Spec.Claim.Host)
+		}
+		if s.log != nil {
+			s.logState(before, after)
+		}
+	}
+}
+
+func (s *site) logState(before, after *unstructured.Unstructured) {
+	old, oldMessage := condition(before, clusterv1.ReadyCondition)
+	if status, message := condition(after, clusterv1.ReadyCondition); status != old || message != oldMessage {
+		s.logf("%s: %s: Ready is %s: %q", s.name, kindAndName(after), status, message)
+	}
+}
+
+// checkAlone checks that at most one machine of all sites has a host for good.
+func (d *datacenter) checkAlone(host string) {
+	var names []string
+	for name, key := range d.living(host) {
+		if !d.forfeited[key] {
+			names = append(names, name)
+		}
+	}
+	if slices.Sort(names); len(names) > 1 {
+		d.sim.reportViolation(invariantOneMachinePerHost, "%s belongs to %v", host, names)
+	}
+}
+
+// checkHost checks a controller's change of a Host.
+func (s *site) checkHost(before, after *hostsv1.Host) {
+	host, old, claim := s.center.server(after.Name), before.Spec.Claim, after.Spec.Claim
+	if before.Status.State != after.Status.State || before.Generation != after.Generation {
+		s.logf("%s: Host %s is %s, claim: %v", s.name, after.Name, after.Status.State, claim)
+	}
+	switch {
+	case old != nil && claim != nil && old.ID != claim.ID:
+		s.reportViolation(invariantOneMachinePerHost, "%s replaces the claim of %s on Host %s", s.actor, old.Machine, after.Name)
+	case old != nil && old.Phase == hostsv1.ClaimQuarantined && (claim == nil || claim.Phase != old.Phase):
+		s.reportViolation(invariantQuarantineKept, "%s ends the quarantine of Host %s", s.actor, after.Name)
+	case old != nil && claim == nil && host.claim == old.ID && host.settings != nil:
+		s.reportViolation(invariantNotAvailable, "%s removes the claim of Host %s, which is not clean", s.actor, after.Name)
+	// Another site learns of a claim by its next inspection, and the write of an earlier one may arrive late.
+	case after.Status.State == hostsv1.HostAvailable && !host.nodeSince.IsZero() && s.now.Sub(host.nodeSince) > time.Minute+gracePeriod:
+		s.reportViolation(invariantNotAvailable, "Host %s is Available, but runs the node of %s", after.Name, host.owner)
+	}
+}
+
+// hasReason reports whether a condition that is false has one of the reasons.
+func hasReason(conditions []metav1.Condition, reasons ...string) bool {
+	return slices.ContainsFunc(conditions, func(c metav1.Condition) bool {
+		return c.Status == metav1.ConditionFalse && slices.Contains(reasons, c.Reason)
+	})
+}

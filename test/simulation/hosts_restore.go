@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/slipway-project/slipway/internal/model/hosts"
+)
+
+// objectsOf returns the site's objects of some kinds, in their order.
+func (s *site) objectsOf(kinds ...schema.GroupVersionKind) (all []*unstructured.Unstructured) {
+	for _, kind := range kinds {
+		all = append(all, s.store.All(kind.GroupKind())...)
+	}
+	return all
+}
+
+// restoreEarlierState takes a snapshot of etcd, and returns to it at the end of the step.
+func (s *site) restoreEarlierState(step Step) {
+	if len(s.arriving) > 0 {
+		return
+	}
+	snapshot := s.objectsOf(secretKind, clusterKind, hostClusterKind, hosts.HostKind, machineKind, hosts.MachineKind)
+	s.during(step, func() {}, func() {
+		s.arriving = nil
+		s.useStore(snapshot)
+		s.unpause()
+		// Machines return whose hosts were given back since.
+		for _, machine := range s.hostMachines() {
+			if claim := machine.Spec.Claim; claim != nil {
+				key, one := claimKey{claim.Host, claim.ID}, s.center.server(claim.Host)
+				s.center.forfeited[key] = s.center.forfeited[key] || one.claim != claim.ID || one.releasing
+				if one.claim != claim.ID && machine.Spec.ProviderID == "" {
+					delete(s.center.bootstrapped, key)
+				}
+			}
+		}
+	})
+}
+
+// move creates the objects in a new management cluster one by one, with new UIDs and without statuses, while the controllers run.
+// As clusterctl does, it pauses the Cluster meanwhile. As backup tools do, it leaves out objects that are being deleted.
+func (s *site) move(step Step) {
+	if len(s.arriving) > 0 {
+		return
+	}
+	s.setField(clusterKind, clusterName, true, "spec", "paused")
+	order := []schema.GroupVersionKind{hosts.HostKind, machineKind, hosts.MachineKind}
+	if step.Choice%2 == 0 {
+		order = []schema.GroupVersionKind{machineKind, hosts.MachineKind, hosts.HostKind}
+	}
+	first := s.objectsOf(secretKind, clusterKind, hostClusterKind)
+	s.arriving = slices.DeleteFunc(s.objectsOf(order...), func(object *unstructured.Unstructured) bool {
+		owner := s.find(machineKind, object.GetName())
+		return object.GetDeletionTimestamp() != nil || owner != nil && owner.GetDeletionTimestamp() != nil
+	})
+	s.useStore(nil)
+	for _, object := range first {
+		s.createCopy(object)
+	}
+	restores, pause := s.restores, step.Duration/time.Duration(len(s.arriving)+1)
+	var next func()
+	next = func() {
+		switch {
+		case s.restores != restores:
+		case len(s.arriving) == 0:
+			s.unpause()
+		default:
+			s.createCopy(s.arriving[0])
+			s.arriving = s.arriving[1:]
+			s.after(pause, next)
+		}
+	}
+	s.after(pause, next)
+}
+
+func (s *site) createCopy(original *unstructured.Unstructured) {
+	object := original.DeepCopy()
+	delete(object.Object, "status")
+	for _, field := range []string{"uid", "resourceVersion", "generation", "managedFields", "creationTimestamp"} {
+		unstructured.RemoveNestedField(object.Object, "metadata", field)
+	}
+	owners := object.GetOwnerReferences()
+	for i, owner := range owners {
+		if found := s.find(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind), owner.Name); found != nil {
+			owners[i].UID = found.GetUID()
+		}
+	}
+	setOwnerReferences(object, owners)
+	s.logf("%s: %s arrives", s.name, kindAndName(object))
+	s.create(object)
+}
+
+// unpause ends all pauses, except that of a move.
+func (s *site) unpause() {
+	if len(s.arriving) > 0 {
+		return
+	}
+	s.removeField(clusterKind, clusterName, "spec", "paused")
+	for _, host := range s.hosts() {
+		s.removeField(hosts.HostKind, host.Name, "metadata", "annotations")
+	}
+}

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore/rules"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+)
+
+const serverCount = 4
+
+// ForHosts returns a Runner whose seeds run the controllers of the provider for hosts. It must not run at the same time as r.
+func (r *Runner) ForHosts() (*Runner, error) {
+	forHosts := *r
+	var err error
+	forHosts.hostRules, err = rules.New(slices.DeleteFunc(slices.Clone(r.options.CRDs), func(crd *apiextensionsv1.CustomResourceDefinition) bool {
+		return crd.Spec.Group != hosts.HostKind.Group
+	}))
+	return &forHosts, err
+}
+
+// datacenter is a run with hosts, and the management clusters that all have Hosts for them.
+type datacenter struct {
+	// sim is that of the first site.
+	sim     *simulation
+	sites   []*site
+	servers []*server
+	// forfeited are the claims that a user has taken from their machines: by a release, a new installation or an old backup.
+	forfeited, bootstrapped map[claimKey]bool
+	operations              int
+}
+
+// newDatacenter gives the first site the machines of start, and the second one worker.
+func newDatacenter(sim *simulation, start initialCluster) *datacenter {
+	d := &datacenter{sim: sim, forfeited: map[claimKey]bool{}, bootstrapped: map[claimKey]bool{}}
+	for i := range serverCount {
+		d.servers = append(d.servers, &server{center: d, name: fmt.Sprint("h", i+1), address: fmt.Sprint("192.0.2.", i+1), troubles: map[trouble]int{}})
+	}
+	for i := range start.sites {
+		s := &site{simulation: sim, center: d, name: string(rune('A' + i)), controlPlanes: start.controlPlanes, workers: start.workers, version: oldVersion}
+		if i > 0 {
+			s.simulation, s.controlPlanes, s.workers = sim.runner.newSimulation(0), 0, 1
+			s.timeline = sim.timeline
+		}
+		s.site, d.sites = s, append(d.sites, s)
+		s.useStore(nil)
+		s.createCluster(fmt.Sprint("192.0.2.", 100+i))
+		s.addHosts()
+		s.startProcess()
+	}
+	return d
+}
+
+func (d *datacenter) server(name string) *server {
+	return d.servers[slices.IndexFunc(d.servers, func(one *server) bool { return one.name == name })]
+}
+
+// run plays the steps. Then the machines must come up, cause no more work, and leave clean hosts when they are deleted.
+func (d *datacenter) run(seed uint64, steps []Step) {
+	sim, end := d.sim, d.sim.now
+	for _, step := range steps {
+		s := d.sites[step.Choice/100%len(d.sites)]
+		if over := s.scheduleSteps([]Step{step}); over.After(end) {
+			end = over
+		}
+	}
+	// The check plans with new inspections, so the identities of the hosts must be those in the statuses.
+	if seed%10 == 0 && !slices.ContainsFunc(steps, func(step Step) bool { return step.Name == cloneStep }) {
+		sim.checkWakeups(seed, end)
+	}
+	sim.runUntil(end)
+	for _, s := range d.sites {
+		s.rebootsInOperation = false
+		for _, p := range s.processes {
+			p.writesLeft = -1
+		}
+	}
+	d.converge("after the last fault", 70*time.Second)
+	requests, operations := sim.writeRequests, d.operations
+	sim.runUntil(sim.now.Add(2 * time.Minute))
+	if sim.writeRequests > requests || d.operations > operations {
+		sim.reportViolation(invariantNoIdleWrites, "%d write requests and %d operations", sim.writeRequests-requests, d.operations-operations)
+	}
+	if sim.violation != nil {
+		return
+	}
+	sim.logf("* the users delete all Machines")
+	for _, s := range d.sites {
+		s.controlPlanes, s.workers = 0, 0
+		s.scheduleMachines()
+	}
+	d.converge("after the deletion of all Machines", 0)
+	for _, s := range d.sites {
+		if sim.log == nil {
+			break // as slow as a part of the run
+		}
+		if altered := s.store.FindMutated(); altered != "" {
+			sim.reportViolation(invariantCacheUnmodified, "%s was modified in a cache", altered)
+		}
+	}
+}
+
+// converge lets the users follow the messages until the goals have been met for some time.
+func (d *datacenter) converge(when string, lasting time.Duration) {
+	const timeout = 15 * time.Minute
+	sim, end, since := d.sim, d.sim.now.Add(timeout), d.sim.now
+	for sim.violation == nil {
+		sim.runUntil(sim.now.Add(10 * time.Second))
+		unmet := d.unmetGoals()
+		if len(unmet) == 0 {
+			if sim.now.Sub(since) >= lasting {
+				return
+			}
+			continue
+		}
+		since = sim.now.Add(10 * time.Second)
+		messages := ""
+		for _, s := range d.sites {
+			if s.followMessages(); sim.now.After(end) {
+				messages += s.conditionMessages()
+			}
+		}
+		if sim.now.After(end) {
+			sim.reportViolation(invariantConvergence, "%s %s: %s%s", timeout, when, strings.Join(unmet, "; "), messages)
+		}
+	}
+}
+
+// unmetGoals compares the objects with the users' wishes and with the hosts.
+func (d *datacenter) unmetGoals() (unmet []string) {
+	add := func(format string, arguments ...any) { unmet = append(unmet, fmt.Sprintf(format, arguments...)) }
+	for _, s := range d.sites {
+		all, wanted := s.hostMachines(), s.controlPlanes+s.workers
+		if owners := len(s.store.All(machineKind.GroupKind())); len(all) != wanted || owners != wanted || len(s.hosts()) != serverCount {
+			add("%s has %d Machines and %d HostMachines of %d, and %d Hosts", s.name, owners, len(all), wanted, len(s.hosts()))
+		}
+		for _, machine := range all {
+			if !conditions.HasStatus(machine.Status.Conditions, clusterv1.ReadyCondition, metav1.ConditionTrue) || d.nodeOf(machine) == nil {
+				add("%s/%s is not Ready, or has no node", s.name, machine.Name)
+			}
+		}
+		for _, host := range s.hosts() {
+			one, want := d.server(host.Name), hostsv1.HostForeign
+			if one.claim == "" {
+				want = hostsv1.HostAvailable
+			} else if strings.HasPrefix(one.owner, s.name) {
+				want = hostsv1.HostClaimed
+			}
+			healthy := want == hostsv1.HostForeign || hosts.Errors(host.Status.Findings) == ""
+			if host.Status.State != want || !healthy || host.DeletionTimestamp != nil {
+				add("Host %s/%s is %s, want %s without errors", s.name, host.Name, host.Status.State, want)
+			}
+		}
+	}
+	for _, one := range d.servers {
+		if one.claim != "" && d.living(one.name)[one.owner].id != one.claim || one.kubeletStopped {
+			add("%s has the claim of %s without its machine, or a stopped kubelet", one.name, one.owner)
+		}
+	}
+	return unmet
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
+)
+
+var hostClusterKind = hostsv1.GroupVersion.WithKind(hostsv1.HostClusterKind)
+
+// site is a management cluster with the controllers for hosts. It plays the core controllers by the provider contract. All sites use
+// the same names for their objects.
+type site struct {
+	*simulation
+	center *datacenter
+	name   string
+	// controlPlanes, workers and version are what the user wants.
+	controlPlanes, workers int
+	version                string
+	machinesCreated        int
+	machinesScheduled      bool
+	restores               int
+	// arriving are the objects that a move has not created yet.
+	arriving []*unstructured.Unstructured
+
+	dropsConnections, lacksBundles int
+	delaysCommandsUntil            time.Time
+	rebootsInOperation             bool
+	// missProviderIDsUntil is the time until which the next claim file stalls the HostMachines in the caches of all other processes.
+	missProviderIDsUntil time.Time
+}
+
+// useStore gives the site another API server, with the given objects.
+func (s *site) useStore(objects []*unstructured.Unstructured) {
+	for _, p := range slices.Clone(s.processes) {
+		p.kill(": the management cluster is replaced")
+	}
+	s.restores++
+	s.store.OnChange, s.store.Validate = nil, nil
+	s.store, s.history = s.store.NewWithSameSchemas(fmt.Sprint(s.name, s.restores)), map[schema.GroupKind][]change{}
+	for _, object := range objects {
+		s.store.Load(object)
+	}
+	s.store.OnChange, s.store.Validate = s.simulation.onChange, s.validate
+	s.scheduleMachines()
+}
+
+func (s *site) create(object client.Object) {
+	object.SetNamespace(namespace)
+	if err := s.store.Create(s.runner.ctx, object, client.FieldOwner("user")); err != nil {
+		s.reportViolation(invariantSimulator, "create %s: %v", object.GetName(), err)
+	}
+}
+
+func (s *site) createCluster(endpoint string) {
+	s.create(&corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Name: "key"}, Type: corev1.SecretTypeSSHAuth, Data: map[string][]byte{corev1.SSHAuthPrivateKey: []byte(plantedSecret)},
+	})
+	cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Name: clusterName}}
+	cluster.Spec.InfrastructureRef = referenceTo(hostClusterKind, clusterName)
+	s.create(cluster)
+	s.create(&hostsv1.HostCluster{
+		ObjectMeta: metav1.ObjectMeta{Name: clusterName, OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(cluster, clusterKind)}},
+		Spec:       hostsv1.HostClusterSpec{ControlPlaneEndpoint: clusterv1.APIEndpoint{Host: endpoint}},
+	})
+}
+
+func referenceTo(kind schema.GroupVersionKind, name string) clusterv1.ContractVersionedObjectReference {
+	return clusterv1.ContractVersionedObjectReference{APIGroup: kind.Group, Kind: kind.Kind, Name: name}
+}
+
+// addHosts creates the Hosts that are missing.
+func (s *site) addHosts() {
+	for i, one := range s.center.servers {
+		if s.find(hosts.HostKind, one.name) == nil {
+			s.create(&hostsv1.Host{ObjectMeta: metav1.ObjectMeta{Name: one.name}, Spec: hostsv1.HostSpec{
+				SSHServer: hostsv1.SSHServer{Address: one.address, User: "root", KeySecret: "key", HostKey: one.hostKey()}, FailureDomain: fmt.Sprint("rack", i%2),
+			}})
+		}
+	}
+}
+
+func (s *site) hosts() []*hostsv1.Host {
+	return apistore.TypedObjects[hostsv1.Host](s.store, hosts.HostKind)
+}
+
+func (s *site) hostMachines() []*hostsv1.HostMachine {
+	return apistore.TypedObjects[hostsv1.HostMachine](s.store, hosts.MachineKind)
+}
+
+func (s *site) scheduleMachines() {
+	if !s.machinesScheduled {
+		s.machinesScheduled = true
+		s.after(s.randomDuration(10*time.Millisecond, 2*time.Second), func() {
+			s.machinesScheduled = false
+			s.reconcileMachines()
+		})
+	}
+}
+
+// reconcileMachines replaces a Machine as soon as its deletion begins.
+func (s *site) reconcileMachines() {
+	cluster := s.find(clusterKind, clusterName)
+	if len(s.arriving) > 0 || isPaused(s.simulation, cluster) {
+		return
+	}
+	if infrastructure := s.find(hostClusterKind, clusterName); statusOf(infrastructure)["initialization"] != nil {
+		s.setStatus(cluster, "initialization", map[string]any{"infrastructureProvisioned": true})
+	}
+	missing := map[bool]int{true: s.controlPlanes, false: s.workers}
+	for _, machine := range apistore.TypedObjects[clusterv1.Machine](s.store, machineKind) {
+		if controlPlane := machines.IsControlPlane(machine); !machines.Deleting(machine) {
+			if missing[controlPlane]--; missing[controlPlane] < 0 {
+				s.deleteIfExists(machineKind, machine.Name)
+			}
+		}
+		s.reconcileMachine(machine)
+	}
+	for _, controlPlane := range []bool{true, false} {
+		for range missing[controlPlane] {
+			s.createMachine(controlPlane)
+		}
+	}
+}
+
+func (s *site) setStatus(object *unstructured.Unstructured, field string, value any) {
+	s.store.MustModify(object, "status", func(content map[string]any) { _ = unstructured.SetNestedField(content, value, "status", field) })
+}
+
+const coreFinalizer = userFinalizerPrefix + "machine"
+
+func (s *site) createMachine(controlPlane bool) {
+	s.machinesCreated++
+	name, labels := fmt.Sprint("m", s.machinesCreated), map[string]string{clusterv1.ClusterNameLabel: clusterName}
+	if controlPlane {
+		labels[clusterv1.MachineControlPlaneLabel] = ""
+	}
+	s.logf("%s: Machine %s is created; control plane: %t", s.name, name, controlPlane)
+	machine := &clusterv1.Machine{
+		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels, Finalizers: []string{coreFinalizer}},
+		Spec:       clusterv1.MachineSpec{ClusterName: clusterName, Version: s.version, InfrastructureRef: referenceTo(hosts.MachineKind, name)},
+	}
+	s.create(machine)
+	s.create(&hostsv1.HostMachine{
+		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels, OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(machine, machineKind)}},
+	})
+}
+
+func (s *site) reconcileMachine(machine *clusterv1.Machine) {
+	object, infrastructure := s.find(machineKind, machine.Name), s.find(hosts.MachineKind, machine.Name)
+	switch {
+	case machines.Deleting(machine) && len(machine.Annotations) > 0: // the only annotation is the provider's hook
+		s.setStatus(object, "conditions", []any{map[string]any{
+			"type": clusterv1.DeletingCondition, "status": "True", "reason": clusterv1.WaitingForPreTerminateHookReason, "message": "",
+			"lastTransitionTime": epoch.Format(time.RFC3339),
+		}})
+	case machines.Deleting(machine):
+		if !s.deleteIfExists(hosts.MachineKind, machine.Name) {
+			s.removeFinalizer(object, coreFinalizer)
+		}
+	case machine.Spec.Bootstrap.DataSecretName == nil:
+		s.setField(machineKind, machine.Name, machine.Name, "spec", "bootstrap", "dataSecretName")
+	case infrastructure != nil && !machine.Status.NodeRef.IsDefined():
+		if node := s.center.nodeOf(s.store.Typed(infrastructure).(*hostsv1.HostMachine)); node != nil {
+			s.setStatus(object, "nodeRef", map[string]any{"name": node.name})
+		}
+	}
+}
+
+// nodeOf returns the host on which a machine's node has joined and runs; nil if there is none.
+func (d *datacenter) nodeOf(machine *hostsv1.HostMachine) *server {
+	for _, one := range d.servers {
+		if one.providerID == machine.Spec.ProviderID && one.bootstrap == cloudconfig.Succeeded && !one.nodeSince.IsZero() {
+			return one
+		}
+	}
+	return nil
+}
