@@ -62,10 +62,10 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway rollout resume":     {{"kcp", hostileName}, {"md", hostileName}},
 		"slipway delete cluster":     {{hostileName}, {"other"}},
 		"slipway create cluster":     {{"demo", "--provider", "memory"}, {"demo", "--dry-run"}, {hostileName}, {"demo", "-n", hostileText}, {"demo", "--class", hostileName, "--set", hostileText + "=1"}},
-		"slipway host add":           {{hostileText}, {"root@127.0.0.1", "--key", hostileText}, {"root@127.0.0.1", "--label", hostileText}},
+		"slipway host add":           {{hostileText}, {server.address, "--key", hostileText}, {server.address, "--label", hostileText}},
 		"slipway host list":          {{}, {"-A", "-o", "wide"}, {"-o", "yaml"}},
-		"slipway host check":         {{hostileText}},
-		"slipway host release":       {{hostileText}},
+		"slipway host check":         {{hostileName}, {hostileText}},
+		"slipway host release":       {{hostileName}, {hostileText}},
 		"slipway host remove":        {{hostileName}, {hostileText}},
 		"slipway why":                {{"cluster", "other"}, {hostileText, hostileName}, {"Machine", hostileName}},
 	}

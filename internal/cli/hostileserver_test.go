@@ -21,6 +21,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -36,10 +37,11 @@ var hostileName = strings.ReplaceAll(hostileText, "\n", "")
 // hostileServer imitates a management cluster with one object of each kind. Every string field contains hostile text.
 // The state sets the conditions of all objects.
 type hostileServer struct {
-	t     *testing.T
-	crds  map[string]*apiextensionsv1.CustomResourceDefinition
-	kinds map[string]hostileKind // by "group/version/plural"
-	state hostileState
+	t       *testing.T
+	crds    map[string]*apiextensionsv1.CustomResourceDefinition
+	kinds   map[string]hostileKind // by "group/version/plural"
+	state   hostileState
+	address string
 }
 
 // hostileState is the condition status and reason that all objects report.
@@ -81,6 +83,7 @@ func newHostileServer(t *testing.T) *hostileServer {
 	}
 	server := httptest.NewServer(s)
 	t.Cleanup(server.Close)
+	s.address = server.Listener.Addr().String()
 	file := filepath.Join(t.TempDir(), "kubeconfig")
 	if err := os.WriteFile(file, []byte(strings.ReplaceAll(kubeconfigText, "https://127.0.0.1:PORT", server.URL)), 0o600); err != nil {
 		t.Fatal(err)
@@ -197,6 +200,8 @@ func (s *hostileServer) object(kind hostileKind) map[string]any {
 	case "Namespace":
 		metadata["name"] = "kube-system"
 		delete(metadata, "deletionTimestamp")
+	case hostsv1.HostKind: // its check is complete
+		metadata["annotations"] = map[string]any{hostsv1.CheckAnnotation: hostileText}
 	case "Secret":
 		object["data"] = map[string]any{"value": []byte(hostileText)}
 	case "Provider":

@@ -67,8 +67,8 @@ func (c commandLine) file(text string) string {
 func TestCommandLines(t *testing.T) {
 	running, m := startManagementCluster(t)
 	// Plans include the other clusters of their namespace, so they come first.
-	for i, test := range []func(commandLine){testPlanExitCodes, testNamespaces, testSecretVariables, testTwins} {
-		t.Run([]string{"plan", "namespaces", "secrets", "twins"}[i], func(t *testing.T) { test(commandLine{t, m, running.KubeconfigPath()}) })
+	for i, test := range []func(commandLine){testPlanExitCodes, testNamespaces, testSecretVariables, testTwins, testHosts} {
+		t.Run([]string{"plan", "namespaces", "secrets", "twins", "hosts"}[i], func(t *testing.T) { test(commandLine{t, m, running.KubeconfigPath()}) })
 	}
 }
 

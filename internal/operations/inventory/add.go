@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/providers/hosts/remote"
 )
 
@@ -150,7 +151,7 @@ func (a *addition) finish(ctx context.Context, candidates []*candidate, oldKeys 
 	var failures []error
 	for _, c := range candidates {
 		if c.err != nil {
-			failures = append(failures, fmt.Errorf("%s is not added: %w", c.argument, c.err))
+			failures = append(failures, fmt.Errorf("%s is not added: %s", c.argument, operations.ErrorText(c.err)))
 		} else {
 			names = append(names, c.existing.Name)
 		}

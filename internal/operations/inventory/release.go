@@ -10,6 +10,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -62,7 +63,7 @@ func (v Inventory) Release(ctx context.Context, names []string, force bool) ([]h
 
 func (v Inventory) awaitRelease(ctx context.Context, cleaned []hostsv1.Host, names []string) ([]hostsv1.Host, error) {
 	after, err := v.wait(ctx, cleaned, "cleaned", releaseTimeout, func(before, now *hostsv1.Host) bool {
-		return now == nil || now.Spec.Claim == nil || *now.Spec.Claim != *before.Spec.Claim
+		return now == nil || now.Spec.Claim == nil || !ptr.Equal(now.Spec.Claim, before.Spec.Claim)
 	})
 	if err != nil {
 		return nil, err
