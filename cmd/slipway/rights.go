@@ -19,6 +19,7 @@ import (
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/engine"
 )
@@ -130,6 +131,10 @@ func neededRights(known *runtime.Scheme, options cli.ControllerOptions) ([]autho
 	}
 	var needed []authorizationv1.ResourceAttributes
 	for _, rule := range rules {
+		// The core controllers declare the kinds for hosts too, but watch them only if a Cluster uses them.
+		if rule.APIGroups[0] == hostsv1.GroupVersion.Group && options.Disabled.Has(cli.PartHosts) {
+			continue
+		}
 		for _, resource := range rule.Resources {
 			for _, verb := range rule.Verbs {
 				// Kinds of providers are known later.
