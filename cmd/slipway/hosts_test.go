@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-logr/logr"
+	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/management/standalone"
+)
+
+// TestInstallationWithoutHosts starts the controllers with the kinds and rights of a version that had no provider for hosts.
+func TestInstallationWithoutHosts(t *testing.T) {
+	binaries := os.Getenv(binariesVariable)
+	if binaries == "" {
+		t.Skipf("set %s to a folder with etcd and the Kubernetes programs", binariesVariable)
+	}
+	objects, err := objectsFor(cli.Installation{Disabled: cli.Disabled{cli.PartHosts}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, object := range objects {
+		if role, ok := object.(*rbacv1.ClusterRole); ok {
+			role.Rules = slices.DeleteFunc(role.Rules, func(rule rbacv1.PolicyRule) bool {
+				return slices.Equal(rule.APIGroups, []string{hostsv1.GroupVersion.Group})
+			})
+		}
+	}
+	server, err := standalone.Start(t.Context(), standalone.Options{
+		Home: filepath.Join(t.TempDir(), "home"), BinariesDir: binaries, Log: logr.Discard(), Objects: objects,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := server.Stop(context.Background()); err != nil {
+			t.Error(err)
+		}
+	})
+	p := &sharingProcesses{T: t, server: server, client: newTestClient(t, server.AdminConfig()), credentials: map[string]bool{}}
+	f := &testManagement{T: t, client: p.client, step: func() { time.Sleep(100 * time.Millisecond) }}
+	running := p.startController("controllers --in-memory-clusters")
+	f.applyInNamespace("default")
+	f.waitUntil("the controllers create Machines", func() string {
+		if text := running.readOutput(); strings.Contains(text, "slipway: run controllers") {
+			t.Fatal(text)
+		}
+		machines := &clusterv1.MachineList{}
+		if err := p.client.List(t.Context(), machines); err != nil || len(machines.Items) == 0 {
+			return "there are no Machines: " + running.readOutput()
+		}
+		return ""
+	})
+	if text := running.readOutput(); !strings.Contains(text, "the provider for hosts is off") {
+		t.Errorf("the process does not report the missing kinds:\n%s", text)
+	}
+	running.kill()
+	testKindsWithoutRights(t, server, p.client)
+}
+
+func testKindsWithoutRights(t *testing.T, server *standalone.ManagementCluster, admin client.Client) {
+	crds, err := enabledCRDs(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, crd := range crds {
+		if crd.Spec.Names.Kind != hostsv1.HostKind {
+			continue
+		}
+		content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(crd)
+		if err := errors.Join(err, admin.Create(t.Context(), &unstructured.Unstructured{Object: content})); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f := &testManagement{T: t, client: admin, step: func() { time.Sleep(100 * time.Millisecond) }}
+	f.waitUntil("Hosts are served", func() string {
+		if err := admin.List(t.Context(), &hostsv1.HostList{}); err != nil {
+			return err.Error()
+		}
+		return ""
+	})
+	with, without := cli.ControllerOptions{Config: server.AdminConfig()}, cli.ControllerOptions{Config: server.ControllersConfig(), Log: logr.Discard()}
+	if err := errors.Join(disableMissingHosts(t.Context(), admin.Scheme(), &with), disableMissingHosts(t.Context(), admin.Scheme(), &without)); err != nil {
+		t.Fatal(err)
+	}
+	if with.Disabled.Has(cli.PartHosts) || !without.Disabled.Has(cli.PartHosts) {
+		t.Errorf("with the rights %v is disabled, and without them %v", with.Disabled, without.Disabled)
+	}
+}
