@@ -21,7 +21,8 @@ func TestEndpointProblem(t *testing.T) {
 	virtual, balancer, all := spec(hostsv1.EndpointVirtualIP), spec(hostsv1.EndpointLoadBalancer), fleet("")
 	all[0].Spec.Address = "192.0.2.5"
 	others := []hostsv1.HostCluster{
-		{ObjectMeta: metav1.ObjectMeta{Name: "old"}, Spec: virtual("10.0.0.10", 6443)}, {ObjectMeta: metav1.ObjectMeta{Name: "shared"}, Spec: balancer("10.0.0.11", 443)},
+		{ObjectMeta: metav1.ObjectMeta{Name: "old"}, Spec: virtual("10.0.0.10", 6443)},
+		{ObjectMeta: metav1.ObjectMeta{Name: "shared"}, Spec: balancer("10.0.0.11", 443)},
 		{ObjectMeta: metav1.ObjectMeta{Name: "hidden", Namespace: "other"}, Spec: virtual("10.0.0.12", 6443)},
 	}
 	general := clusterv1.ClusterSpec{ControlPlaneEndpoint: clusterv1.APIEndpoint{Host: "10.0.0.3", Port: 6443}}

@@ -27,7 +27,8 @@ func Plan(s Snapshot) plan.Plan[hostsv1.HostClusterStatus] {
 	if provisioned(object) || decided.Outcome.Kind == plan.Converged {
 		status.Initialization.Provisioned, ready = ptr.To(true), conditions.True(clusterv1.ReadyCondition, clusterv1.ReadyReason, "")
 	}
-	status.Conditions = conditions.Update(object.Status.Conditions, object.Generation, s.Now, ready, lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, object)))
+	status.Conditions = conditions.Update(object.Status.Conditions, object.Generation, s.Now, ready,
+		lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, object)))
 	return plan.New(decided, status)
 }
 

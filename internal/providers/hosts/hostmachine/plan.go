@@ -54,8 +54,8 @@ func decide(s Snapshot) plan.Decision {
 	case hostForgotClaim(s):
 		return plan.Act("Claiming", "", claimHost(s, s.Host, s.HostMachine.Spec.Claim.ID, "the host has the machine's claim file"))
 	case !holdsActiveClaim(s) || s.Progress != nil && s.Progress.ClaimID != s.HostMachine.Spec.Claim.ID:
-		return plan.Block(hostsv1.HostLostReason, fmt.Sprintf("Host %s was removed, released or installed again; restore the Host, or delete Machine %s to replace it",
-			s.HostMachine.Spec.Claim.Host, s.Machine.Name))
+		return plan.Block(hostsv1.HostLostReason, fmt.Sprintf(
+			"Host %s was removed, released or installed again; restore the Host, or delete Machine %s to replace it", s.HostMachine.Spec.Claim.Host, s.Machine.Name))
 	}
 	return planNode(s)
 }

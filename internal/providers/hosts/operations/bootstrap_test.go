@@ -55,13 +55,18 @@ func TestAdaptation(t *testing.T) {
 		container      bool
 		want, unwanted []string
 	}{
-		"init": {step: bootstrap.Init, want: []string{"localAPIEndpoint: " + advertised, nodeIP, "errors=Swap,SystemVerification "}, unwanted: []string{"maxPerCore", "NumCPU"}},
+		"init": {
+			step: bootstrap.Init, unwanted: []string{"maxPerCore", "NumCPU"},
+			want: []string{"localAPIEndpoint: " + advertised, nodeIP, "errors=Swap,SystemVerification "},
+		},
 		"init with a port": {
 			step: bootstrap.Init, spec: "initConfiguration: {localAPIEndpoint: {bindPort: 7443}}", want: []string{"bindPort: 7443 " + advertised},
 		},
-		"small container": {step: bootstrap.Init, container: true, want: []string{advertised, "maxPerCore: 0", "errors=NumCPU,Mem", "errors=Swap,SystemVerification,"}},
-		"join":            {step: bootstrap.JoinControlPlane, want: []string{"controlPlane:", advertised, nodeIP, "errors=Swap,SystemVerification "}},
-		"worker":          {step: bootstrap.JoinWorker, want: []string{nodeIP}, unwanted: []string{"advertiseAddress", "controlPlane:"}},
+		"small container": {
+			step: bootstrap.Init, container: true, want: []string{advertised, "maxPerCore: 0", "errors=NumCPU,Mem", "errors=Swap,SystemVerification,"},
+		},
+		"join":   {step: bootstrap.JoinControlPlane, want: []string{"controlPlane:", advertised, nodeIP, "errors=Swap,SystemVerification "}},
+		"worker": {step: bootstrap.JoinWorker, want: []string{nodeIP}, unwanted: []string{"advertiseAddress", "controlPlane:"}},
 		"own advertiseAddress": {
 			step: bootstrap.JoinControlPlane, spec: "joinConfiguration: {controlPlane: {localAPIEndpoint: {advertiseAddress: 10.1.1.1}}}",
 			want: []string{`advertiseAddress: "10.1.1.1"`, nodeIP}, unwanted: []string{advertised},
@@ -71,7 +76,8 @@ func TestAdaptation(t *testing.T) {
 			step: bootstrap.JoinWorker, spec: "files: [{path: /etc/default/kubelet, content: KUBELET_EXTRA_ARGS=--node-ip=10.1.1.1}]", unwanted: []string{nodeIP},
 		},
 		"label with node-ip": {
-			step: bootstrap.JoinWorker, spec: "joinConfiguration: {nodeRegistration: {kubeletExtraArgs: [{name: node-labels, value: node-ip=fixed}]}}", want: []string{nodeIP},
+			step: bootstrap.JoinWorker, spec: "joinConfiguration: {nodeRegistration: {kubeletExtraArgs: [{name: node-labels, value: node-ip=fixed}]}}",
+			want: []string{nodeIP},
 		},
 		"users and ntp": {
 			step: bootstrap.JoinWorker, spec: "{users: [{name: admin, gecos: Replaced}, {name: new, gecos: Created}], ntp: {enabled: true}}",
@@ -85,7 +91,8 @@ func TestAdaptation(t *testing.T) {
 			operation.Settings = Settings{NodeAddress: "10.0.0.5", Container: test.container}
 			got := describe(adapt(steps, operation, []string{"admin"}))
 			has := func(part string) bool { return strings.Contains(got, part) }
-			if lacks := slices.DeleteFunc(append([]string{"{provider-id slipway://a/1}"}, test.want...), has); len(lacks) > 0 || slices.ContainsFunc(test.unwanted, has) {
+			lacks := slices.DeleteFunc(append([]string{"{provider-id slipway://a/1}"}, test.want...), has)
+			if len(lacks) > 0 || slices.ContainsFunc(test.unwanted, has) {
 				t.Errorf("%s, %s: want %q and not %q in\n%s", name, version, lacks, test.unwanted, got)
 			}
 			if describe(steps) != before {

@@ -17,7 +17,8 @@ import (
 func TestOneOfManyClaimsWins(t *testing.T) {
 	h, results := newHost(t), make([]error, 12)
 	// Each script waits before its link until all have found the host free.
-	h.preamble = fmt.Sprintf(`ln() { echo >> "$CONTROL/ready"; until [ "$(stat -c %%s "$CONTROL/ready")" = %d ]; do sleep 0.05; done; command ln "$@"; }`, len(results))
+	h.preamble = fmt.Sprintf(`ln() { echo >> "$CONTROL/ready"
+until [ "$(stat -c %%s "$CONTROL/ready")" = %d ]; do sleep 0.05; done; command ln "$@"; }`, len(results))
 	var group sync.WaitGroup
 	for i := range results {
 		group.Go(func() { results[i] = h.try(Claim{On: claimed(fmt.Sprint("id.", i)), Owner: fmt.Sprint("Machine ", i)}) })

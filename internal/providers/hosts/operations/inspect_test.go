@@ -25,7 +25,8 @@ const (
 	inspectedAt  = 1_800_000_000
 	// fixedTools makes the answer independent of this machine.
 	fixedTools = `SSH_CONNECTION="10.0.0.9 50000 10.0.0.5 22"
-date() { echo $((1800000000 + ${offset:-0})); }; uname() { echo aarch64; }; nproc() { echo 4; }; stat() { echo "space=4096 26214400 13107200"; echo "space=512 99999999 ${opt:-99999999}"; }
+date() { echo $((1800000000 + ${offset:-0})); }; uname() { echo aarch64; }; nproc() { echo 4; }
+stat() { echo "space=4096 26214400 13107200"; echo "space=512 99999999 ${opt:-99999999}"; }
 `
 )
 
