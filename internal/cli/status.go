@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/model/conditions"
@@ -37,6 +39,8 @@ type statusReport struct {
 	Orphans         []orphanSummary           `json:"orphans"`
 	// Problem describes missing information.
 	Problem string `json:"problem,omitempty"`
+	// onlyHosts is true if there are clusters, and all run on Hosts.
+	onlyHosts bool
 }
 
 type clusterSummary struct {
@@ -120,6 +124,9 @@ func fillStatus(ctx context.Context, report *statusReport) error {
 	for _, cluster := range clusters.Items {
 		report.Clusters = append(report.Clusters, summarizeCluster(cluster))
 	}
+	report.onlyHosts = len(clusters.Items) > 0 && !slices.ContainsFunc(clusters.Items, func(cluster clusterv1.Cluster) bool {
+		return cluster.Spec.InfrastructureRef.Kind != hostsv1.HostClusterKind
+	})
 	options, err := containerEngineOptions(report.ManagementCluster.Home, m.id)
 	if err != nil {
 		return err
@@ -227,7 +234,7 @@ func writeStatus(out io.Writer, report statusReport, now time.Time) error {
 	if !report.ManagementCluster.Running || report.ManagementCluster.Suspended {
 		return nil
 	}
-	if engine := report.ContainerEngine; engine.Problem != "" {
+	if engine := report.ContainerEngine; engine.Problem != "" && !report.onlyHosts {
 		fmt.Fprintf(out, "\nContainer engine: %s\n", engine.Problem)
 	} else if engine.Name != "" {
 		fmt.Fprintf(out, "\nContainer engine: %s %s at %s\n", engine.Name, engine.Version, engine.Host)

@@ -279,11 +279,14 @@ func (o treeOptions) poolRow(tree clustertree.Tree, pool clusterv1.MachinePool, 
 // machineRows returns the rows of Machines. It groups Machines with the same state, except a few on Hosts, whose rows name these.
 func (o treeOptions) machineRows(tree clustertree.Tree, list []clusterv1.Machine) []treeRow {
 	const few = 20
+	if len(list) <= few && slices.ContainsFunc(list, func(m clusterv1.Machine) bool { return tree.HostOf(m.Name) != "" }) {
+		o.Grouping = false
+	}
 	var rows []treeRow
 	var groups [][]clusterv1.Machine
 	for _, machine := range list {
 		at := -1
-		if o.Grouping && (len(list) > few || tree.HostOf(machine.Name) == "") && !o.showsAllConditions(clustertree.MachineKind.Kind, machine.Name) {
+		if o.Grouping && !o.showsAllConditions(clustertree.MachineKind.Kind, machine.Name) {
 			at = slices.IndexFunc(groups, func(g []clusterv1.Machine) bool { return canGroup(g[0], machine) })
 		}
 		if at < 0 {
