@@ -255,13 +255,21 @@ func scaleDown(s *state) *plan.Decision {
 
 // machineToDelete returns the candidate with the highest deletion priority; among equals the oldest one in the failure domain
 // with the most Machines.
+//
+// If the Cluster lists no failure domains, the provider places a new Machine where it has room, which may be only where the last one
+// was deleted. So a domain that already has its new Machine loses its outdated one last, or the rollout would end with two there.
 func machineToDelete(s *state, candidates []*machineState) *machineState {
-	domains := map[string]int{}
+	domains, kept := map[string]int{}, map[string]int{}
 	for _, machine := range s.active {
-		domains[failureDomainOf(machine)]++
+		if len(s.Cluster.Status.FailureDomains) == 0 && !slices.Contains(candidates, machine) {
+			kept[failureDomainOf(machine)]++
+		} else {
+			domains[failureDomainOf(machine)]++
+		}
 	}
 	return slices.MinFunc(sortedByAge(candidates), func(a, b *machineState) int {
-		return cmp.Or(cmp.Compare(deletionPriority(a), deletionPriority(b)), cmp.Compare(domains[failureDomainOf(b)], domains[failureDomainOf(a)]))
+		ofA, ofB := failureDomainOf(a), failureDomainOf(b)
+		return cmp.Or(cmp.Compare(deletionPriority(a), deletionPriority(b)), cmp.Compare(domains[ofB], domains[ofA]), cmp.Compare(kept[ofA], kept[ofB]))
 	})
 }
 
