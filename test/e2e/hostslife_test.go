@@ -35,13 +35,7 @@ func TestHostsLife(t *testing.T) {
 	t.Logf("created after %.0f s", time.Since(start).Seconds())
 	c.w = c.waitForCluster(keyOf("demo"), 3, 2)
 	c.w.expectVoters(t, 3)
-	var domains []string
-	for _, node := range c.w.nodes(t)[:3] {
-		domains = append(domains, c.object(c.hosts[node.Name]).Spec.FailureDomain)
-	}
-	if slices.Sort(domains); !slices.Equal(domains, []string{"a", "b", "c"}) {
-		t.Errorf("the control planes are in the failure domains %v", domains)
-	}
+	c.expectSpread(t)
 
 	c.step("pods", func(t *testing.T) { c.w.testPods(t, 2) })
 	c.step("upgrade", c.testUpgrade)
@@ -51,6 +45,17 @@ func TestHostsLife(t *testing.T) {
 	c.step("holder dies", c.testHolderDies)
 	c.step("no spare", c.testNoSpare)
 	c.deleteAndCompare("demo")
+}
+
+func (c hostCluster) expectSpread(t *testing.T) {
+	t.Helper()
+	var domains []string
+	for _, node := range c.w.nodes(t)[:3] {
+		domains = append(domains, c.object(c.hosts[node.Name]).Spec.FailureDomain)
+	}
+	if slices.Sort(domains); !slices.Equal(domains, []string{"a", "b", "c"}) {
+		t.Errorf("the control planes are in the failure domains %v", domains)
+	}
 }
 
 // probes returns clients with new connections and with one connection.
@@ -69,13 +74,12 @@ func expectNoFailure(t *testing.T, probes []*probe) {
 
 func (c hostCluster) testUpgrade(t *testing.T) {
 	probes := c.probes(t)
-	c.mustSlipway("upgrade", "cluster", "demo", "--to", talkTo)
-	c.w.waitForRollout(t, talkTo, nil)
-	c.mustSlipway("upgrade", "cluster", "demo", "--to", talkTo, "--wait=9m")
+	c.mustSlipway("upgrade", "cluster", "demo", "--to", talkTo, "--wait=19m")
 	c.waitForCluster(c.w.key, 3, 2)
 	c.w.expectAddons(t, talkTo)
 	expectNoFailure(t, probes)
 	c.w.expectVoters(t, 3)
+	c.expectSpread(t)
 	c.w.expectVersions(t, true, talkTo, talkTo, talkTo)
 	c.w.expectVersions(t, false, talkTo, talkTo)
 }

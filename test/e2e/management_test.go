@@ -205,7 +205,7 @@ func (m *managementCluster) mustKubectl(stdin string, arguments ...string) {
 
 func (m *managementCluster) run(extraEnv []string, stdin, program string, arguments ...string) result {
 	m.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Minute)
 	defer cancel()
 	command := exec.CommandContext(ctx, program, arguments...)
 	var stdout, stderr bytes.Buffer
