@@ -44,11 +44,11 @@ Add an address again to update its Host, such as its keys or labels. Settings wi
 
   # through a jump host, without questions
   slipway host add root@10.0.0.13 --key ~/.ssh/fleet --jump me@gate.example.com --accept-new-keys`,
-		RunE: func(command *cobra.Command, arguments []string) error {
+		Args: func(_ *cobra.Command, arguments []string) error {
 			request.Destinations = arguments
-			if err := request.Validate(); err != nil {
-				return err
-			}
+			return request.Validate()
+		},
+		RunE: func(command *cobra.Command, _ []string) error {
 			ctx := command.Context()
 			m, v, err := t.openInventory(ctx, flags)
 			if err != nil {
@@ -95,7 +95,7 @@ func (t *tool) hostListCommand() *cobra.Command {
 
 func (t *tool) hostCheckCommand() *cobra.Command {
 	return t.hostVerbCommand(&cobra.Command{
-		Use: "check [NAME...]", Short: "Check Hosts, and print each finding with its remedy",
+		Use: "check [NAME...]", Short: "Check Hosts, and print each finding with its remedy", Args: cobra.ArbitraryArgs,
 		Long: `Make the controllers inspect the Hosts at once, all of the namespace without a name. The command fails if a
 Host has an error, or is neither Available nor Claimed.`,
 		Example: "  slipway host check\n  slipway host check node-1",

@@ -98,10 +98,12 @@ func TestValidateHostsRequest(t *testing.T) {
 
 func TestWhyHost(t *testing.T) {
 	for want, host := range map[string]hostsv1.Host{
-		"slipway host add root@192.0.2.1:22 --name a": {Status: hostsv1.HostStatus{Findings: []hostsv1.Finding{{Check: hostsv1.CheckHostKey, Severity: hostsv1.SeverityError}}}},
-		"slipway host release a --force":              {Status: hostsv1.HostStatus{State: hostsv1.HostForeign}},
-		"slipway host release a\n":                    {Spec: hostsv1.HostSpec{Claim: &hostsv1.HostClaim{Phase: hostsv1.ClaimQuarantined}}},
-		"slipway host check a":                        {},
+		"slipway host add root@192.0.2.1:22 --name a": {Status: hostsv1.HostStatus{
+			Findings: []hostsv1.Finding{{Check: hostsv1.CheckHostKey, Severity: hostsv1.SeverityError}},
+		}},
+		"slipway host release a --force": {Status: hostsv1.HostStatus{State: hostsv1.HostForeign}},
+		"slipway host release a\n":       {Spec: hostsv1.HostSpec{Claim: &hostsv1.HostClaim{Phase: hostsv1.ClaimQuarantined}}},
+		"slipway host check a":           {},
 	} {
 		host.Namespace, host.Name, host.Spec.SSHServer = "default", "a", hostsv1.SSHServer{User: "root", Address: "192.0.2.1", Port: 22}
 		failed := []metav1.Condition{{Type: clusterv1.ReadyCondition, Status: metav1.ConditionFalse, Reason: "ChecksFailed"}}

@@ -21,7 +21,8 @@ import (
 )
 
 // prepareUpgradeOnHosts refuses an upgrade for which the Hosts do not suffice, and builds the bundles of all its stages.
-func (t *tool) prepareUpgradeOnHosts(ctx context.Context, m *managementCluster, flags upgradeFlags, u upgrade.Upgrader, stages []upgrade.Stage, p *progress) error {
+func (t *tool) prepareUpgradeOnHosts(ctx context.Context, m *managementCluster, flags upgradeFlags, u upgrade.Upgrader, stages []upgrade.Stage,
+	p *progress) error {
 	cluster, err := m.getCluster(ctx, u.Key.Namespace, u.Key.Name)
 	if err != nil {
 		return err
@@ -75,7 +76,8 @@ func (t *tool) prepareRestartOnHosts(ctx context.Context, m *managementCluster, 
 	if _, _, err := restartChange(object, tree.Cluster, t.now()); err != nil {
 		return err
 	}
-	architectures, err := inventory.CheckRollout(ctx, m.client, tree, clustertree.NewTemplateReader(ctx, m.client, key.Namespace), inventory.Rollout{Restart: object})
+	architectures, err := inventory.CheckRollout(ctx, m.client, tree, clustertree.NewTemplateReader(ctx, m.client, key.Namespace),
+		inventory.Rollout{Restart: object})
 	if err != nil {
 		return withHint(err, "Nothing was written to the management cluster")
 	}

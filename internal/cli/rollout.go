@@ -83,7 +83,8 @@ func parseRolloutKind(word string) (schema.GroupVersionKind, error) {
 	return schema.GroupVersionKind{}, operations.UsageErrorf("%q has no rollout; use a machinedeployment (md) or a kubeadmcontrolplane (kcp)", word)
 }
 
-func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.GroupVersionKind, name string, use nameUse, change rolloutChange, restart bool) error {
+func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.GroupVersionKind, name string, use nameUse, change rolloutChange,
+	restart bool) error {
 	m, err := t.connect(ctx, flags)
 	if err != nil {
 		return err

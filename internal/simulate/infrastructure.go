@@ -140,7 +140,8 @@ func (s *Simulator) reconcileHost(machine *clusterv1.Machine) error {
 	if machine.Spec.Bootstrap.DataSecretName == nil {
 		return nil
 	}
-	s.hosts = append(s.hosts, Host{Machine: client.ObjectKeyFromObject(machine), Version: machine.Spec.Version, Object: object.Unstructured, Architecture: architecture})
+	s.hosts = append(s.hosts, Host{Machine: client.ObjectKeyFromObject(machine), Version: machine.Spec.Version, Object: object.Unstructured,
+		Architecture: architecture})
 	existing := s.Store.MustModify(object.Unstructured, "", func(content map[string]any) {
 		_ = unstructured.SetNestedField(content, "simulated:////"+machine.Name, "spec", "providerID")
 	})

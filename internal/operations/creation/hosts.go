@@ -36,7 +36,7 @@ func (r Request) validateHosts() (*hostsv1.HostClusterSpec, error) {
 	case r.Image != "":
 		return nil, operations.UsageErrorf("--image: Hosts have no image; omit the flag")
 	case r.Endpoint == "":
-		return nil, operations.UsageErrorf("--provider hosts needs --endpoint: a free IPv4 address of the hosts' network, or with --load-balancer the address of yours")
+		return nil, operations.UsageErrorf("--provider hosts needs --endpoint: a free IPv4 address of the hosts' network, or that of your --load-balancer")
 	}
 	spec := &hostsv1.HostClusterSpec{
 		EndpointType: hostsv1.EndpointVirtualIP, ControlPlaneEndpoint: clusterv1.APIEndpoint{Host: strings.ToLower(r.Endpoint), Port: defaultAPIServerPort},

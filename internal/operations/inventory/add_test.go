@@ -36,7 +36,8 @@ func TestAddStoresOnlyHostsThatWork(t *testing.T) {
 	if len(b.hosts())+len(b.secrets()) > 0 {
 		t.Fatal("something is stored for hosts that do not work")
 	}
-	added, err := b.add(AddRequest{AcceptNewKeys: true, Labels: []string{"rack=a"}, FailureDomain: "a", IgnoreChecks: []string{"Disk", "Disk"}}, one, locked, twin, one)
+	added, err := b.add(AddRequest{AcceptNewKeys: true, Labels: []string{"rack=a"}, FailureDomain: "a", IgnoreChecks: []string{"Disk", "Disk"}}, one, locked,
+		twin, one)
 	wantError(t, err, locked.address+" is not added")
 	if len(added) != 2 || added[0].Name != "127.0.0.1" || added[1].Name != "one" {
 		t.Fatalf("added: %+v", added)
@@ -46,7 +47,8 @@ func TestAddStoresOnlyHostsThatWork(t *testing.T) {
 		host.Status.Checked == "" {
 		t.Errorf("Host: %+v", host)
 	}
-	if _, moves := secrets[0].Labels[moveLabel]; len(secrets) != 1 || secrets[0].Name != host.Spec.KeySecret || secrets[0].Type != corev1.SecretTypeSSHAuth || !moves {
+	if _, moves := secrets[0].Labels[moveLabel]; len(secrets) != 1 || secrets[0].Name != host.Spec.KeySecret || secrets[0].Type != corev1.SecretTypeSSHAuth ||
+		!moves {
 		t.Errorf("%d Secrets, the first: %+v", len(secrets), secrets[0].ObjectMeta)
 	}
 }
@@ -163,7 +165,8 @@ func TestAddReadsTheSSHConfiguration(t *testing.T) {
 	b.write("config", fmt.Sprintf("Include %s/.ssh/more/*\nHost command\n ProxyCommand false\nHost chain\n ProxyJump gate,gate\nHost nested\n ProxyJump n1\n"+
 		"Host *\n HostName 127.0.0.1\n Port %s\n UserKnownHostsFile \"~/.ssh/my keys\" ~/.ssh/none\n", b.home, s.port))
 	spec := must(b.Add(t.Context(), AddRequest{Destinations: []string{"n1"}}))[0].Spec
-	if spec.User != "ops" || spec.Address != "127.0.0.1" || spec.HostKey != publicLine(s.public(1)) || spec.Jump.User != "me" || fmt.Sprint(spec.Jump.Port) != gate.port {
+	if spec.User != "ops" || spec.Address != "127.0.0.1" || spec.HostKey != publicLine(s.public(1)) || spec.Jump.User != "me" ||
+		fmt.Sprint(spec.Jump.Port) != gate.port {
 		t.Errorf("spec: %+v, jump host: %+v", spec, spec.Jump)
 	}
 	for name, refusal := range map[string]string{"command": "ProxyCommand", "chain": "chain of jump hosts", "nested": "chain of jump hosts"} {

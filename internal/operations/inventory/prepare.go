@@ -101,7 +101,8 @@ func (a *addition) findExisting(c *candidate, jump *sshSettings) (*hostsv1.Host,
 	}
 	switch taken := find(a.all, a.request.Name); {
 	case taken != nil:
-		return nil, fmt.Errorf("Host %s has the address %s; choose another --name, or change spec.address of that Host if it has moved", taken.Name, taken.Spec.Address)
+		return nil, fmt.Errorf("Host %s has the address %s; choose another --name, or change spec.address of that Host if it has moved", taken.Name,
+			taken.Spec.Address)
 	case found != nil && a.request.Name != "":
 		return nil, fmt.Errorf("Host %s has this address, and cannot be renamed; omit --name, or first run: %s", found.Name, Command("remove", found))
 	}

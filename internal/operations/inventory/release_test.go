@@ -39,7 +39,8 @@ func machineOn(namespace, host string) *hostsv1.HostMachine {
 func TestRelease(t *testing.T) {
 	b := newBench(t, hostIn("quarantined", hostsv1.HostQuarantined, hostsv1.ClaimQuarantined), hostIn("off", hostsv1.HostQuarantined, hostsv1.ClaimQuarantined),
 		hostIn("orphan", hostsv1.HostQuarantined, hostsv1.ClaimActive), hostIn("free", hostsv1.HostAvailable, ""), hostIn("foreign", hostsv1.HostForeign, ""),
-		hostIn("used", hostsv1.HostClaimed, hostsv1.ClaimActive), machineOn("default", "used"), hostIn("shared", hostsv1.HostForeign, ""), machineOn("team", "shared"))
+		hostIn("used", hostsv1.HostClaimed, hostsv1.ClaimActive), machineOn("default", "used"), hostIn("shared", hostsv1.HostForeign, ""), machineOn("team",
+			"shared"))
 	var cleaned []string
 	b.control = func(host *hostsv1.Host) {
 		answerCheck(host)
@@ -111,7 +112,8 @@ func TestCheckWithoutControllers(t *testing.T) {
 }
 
 func TestChangedHosts(t *testing.T) {
-	b := newBench(t, hostIn("same", hostsv1.HostClaimed, hostsv1.ClaimActive), machineOn("default", "same"), hostIn("off", hostsv1.HostClaimed, hostsv1.ClaimActive),
+	b := newBench(t, hostIn("same", hostsv1.HostClaimed, hostsv1.ClaimActive), machineOn("default", "same"), hostIn("off", hostsv1.HostClaimed,
+		hostsv1.ClaimActive),
 		machineOn("default", "off"), hostIn("cleaned", hostsv1.HostClaimed, hostsv1.ClaimActive), machineOn("default", "cleaned"),
 		hostIn("taken", hostsv1.HostAvailable, ""), hostIn("free", hostsv1.HostAvailable, ""), hostIn("foreign", hostsv1.HostForeign, ""))
 	changed := must(ChangedHosts(t.Context(), b.Client, func(_ context.Context, host *hostsv1.Host) (hosts.Facts, error) {

@@ -58,7 +58,8 @@ func checkRemoval(host *hostsv1.Host, force bool) error {
 	case claim == nil, Quarantined(host) && force:
 		return nil
 	case Quarantined(host):
-		return fmt.Errorf("Host %s is quarantined and may still run its node; clean it with: %s; or add --force to remove it as it is", host.Name, Command("release", host))
+		return fmt.Errorf("Host %s is quarantined and may still run its node; clean it with: %s; or add --force to remove it as it is", host.Name,
+			Command("release", host))
 	case claim.Phase == hostsv1.ClaimReleasing:
 		return fmt.Errorf("Host %s is being cleaned; wait for that with: %s", host.Name, Command("release", host))
 	default:

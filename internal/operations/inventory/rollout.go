@@ -118,7 +118,8 @@ func (r Rollout) groups(tree clustertree.Tree, read clustertree.TemplateReader) 
 	return layout, groups, err
 }
 
-func newRolling(group Group, owner *unstructured.Unstructured, tree clustertree.Tree, members []clusterv1.Machine, outdated func(clusterv1.Machine) bool) rolling {
+func newRolling(group Group, owner *unstructured.Unstructured, tree clustertree.Tree, members []clusterv1.Machine,
+	outdated func(clusterv1.Machine) bool) rolling {
 	g := rolling{Group: group, object: owner}
 	for _, machine := range members {
 		switch host := tree.HostOf(machine.Name); {
@@ -199,6 +200,7 @@ func (g *rolling) refusal(pool []hostsv1.Host) error {
 		change = `"maxSurge":0`
 	}
 	return fmt.Errorf("%s needs a spare Host, because it creates each new machine first: %s; or make it delete each old machine first, with: %s", g.Title, cause,
-		shell.Command("kubectl patch %s %s%s --type merge -p %s", strings.ToLower(g.object.GetKind()), g.object.GetName(), operations.NamespaceFlag(g.object.GetNamespace()),
+		shell.Command("kubectl patch %s %s%s --type merge -p %s", strings.ToLower(g.object.GetKind()), g.object.GetName(),
+			operations.NamespaceFlag(g.object.GetNamespace()),
 			`{"spec":{"rollout":{"strategy":{"type":"RollingUpdate","rollingUpdate":{`+change+`}}}}}`))
 }

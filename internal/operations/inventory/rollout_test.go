@@ -103,7 +103,8 @@ func TestCheckRollout(t *testing.T) {
 			f.group("b", 1, "", "a")
 			f.host("", "cp", "a", "b")
 		}},
-		{"no spare", `kubectl patch kubeadmcontrolplane cp --type merge -p '{"spec":{"rollout":{"strategy":{"type":"RollingUpdate","rollingUpdate":{"maxSurge":0}}}}}'`,
+		{"no spare",
+			`kubectl patch kubeadmcontrolplane cp --type merge -p '{"spec":{"rollout":{"strategy":{"type":"RollingUpdate","rollingUpdate":{"maxSurge":0}}}}}'`,
 			func(f *fleet) { f.group("cp", 3, ""); f.host("", "other") }},
 		{"single control plane", "only machine has all data", func(f *fleet) { f.group("cp", 1, "") }},
 		{"old machines go first", "", func(f *fleet) {
@@ -112,8 +113,10 @@ func TestCheckRollout(t *testing.T) {
 			f.group("empty", 0, "")
 		}},
 		{"a percentage rounds down", `"maxSurge":0,"maxUnavailable":1`, func(f *fleet) { f.group("a", 2, "maxUnavailable: 25%") }},
-		{"the control plane keeps the spare", "MachineDeployment a needs a spare", func(f *fleet) { f.group("cp", 1, ""); f.group("a", 1, ""); f.host("", "cp", "a") }},
-		{"other workers may keep the spare", "MachineDeployment a needs a spare", func(f *fleet) { f.group("a", 1, "", "b"); f.group("b", 1, ""); f.host("", "a", "b") }},
+		{"the control plane keeps the spare", "MachineDeployment a needs a spare",
+			func(f *fleet) { f.group("cp", 1, ""); f.group("a", 1, ""); f.host("", "cp", "a") }},
+		{"other workers may keep the spare", "MachineDeployment a needs a spare",
+			func(f *fleet) { f.group("a", 1, "", "b"); f.group("b", 1, ""); f.host("", "a", "b") }},
 		{"the spare is in use by this rollout", "", func(f *fleet) { f.group("cp", 3, ""); f.machine("cp", "v1.37.0") }},
 		{"the spare is being cleaned", "", func(f *fleet) { f.group("cp", 1, ""); f.host(hostsv1.ClaimReleasing, "cp") }},
 		{"an old host is off", "too few Hosts", func(f *fleet) {
