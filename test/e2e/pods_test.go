@@ -79,7 +79,7 @@ spec:
 // startPods creates the podManifests and waits for their pods.
 func (w *workloadCluster) startPods(t *testing.T, workers int) *corev1.Service {
 	t.Helper()
-	manifests := fmt.Sprintf(podManifests, workers, w.imageInNodes(t, "registry.k8s.io/pause:"), w.imageInNodes(t, "registry.k8s.io/coredns/coredns:"))
+	manifests := fmt.Sprintf(podManifests, workers, w.imageInNodes(t, "registry.k8s.io/pause:"), w.newestImage(t, "registry.k8s.io/coredns/coredns:"))
 	w.mustKubectl(t, manifests, "apply", "-f", "-")
 	w.mustKubectl(t, "", "rollout", "status", "deployment/pause", "deployment/server", "--timeout=2m")
 	service := &corev1.Service{}
