@@ -10,12 +10,13 @@ cd "$here"
 export GOWORK=off # go.work lists the root module and api/ only
 CGO_ENABLED=0 go build -trimpath -o "$tool/controller-gen" sigs.k8s.io/controller-tools/cmd/controller-gen
 CGO_ENABLED=0 go build -trimpath -o "$tool/bounds" ./bounds
+packages='./core/...;./bootstrap/...;./controlplane/...;./addons/...;./ipam/...;./infrastructure/...;./hosts/...'
 header="$tool/header.txt"
 echo '// SPDX-License-Identifier: Apache-2.0' >"$header"
 cd "$here/.."
-"$tool/controller-gen" object:headerFile="$header" paths=./core/...\;./bootstrap/...\;./controlplane/...\;./addons/...\;./ipam/...\;./infrastructure/...\;./hosts/...
+"$tool/controller-gen" object:headerFile="$header" paths="$packages"
 if [ "${1:-}" = object ]; then exit 0; fi
 "$tool/controller-gen" crd:crdVersions=v1,generateEmbeddedObjectMeta=true,ignoreUnexportedFields=true \
-	paths=./core/...\;./bootstrap/...\;./controlplane/...\;./addons/...\;./ipam/...\;./infrastructure/...\;./hosts/... \
+	paths="$packages" \
 	output:crd:dir="$here/../../deploy/crds"
 "$tool/bounds" "$here/../../deploy/crds"

@@ -28,7 +28,7 @@ spec:
       jsonPath: .spec.controlPlaneEndpoint.host
       name: Endpoint
       type: string
-    - description: Who serves the address
+    - description: How the address is served
       jsonPath: .spec.endpointType
       name: Type
       type: string

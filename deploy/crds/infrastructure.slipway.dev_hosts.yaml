@@ -80,7 +80,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: spec says how to reach the host, and who uses it.
+            description: spec has the access to the host, and its claim.
             properties:
               address:
                 description: address is the server's IP address or DNS name.
@@ -90,8 +90,8 @@ spec:
                 - message: write an IP address or a DNS name, without user and port
                   rule: isIP(self) || self.matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9.])?$')
               claim:
-                description: claim says who uses the host. The controllers and "slipway
-                  host release" write it.
+                description: claim names the machine that uses the host. The controllers
+                  and "slipway host release" write it.
                 properties:
                   cluster:
                     description: cluster is the Cluster of that HostMachine.
@@ -124,7 +124,7 @@ spec:
                 - phase
                 type: object
               failureDomain:
-                description: failureDomain names what the host shares with others,
+                description: failureDomain is a group of hosts that can fail together,
                   such as a rack. Control planes spread over failure domains.
                 maxLength: 256
                 minLength: 1
@@ -226,7 +226,7 @@ spec:
             - user
             type: object
           status:
-            description: status is what the controllers have found on the host.
+            description: status is the observed state of the host.
             properties:
               checked:
                 description: checked is the value that the annotation slipway.dev/check

@@ -29,11 +29,11 @@ type Host struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// spec says how to reach the host, and who uses it.
+	// spec has the access to the host, and its claim.
 	// +required
 	Spec HostSpec `json:"spec"`
 
-	// status is what the controllers have found on the host.
+	// status is the observed state of the host.
 	// +optional
 	Status HostStatus `json:"status,omitempty,omitzero"`
 }
@@ -58,7 +58,7 @@ type HostList struct {
 	Items []Host `json:"items"`
 }
 
-// HostSpec says how to reach a host, and who uses it.
+// HostSpec has the access to a host, and its claim.
 type HostSpec struct {
 	SSHServer `json:",inline"`
 
@@ -72,7 +72,7 @@ type HostSpec struct {
 	// +kubebuilder:validation:MaxLength=15
 	NodeAddress string `json:"nodeAddress,omitempty"`
 
-	// failureDomain names what the host shares with others, such as a rack. Control planes spread over failure domains.
+	// failureDomain is a group of hosts that can fail together, such as a rack. Control planes spread over failure domains.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
@@ -85,7 +85,7 @@ type HostSpec struct {
 	// +kubebuilder:validation:items:Enum=CgroupV2;Clock;Disk;Firewall;Identity;Kernel;Size
 	IgnoreChecks []Check `json:"ignoreChecks,omitempty"`
 
-	// claim says who uses the host. The controllers and "slipway host release" write it.
+	// claim names the machine that uses the host. The controllers and "slipway host release" write it.
 	// +optional
 	Claim *HostClaim `json:"claim,omitempty"`
 }
@@ -124,7 +124,7 @@ type SSHServer struct {
 	HostKey string `json:"hostKey"`
 }
 
-// HostClaim says who uses a host. A file on the host has its id too, which excludes other management clusters.
+// HostClaim names the machine that uses a host. A file on the host has its id too, which excludes other management clusters.
 type HostClaim struct {
 	// id identifies the claim. It stays the same when the objects are restored or moved.
 	// +required
@@ -153,7 +153,7 @@ type HostClaim struct {
 	Message string `json:"message,omitempty"`
 }
 
-// HostStatus is what the controllers have found on a host.
+// HostStatus is the observed state of a host.
 type HostStatus struct {
 	// conditions are the current conditions of the Host.
 	// +optional

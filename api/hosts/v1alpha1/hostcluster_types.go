@@ -18,7 +18,7 @@ import (
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.initialization) || (self.spec.endpointType == oldSelf.spec.endpointType && has(self.spec.controlPlaneEndpoint) && self.spec.controlPlaneEndpoint == oldSelf.spec.controlPlaneEndpoint)",message="the endpoint cannot be changed once it is provisioned, because it is in the certificates: set it back, or create another cluster"
 // +kubebuilder:printcolumn:name="Cluster",type="string",JSONPath=".metadata.labels['cluster\\.x-k8s\\.io/cluster-name']",description="Cluster of this object"
 // +kubebuilder:printcolumn:name="Endpoint",type="string",JSONPath=".spec.controlPlaneEndpoint.host",description="Address of the API servers"
-// +kubebuilder:printcolumn:name="Type",type="string",JSONPath=".spec.endpointType",description="Who serves the address"
+// +kubebuilder:printcolumn:name="Type",type="string",JSONPath=".spec.endpointType",description="How the address is served"
 // +kubebuilder:printcolumn:name="Age",type="date",JSONPath=".metadata.creationTimestamp",description="Time since the HostCluster was created"
 type HostCluster struct {
 	metav1.TypeMeta `json:",inline"`

@@ -14,7 +14,7 @@ const (
 // CheckAnnotation on a Host makes the controllers check it at once whenever its value changes. They copy the value to status.checked.
 const CheckAnnotation = "slipway.dev/check"
 
-// HostState says whether a Host can be used.
+// HostState reports whether a Host can be used.
 type HostState string
 
 // The states of a Host.
@@ -45,7 +45,7 @@ const (
 	ClaimQuarantined ClaimPhase = "Quarantined"
 )
 
-// EndpointType says who serves the endpoint of a cluster.
+// EndpointType selects how the endpoint of a cluster is served.
 type EndpointType string
 
 // The types of endpoints.
@@ -54,7 +54,7 @@ const (
 	EndpointLoadBalancer EndpointType = "LoadBalancer"
 )
 
-// Severity says whether a finding keeps a Host from being used.
+// Severity decides whether a finding keeps a Host from being used.
 type Severity string
 
 // The severities.
@@ -66,7 +66,7 @@ const (
 // Check names a check of hosts.
 type Check string
 
-// The checks. spec.ignoreChecks accepts those of IgnorableChecks.
+// The checks. spec.ignoreChecks accepts only IgnorableChecks.
 const (
 	CheckConnection     Check = "Connection"
 	CheckHostKey        Check = "HostKey"
@@ -110,7 +110,7 @@ const (
 
 // Reasons, in addition to the reasons of the core group.
 const (
-	// NoHostFitsReason: no free Host meets the machine's requirements; the message says why.
+	// NoHostFitsReason: no free Host meets the machine's requirements; the message has the causes.
 	NoHostFitsReason = "NoHostFits"
 
 	// HostLostReason: the machine's Host was removed, released or installed again.
