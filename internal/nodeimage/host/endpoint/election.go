@@ -21,6 +21,8 @@ const (
 	steadyAfter   = 3 // for how long candidates must be ready before a holder yields to them
 	announceEvery = 5
 	foreignAfter  = 25 // for how long answers must come without any agent's claim before they count as foreign
+	// vacatedAfter is for how long another machine must be silent before its address counts as free. It may only be rebooting.
+	vacatedAfter = int(time.Hour / tick)
 )
 
 type mac [6]byte
@@ -72,7 +74,9 @@ type election struct {
 	announced int // the tick of the last announcement
 	taken     int // the tick at which this agent took the address
 	answerer  mac
-	peers     map[mac]peer
+	// claimed is whether an agent has ever held the address, and occupied whether another machine had it before that.
+	claimed, occupied bool
+	peers             map[mac]peer
 }
 
 type peer struct {
@@ -91,7 +95,7 @@ func (e *election) hear(m message) (urgent bool) {
 	case answers:
 		e.silence, e.answerer = 0, m.from
 	case holding, holdingFailed:
-		e.silence, e.unclaimed = 0, 0
+		e.silence, e.unclaimed, e.claimed, e.occupied = 0, 0, true, false
 		e.announced = e.ticks - announceEvery // neighbors may have learned the other holder
 	case released:
 		if !e.hold && !e.heard(holding, false) && !e.heard(holdingFailed, false) {
@@ -124,7 +128,7 @@ func (e *election) step(h health) decision {
 		e.hold, e.silence = false, 0
 		return decision{send: released}
 	case !e.hold && h == ready && e.vacant():
-		e.hold, e.taken = true, e.ticks
+		e.hold, e.taken, e.claimed, e.occupied = true, e.ticks, true, false
 	}
 	e.silence++
 	switch {
@@ -159,6 +163,7 @@ func (e *election) age() {
 	} else if e.silence >= takeAfter {
 		e.unclaimed = 0
 	}
+	e.occupied = e.occupied || e.foreign() && !e.claimed
 }
 
 // outranked decides between two holders: a working API server wins, then the lower MAC address.
@@ -170,5 +175,8 @@ func (e *election) outranked(h health) bool {
 }
 
 func (e *election) vacant() bool {
+	if e.occupied {
+		return e.silence >= vacatedAfter
+	}
 	return e.silence >= takeAfter+deferFor || e.silence >= takeAfter && !e.heard(candidate, true)
 }

@@ -207,6 +207,20 @@ func TestForeignMachineIsReported(t *testing.T) {
 	}
 }
 
+func TestAddressOfRebootingMachineStaysFree(t *testing.T) {
+	e := newElection(mac{2})
+	for range 2 * foreignAfter {
+		e.hear(message{mac{4}, answers})
+		e.step(failed)
+	}
+	silence := 0
+	for ; !e.step(ready).hold && silence < 2*vacatedAfter; silence++ {
+	}
+	if waited := time.Duration(silence) * tick; waited < 59*time.Minute || waited > 61*time.Minute {
+		t.Errorf("took the address after %s", waited)
+	}
+}
+
 func TestHealth(t *testing.T) {
 	m, start := &monitor{}, time.Unix(1000, 0)
 	for i, c := range []struct {

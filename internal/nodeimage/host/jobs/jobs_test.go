@@ -151,6 +151,18 @@ func TestCleanKeepsTheAdministratorsChanges(t *testing.T) {
 	}
 }
 
+func TestCleanRemovesOnlyAppendedText(t *testing.T) {
+	h := newTestHost(t)
+	h.write(map[string]string{"/etc/fstab": "ours\nold\n"})
+	h.must(h.Install())
+	h.record(`{"paths": ["/etc/fstab"], "appended": {"/etc/fstab": "b3Vycwo="}}`)
+	h.write(map[string]string{"/etc/fstab": "ours\nold\nours\nlater\n", "/var/lib/etcd/default/db": "of another etcd"})
+	h.must(h.Clean())
+	if got := h.tree.Text("/etc/fstab"); got != "ours\nold\nlater\n" || !h.tree.Exists("/var/lib/etcd/default/db") {
+		t.Errorf("/etc/fstab is %q, and /var/lib/etcd has %q", got, h.tree.Glob("/var/lib/etcd/*"))
+	}
+}
+
 func TestCleanDoesNotDeleteInAVolume(t *testing.T) {
 	h := newTestHost(t)
 	before := h.state()
@@ -271,9 +283,11 @@ func TestHandoverWithoutEndpoint(t *testing.T) {
 	h.bootstrap()
 	h.addProcess(40, "kube-apiserver", "/machine/kubepods.slice/b.scope", "host")
 	h.addProcess(41, "kube-apiserver", "/machine/kubepods.slice/c.scope", "pod")
+	h.addProcess(42, "kube-apiserver", "/machine/system.slice/slipway@ann.service", "host")
 	h.killedAt(2, h.Handover)
 	h.must(h.Handover())
-	if !h.ran("kill 15 40") || h.ran("kill 9") || !h.tree.Exists("/proc/41") || h.tree.Exists(apiServerManifest) || !h.isDone("handover") {
+	if !h.ran("kill 15 40") || h.ran("kill 9") || !h.tree.Exists("/proc/41") || !h.tree.Exists("/proc/42") ||
+		h.tree.Exists(apiServerManifest) || !h.isDone("handover") {
 		t.Errorf("ran %q; manifests %q", h.commands, h.tree.Glob("/etc/kubernetes/manifests/*"))
 	}
 }

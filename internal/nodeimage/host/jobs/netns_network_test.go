@@ -35,6 +35,7 @@ func TestMain(m *testing.M) {
 	log.SetFlags(log.Lmicroseconds | log.Lmsgprefix)
 	log.SetPrefix(os.Getenv("SLIPWAY_TEST_NAME") + ": ")
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	isInPodOfNode = func(process) bool { return true }
 	h := &Host{tree: undo.Tree{Root: root}, system: withoutSystemd{root: root}}
 	err := map[string]func() error{
 		"endpoint": func() error { return h.Endpoint(ctx) }, "handover": h.Handover, "kube-apiserver": func() error { return serveAPI(ctx) },

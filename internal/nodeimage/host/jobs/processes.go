@@ -43,11 +43,15 @@ func (p process) shares(namespace string) bool {
 	return err == nil && own == p.link("ns/"+namespace)
 }
 
-// isAPIServer is false for the API server of another cluster that runs in a Pod, which has a network namespace of its own.
+// isAPIServer is false for the API server of another cluster that runs in a Pod, which has a network namespace of its own, and for
+// that of a management cluster on this host, which is in no Pod.
 func (p process) isAPIServer() bool {
 	program, _, _ := strings.Cut(p.tree.Text(p.path("cmdline")), "\x00")
-	return filepath.Base(program) == "kube-apiserver" && p.shares("net")
+	return filepath.Base(program) == "kube-apiserver" && p.shares("net") && isInPodOfNode(p)
 }
+
+// isInPodOfNode is replaced by tests that have no cgroups.
+var isInPodOfNode = func(p process) bool { return p.isInPod(p.tree.Text("/proc/1/cgroup")) }
 
 // isInstalled reports whether the process runs a program of the node archive, such as a shim.
 func (p process) isInstalled() bool { return undo.Within(p.link("exe"), binFolder) && p.shares("mnt") }

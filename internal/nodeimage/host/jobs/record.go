@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/slipway-project/slipway/nodeimage/host/netstate"
 	"github.com/slipway-project/slipway/nodeimage/host/undo"
 )
@@ -21,7 +23,7 @@ import (
 // kubernetesFolders are filled by kubeadm, the kubelet, containerd, Pod networks and the bootstrap.
 var kubernetesFolders = []string{
 	"/etc/kubernetes", "/etc/containerd", "/etc/cni/net.d", "/opt/cni/bin", "/usr/libexec/kubernetes", unitFolder + "/kubelet.service.d",
-	storeFolder, "/var/lib/kubelet", "/var/lib/etcd", "/var/lib/cni", "/var/lib/kube-proxy", "/var/log/pods", "/var/log/containers",
+	storeFolder, "/var/lib/kubelet", "/var/lib/etcd/member", "/var/lib/cni", "/var/lib/kube-proxy", "/var/log/pods", "/var/log/containers",
 	"/run/containerd", "/run/nri", "/run/cni", "/run/cni-ipam-state", "/run/kubernetes",
 	"/run/flannel", "/run/calico", "/run/nodeagent", "/var/lib/calico", "/var/log/calico", "/run/cilium",
 	"/run/slipway", "/run/kubeadm", "/run/cluster-api", "/var/lib/cloud/sem", "/var/lib/cloud/instance/sem",
@@ -100,8 +102,12 @@ func (h *Host) openRecord(s settings) (*record, error) {
 
 // Record records the paths and accounts that the bootstrap will change, and prints the accounts that existed before.
 func (h *Host) Record(input io.Reader, output io.Writer) error {
-	var request struct{ Paths, Users []string }
-	if err := json.NewDecoder(io.LimitReader(input, 4<<20)).Decode(&request); err != nil {
+	var request struct {
+		Paths, Users []string
+		// Appended has the text for each of Paths that only gets longer.
+		Appended map[string][]byte
+	}
+	if err := json.NewDecoder(io.LimitReader(input, 32<<20)).Decode(&request); err != nil {
 		return fmt.Errorf("read the paths and users: %w", err)
 	}
 	var paths []string
@@ -124,8 +130,10 @@ func (h *Host) Record(input io.Reader, output io.Writer) error {
 		if err != nil {
 			return err
 		}
-		if err := r.Files.Add(h.tree, undo.Written, paths...); err != nil {
-			return err
+		for _, path := range slices.DeleteFunc(paths, h.isShared) {
+			if err := r.Files.AddAppended(h.tree, path, request.Appended[path]); err != nil {
+				return err
+			}
 		}
 		existing, err := h.recordUsers(r, request.Users)
 		if err != nil {
@@ -136,4 +144,14 @@ func (h *Host) Record(input io.Reader, output io.Writer) error {
 		}
 		return json.NewEncoder(output).Encode(map[string][]string{"existingUsers": existing})
 	})
+}
+
+// isShared reports whether a path is on a file server, where other nodes may still use it.
+func (h *Host) isShared(path string) bool {
+	var system unix.Statfs_t
+	for unix.Statfs(h.tree.At(path), &system) != nil && path != "/" {
+		path = filepath.Dir(path)
+	}
+	remote := []int64{unix.NFS_SUPER_MAGIC, unix.CIFS_SUPER_MAGIC, unix.SMB2_SUPER_MAGIC, unix.CEPH_SUPER_MAGIC, unix.AUTOFS_SUPER_MAGIC}
+	return slices.Contains(remote, system.Type)
 }

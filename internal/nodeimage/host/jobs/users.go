@@ -50,7 +50,7 @@ func (h *Host) recordUsers(r *record, names []string) ([]string, error) {
 		}
 		// userdel --remove would also delete a home folder that existed before, and mounts in it.
 		paths := append([]string{"/home/" + name, "/var/mail/" + name, "/var/spool/mail/" + name}, accountBackups...)
-		if err := r.Files.Add(h.tree, undo.Written, paths...); err != nil {
+		if err := r.Files.Add(h.tree, undo.Written, slices.DeleteFunc(paths, h.isShared)...); err != nil {
 			return nil, err
 		}
 	}

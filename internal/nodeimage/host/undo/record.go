@@ -43,6 +43,8 @@ type entry struct {
 	GID      int         `json:"gid,omitempty"`
 	Modified time.Time   `json:"modified,omitzero"`
 	Target   string      `json:"target,omitempty"`
+	// Appended is the only change of a file, which the administrator may edit meanwhile.
+	Appended []byte `json:"appended,omitempty"`
 	// Prune means that everything in the folder is removed, except Entries.
 	Prune   bool            `json:"prune,omitempty"`
 	Entries map[string]bool `json:"entries,omitempty"`
@@ -74,6 +76,16 @@ func (r *Record) Add(t Tree, use Use, paths ...string) error {
 		}
 	}
 	return nil
+}
+
+// AddAppended records that a file gets a text at its end. If the file exists, Restore removes only that text.
+func (r *Record) AddAppended(t Tree, path string, text []byte) error {
+	known := r.covers(t.Resolve(path))
+	err := r.Add(t, Written, path)
+	if at := slices.IndexFunc(r.Paths, func(e entry) bool { return e.Path == t.Resolve(path) }); at >= 0 && !known {
+		r.Paths[at].Appended = text
+	}
+	return err
 }
 
 // AddShared records folders that other programs may fill. Restore removes the missing ones if they are empty.

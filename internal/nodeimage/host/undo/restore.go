@@ -90,6 +90,9 @@ func (r *Record) restore(t Tree, e entry, mounts Mounts) error {
 		if err != nil {
 			return err
 		}
+		if now, err := os.ReadFile(name); err == nil && len(e.Appended) > 0 {
+			content = withoutAppended(now, content, e.Appended)
+		}
 		if info, err := os.Lstat(name); err == nil && info.Mode().IsRegular() && t.Text(e.Path) == string(content) {
 			return e.setAttributes(name)
 		}
@@ -102,6 +105,15 @@ func (r *Record) restore(t Tree, e entry, mounts Mounts) error {
 		return t.replace(e.Path, write)
 	}
 	return nil
+}
+
+// withoutAppended keeps the text where the old content had it already.
+func withoutAppended(now, old, appended []byte) []byte {
+	if bytes.Count(now, appended) <= bytes.Count(old, appended) {
+		return now
+	}
+	at := bytes.LastIndex(now, appended)
+	return slices.Concat(now[:at], now[at+len(appended):])
 }
 
 // setAttributes changes nothing that is already right, because the file system may be read-only.
