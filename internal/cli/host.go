@@ -115,7 +115,8 @@ func (t *tool) hostReleaseCommand() *cobra.Command {
 		Long: `Make the controllers remove the former node from each host, and wait for the result. A Host is quarantined if
 it could not be cleaned when its machine was deleted.
 
-A Foreign Host has the claim of another management cluster or of an unknown machine. --force destroys that node.`,
+A Foreign Host has the claim of another management cluster or of an unknown machine, as has a
+quarantined one whose HostMachine is missing. --force destroys that node.`,
 		Example: "  slipway host release node-1",
 	}, func(ctx context.Context, v inventory.Inventory, names []string) error {
 		if yes {

@@ -105,7 +105,8 @@ func (v Inventory) releasedClaim(host *hostsv1.Host, machines []hostsv1.HostMach
 		return nil, fmt.Errorf("Host %s serves HostMachine %s/%s; to free it, scale down or delete the cluster, or replace the machine with: %s",
 			host.Name, machine.Namespace, machine.Name, shell.Command("kubectl delete machine %s%s", name, operations.NamespaceFlag(machine.Namespace)))
 	}
-	if host.Spec.Claim == nil {
+	// An active claim may have come here with a copy of the Host, and its machine may live in another management cluster.
+	if host.Spec.Claim == nil || claim.Phase == hostsv1.ClaimActive {
 		if err := v.confirmForeign(host, force); err != nil {
 			return nil, err
 		}
@@ -115,10 +116,14 @@ func (v Inventory) releasedClaim(host *hostsv1.Host, machines []hostsv1.HostMach
 }
 
 func (v Inventory) confirmForeign(host *hostsv1.Host, force bool) error {
-	if !force {
-		return fmt.Errorf("Host %s may be a node of another cluster: %s", host.Name, hosts.Errors(host.Status.Findings))
+	owner, cause := "claim "+host.Status.ForeignClaimID, hosts.Errors(host.Status.Findings)
+	if claim := host.Spec.Claim; claim != nil {
+		owner = "HostMachine " + claim.Machine
+		cause = fmt.Sprintf("its %s is not in this management cluster; to destroy its node, run: %s --force", owner, Command("release", host))
 	}
-	owner := "claim " + host.Status.ForeignClaimID
+	if !force {
+		return fmt.Errorf("Host %s may be a node of another cluster: %s", host.Name, cause)
+	}
 	for _, finding := range host.Status.Findings {
 		if finding.Check == hostsv1.CheckClaim {
 			owner = finding.Message

@@ -60,6 +60,7 @@ func TestRelease(t *testing.T) {
 	wantError(t, release(true, "shared"), "HostMachine team/shared")
 	wantError(t, release(false, "quarantined", "typo"), "does not exist")
 	wantError(t, release(false, "foreign"), "another cluster")
+	wantError(t, release(false, "orphan"), "another cluster", "--force")
 	wantError(t, release(true, "foreign"), "destroys", "--yes")
 	b.Confirm = func(string) (bool, error) { return false, nil }
 	wantError(t, release(true, "foreign"), "no Host is released")

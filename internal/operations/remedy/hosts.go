@@ -87,6 +87,8 @@ func hostSteps(host *hostsv1.Host) []Suggestion {
 	}
 	release := inventory.Command("release", host)
 	switch {
+	case inventory.Quarantined(host) && host.Spec.Claim != nil && host.Spec.Claim.Phase == hostsv1.ClaimActive:
+		return append(steps, advice("if its machine exists nowhere, destroy its node:"), Suggestion{Text: release + " --force", Command: true})
 	case inventory.Quarantined(host):
 		return append(steps, advice("when the cause is solved, clean the host:"), Suggestion{Text: release, Command: true})
 	case host.Status.State == hostsv1.HostForeign:

@@ -42,7 +42,7 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 			return s.Host
 		},
 		Plan: Plan, Invariants: invariants,
-		// Workers mostly wait for hosts, and those that are off must not delay the others.
+		// Workers mostly wait for hosts, and hosts that are off must not delay the others.
 		Concurrency: 100,
 	}
 }

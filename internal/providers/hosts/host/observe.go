@@ -31,7 +31,7 @@ type Snapshot struct {
 	LastFailure *plan.Failure
 }
 
-// Inspection is what the host has answered at a time. Facts are the zero value if there is a Problem.
+// Inspection is the host's answer at a time. Facts are the zero value if there is a Problem.
 type Inspection struct {
 	At      time.Time
 	Facts   hosts.Facts

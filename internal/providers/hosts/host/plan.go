@@ -25,8 +25,8 @@ const (
 	retryInterval, releaseInterval = 15 * time.Second, 5 * time.Second
 	// quarantineDelay is how long a released host may be silent, as during a reboot.
 	quarantineDelay = time.Minute
-	// cleanAttempts is how often a host that answers is cleaned before it is quarantined.
-	cleanAttempts = 3
+	// cleanAttempts is how often a host that answers is cleaned before it is quarantined. The pauses between them add up to six seconds.
+	cleanAttempts = 6
 )
 
 // Plan decides the next actions for a Host.
@@ -67,7 +67,7 @@ func decide(s Snapshot, found []hostsv1.Finding) plan.Decision {
 		return plan.Act("Releasing", "", hosts.SetClaim(host, nil, "no machine has this claim, and nothing of it is on the host"))
 	case s.Machine == nil:
 		return plan.Block("MachineMissing", fmt.Sprintf("HostMachine %s does not exist or has another Host, and its node may still run; "+
-			"restore that machine, or run slipway host release %s", claim.Machine, host.Name))
+			"restore that machine, or destroy the node with slipway host release %s --force", claim.Machine, host.Name))
 	case host.DeletionTimestamp != nil:
 		return plan.Block(clusterv1.DeletingReason, fmt.Sprintf("HostMachine %s uses the Host; delete its Machine, which then goes to another Host", claim.Machine))
 	}
