@@ -74,6 +74,10 @@ func CheckInUse(host *hostsv1.Host, facts Facts) []hostsv1.Finding {
 		units := strings.Join(facts.StoppedServices, " ")
 		f.fail(hostsv1.CheckServices, "services of the node do not run: "+units, fmt.Sprintf("run \"systemctl start %s\" on the host", units))
 	}
+	if facts.EndpointUser != "" {
+		f.fail(hostsv1.CheckNetwork, fmt.Sprintf("the machine with the MAC address %s has the cluster's virtual IP", facts.EndpointUser),
+			"create the cluster again with a free address, or remove it from that machine and run \"systemctl restart slipway-endpoint\" on the host")
+	}
 	f.checkOperation(facts)
 	return f.list
 }

@@ -22,7 +22,7 @@ func Endpoint(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec
 	return clusterv1.APIEndpoint{Host: cmp.Or(own.Host, general.Host), Port: cmp.Or(own.Port, general.Port, APIServerPort(cluster))}
 }
 
-// EndpointProblem says why a new cluster cannot have its endpoint, with the next step; empty if it can. all are the Hosts of its
+// EndpointProblem returns why a new cluster cannot have its endpoint, with the next step; empty if it can. all are the Hosts of its
 // namespace, and others the HostClusters that were there before it.
 func EndpointProblem(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, all []hostsv1.Host, others []hostsv1.HostCluster) string {
 	endpoint := Endpoint(cluster, infrastructure)

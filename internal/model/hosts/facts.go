@@ -8,7 +8,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 )
 
-// Facts are what an inspection finds on a host. The zero value of each problem means that the host does not have it.
+// Facts are the results of an inspection. The zero value of each problem means that the host does not have it.
 type Facts struct {
 	System hostsv1.HostSystem
 	// ClaimID is the id in the host's claim file, and ClaimOwner its description; both are empty without a claim.
@@ -22,7 +22,7 @@ type Facts struct {
 	// ClockOffset is how far the host's clock is ahead, at least.
 	ClockOffset time.Duration
 	Swap        bool
-	// Firewalls and Runtimes are names of services or programs, Leftovers are paths, and Ports are those of Kubernetes that are in use.
+	// Firewalls and Runtimes are names of services or programs, Leftovers are paths, and Ports are Kubernetes' ports in use.
 	Firewalls, Runtimes, Leftovers []string
 	Ports                          []int
 	NoDefaultRoute                 bool
@@ -34,6 +34,8 @@ type Facts struct {
 	Installed, Stopped bool
 	// StoppedServices are the units of the node that should run and do not.
 	StoppedServices []string
+	// EndpointUser is the MAC address of a machine outside the cluster that has the virtual IP.
+	EndpointUser string
 }
 
 // Problem is why the controllers cannot run commands on a host.

@@ -18,7 +18,7 @@ import (
 // kubeadm refuses smaller control planes.
 const controlPlaneCPUs, controlPlaneMemory = 2, 1700 << 20
 
-// Need is what a machine requires of a Host.
+// Need has the requirements of a machine for its Host.
 type Need struct {
 	hostsv1.HostMachineSettings
 	// ClusterSelector is that of the HostCluster; may be nil.
@@ -55,7 +55,7 @@ func NodeAddress(system hostsv1.HostSystem) netip.Prefix {
 // Free reports whether a machine can claim a Host.
 func Free(host *hostsv1.Host) bool { return Busy(host) == "" }
 
-// Busy says why no machine can claim a Host, in words that follow its name; empty if it is free.
+// Busy returns why no machine can claim a Host, in words that follow its name; empty if it is free.
 func Busy(host *hostsv1.Host) string {
 	_, paused := host.Annotations[clusterv1.PausedAnnotation]
 	switch claim := host.Spec.Claim; {
@@ -86,7 +86,7 @@ func Busy(host *hostsv1.Host) string {
 	return fmt.Sprintf("failing the check %s (see slipway host check)", strings.Join(failed, ", "))
 }
 
-// Mismatch says why a Host does not meet the requirements, in words that follow its name; empty if it does. It judges a Host that
+// Mismatch returns why a Host does not meet the requirements, in words that follow its name; empty if it does. It judges a Host that
 // has never answered by its spec alone.
 func (n Need) Mismatch(host *hostsv1.Host) string {
 	for _, selector := range []*metav1.LabelSelector{n.ClusterSelector, n.HostSelector} {
@@ -138,7 +138,7 @@ func tooSmallForControlPlane(system hostsv1.HostSystem) string {
 	return ""
 }
 
-// Explain says why none of the Hosts of a namespace can be claimed, with one clause for each cause.
+// Explain returns why none of the Hosts of a namespace can be claimed, with one clause for each cause.
 func (n Need) Explain(all []hostsv1.Host) string {
 	if len(all) == 0 {
 		return "the namespace has no Hosts; add some with slipway host add"

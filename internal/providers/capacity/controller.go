@@ -64,7 +64,7 @@ func controller(kind string, docker *containers.Connector, newTemplate func() cl
 	}
 }
 
-// edited reports whether somebody else has written the status.
+// edited reports whether another field manager has written the status.
 func edited(template client.Object, manager string) bool {
 	return slices.ContainsFunc(template.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
 		return entry.Subresource == "status" && entry.Manager != manager

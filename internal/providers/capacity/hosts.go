@@ -53,7 +53,7 @@ func HostsController() engine.Controller[Snapshot, Status] {
 	}
 }
 
-// smallestHost returns what a machine gets at least, on whichever Host. It has an architecture only if all have the same.
+// smallestHost returns the least capacity that a machine can get. It has an architecture only if all have the same.
 func smallestHost(need hosts.Need, all []hostsv1.Host) (Status, error) {
 	var least Status
 	for i := range all {

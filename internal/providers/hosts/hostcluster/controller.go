@@ -26,7 +26,7 @@ type Snapshot struct {
 	HostCluster *hostsv1.HostCluster
 	// Cluster is the owner; nil if there is none yet.
 	Cluster *clusterv1.Cluster
-	// Hosts are those of the namespace, and Earlier the HostClusters of all namespaces whose endpoints take precedence. Both are sorted,
+	// Hosts are the namespace's, and Earlier the HostClusters of all namespaces whose endpoints take precedence. Both are sorted,
 	// and read only until the HostCluster is provisioned.
 	Hosts   []hostsv1.Host
 	Earlier []hostsv1.HostCluster

@@ -64,7 +64,7 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 	}
 }
 
-// forHost returns the machines that have chosen a Host, and those without one.
+// forHost returns the machines that have chosen a Host, and the machines without one.
 func forHost(ctx context.Context, reader engine.Reader, host client.Object) []engine.Key {
 	return engine.KeysWhere(ctx, reader, &hostsv1.HostMachineList{}, func(machine *hostsv1.HostMachine) bool {
 		return machine.Spec.Claim == nil || machine.Spec.Claim.Host == host.GetName()
@@ -86,7 +86,7 @@ func forMachine(ctx context.Context, reader engine.Reader, object client.Object)
 	return keys
 }
 
-// machineFingerprint leaves out the conditions that repeat those of the HostMachine, whose every change would else ask the host again.
+// machineFingerprint leaves out the conditions that mirror the HostMachine, whose every change would else ask the host again.
 func machineFingerprint(object client.Object) string {
 	machine := object.(*clusterv1.Machine)
 	return fmt.Sprint(machine.Generation, machine.Labels, machine.Annotations, machine.Status.NodeRef, machines.ServesAPI(machine), awaitsHooks(machine))

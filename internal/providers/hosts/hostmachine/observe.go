@@ -47,7 +47,7 @@ type Snapshot struct {
 	Facts    *hosts.Facts
 	Progress *operations.Progress
 	Problem  *hosts.Problem
-	// Bundles has those of the Machine's version and of OtherVersions that exist.
+	// Bundles has the existing bundles of the Machine's version and of OtherVersions.
 	Bundles     map[string]operations.Bundle
 	LastFailure *plan.Failure
 }
@@ -111,7 +111,7 @@ func observeHosts(ctx context.Context, reader engine.Reader, s *Snapshot) (err e
 	if claim := s.HostMachine.Spec.Claim; claim != nil {
 		s.Host, err = get[hostsv1.Host](ctx, reader, namespace, claim.Host)
 		if err == nil && s.HostMachine.DeletionTimestamp != nil && !hosts.Holds(s.HostMachine, s.Host) {
-			// After a restart the cache may be older than the claim, which nobody would release then.
+			// After a restart the cache may be older than the claim, which would then never be released.
 			s.Host, err = get[hostsv1.Host](ctx, reader.APIReader(), namespace, claim.Host)
 		}
 		return err

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
-// recheckInterval applies to what causes no event: hosts, bundles, and the Nodes of other Machines.
+// recheckInterval applies to inputs without events: hosts, bundles, and the Nodes of other Machines.
 const recheckInterval = 10 * time.Second
 
 // Plan decides the next actions for a HostMachine.

@@ -29,14 +29,14 @@ func planClaim(s Snapshot) plan.Decision {
 		return plan.Act("Claiming", why, setClaim(s, nil, "it chooses another Host"), hosts.SetPhase(s.Host, hostsv1.ClaimReleasing, "", why))
 	}
 	owner := fmt.Sprintf("Machine %s/%s of Cluster %s", s.Machine.Namespace, s.Machine.Name, s.Cluster.Name)
-	// A later machine on the same Host has another ID, so nobody mistakes one's Node for the other's.
+	// A later machine on the same Host has another ID, so their Nodes cannot be confused.
 	providerID := fmt.Sprintf("slipway://%s/%s", s.Host.Name, claim.ID)
 	return plan.Act("Claiming", "",
 		operations.Do(operations.Claim{On: on(s), Owner: owner}, "so that no other management cluster takes it"),
 		hosts.PatchSpec(hosts.MachineKind, s.HostMachine, "the host has its claim file", plan.PatchOperation{Op: "add", Path: "/spec/providerID", Value: providerID}))
 }
 
-// unusable says why the machine gives its Host back; empty if it keeps it. The Host's status may be old, so this checks again.
+// unusable returns why the machine gives its Host back; empty if it keeps it. The Host's status may be old, so this checks again.
 func unusable(s Snapshot) string {
 	switch {
 	case s.Problem != nil:

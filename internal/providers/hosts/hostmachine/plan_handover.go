@@ -51,7 +51,7 @@ func planHandover(s Snapshot) plan.Decision {
 		operations.Do(operations.HandOver{On: on(s)}, "its Machine is being deleted"), removeHandoverHook(s, "its clients have moved"))
 }
 
-// skipHandover says why the deletion continues without a handover; empty if it does not.
+// skipHandover returns why the deletion continues without a handover; empty if it does not.
 func skipHandover(s Snapshot) string {
 	switch {
 	case s.Cluster == nil || s.Cluster.DeletionTimestamp != nil:

@@ -47,7 +47,7 @@ func status(s Snapshot, outcome plan.Outcome) hostsv1.HostMachineStatus {
 	return next
 }
 
-// isPlaced reports whether the machine has its Host for good.
+// isPlaced reports whether the machine has its Host permanently.
 func isPlaced(s Snapshot) bool {
 	return s.HostMachine.Spec.ProviderID != "" && hosts.Holds(s.HostMachine, s.Host)
 }

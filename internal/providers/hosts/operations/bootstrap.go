@@ -38,33 +38,57 @@ func (c *Client) startBootstrap(ctx context.Context, node cloudconfig.Node, oper
 	if err != nil {
 		return failure{"InvalidBootstrapData", fmt.Errorf("Secret %s: %w", key, err)}
 	}
-	existingUsers, err := record(ctx, node, operation.ClaimID, steps)
+	existingUsers, err := record(ctx, node, operation.ClaimID, changesOf(steps, false))
 	if err != nil {
 		return err
 	}
-	return cloudconfig.Start(ctx, heldNode{node, operation.ClaimID}, adapt(steps, operation, existingUsers), operation.Timeout)
+	// Which files change is known only now: existing accounts stay as they are.
+	steps = adapt(steps, operation, existingUsers)
+	if _, err := record(ctx, node, operation.ClaimID, changesOf(steps, true)); err != nil {
+		return err
+	}
+	return cloudconfig.Start(ctx, heldNode{node, operation.ClaimID}, steps, operation.Timeout)
 }
 
-// record makes the agent remember the state of the files and accounts that the steps change. It returns the accounts that the host had
-// before.
-func record(ctx context.Context, node cloudconfig.Node, claimID string, steps []cloudconfig.Step) (existingUsers []string, err error) {
-	var changes struct {
-		Paths []string `json:"paths"`
-		Users []string `json:"users"`
-	}
+// changes are the accounts and files that a bootstrap changes. Appended has the added text of the files that are not replaced.
+type changes struct {
+	Users    []string          `json:"users,omitempty"`
+	Paths    []string          `json:"paths,omitempty"`
+	Appended map[string][]byte `json:"appended,omitempty"`
+}
+
+// changesOf leaves out /etc/sudoers, whose old copy could lock the administrator out. At most it gets an includedir.
+func changesOf(steps []cloudconfig.Step, withFiles bool) changes {
+	all, replaced := changes{Appended: map[string][]byte{}}, map[string]bool{}
 	for _, step := range steps {
 		switch step := step.(type) {
 		case cloudconfig.WriteFile:
-			changes.Paths = append(changes.Paths, step.Path)
+			all.Paths = append(all.Paths, step.Path)
+			if replaced[step.Path] = replaced[step.Path] || !step.Append; replaced[step.Path] {
+				delete(all.Appended, step.Path)
+			} else {
+				all.Appended[step.Path] = append(all.Appended[step.Path], step.Content...)
+			}
 		case cloudconfig.CreateUser:
-			changes.Users = append(changes.Users, step.Name)
+			all.Users = append(all.Users, step.Name)
 			if len(step.Sudo) > 0 {
-				changes.Paths = append(changes.Paths, "/etc/sudoers", path.Dir(cloudconfig.SudoersFile), cloudconfig.SudoersFile)
+				all.Paths = append(all.Paths, path.Dir(cloudconfig.SudoersFile), cloudconfig.SudoersFile)
 			}
 			if path.IsAbs(step.Home) {
-				changes.Paths = append(changes.Paths, step.Home)
+				all.Paths = append(all.Paths, step.Home)
 			}
 		}
+	}
+	if !withFiles {
+		return changes{Users: all.Users}
+	}
+	return all
+}
+
+// record makes the agent remember the state of accounts and files. It returns the accounts that the host had before.
+func record(ctx context.Context, node cloudconfig.Node, claimID string, changes changes) (existingUsers []string, err error) {
+	if len(changes.Users)+len(changes.Paths) == 0 {
+		return nil, nil
 	}
 	request, err := json.Marshal(changes)
 	if err != nil {

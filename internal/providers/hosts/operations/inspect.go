@@ -82,6 +82,7 @@ func factsOf(r report, nodeAddress string, before, after time.Time) (hosts.Facts
 	addSpace(&facts, r["space"])
 	addNetwork(&facts, r, nodeAddress)
 	if facts.Installed && !facts.Stopped {
+		facts.EndpointUser = r.value("endpoint-user")
 		holdsEndpoint := r.has("endpoint") && !slices.Contains(r["done"], "handover")
 		for unit, needed := range map[string]bool{"containerd": true, "kubelet": r.has("configured"), "slipway-endpoint": holdsEndpoint} {
 			if state := r.value("unit " + unit); needed && (state == "inactive" || state == "failed") {

@@ -89,7 +89,7 @@ if [ -e "$dir/settings.json" ]; then
   job "$2" "$2"
 fi
 if [ "$2" = stop ]; then mkdir -p "$dir/done" && : > "$dir/done/stop"; exit; fi
-rm -f "$dir/settings.json" && rm -rf --one-file-system "${agent%/*}" "$root/var/lib/slipway/bootstrap" || exit
+rm -f "$dir/settings.json" && rm -rf --one-file-system "${agent%/*}" "$root/var/lib/slipway/bootstrap" "$root/var/lib/slipway/boot-commands" || exit
 for entry in "$dir"/*; do
   case ${entry##*/} in claim | releasing) ;; *) rm -rf --one-file-system "$entry" || exit ;; esac
 done
@@ -116,7 +116,10 @@ lines claim head -n 2 "$dir/claim"
 lines installed-address sed -n 's/.*"nodeAddress":"\([^"]*\)".*/\1/p' "$dir/settings.json"
 for marker in install stop handover; do [ ! -e "$dir/done/$marker" ] || echo "done=$marker"; done
 [ ! -e "$root/var/lib/kubelet/config.yaml" ] || echo configured=
-! grep -q '"endpoint"' "$dir/settings.json" || echo endpoint=
+if grep -q '"endpoint"' "$dir/settings.json"; then
+  echo endpoint=
+  journalctl --quiet --unit=slipway-endpoint --lines=1 --output=cat | sed -n 's/.*the machine with the MAC address \([0-9a-f:]*\) uses .*/endpoint-user=\1/p'
+fi
 show hostname /proc/sys/kernel/hostname
 show kernel /proc/sys/kernel/osrelease
 show machine-id /etc/machine-id
@@ -149,12 +152,12 @@ for state in $(systemctl is-active "$@"); do echo "unit $1=$state"; shift; done
 ! nft --terse list chains | grep -q 'hook \(input\|forward\) .*policy drop' || echo "firewall=nftables with the policy drop"
 for program in containerd dockerd crio cri-dockerd; do ! command -v $program >/dev/null || echo "runtime=$program"; done
 [ ! -e "$root/snap/bin/docker" ] || echo runtime=docker
-for path in /etc/kubernetes/kubelet.conf /etc/kubernetes/pki /var/lib/etcd/member \
+for path in /etc/kubernetes/kubelet.conf /etc/kubernetes/pki \
   /var/lib/kubelet/config.yaml /var/lib/kubelet/pki /usr/bin/kubelet /usr/local/bin/kubelet /var/lib/rancher/k3s /var/lib/rancher/rke2 /var/lib/k0s \
   /var/snap/microk8s /var/lib/slipway/bootstrap; do
   [ ! -e "$root$path" ] || echo "leftover=$path"
 done
-for path in "$root"/etc/kubernetes/manifests/* "$root"/etc/cni/net.d/* "$root"/var/lib/containerd/*; do
+for path in "$root"/etc/kubernetes/manifests/* "$root"/etc/cni/net.d/* "$root"/var/lib/containerd/* "$root"/var/lib/etcd/*; do
   [ ! -e "$path" ] || [ "${path##*/}" = lost+found ] || echo "leftover=${path#"$root"}"
 done
 echo end=`

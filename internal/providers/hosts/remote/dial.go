@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -153,7 +154,8 @@ func unreachable(server Server, err error) *hosts.Problem {
 		message, remedy = "sshd forbids the channel to %s", "check AllowTcpForwarding of the jump host, and MaxSessions of the host"
 	case errors.As(err, &common):
 		message, remedy = "%s has only outdated algorithms", "update its sshd"
-	case errors.As(err, &refused), errors.Is(err, context.DeadlineExceeded), errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
+	case errors.As(err, &refused), errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded),
+		errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
 		message = "%s does not answer"
 	}
 	return &hosts.Problem{Reason: hostsv1.HostUnreachableReason, Message: fmt.Sprintf(message, server), Remedy: remedy}

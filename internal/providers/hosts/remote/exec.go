@@ -150,7 +150,7 @@ func (n Node) notLaunched(output string) *hosts.Problem {
 	return problem
 }
 
-// limitedBuffer drops what exceeds maxOutput.
+// limitedBuffer drops the bytes beyond maxOutput.
 type limitedBuffer struct{ data []byte }
 
 func (b *limitedBuffer) Write(data []byte) (int, error) {

@@ -123,7 +123,7 @@ func (p *Pool) dropIfStale(target Target, c *connection, openErr error) (dropped
 	return true
 }
 
-// detached returns a connection whose reads and writes end when it is closed. Those of a channel end only when the jump host confirms,
+// detached returns a connection whose reads and writes end when it is closed. On a channel they end only when the jump host confirms,
 // which waits for minutes if it has data for a dead host.
 func detached(channel net.Conn) net.Conn {
 	near, far := net.Pipe()

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-project/slipway/test/sshtest"
 )
 
-// watchful may close a healthy connection on a busy machine, so tests repeat what has to succeed.
+// watchful may close a healthy connection on a busy machine, so tests repeat the commands that must succeed.
 var watchful = timing{dial: time.Hour, keepalive: 10 * time.Millisecond, silence: 300 * time.Millisecond, idle: time.Hour}
 
 func TestServerThatFallsSilent(t *testing.T) {
