@@ -68,7 +68,8 @@ func (b *benchmark) measureHosts(ctx context.Context, networkManifest string) (s
 		slipway = append(slipway, times)
 	}
 	var text tableWriter
-	text.line("%s", b.introduction("bench-hosts", fmt.Sprintf("%s (an archive of %d MB), 1 control plane and %d workers", b.version, bundle.Node.Size/1e6, b.workers)))
+	subject := fmt.Sprintf("%s (an archive of %d MB), 1 control plane and %d workers", b.version, bundle.Node.Size/1e6, b.workers)
+	text.line("%s", b.introduction("bench-hosts", subject))
 	text.compare("Seconds since the start until", hostPhases, "all nodes were Ready", 1, slipway, baseline)
 	return text.String(), nil
 }

@@ -140,6 +140,8 @@ func TestAPIImportsLittle(t *testing.T) {
 	}
 }
 
+var controllerFolder = regexp.MustCompile(`^internal/(controllers/|providers/(docker/docker|memory/dev|hosts/host|pools/$|capacity/$))`)
+
 // TestPlansArePure keeps I/O, time and randomness out of the code that decides: plan and status files
 // of controllers, and pure packages.
 func TestPlansArePure(t *testing.T) {
@@ -148,8 +150,7 @@ func TestPlansArePure(t *testing.T) {
 		if !isGo(path) || strings.HasSuffix(name, "_test.go") {
 			return false
 		}
-		if strings.HasPrefix(folder, "internal/controllers/") || strings.HasPrefix(folder, "internal/providers/docker/docker") || strings.HasPrefix(folder, "internal/providers/memory/dev") ||
-			strings.HasPrefix(folder, "internal/providers/hosts/host") || folder == "internal/providers/pools/" || folder == "internal/providers/capacity/" {
+		if controllerFolder.MatchString(folder) {
 			return strings.HasPrefix(name, "plan") || strings.HasPrefix(name, "state") || strings.HasPrefix(name, "status")
 		}
 		return strings.HasPrefix(folder, "internal/model/")

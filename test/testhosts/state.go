@@ -10,7 +10,7 @@ import (
 )
 
 // systemScript prints files with their owners, modes and contents, units, mounts and processes. Accounts are files too. It leaves out
-// what the system changes by itself:
+// the system's own changes:
 //   - the journal and the records of logins and of sudo;
 //   - the state of systemd, sudo and logins in /run, where the list of units shows what matters;
 //   - the units, mounts and processes of SSH sessions, which the checks of a free host open;
@@ -36,7 +36,8 @@ const networkScript = `set -e -o pipefail
 ip -brief link | awk '{ sub(/@.*/, "", $1); print "link", $1, $2 }'
 ip -brief address | awk '{ for (i = 3; i <= NF; i++) if ($i !~ /^fe80/) print "address", $i }'
 for family in -4 -6; do ip $family route show table all | sed '/fe80/d; s/^/route /'; ip $family rule | sed 's/^/routing rule /'; done
-nft --stateless list ruleset 2>/dev/null | awk '$1 == "table" { table = $2 " " $3; chain = "" } $1 == "chain" { chain = $2 } NF { print "rule", table, chain, $0 }'
+nft --stateless list ruleset 2>/dev/null |
+	awk '$1 == "table" { table = $2 " " $3; chain = "" } $1 == "chain" { chain = $2 } NF { print "rule", table, chain, $0 }'
 { grep -rs '' /proc/sys/net || true; } | grep -Ev '/(nf_conntrack_count|tcp_fastopen_key|netdev_rss_key):' | sed 's/^/sysctl /'`
 
 // enginePort matches the ports of the engine's name server, which change at each start.
@@ -58,7 +59,7 @@ func (h *Host) State(ctx context.Context) (State, error) {
 	return lines, err
 }
 
-// Changes returns the lines that only one of two states has: those of the earlier with a minus, those of the later with a plus.
+// Changes returns the lines that only one of two states has: with a minus for the earlier one, and a plus for the later.
 func (s State) Changes(later State) []string {
 	var changes []string
 	for len(s) > 0 || len(later) > 0 {
