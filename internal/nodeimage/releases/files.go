@@ -65,14 +65,8 @@ func Kubernetes(version, arch string) File { return Release(KubernetesServer, ve
 // Etcd returns the archive with etcd-vVERSION-linux-ARCH/etcd.
 func Etcd(version, arch string) File { return Release(EtcdServer, version, arch) }
 
-// Containerd returns the archive with bin/containerd, bin/containerd-shim-runc-v2 and bin/ctr.
-func Containerd(version, arch string) File { return Release(ContainerdRuntime, version, arch) }
-
 // Runc returns the program runc.ARCH.
 func Runc(version, arch string) File { return Release(RuncRuntime, version, arch) }
-
-// CNIPlugins returns the archive with the network plugins, such as ./bridge.
-func CNIPlugins(version, arch string) File { return Release(CNI, version, arch) }
 
 // PinnedVersions returns the versions of a program, such as "v3.6.14", that have a pinned checksum for
 // an architecture, newest first.
