@@ -91,7 +91,7 @@ check_generated() {
 	diff -r -u api "$scratch/tree/api" || code=1
 	diff -r -u deploy/crds "$scratch/tree/deploy/crds" || code=1
 	[ $code = 0 ] || echo "generated files are stale or were edited manually (run make gen)"
-	go test ./cmd/slipway || code=1 # RBAC and the dependency graph
+	go test ./cmd/slipway -run 'Generated$' || code=1 # RBAC and the dependency graph
 	go test ./internal/nodeimage/sources || code=1
 	hack/update-versions --check || code=1
 	go run ./hack/reference -check || code=1

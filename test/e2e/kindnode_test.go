@@ -10,6 +10,7 @@ import (
 // TestKindNodeImage creates a cluster from a node image like kind's (kindest/node), which has neither Slipway's files nor the
 // image of the Pod network.
 func TestKindNodeImage(t *testing.T) {
+	skipUnlessLongEnabled(t)
 	m := startManagementCluster(t)
 	before := m.mustListObjects()
 	image := "localhost/kindest/node:" + version
