@@ -40,7 +40,9 @@ func TestSeeds(t *testing.T) {
 	seeds := []uint64{
 		65,   // an invariant blamed a leader for reverting writes of another one
 		437,  // a former leader kept writing about deleted Machines
+		438,  // a KubeadmConfig that waited for its Machine missed the return of its Secret
 		463,  // two leaders replaced one Machine, because the next name was recorded before both saw the new Machine
+		624,  // a KubeadmConfig whose host had read its data depended on the owner of the Secret
 		777,  // a Node that could not be read once was never read again
 		1476, // a delayed request deleted a MachineSet that was in use again
 		2694, // a deleted Machine whose cloud never responded left its Node

@@ -98,11 +98,11 @@ func decide(s Snapshot) plan.Decision {
 	case !infrastructureProvisioned(s.Cluster):
 		return plan.Wait(clusterv1.WaitingForClusterInfrastructureReadyReason,
 			fmt.Sprintf("the infrastructure of Cluster %s is not provisioned yet", s.Cluster.Name))
+	case dataSecretCreated(s) && hasHost(s.Machine) && (s.DataSecret == nil || !ownsSecret(s, s.DataSecret)):
+		// The host has already read its data, so neither new data nor another owner's Secret has an effect.
+		return plan.Converge("DataSecretAvailable")
 	case s.DataSecret != nil:
 		return maintainDataSecret(s)
-	case dataSecretCreated(s) && hasHost(s.Machine):
-		// The host has already read its data, so new data would have no effect.
-		return plan.Converge("DataSecretAvailable")
 	case dataSecretCreated(s) && nodeStateUnknown(s.Machine):
 		return waitForMachine(s)
 	case joinHeld(s):

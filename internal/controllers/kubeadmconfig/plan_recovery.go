@@ -42,6 +42,8 @@ func nodeStateUnknown(machine *clusterv1.Machine) bool {
 	return machine.Spec.ProviderID != "" && (node == nil || node.Reason != clusterv1.NodeDoesNotExistReason)
 }
 
+// waitForMachine needs a recheck, because it also depends on Secrets, which are not watched.
 func waitForMachine(s Snapshot) plan.Decision {
-	return plan.Wait("WaitingForMachineStatus", fmt.Sprintf("the status of Machine %s does not show yet whether its host has joined", s.Machine.Name))
+	return plan.Wait("WaitingForMachineStatus", fmt.Sprintf("the status of Machine %s does not show yet whether its host has joined", s.Machine.Name)).
+		RecheckAt(s.Now.Add(recheckSecrets))
 }
