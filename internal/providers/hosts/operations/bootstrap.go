@@ -87,9 +87,6 @@ func changesOf(steps []cloudconfig.Step, withFiles bool) changes {
 
 // record makes the agent remember the state of accounts and files. It returns the accounts that the host had before.
 func record(ctx context.Context, node cloudconfig.Node, claimID string, changes changes) (existingUsers []string, err error) {
-	if len(changes.Users)+len(changes.Paths) == 0 {
-		return nil, nil
-	}
 	request, err := json.Marshal(changes)
 	if err != nil {
 		return nil, err

@@ -39,7 +39,7 @@ shift; for unit; do state=inactive; [ ! -e "$CONTROL/unit-$unit" ] || read -r st
 
 const agentStandIn = `#!/bin/sh
 dir=$SLIPWAY_ROOT/var/lib/slipway/host marker=$1
-if [ "$1" = record ]; then cat > "$CONTROL/recorded"; echo '{"existingUsers": ["admin"]}'; exit; fi
+if [ "$1" = record ]; then cat >> "$CONTROL/recorded"; echo '{"existingUsers": ["admin"]}'; exit; fi
 echo "$*" >> "$CONTROL/log"
 while [ -e "$CONTROL/slow-$1" ]; do sleep 0.01; done
 if [ -e "$CONTROL/fail-$1" ]; then [ ! -s "$CONTROL/fail-$1" ] || cp "$CONTROL/fail-$1" "$dir/error"; exit 1; fi
