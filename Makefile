@@ -168,9 +168,9 @@ e2e: images test-containers test-e2e ## run the tests on containers (20 minutes)
 
 # FROM is the version that the tests upgrade to VERSION; both are those of examples/talk.
 e2e-long: export SLIPWAY_E2E_UPGRADE := 1
-e2e-long: images from-images test-containers test-e2e test-engines e2e-hosts e2e-aws ## run them with upgrades, faults, five control planes, clusterctl, hosts and AWS (2 hours)
+e2e-long: images from-images test-containers test-e2e test-engines e2e-hosts e2e-aws ## add upgrades, faults, clusterctl, hosts and AWS (2 hours)
 
-e2e-hosts: prerequisites build gotest ## create, upgrade, repair and delete a cluster on six containers that pass for empty hosts, and give hosts faults (20 minutes)
+e2e-hosts: prerequisites build gotest ## create, upgrade, repair and delete a cluster on six empty hosts, and give a host faults (20 minutes)
 	@hack/prerequisites tests
 	SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_HOSTS=1 SLIPWAY_E2E_VERSION=$(VERSION) $(GOTEST) -count=1 -timeout 90m -v -run '$(or $(RUN),TestHosts.)' ./test/e2e
 

@@ -96,7 +96,7 @@ func TestHostsFaults(t *testing.T) {
 		p.waitUntilReady()
 		p.mustSlipway("host", "check", p.object(host).Name)
 		p.waitForHostMachine("bootstrap was interrupted", "delete Machine")
-		if got := p.on(host, "cat /etc/motd"); got != "runs: run" {
+		if got := p.on(host, "cat /etc/motd"); got != "runs\nrun" {
 			t.Errorf("the runs of the bootstrap have left %q; want one", got)
 		}
 	})
@@ -157,7 +157,7 @@ func (p *hostPool) testInstallationFaults(host *testhosts.Host) {
 	p.waitForHost(host, hostsv1.HostAvailable)
 
 	p.on(host, fmt.Sprintf(freezeScript, "find /var/lib/slipway/host/incoming -size +20M | grep -q .", "dd"))
-	p.applyCluster("demo", 0, `{files: [{path: /etc/motd, content: "runs: "}], preKubeadmCommands: ["echo run >>/etc/motd; sleep 3600"]}`)
+	p.applyCluster("demo", 0, `{files: [{path: /etc/motd, content: "runs\n"}], preKubeadmCommands: ["echo run >>/etc/motd; sleep 3600"]}`)
 	p.rebootWhenFrozen(host)
 	p.waitForHostMachine("InstallationFailed", "/opt/slipway-host", "Free ")
 	log, err := os.ReadFile(p.foregroundLog())

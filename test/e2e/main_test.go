@@ -106,7 +106,7 @@ func commandEnv(home string) []string {
 	return append(inherited, "SLIPWAY_HOME="+home, "SLIPWAY_SOURCE="+repoRoot, containers.IsolatedVariable+"=true")
 }
 
-// managementClusters and hostNetworks are those of the running tests.
+// managementClusters and hostNetworks belong to the running tests.
 var managementClusters, hostNetworks sync.Map
 
 // cleanUpOnSignal removes the clusters of interrupted tests.
