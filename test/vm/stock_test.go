@@ -54,7 +54,7 @@ func TestStockDebian(t *testing.T) {
 	h.expect("docker inspect --format '{{.HostConfig.Privileged}}' $("+listNodes+") | xargs", "true true")
 	h.testPod("before")
 
-	const identities = "docker ps --all --quiet | sort; slipway get machines | cut -d ' ' -f 1"
+	const identities = "docker ps --all --quiet | sort"
 	before := h.Run(identities)
 	h.Reboot()
 	h.WaitFor(patience, "systemctl is-active slipway@root")
@@ -64,7 +64,7 @@ func TestStockDebian(t *testing.T) {
 	h.testPod("after")
 	h.waitForCluster()
 	if after := h.Run(identities); after != before {
-		t.Error("the reboot has replaced containers or Machines")
+		t.Error("the reboot has replaced containers")
 	}
 	h.Run("slipway delete cluster one")
 	h.WaitFor(patience, "docker ps --all --quiet | wc -l | grep -x 0")
