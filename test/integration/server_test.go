@@ -28,6 +28,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/controllers/cluster"
 	"github.com/slipway-project/slipway/internal/controllers/defaultnetwork"
@@ -36,6 +37,9 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/providers/hosts/host"
+	"github.com/slipway-project/slipway/internal/providers/hosts/hostcluster"
+	"github.com/slipway-project/slipway/internal/providers/hosts/hostmachine"
 )
 
 // binariesVariable is the environment variable for the folder with etcd and the Kubernetes binaries.
@@ -83,7 +87,7 @@ func fail(err error) int {
 
 func newScheme() *runtime.Scheme {
 	s := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{scheme.AddToScheme, clusterv1.AddToScheme, apiextensionsv1.AddToScheme} {
+	for _, add := range []func(*runtime.Scheme) error{scheme.AddToScheme, clusterv1.AddToScheme, hostsv1.AddToScheme, apiextensionsv1.AddToScheme} {
 		if err := add(s); err != nil {
 			panic(err)
 		}
@@ -107,7 +111,8 @@ func installedObjects() ([]client.Object, error) {
 	}
 	rules, err := engine.PolicyRules(newScheme(),
 		engine.Declare(cluster.Controller()), engine.Declare(machinedeployment.Controller()), engine.Declare(machineset.Controller()),
-		engine.Declare(defaultnetwork.Controller()))
+		engine.Declare(defaultnetwork.Controller()), engine.Declare(host.Controller(nil)), engine.Declare(hostmachine.Controller(nil)),
+		engine.Declare(hostcluster.Controller()))
 	if err != nil {
 		return nil, err
 	}
