@@ -177,11 +177,13 @@ e2e-hosts: prerequisites build gotest ## create, upgrade, repair and delete a cl
 e2e-aws: images from-images ## run the AWS provider against a simulated EC2, beside clusters of containers and in memory (10 minutes)
 	@test/aws/run $(FROM) $(VERSION)
 
+# RUN selects tests by name. RUN=TestHost needs neither the package nor images.
 e2e-vm: ARCH = amd64
-e2e-vm: dist images ## install the .deb in an emulated Debian 12 with cgroup v2, create a cluster, and reboot (see docs/reliability.md for the time)
+e2e-vm: build $(if $(filter TestHost,$(RUN)),,dist images) ## run clusters in an emulated Debian 12, from the .deb and as a Host (see docs/reliability.md)
 	@hack/prerequisites vm
+	export SLIPWAY_TEST_VM_PROGRAM=$$PWD/bin/slipway SLIPWAY_TEST_VM_VERSION=$(VERSION)
 	SLIPWAY_TEST_VM_BINARIES=$$(SLIPWAY_SOURCE=$$PWD bin/slipway image binaries --kubernetes-version $(VERSION)) \
-		SLIPWAY_TEST_VM=$$(ls $$PWD/bin/dist/*_amd64.deb) go test -count=1 -timeout 4h -v ./test/vm
+		SLIPWAY_TEST_VM=$$(echo $$PWD/bin/dist/*_amd64.deb) go test -count=1 -timeout 4h -v $(if $(RUN),-run '$(RUN)') ./test/vm
 
 from-images: prerequisites build
 	@SLIPWAY_SOURCE=$$PWD bin/slipway image build --kubernetes-version $(FROM)

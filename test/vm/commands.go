@@ -62,7 +62,7 @@ func (m *Machine) connect() error {
 	if m.client != nil {
 		return nil
 	}
-	connection, err := net.Dial("tcp", m.Address)
+	connection, err := net.DialTimeout("tcp", m.Address, retryInterval)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,10 @@ import (
 
 // Options describe what a machine has in addition to Debian.
 type Options struct {
+	// Packages are installed from Debian.
+	Packages []string
+	// Tap connects the machine to this host by a tap device. Otherwise this host reaches only its SSH server.
+	Tap bool
 	// Files maps paths in the home directory of root, where commands run, to files or folders of this host.
 	Files map[string]string
 	// Images are the images of this host's container engine that the machine's engine has too.
@@ -22,7 +26,7 @@ type Options struct {
 }
 
 // makeDisk writes the disk, the kernel and the initrd to the machine's folder.
-func (m *Machine) makeDisk(options Options) {
+func (m *Machine) makeDisk(options Options, network string) {
 	m.t.Helper()
 	files := filepath.Join(m.folder, "files")
 	for target, source := range options.Files {
@@ -41,16 +45,17 @@ func (m *Machine) makeDisk(options Options) {
 	checkout := m.onHost("go", "list", "-m", "-f", "{{.Dir}}", "github.com/slipway-project/slipway")
 	cache := filepath.Join(checkout, ".cache/vm")
 	m.check(os.MkdirAll(cache, 0o755))
-	command := []string{
-		"unshare", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child",
-		filepath.Join(checkout, "test/vm/makedisk"), m.folder, cache, m.onHost(filepath.Join(checkout, "hack/debian-mirror")),
-	}
-	if os.Geteuid() != 0 {
-		command = append([]string{"sudo", "-n"}, command...)
-	}
-	m.onHost(command...)
+	m.onHost(asRoot("unshare", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child", filepath.Join(checkout, "test/vm/makedisk"),
+		m.folder, cache, m.onHost(filepath.Join(checkout, "hack/debian-mirror")), strings.Join(options.Packages, ","), network)...)
 	m.check(os.RemoveAll(files))
 	m.check(os.RemoveAll(images))
+}
+
+func asRoot(command ...string) []string {
+	if os.Geteuid() == 0 {
+		return command
+	}
+	return append([]string{"sudo", "-n"}, command...)
 }
 
 // writeKey writes a new private key for SSH.

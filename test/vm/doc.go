@@ -4,9 +4,9 @@
 // systemd driver, AppArmor, privileged containers, loadable kernel modules, and reboots.
 //
 // Start builds a disk and boots it. The machine accepts SSH connections of root at a port on this host's loopback
-// interface, and has no other network. It requires an amd64 host with the Debian packages qemu-system-x86, mmdebstrap and
-// e2fsprogs, and root or passwordless sudo. The first start stores Debian in .cache/vm; remove that folder to update it.
+// interface, or at a tap device, and has no other network. It requires an amd64 host with the Debian packages qemu-system-x86, mmdebstrap,
+// e2fsprogs and iproute2, and root or passwordless sudo. The first start stores Debian in .cache/vm; remove that folder to update it.
 //
-// make e2e-vm runs the test in this package. With SLIPWAY_TEST_VM_KEEP=1, a machine whose test has failed runs until it is
+// make e2e-vm runs the tests in this package. With SLIPWAY_TEST_VM_KEEP=1, a machine whose test has failed runs until it is
 // powered off, and the test prints the command to log in.
 package vm

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -43,6 +42,8 @@ type Machine struct {
 	folder string
 	key    ssh.Signer
 	client *ssh.Client
+	// nic describes the machine's network to qemu.
+	nic string
 	// kill ends qemu, and ended is closed when it has ended.
 	kill  context.CancelFunc
 	ended chan struct{}
@@ -52,13 +53,13 @@ type Machine struct {
 func Start(t *testing.T, options Options) *Machine {
 	t.Helper()
 	m := &Machine{t: t, folder: t.TempDir()}
+	connect := m.forwardPort
+	if options.Tap {
+		connect = m.addTap
+	}
 	began := time.Now()
-	m.makeDisk(options)
+	m.makeDisk(options, connect())
 	t.Logf("built the disk in %s", time.Since(began).Round(time.Second))
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	m.check(err)
-	m.Address = listener.Addr().String()
-	m.check(listener.Close())
 
 	// Some virtual hosts offer KVM and cannot run a guest with it.
 	m.startQEMU("", "-accel", "kvm", "-cpu", "host")
@@ -85,6 +86,11 @@ func (m *Machine) Reboot() {
 	m.waitForBoot(boot)
 }
 
+// SetClock sets the machine's clock to this host's, as a time server would. It tolerates a machine that does not answer.
+func (m *Machine) SetClock() {
+	_, _ = m.Try(fmt.Sprintf("date --set=@%d", time.Now().Unix()+1))
+}
+
 const readBootID = "cat /proc/sys/kernel/random/boot_id"
 
 // waitForBoot waits for the end of a boot with another ID than the previous one.
@@ -101,9 +107,10 @@ func (m *Machine) startQEMU(kernel string, processor ...string) {
 	ctx, kill := context.WithCancel(context.Background())
 	qemu := exec.CommandContext(ctx, "qemu-system-x86_64", append(processor,
 		"-smp", "2", "-m", "6G", "-nodefaults", "-display", "none", "-serial", "stdio", "-device", "virtio-rng-pci",
-		"-nic", "user,model=virtio-net-pci,restrict=on,hostfwd=tcp:"+m.Address+"-:22",
+		"-nic", m.nic+",model=virtio-net-pci",
 		"-drive", "file=disk,format=raw,if=virtio,cache=unsafe", "-kernel", "kernel", "-initrd", "initrd",
-		"-append", "root=/dev/vda rw console=ttyS0 "+kernel,
+		// With nokaslr, each boot has the same free memory, from which the kernel derives many sysctls.
+		"-append", "root=/dev/vda rw console=ttyS0 nokaslr "+kernel,
 	)...)
 	qemu.Dir, qemu.Stdout, qemu.Stderr = m.folder, log, log
 	qemu.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // a test that times out does not clean up

@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/test/vm"
@@ -19,8 +17,6 @@ const (
 	packageVariable = "SLIPWAY_TEST_VM"
 	// binariesVariable contains the folder with the binaries of a Kubernetes version, which is its name.
 	binariesVariable = "SLIPWAY_TEST_VM_BINARIES"
-	// patience is the time for each step, under software emulation on a busy host.
-	patience = 25 * time.Minute
 )
 
 // host is a machine on which root uses Slipway.
@@ -40,8 +36,9 @@ func TestStockDebian(t *testing.T) {
 	version := filepath.Base(binaries)
 	cache := ".cache/slipway/binaries/" + version
 	h := host{t: t, version: version, kubectl: cache + "/kubectl --kubeconfig one.kubeconfig", Machine: vm.Start(t, vm.Options{
-		Files:  map[string]string{"slipway.deb": deb, cache: binaries},
-		Images: []string{containers.NodeImage(version), containers.DefaultLoadBalancerImage},
+		Packages: []string{"docker.io", "iptables"},
+		Files:    map[string]string{"slipway.deb": deb, cache: binaries},
+		Images:   []string{containers.NodeImage(version), containers.DefaultLoadBalancerImage},
 	})}
 	t.Cleanup(h.explainFailure)
 	h.expect("docker info --format '{{.CgroupVersion}} {{.CgroupDriver}} {{.SecurityOptions}}'", "2 systemd [name=apparmor")
@@ -86,33 +83,9 @@ func (h host) testEarlyCommand() {
 	h.Run("docker rm --force --volumes early")
 }
 
-// createCluster creates the cluster of slipway create cluster, with the timeouts that emulation needs.
 func (h host) createCluster() {
-	const (
-		timeouts = "timeouts: {controlPlaneComponentHealthCheckSeconds: 1200, kubeletHealthCheckSeconds: 1200, " +
-			"kubernetesAPICallSeconds: 600, tlsBootstrapSeconds: 1200, discoverySeconds: 1200}"
-		// A slow leader would lose its lease and exit.
-		noElection = "{extraArgs: [{name: leader-elect, value: 'false'}]}"
-	)
-	var lines []string
-	for line := range strings.Lines(h.Run("slipway create cluster one --worker-machine-count 1 --dry-run -o yaml --kubernetes-version " + h.version)) {
-		line = strings.TrimRight(line, "\n")
-		key, _, _ := strings.Cut(strings.TrimSpace(line), ":")
-		indent := line[:strings.Index(line, key)]
-		lines = append(lines, line)
-		switch key {
-		case "customImage":
-			lines = append(lines, indent+"bootstrapTimeout: "+patience.String())
-		case "apiServer":
-			lines = append(lines, indent+"  extraEnvs: [{name: GOGC, value: '400'}]")
-		case "nodeRegistration":
-			lines = append(lines[:len(lines)-1], indent+timeouts, line)
-		case "clusterConfiguration":
-			// With RSA, the API server's connections to etcd time out.
-			lines = append(lines, indent+"  encryptionAlgorithm: ECDSA-P256", indent+"  controllerManager: "+noElection, indent+"  scheduler: "+noElection)
-		}
-	}
-	h.Run("cat >one.yaml <<'END'\n" + strings.Join(lines, "\n") + "\nEND")
+	manifest := h.Run("slipway create cluster one --worker-machine-count 1 --dry-run -o yaml --kubernetes-version " + h.version)
+	h.Run("cat >one.yaml <<'END'\n" + forEmulation(manifest) + "\nEND")
 	// The wait ends early if the engine is too slow to answer the controllers.
 	h.WaitFor(patience, "slipway create -f one.yaml --wait="+patience.String())
 	h.Run("slipway get kubeconfig one --output-file one.kubeconfig")
@@ -124,28 +97,10 @@ func (h host) waitForCluster() {
 	h.WaitFor(patience, `slipway why cluster/one -o json | grep '"done": true'`)
 }
 
-// podManifest runs programs of the node, because the node's images have no shell.
-const podManifest = `apiVersion: v1
-kind: Pod
-metadata: {name: %s}
-spec:
-  restartPolicy: Never
-  containers:
-  - name: resolve
-    image: %s
-    command: [/usr/bin/dash, -c, 'until getent ahostsv4 kubernetes; do sleep 5; done; cd /sys/fs/cgroup; grep -H . memory.max cpu.max']
-    resources: {limits: {memory: 64Mi, cpu: 500m}}
-    volumeMounts:
-    - {name: usr, mountPath: /usr, readOnly: true}
-    - {name: usr, mountPath: /lib, subPath: lib, readOnly: true}
-    - {name: usr, mountPath: /lib64, subPath: lib64, readOnly: true}
-  volumes:
-  - {name: usr, hostPath: {path: /usr}}`
-
 // testPod runs a Pod on the worker that resolves the name of a Service and finds its limits in effect.
 func (h host) testPod(name string) {
 	image := h.WaitFor(patience, "docker exec $("+listNodes+" | head -n 1) grep -o 'registry.k8s.io/pause:[0-9.]*' /etc/containerd/config.toml")
-	h.WaitFor(patience, h.kubectl+" apply --validate=false -f - <<'END'\n"+fmt.Sprintf(podManifest, name, image)+"\nEND")
+	h.WaitFor(patience, h.kubectl+" apply --validate=false -f - <<'END'\n"+fmt.Sprintf(podManifest, name, image, "")+"\nEND")
 	h.WaitFor(patience, h.kubectl+" wait --for=jsonpath={.status.phase}=Succeeded --timeout=2m pod/"+name)
 	h.expect(h.kubectl+" logs "+name, "10.96.0.1", "kubernetes.default.svc.cluster.local", "memory.max:67108864", "cpu.max:50000 100000")
 }
@@ -153,12 +108,7 @@ func (h host) testPod(name string) {
 // expect checks that the output of a command contains all parts.
 func (h host) expect(command string, parts ...string) {
 	h.t.Helper()
-	output := h.Run(command)
-	for _, part := range parts {
-		if !strings.Contains(output, part) {
-			h.t.Errorf("the output lacks %q", part)
-		}
-	}
+	expect(h.t, h.Run(command), parts...)
 }
 
 func (h host) explainFailure() {
