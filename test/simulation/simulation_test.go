@@ -43,6 +43,7 @@ func TestSeeds(t *testing.T) {
 		438,  // a KubeadmConfig that waited for its Machine missed the return of its Secret
 		463,  // two leaders replaced one Machine, because the next name was recorded before both saw the new Machine
 		624,  // a KubeadmConfig whose host had read its data depended on the owner of the Secret
+		719,  // a KubeadmConfig that waited for a connection missed a change of the authority
 		777,  // a Node that could not be read once was never read again
 		1476, // a delayed request deleted a MachineSet that was in use again
 		2694, // a deleted Machine whose cloud never responded left its Node

@@ -36,7 +36,8 @@ func initialize(s Snapshot) plan.Decision {
 		return *problem
 	}
 	if s.Config.Spec.ClusterConfiguration.ControlPlaneEndpoint == "" && !s.Cluster.Spec.ControlPlaneEndpoint.IsValid() {
-		return plan.Wait("WaitingForControlPlaneEndpoint", fmt.Sprintf("Cluster %s has no spec.controlPlaneEndpoint yet", s.Cluster.Name))
+		return plan.Wait("WaitingForControlPlaneEndpoint", fmt.Sprintf("Cluster %s has no spec.controlPlaneEndpoint yet", s.Cluster.Name)).
+			RecheckAt(s.Now.Add(recheckSecrets))
 	}
 	return createDataSecret(s, bootstrap.Init, shortLivedToken(s))
 }

@@ -111,10 +111,10 @@ func isOurToken(config *bootstrapv1.KubeadmConfig, secret *corev1.Secret) bool {
 func ensureToken(s Snapshot) (credentials.Token, *plan.Decision) {
 	if !s.Token.OK() {
 		decision := plan.Wait("WaitingForWorkloadCluster", fmt.Sprintf("cannot create a bootstrap token in Cluster %s: %s", s.Cluster.Name, s.Token.Err))
-		if !s.Connecting {
-			decision = decision.RecheckAt(s.Now.Add(recheckInterval(s)))
+		if s.Connecting { // an event reports the connection, but none a change of the Secrets
+			return credentials.Token{}, new(decision.RecheckAt(s.Now.Add(recheckSecrets)))
 		}
-		return credentials.Token{}, &decision
+		return credentials.Token{}, new(decision.RecheckAt(s.Now.Add(recheckInterval(s))))
 	}
 	if s.Token.Value == nil {
 		return credentials.Token{}, new(plan.Act("CreatingBootstrapToken", "", createToken(s)))
