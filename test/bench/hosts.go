@@ -23,15 +23,11 @@ import (
 // The phases on hosts, besides those of quickstart. baseline-hosts.sh has only phaseInstalled.
 const (
 	phaseChecked   = "checked"
-	phaseClaimed   = "claimed"
-	phaseSent      = "sent"
 	phaseInstalled = "installed"
 )
 
 var hostPhases = []phase{
 	{phaseChecked, "all hosts are added and checked"},
-	{phaseClaimed, "all hosts are claimed"},
-	{phaseSent, "all hosts have the archive"},
 	{phaseInstalled, "it is unpacked and containerd runs on all hosts"},
 	{phaseInitialized, "`kubeadm init` is done"},
 	{phaseJoined, "`kubeadm join` is done on all workers"},
@@ -133,8 +129,6 @@ func (b *benchmark) completedHostPhases(ctx context.Context, management client.C
 		}
 		joined := bootstrap.Reason == infrav1.CompletedReason
 		installed := joined || bootstrap.Reason == "Bootstrapping" || bootstrap.Reason == clusterv1.WaitingForBootstrapDataReason
-		count(phaseClaimed, machine.Spec.ProviderID != "")
-		count(phaseSent, installed || bootstrap.Reason == "Installing")
 		count(phaseInstalled, installed)
 		count(phaseJoined, joined)
 		initialized = initialized || joined
