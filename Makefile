@@ -113,7 +113,7 @@ gotest:
 	go build -o $(GOTEST) ./hack/gotest
 
 test: gotest ## run the tests that need neither Kubernetes binaries nor a container engine
-	@$(FAST_GOTEST) -timeout 30m ./...
+	@$(FAST_GOTEST) -timeout 30m ./test/simulation ./internal/simulate ./... # the first two take longest
 	for module in $(MODULES); do (cd $$module && GOWORK=off $(FAST_GOTEST) ./...); done
 
 # Go's cache has the results of the packages that use no binaries from make test. make test-race runs those of CONCURRENT.
