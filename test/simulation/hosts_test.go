@@ -21,7 +21,8 @@ func hostsRunner(t *testing.T) *Runner {
 
 func TestHostSeeds(t *testing.T) {
 	r := hostsRunner(t)
-	for seed := uint64(1); seed <= 11; seed++ {
+	// In 877, a command that arrives after a release creates the claim file again.
+	for _, seed := range []uint64{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 877} {
 		if result, err := r.Run(seed, false); err != nil || result.Violation != nil {
 			t.Errorf("run make sim HOST_SEED=%d for the log: %v\n%s", seed, err, result)
 		}

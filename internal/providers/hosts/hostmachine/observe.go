@@ -66,6 +66,11 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 	if err := cmp.Or(observeOwners(ctx, reader, &s), observeHosts(ctx, reader, &s)); err != nil {
 		return s, err
 	}
+	if s.HostMachine.Spec.ProviderID != "" && s.HostMachine.Spec.Claim != nil && s.HostMachine.DeletionTimestamp == nil && hostForgotClaim(s) {
+		progress, err := o.remote.Progress(ctx, s.Host)
+		s.Progress, s.Problem = &progress, operations.ProblemOf(err)
+		return s, ctx.Err()
+	}
 	if s.Machine == nil || s.Cluster == nil || !holdsActiveClaim(s) {
 		return s, nil
 	}
