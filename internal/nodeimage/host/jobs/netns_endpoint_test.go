@@ -126,12 +126,15 @@ func TestNetnsForeignMachine(t *testing.T) {
 	kill(c.agent)
 	shell(t, "ip address add "+virtualIP+"/32 dev br0")
 	c.shell("ip address replace " + virtualIP + "/32 dev eth0 valid_lft 100 preferred_lft 100") // of an earlier run
-	c.start("endpoint")
+	c.agent = c.start("endpoint")
 	eventually(t, "the log names the machine", func() bool { return strings.Contains(c.tree.Text("/log"), "02:00:00:00:00:ff uses "+virtualIP) })
 	if c.holds() {
 		t.Error("the control plane also has the address")
 	}
 	shell(t, "ip address del "+virtualIP+"/32 dev br0")
+	// The agent would wait for an hour, so the remedy includes its restart.
+	kill(c.agent)
+	c.start("endpoint")
 	holder(t, all)
 }
 
