@@ -154,7 +154,7 @@ func causes(t trouble) func(*site, Step) {
 			s.chooseServer(step).suffer(t, step)
 			return
 		}
-		// No check can see what is installed between an inspection and the command after it.
+		// Checks cannot detect software that is installed between an inspection and the next command.
 		for i, one := range s.center.servers {
 			if one.claim == "" && s.interleaved == 0 && step.Choice>>i&3 > 0 {
 				s.logf("  host: %s", one.name)
