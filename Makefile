@@ -168,7 +168,7 @@ e2e: images test-containers test-e2e ## run the tests on containers (20 minutes)
 
 # FROM is the version that the tests upgrade to VERSION; both are those of examples/talk.
 e2e-long: export SLIPWAY_E2E_UPGRADE := 1
-e2e-long: images from-images test-containers test-e2e test-engines e2e-hosts e2e-aws ## add upgrades, faults, clusterctl, hosts and AWS (2 hours)
+e2e-long: images from-images test-containers test-e2e test-engines e2e-hosts e2e-aws ## add upgrades, faults, clusterctl, hosts and AWS
 
 e2e-hosts: prerequisites build gotest ## create, upgrade, repair and delete a cluster on six empty hosts, and give a host faults (20 minutes)
 	@hack/prerequisites tests
