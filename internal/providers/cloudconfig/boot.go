@@ -10,7 +10,8 @@ import (
 // Files that repeat the commands of bootcmd at each start of the node. They are on its volume and in its file system, which
 // both survive a restart.
 const (
-	bootScriptPath = "/var/lib/slipway/boot-commands"
+	// BootScriptPath has the commands that run at each boot.
+	BootScriptPath = "/var/lib/slipway/boot-commands"
 	bootUnit       = "slipway-boot-commands.service"
 	bootUnitPath   = "/etc/systemd/system/" + bootUnit
 	bootWantsPath  = "/etc/systemd/system/multi-user.target.d/slipway-boot-commands.conf"
@@ -28,7 +29,7 @@ Before=kubelet.service
 Type=oneshot
 RemainAfterExit=yes
 TimeoutStartSec=10min
-ExecStart=/bin/sh ` + bootScriptPath + `
+ExecStart=/bin/sh ` + BootScriptPath + `
 `
 
 // perScript is the command that cloud-init offers to boot commands that must not run at each start. It records its runs in
@@ -81,7 +82,7 @@ func addBootSteps(steps []Step, instanceID string) []Step {
 	}
 	if first >= 0 {
 		added = append(added,
-			WriteFile{Path: bootScriptPath, Mode: 0o700, Content: []byte(strings.Join(lines, "\n") + "\n")},
+			WriteFile{Path: BootScriptPath, Mode: 0o700, Content: []byte(strings.Join(lines, "\n") + "\n")},
 			WriteFile{Path: bootUnitPath, Mode: 0o644, Content: []byte(bootUnitText)},
 			WriteFile{Path: bootWantsPath, Mode: 0o644, Content: []byte("[Unit]\nWants=" + bootUnit + "\n")},
 			identity,

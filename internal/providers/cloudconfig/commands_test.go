@@ -96,7 +96,7 @@ runcmd:
 		t.Fatalf("state is %+v", state)
 	}
 	for range 2 {
-		if output, err := node.command(t.Context(), "/bin/sh", bootScriptPath).CombinedOutput(); err != nil {
+		if output, err := node.command(t.Context(), "/bin/sh", BootScriptPath).CombinedOutput(); err != nil {
 			t.Errorf("%v: %s", err, output)
 		}
 	}
@@ -166,8 +166,8 @@ func TestBackgroundProcesses(t *testing.T) {
 	// systemd signals only the first process.
 	node = newLocalNode(t)
 	node.write(scriptPath, node.relocate(Script([]Step{Command{Origin: "runcmd[0]", Shell: leave + "; sleep 60; echo late > /data"}})))
-	node.write(stateDirectory+"/output", "")
-	output, err := os.OpenFile(filepath.Join(node.root, stateDirectory, "output"), os.O_APPEND|os.O_WRONLY, 0)
+	node.write(StateDirectory+"/output", "")
+	output, err := os.OpenFile(filepath.Join(node.root, StateDirectory, "output"), os.O_APPEND|os.O_WRONLY, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

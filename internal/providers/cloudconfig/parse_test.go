@@ -37,7 +37,7 @@ func TestParse(t *testing.T) {
 			text: "#cloud-config\nruncmd: [last]\nusers: [{name: ann}]\nwrite_files: [{path: /a, content: x}]\nbootcmd: [first]\nfrobnicate: 1\nntp: {enabled: true}\n",
 			want: []Step{
 				Skipped{What: "frobnicate", Why: "slipway does not know this section"},
-				WriteFile{Path: bootScriptPath, Mode: 0o700, Content: []byte("#!/bin/sh\n'export' 'INSTANCE_ID=docker-1'\nfirst\n")},
+				WriteFile{Path: BootScriptPath, Mode: 0o700, Content: []byte("#!/bin/sh\n'export' 'INSTANCE_ID=docker-1'\nfirst\n")},
 				WriteFile{Path: bootUnitPath, Mode: 0o644, Content: []byte(bootUnitText)},
 				WriteFile{Path: bootWantsPath, Mode: 0o644, Content: []byte("[Unit]\nWants=slipway-boot-commands.service\n")},
 				Command{Origin: "bootcmd", Argv: []string{"export", "INSTANCE_ID=docker-1"}},

@@ -84,7 +84,7 @@ func Start(ctx context.Context, node Node, steps []Step, timeout time.Duration) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	script, sent := fmt.Sprintf(startScript, stateDirectory, SentinelPath, unitName, scriptPath, limit, exitNoSystemd, exitWrite, exitTruncated, exitLocked), Script(steps)
+	script, sent := fmt.Sprintf(startScript, StateDirectory, SentinelPath, unitName, scriptPath, limit, exitNoSystemd, exitWrite, exitTruncated, exitLocked), Script(steps)
 	argv := []string{"/bin/sh", "-c", script, "sh", fmt.Sprintf("%x", sha256.Sum256([]byte(sent)))}
 	_, stderr, code, err := node.Exec(ctx, argv, strings.NewReader(sent))
 	if err != nil {
@@ -112,7 +112,7 @@ done`
 func Wait(ctx context.Context, node Node) error {
 	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
-	if _, _, _, err := node.Exec(ctx, []string{"/bin/sh", "-c", fmt.Sprintf(waitScript, stateDirectory, unitName)}, nil); err != nil {
+	if _, _, _, err := node.Exec(ctx, []string{"/bin/sh", "-c", fmt.Sprintf(waitScript, StateDirectory, unitName)}, nil); err != nil {
 		return fmt.Errorf("wait for bootstrap: %w", err)
 	}
 	return nil

@@ -212,7 +212,7 @@ func TestStartIsIdempotent(t *testing.T) {
 	for name, prepare := range map[string]func(*localNode){
 		"bootstrapped before": func(n *localNode) { n.write(SentinelPath, "success") },
 		"unit runs":           func(n *localNode) { n.write("unit", "active") },
-		"interrupted run":     func(n *localNode) { n.write(stateDirectory+"/started", "1") },
+		"interrupted run":     func(n *localNode) { n.write(StateDirectory+"/started", "1") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := newLocalNode(t)
@@ -298,7 +298,7 @@ func TestSkippedSummary(t *testing.T) {
 
 func TestWaitReturns(t *testing.T) {
 	node := newLocalNode(t)
-	node.write(stateDirectory+"/exit", "0\n")
+	node.write(StateDirectory+"/exit", "0\n")
 	if err := Wait(t.Context(), node); err != nil {
 		t.Error(err)
 	}

@@ -14,7 +14,8 @@ import (
 // Files of a run in the node. The state is on the node's volume and survives a restart. The script contains secrets
 // and stays in memory, only until the run ends.
 const (
-	stateDirectory = "/var/lib/slipway/bootstrap"
+	// StateDirectory has the progress, the output and the result of the run.
+	StateDirectory = "/var/lib/slipway/bootstrap"
 	scriptPath     = "/run/slipway/bootstrap.sh"
 	unitName       = "slipway-bootstrap.service"
 	// SentinelPath is created by bootstrap data on success, as defined in Cluster API's contract.
@@ -101,14 +102,14 @@ slipway_wait() {
 // steps' secrets.
 func Script(steps []Step) string {
 	var out strings.Builder
-	fmt.Fprintf(&out, scriptPrologue, stateDirectory, scriptPath, len(steps), unitName)
+	fmt.Fprintf(&out, scriptPrologue, StateDirectory, scriptPath, len(steps), unitName)
 	for i := 0; i < len(steps); {
 		count := commandGroupSize(steps[i:])
 		out.WriteString("\n(\n")
 		for number := i + 1; number <= i+count; number++ {
 			step, isLast := steps[number-1], number == i+count
 			if isLast {
-				fmt.Fprintf(&out, ": > %s/last\n", stateDirectory)
+				fmt.Fprintf(&out, ": > %s/last\n", StateDirectory)
 			}
 			if command, ok := step.(Command); ok {
 				out.WriteString(commandScript(command, number, isLast))
@@ -153,7 +154,7 @@ func stepScript(step Step) string {
 	case KubeletArgument:
 		return kubeletArgumentScript(s)
 	case Skipped:
-		return fmt.Sprintf("printf '%%s\\n' %s >> %s/skipped", shell.Literal(oneLine(s.What+": "+s.Why)), stateDirectory)
+		return fmt.Sprintf("printf '%%s\\n' %s >> %s/skipped", shell.Literal(oneLine(s.What+": "+s.Why)), StateDirectory)
 	}
 	// An unknown kind of step must fail.
 	return fmt.Sprintf("printf '%%s\\n' %s; exit 1", shell.Literal(fmt.Sprintf("slipway: unsupported step %T", step)))

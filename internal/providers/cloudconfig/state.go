@@ -124,7 +124,7 @@ exit 0`
 
 // ReadState reads the state of a node's bootstrap. It fails if the node does not answer within 10 s.
 func ReadState(ctx context.Context, node Node) (State, error) {
-	script := fmt.Sprintf(stateScript, stateDirectory, SentinelPath, unitName, outputLines, kubeletScript)
+	script := fmt.Sprintf(stateScript, StateDirectory, SentinelPath, unitName, outputLines, kubeletScript)
 	bounded, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	stdout, stderr, code, err := node.Exec(bounded, []string{"/bin/sh", "-c", script}, nil)

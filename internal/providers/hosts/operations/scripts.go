@@ -2,6 +2,8 @@
 
 package operations
 
+import "github.com/slipway-project/slipway/internal/providers/cloudconfig"
+
 // exitNotOurs is the exit code of a script that finds another claim, or none.
 const exitNotOurs = 70
 
@@ -89,7 +91,8 @@ if [ -e "$dir/settings.json" ]; then
   job "$2" "$2"
 fi
 if [ "$2" = stop ]; then mkdir -p "$dir/done" && : > "$dir/done/stop"; exit; fi
-rm -f "$dir/settings.json" && rm -rf --one-file-system "${agent%/*}" "$root/var/lib/slipway/bootstrap" "$root/var/lib/slipway/boot-commands" || exit
+rm -f "$dir/settings.json" && rm -rf --one-file-system "${agent%/*}" \
+  "$root` + cloudconfig.StateDirectory + `" "$root` + cloudconfig.BootScriptPath + `" || exit
 for entry in "$dir"/*; do
   case ${entry##*/} in claim | releasing) ;; *) rm -rf --one-file-system "$entry" || exit ;; esac
 done
@@ -154,7 +157,7 @@ for program in containerd dockerd crio cri-dockerd; do ! command -v $program >/d
 [ ! -e "$root/snap/bin/docker" ] || echo runtime=docker
 for path in /etc/kubernetes/kubelet.conf /etc/kubernetes/pki \
   /var/lib/kubelet/config.yaml /var/lib/kubelet/pki /usr/bin/kubelet /usr/local/bin/kubelet /var/lib/rancher/k3s /var/lib/rancher/rke2 /var/lib/k0s \
-  /var/snap/microk8s /var/lib/slipway/bootstrap; do
+  /var/snap/microk8s ` + cloudconfig.StateDirectory + `; do
   [ ! -e "$root$path" ] || echo "leftover=$path"
 done
 for path in "$root"/etc/kubernetes/manifests/* "$root"/etc/cni/net.d/* "$root"/var/lib/containerd/* "$root"/var/lib/etcd/*; do
