@@ -84,7 +84,8 @@ func Start(ctx context.Context, node Node, steps []Step, timeout time.Duration) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	script, sent := fmt.Sprintf(startScript, StateDirectory, SentinelPath, unitName, scriptPath, limit, exitNoSystemd, exitWrite, exitTruncated, exitLocked), Script(steps)
+	script := fmt.Sprintf(startScript, StateDirectory, SentinelPath, unitName, scriptPath, limit, exitNoSystemd, exitWrite, exitTruncated, exitLocked)
+	sent := Script(steps)
 	argv := []string{"/bin/sh", "-c", script, "sh", fmt.Sprintf("%x", sha256.Sum256([]byte(sent)))}
 	_, stderr, code, err := node.Exec(ctx, argv, strings.NewReader(sent))
 	if err != nil {
