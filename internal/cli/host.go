@@ -269,6 +269,7 @@ func (t *tool) printChecked(checked []hostsv1.Host, err error) error {
 		strings.Join(failed, ", "), operations.NamespaceFlag(checked[0].Namespace)))
 }
 
+// printFindings prints the Hosts, and then each finding once, with the names of all Hosts that have it.
 func (t *tool) printFindings(list []hostsv1.Host) error {
 	if len(list) == 0 {
 		return nil
@@ -276,17 +277,29 @@ func (t *tool) printFindings(list []hostsv1.Host) error {
 	if err := writeTable(t.out, hostRows(list, false, false)); err != nil {
 		return err
 	}
+	type finding struct{ label, message, remedy string }
+	var order []finding
+	names := map[finding][]string{}
 	for i := range list {
 		host := &list[i]
-		show := func(label, message, remedy string) {
-			fmt.Fprintf(t.out, "\n%s\n  Remedy: %s\n", terminal.EscapeLine(host.Name+": "+label+": "+message), terminal.EscapeLine(remedy))
+		add := func(f finding) {
+			if names[f] == nil {
+				order = append(order, f)
+			}
+			names[f] = append(names[f], host.Name)
 		}
-		for _, finding := range host.Status.Findings {
-			show(fmt.Sprintf("%s (%s)", finding.Severity, finding.Check), finding.Message, finding.Remedy)
+		for _, f := range host.Status.Findings {
+			if strings.Contains(f.Remedy, "spec.ignoreChecks") {
+				f.Remedy += fmt.Sprintf(" (run slipway host add again with --ignore-check %s)", f.Check)
+			}
+			add(finding{fmt.Sprintf("%s (%s)", f.Severity, f.Check), f.Message, f.Remedy})
 		}
 		if inventory.Quarantined(host) {
-			show(string(hostsv1.HostQuarantined), inventory.Problem(host), inventory.Command("release", host))
+			add(finding{string(hostsv1.HostQuarantined), inventory.Problem(host), inventory.Command("release", host)})
 		}
+	}
+	for _, f := range order {
+		fmt.Fprintf(t.out, "\n%s\n  Remedy: %s\n", terminal.EscapeLine(strings.Join(names[f], ", ")+": "+f.label+": "+f.message), terminal.EscapeLine(f.remedy))
 	}
 	return nil
 }
