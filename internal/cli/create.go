@@ -19,6 +19,7 @@ import (
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
@@ -151,7 +152,9 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 		if err := printObjects(t.out, flags.output, creation.Manifests(spec)); err != nil {
 			return err
 		}
-		if !spec.InMemory && spec.Hosts == nil {
+		if spec.Hosts != nil { // without a management cluster, the architectures of the Hosts are unknown
+			t.noteOutdatedBundles(flags.from, []string{spec.Version}, bundles.Architectures, true)
+		} else if !spec.InMemory {
 			t.noteImages(ctx, flags.target, spec, flags.from)
 		}
 		return nil

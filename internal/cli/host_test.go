@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
@@ -71,6 +72,39 @@ func testHosts(c commandLine) {
 		c.Errorf("network: %+v", network)
 	}
 	c.expect(ofClass+"10.244.0.100", 1, "HostCluster a has the endpoint")
+
+	// The manifest does not name the agent's sources, and the build fails.
+	writeBundle(c.T, operations.DefaultVersion, "arm64")
+	const outdated = "create cluster c -n metal --provider hosts --endpoint 10.244.0.102 --host-selector arch=arm64 --worker-machine-count 0"
+	c.expect(outdated+" --dry-run", 0, "-arm64 has the agent of another version", "without --dry-run", "!Building")
+	c.expect(ofClass+"10.244.0.103 --dry-run", 0, "-arm64 has the agent of another version", "!Building")
+	c.expect(outdated, 0, "and is renewed", "get the former agent", "builds no images", "slipway image build --hosts", "Cluster metal/c created")
+}
+
+func TestEqualFindingsArePrintedOnce(t *testing.T) {
+	var list []hostsv1.Host
+	for _, name := range []string{"a", "b", "c"} {
+		host := hostsv1.Host{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		if name == "b" {
+			host.Spec.IgnoreChecks = []hostsv1.Check{hostsv1.CheckDisk}
+		}
+		host.Status.Findings = hosts.CheckInUse(&host, hosts.Facts{})
+		list = append(list, host)
+	}
+	tool, out, _ := newTool()
+	if err := tool.printFindings(list); err != nil {
+		t.Fatal(err)
+	}
+	_, got, _ := strings.Cut(out.String(), "\n\n")
+	const want = `a, c: Error (Disk): /var/lib or /opt has less than 4 GiB or 15% free
+  Remedy: free some space, or add Disk to spec.ignoreChecks (run slipway host add again with --ignore-check Disk)
+
+b: Warning (Disk): /var/lib or /opt has less than 4 GiB or 15% free (ignored)
+  Remedy: free some space
+`
+	if got != want {
+		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
 }
 
 func TestValidateHostsRequest(t *testing.T) {

@@ -46,16 +46,22 @@ func (t *tool) prepareUpgradeOnHosts(ctx context.Context, m *managementCluster, 
 	if err != nil {
 		return withHint(err, "Nothing was written to the management cluster")
 	}
-	// New nodes also need the add-on images of the present version.
-	needed := []string{versions.Full(tree.ControlPlane.DesiredVersion())}
+	var installed []string
 	for _, stage := range stages {
-		needed = append(needed, stage.Request.Version)
+		installed = append(installed, stage.Request.Version)
 	}
-	missing, err := t.findBundleBuilds(m, flags.from, slices.Compact(needed), architectures, flags.dryRun)
-	if err != nil || len(missing) == 0 {
+	var missing []machineimage.Build
+	// New nodes also need the add-on images of the present version, but not its agent.
+	if present := versions.Full(tree.ControlPlane.DesiredVersion()); !slices.Contains(installed, present) {
+		if missing, err = t.findMissingBundles(m, flags.from, []string{present}, architectures, flags.dryRun); err != nil {
+			return err
+		}
+	}
+	builds, err := t.findBundleBuilds(m, flags.from, slices.Compact(installed), architectures, flags.dryRun)
+	if err != nil || len(missing)+len(builds) == 0 {
 		return err
 	}
-	return t.buildImages(ctx, m, flags.target, flags.from, missing, p)
+	return t.buildImages(ctx, m, flags.target, flags.from, slices.Concat(missing, builds), p)
 }
 
 // prepareRestartOnHosts is prepareUpgradeOnHosts for slipway rollout restart.
@@ -82,11 +88,11 @@ func (t *tool) prepareRestartOnHosts(ctx context.Context, m *managementCluster, 
 		return withHint(err, "Nothing was written to the management cluster")
 	}
 	version, _, _ := unstructured.NestedString(object.Object, paths.version...)
-	missing, err := t.findBundleBuilds(m, buildFlags{}, []string{versions.Full(version)}, architectures, false)
-	if err != nil || len(missing) == 0 {
+	builds, err := t.findBundleBuilds(m, buildFlags{}, []string{versions.Full(version)}, architectures, false)
+	if err != nil || len(builds) == 0 {
 		return err
 	}
-	return t.buildImages(ctx, m, flags, buildFlags{}, missing, newProgress(t.err, t.now))
+	return t.buildImages(ctx, m, flags, buildFlags{}, builds, newProgress(t.err, t.now))
 }
 
 // addBundlesToForecast adds the first machine that waits for each missing bundle.

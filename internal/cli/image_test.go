@@ -25,6 +25,18 @@ func TestImageBuildRefusesArchitectures(t *testing.T) {
 	}
 }
 
+// writeBundle writes a bundle of 3 MB to $SLIPWAY_CACHE.
+func writeBundle(t *testing.T, version, architecture string) {
+	t.Helper()
+	dir, file := bundles.Dir(os.Getenv("SLIPWAY_CACHE"), version, architecture), bundles.File{Size: 1_000_000, SHA256: strings.Repeat("a", 64)}
+	manifest, err := json.Marshal(bundles.Bundle{Version: version, Architecture: architecture, Agent: file, Node: file, Addons: file})
+	err = errors.Join(err, os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, bundles.ManifestFile), manifest, 0o644),
+		os.WriteFile(filepath.Join(dir, file.SHA256), make([]byte, file.Size), 0o644))
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestImageListShowsBundlesWithoutEngine(t *testing.T) {
 	cache := t.TempDir()
 	t.Setenv("SLIPWAY_CACHE", cache)
@@ -34,13 +46,7 @@ func TestImageListShowsBundlesWithoutEngine(t *testing.T) {
 		t.Error("no error without an engine and without bundles")
 	}
 
-	dir, file := bundles.Dir(cache, "v1.37.1", "arm64"), bundles.File{Size: 1_000_000, SHA256: strings.Repeat("a", 64)}
-	manifest, err := json.Marshal(bundles.Bundle{Version: "v1.37.1", Architecture: "arm64", Agent: file, Node: file, Addons: file})
-	err = errors.Join(err, os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, bundles.ManifestFile), manifest, 0o644),
-		os.WriteFile(filepath.Join(dir, file.SHA256), make([]byte, file.Size), 0o644))
-	if err != nil {
-		t.Fatal(err)
-	}
+	writeBundle(t, "v1.37.1", "arm64")
 	tool, out, notes := newTool()
 	code := tool.run(t.Context(), []string{"image", "list"})
 	if got := strings.Join(strings.Fields(out.String()), " "); code != 0 || got != "IMAGE SIZE STATE hosts/v1.37.1-arm64 3 MB built" {

@@ -59,7 +59,10 @@ func (t *tool) buildImages(ctx context.Context, m *managementCluster, target tar
 			p.failed()
 			return withHint(ctx.Err(), "Nothing was written to the management cluster. Run the same command again to continue the build")
 		}
-		if err != nil {
+		if err != nil && image.Renewal {
+			p.failed()
+			t.printNote("new machines get the former agent, because the bundle %s could not be renewed: %s\nTo try again, run: %s", image.Name, err, image.Command)
+		} else if err != nil {
 			p.failed()
 			return withHint(fmt.Errorf("build image %s: %w", image.Name, err), "Nothing was written to the management cluster")
 		}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -42,6 +43,29 @@ func HostBundle(architecture string) Build {
 // HostBundleName returns the name of a bundle in lists and messages, which is its folder in the cache.
 func HostBundleName(version, architecture string) string {
 	return bundles.Dir("", version, architecture)
+}
+
+// HostAgentOutdated reports whether the cache has a bundle whose agent is not known to be that of the present sources.
+func HostAgentOutdated(o Options, architecture string) (bool, error) {
+	cache, err := o.cacheDir()
+	if err != nil {
+		return false, err
+	}
+	bundle, err := bundles.Find(cache, o.Version, architecture)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	source, err := o.source()
+	if err != nil {
+		return false, err
+	}
+	present, err := hostAgentPart(source).inputs()
+	if err != nil {
+		return false, err
+	}
+	return bundleFolder{cache: cache, version: bundle.Version, architecture: architecture}.read().Inputs.AgentSources != present, nil
 }
 
 // bundleBuild is one build of a bundle for hosts.
@@ -105,11 +129,12 @@ func (b *bundleBuild) find(context.Context) (content string, image Image, found 
 	}
 	b.netfilter = b.netfilterCopy.netfilter()
 	packages, err := fileSum(b.netfilterCopy.list())
-	if err := errors.Join(err, hashBuilder(archives)); err != nil {
+	agentSources, sourcesErr := hostAgentPart(b.source).inputs()
+	if err := errors.Join(err, sourcesErr, hashBuilder(archives)); err != nil {
 		return "", Image{}, false, err
 	}
 	archives.add("netfilter", packages)
-	b.inputs = bundleInputs{Agent: agent.sum(), Archives: archives.sum()}
+	b.inputs = bundleInputs{Agent: agent.sum(), Archives: archives.sum(), AgentSources: agentSources}
 	all := newContentHash("host bundle/1")
 	all.add("files", b.inputs.Agent, b.inputs.Archives)
 	former := b.folder.read()

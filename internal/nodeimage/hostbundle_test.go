@@ -230,13 +230,41 @@ func checkReplacement(t *testing.T, f bundleFixture) {
 		succeed(t, err)
 		return bundle
 	}
+	expectOutdated := func(want bool) {
+		t.Helper()
+		if got, err := HostAgentOutdated(f.options, runtime.GOARCH); err != nil || got != want {
+			t.Errorf("HostAgentOutdated = %v, %v; want %v", got, err, want)
+		}
+	}
 	first := build(true)
+	expectOutdated(false)
+
+	// Earlier versions did not record the agent's sources.
+	folder := bundleFolder{cache: f.options.CacheDir, version: first.Version, architecture: first.Architecture}
+	earlier := folder.read()
+	earlier.Inputs.AgentSources = ""
+	succeed(t, folder.replace(earlier, []byte("{}")))
+	expectOutdated(true)
+	if same := build(false); same != first {
+		t.Errorf("with the same sources, %+v became %+v", first, same)
+	}
+	expectOutdated(false)
+
 	before, err := os.Stat(first.Addons.Path)
 	succeed(t, err, writeFile(f.options.SourceDir, "host/main.go", []byte("2"), 0o644))
+	expectOutdated(true)
+	// These sources cannot be compiled.
+	if _, err := HostBundle(runtime.GOARCH)(t.Context(), f.options); err == nil {
+		t.Error("the build did not compile the changed agent")
+	}
+	if kept, err := bundles.Find(f.options.CacheDir, f.options.Version, runtime.GOARCH); err != nil || kept != first {
+		t.Errorf("after a failed build, %+v became %+v, %v", first, kept, err)
+	}
 	f.fill(t, runtime.GOARCH, "second agent")
 	killed := filepath.Join(f.options.CacheDir, bundles.Folder, unfinishedPrefix+"killed")
 	succeed(t, os.Mkdir(killed, 0o755))
 	second := build(false)
+	expectOutdated(false)
 	if after, err := os.Stat(second.Addons.Path); err != nil || !os.SameFile(before, after) || second.Node != first.Node || second.Agent == first.Agent {
 		t.Errorf("another agent must replace only its own file: %+v became %+v, %v", first, second, err)
 	}

@@ -23,6 +23,8 @@ const bundleSBOM = "bundle.spdx.json"
 type bundleInputs struct {
 	Agent    string `json:"agent"`
 	Archives string `json:"archives"`
+	// AgentSources can be compared without the parts in the cache. Earlier versions did not record it.
+	AgentSources string `json:"agentSources,omitempty"`
 }
 
 // bundleManifest is the content of bundles.ManifestFile.

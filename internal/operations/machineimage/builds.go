@@ -19,6 +19,8 @@ type Build struct {
 	Version string
 	// Command builds the image.
 	Command string
+	// Renewal is true for a bundle that exists with an outdated agent. It stays usable if the build fails.
+	Renewal bool
 }
 
 // FindBuild returns how to build an image; ok is false if slipway does not build it.

@@ -4,6 +4,7 @@ package machineimage
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
@@ -32,4 +33,23 @@ func MissingBundles(versions, architectures []string) ([]Build, error) {
 		}
 	}
 	return missing, nil
+}
+
+// OutdatedBundles returns the builds of the bundles in the cache of this machine whose agent was built from other sources than those in
+// sourceDir or its default.
+func OutdatedBundles(sourceDir string, versions, architectures []string) ([]Build, error) {
+	var renewals []Build
+	for _, version := range versions {
+		for _, architecture := range architectures {
+			build := BundleBuild(version, architecture)
+			var err error
+			if build.Renewal, err = nodeimage.HostAgentOutdated(nodeimage.Options{Version: version, SourceDir: sourceDir}, architecture); err != nil {
+				return nil, fmt.Errorf("check the agent of the bundle %s: %w", build.Name, err)
+			}
+			if build.Renewal {
+				renewals = append(renewals, build)
+			}
+		}
+	}
+	return renewals, nil
 }
