@@ -104,6 +104,7 @@ type InitializationStatus struct {
 // +kubebuilder:resource:path=hostclustertemplates,scope=Namespaced,categories=cluster-api
 // +kubebuilder:storageversion
 // +kubebuilder:metadata:labels={"cluster.x-k8s.io/v1beta2=v1alpha1","clusterctl.cluster.x-k8s.io="}
+// +kubebuilder:metadata:labels="clusterctl.cluster.x-k8s.io/move="
 // +kubebuilder:printcolumn:name="Age",type="date",JSONPath=".metadata.creationTimestamp",description="Time since the HostClusterTemplate was created"
 type HostClusterTemplate struct {
 	metav1.TypeMeta `json:",inline"`
