@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package move
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+)
+
+// keptByLabel marks the ConfigMap of the default network. Each management cluster keeps it equal to its own version.
+const keptByLabel = "slipway.dev/kept-by"
+
+// check finds the units that cannot move. It changes none of their objects.
+func (m *mover) check(ctx context.Context, jobs []*job) error {
+	if len(jobs) == 0 {
+		return nil
+	}
+	m.Progress("checking " + describe(jobs))
+	for _, j := range jobs {
+		if j.problem = j.tangled; j.root.GetDeletionTimestamp() != nil {
+			j.problem = refusal("it is being deleted; the source completes that")
+		}
+	}
+	if m.Target != nil {
+		if err := m.checkTarget(ctx, jobs); err != nil {
+			return err
+		}
+	}
+	for _, j := range healthy(jobs) {
+		if m.DryRun {
+			j.state = Movable
+		}
+	}
+	return nil
+}
+
+func (m *mover) checkTarget(ctx context.Context, jobs []*job) error {
+	if err := m.findNamespaces(ctx, objectsOf(jobs)); err != nil {
+		return err
+	}
+	if err := m.eachShared(jobs, func(o *object) error { return m.checkObject(ctx, o) }); err != nil {
+		return err
+	}
+	err := m.each(ctx, jobs, func(ctx context.Context, j *job) error {
+		stale := m.copiesOf(j)
+		for _, o := range j.members {
+			if !slices.Contains(stale, m.target.byKey[keyOf(o)]) {
+				if err := m.checkName(o, true); err != nil {
+					return err
+				}
+			}
+			if err := m.tryCreate(ctx, o); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return m.probe(ctx, where(healthy(jobs), func(j *job) bool { return is(j.root, clusterKind) }))
+}
+
+// eachShared runs a step once for each object that the jobs share. A refusal is the problem of all jobs that need the object.
+func (m *mover) eachShared(jobs []*job, step func(*object) error) error {
+	results := map[key]error{}
+	for _, j := range healthy(jobs) {
+		for _, o := range j.shared {
+			err, done := results[keyOf(o)]
+			if !done {
+				err = step(o)
+				results[keyOf(o)] = err
+			}
+			if err != nil && !isRefusal(err) {
+				return err
+			}
+			if j.problem = err; err != nil {
+				break
+			}
+		}
+	}
+	return nil
+}
+
+// checkObject checks a shared object.
+func (m *mover) checkObject(ctx context.Context, o *object) error {
+	existing := m.target.byKey[keyOf(o)]
+	switch {
+	case existing == nil:
+		return m.tryCreate(ctx, o)
+	case m.isHeldCopy(existing):
+		return nil
+	case is(o, classKind) && strings.Contains(o.GetAnnotations()[topology.RecordedRevisionsAnnotation], ","):
+		// The class in the target would give its current revision to all these clusters at once.
+		return refusef("%s exists in the target, and its clusters in the source have different revisions; wait until its change is complete", refTo(o))
+	}
+	return m.checkName(o, false)
+}
+
+// checkName refuses an object whose name is taken in the target. An equal object may take its place, if no controller acts for it.
+func (m *mover) checkName(o *object, member bool) error {
+	existing := m.target.byKey[keyOf(o)]
+	switch {
+	case existing == nil:
+		return nil
+	case member && !isData(o):
+		return refusef("the target has another %s", refTo(o))
+	case existing.GetDeletionTimestamp() != nil:
+		return refusef("%s is being deleted in the target; try again when it is gone", refTo(o))
+	case isKept(o) && isKept(existing), equality.Semantic.DeepEqual(content(o), content(existing)):
+		return nil
+	}
+	return refusef("the target has %s with other content; make the two equal, or delete the one in the target", refTo(o))
+}
+
+func isKept(o *object) bool { return is(o, configMapKind) && o.GetLabels()[keptByLabel] != "" }
+
+// tryCreate asks the target whether it accepts an object.
+func (m *mover) tryCreate(ctx context.Context, o *object) error {
+	trial := m.newCopy(o, nil)
+	if o.GetNamespace() != "" && !m.namespaces[o.GetNamespace()] {
+		trial.SetNamespace(metav1.NamespaceDefault)
+	}
+	// The server looks for the name last, after validation and admission.
+	if err := m.Target.Create(ctx, trial, asMover, strict, client.DryRunAll); !apierrors.IsAlreadyExists(err) {
+		return refusedBy(err, o)
+	}
+	return nil
+}
+
+func (m *mover) findNamespaces(ctx context.Context, objects []*object) error {
+	for _, o := range objects {
+		if _, known := m.namespaces[o.GetNamespace()]; known || o.GetNamespace() == "" {
+			continue
+		}
+		_, err := get(ctx, m.Target, named(namespaceKind, "", o.GetNamespace()))
+		if client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("target: %w", err)
+		}
+		m.namespaces[o.GetNamespace()] = err == nil
+	}
+	return nil
+}
+
+func (m *mover) probe(ctx context.Context, jobs []*job) error {
+	if m.Probe == nil || len(jobs) == 0 {
+		return nil
+	}
+	destinations := make([]Destination, len(jobs))
+	for i, j := range jobs {
+		destinations[i].Cluster = j.root
+		for _, o := range j.members {
+			if o.GetKind() == text(j.root.Object, "spec", "infrastructureRef", "kind") && o.GetName() == text(j.root.Object, "spec", "infrastructureRef", "name") {
+				destinations[i].Infrastructure = o.DeepCopy()
+				m.keepManagementID(destinations[i].Infrastructure)
+			}
+		}
+	}
+	unreached, err := m.Probe(ctx, m.Target, destinations)
+	if err != nil {
+		return err
+	}
+	for _, j := range jobs {
+		j.problem = unreached[client.ObjectKeyFromObject(j.root)]
+	}
+	return nil
+}
+
+// content returns the part of an object that users write, without its metadata.
+func content(o *object) map[string]any {
+	fields := maps.Clone(o.Object)
+	delete(fields, "metadata")
+	delete(fields, "status")
+	return fields
+}
+
+// sameVersion reports whether two readings of an object differ at most in the status, which paused controllers keep writing, and in
+// the annotations that a move adds.
+func sameVersion(a, b *object) bool {
+	essence := func(o *object) []any {
+		annotations := o.GetAnnotations()
+		delete(annotations, clusterv1.MoveAnnotation)
+		delete(annotations, clusterv1.ManagementIDAnnotation)
+		return []any{o.GetUID(), o.GetLabels(), annotations, o.GetOwnerReferences(), o.GetFinalizers(), o.GetDeletionTimestamp() != nil, content(o)}
+	}
+	return a.GetUID() == b.GetUID() && a.GetResourceVersion() == b.GetResourceVersion() || equality.Semantic.DeepEqual(essence(a), essence(b))
+}
+
+func objectsOf(jobs []*job) []*object {
+	var objects []*object
+	for _, j := range jobs {
+		objects = append(append(objects, j.shared...), j.members...)
+	}
+	return objects
+}
+
+func describe(jobs []*job) string {
+	if len(jobs) == 1 {
+		return refTo(jobs[0].root).String()
+	}
+	if len(clusterNames(jobs)) == len(jobs) {
+		return phrase.Plural(len(jobs), "cluster")
+	}
+	return phrase.Plural(len(jobs), "object")
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package move
+
+import (
+	"context"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+const (
+	// FieldManager writes for a move. The fence lets only its requests pass.
+	FieldManager = "slipway-move"
+	// DefaultPatience is the default of Options.Patience.
+	DefaultPatience = 2 * time.Minute
+
+	defaultWorkers = 8
+	asMover        = client.FieldOwner(FieldManager)
+)
+
+// Selection names one Cluster, a namespace, or, if it is empty, all namespaces.
+type Selection struct{ Namespace, Name string }
+
+// Destination is a Cluster and its infrastructure cluster, which may be nil, as they will be in the target.
+type Destination struct{ Cluster, Infrastructure *unstructured.Unstructured }
+
+// Options describe a move.
+type Options struct {
+	// Source and Target have no cache. One of them is nil for a file.
+	Source, Target client.Client
+	Selection      Selection
+	// DryRun stops after the checks.
+	DryRun bool
+	// Force lets Rollback resume a cluster after the commit. The caller knows that the target is lost.
+	Force bool
+	// Saved are the objects in the file of an interrupted Export, which then continues without writing another file.
+	Saved []*unstructured.Unstructured
+	// Probe returns the clusters that the target's controllers do not reach. It may be nil.
+	Probe func(ctx context.Context, target client.Client, clusters []Destination) (map[types.NamespacedName]error, error)
+	// Patience limits the wait for the source's controllers.
+	Patience time.Duration
+	// Progress receives a line for each step. It may be nil.
+	Progress func(string)
+
+	// The rest is for simulations.
+
+	// Kinds defaults to those of the CRDs.
+	Kinds []Kind
+	// Fence and TargetFence default to admission policies.
+	Fence, TargetFence Fence
+	// Workers is the number of units that move at a time. With 1, no goroutine starts.
+	Workers int
+	Sleep   func(context.Context, time.Duration) error
+}
+
+func (o *Options) setDefaults() {
+	if o.Patience == 0 {
+		o.Patience = DefaultPatience
+	}
+	if o.Workers == 0 {
+		o.Workers = defaultWorkers
+	}
+	if o.Sleep == nil {
+		o.Sleep = sleep
+	}
+	if o.Progress == nil {
+		o.Progress = func(string) {}
+	}
+	if o.Fence == nil {
+		o.Fence = policyFence{o.Source, o.Sleep}
+	}
+	if o.TargetFence == nil {
+		o.TargetFence = policyFence{o.Target, o.Sleep}
+	}
+}
+
+func sleep(ctx context.Context, duration time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(duration):
+		return nil
+	}
+}

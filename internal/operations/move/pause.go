@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package move
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+)
+
+const firstPoll, longestPoll = 250 * time.Millisecond, 2 * time.Second
+
+// pause fences and pauses units in the source, and waits until its controllers have stopped. It reads their objects again.
+func (m *mover) pause(ctx context.Context, jobs []*job) error {
+	if len(jobs) == 0 {
+		return nil
+	}
+	m.Progress("pausing " + describe(jobs))
+	if err := m.Fence.Raise(ctx, clusterNames(jobs)); err != nil {
+		return fmt.Errorf("source: %w", err)
+	}
+	err := m.each(ctx, jobs, func(ctx context.Context, j *job) error {
+		before := j.state
+		j.state = Interrupted
+		err := m.advance(ctx, j, copying)
+		if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) {
+			j.state = before
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if err := m.Fence.Lower(ctx, clusterNames(where(jobs, func(j *job) bool { return j.state == Stayed }))); err != nil {
+		return fmt.Errorf("source: %w", err)
+	}
+	return m.awaitPause(ctx, jobs)
+}
+
+func (m *mover) awaitPause(ctx context.Context, jobs []*job) error {
+	for waited, poll := time.Duration(0), firstPoll; len(healthy(jobs)) > 0; waited, poll = waited+poll, min(2*poll, longestPoll) {
+		if err := m.Sleep(ctx, poll); err != nil {
+			return err
+		}
+		if err := m.loadSource(ctx); err != nil {
+			return err
+		}
+		pausing := m.source.pausingKinds()
+		if err := m.each(ctx, jobs, m.refresh); err != nil {
+			return err
+		}
+		acting := where(healthy(jobs), func(j *job) bool { return stillActing(j.unit, pausing) != "" })
+		if len(acting) == 0 {
+			break
+		}
+		if waited >= m.Patience {
+			for _, j := range acting {
+				j.problem = refusef("after %s, %s; check that its controller runs, or allow more time with --timeout", m.Patience, stillActing(j.unit, pausing))
+			}
+			break
+		}
+	}
+	return m.resumeFreeHosts(ctx)
+}
+
+// resumeFreeHosts resumes the Hosts that their cluster has released while they were being paused.
+func (m *mover) resumeFreeHosts(ctx context.Context) error {
+	for _, u := range m.source.units {
+		if found := markOf(u.root); found.Phase == held && found.To != "" {
+			if _, err := replaceMark(ctx, m.Source, u.root, mark{}); err != nil && !isRefusal(err) {
+				return fmt.Errorf("source: %w", err)
+			}
+		}
+	}
+	return nil
+}
+
+// refresh takes the objects of a job from the last reading, and pauses its Hosts.
+func (m *mover) refresh(ctx context.Context, j *job) error {
+	root := m.source.byUID[j.root.GetUID()]
+	if root == nil || markOf(root) != markOf(j.original) {
+		return errTakenOver
+	}
+	j.unit, j.original = m.source.unitOf[root], root
+	if root.GetDeletionTimestamp() != nil {
+		return refusal("it is being deleted; the source completes that")
+	}
+	for _, o := range j.members[1:] {
+		if needsHold(o) && markOf(o).Phase == "" {
+			if _, err := replaceMark(ctx, m.Source, o, mark{Phase: held, To: m.to}); err != nil {
+				return fmt.Errorf("source: %w", err)
+			}
+		}
+	}
+	return nil
+}
+
+// needsHold reports whether the controller of a member ignores the pause of its Cluster.
+func needsHold(o *object) bool { return is(o, hostKind) }
+
+// pausingKinds returns the kinds that report the condition Paused. A new object has no conditions yet, although its controller may act.
+func (g *graph) pausingKinds() map[schema.GroupKind]bool {
+	infrastructure := "infrastructure." + clusterKind.Group
+	kinds := map[schema.GroupKind]bool{}
+	for group, names := range map[string][]string{
+		clusterKind.Group:          {clusterKind.Kind, "Machine"},
+		infrastructure:             {"DockerCluster", "DockerMachine", "DevCluster", "DevMachine"},
+		hostsv1.GroupVersion.Group: {hostKind.Kind, "HostMachine"},
+	} {
+		for _, name := range names {
+			kinds[schema.GroupKind{Group: group, Kind: name}] = true
+		}
+	}
+	for _, o := range g.objects {
+		if pausedCondition(o) != nil {
+			kinds[keyOf(o).GroupKind] = true
+		}
+	}
+	return kinds
+}
+
+// stillActing describes a member whose controller may not have stopped; empty if there is none. A controller reports the pause after
+// its previous work on the object has ended.
+func stillActing(u *unit, pausing map[schema.GroupKind]bool) string {
+	for _, o := range u.members {
+		if hasAnnotation(o, clusterv1.BlockMoveAnnotation) {
+			return fmt.Sprintf("%s still has the annotation %s", refTo(o), clusterv1.BlockMoveAnnotation)
+		}
+		// No controller of the management cluster acts for an object that is managed by another program.
+		if !pausing[keyOf(o).GroupKind] || hasAnnotation(o, clusterv1.ManagedByAnnotation) {
+			continue
+		}
+		condition := pausedCondition(o)
+		generation, known := condition["observedGeneration"].(int64)
+		if condition["status"] != "True" || known && generation != o.GetGeneration() || needsHold(o) && markOf(o).Phase == "" {
+			return fmt.Sprintf("%s does not report that it is paused", refTo(o))
+		}
+	}
+	return ""
+}
+
+func pausedCondition(o *object) map[string]any {
+	for _, condition := range slices.Concat(objectsAt(o.Object, "status", "conditions"), objectsAt(o.Object, "status", "v1beta2", "conditions")) {
+		if condition["type"] == clusterv1.PausedCondition {
+			return condition
+		}
+	}
+	return nil
+}

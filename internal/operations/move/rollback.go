@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package move
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+)
+
+// Rollback resumes the selected units of interrupted moves in the source, and removes their copies. Without a target it leaves the
+// copies, which stay paused.
+func Rollback(ctx context.Context, options Options) (Report, error) {
+	m, err := newMover(ctx, options)
+	if err == nil {
+		err = m.rollback(ctx)
+	}
+	return m.report(), err
+}
+
+func (m *mover) rollback(ctx context.Context) error {
+	if err := m.loadSource(ctx); err != nil {
+		return err
+	}
+	if err := m.survey(); err != nil {
+		return err
+	}
+	if m.left = nil; m.Target != nil {
+		if err := m.loadTarget(ctx); err != nil {
+			return err
+		}
+	}
+	jobs := m.addJobs(func(root *object) bool {
+		if markOf(root).Phase == "" && m.Target != nil { // it may have been rolled back without the target
+			copied := m.target.byKey[keyOf(root)]
+			return copied != nil && m.isHeldCopy(copied)
+		}
+		return markOf(root).isOfRoot() && markOf(root).Phase != arriving
+	})
+	for _, j := range jobs {
+		j.state, j.problem = Interrupted, m.checkRollback(j)
+	}
+	if m.DryRun {
+		return nil
+	}
+	if err := m.undo(ctx, healthy(jobs)); err != nil {
+		return err
+	}
+	// A move raises the fence before it marks a Cluster, and a rollback lowers it afterwards.
+	var unmarked []*job
+	for _, u := range m.source.units {
+		if m.Selection.includes(u.root) && markOf(u.root).Phase == "" {
+			unmarked = append(unmarked, &job{unit: u})
+		}
+	}
+	if err := m.Fence.Lower(ctx, clusterNames(unmarked)); err != nil || m.Target == nil {
+		return err
+	}
+	return m.settleShared(ctx)
+}
+
+func (m *mover) checkRollback(j *job) error {
+	found := markOf(j.root)
+	switch {
+	case found.Phase == removing:
+		return refusal("it has moved, and the source has deleted a part of it; run the move again to complete that")
+	case m.Target != nil && found.Phase != "" && found.To != m.to:
+		return refusal("it is moving to another target; name that one, or none")
+	case found.Phase != committed:
+		return nil
+	case !m.Force:
+		return refusal("the target has taken it over; run the move again to complete that, or add --force if the target is lost for good")
+	}
+	if m.Target != nil {
+		if copied := m.target.byKey[keyOf(j.root)]; copied != nil && !m.isHeldCopy(copied) && lifecycle.FirstUID(copied) == lifecycle.FirstUID(j.root) {
+			return refusal("the target manages it already; run the move again to complete that")
+		}
+	}
+	return nil
+}
+
+// undo rolls units back. They keep the problem that caused it.
+func (m *mover) undo(ctx context.Context, jobs []*job) error {
+	if len(jobs) == 0 {
+		return nil
+	}
+	m.Progress("rolling back " + describe(jobs))
+	causes := make([]error, len(jobs))
+	for i, j := range jobs {
+		causes[i], j.problem = j.problem, nil
+	}
+	err := m.undoSteps(ctx, jobs)
+	for i, j := range jobs {
+		if j.problem == nil || causes[i] == nil {
+			j.problem = errors.Join(causes[i], j.problem)
+		} else {
+			j.problem = fmt.Errorf("%w; the rollback has failed too: %w", causes[i], j.problem)
+		}
+	}
+	return err
+}
+
+func (m *mover) undoSteps(ctx context.Context, jobs []*job) error {
+	if m.Target != nil {
+		if err := m.loadTarget(ctx); err != nil {
+			return err
+		}
+		// A new attempt keeps any other process from committing the copies.
+		if m.Source != nil {
+			if err := m.each(ctx, jobs, func(ctx context.Context, j *job) error { return m.advance(ctx, j, copying) }); err != nil {
+				return err
+			}
+		}
+		if err := m.removeCopies(ctx, jobs); err != nil {
+			return err
+		}
+	}
+	if m.Source == nil {
+		return m.each(ctx, jobs, func(_ context.Context, j *job) error { j.state = RolledBack; return nil })
+	}
+	if err := m.loadSource(ctx); err != nil {
+		return err
+	}
+	if err := m.each(ctx, jobs, m.resume); err != nil {
+		return err
+	}
+	if err := m.resumeFreeHosts(ctx); err != nil {
+		return err
+	}
+	return m.Fence.Lower(ctx, clusterNames(healthy(jobs)))
+}
+
+// resume lets the source manage a unit again.
+func (m *mover) resume(ctx context.Context, j *job) error {
+	root := m.source.byUID[j.root.GetUID()]
+	if root == nil || markOf(root) != markOf(j.original) {
+		return errTakenOver
+	}
+	for _, o := range m.source.unitOf[root].members[1:] {
+		if markOf(o).Phase == held && needsHold(o) {
+			if _, err := replaceMark(ctx, m.Source, o, mark{}); client.IgnoreNotFound(err) != nil {
+				return fmt.Errorf("source: %w", err)
+			}
+		}
+	}
+	if _, err := replaceMark(ctx, m.Source, root, mark{}); err != nil {
+		return fmt.Errorf("source: %w", err)
+	}
+	j.state = RolledBack
+	return nil
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package move
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+const (
+	// batchSize limits the clusters that are paused at a time.
+	batchSize = 200
+	// maxCopies limits the attempts to copy a unit that others keep changing.
+	maxCopies = 3
+)
+
+// Run moves the selection from the source to the target, and continues moves that were interrupted. A unit that cannot move is in
+// the report; an error means that the whole move has stopped. The report is valid in both cases.
+func Run(ctx context.Context, options Options) (Report, error) {
+	m, err := newMover(ctx, options)
+	if err == nil {
+		err = m.run(ctx)
+	}
+	return m.report(), err
+}
+
+func (m *mover) run(ctx context.Context) error {
+	if err := m.loadSource(ctx); err != nil {
+		return err
+	}
+	if err := m.survey(); err != nil {
+		return err
+	}
+	if err := m.moveAll(ctx, m.addJobs(func(root *object) bool { return is(root, clusterKind) })); err != nil {
+		return err
+	}
+	// Free Hosts follow, because a cluster can claim or release one until it is paused.
+	if !m.DryRun && m.Selection.Name == "" && len(m.jobs) > 0 {
+		if err := m.loadSource(ctx); err != nil {
+			return err
+		}
+	}
+	if err := m.moveAll(ctx, m.addJobs(func(root *object) bool { return !is(root, clusterKind) })); err != nil {
+		return err
+	}
+	return m.copyExtras(ctx)
+}
+
+func (m *mover) moveAll(ctx context.Context, jobs []*job) error {
+	if len(jobs) == 0 {
+		return nil
+	}
+	if err := m.loadTarget(ctx); err != nil {
+		return err
+	}
+	m.refuseOtherMoves(jobs)
+	decided := where(healthy(jobs), func(j *job) bool { return markOf(j.root).isPastCommit() })
+	fresh := where(healthy(jobs), func(j *job) bool { return !markOf(j.root).isPastCommit() })
+	if !m.DryRun {
+		if err := m.finish(ctx, decided); err != nil {
+			return err
+		}
+	}
+	if err := m.check(ctx, fresh); err != nil || m.DryRun {
+		return err
+	}
+	for batch := range slices.Chunk(healthy(fresh), batchSize) {
+		if err := m.moveBatch(ctx, batch); err != nil {
+			return err
+		}
+	}
+	// This includes interrupted units that have now failed a check.
+	if err := m.undo(ctx, where(fresh, (*job).canRollBack)); err != nil {
+		return err
+	}
+	return m.settleShared(ctx)
+}
+
+func (m *mover) refuseOtherMoves(jobs []*job) {
+	for _, j := range jobs {
+		switch found := markOf(j.root); {
+		case found.Phase == arriving:
+			j.state, j.problem = Stayed, refusal("it is the copy of an interrupted move; complete that move first, or roll it back")
+		case found.isOfRoot() && found.Phase != removing && found.To != m.to:
+			j.problem = refusal("it is moving to another target; complete that move, or roll it back")
+		}
+	}
+}
+
+func (m *mover) moveBatch(ctx context.Context, jobs []*job) error {
+	if err := m.TargetFence.Raise(ctx, nil); err != nil {
+		return fmt.Errorf("target: %w", err)
+	}
+	for round, pending := 1, jobs; len(pending) > 0; round++ {
+		// The target is read before the pause. So this process removes no copy of another one that takes the unit over afterwards.
+		if err := m.loadTarget(ctx); err != nil {
+			return err
+		}
+		for _, step := range []func(context.Context, []*job) error{m.pause, m.removeCopies, m.copy} {
+			if err := step(ctx, healthy(pending)); err != nil {
+				return err
+			}
+		}
+		changed, err := m.commitUnchanged(ctx, healthy(pending))
+		if err != nil {
+			return err
+		}
+		if pending = changed; round == maxCopies {
+			refuseChanging(changed)
+			break
+		}
+	}
+	if err := m.finish(ctx, healthy(jobs)); err != nil {
+		return err
+	}
+	return m.undo(ctx, where(jobs, (*job).canRollBack))
+}
+
+func refuseChanging(jobs []*job) {
+	for _, j := range jobs {
+		j.problem = refusal("its objects changed in the source while they were copied; stop the program that writes them")
+	}
+}
+
+// commitUnchanged commits the units whose copies are current, and returns the others.
+func (m *mover) commitUnchanged(ctx context.Context, jobs []*job) ([]*job, error) {
+	if len(jobs) == 0 {
+		return nil, nil
+	}
+	if err := m.loadSource(ctx); err != nil {
+		return nil, err
+	}
+	pausing := m.source.pausingKinds()
+	unchanged := func(j *job) bool {
+		current := m.source.unitOf[m.source.byUID[j.root.GetUID()]]
+		return current != nil && slices.EqualFunc(current.members, j.members, sameVersion) && stillActing(current, pausing) == ""
+	}
+	changed := where(jobs, func(j *job) bool { return !unchanged(j) })
+	return changed, m.each(ctx, where(jobs, unchanged), func(ctx context.Context, j *job) error { return m.advance(ctx, j, committed) })
+}
+
+// advance writes the next phase to the root in the source.
+func (m *mover) advance(ctx context.Context, j *job, next phase) error {
+	root, err := replaceMark(ctx, m.Source, j.original, mark{Phase: next, To: m.to})
+	if err != nil {
+		return fmt.Errorf("source: %w", err)
+	}
+	j.original = root
+	return nil
+}
+
+// canRollBack reports whether a job has failed before its commit.
+func (j *job) canRollBack() bool {
+	return j.problem != nil && j.state == Interrupted && !markOf(j.original).isPastCommit() && !errors.Is(j.problem, errTakenOver)
+}
