@@ -8,6 +8,7 @@ metadata:
     cluster.x-k8s.io/provider: cluster-api
     cluster.x-k8s.io/v1beta2: v1beta2
     clusterctl.cluster.x-k8s.io: ""
+    clusterctl.cluster.x-k8s.io/move: ""
   name: machinedrainrules.cluster.x-k8s.io
 spec:
   group: cluster.x-k8s.io

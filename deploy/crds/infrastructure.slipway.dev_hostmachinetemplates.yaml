@@ -7,6 +7,7 @@ metadata:
   labels:
     cluster.x-k8s.io/v1beta2: v1alpha1
     clusterctl.cluster.x-k8s.io: ""
+    clusterctl.cluster.x-k8s.io/move: ""
   name: hostmachinetemplates.infrastructure.slipway.dev
 spec:
   group: infrastructure.slipway.dev
