@@ -36,7 +36,8 @@ type graph struct {
 // load reads one namespace, or all if it is empty or its objects need others. Kinds that the server lacks have no objects.
 func load(ctx context.Context, c client.Client, kinds []Kind, namespace string) (*graph, error) {
 	var objects []*object
-	for _, kind := range append(slices.Clone(kinds), Kind{GroupVersionKind: secretKind, Namespaced: true}, Kind{GroupVersionKind: configMapKind, Namespaced: true}) {
+	builtIn := []Kind{{GroupVersionKind: secretKind, Namespaced: true}, {GroupVersionKind: configMapKind, Namespaced: true}}
+	for _, kind := range slices.Concat(kinds, builtIn) {
 		options := &client.ListOptions{Limit: pageSize}
 		if kind.Namespaced {
 			options.Namespace = namespace

@@ -50,7 +50,8 @@ func discoverKinds(ctx context.Context, c client.Client) ([]Kind, error) {
 	for i := range crds.Items {
 		crd := &crds.Items[i]
 		group := text(crd.Object, "spec", "group")
-		if group == clusterctlGroup || strings.HasSuffix(group, "cert-manager.io") || !strings.HasSuffix(group, clusterv1.GroupVersion.Group) && !hasProviderLabel(crd) {
+		ofInstallation := group == clusterctlGroup || strings.HasSuffix(group, "cert-manager.io")
+		if ofInstallation || !strings.HasSuffix(group, clusterKind.Group) && !hasProviderLabel(crd) {
 			continue
 		}
 		for _, version := range objectsAt(crd.Object, "spec", "versions") {

@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package move
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/yaml"
+)
+
+// graphOf reads lines of the form "KIND [NAMESPACE/]NAME [<OWNER ...] [{YAML}]". An owner is KIND/NAME.
+func graphOf(t *testing.T, lines string) *graph {
+	t.Helper()
+	kinds := map[string]schema.GroupVersionKind{}
+	for _, kind := range []schema.GroupVersionKind{clusterKind, classKind, drainRuleKind, resourceSetKind, hostKind, secretKind, configMapKind} {
+		kinds[kind.Kind] = kind
+	}
+	var objects []*object
+	for line := range strings.Lines(strings.TrimSpace(lines)) {
+		head, body, _ := strings.Cut(line, "{")
+		words, o := strings.Fields(head), &object{Object: map[string]any{}}
+		if body == "" {
+			body = "}"
+		}
+		if err := yaml.Unmarshal([]byte("{"+body), &o.Object); err != nil {
+			t.Fatalf("%s: %v", line, err)
+		}
+		kind, known := kinds[words[0]]
+		if !known {
+			kind = schema.GroupVersionKind{Group: "example.com", Version: "v1", Kind: words[0]}
+		}
+		namespace, name, found := strings.Cut(words[1], "/")
+		if !found {
+			namespace, name = "default", namespace
+		}
+		o.SetGroupVersionKind(kind)
+		o.SetNamespace(namespace)
+		o.SetName(name)
+		o.SetUID(types.UID(kind.Kind + "/" + name))
+		for _, owner := range words[2:] {
+			o.SetOwnerReferences(append(o.GetOwnerReferences(), metav1.OwnerReference{UID: types.UID(owner[1:])}))
+		}
+		objects = append(objects, o)
+	}
+	metal := schema.GroupVersionKind{Group: "example.com", Kind: "Metal"}
+	return newGraph([]Kind{{GroupVersionKind: hostKind, Labelled: true}, {GroupVersionKind: metal, Labelled: true}}, objects)
+}
+
+func names(objects []*object) string {
+	var list []string
+	for _, o := range objects {
+		list = append(list, string(o.GetUID()))
+	}
+	return strings.Join(list, " ")
+}
+
+var unitTests = map[string]struct {
+	objects string
+	want    []string
+}{
+	"owners come first, and owners of other kinds stay": {`
+		Cluster a <Application/git
+		Machine m <Set/s
+		Set s <Cluster/a
+		Config c <Machine/m`,
+		[]string{"Cluster/a Set/s Machine/m Config/c | "}},
+	"objects that are not adopted yet": {`
+		Cluster a {spec: {infrastructureRef: {kind: Infra, name: x}}}
+		Infra x
+		Infra other
+		Check h {spec: {clusterName: a}}
+		Pool p {metadata: {labels: {cluster.x-k8s.io/cluster-name: a}}}
+		Secret a-ca
+		Secret a-notes`,
+		[]string{"Cluster/a Infra/x Check/h Pool/p Secret/a-ca | "}},
+	"a template moves with its only user, and a referenced Secret stays too": {`
+		Cluster a
+		Set s <Cluster/a {spec: {infrastructureRef: {kind: MachineTemplate, name: t}}}
+		MachineTemplate t {spec: {files: [{contentFrom: {secret: {name: file, key: k}}}]}}
+		Secret file`,
+		[]string{"Cluster/a Set/s MachineTemplate/t | Secret/file"}},
+	"templates of two clusters": {`
+		Cluster a
+		Cluster b
+		Set a <Cluster/a {spec: {infrastructureRef: {kind: MachineTemplate, name: referred}}}
+		Set b <Cluster/b {spec: {infrastructureRef: {kind: MachineTemplate, name: referred}}}
+		MachineTemplate referred
+		MachineTemplate owned <Cluster/a <Cluster/b`,
+		[]string{"Cluster/a Set/a | MachineTemplate/owned MachineTemplate/referred", "Cluster/b Set/b | MachineTemplate/owned MachineTemplate/referred"}},
+	"a class in another namespace, and an identity with its Secret": {`
+		Cluster a {spec: {topology: {classRef: {name: c, namespace: classes}}}}
+		ClusterClass classes/c {spec: {infrastructure: {templateRef: {kind: InfraTemplate, name: t}}}}
+		InfraTemplate classes/t {spec: {identityRef: {kind: Identity, name: cloud}}}
+		Secret classes/revision <ClusterClass/c
+		Identity /cloud
+		Secret provider/password <Identity/cloud`,
+		[]string{"Cluster/a | ClusterClass/c InfraTemplate/t Identity/cloud Secret/password Secret/revision"}},
+	"resource sets, which own the bindings of other clusters too": {`
+		Cluster a {metadata: {labels: {net: x}}}
+		Cluster b
+		ClusterResourceSet net {spec: {clusterSelector: {matchLabels: {net: x}}, resources: [{kind: ConfigMap, name: net}]}}
+		ClusterResourceSet none {spec: {clusterSelector: {}}}
+		Binding b <Cluster/b <ClusterResourceSet/net
+		ConfigMap net <Cluster/b`,
+		[]string{"Cluster/a | ClusterResourceSet/net ConfigMap/net", "Cluster/b Binding/b | ConfigMap/net ClusterResourceSet/net"}},
+	"claimed and free hosts": {`
+		Cluster a
+		Machine m <Cluster/a
+		Host used {spec: {keySecret: key, claim: {cluster: a}}}
+		Host free {spec: {keySecret: key}}
+		Metal used {spec: {consumerRef: {kind: Machine, name: m}}}
+		Metal free
+		Secret bmc <Metal/free
+		Secret key`,
+		[]string{"Cluster/a Machine/m Metal/used Host/used | Secret/key", "Host/free | Secret/key", "Metal/free Secret/bmc | "}},
+	"a machine of two clusters": {`
+		Cluster a
+		Cluster b
+		Machine m <Cluster/a {spec: {clusterName: b}}`,
+		[]string{"Cluster/a Machine/m |  (tangled)", "Cluster/b |  (tangled)"}},
+	"a cycle of owners": {`
+		Cluster a
+		One x <Cluster/a <Two/y
+		Two y <One/x`,
+		[]string{"Cluster/a Two/y One/x | "}},
+}
+
+func TestUnits(t *testing.T) {
+	for name, test := range unitTests {
+		t.Run(name, func(t *testing.T) {
+			var got []string
+			for _, u := range graphOf(t, test.objects).units {
+				got = append(got, names(u.members)+" | "+names(u.shared))
+				if u.tangled != nil {
+					got[len(got)-1] += " (tangled)"
+				}
+			}
+			if diff := cmp.Diff(test.want, got); diff != "" {
+				t.Errorf("units (-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+func TestBystanders(t *testing.T) {
+	g := graphOf(t, `
+		Cluster a {spec: {issuerRef: {kind: Issuer, name: ca}, passwordSecret: missing}}
+		Cluster b
+		Machine b <Cluster/b
+		Secret notes
+		Secret elsewhere/notes
+		ConfigMap kube-root-ca.crt`)
+	m := &mover{Options: Options{Selection: Selection{"default", "a"}}, source: g}
+	m.addJobs(func(*object) bool { return true })
+	if err := m.survey(); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := fmt.Sprint(m.report().Left), "[Cluster default/b Issuer default/ca Secret default/notes]"; got != want {
+		t.Errorf("left are %s; want %s", got, want)
+	}
+}
+
+func TestStillActing(t *testing.T) {
+	const paused = "status: {conditions: [{type: Paused, status: 'True'}]}"
+	for member, want := range map[string]string{
+		"Infra x <Cluster/a {" + paused + "}": "",
+		"Quiet x <Cluster/a":                  "",
+		"Infra x <Cluster/a":                  "Infra default/x does not report",
+		"Infra x <Cluster/a {status: {v1beta2: {conditions: [{type: Paused, status: 'False'}]}}}":    "Infra default/x does not report",
+		"Infra x <Cluster/a {metadata: {annotations: {cluster.x-k8s.io/managed-by: ''}}}":            "",
+		"Quiet x <Cluster/a {metadata: {annotations: {clusterctl.cluster.x-k8s.io/block-move: ''}}}": "block-move",
+		"Host x {spec: {claim: {cluster: a}}, " + paused + "}":                                       "Host default/x does not report",
+	} {
+		g := graphOf(t, "Cluster a {"+paused+"}\nInfra other {"+paused+"}\n"+member)
+		if got := stillActing(g.units[0], g.pausingKinds()); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: got %q; want %q", member, got, want)
+		}
+	}
+}
+
+func TestWithGeneration(t *testing.T) {
+	status := map[string]any{"observedGeneration": int64(7), "conditions": []any{map[string]any{"observedGeneration": int64(6), "type": "Ready"}}}
+	want := map[string]any{"observedGeneration": int64(1), "conditions": []any{map[string]any{"type": "Ready"}}}
+	if diff := cmp.Diff(want, withGeneration(status, 7, 1)); diff != "" {
+		t.Errorf("status (-want +got):\n%s", diff)
+	}
+}
+
+func TestNamesInTheTarget(t *testing.T) {
+	m := &mover{target: graphOf(t, `
+		Machine m
+		Secret s {data: {k: one}}
+		ConfigMap net {metadata: {labels: {slipway.dev/kept-by: slipway}}, data: {k: old}}`)}
+	for line, want := range map[string]string{
+		"Machine m":                 "has another Machine",
+		"Machine n":                 "",
+		"Secret s {data: {k: one}}": "",
+		"Secret s {data: {k: two}}": "with other content",
+		"ConfigMap net {metadata: {labels: {slipway.dev/kept-by: slipway}}, data: {k: new}}": "",
+	} {
+		err := m.checkName(graphOf(t, line).objects[0], true)
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v; want %q", line, err, want)
+		}
+	}
+}
