@@ -35,6 +35,7 @@ func TemplateRevision(template *Object, withoutEffect ...string) string {
 		return "" // impossible for an object from a server
 	}
 	write := ""
+	// This is the current UID, because a move starts the generations again.
 	if generation := template.GetGeneration(); generation > 0 {
 		write = digest([]byte(fmt.Sprintf("%s/%d", template.GetUID(), generation)))
 	}

@@ -20,7 +20,7 @@ var (
 )
 
 // NewClaimID returns the id for a machine's next claim. No id is used twice: each claim changes the generation, and the time differs if a
-// restore has set that back.
+// restore has set that back. It has the current UID, because a move starts the generations again.
 func NewClaimID(machine *hostsv1.HostMachine, now time.Time) string {
 	return fmt.Sprintf("%s.%d.%d", machine.UID, machine.Generation, now.Unix())
 }

@@ -12,7 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
-// FirstUID returns the UID that an object had before any move. Use it for all that is derived from a UID or stored outside the
+// FirstUID returns the UID that an object had before any move. Use it for values that are derived from a UID or stored outside the
 // management cluster. Owner references have the current one.
 func FirstUID(object metav1.Object) types.UID {
 	uid, _ := origin(object)
@@ -23,6 +23,11 @@ func FirstUID(object metav1.Object) types.UID {
 func Created(object metav1.Object) metav1.Time {
 	_, created := origin(object)
 	return created
+}
+
+// CompareCreated orders objects by Created, the oldest first.
+func CompareCreated(a, b metav1.Object) int {
+	return Created(a).Compare(Created(b).Time)
 }
 
 // Origin returns the value of clusterv1.OriginAnnotation for a copy of the object.

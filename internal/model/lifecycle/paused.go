@@ -25,6 +25,11 @@ func Paused(cluster *clusterv1.Cluster, object metav1.Object) (paused bool, why 
 	return len(reasons) > 0, strings.Join(reasons, ", and ")
 }
 
+// Moving reports whether a move has paused the Cluster, in its source or in its target. The Cluster may be nil.
+func Moving(cluster *clusterv1.Cluster) bool {
+	return cluster != nil && cluster.Spec.Paused != nil && *cluster.Spec.Paused && metav1.HasAnnotation(cluster.ObjectMeta, clusterv1.MoveAnnotation)
+}
+
 // PausedCondition returns the Paused condition of an object.
 func PausedCondition(paused bool, why string) metav1.Condition {
 	if paused {

@@ -10,6 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
 
 // DeletionOrder sorts Machines by which one a MachineSet deletes first when it scales down:
@@ -17,7 +18,7 @@ import (
 //  1. the ones that are already being deleted,
 //  2. the ones with the delete-machine annotation,
 //  3. unhealthy and unavailable ones,
-//  4. the others, in the given order. Random is a hash of the UID, so that repeated calls agree.
+//  4. the others, in the given order. Random is a hash of the first UID, so that repeated calls agree.
 //
 // A draining MachineSet deletes all its Machines sooner or later. There the annotation decides only between Machines that
 // are otherwise equal: an available Machine with the annotation must not delay the deletion of an unhealthy one.
@@ -41,7 +42,7 @@ func DeletionOrder(list []*clusterv1.Machine, order clusterv1.MachineSetDeletion
 		if by := cmp.Compare(priority(b), priority(a)); by != 0 {
 			return by
 		}
-		age := a.CreationTimestamp.Compare(b.CreationTimestamp.Time)
+		age := lifecycle.CompareCreated(a, b)
 		switch order {
 		case clusterv1.NewestMachineSetDeletionOrder:
 			age = -age
@@ -49,7 +50,7 @@ func DeletionOrder(list []*clusterv1.Machine, order clusterv1.MachineSetDeletion
 		default:
 			age = 0
 		}
-		return cmp.Or(age, cmp.Compare(hash(string(a.UID)), hash(string(b.UID))), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(age, cmp.Compare(hash(string(lifecycle.FirstUID(a))), hash(string(lifecycle.FirstUID(b)))), cmp.Compare(a.Name, b.Name))
 	})
 	return sorted
 }

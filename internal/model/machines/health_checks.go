@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
 
 // HealthCheck is a MachineHealthCheck with its parsed selector.
@@ -68,7 +69,7 @@ func comesBefore(a, b *clusterv1.MachineHealthCheck) bool {
 	if IsDefault(a) != IsDefault(b) {
 		return IsDefault(b)
 	}
-	return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), strings.Compare(a.Name, b.Name)) < 0
+	return cmp.Or(lifecycle.CompareCreated(a, b), strings.Compare(a.Name, b.Name)) < 0
 }
 
 // SkipsHealthChecks reports whether an annotation excludes a Machine from health checks.
@@ -98,7 +99,7 @@ var NodeStartupConditions = []string{clusterv1.InfrastructureReadyCondition, clu
 // bootstrap data.
 func NodeStartupSince(cluster *clusterv1.Cluster, machine *clusterv1.Machine) (since time.Time, allowed bool) {
 	joinAllowed, allowed := JoinAllowedSince(machine)
-	required := []time.Time{machine.CreationTimestamp.Time, joinAllowed}
+	required := []time.Time{lifecycle.Created(machine).Time, joinAllowed}
 	for _, conditionType := range NodeStartupConditions {
 		if condition := conditions.Find(cluster.Status.Conditions, conditionType); condition != nil && condition.Status == metav1.ConditionTrue {
 			required = append(required, condition.LastTransitionTime.Time)

@@ -9,6 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/templates/names"
 )
 
@@ -16,7 +17,7 @@ import (
 // is next.
 const NextOrdinalAnnotation = "slipway.dev/next-machine"
 
-// NameGenerator names the Machines of an owner by the owner's UID and an ordinal. A repeated plan, or one from a stale
+// NameGenerator names the Machines of an owner by the owner's first UID and an ordinal. A repeated plan, or one from a stale
 // cache, arrives at the same names and so creates no Machine twice.
 //
 // A name is not reused after its Machine is gone, because other objects with that name may still be deleted. So the
@@ -98,5 +99,5 @@ func (n NameGenerator) takenNames() map[string]bool {
 }
 
 func (n NameGenerator) nameAt(template names.Template, ordinal int) (string, error) {
-	return template.Render(n.Values, StableSuffix(string(n.Owner.GetUID()), strconv.Itoa(ordinal)))
+	return template.Render(n.Values, StableSuffix(string(lifecycle.FirstUID(n.Owner)), strconv.Itoa(ordinal)))
 }

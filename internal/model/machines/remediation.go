@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
 
 // RemediationRequested reports whether a health check failed and the owner of the Machine has to replace it, or already
@@ -34,7 +35,7 @@ func BeingRemediated(machine *clusterv1.Machine) bool {
 // RemediationOrder sorts Machines by which one is replaced first. That is the newest, because it runs the least.
 func RemediationOrder(list []*clusterv1.Machine) []*clusterv1.Machine {
 	return slices.SortedFunc(slices.Values(list), func(a, b *clusterv1.Machine) int {
-		return cmp.Or(b.CreationTimestamp.Compare(a.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(lifecycle.CompareCreated(b, a), cmp.Compare(a.Name, b.Name))
 	})
 }
 

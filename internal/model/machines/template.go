@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -22,7 +23,7 @@ const RolloutAfterAnnotation = "slipway.dev/rollout-after"
 // none if the set is up to date. Fields that are updated in place do not count.
 func OutdatedReasons(set *clusterv1.MachineSet, deployment *clusterv1.MachineDeployment, now time.Time) []string {
 	reasons := TemplateDifferences(set.Spec.Template, deployment.Spec.Template)
-	if after, due := RolloutDue(deployment, now); due && set.CreationTimestamp.Time.Before(after) {
+	if after, due := RolloutDue(deployment, now); due && lifecycle.Created(set).Time.Before(after) {
 		if recorded, err := time.Parse(time.RFC3339, set.Annotations[RolloutAfterAnnotation]); err != nil || recorded.Before(after) {
 			reasons = append(reasons, "created before spec.rollout.after ("+after.UTC().Format(time.RFC3339)+")")
 		}

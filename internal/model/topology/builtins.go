@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
@@ -28,16 +29,16 @@ func withBuiltins(values map[string]any, cluster map[string]any, part string, pa
 func clusterBuiltins(cluster *clusterv1.Cluster, labels map[string]string) map[string]any {
 	topology := cluster.Spec.Topology
 	namespace := classNamespace(cluster)
-	// These change with each revision, rotation or apply, so a patch that copies all annotations would replace machines each time.
+	// These change with each revision, rotation, move or apply, so a patch that copies all annotations would replace machines each time.
 	annotations := maps.Clone(cluster.Annotations)
-	for _, name := range []string{
+	for _, name := range append([]string{
 		RevisionAnnotation, DoneRevisionAnnotation, VariablesAnnotation, clusterv1.AuthorityRotationAnnotation, clusterv1.RotateAuthoritiesAnnotation,
-		clusterv1.V1Beta1FieldsAnnotation, corev1.LastAppliedConfigAnnotation,
-	} {
+		clusterv1.V1Beta1FieldsAnnotation, clusterv1.DeletionProtectionAnnotation, corev1.LastAppliedConfigAnnotation,
+	}, moveAnnotations...) {
 		delete(annotations, name)
 	}
 	values := map[string]any{
-		"name": cluster.Name, "namespace": cluster.Namespace, "uid": string(cluster.UID),
+		"name": cluster.Name, "namespace": cluster.Namespace, "uid": string(lifecycle.FirstUID(cluster)),
 		"metadata": metadataBuiltins(mergeMetadata(clusterv1.ObjectMeta{Labels: cluster.Labels, Annotations: annotations}, clusterv1.ObjectMeta{Labels: labels})),
 		"topology": map[string]any{
 			"version": versions.Full(topology.Version), "class": topology.ClassRef.Name, "classNamespace": namespace,

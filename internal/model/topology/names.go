@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/templates/names"
 )
@@ -32,7 +33,7 @@ func (b *builder) name(field string, naming clusterv1.NamingSpec, fallback strin
 	for name, value := range values {
 		all[name] = value
 	}
-	name, err := renderName(field, text, all, machines.StableSuffix(string(b.Cluster.UID), field, fmt.Sprint(values)))
+	name, err := renderName(field, text, all, machines.StableSuffix(string(lifecycle.FirstUID(b.Cluster)), field, fmt.Sprint(values)))
 	if err != nil {
 		return "", fmt.Errorf("ClusterClass %s: %w", b.Class.Name, err)
 	}

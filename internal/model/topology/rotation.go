@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/templates/names"
 )
@@ -124,7 +125,7 @@ func (b *builder) newName(r *rotated) (string, error) {
 		return "", err
 	}
 	// Long prefixes are shortened, and other groups and Clusters can have the same content.
-	for suffix := machines.StableSuffix(SpecHash(r.object), string(b.Cluster.UID), r.group.Name); ; suffix = machines.StableSuffix(suffix) {
+	for suffix := machines.StableSuffix(SpecHash(r.object), string(lifecycle.FirstUID(b.Cluster)), r.group.Name); ; suffix = machines.StableSuffix(suffix) {
 		name, err := naming.Render(map[string]any{"prefix": r.prefix}, suffix)
 		// The name can belong to the same content, which a user has changed since.
 		hasName := func(other *contract.Object) bool {
@@ -162,15 +163,21 @@ func (b *builder) machineTemplate(group Group, current *contract.Object, ref clu
 }
 
 // inheritedMetadata returns the labels and annotations that the copies of a template get, without the keys for the
-// template's own storage or its place in another topology.
+// template's own storage, its move, or its place in another topology.
 func inheritedMetadata(template *contract.Object) clusterv1.ObjectMeta {
 	labels, annotations := template.GetLabels(), template.GetAnnotations()
 	delete(labels, clusterv1.ClusterTopologyMachineDeploymentNameLabel)
 	delete(labels, clusterv1.ClusterTopologyMachinePoolNameLabel)
 	maps.DeleteFunc(annotations, func(name, _ string) bool {
-		return name == corev1.LastAppliedConfigAnnotation || name == conversionDataAnnotation || strings.Contains(name, "slipway.dev/")
+		return name == corev1.LastAppliedConfigAnnotation || name == conversionDataAnnotation || strings.Contains(name, "slipway.dev/") ||
+			slices.Contains(moveAnnotations, name)
 	})
 	return clusterv1.ObjectMeta{Labels: labels, Annotations: annotations}
+}
+
+// moveAnnotations are set on an object because it moves to another management cluster. They have no meaning for other objects.
+var moveAnnotations = []string{
+	clusterv1.OriginAnnotation, clusterv1.MoveAnnotation, clusterv1.PausedAnnotation, clusterv1.BlockMoveAnnotation, clusterv1.DeleteForMoveAnnotation,
 }
 
 // conversionDataAnnotation has the fields that an object of a provider lacks in an older API version.

@@ -64,7 +64,22 @@ func TestRevisionsAreNotInBuiltins(t *testing.T) {
 	input := readPoolInput(t)
 	addPatch(input, "DockerMachineTemplate", `{{ keys .builtin.cluster.metadata.annotations | sortAlpha | join " " }}`)
 	input.Cluster.Annotations = map[string]string{"team": "a", RevisionAnnotation: "small-2", DoneRevisionAnnotation: "small-1"}
+	input.Cluster.Annotations[clusterv1.OriginAnnotation], input.Cluster.Annotations[clusterv1.MoveAnnotation] = "any", "any"
 	if got := probe(mustCompute(t, input).ControlPlaneMachines); got != "team" {
 		t.Errorf("patches see the annotations %q, want only team", got)
+	}
+}
+
+// A move pauses the templates of a class in its target.
+func TestCopiesOfMovedTemplates(t *testing.T) {
+	input := readPoolInput(t)
+	for _, template := range input.Templates {
+		template.SetAnnotations(map[string]string{"team": "a", clusterv1.PausedAnnotation: "", clusterv1.OriginAnnotation: "", clusterv1.MoveAnnotation: ""})
+	}
+	annotations := mustCompute(t, input).ControlPlaneMachines.GetAnnotations()
+	for _, name := range []string{clusterv1.PausedAnnotation, clusterv1.OriginAnnotation, clusterv1.MoveAnnotation} {
+		if _, copied := annotations[name]; copied || annotations["team"] != "a" {
+			t.Errorf("the copy has the annotations %v, want team and not %s", annotations, name)
+		}
 	}
 }
