@@ -57,7 +57,8 @@ func watchedClusterFields(object client.Object) string {
 		return ""
 	}
 	state := newCluster(cluster)
-	return fmt.Sprint(topology.ClassOf(cluster), cluster.DeletionTimestamp != nil, state.Paused, cluster.Annotations[topology.RevisionAnnotation], cluster.Annotations[topology.DoneRevisionAnnotation],
+	return fmt.Sprint(topology.ClassOf(cluster), cluster.DeletionTimestamp != nil, state.Paused, state.Moving,
+		cluster.Annotations[topology.RevisionAnnotation], cluster.Annotations[topology.DoneRevisionAnnotation],
 		cluster.Labels, state.Kinds, isAvailable(state), problemOf(state))
 }
 

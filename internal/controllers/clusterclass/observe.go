@@ -52,7 +52,8 @@ type StoredRevision struct {
 // Cluster is the state of a Cluster that matters for changes of its class.
 type Cluster struct {
 	metav1.ObjectMeta
-	Paused bool
+	// Moving is true if it is paused for a move to or from another management cluster.
+	Paused, Moving bool
 	// Available and Reconciled are conditions; nil if they are not reported yet.
 	Available, Reconciled *metav1.Condition
 	// Kinds are the kinds of its infrastructure and its control plane; empty until it refers to them.
@@ -62,7 +63,7 @@ type Cluster struct {
 func newCluster(cluster *clusterv1.Cluster) Cluster {
 	paused, _ := lifecycle.Paused(cluster, cluster)
 	return Cluster{
-		ObjectMeta: cluster.ObjectMeta, Paused: paused,
+		ObjectMeta: cluster.ObjectMeta, Paused: paused, Moving: lifecycle.Moving(cluster),
 		Available:  conditions.Find(cluster.Status.Conditions, clusterv1.AvailableCondition),
 		Reconciled: conditions.Find(cluster.Status.Conditions, clusterv1.TopologyReconciledCondition),
 		Kinds:      [2]schema.GroupKind{contract.RefFrom(cluster.Spec.InfrastructureRef).GroupKind(), contract.RefFrom(cluster.Spec.ControlPlaneRef).GroupKind()},
@@ -140,7 +141,7 @@ func observeRevisions(ctx context.Context, reader engine.Reader, snapshot *Snaps
 		switch err := reader.APIReader().Get(ctx, engine.Key{Namespace: snapshot.Class.Namespace, Name: name}, secret); {
 		case err == nil && secret.Type != revisionSecretType && !metav1.IsControlledBy(secret, snapshot.Class): // a user's Secret
 		case err == nil:
-			snapshot.Revisions[name] = StoredRevision{UID: secret.UID, Created: secret.CreationTimestamp}
+			snapshot.Revisions[name] = StoredRevision{UID: secret.UID, Created: lifecycle.Created(secret)}
 		case !apierrors.IsNotFound(err):
 			return fmt.Errorf("read Secret %s: %w", name, err)
 		}

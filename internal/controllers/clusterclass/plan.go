@@ -89,6 +89,9 @@ func changeMessage(s Snapshot, p progress) string {
 	const most = 5
 	changed := len(s.Clusters) - len(p.waiting) - p.paused
 	text := fmt.Sprintf("%d of %d Clusters have the current revision", changed, len(s.Clusters))
+	if len(p.moving) > 0 {
+		text += "; waiting for the move of " + plan.JoinFirst(p.moving, most, ", ")
+	}
 	for i, cluster := range p.changing {
 		if i == most {
 			return text + fmt.Sprintf("; and %d more", len(p.changing)-most)

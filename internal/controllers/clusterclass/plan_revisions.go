@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
@@ -35,6 +36,9 @@ type progress struct {
 	waiting []Cluster
 	// paused is the number of paused Clusters with another revision.
 	paused int
+	// moving are the names of the Clusters that a move has paused. It pauses and resumes them one by one, so the next wave waits:
+	// it would otherwise pass a Cluster that changes first, or whose change has failed.
+	moving []string
 	// next are the waiting Clusters that change now.
 	next []Cluster
 	err  error
@@ -54,18 +58,21 @@ func newProgress(s Snapshot) progress {
 		assigned, done := cluster.Annotations[topology.RevisionAnnotation], cluster.Annotations[topology.DoneRevisionAnnotation]
 		switch {
 		case cluster.DeletionTimestamp != nil:
-		case assigned == "", assigned != p.revision && !slices.Contains(recorded, assigned): // new, or from another class
-			p.next = append(p.next, cluster)
 		case cluster.Paused: // it must not stop the others, and follows when it is resumed
 			if assigned != p.revision {
 				p.paused++
 			}
+			if cluster.Moving {
+				p.moving = append(p.moving, cluster.Namespace+"/"+cluster.Name)
+			}
+		case assigned == "", assigned != p.revision && !slices.Contains(recorded, assigned): // new, or from another class
+			p.next = append(p.next, cluster)
 		case assigned != p.revision && done != "" && done != assigned: // it changes already, so it counts in the limit
 			p.next = append(p.next, cluster)
 			unfinished++
 		case assigned != p.revision:
 			p.waiting = append(p.waiting, cluster)
-		case done == "" && !cluster.CreationTimestamp.Before(&created): // it has had the current revision from the start
+		case done == "" && !lifecycle.Created(&cluster).Time.Before(created.Time): // it has had the current revision from the start
 		case done != p.revision || !isAvailable(cluster):
 			p.changing = append(p.changing, cluster)
 		}
@@ -74,7 +81,7 @@ func newProgress(s Snapshot) progress {
 	case p.err != nil:
 	case !limited:
 		p.next = append(p.next, p.waiting...)
-	case len(p.changing)+unfinished == 0:
+	case len(p.changing)+unfinished+len(p.moving) == 0:
 		p.next = append(p.next, nextWave(p.waiting, waves)...)
 	}
 	return p

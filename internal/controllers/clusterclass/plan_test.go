@@ -36,6 +36,8 @@ func TestNextClusters(t *testing.T) {
 	}
 	paused := cluster("paused", current, "one-2")
 	paused.Paused = true
+	moving, arriving := paused, cluster("arriving", "one-3", "one-3")
+	moving.Moving, arriving.Paused = true, true
 	for _, test := range []struct {
 		name     string
 		clusters []Cluster
@@ -44,6 +46,8 @@ func TestNextClusters(t *testing.T) {
 		{"all have the previous revision", []Cluster{cluster("a", "one-2", "one-2"), cluster("b", "one-2", "one-2"), cluster("c", "one-2", "one-2")}, []string{"a", "b"}},
 		{"one changes to the current revision", []Cluster{cluster("a", "one-2", "one-2"), cluster("b", current, "one-2")}, nil},
 		{"a paused one does not change further", []Cluster{cluster("a", "one-2", "one-2"), paused}, []string{"a"}},
+		{"the next wave waits for a move", []Cluster{cluster("a", "one-2", "one-2"), moving}, nil},
+		{"a paused one keeps a revision whose Secret is not copied yet", []Cluster{arriving}, nil},
 		{"some still change to the previous revision", []Cluster{cluster("a", "one-1", "one-1"), cluster("b", "one-2", "one-1"), cluster("c", "one-2", "one-1")}, []string{"b", "c"}},
 		{"one comes from another class", []Cluster{cluster("a", "other-1", "other-1"), cluster("b", current, "one-2")}, []string{"a"}},
 	} {

@@ -23,6 +23,7 @@ import (
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -240,7 +241,17 @@ func observeSet(ctx context.Context, reader engine.Reader, key engine.Key) (SetS
 		return snapshot, fmt.Errorf("list ClusterResourceSetBindings: %w", err)
 	}
 	for i := range bindings.Items {
-		snapshot.Bindings = append(snapshot.Bindings, &bindings.Items[i])
+		binding := &bindings.Items[i]
+		snapshot.Bindings = append(snapshot.Bindings, binding)
+		if lifecycle.FirstUID(binding) == binding.UID || slices.Contains(snapshot.AllClusters, binding.Name) {
+			continue
+		}
+		// The cache may show a moved binding before its Cluster. It would be deleted, and its resources applied again.
+		if err := reader.APIReader().Get(ctx, client.ObjectKeyFromObject(binding), &clusterv1.Cluster{}); err == nil {
+			snapshot.AllClusters = append(snapshot.AllClusters, binding.Name)
+		} else if !apierrors.IsNotFound(err) {
+			return snapshot, fmt.Errorf("read Cluster %s: %w", binding.Name, err)
+		}
 	}
 	for _, ref := range resourcesToRead(snapshot) {
 		content, err := readContent(ctx, reader, key.Namespace, ref)

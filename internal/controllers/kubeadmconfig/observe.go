@@ -143,8 +143,14 @@ func (t *removedTokens) observe(ctx context.Context, reader engine.Reader, key e
 	if err := observeOwners(ctx, reader, &s); err != nil {
 		return s, err
 	}
-	if ownedByPool(s) {
-		err := observePool(ctx, reader, &s)
+	if s.Machine == nil {
+		var err error
+		if ownedByPool(s) {
+			err = observePool(ctx, reader, &s)
+		}
+		if err == nil && s.Pool == nil {
+			s.Cluster, err = engine.PausedCluster(ctx, reader, config)
+		}
 		return s, err
 	}
 	reads := requiredObjects(s)

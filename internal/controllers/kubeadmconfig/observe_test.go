@@ -324,3 +324,13 @@ func TestMachineWithSameName(t *testing.T) {
 		t.Errorf("the outcome is %s", got)
 	}
 }
+
+// A move waits for the condition Paused of all objects, including one that no Machine or MachinePool has claimed yet.
+func TestUnclaimedConfigReportsPause(t *testing.T) {
+	config, _, cluster := ownedObjects()
+	config.OwnerReferences, config.Labels, cluster.Spec.Paused = nil, map[string]string{clusterv1.ClusterNameLabel: cluster.Name}, new(true)
+	s, _ := mustObserve(t, nil, config, cluster)
+	if outcome := Plan(s).Outcome; outcome.Reason != clusterv1.PausedReason {
+		t.Errorf("the outcome is %v", outcome)
+	}
+}

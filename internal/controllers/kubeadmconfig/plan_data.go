@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -79,7 +80,7 @@ func joinToken(s Snapshot) (credentials.Token, *plan.Decision) {
 	if problem != nil || s.TokenSigned {
 		return token, problem
 	}
-	age := s.Now.Sub(s.Token.Value.CreationTimestamp.Time)
+	age := s.Now.Sub(lifecycle.Created(s.Token.Value).Time)
 	if age >= signatureTimeout {
 		return token, nil
 	}

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -32,7 +33,7 @@ func ownedByPool(s Snapshot) bool { return s.Owner != nil && s.Owner.Kind == clu
 
 // poolTokenExpiry returns the expiry of the current period's token.
 func poolTokenExpiry(s Snapshot) time.Time {
-	created := s.Config.CreationTimestamp.Time
+	created := lifecycle.Created(s.Config).Time
 	return created.Add(s.Now.Sub(created).Truncate(poolTokenPeriod) + poolTokenPeriod + poolTokenOverlap)
 }
 

@@ -58,14 +58,16 @@ func needsToken(s Snapshot) bool {
 	}
 }
 
-// tokenID derives the public half of the token from the UID, so that a repeated attempt finds the token
+// tokenID derives the public half of the token from the first UID, so that a repeated attempt finds the token
 // of the first one.
-func tokenID(config *bootstrapv1.KubeadmConfig) string { return deriveTokenID(string(config.UID)) }
+func tokenID(config *bootstrapv1.KubeadmConfig) string {
+	return deriveTokenID(string(lifecycle.FirstUID(config)))
+}
 
 // currentTokenID returns the ID of the token for a join.
 func currentTokenID(s Snapshot) string {
 	if s.Pool != nil {
-		return deriveTokenID(fmt.Sprintf("%s/%d", s.Config.UID, poolTokenExpiry(s).Unix()))
+		return deriveTokenID(fmt.Sprintf("%s/%d", lifecycle.FirstUID(s.Config), poolTokenExpiry(s).Unix()))
 	}
 	return tokenID(s.Config)
 }
@@ -99,7 +101,7 @@ func clusterKey(s Snapshot) types.NamespacedName {
 // tokenDescription is stored in the token, and identifies the tokens of this controller. The text must
 // not change.
 func tokenDescription(config *bootstrapv1.KubeadmConfig) string {
-	return fmt.Sprintf("Slipway made this for KubeadmConfig %s/%s (%s), until its node has joined", config.Namespace, config.Name, config.UID)
+	return fmt.Sprintf("Slipway made this for KubeadmConfig %s/%s (%s), until its node has joined", config.Namespace, config.Name, lifecycle.FirstUID(config))
 }
 
 func isOurToken(config *bootstrapv1.KubeadmConfig, secret *corev1.Secret) bool {

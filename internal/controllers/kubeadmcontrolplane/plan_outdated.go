@@ -11,6 +11,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -25,7 +26,7 @@ func outdatedReasons(s *state, machine *machineState) []string {
 	if machine.Spec.Version != spec.Version {
 		reasons = append(reasons, fmt.Sprintf("its version is %s and spec.version is %s", machine.Spec.Version, spec.Version))
 	}
-	if after := spec.Rollout.After; !after.IsZero() && !after.After(s.Now) && machine.CreationTimestamp.Before(&after) {
+	if after := spec.Rollout.After; !after.IsZero() && !after.After(s.Now) && lifecycle.Created(machine).Time.Before(after.Time) {
 		reasons = append(reasons, "it was created before spec.rollout.after")
 	}
 	if machines.HasOutdatedAuthorities(machine) {
@@ -51,7 +52,7 @@ func outdatedReasons(s *state, machine *machineState) []string {
 // authority outside of the management cluster signs them. Another Machine would get the same ones from the user's files, and
 // its successor too.
 func hasUserCertificates(s *state, machine *machineState, due time.Time) bool {
-	return s.Certificates[credentials.ClusterCA].KeyMissing && !machine.CreationTimestamp.Time.Before(due)
+	return s.Certificates[credentials.ClusterCA].KeyMissing && !lifecycle.Created(machine).Time.Before(due)
 }
 
 // isSameNodeConfig reports whether two configurations make the same node. Discovery does not count, because a

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
 
 const (
@@ -67,7 +69,7 @@ func sinceLastChange(s Snapshot) time.Duration {
 		add(condition.LastTransitionTime)
 	}
 	for _, machine := range s.Machines {
-		add(machine.CreationTimestamp)
+		add(lifecycle.Created(machine))
 		if machine.DeletionTimestamp != nil {
 			add(*machine.DeletionTimestamp)
 		}

@@ -16,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -217,7 +218,7 @@ func (s *state) statusLost(machine *machineState) bool {
 const kubeadmJoinTimeout = 30 * time.Minute
 
 func joinDeadline(machine *machineState) time.Time {
-	began := machine.CreationTimestamp.Time
+	began := lifecycle.Created(machine).Time
 	if machine.Config != nil {
 		// The Machine shows its data some seconds later than the KubeadmConfig. Until then a Machine that waited long for
 		// its turn would count as one that has failed to join.
@@ -279,7 +280,7 @@ func holdsNoData(s Snapshot) bool {
 // sortedByAge sorts Machines by age, and by name where the age is equal.
 func sortedByAge(list []*machineState) []*machineState {
 	return slices.SortedFunc(slices.Values(list), func(a, b *machineState) int {
-		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(lifecycle.CompareCreated(a, b), cmp.Compare(a.Name, b.Name))
 	})
 }
 

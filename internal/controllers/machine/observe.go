@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -107,7 +108,12 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	}
 	snapshot.Machine = machine
 	cluster := &clusterv1.Cluster{}
-	err := reader.Get(ctx, engine.Key{Namespace: key.Namespace, Name: machine.Spec.ClusterName}, cluster)
+	clusterKey := engine.Key{Namespace: key.Namespace, Name: machine.Spec.ClusterName}
+	err := reader.Get(ctx, clusterKey, cluster)
+	if apierrors.IsNotFound(err) && machines.Deleting(machine) && lifecycle.FirstUID(machine) != machine.UID {
+		// The cache may show a moved Machine before its paused Cluster, and without a Cluster the host is deleted at once.
+		err = reader.APIReader().Get(ctx, clusterKey, cluster)
+	}
 	switch {
 	case err == nil:
 		snapshot.Cluster = cluster

@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -80,7 +81,7 @@ func nodeByName(ctx context.Context, reader engine.Reader, nodes client.Reader, 
 		return plan.Unknown[*corev1.Node](fmt.Errorf("read Node %s: %w", name, err), reader.Now())
 	}
 	owner, hasOwner := node.Annotations[clusterv1.MachineAnnotation]
-	older := !machine.Status.NodeRef.IsDefined() && node.CreationTimestamp.Before(&machine.CreationTimestamp)
+	older := !machine.Status.NodeRef.IsDefined() && node.CreationTimestamp.Time.Before(lifecycle.Created(machine).Time)
 	if older || hasOwner && owner != machine.Name {
 		return plan.KnownValue[*corev1.Node](nil, reader.Now())
 	}

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -54,7 +55,7 @@ func newMachineSet(s state) *unstructured.Unstructured {
 // that a repeated plan, or one from a stale cache, arrives at the same MachineSet. Whether Machines are outdated does not
 // depend on it.
 func setHash(s state) string {
-	parts := []string{string(s.Deployment.UID), machines.TemplateKey(s.Deployment.Spec.Template)}
+	parts := []string{string(lifecycle.FirstUID(s.Deployment)), machines.TemplateKey(s.Deployment.Spec.Template)}
 	if after, due := machines.RolloutDue(s.Deployment, s.Now); due {
 		parts = append(parts, after.UTC().Format(time.RFC3339))
 	}

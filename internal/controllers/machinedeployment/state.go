@@ -11,6 +11,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 )
 
@@ -96,7 +97,7 @@ func (s state) newSetState() machines.MachineSetState {
 
 func oldestFirst(sets []*clusterv1.MachineSet) []*clusterv1.MachineSet {
 	return slices.SortedFunc(slices.Values(sets), func(a, b *clusterv1.MachineSet) int {
-		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(lifecycle.CompareCreated(a, b), cmp.Compare(a.Name, b.Name))
 	})
 }
 
