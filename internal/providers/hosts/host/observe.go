@@ -15,6 +15,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 )
@@ -48,6 +49,8 @@ type savedInspection struct {
 	Inspection
 	// occasion describes the objects at the time of the inspection.
 	occasion string
+	// paused is true if the Host was paused then. During a move its key may have been missing, so the answer ends with the pause.
+	paused bool
 }
 
 func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
@@ -89,17 +92,18 @@ func readHolder(ctx context.Context, reader client.Reader, host *hostsv1.Host) (
 func (o *observer) inspect(ctx context.Context, s Snapshot) Inspection {
 	key := client.ObjectKeyFromObject(s.Host)
 	occasion := fmt.Sprintln(s.Host.UID, s.Host.Generation, s.Host.Annotations[hostsv1.CheckAnnotation], s.Machine != nil, hasClaimFile(s.Machine))
+	paused, _ := lifecycle.Paused(nil, s.Host)
 	if value, ok := o.inspections.Load(key); ok {
 		saved := value.(savedInspection)
 		s.Inspection = saved.Inspection
-		if saved.occasion == occasion && s.Now.Before(nextInspection(s)) && !needsOperation(s) {
+		if saved.occasion == occasion && (paused || !saved.paused) && s.Now.Before(nextInspection(s)) && !needsOperation(s) {
 			return saved.Inspection
 		}
 	}
 	facts, err := o.remote.Inspect(ctx, s.Host)
 	inspection := Inspection{At: s.Now, Facts: facts, Problem: operations.ProblemOf(err)}
 	if ctx.Err() == nil {
-		o.inspections.Store(key, savedInspection{inspection, occasion})
+		o.inspections.Store(key, savedInspection{inspection, occasion, paused})
 	}
 	return inspection
 }

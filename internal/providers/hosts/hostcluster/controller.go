@@ -91,5 +91,5 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 }
 
 func byAge(a, b hostsv1.HostCluster) int {
-	return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name))
+	return cmp.Or(lifecycle.CompareCreated(&a, &b), strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name))
 }

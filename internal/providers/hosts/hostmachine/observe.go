@@ -66,6 +66,11 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 	if err := cmp.Or(observeOwners(ctx, reader, &s), observeHosts(ctx, reader, &s)); err != nil {
 		return s, err
 	}
+	if s.Machine == nil {
+		if s.Cluster, err = engine.PausedCluster(ctx, reader, s.HostMachine); err != nil {
+			return s, err
+		}
+	}
 	if s.HostMachine.Spec.ProviderID != "" && s.HostMachine.Spec.Claim != nil && s.HostMachine.DeletionTimestamp == nil && hostForgotClaim(s) {
 		progress, err := o.remote.Progress(ctx, s.Host)
 		s.Progress, s.Problem = &progress, operations.ProblemOf(err)
@@ -115,8 +120,8 @@ func observeHosts(ctx context.Context, reader engine.Reader, s *Snapshot) (err e
 	namespace := s.HostMachine.Namespace
 	if claim := s.HostMachine.Spec.Claim; claim != nil {
 		s.Host, err = get[hostsv1.Host](ctx, reader, namespace, claim.Host)
-		if err == nil && s.HostMachine.DeletionTimestamp != nil && !hosts.Holds(s.HostMachine, s.Host) {
-			// After a restart the cache may be older than the claim, which would then never be released.
+		if err == nil && (s.Host == nil || s.HostMachine.DeletionTimestamp != nil && !hosts.Holds(s.HostMachine, s.Host)) {
+			// After a restart the cache may be older than the claim, which would then never be released. After a move it may lack the Host.
 			s.Host, err = get[hostsv1.Host](ctx, reader.APIReader(), namespace, claim.Host)
 		}
 		return err
