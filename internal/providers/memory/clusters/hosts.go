@@ -38,7 +38,7 @@ const (
 // Machine describes a simulated machine.
 type Machine struct {
 	Name string
-	// UID is the UID of the DevMachine.
+	// UID is the first UID of the DevMachine.
 	UID                 types.UID
 	ProviderID, Version string
 	// Address is an IP address without a route.

@@ -46,8 +46,9 @@ type Server struct {
 // Cluster describes a cluster to open.
 type Cluster struct {
 	Key types.NamespacedName
-	// UID is the UID of the DevCluster.
-	UID types.UID
+	// Owner is the name of the DevCluster, and UID its first UID.
+	Owner string
+	UID   types.UID
 	// Address is a loopback address. The API answers there at Port.
 	Address                         netip.Addr
 	Port                            int32
@@ -147,6 +148,9 @@ func (s *Server) OpenCluster(ctx context.Context, wanted Cluster, machines []Res
 		s.CloseCluster(wanted.Key, existing.UID)
 	}
 	c := &cluster{Cluster: wanted, server: s, objects: newObjectStore(), hosts: map[string]*host{}}
+	// Clients may resume watches of an earlier instance of the cluster. With higher resource versions they list again.
+	c.objects.resourceVersion = uint64(max(now.UnixMicro(), 0))
+	c.objects.compactedVersion = c.objects.resourceVersion
 	if err := c.restore(machines, now); err != nil {
 		return fmt.Errorf("restore cluster %s: %w", wanted.Key, err)
 	}
@@ -226,11 +230,20 @@ func (s *Server) CloseCluster(key types.NamespacedName, uid types.UID) {
 // CloseOthers closes the clusters for which ours returns false. Another process then restores them from
 // the objects in the management cluster.
 func (s *Server) CloseOthers(ours func(types.NamespacedName) bool) {
+	s.closeWhere(func(c Cluster) bool { return !ours(c.Key) })
+}
+
+// CloseOwnedBy closes the cluster of a DevCluster, if it is open.
+func (s *Server) CloseOwnedBy(owner types.NamespacedName) {
+	s.closeWhere(func(c Cluster) bool { return c.Key.Namespace == owner.Namespace && c.Owner == owner.Name })
+}
+
+func (s *Server) closeWhere(matches func(Cluster) bool) {
 	s.mu.Lock()
 	open := slices.Collect(maps.Values(s.clusters))
 	s.mu.Unlock()
 	for _, c := range open {
-		if !ours(c.Key) {
+		if matches(c.Cluster) {
 			s.CloseCluster(c.Key, c.UID)
 		}
 	}

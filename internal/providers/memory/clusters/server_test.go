@@ -411,3 +411,35 @@ func TestEndpointCertificateIsRenewed(t *testing.T) {
 		}
 	}
 }
+
+// After the rollback of a move, the process still has its cache of Nodes. The restored cluster has had fewer writes than the first one.
+func TestCacheFollowsReopenedCluster(t *testing.T) {
+	w := newFixture(t)
+	if err := w.start("cp-a", kubeadm.Init, "v1.37.1", "", allComponents...); err != nil {
+		t.Fatal(err)
+	}
+	if err := w.start("worker-b", kubeadm.JoinWorker, "v1.37.1", w.createToken(w.newClient()), VM, Node); err != nil {
+		t.Fatal(err)
+	}
+	cached := func(want int) func() error {
+		return func() error {
+			list := &corev1.NodeList{}
+			reader, err := w.connections.Reader(t.Context(), w.cluster.Key)
+			if err != nil {
+				return err
+			}
+			if err := reader.List(t.Context(), list); err != nil || len(list.Items) != want {
+				return fmt.Errorf("%d Nodes: %s", len(list.Items), fmt.Sprint(err))
+			}
+			return nil
+		}
+	}
+	w.waitFor("two Nodes", cached(2))
+	state := w.server.Machine(w.cluster.Key, "cp-a")
+	w.server.CloseCluster(w.cluster.Key, w.cluster.UID)
+	restored := RestoredMachine{Machine: testMachine("cp-a", "v1.37.1"), Data: w.bootstrapDataFor(kubeadm.Init, "v1.37.1", ""), ReadySince: state.ReadySince}
+	if err := w.server.OpenCluster(t.Context(), w.cluster, []RestoredMachine{restored}, time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	w.waitFor("only the restored Node", cached(1))
+}

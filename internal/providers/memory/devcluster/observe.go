@@ -18,6 +18,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
 )
@@ -32,8 +33,8 @@ type Snapshot struct {
 	Endpoint clusters.Endpoint
 	// Proposed is an unused address.
 	Proposed netip.Addr
-	// Machines are sorted by name. They are read only if the endpoint is not open or the DevCluster is
-	// being deleted.
+	// Machines are sorted by name. They are read only to open the endpoint, to release it, or to delete
+	// the DevCluster.
 	Machines    []Machine
 	LastFailure *plan.Failure
 }
@@ -49,6 +50,9 @@ func observe(server *clusters.Server) func(context.Context, engine.Reader, engin
 		snapshot := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure()}
 		object := &infrav1.DevCluster{}
 		if err := reader.Get(ctx, key, object); err != nil {
+			if apierrors.IsNotFound(err) {
+				server.CloseOwnedBy(key) // its finalizer may have been removed, as in a move, and there is no plan without an object
+			}
 			return snapshot, client.IgnoreNotFound(err)
 		}
 		if object.Spec.Backend.InMemory == nil {
@@ -67,28 +71,40 @@ func observe(server *clusters.Server) func(context.Context, engine.Reader, engin
 			return snapshot, fmt.Errorf("read Cluster: %w", err)
 		}
 		if snapshot.Endpoint = server.Endpoint(owners[0]); !snapshot.Endpoint.Open {
-			snapshot.Proposed = server.ProposeAddress(object.UID)
+			snapshot.Proposed = server.ProposeAddress(lifecycle.FirstUID(object))
 		}
-		if snapshot.Endpoint.Open && object.DeletionTimestamp == nil {
+		paused, _ := lifecycle.Paused(snapshot.Cluster, object)
+		if (paused || snapshot.Endpoint.Open && object.DeletionTimestamp == nil) && !mustRelease(snapshot) {
 			return snapshot, nil
 		}
+		// After a move the cache may lack machines, which would be missing in the restored cluster.
+		uncached := !snapshot.Endpoint.Open && lifecycle.FirstUID(object) != object.UID
 		var err error
-		snapshot.Machines, err = listMachines(ctx, reader, owners[0])
+		snapshot.Machines, err = listMachines(ctx, reader, owners[0], uncached)
 		return snapshot, err
 	}
 }
 
-func listMachines(ctx context.Context, reader engine.Reader, cluster engine.Key) ([]Machine, error) {
+func listMachines(ctx context.Context, reader engine.Reader, cluster engine.Key, uncached bool) ([]Machine, error) {
 	list := &infrav1.DevMachineList{}
-	if err := reader.List(ctx, list, client.InNamespace(cluster.Namespace), client.MatchingLabels{clusterv1.ClusterNameLabel: cluster.Name}, indexes.ForCluster(cluster.Name)); err != nil {
+	source := reader.APIReader()
+	options := []client.ListOption{client.InNamespace(cluster.Namespace), client.MatchingLabels{clusterv1.ClusterNameLabel: cluster.Name}}
+	if !uncached {
+		source, options = reader, append(options, indexes.ForCluster(cluster.Name))
+	}
+	if err := source.List(ctx, list, options...); err != nil {
 		return nil, fmt.Errorf("list DevMachines: %w", err)
 	}
 	var all []Machine
 	for i := range list.Items {
 		found := Machine{DevMachine: &list.Items[i]}
 		if owner := metav1.GetControllerOf(found.DevMachine); owner != nil {
-			machine := &clusterv1.Machine{}
-			switch err := reader.Get(ctx, engine.Key{Namespace: cluster.Namespace, Name: owner.Name}, machine); {
+			machine, key := &clusterv1.Machine{}, engine.Key{Namespace: cluster.Namespace, Name: owner.Name}
+			err := reader.Get(ctx, key, machine)
+			if uncached && apierrors.IsNotFound(err) {
+				err = source.Get(ctx, key, machine)
+			}
+			switch {
 			case err == nil && machine.UID == owner.UID:
 				found.Machine = machine
 			case err != nil && !apierrors.IsNotFound(err):

@@ -30,6 +30,9 @@ const (
 	// defaultPort is the port of all endpoints, which have different addresses. It is below the
 	// ephemeral ports, and unusual for API servers.
 	defaultPort = 20443
+
+	// releaseRecheck replaces events of DevMachines, which are ignored until the Cluster is deleted.
+	releaseRecheck = 500 * time.Millisecond
 )
 
 var (
@@ -44,6 +47,9 @@ func Plan(s Snapshot) plan.Plan[infrav1.DevClusterStatus] {
 }
 
 func decide(s Snapshot) plan.Decision {
+	if mustRelease(s) {
+		return planRelease(s)
+	}
 	if paused, why := lifecycle.Paused(s.Cluster, s.DevCluster); paused {
 		return plan.Wait(clusterv1.PausedReason, why)
 	}
@@ -64,7 +70,7 @@ func decide(s Snapshot) plan.Decision {
 		intent.Object["spec"] = map[string]any{"controlPlaneEndpoint": map[string]any{"host": endpoint.Addr().String(), "port": int64(endpoint.Port())}}
 		actions = append(actions, plan.Apply{Object: intent, Reason: "reserve the endpoint until the DevCluster is deleted"})
 	}
-	if s.Endpoint != (clusters.Endpoint{Open: true, UID: s.DevCluster.UID, Address: endpoint.Addr(), Port: int32(endpoint.Port())}) {
+	if s.Endpoint != (clusters.Endpoint{Open: true, UID: lifecycle.FirstUID(s.DevCluster), Address: endpoint.Addr(), Port: int32(endpoint.Port())}) {
 		actions = append(actions, plan.Operate{System: operations.System, Operation: openOperation(s, endpoint), Reason: "the endpoint is not open", NoEvent: true})
 	}
 	if len(actions) > 0 {
@@ -106,7 +112,8 @@ func desiredEndpoint(s Snapshot) (endpoint netip.AddrPort, problem string) {
 func openOperation(s Snapshot, endpoint netip.AddrPort) operations.OpenCluster {
 	network := s.Cluster.Spec.ClusterNetwork
 	operation := operations.OpenCluster{On: plan.RefTo(kind, s.DevCluster), Cluster: clusters.Cluster{
-		Key: clusterKey(s), UID: s.DevCluster.UID, Address: endpoint.Addr(), Port: int32(endpoint.Port()), DNSDomain: cmp.Or(network.ServiceDomain, "cluster.local"),
+		Key: clusterKey(s), Owner: s.DevCluster.Name, UID: lifecycle.FirstUID(s.DevCluster),
+		Address: endpoint.Addr(), Port: int32(endpoint.Port()), DNSDomain: cmp.Or(network.ServiceDomain, "cluster.local"),
 	}}
 	if len(network.Pods.CIDRBlocks) > 0 {
 		operation.Cluster.PodCIDR = network.Pods.CIDRBlocks[0]
@@ -121,7 +128,7 @@ func openOperation(s Snapshot, endpoint netip.AddrPort) operations.OpenCluster {
 		readySince := restoredReadySince(m)
 		if !readySince[clusters.Node].IsZero() {
 			operation.Machines = append(operation.Machines, operations.Machine{
-				Machine:         operations.NewMachine(m.DevMachine.Name, m.DevMachine.UID, m.Machine.Spec.Version),
+				Machine:         operations.NewMachine(m.DevMachine.Name, lifecycle.FirstUID(m.DevMachine), m.Machine.Spec.Version),
 				BootstrapSecret: hosts.BootstrapSecret(m.Machine, m.DevMachine), ReadySince: readySince,
 				InPool: m.DevMachine.Annotations[hosts.BootstrapSecretAnnotation] != "",
 			})
@@ -136,8 +143,8 @@ func openOperation(s Snapshot, endpoint netip.AddrPort) operations.OpenCluster {
 func restoredReadySince(m Machine) map[clusters.Component]time.Time {
 	readySince := map[clusters.Component]time.Time{}
 	for _, component := range operations.ComponentsOf(machines.IsControlPlane(m.Machine)) {
-		if len(m.DevMachine.Status.Conditions) == 0 {
-			readySince[component] = m.DevMachine.CreationTimestamp.Time
+		if operations.LostComponents(m.DevMachine) {
+			readySince[component] = lifecycle.Created(m.DevMachine).Time
 			continue
 		}
 		ready := conditions.Find(m.DevMachine.Status.Conditions, operations.ComponentConditions[component])
@@ -166,11 +173,31 @@ func planDeletion(s Snapshot) plan.Decision {
 		return plan.Wait(clusterv1.DeletingReason, fmt.Sprintf("waiting for the deletion of %s", plan.Pluralize(remaining, "DevMachine", "DevMachines")))
 	}
 	decision := lifecycle.Finish(kind, s.DevCluster, infrav1.DevClusterFinalizer, "the endpoint is closed")
-	if decision.Outcome.Kind == plan.Acting && s.Endpoint.Open && s.Endpoint.UID == s.DevCluster.UID {
-		decision.Actions = slices.Insert(decision.Actions, 0, plan.Action(plan.Operate{
-			System: operations.System, Reason: "the DevCluster is being deleted",
-			Operation: operations.CloseCluster{On: plan.RefTo(kind, s.DevCluster), Cluster: clusterKey(s), UID: s.DevCluster.UID},
-		}))
+	if decision.Outcome.Kind == plan.Acting && isOpen(s) {
+		decision.Actions = slices.Insert(decision.Actions, 0, closeCluster(s, "the DevCluster is being deleted"))
 	}
 	return decision
+}
+
+func isOpen(s Snapshot) bool {
+	return s.Endpoint.Open && s.Endpoint.UID == lifecycle.FirstUID(s.DevCluster)
+}
+
+// mustRelease reports whether this process has an address that the target of a move needs.
+func mustRelease(s Snapshot) bool { return lifecycle.Moving(s.Cluster) && isOpen(s) }
+
+// planRelease closes the cluster after its DevMachines have reported the pause. Their conditions then show all started components,
+// and the cluster is restored from them.
+func planRelease(s Snapshot) plan.Decision {
+	for _, m := range s.Machines {
+		if !conditions.HasStatus(m.DevMachine.Status.Conditions, clusterv1.PausedCondition, metav1.ConditionTrue) {
+			return plan.Wait("ReleasingEndpoint", fmt.Sprintf("waiting for DevMachine %s to report the pause", m.DevMachine.Name)).RecheckAt(s.Now.Add(releaseRecheck))
+		}
+	}
+	return plan.Act("ReleasingEndpoint", "", closeCluster(s, "the Cluster moves to another management cluster"))
+}
+
+func closeCluster(s Snapshot, reason string) plan.Action {
+	operation := operations.CloseCluster{On: plan.RefTo(kind, s.DevCluster), Cluster: clusterKey(s), UID: lifecycle.FirstUID(s.DevCluster)}
+	return plan.Operate{System: operations.System, Reason: reason, Operation: operation}
 }

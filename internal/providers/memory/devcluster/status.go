@@ -17,8 +17,11 @@ func status(s Snapshot, outcome plan.Outcome) infrav1.DevClusterStatus {
 	if outcome.Kind == plan.Acting && s.LastFailure == nil && s.DevCluster.DeletionTimestamp == nil {
 		return previous // the result of the actions follows in a moment
 	}
+	if mustRelease(s) && s.LastFailure == nil {
+		return previous // a move continues when it sees the condition Paused
+	}
 	result := infrav1.DevClusterStatus{Initialization: previous.Initialization}
-	open := s.Endpoint.Open && s.Endpoint.UID == s.DevCluster.UID
+	open := isOpen(s)
 	if open && s.DevCluster.Spec.ControlPlaneEndpoint != (infrav1.APIEndpoint{}) {
 		provisioned := true
 		result.Initialization.Provisioned = &provisioned

@@ -42,16 +42,13 @@ func observe(server *clusters.Server) func(context.Context, engine.Reader, engin
 			return snapshot, nil // package dockercluster handles other backends
 		}
 		snapshot.DevMachine = object
-		owner := metav1.GetControllerOf(object)
-		if owner == nil {
-			return snapshot, nil
+		machine, err := readOwner(ctx, reader, object)
+		if err != nil {
+			return snapshot, err
 		}
-		machine := &clusterv1.Machine{}
-		switch err := reader.Get(ctx, engine.Key{Namespace: key.Namespace, Name: owner.Name}, machine); {
-		case apierrors.IsNotFound(err) || (err == nil && machine.UID != owner.UID):
-			return snapshot, nil
-		case err != nil:
-			return snapshot, fmt.Errorf("read Machine: %w", err)
+		if machine == nil {
+			snapshot.Cluster, err = engine.PausedCluster(ctx, reader, object)
+			return snapshot, err
 		}
 		snapshot.Machine = machine
 		cluster, at := &clusterv1.Cluster{}, engine.Key{Namespace: key.Namespace, Name: machine.Spec.ClusterName}
@@ -64,4 +61,19 @@ func observe(server *clusters.Server) func(context.Context, engine.Reader, engin
 		snapshot.Open, snapshot.State = server.Endpoint(at).Open, server.Machine(at, key.Name)
 		return snapshot, nil
 	}
+}
+
+// readOwner returns nil if no Machine controls the DevMachine.
+func readOwner(ctx context.Context, reader engine.Reader, object *infrav1.DevMachine) (*clusterv1.Machine, error) {
+	owner, machine := metav1.GetControllerOf(object), &clusterv1.Machine{}
+	if owner == nil {
+		return nil, nil
+	}
+	switch err := reader.Get(ctx, engine.Key{Namespace: object.Namespace, Name: owner.Name}, machine); {
+	case apierrors.IsNotFound(err) || (err == nil && machine.UID != owner.UID):
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("read Machine: %w", err)
+	}
+	return machine, nil
 }

@@ -33,7 +33,7 @@ func Plan(s Snapshot) plan.Plan[infrav1.DevMachineStatus] {
 	decision := decide(s)
 	if delaysStatus(s, decision.Outcome) {
 		// Short waits are not reported. Their status updates would be most of the cost of a machine.
-		decision.Recheck = plan.Earliest(decision.Recheck, s.DevMachine.CreationTimestamp.Add(statusDelay))
+		decision.Recheck = plan.Earliest(decision.Recheck, lifecycle.Created(s.DevMachine).Add(statusDelay))
 		return plan.New(decision, s.DevMachine.Status)
 	}
 	return plan.New(decision, status(s, decision.Outcome))
@@ -43,8 +43,9 @@ func Plan(s Snapshot) plan.Plan[infrav1.DevMachineStatus] {
 const statusDelay = 3 * time.Second
 
 func delaysStatus(s Snapshot, outcome plan.Outcome) bool {
-	return len(s.DevMachine.Status.Conditions) == 0 && s.LastFailure == nil && s.DevMachine.DeletionTimestamp == nil &&
-		(outcome.Kind == plan.Acting || outcome.Kind == plan.Waiting) && s.Now.Sub(s.DevMachine.CreationTimestamp.Time) < statusDelay
+	return len(s.DevMachine.Status.Conditions) == 0 && outcome.Reason != clusterv1.PausedReason && s.LastFailure == nil &&
+		s.DevMachine.DeletionTimestamp == nil && (outcome.Kind == plan.Acting || outcome.Kind == plan.Waiting) &&
+		s.Now.Sub(lifecycle.Created(s.DevMachine).Time) < statusDelay
 }
 
 func decide(s Snapshot) plan.Decision {
@@ -77,7 +78,7 @@ func startComponents(s Snapshot) plan.Decision {
 	if problem != "" {
 		return plan.Block("InvalidStartupJitter", problem)
 	}
-	machine := operations.NewMachine(s.DevMachine.Name, s.DevMachine.UID, s.Machine.Spec.Version)
+	machine := operations.NewMachine(s.DevMachine.Name, lifecycle.FirstUID(s.DevMachine), s.Machine.Spec.Version)
 	var actions []plan.Action
 	if len(due) > 0 || s.State.Exists {
 		if !slices.Contains(s.DevMachine.Finalizers, infrav1.DevMachineFinalizer) || s.DevMachine.Spec.ProviderID != machine.ProviderID {
@@ -131,7 +132,7 @@ func bootstrapDataSince(s Snapshot) time.Time {
 	if condition := conditions.Find(s.Machine.Status.Conditions, clusterv1.BootstrapConfigReadyCondition); condition != nil && condition.Status == metav1.ConditionTrue {
 		return condition.LastTransitionTime.Time
 	}
-	return s.DevMachine.CreationTimestamp.Time
+	return lifecycle.Created(s.DevMachine).Time
 }
 
 // startupDuration returns how long a component of a machine takes to start.
@@ -151,7 +152,7 @@ func startupDuration(machine *infrav1.DevMachine, component clusters.Component) 
 	if err != nil || jitter < 0 || jitter > 1000 {
 		return 0, fmt.Errorf("spec.backend.inMemory.%s.provisioning.startupJitter %q is not a number of 0 or more, such as \"0.2\"", component, spec.Provisioning.StartupJitter)
 	}
-	return duration + time.Duration(float64(duration)*jitter*jitterFraction(machine.UID, component)), nil
+	return duration + time.Duration(float64(duration)*jitter*jitterFraction(lifecycle.FirstUID(machine), component)), nil
 }
 
 // jitterFraction returns a number between 0 and 1, always the same one for a component of a machine.
@@ -167,13 +168,14 @@ func clusterKey(s Snapshot) types.NamespacedName {
 
 func planDeletion(s Snapshot) plan.Decision {
 	decision := lifecycle.Finish(kind, s.DevMachine, infrav1.DevMachineFinalizer, "the machine is stopped")
-	exists := s.State.Exists && s.State.UID == s.DevMachine.UID
+	uid := lifecycle.FirstUID(s.DevMachine)
+	exists := s.State.Exists && s.State.UID == uid
 	// If this process does not serve the cluster yet, the machine may exist.
 	unknown := !s.Open && s.Machine != nil && s.Cluster != nil
 	if decision.Outcome.Kind == plan.Acting && (exists || unknown) {
 		decision.Actions = slices.Insert(decision.Actions, 0, plan.Action(plan.Operate{
 			System: operations.System, Reason: "the DevMachine is being deleted",
-			Operation: operations.StopMachine{On: plan.RefTo(kind, s.DevMachine), Cluster: clusterKey(s), Name: s.DevMachine.Name, UID: s.DevMachine.UID},
+			Operation: operations.StopMachine{On: plan.RefTo(kind, s.DevMachine), Cluster: clusterKey(s), Name: s.DevMachine.Name, UID: uid},
 		}))
 	}
 	return decision

@@ -32,7 +32,7 @@ func status(s Snapshot, outcome plan.Outcome) infrav1.DevMachineStatus {
 	if conds[0].Status == metav1.ConditionTrue && s.DevMachine.Spec.ProviderID != "" && s.Machine != nil {
 		provisioned := true
 		result.Initialization.Provisioned = &provisioned
-		address := operations.NewMachine(s.DevMachine.Name, s.DevMachine.UID, "").Address
+		address := operations.NewMachine(s.DevMachine.Name, lifecycle.FirstUID(s.DevMachine), "").Address
 		result.Addresses = []clusterv1.MachineAddress{
 			{Type: clusterv1.MachineHostName, Address: s.DevMachine.Name}, {Type: clusterv1.MachineInternalIP, Address: address},
 		}
@@ -44,6 +44,9 @@ func status(s Snapshot, outcome plan.Outcome) infrav1.DevMachineStatus {
 	ready := conditions.Summary(clusterv1.ReadyCondition,
 		conditions.Reasons{True: clusterv1.ReadyReason, False: clusterv1.NotReadyReason, Unknown: clusterv1.ReadyUnknownReason},
 		append(parts, conditions.Part{Type: clusterv1.DeletingCondition, Condition: &deleting, Negative: true})...)
+	if !s.Open && s.DevMachine.DeletionTimestamp == nil && operations.LostComponents(s.DevMachine) {
+		conds = nil // False would keep the machine out of the restored cluster
+	}
 	conds = append(conds, ready, deleting, lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, s.DevMachine)))
 	result.Conditions = conditions.Update(previous.Conditions, s.DevMachine.Generation, s.Now, conds...)
 	return result

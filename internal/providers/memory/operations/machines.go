@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
 )
 
@@ -25,6 +26,12 @@ func ComponentsOf(controlPlane bool) []clusters.Component {
 var ComponentConditions = map[clusters.Component]string{
 	clusters.VM: infrav1.VMProvisionedCondition, clusters.Node: infrav1.NodeProvisionedCondition,
 	clusters.Etcd: infrav1.EtcdProvisionedCondition, clusters.APIServer: infrav1.APIServerProvisionedCondition,
+}
+
+// LostComponents reports whether a machine has started but lacks ComponentConditions: it has lost its status in a restore, or a
+// move has not copied it yet.
+func LostComponents(machine *infrav1.DevMachine) bool {
+	return machine.Spec.ProviderID != "" && conditions.Find(machine.Status.Conditions, infrav1.VMProvisionedCondition) == nil
 }
 
 // NewMachine returns the machine of a DevMachine. It depends only on the arguments, so all processes

@@ -39,7 +39,7 @@ type Machine struct {
 type CloseCluster struct {
 	On      plan.Ref
 	Cluster types.NamespacedName
-	// UID is the UID of the DevCluster. The cluster of another one stays open.
+	// UID is the first UID of the DevCluster. The cluster of another one stays open.
 	UID types.UID
 }
 
@@ -58,7 +58,7 @@ type StopMachine struct {
 	On      plan.Ref
 	Cluster types.NamespacedName
 	Name    string
-	// UID is the UID of the DevMachine. The machine of another one keeps running.
+	// UID is the first UID of the DevMachine. The machine of another one keeps running.
 	UID types.UID
 }
 
