@@ -142,10 +142,10 @@ func TestAPIImportsLittle(t *testing.T) {
 
 var controllerFolder = regexp.MustCompile(`^internal/(controllers/|providers/(docker/docker|memory/dev|hosts/host|pools/$|capacity/$))`)
 
-// TestPlansArePure keeps I/O, time and randomness out of the code that decides: plan and status files
-// of controllers, and pure packages.
-func TestPlansArePure(t *testing.T) {
-	pure := files(t, func(path string) bool {
+// decidingFiles returns the code that decides: plan and status files of controllers, and pure packages.
+func decidingFiles(t *testing.T) []string {
+	t.Helper()
+	return files(t, func(path string) bool {
 		folder, name := filepath.Split(filepath.ToSlash(path))
 		if !isGo(path) || strings.HasSuffix(name, "_test.go") {
 			return false
@@ -155,11 +155,26 @@ func TestPlansArePure(t *testing.T) {
 		}
 		return strings.HasPrefix(folder, "internal/model/")
 	})
+}
+
+// TestPlansUseFirstCreationTime keeps ages the same after a move, which creates all objects again.
+func TestPlansUseFirstCreationTime(t *testing.T) {
+	// The time to report a condition starts again for a copy.
+	allowed := []string{"internal/model/lifecycle/origin.go", "internal/model/conditions/conditions.go"}
+	for _, path := range decidingFiles(t) {
+		if strings.Contains(read(t, path), "CreationTimestamp") && !slices.Contains(allowed, path) {
+			t.Errorf("%s reads CreationTimestamp; use lifecycle.Created", path)
+		}
+	}
+}
+
+// TestPlansArePure keeps I/O, time and randomness out of the code that decides.
+func TestPlansArePure(t *testing.T) {
 	impureImports := regexp.MustCompile(`^(os|net|net/http|math/rand|math/rand/v2|crypto/rand|k8s\.io/client-go|sigs\.k8s\.io/controller-runtime)$|^(os|k8s\.io/client-go|sigs\.k8s\.io/controller-runtime)/`)
 	impureCalls := []string{"time.Now", "time.Since", "time.Until", "time.Sleep", "time.After", "time.Tick", "metav1.Now"}
 	// Pure code may use these names of impure packages, and the types of kubeconfigs.
 	pureNames := []string{"net.JoinHostPort", "net.SplitHostPort", "net.ParseIP", "clientcmd.Load", "clientcmd.Write", "client.Object"}
-	for _, path := range pure {
+	for _, path := range decidingFiles(t) {
 		set, file := parse(t, path)
 		impure := map[string]bool{}
 		for _, spec := range file.Imports {
