@@ -93,6 +93,10 @@ type Client struct {
 	log          logr.Logger
 	timeouts     timeouts
 
+	// parent is set in the clients that For returns for other IDs; movedClients has them by ID.
+	parent       *Client
+	movedClients sync.Map
+
 	// createMu serializes creating the network and choosing an address for a new container: the engine detects an
 	// address conflict only when the container starts.
 	createMu sync.Mutex
@@ -213,7 +217,7 @@ func (c *Client) Close() error { return c.api.Close() }
 // Engine describes the connected engine.
 func (c *Client) Engine() Engine { return c.engine }
 
-// ManagementID is Options.ManagementID, the value of LabelManagementCluster on all created objects.
+// ManagementID is Options.ManagementID or the argument of For, the value of LabelManagementCluster on all created objects.
 func (c *Client) ManagementID() string { return c.managementID }
 
 const enginePodman = "Podman"

@@ -47,9 +47,9 @@ trap 'rm -rf "$1"' EXIT
 // processors, so only one image is copied at a time. It returns *NotRunningError if one of the nodes does not run.
 func (c *Client) CopyImages(ctx context.Context, from, to Key, images []string) error {
 	for _, image := range images {
-		c.copyMu.Lock()
+		c.own().copyMu.Lock()
 		err := c.callEngine(ctx, c.timeouts.load, func(ctx context.Context) error { return c.copyImage(ctx, from, to, image) })
-		c.copyMu.Unlock()
+		c.own().copyMu.Unlock()
 		if err != nil {
 			return fmt.Errorf("copy image %s from machine %s to machine %s, so pods that need it do not start there: %w; check that both have free disk space, or delete the Machine to replace it",
 				image, from, to, withHint(err))

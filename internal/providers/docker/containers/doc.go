@@ -11,6 +11,7 @@
 // With Options.RecordPath the package records in a file which engine runs the containers, and refuses any other
 // engine.
 //
-// The package makes no decisions and does not access the management cluster's API. It never adopts, changes or
-// deletes containers, volumes or networks without the labels of this management cluster.
+// The package makes no decisions and does not access the management cluster's API. A client never adopts, changes or
+// deletes containers, volumes or networks without the labels of its ID. Client.For serves moved clusters, which keep
+// the ID of their first management cluster.
 package containers

@@ -108,7 +108,7 @@ func (c *Client) streamEvents(ctx context.Context, out chan<- Event) error {
 	for {
 		select {
 		case message := <-stream.Messages:
-			event, ok := toEvent(message, c.managementID)
+			event, ok := toEvent(message, c.usesID)
 			if !ok {
 				continue
 			}
@@ -133,7 +133,7 @@ func send(ctx context.Context, out chan<- Event, event Event) error {
 // toEvent converts an engine event; labels arrive as attributes. Filtering happens here because Podman's filters use
 // names of its own ("died", "remove") while some of its events use Docker's. For a loaded image Docker sends "load",
 // then "tag" when it gets its name.
-func toEvent(message events.Message, managementID string) (event Event, ok bool) {
+func toEvent(message events.Message, usesID func(string) bool) (event Event, ok bool) {
 	labels := message.Actor.Attributes
 	if message.Type == events.ImageEventType {
 		switch message.Action {
@@ -142,7 +142,7 @@ func toEvent(message events.Message, managementID string) (event Event, ok bool)
 		}
 		return Event{}, false
 	}
-	if labels[LabelManagementCluster] != managementID {
+	if !usesID(labels[LabelManagementCluster]) {
 		return Event{}, false
 	}
 	event = Event{Cluster: parseKey(labels[LabelCluster]), Machine: parseKey(labels[LabelMachine]), Role: Role(labels[LabelRole])}

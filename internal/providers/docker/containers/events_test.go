@@ -27,7 +27,8 @@ func TestToEvent(t *testing.T) {
 		{events.ImageEventType, events.ActionTag, nil, ActionImage},
 		{events.ImageEventType, events.ActionDelete, nil, ""},
 	} {
-		got, ok := toEvent(events.Message{Type: test.kind, Action: test.action, Actor: events.Actor{Attributes: test.labels}}, "m1")
+		own := &Client{managementID: "m1"}
+		got, ok := toEvent(events.Message{Type: test.kind, Action: test.action, Actor: events.Actor{Attributes: test.labels}}, own.usesID)
 		if ok != (test.want != "") || got.Action != test.want {
 			t.Errorf("%s %s of %v: %+v", test.kind, test.action, test.labels, got)
 		}

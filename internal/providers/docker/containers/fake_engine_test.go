@@ -414,7 +414,13 @@ func (e *fakeEngine) archive(w http.ResponseWriter, request *http.Request, of *f
 func (e *fakeEngine) volume(w http.ResponseWriter, request *http.Request, parts []string) {
 	switch {
 	case len(parts) == 0:
-		e.respond(w, map[string]any{"Volumes": []any{}})
+		list := []any{}
+		for _, name := range slices.Sorted(maps.Keys(e.volumes)) {
+			if matchesLabels(e.volumes[name], e.filters(request, "label")) {
+				list = append(list, map[string]any{"Name": name, "Labels": e.volumes[name]})
+			}
+		}
+		e.respond(w, map[string]any{"Volumes": list})
 	case parts[0] == "create":
 		var asked struct {
 			Name   string

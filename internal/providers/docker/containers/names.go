@@ -25,7 +25,7 @@ const (
 
 // Labels on all containers, volumes and networks that the Docker provider creates.
 const (
-	// LabelManagementCluster holds the ID of the management cluster. Objects with another value are not ours.
+	// LabelManagementCluster holds the ID of the management cluster that created the cluster. It stays after a move.
 	LabelManagementCluster = "slipway.dev/management-cluster"
 	// LabelCluster holds "namespace/name" of the DockerCluster's Cluster.
 	LabelCluster = "slipway.dev/cluster"

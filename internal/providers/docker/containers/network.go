@@ -50,6 +50,13 @@ func (c *Client) Network(ctx context.Context) (Network, error) {
 //
 // It returns *NameTakenError, *NetworkIsolationError or *SubnetError.
 func (c *Client) ensureNetwork(ctx context.Context) (Network, error) {
+	if c.parent != nil {
+		if err := c.recordUse(ctx); err != nil {
+			return Network{}, err
+		}
+		defer c.node.checkLater()
+		return c.findOrCreateNetwork(ctx)
+	}
 	if err := c.claimSharedRecord(ctx); err != nil {
 		return Network{}, err
 	}
@@ -75,7 +82,8 @@ func (c *Client) findOrCreateNetwork(ctx context.Context) (Network, error) {
 	if found.TakenBy != "" {
 		return found, &NameTakenError{Kind: "network", Name: found.Name, For: "management cluster " + c.managementID, Owner: found.TakenBy}
 	}
-	if found.Exists && found.Isolated == c.isolated {
+	// A moved cluster stays isolated, whatever the setting of its new management cluster.
+	if found.Exists && (found.Isolated == c.isolated || found.Isolated && c.parent != nil) {
 		return found, nil
 	}
 	if found.Exists {
@@ -217,6 +225,9 @@ func (c *Client) removeProbeNetworks(ctx context.Context) error {
 func (c *Client) DeleteNetwork(ctx context.Context) (deleted bool, err error) {
 	err = c.callEngine(ctx, c.timeouts.write, func(ctx context.Context) error {
 		deleted, err = c.deleteNetwork(ctx)
+		if err == nil && c.parent != nil {
+			_, err = c.parent.deleteNetwork(ctx) // releases its record and owner volume, if this was its last cluster
+		}
 		return err
 	})
 	return deleted, err
@@ -234,6 +245,9 @@ func (c *Client) deleteNetwork(ctx context.Context) (deleted bool, err error) {
 	}
 	found = slices.DeleteFunc(found, func(n network.Inspect) bool { return n.Labels[LabelManagementCluster] != c.managementID })
 	if err := c.removeThawContainers(ctx); err != nil {
+		return false, err
+	}
+	if err := c.removeUnusedMarkers(ctx); err != nil {
 		return false, err
 	}
 	users, err := c.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: c.ownLabel()})
@@ -254,6 +268,12 @@ func (c *Client) deleteNetwork(ctx context.Context) (deleted bool, err error) {
 		if err != nil {
 			return false, fmt.Errorf("delete network %s: %w", item.Name, err)
 		}
+	}
+	if c.parent != nil {
+		return true, nil // the owner volume of that ID belongs to another data directory
+	}
+	if moved, err := c.listMarkers(ctx, LabelMovedTo+"="+c.managementID); err != nil || len(moved) > 0 {
+		return err == nil, err // clusters that have moved here still use the engine
 	}
 	if err := c.releaseOwnership(ctx); err != nil {
 		return false, err

@@ -42,13 +42,13 @@ func (e *TimeoutError) Unwrap() error { return e.Cause }
 // or *OwnerConflictError.
 func (c *Client) callEngine(ctx context.Context, limit time.Duration, do func(context.Context) error) error {
 	return withTimeout(ctx, limit, "the container engine at "+c.engine.Host, func(ctx context.Context) error {
-		if err := c.verifyEngine(ctx); err != nil {
+		if err := c.own().verifyEngine(ctx); err != nil {
 			return err
 		}
-		if err := c.verifyOwner(ctx); err != nil {
+		if err := c.own().verifyOwner(ctx); err != nil {
 			return err
 		}
-		if err := c.verifySharedRecord(ctx); err != nil {
+		if err := c.own().verifySharedRecord(ctx); err != nil {
 			return err
 		}
 		c.connectOwnNode(ctx)

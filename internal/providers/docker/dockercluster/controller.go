@@ -83,6 +83,7 @@ func controller[Status any](docker *containers.Connector, kinds conversion.Kinds
 			decided := Plan(s)
 			return plan.New(plan.Decision{Outcome: decided.Outcome, Actions: decided.Actions, Recheck: decided.Recheck}, toStatus(decided.Status))
 		},
+		Invariants: invariants[Status],
 	}
 }
 

@@ -3,6 +3,7 @@
 package dockercluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,10 +18,12 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
+	"github.com/slipway-project/slipway/internal/providers/docker/origin"
 	"github.com/slipway-project/slipway/internal/providers/docker/policy"
 )
 
@@ -32,6 +35,11 @@ type Snapshot struct {
 	DockerCluster *infrav1.DockerCluster
 	// Cluster is the owner; nil if there is none yet.
 	Cluster *clusterv1.Cluster
+	// ManagementID is the ID under which the cluster's containers were or will be created; empty if that is unknown. OwnID is the ID of
+	// this management cluster.
+	ManagementID, OwnID string
+	// Custody is known if Containers is.
+	Custody containers.Custody
 	// LoadBalancer is unknown if the engine does not answer.
 	LoadBalancer plan.Known[containers.LoadBalancer]
 	// ImageError explains why the load balancer's image is missing or not allowed; empty if it exists or can be pulled.
@@ -52,7 +60,7 @@ type Snapshot struct {
 func observe(connector *containers.Connector, kinds conversion.Kinds) func(context.Context, engine.Reader, engine.Key) (Snapshot, error) {
 	return func(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
 		reader = kinds.Reader(reader)
-		snapshot := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure(), Kinds: kinds}
+		snapshot := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure(), Kinds: kinds, OwnID: connector.ManagementID()}
 		object := &infrav1.DockerCluster{}
 		if err := reader.Get(ctx, key, object); err != nil {
 			return snapshot, client.IgnoreNotFound(err)
@@ -71,10 +79,15 @@ func observe(connector *containers.Connector, kinds conversion.Kinds) func(conte
 				return snapshot, fmt.Errorf("read Cluster: %w", err)
 			}
 		}
-		cluster = observeContainers(ctx, connector, cluster, owned, &snapshot)
 		var err error
 		if snapshot.Machines, err = listDockerMachines(ctx, reader, cluster); err != nil {
 			return snapshot, err
+		}
+		if found := observeContainers(ctx, connector, cluster, owned, &snapshot); found != cluster {
+			cluster = found
+			if snapshot.Machines, err = listDockerMachines(ctx, reader, cluster); err != nil {
+				return snapshot, err
+			}
 		}
 		if snapshot.DeletingMachines, err = deletingMachines(ctx, reader, cluster); err != nil {
 			return snapshot, err
@@ -98,25 +111,24 @@ func findCluster(object *infrav1.DockerCluster) (cluster engine.Key, owned bool)
 // observeContainers reads the cluster's containers. It returns the key of the Cluster, which it takes from the load
 // balancer if the DockerCluster has no owner any more: the load balancer is then found by UID.
 func observeContainers(ctx context.Context, connector *containers.Connector, cluster engine.Key, owned bool, snapshot *Snapshot) engine.Key {
+	snapshot.ManagementID, _ = origin.Annotated(snapshot.DockerCluster)
+	var balancer containers.LoadBalancer
 	docker, err := connector.Client(ctx)
+	if err == nil {
+		balancer, err = findLoadBalancer(ctx, docker, cluster, owned, snapshot)
+	}
 	if err != nil {
 		snapshot.LoadBalancer = plan.Unknown[containers.LoadBalancer](err, snapshot.Now)
 		snapshot.Containers = plan.Unknown[[]containers.Machine](err, snapshot.Now)
 		return cluster
 	}
-	var balancer containers.LoadBalancer
-	if !owned {
-		if balancer, err = docker.LoadBalancerByOwnerUID(ctx, string(snapshot.DockerCluster.UID)); balancer.Exists {
-			cluster = balancer.Cluster
-		}
+	docker = docker.For(snapshot.ManagementID)
+	if balancer.Exists {
+		cluster = balancer.Cluster
 	}
-	if err == nil && !balancer.Exists && cluster.Name != "" {
-		balancer, err = docker.LoadBalancer(ctx, cluster)
-	}
-	snapshot.LoadBalancer = plan.Observed(balancer, err, snapshot.Now)
-	if cluster.Name == "" || err != nil {
-		// Avoid a second timeout if the engine does not answer.
-		snapshot.Containers = plan.Observed[[]containers.Machine](nil, err, snapshot.Now)
+	snapshot.LoadBalancer = plan.KnownValue(balancer, snapshot.Now)
+	if cluster.Name == "" {
+		snapshot.Containers = plan.KnownValue[[]containers.Machine](nil, snapshot.Now)
 		return cluster
 	}
 	if !balancer.Exists && snapshot.DockerCluster.DeletionTimestamp == nil {
@@ -132,8 +144,37 @@ func observeContainers(ctx context.Context, connector *containers.Connector, clu
 		}
 	}
 	nodes, err := docker.Machines(ctx, cluster)
+	if err == nil {
+		snapshot.Custody, err = docker.Custody(ctx, cluster)
+	}
 	snapshot.Containers = plan.Observed(nodes, err, snapshot.Now)
 	return cluster
+}
+
+// findLoadBalancer reads the load balancer, and sets snapshot.ManagementID. If the annotation is lost or does not lead to a load
+// balancer, the containers decide on the ID: under another one, everything would be created a second time.
+func findLoadBalancer(ctx context.Context, docker *containers.Client, cluster engine.Key, owned bool, snapshot *Snapshot) (containers.LoadBalancer, error) {
+	read := func() (balancer containers.LoadBalancer, err error) {
+		docker := docker.For(snapshot.ManagementID)
+		if !owned {
+			balancer, err = docker.LoadBalancerByOwnerUID(ctx, string(lifecycle.FirstUID(snapshot.DockerCluster)))
+		}
+		if err == nil && !balancer.Exists && cluster.Name != "" {
+			return docker.LoadBalancer(ctx, cluster)
+		}
+		return balancer, err
+	}
+	if snapshot.ManagementID != "" {
+		if balancer, err := read(); err != nil || balancer.Exists {
+			return balancer, err
+		}
+	}
+	found, err := docker.FindManagementID(ctx, origin.References(cluster, snapshot.Cluster, snapshot.DockerCluster, snapshot.Machines...))
+	if err != nil {
+		return containers.LoadBalancer{}, err
+	}
+	snapshot.ManagementID = cmp.Or(found, snapshot.ManagementID, snapshot.OwnID)
+	return read()
 }
 
 func listDockerMachines(ctx context.Context, reader engine.Reader, cluster engine.Key) ([]*infrav1.DockerMachine, error) {

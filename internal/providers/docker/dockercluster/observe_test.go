@@ -143,3 +143,43 @@ func TestObserveWithoutOwner(t *testing.T) {
 		})
 	}
 }
+
+// The load balancer was created by management cluster m0 for an object with another UID.
+func TestObserveFindsManagementID(t *testing.T) {
+	scheme := runtime.NewScheme()
+	for _, add := range []func(*runtime.Scheme) error{clusterv1.AddToScheme, infrav1.AddToScheme} {
+		if err := add(scheme); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const moved = "default/demo first-uid 2026-01-01T00:00:00Z"
+	for name, test := range map[string]struct {
+		annotations map[string]string
+		provisioned bool
+		want        string
+	}{
+		"annotation":                    {annotations: map[string]string{clusterv1.ManagementIDAnnotation: "m0"}, want: "m0"},
+		"lost annotation":               {annotations: map[string]string{clusterv1.OriginAnnotation: moved}, want: "m0"},
+		"wrong annotation":              {annotations: map[string]string{clusterv1.ManagementIDAnnotation: "m7", clusterv1.OriginAnnotation: moved}, want: "m0"},
+		"replaced":                      {provisioned: true, want: "m0"},
+		"new cluster of the same names": {want: "m1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo"}}
+			cluster.Spec.ControlPlaneEndpoint.Host, cluster.Status.Initialization.InfrastructureProvisioned = "172.18.0.2", &test.provisioned
+			object := &infrav1.DockerCluster{ObjectMeta: metav1.ObjectMeta{
+				Namespace: "default", Name: "demo", UID: "dc-uid", Annotations: test.annotations,
+				OwnerReferences: []metav1.OwnerReference{{APIVersion: clusterv1.GroupVersion.String(), Kind: "Cluster", Name: "demo"}},
+			}}
+			docker := fakeEngine(t, map[string]string{
+				containers.LabelManagementCluster: "m0", containers.LabelCluster: "default/demo", containers.LabelRole: string(containers.RoleLoadBalancer),
+				containers.LabelUID: "first-uid", containers.LabelAddress: "172.18.0.2",
+			})
+			reader := fakeReader{fake.NewClientBuilder().WithScheme(scheme).WithObjects(cluster, object).Build()}
+			snapshot, err := observe(docker, conversion.Docker)(t.Context(), reader, client.ObjectKeyFromObject(object))
+			if err != nil || !snapshot.Containers.OK() || snapshot.ManagementID != test.want || snapshot.LoadBalancer.Value.Exists != (test.want == "m0") {
+				t.Errorf("snapshot is %+v, %v", snapshot, err)
+			}
+		})
+	}
+}

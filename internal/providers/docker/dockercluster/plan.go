@@ -40,7 +40,10 @@ func Plan(snapshot Snapshot) plan.Plan[infrav1.DockerClusterStatus] {
 
 func decide(s state) plan.Decision {
 	if paused, why := lifecycle.Paused(s.Cluster, s.DockerCluster); paused {
-		return plan.Wait(clusterv1.PausedReason, why)
+		return planPause(s, why)
+	}
+	if s.Custody.Elsewhere() && hasContainers(s) {
+		return plan.Act("Claiming", "", takeCluster(s))
 	}
 	if s.DockerCluster.DeletionTimestamp != nil {
 		return planDeletion(s)
@@ -48,8 +51,8 @@ func decide(s state) plan.Decision {
 	if s.Cluster == nil {
 		return plan.Wait("WaitingForCluster", fmt.Sprintf("no Cluster refers to this %s yet; create one with this object in spec.infrastructureRef", s.kind.Kind))
 	}
-	if !slices.Contains(s.DockerCluster.Finalizers, s.Kinds.ClusterFinalizer()) {
-		return plan.Act("Claiming", "", plan.AddFinalizer(s.kind, s.DockerCluster, s.Kinds.ClusterFinalizer()))
+	if decided, ready := planClaim(s); !ready {
+		return decided
 	}
 	if !s.LoadBalancer.OK() || !s.Containers.OK() {
 		return waitForEngine(s)
@@ -85,16 +88,21 @@ func planDeletion(s state) plan.Decision {
 	}
 	if s.ownsBalancer {
 		return plan.Act(clusterv1.DeletingReason, "", operate(
-			operations.DeleteLoadBalancer{Ref: s.target, Cluster: s.balancer.Cluster, OwnerUID: s.balancer.OwnerUID},
+			operations.DeleteLoadBalancer{ManagementID: s.id, Ref: s.target, Cluster: s.balancer.Cluster, OwnerUID: s.balancer.OwnerUID},
 			fmt.Sprintf("its %s is being deleted", s.kind.Kind)))
 	}
 	// Delete the network before the finalizer is removed: if this was the last cluster, nothing would do so later.
 	// Clusters that are being created are not affected, because they create the network when they need it.
-	network := operate(operations.DeleteUnusedNetwork{Ref: s.target}, "the last cluster that used it is deleted")
+	network := operate(operations.DeleteUnusedNetwork{ManagementID: s.id, Ref: s.target}, "the last cluster that used it is deleted")
 	finish.Actions = append([]plan.Action{network}, finish.Actions...)
 	return finish
 }
 
 func operate(operation plan.Operation, reason string) plan.Operate {
 	return plan.Operate{System: operations.System, Operation: operation, Reason: reason}
+}
+
+// invariants returns the violated invariants of a plan.
+func invariants[Status any](s Snapshot, decided plan.Plan[Status]) []string {
+	return operations.CheckManagementID(s.ManagementID, decided.Actions)
 }

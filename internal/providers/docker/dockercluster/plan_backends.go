@@ -11,6 +11,7 @@ import (
 
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
@@ -77,7 +78,7 @@ func desiredWeight(machine *infrav1.DockerMachine) *int {
 func findDockerMachine(s state, container containers.Machine) *infrav1.DockerMachine {
 	for _, machine := range s.Machines {
 		referenced := machine.Spec.ProviderID == containers.ProviderID(container.Name)
-		if machine.Name == container.Key.Name && container.BelongsTo(string(machine.UID), referenced) {
+		if machine.Name == container.Key.Name && container.BelongsTo(string(lifecycle.FirstUID(machine)), referenced) {
 			return machine
 		}
 	}

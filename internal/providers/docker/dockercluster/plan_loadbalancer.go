@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
@@ -34,11 +35,13 @@ func planLoadBalancer(s state) (decided plan.Decision, ready bool) {
 	switch {
 	case !s.ownsBalancer || s.balancer.NeverStarted():
 		// CreateLoadBalancer reports the owner of a name that is taken.
-		return changeLoadBalancer(operations.CreateLoadBalancer{Ref: s.target, Backends: backends, Spec: containers.LoadBalancerSpec{
-			Cluster: s.clusterKey, OwnerUID: string(s.DockerCluster.UID), Image: loadBalancerImage(s.DockerCluster), Config: config, Address: desiredAddress(s),
+		return changeLoadBalancer(operations.CreateLoadBalancer{ManagementID: s.id, Ref: s.target, Backends: backends, Spec: containers.LoadBalancerSpec{
+			Cluster: s.clusterKey, OwnerUID: string(lifecycle.FirstUID(s.DockerCluster)), Image: loadBalancerImage(s.DockerCluster),
+			Config: config, Address: desiredAddress(s),
 		}}), false
 	case s.balancer.ConfigDigest != containers.ConfigDigest(config):
-		return changeLoadBalancer(operations.UpdateLoadBalancer{Ref: s.target, Cluster: s.clusterKey, Config: config, Backends: backends}), false
+		update := operations.UpdateLoadBalancer{ManagementID: s.id, Ref: s.target, Cluster: s.clusterKey, Config: config, Backends: backends}
+		return changeLoadBalancer(update), false
 	default:
 		return plan.Decision{}, true
 	}
@@ -48,7 +51,7 @@ func planLoadBalancer(s state) (decided plan.Decision, ready bool) {
 func startLoadBalancer(s state) plan.Decision {
 	restart := s.balancer.RestartTime(s.Now)
 	if !restart.After(s.Now) {
-		return changeLoadBalancer(operations.StartLoadBalancer{Ref: s.target, Cluster: s.clusterKey})
+		return changeLoadBalancer(operations.StartLoadBalancer{ManagementID: s.id, Ref: s.target, Cluster: s.clusterKey})
 	}
 	when := " soon after its start and will be restarted after a pause"
 	if s.balancer.State == containers.StateRestarting {

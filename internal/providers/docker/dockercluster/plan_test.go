@@ -12,7 +12,8 @@ import (
 
 func TestPlan(t *testing.T) {
 	plantest.Golden(t, plantest.Controller[Snapshot, infrav1.DockerClusterStatus]{
-		Plan: Plan,
-		Now:  func(s Snapshot) time.Time { return s.Now },
+		Plan:       Plan,
+		Invariants: invariants[infrav1.DockerClusterStatus],
+		Now:        func(s Snapshot) time.Time { return s.Now },
 	})
 }

@@ -8,8 +8,11 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/operations"
+	"github.com/slipway-project/slipway/internal/providers/docker/origin"
 )
 
 // state is a Snapshot with the facts that several decisions use.
@@ -18,6 +21,8 @@ type state struct {
 	// kind is the kind of the reconciled object, and target refers to the object.
 	kind   schema.GroupVersionKind
 	target plan.Ref
+	// id is the ManagementID for operations.
+	id operations.ManagementID
 	// clusterKey names the owner; empty if there is none.
 	clusterKey types.NamespacedName
 	// endpoint is the DockerCluster's endpoint if that is an IP address.
@@ -31,13 +36,18 @@ type state struct {
 func newState(s Snapshot) state {
 	kind := s.Kinds.ClusterGVK()
 	derived := state{Snapshot: s, kind: kind, target: plan.RefTo(kind, s.DockerCluster), balancer: s.LoadBalancer.Value}
+	derived.id = operations.ManagementID(s.ManagementID)
 	if s.Cluster != nil {
 		derived.clusterKey = types.NamespacedName{Namespace: s.DockerCluster.Namespace, Name: s.Cluster.Name}
 	}
 	derived.endpoint = parseAddress(s.DockerCluster.Spec.ControlPlaneEndpoint.Host)
 	// After a restore from a backup, the UIDs differ but the endpoint still matches.
 	referenced := derived.endpoint.IsValid() && derived.endpoint == derived.balancer.Address
-	derived.ownsBalancer = derived.balancer.Exists && derived.balancer.BelongsTo(string(s.DockerCluster.UID), referenced)
+	if s.DockerCluster.Spec.ControlPlaneEndpoint.Host == "" && origin.IsProvisioned(s.Cluster) && derived.balancer.Address.IsValid() {
+		// kubectl replace removes the endpoint together with the first UID of a moved object.
+		referenced = parseAddress(s.Cluster.Spec.ControlPlaneEndpoint.Host) == derived.balancer.Address
+	}
+	derived.ownsBalancer = derived.balancer.Exists && derived.balancer.BelongsTo(string(lifecycle.FirstUID(s.DockerCluster)), referenced)
 	return derived
 }
 

@@ -50,8 +50,9 @@ func controller[Status any](docker *containers.Connector, networkImage string, k
 			engine.Watches(&clusterv1.Cluster{}, func(ctx context.Context, reader engine.Reader, cluster client.Object) []engine.Key {
 				return listKeys(ctx, kinds.Reader(reader), client.InNamespace(cluster.GetNamespace()), client.MatchingLabels{clusterv1.ClusterNameLabel: cluster.GetName()}, indexes.ForCluster(cluster.GetName()))
 			}),
-			// Read while a machine waits for its removal from the load balancer.
-			engine.ReadsUncached(kinds.NewCluster()),
+			engine.Watches(kinds.NewCluster(), func(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
+				return dockerMachinesForInfrastructure(ctx, kinds.Reader(reader), object)
+			}),
 			// Bootstrap data, read when the bootstrap starts.
 			engine.ReadsUncached(&corev1.Secret{}),
 			engine.WatchesSystem(operations.System, func(ctx context.Context, reader engine.Reader, enqueue func(engine.Key)) error {
@@ -83,6 +84,18 @@ func controller[Status any](docker *containers.Connector, networkImage string, k
 		DebouncedStatusFields: []string{"addresses"},
 		Invariants:            invariants[Status],
 	}
+}
+
+// dockerMachinesForInfrastructure returns the DockerMachines of an infrastructure cluster's owner.
+func dockerMachinesForInfrastructure(ctx context.Context, reader engine.Reader, object client.Object) (keys []engine.Key) {
+	if dev, ok := object.(*infrav1.DevCluster); ok && dev.Spec.Backend.InMemory != nil {
+		return nil
+	}
+	for _, cluster := range engine.OwnerKeys(object, clusterv1.GroupVersion.WithKind("Cluster").GroupKind()) {
+		labeled := client.MatchingLabels{clusterv1.ClusterNameLabel: cluster.Name}
+		keys = append(keys, listKeys(ctx, reader, client.InNamespace(cluster.Namespace), labeled, indexes.ForCluster(cluster.Name))...)
+	}
+	return keys
 }
 
 // dockerMachinesForEvent returns the DockerMachines that an event of the container engine affects.

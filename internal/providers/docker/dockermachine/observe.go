@@ -41,6 +41,10 @@ type Snapshot struct {
 	// WaitForControlPlane reports whether this is a worker without a container and no control plane of the cluster
 	// runs yet.
 	WaitForControlPlane bool
+	// ManagementID is the ID under which the cluster's containers are created. WaitForManagementID is true if neither the
+	// infrastructure cluster nor a container confirms it.
+	ManagementID        string
+	WaitForManagementID bool
 	// Container is unknown if the engine does not answer.
 	Container plan.Known[containers.Machine]
 	// ProviderID is the provider ID of the machine's container, whether it exists or not.
@@ -106,8 +110,11 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 	if err := observeOwners(ctx, reader, &snapshot); err != nil {
 		return snapshot, err
 	}
-	snapshot.ProviderID = containers.ProviderID(containers.MachineName(o.connector.ManagementID(), key))
-	docker, err := o.connector.Client(ctx)
+	infrastructure, err := readDockerCluster(ctx, reader, &snapshot)
+	if err != nil {
+		return snapshot, err
+	}
+	docker, err := o.connect(ctx, infrastructure, &snapshot)
 	if err != nil {
 		snapshot.Container = plan.Unknown[containers.Machine](err, snapshot.Now)
 		return snapshot, nil

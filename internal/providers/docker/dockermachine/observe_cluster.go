@@ -77,14 +77,8 @@ func observeRouting(ctx context.Context, reader engine.Reader, docker *container
 	if err == nil && !routes {
 		return nil
 	}
-	if snapshot.Cluster != nil && snapshot.Cluster.Spec.InfrastructureRef.Kind == snapshot.Kinds.ClusterGVK().Kind {
-		object := &infrav1.DockerCluster{}
-		switch err := reader.APIReader().Get(ctx, engine.Key{Namespace: cluster.Namespace, Name: snapshot.Cluster.Spec.InfrastructureRef.Name}, object); {
-		case err == nil:
-			snapshot.DockerCluster = object
-		case !apierrors.IsNotFound(err):
-			return fmt.Errorf("read %s: %w", snapshot.Kinds.ClusterGVK().Kind, err)
-		}
+	if snapshot.DockerCluster, err = readDockerCluster(ctx, reader, snapshot); err != nil {
+		return err
 	}
 	snapshot.Successors, err = listSuccessors(ctx, reader, snapshot)
 	return err

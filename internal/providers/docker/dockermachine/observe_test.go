@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/contract"
@@ -168,5 +169,38 @@ func TestNodeCache(t *testing.T) {
 	remembered.delete(key)
 	if remembered.get(key, run("a", now)).boot.Ready {
 		t.Error("a deleted entry is still cached")
+	}
+}
+
+// The engine's only container was created by management cluster m0.
+func TestConnectFindsManagementID(t *testing.T) {
+	moved := containers.ProviderID(containers.MachineName("m0", containers.Key{Namespace: "default", Name: "m"}))
+	annotated := func(id string) *infrav1.DockerCluster {
+		return &infrav1.DockerCluster{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{clusterv1.ManagementIDAnnotation: id}}}
+	}
+	for name, test := range map[string]struct {
+		infrastructure           *infrav1.DockerCluster
+		origin, providerID, want string
+		waits                    bool
+	}{
+		"new machine":                         {infrastructure: annotated("m0"), want: "m0"},
+		"new machine, lost annotation":        {infrastructure: &infrav1.DockerCluster{}, want: "m1", waits: true},
+		"new machine, invalid annotation":     {infrastructure: annotated("m 0"), want: "m1", waits: true},
+		"new machine of other infrastructure": {want: "m1"},
+		"provider ID, wrong annotation":       {infrastructure: annotated("m7"), providerID: moved, want: "m0"},
+		"first UID, without owners":           {origin: "default/m dm-uid 2026-01-01T00:00:00Z", want: "m0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			docker := newFakeEngine(t)
+			docker.labels[containers.LabelManagementCluster] = "m0"
+			snapshot := Snapshot{DockerMachine: &infrav1.DockerMachine{
+				ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "m", UID: "new-uid", Annotations: map[string]string{clusterv1.OriginAnnotation: test.origin}},
+				Spec:       infrav1.DockerMachineSpec{ProviderID: test.providerID},
+			}}
+			got, err := (&observer{connector: docker.connector}).connect(t.Context(), test.infrastructure, &snapshot)
+			if err != nil || got.ManagementID() != test.want || snapshot.WaitForManagementID != test.waits || (snapshot.ProviderID == moved) != (test.want == "m0") {
+				t.Errorf("snapshot is %+v, %v", snapshot, err)
+			}
+		})
 	}
 }

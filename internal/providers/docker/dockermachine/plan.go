@@ -68,6 +68,10 @@ func decide(s state) plan.Decision {
 	if !s.Container.OK() {
 		return waitForEngine(s)
 	}
+	if s.WaitForManagementID {
+		return plan.Wait(clusterv1.WaitingForClusterInfrastructureReadyReason, fmt.Sprintf("%s %s has no valid annotation %s yet; see its conditions",
+			s.Kinds.ClusterGVK().Kind, s.Cluster.Spec.InfrastructureRef.Name, clusterv1.ManagementIDAnnotation))
+	}
 	if decided, ready := planContainer(s); !ready {
 		return decided
 	}
@@ -94,10 +98,10 @@ func planDeletion(s state) plan.Decision {
 	// object.
 	ownerUID, left := s.container.OwnerUID, s.ownsContainer
 	if !s.container.Exists {
-		ownerUID, left = s.container.VolumeOwnerUID, s.container.VolumeExists && s.container.VolumeBelongsTo(string(s.DockerMachine.UID), s.referenced)
+		ownerUID, left = s.container.VolumeOwnerUID, s.container.VolumeExists && s.container.VolumeBelongsTo(s.uid, s.referenced)
 	}
 	if left {
-		return plan.Act(clusterv1.DeletingReason, "", operate(operations.DeleteMachine{Ref: s.target, Machine: s.key, OwnerUID: ownerUID},
+		return plan.Act(clusterv1.DeletingReason, "", operate(operations.DeleteMachine{ManagementID: s.id, Ref: s.target, Machine: s.key, OwnerUID: ownerUID},
 			fmt.Sprintf("its %s is being deleted", s.kind.Kind)))
 	}
 	return finish
@@ -109,7 +113,7 @@ func operate(operation plan.Operation, reason string) plan.Operate {
 
 // invariants returns the violated invariants of a plan.
 func invariants[Status any](s Snapshot, decided plan.Plan[Status]) []string {
-	var violations []string
+	violations := operations.CheckManagementID(s.ManagementID, decided.Actions)
 	for _, action := range decided.Actions {
 		operate, ok := action.(plan.Operate)
 		if !ok {

@@ -44,7 +44,7 @@ func copyAddonImages(s state) (decided plan.Decision, needed bool) {
 	}
 	if missing := source.MissingImages.Value; len(missing) > 0 {
 		return plan.Act("LoadingImages", "", operate(
-			operations.CopyImages{Ref: s.target, From: source.Machine, To: s.key, Images: slices.Sorted(slices.Values(missing))},
+			operations.CopyImages{ManagementID: s.id, Ref: s.target, From: source.Machine, To: s.key, Images: slices.Sorted(slices.Values(missing))},
 			fmt.Sprintf("Cluster %s has a control plane at %s, and its add-ons run on all nodes", s.Cluster.Name, source.Version))), true
 	}
 	intent := plan.IntentFor(s.kind, s.DockerMachine)

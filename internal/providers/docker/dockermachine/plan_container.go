@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -34,7 +35,8 @@ func planContainer(s state) (decided plan.Decision, ready bool) {
 		return plan.Wait("WaitingForControlPlane",
 			"the container of the first control plane is created first, because the rest of the cluster waits for it").RecheckAt(s.Now.Add(progressRecheck)), false
 	case !s.ownsContainer || s.container.NeverStarted():
-		return plan.Act("CreatingContainer", "", operate(operations.CreateMachine{Ref: s.target, Spec: machineSpec(s.Snapshot)}, "the machine has no container")), false
+		create := operations.CreateMachine{ManagementID: s.id, Ref: s.target, Spec: machineSpec(s.Snapshot)}
+		return plan.Act("CreatingContainer", "", operate(create, "the machine has no container")), false
 	case s.container.State == containers.StatePaused:
 		return plan.Block("ContainerPaused", fmt.Sprintf("the container is paused; resume it with: docker unpause %s", s.container.Name)), false
 	case s.stopped:
@@ -54,7 +56,7 @@ func restartContainer(s state, reason string) plan.Decision {
 	stopped := fmt.Sprintf("it stopped with exit code %d", s.container.ExitCode)
 	restart := s.container.RestartTime(s.Now)
 	if !restart.After(s.Now) {
-		return plan.Act("StartingContainer", stopped, operate(operations.StartMachine{Ref: s.target, Machine: s.key}, reason))
+		return plan.Act("StartingContainer", stopped, operate(operations.StartMachine{ManagementID: s.id, Ref: s.target, Machine: s.key}, reason))
 	}
 	if s.container.State == containers.StateRestarting {
 		stopped += ", and the container engine is about to restart it"
@@ -74,7 +76,7 @@ func machineSpec(s Snapshot) containers.MachineSpec {
 		role = containers.RoleControlPlane
 	}
 	spec := containers.MachineSpec{
-		Key: keyOf(s.DockerMachine), Cluster: keyOf(s.Cluster), OwnerUID: string(s.DockerMachine.UID), Role: role,
+		Key: keyOf(s.DockerMachine), Cluster: keyOf(s.Cluster), OwnerUID: string(lifecycle.FirstUID(s.DockerMachine)), Role: role,
 		Image: cmp.Or(s.DockerMachine.Spec.CustomImage, containers.NodeImage(s.Machine.Spec.Version)), FailureDomain: hosts.FailureDomain(s.Machine, s.DockerMachine),
 		NoProxy: directAddresses(s.Cluster),
 	}

@@ -68,7 +68,7 @@ func planHandover(s state) plan.Decision {
 		return waitForLoadBalancer(s)
 	}
 	return plan.Act("HandingOver", "",
-		operate(operations.StopAPIServer{Ref: s.target, Machine: s.key}, "its clients must reconnect to another control plane"),
+		operate(operations.StopAPIServer{ManagementID: s.id, Ref: s.target, Machine: s.key}, "its clients must reconnect to another control plane"),
 		removeHandoverHook(s, "its API server has stopped"))
 }
 

@@ -97,7 +97,7 @@ func startBootstrap(s state) plan.Decision {
 		timeout = set.Duration
 	}
 	return plan.Act("Bootstrapping", "", operate(operations.StartBootstrap{
-		Ref: s.target, Machine: s.key, Secret: secret, ProviderID: s.ProviderID, InstanceID: string(s.DockerMachine.UID), Timeout: timeout,
+		ManagementID: s.id, Ref: s.target, Machine: s.key, Secret: secret, ProviderID: s.ProviderID, InstanceID: s.uid, Timeout: timeout,
 	}, "the node has booted and its bootstrap data exists"))
 }
 
@@ -114,7 +114,7 @@ func loadImages(s state, missing []string) plan.Decision {
 			reason = networkReason
 		}
 	}
-	return plan.Act("LoadingImages", "", operate(operations.LoadImages{Ref: s.target, Machine: s.key, Images: missing}, reason))
+	return plan.Act("LoadingImages", "", operate(operations.LoadImages{ManagementID: s.id, Ref: s.target, Machine: s.key, Images: missing}, reason))
 }
 
 // desiredImages returns the images that a node needs before its bootstrap.

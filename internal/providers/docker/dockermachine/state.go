@@ -9,9 +9,11 @@ import (
 
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/operations"
 )
 
 // state is a Snapshot with the facts that several decisions use.
@@ -21,6 +23,9 @@ type state struct {
 	kind   schema.GroupVersionKind
 	target plan.Ref
 	key    types.NamespacedName
+	// id is the ManagementID for operations, and uid the UID in the labels of the machine's container.
+	id  operations.ManagementID
+	uid string
 	// container is the machine's container; zero if unknown.
 	container containers.Machine
 	// referenced reports whether the DockerMachine has the container's provider ID. After a restore from a backup,
@@ -40,9 +45,10 @@ func newState(s Snapshot) state {
 	kind := s.Kinds.MachineGVK()
 	derived := state{
 		Snapshot: s, kind: kind, target: plan.RefTo(kind, s.DockerMachine), key: keyOf(s.DockerMachine), container: s.Container.Value,
+		id: operations.ManagementID(s.ManagementID), uid: string(lifecycle.FirstUID(s.DockerMachine)),
 		referenced: s.ProviderID != "" && s.DockerMachine.Spec.ProviderID == s.ProviderID, bootstrapped: bootstrapped(s.DockerMachine),
 	}
-	derived.ownsContainer = derived.container.Exists && derived.container.BelongsTo(string(s.DockerMachine.UID), derived.referenced)
+	derived.ownsContainer = derived.container.Exists && derived.container.BelongsTo(derived.uid, derived.referenced)
 	if !derived.ownsContainer {
 		return derived
 	}

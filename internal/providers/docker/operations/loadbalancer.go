@@ -16,6 +16,7 @@ import (
 
 // CreateLoadBalancer creates and starts a cluster's load balancer.
 type CreateLoadBalancer struct {
+	ManagementID
 	Ref      plan.Ref
 	Spec     containers.LoadBalancerSpec
 	Backends []string // descriptions of the machines in the configuration
@@ -36,6 +37,7 @@ func (o CreateLoadBalancer) String() string {
 
 // UpdateLoadBalancer loads a configuration into the load balancer.
 type UpdateLoadBalancer struct {
+	ManagementID
 	Ref      plan.Ref
 	Cluster  types.NamespacedName
 	Config   string
@@ -50,6 +52,7 @@ func (o UpdateLoadBalancer) String() string {
 
 // StartLoadBalancer starts a stopped load balancer.
 type StartLoadBalancer struct {
+	ManagementID
 	Ref     plan.Ref
 	Cluster types.NamespacedName
 }
@@ -62,6 +65,7 @@ func (o StartLoadBalancer) String() string {
 
 // DeleteLoadBalancer deletes a load balancer.
 type DeleteLoadBalancer struct {
+	ManagementID
 	Ref     plan.Ref
 	Cluster types.NamespacedName
 	// OwnerUID is the UID in the load balancer's label. A load balancer with another UID is newer than the plan and
@@ -78,6 +82,7 @@ func (o DeleteLoadBalancer) String() string {
 // DeleteUnusedNetwork deletes the management cluster's network and leftovers of its creation unless a container uses
 // the network.
 type DeleteUnusedNetwork struct {
+	ManagementID
 	Ref plan.Ref
 }
 

@@ -17,6 +17,7 @@ import (
 
 // CreateMachine creates and starts a machine's container.
 type CreateMachine struct {
+	ManagementID
 	Ref  plan.Ref
 	Spec containers.MachineSpec
 }
@@ -36,6 +37,7 @@ func (o CreateMachine) String() string {
 
 // StartMachine starts a machine's stopped container.
 type StartMachine struct {
+	ManagementID
 	Ref     plan.Ref
 	Machine types.NamespacedName
 }
@@ -48,6 +50,7 @@ func (o StartMachine) String() string {
 
 // DeleteMachine deletes a machine's container and volumes.
 type DeleteMachine struct {
+	ManagementID
 	Ref     plan.Ref
 	Machine types.NamespacedName
 	// OwnerUID is the UID in the labels of container and volume. Objects with another UID are newer than the plan and
@@ -63,6 +66,7 @@ func (o DeleteMachine) String() string {
 
 // LoadImages copies images from the host into a machine.
 type LoadImages struct {
+	ManagementID
 	Ref     plan.Ref
 	Machine types.NamespacedName
 	Images  []string
@@ -76,6 +80,7 @@ func (o LoadImages) String() string {
 
 // CopyImages copies images from one machine into another.
 type CopyImages struct {
+	ManagementID
 	Ref      plan.Ref
 	From, To types.NamespacedName
 	// Images are full names as listed by containerd.
@@ -90,6 +95,7 @@ func (o CopyImages) String() string {
 
 // StartBootstrap starts a machine's bootstrap.
 type StartBootstrap struct {
+	ManagementID
 	Ref     plan.Ref
 	Machine types.NamespacedName
 	// Secret in the machine's namespace contains the bootstrap data under the key "value".
@@ -109,6 +115,7 @@ func (o StartBootstrap) String() string {
 
 // StopAPIServer permanently stops the API server of a control-plane machine after it has finished open requests.
 type StopAPIServer struct {
+	ManagementID
 	Ref     plan.Ref
 	Machine types.NamespacedName
 }

@@ -40,7 +40,7 @@ func (o *Operator) operate(ctx context.Context, operation plan.Operation) error 
 	if err != nil {
 		return err
 	}
-	return do(docker)
+	return do(docker.For(managementIDOf(operation)))
 }
 
 // prepare validates an operation without the engine and returns a function that performs it.
@@ -66,6 +66,10 @@ func (o *Operator) prepare(ctx context.Context, operation plan.Operation) (func(
 			_, err := docker.DeleteNetwork(ctx)
 			return err
 		}, nil
+	case TakeCluster:
+		return func(docker *containers.Client) error { return docker.TakeCluster(ctx, operation.Cluster) }, nil
+	case ReleaseCluster:
+		return func(docker *containers.Client) error { return docker.ReleaseCluster(ctx, operation.Cluster) }, nil
 	case CreateMachine:
 		return func(docker *containers.Client) error {
 			_, err := docker.CreateMachine(ctx, operation.Spec)
