@@ -59,6 +59,11 @@ func TestCompareMachines(t *testing.T) {
 	made := func(name, uid string) containers.Machine {
 		return containers.Machine{Key: types.NamespacedName{Namespace: "default", Name: name}, Container: containers.Container{Exists: true, Name: "c-" + name, OwnerUID: uid}}
 	}
+	// A copy of clusterctl move is younger than its container.
+	copied, older := object("a", "3"), made("a", "1")
+	copied.Spec.ProviderID, copied.CreationTimestamp.Time, older.Created = "docker:////c-a", time.Unix(2, 0), time.Unix(1, 0)
+	younger := older
+	younger.Created = time.Unix(3, 0)
 	unborn := object("unborn", "9")
 	unborn.Spec.ProviderID = ""
 	for name, test := range map[string]struct {
@@ -69,7 +74,12 @@ func TestCompareMachines(t *testing.T) {
 		"the same":                     {[]infrav1.DockerMachine{object("a", "1"), unborn}, []containers.Machine{made("a", "1")}, backupDifference{}},
 		"replaced after the backup":    {[]infrav1.DockerMachine{object("a", "1")}, []containers.Machine{made("b", "2")}, backupDifference{machinesWithoutContainer: []string{"a"}, unknownContainers: []string{"c-b"}}},
 		"replaced under the same name": {[]infrav1.DockerMachine{object("a", "1")}, []containers.Machine{made("a", "2")}, backupDifference{machinesWithoutContainer: []string{"a"}, unknownContainers: []string{"c-a"}}},
-		"only the volume is left":      {[]infrav1.DockerMachine{object("a", "1")}, []containers.Machine{{Key: types.NamespacedName{Namespace: "default", Name: "a"}}}, backupDifference{machinesWithoutContainer: []string{"a"}}},
+		"moved by clusterctl":          {[]infrav1.DockerMachine{copied}, []containers.Machine{older}, backupDifference{}},
+		"moved, then replaced": {
+			[]infrav1.DockerMachine{copied}, []containers.Machine{younger},
+			backupDifference{machinesWithoutContainer: []string{"a"}, unknownContainers: []string{"c-a"}},
+		},
+		"only the volume is left": {[]infrav1.DockerMachine{object("a", "1")}, []containers.Machine{{Key: types.NamespacedName{Namespace: "default", Name: "a"}}}, backupDifference{machinesWithoutContainer: []string{"a"}}},
 	} {
 		got := compareMachines(test.objects, test.there)
 		if diff := cmp.Diff(test.want, got, cmp.AllowUnexported(backupDifference{})); diff != "" {

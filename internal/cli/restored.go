@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,10 +15,12 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inventory"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
+	"github.com/slipway-project/slipway/internal/providers/docker/origin"
 	hostoperations "github.com/slipway-project/slipway/internal/providers/hosts/operations"
 	"github.com/slipway-project/slipway/internal/providers/hosts/remote"
 	"github.com/slipway-project/slipway/internal/system/phrase"
@@ -76,6 +79,8 @@ type backupDifference struct {
 	machinesWithoutContainer, unknownContainers []string
 	// changedHosts have lost their machine after the backup, or got another.
 	changedHosts []string
+	// moved is true if the cluster has left this management cluster after the backup.
+	moved bool
 	// problem explains why the comparison failed.
 	problem string
 }
@@ -84,6 +89,9 @@ func (d backupDifference) text() string {
 	var parts []string
 	if d.problem != "" {
 		parts = append(parts, "its containers cannot be read: "+phrase.OneLine(d.problem))
+	}
+	if d.moved {
+		parts = append(parts, "it has moved away, so leave it paused while another management cluster has it")
 	}
 	if len(d.machinesWithoutContainer) > 0 {
 		parts = append(parts, "machines without a container: "+sortedList(d.machinesWithoutContainer))
@@ -130,22 +138,55 @@ func findBackupDifferences(ctx context.Context, api *managementCluster, engine c
 		if len(machines[key]) == 0 {
 			continue
 		}
-		var existing []containers.Machine
-		err := problem
+		d, err := backupDifference{}, problem
 		if err == nil {
-			existing, err = docker.Machines(ctx, key)
+			d, err = compareCluster(ctx, api, docker, &cluster, machines[key])
 		}
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 		if err != nil {
 			changed = append(changed, backupDifference{cluster: key, problem: err.Error()})
-		} else if d := compareMachines(machines[key], existing); len(d.machinesWithoutContainer)+len(d.unknownContainers) > 0 {
+		} else if d.moved || len(d.machinesWithoutContainer)+len(d.unknownContainers) > 0 {
 			d.cluster = key
 			changed = append(changed, d)
 		}
 	}
 	return changed, nil
+}
+
+// compareCluster compares one cluster with its containers, which another management cluster may have created.
+func compareCluster(ctx context.Context, api *managementCluster, docker *containers.Client, cluster *clusterv1.Cluster, machines []infrav1.DockerMachine,
+) (backupDifference, error) {
+	key, ref, kinds := client.ObjectKeyFromObject(cluster), cluster.Spec.InfrastructureRef, conversion.Docker
+	if ref.Kind == infrav1.DevClusterKind {
+		kinds = conversion.Dev
+	}
+	infrastructure := &infrav1.DockerCluster{}
+	if ref.Kind == kinds.ClusterGVK().Kind {
+		err := kinds.ClientReader(api.client).Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: ref.Name}, infrastructure)
+		if client.IgnoreNotFound(err) != nil {
+			return backupDifference{}, fmt.Errorf("read %s %s: %w", ref.Kind, ref.Name, err)
+		}
+	}
+	var owners []*infrav1.DockerMachine
+	for i := range machines {
+		owners = append(owners, &machines[i])
+	}
+	found, err := docker.FindManagementID(ctx, origin.References(key, cluster, infrastructure, owners...))
+	if err != nil {
+		return backupDifference{}, err
+	}
+	annotated, _ := origin.Annotated(infrastructure)
+	docker = docker.For(cmp.Or(found, annotated))
+	existing, err := docker.Machines(ctx, key)
+	if err != nil {
+		return backupDifference{}, err
+	}
+	custody, err := docker.Custody(ctx, key)
+	d := compareMachines(machines, existing)
+	d.moved = custody.Elsewhere() && len(existing) > 0
+	return d, err
 }
 
 // addChangedHosts adds the restored clusters whose hosts have other claims than in the backup.
@@ -187,5 +228,7 @@ func compareMachines(machines []infrav1.DockerMachine, existing []containers.Mac
 }
 
 func isContainerOf(container containers.Machine, machine infrav1.DockerMachine) bool {
-	return container.Key == client.ObjectKeyFromObject(&machine) && container.BelongsTo(string(machine.UID), false)
+	// clusterctl move keeps no UID. A later container of the same name has the same provider ID too, but is younger than the object.
+	moved := machine.Spec.ProviderID == containers.ProviderID(container.Name) && container.Created.Before(machine.CreationTimestamp.Time)
+	return container.Key == client.ObjectKeyFromObject(&machine) && container.BelongsTo(string(lifecycle.FirstUID(&machine)), moved)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/origin"
 	"github.com/slipway-project/slipway/internal/providers/docker/policy"
 )
 
@@ -131,8 +132,18 @@ func findContainer(object clustertree.Object) Suggestion {
 	return run("docker ps --all --filter name=%s", object.GetName())
 }
 
+// creatorID returns the ID in the names of the cluster's containers, which stays after a move.
+func (a Advisor) creatorID() string {
+	if a.Tree.Infrastructure != nil {
+		if id, _ := origin.Annotated(a.Tree.Infrastructure); id != "" {
+			return id
+		}
+	}
+	return a.ManagementID
+}
+
 func (a Advisor) machineContainer(object clustertree.Object) string {
-	return containers.MachineName(a.ManagementID, containers.Key{Namespace: object.GetNamespace(), Name: object.GetName()})
+	return containers.MachineName(a.creatorID(), containers.Key{Namespace: object.GetNamespace(), Name: object.GetName()})
 }
 
 func (a Advisor) forContainerEngine(diagnosis.Problem) []Suggestion {
@@ -158,7 +169,8 @@ func (a Advisor) forLoadBalancer(cause diagnosis.Problem) []Suggestion {
 	case a.ManagementID == "":
 		return []Suggestion{findContainer(cause.Object)}
 	}
-	return []Suggestion{run("docker logs --tail 50 %s", containers.LoadBalancerName(a.ManagementID, containers.Key{Namespace: cause.GetNamespace(), Name: cause.GetName()}))}
+	name := containers.LoadBalancerName(a.creatorID(), containers.Key{Namespace: cause.GetNamespace(), Name: cause.GetName()})
+	return []Suggestion{run("docker logs --tail 50 %s", name)}
 }
 
 // forContainer handles a machine that is a container.
