@@ -243,17 +243,45 @@ bench-scale: binaries ## measure a management cluster with N clusters in memory;
 
 # Containers, volumes and networks have the id of the management cluster as a label; settings.json in the data directory contains
 # the id. It is removed last, so that an interrupted clean can be repeated. .ci/run keeps its data directory in .cache/home, and the
-# ids of its tests' management clusters in .cache/e2e-ids.
+# ids of its tests' management clusters in .cache/e2e-ids. A moved cluster keeps the id of its creator, and a marker volume names the
+# management cluster that has it now; see internal/providers/docker/containers/custody.go.
 clean: ## remove the clusters, the management cluster, its data and bin/
 	@unset KUBECONFIG
 	export SLIPWAY_SOURCE=$$PWD
 	id() { bin/slipway status -o json | sed -n 's/.*"managementClusterID": *"\([^"]*\)".*/\1/p' | head -n 1; }
 	remove() {
+		markers=$$(docker volume ls --filter label=slipway.dev/moved-to \
+			--format '{{.Label "slipway.dev/moved-from"}} {{.Label "slipway.dev/moved-cluster"}} {{.Label "slipway.dev/moved-to"}} {{.Name}}')
+		kept=
+		while read -r creator cluster holder marker; do
+			[ "$$creator" = "$$1" ] || [ "$$holder" = "$$1" ] || continue
+			filter=label=slipway.dev/management-cluster=$$creator
+			of=(--filter "$$filter" --filter "label=slipway.dev/cluster=$$cluster")
+			found=$$(docker ps -aq "$${of[@]}" && docker volume ls -q "$${of[@]}")
+			if [ "$$holder" != "$$1" ] && [ -n "$$found" ]; then
+				echo "Kept the containers of cluster $$cluster, which has moved."
+				kept+=$$found$$'\n'
+				continue
+			fi
+			# With a second marker the cluster is moving again.
+			if [ "$$holder" = "$$1" ] && [ "$$(grep -cF "$$creator $$cluster " <<<"$$markers")" = 1 ]; then
+				docker ps -aq "$${of[@]}" | xargs -r docker rm -fv >/dev/null
+				docker volume ls -q "$${of[@]}" | xargs -r docker volume rm >/dev/null
+				remove_unused_network "$$filter"
+			fi
+			docker volume rm "$$marker" >/dev/null
+		done <<<"$$markers"
 		filter=label=slipway.dev/management-cluster=$$1
-		docker ps -aq --filter "$$filter" | xargs -r docker rm -fv >/dev/null
-		docker volume ls -q --filter "$$filter" | xargs -r docker volume rm >/dev/null
+		docker ps -aq --filter "$$filter" | except "$$kept" | xargs -r docker rm -fv >/dev/null
+		docker volume ls -q --filter "$$filter" | except "$$kept" | xargs -r docker volume rm >/dev/null
 		docker volume ls -q --filter "label=slipway.dev/owner-of=$$1" | xargs -r docker volume rm >/dev/null
-		docker network ls -q --filter "$$filter" | xargs -r docker network rm >/dev/null
+		remove_unused_network "$$filter"
+	}
+	except() { grep -vxF -e "$$1" || [ $$? = 1 ]; }
+	# The engine would also remove a network whose containers are stopped.
+	remove_unused_network() {
+		users=$$(docker ps -aq --filter "$$1")
+		[ -n "$$users" ] || docker network ls -q --filter "$$1" | xargs -r docker network rm >/dev/null
 	}
 	for home in "$(HOME_DIR)" "$$PWD/.cache/home"; do
 		[ -e "$$home/settings.json" ] || continue

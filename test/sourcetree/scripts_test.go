@@ -190,3 +190,42 @@ func TestCleanTakesAll(t *testing.T) {
 		t.Errorf("%s still exists", home)
 	}
 }
+
+// movedEngine is docker with the clusters ns/moved and ns/stays of management cluster "one". $MARKERS are the markers of moves.
+const movedEngine = `case "$*" in
+*moved-to*--format*) [ "$MARKERS" != fail ] && printf "$MARKERS";;
+*" rm "*|"rm "*) echo "$*" >>"$log";;
+*--format*|*owner-of*|*management-cluster=two*) ;;
+"network ls"*) echo network;;
+"volume ls"*cluster=ns/moved) echo moved-var;;
+"volume ls"*) printf 'moved-var\nstays-var\n';;
+*cluster=ns/moved) echo moved-node;;
+*) for node in moved-node stays-node; do grep -qs "rm -fv.* $node" "$log" || echo $node; done;;
+esac`
+
+// TestCleanFollowsMoves checks that only the management cluster that has a moved cluster removes its containers.
+func TestCleanFollowsMoves(t *testing.T) {
+	const arrived, moving, rest = `one ns/moved two marker\n`, `one ns/moved none other\n`, "rm -fv stays-node; volume rm stays-var"
+	for name, c := range map[string]struct{ id, markers, want string }{
+		"no move":                 {"one", "", "rm -fv moved-node stays-node; volume rm moved-var stays-var; network rm network"},
+		"source":                  {"one", arrived, rest},
+		"source during the move":  {"one", moving, rest},
+		"target":                  {"two", arrived, "rm -fv moved-node; volume rm moved-var; volume rm marker"},
+		"target of a second move": {"two", arrived + moving, "volume rm marker"},
+		"unknown":                 {"one", "fail", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSandbox(t, []string{"Makefile"}, "bash", "env", "cat", "sed", "head", "grep", "xargs", "rm", "rmdir")
+			s.stub("go", "exit 0")
+			s.stub("git", "exit 1")
+			s.stub("hack/prerequisites", "exit 0")
+			s.stub("docker", movedEngine)
+			s.stub("bin/slipway", `[ "$1" != status ] || cat "$SLIPWAY_HOME/settings.json"`)
+			s.write("home/settings.json", `{"managementClusterID": "`+c.id+`"}`)
+			said, asked, err := s.run([]string{"SLIPWAY_HOME=" + filepath.Join(s.folder, "home"), "MARKERS=" + c.markers}, "make", "clean")
+			if got := strings.Join(asked, "; "); got != c.want || (err != nil) != (c.markers == "fail") {
+				t.Errorf("calls of docker: %s\nwant: %s\n%v %s", got, c.want, err, said)
+			}
+		})
+	}
+}
