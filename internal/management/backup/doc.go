@@ -11,4 +11,9 @@
 //	snapshot/000000 ...  parts of the etcd snapshot, which ends with its SHA-256
 //
 // Without this program, "age -d -i KEY FILE | tar xz" extracts it, and "cat snapshot/*" is a snapshot for etcdutl.
+//
+// The file of slipway move has the same keys, encryption and kind of archive, with other entries:
+//
+//	move.json                format, origin, and the number and total size of the objects
+//	objects/000000.json ...  one object each
 package backup

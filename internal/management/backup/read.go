@@ -27,6 +27,14 @@ var (
 	ErrNewer     = errors.New("a newer slipway wrote the backup")
 )
 
+// fileKind has the words and errors that differ between backups and files of a move.
+type fileKind struct {
+	noun                       string
+	foreign, wrongKey, damaged error
+}
+
+var backupFile = fileKind{noun: "backup", foreign: ErrNotBackup, wrongKey: ErrWrongKey, damaged: ErrDamaged}
+
 // ageHeader is the start of all age files.
 const ageHeader = "age-encryption.org/"
 
@@ -73,39 +81,62 @@ func Read(from io.Reader, key Key, handleSnapshot func(io.Reader) error) (*Backu
 // errSnapshotNotRead stops the reader if handleSnapshot returns early.
 var errSnapshotNotRead = errors.New("the snapshot was not read to its end")
 
-func read(from io.Reader, key Key, snapshot io.Writer) (*Backup, error) {
-	buffered := bufio.NewReaderSize(from, 64<<10)
-	start, err := buffered.Peek(len(ageHeader))
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("read backup: %w", err)
-	}
-	if string(start) != ageHeader {
-		return nil, ErrNotBackup
-	}
-	decrypted, err := age.Decrypt(buffered, key...)
-	if unmatched := (*age.NoIdentityMatchError)(nil); errors.As(err, &unmatched) {
-		return nil, ErrWrongKey
-	}
+func read(from io.Reader, key Key, snapshot io.Writer) (contents *Backup, err error) {
+	err = backupFile.decrypt(from, key, func(content io.Reader) (err error) {
+		contents, err = readArchive(content, snapshot)
+		return err
+	})
 	if err != nil {
-		return nil, damagedError(err)
-	}
-	content := &errorRecorder{from: decrypted}
-	contents, err := readArchive(content, snapshot)
-	switch {
-	case content.err != nil: // it caused the error of the layers above
-		return nil, damagedError(content.err)
-	case err != nil:
 		return nil, err
 	}
 	return contents, nil
 }
 
-// damagedError does not blame the backup for errors of the disk.
-func damagedError(err error) error {
-	if path := (*fs.PathError)(nil); errors.As(err, &path) {
-		return fmt.Errorf("read backup: %w", err)
+// decrypt passes the content of a file to read.
+func (k fileKind) decrypt(from io.Reader, key Key, read func(io.Reader) error) error {
+	buffered := bufio.NewReaderSize(from, 64<<10)
+	start, err := buffered.Peek(len(ageHeader))
+	if err != nil && !errors.Is(err, io.EOF) {
+		return fmt.Errorf("read %s: %w", k.noun, err)
 	}
-	return fmt.Errorf("%w (%w)", ErrDamaged, err)
+	if string(start) != ageHeader {
+		return k.foreign
+	}
+	decrypted, err := age.Decrypt(buffered, key...)
+	if unmatched := (*age.NoIdentityMatchError)(nil); errors.As(err, &unmatched) {
+		return k.wrongKey
+	}
+	if err != nil {
+		return k.damagedError(err)
+	}
+	content := &errorRecorder{from: decrypted}
+	err = read(content)
+	if content.err != nil { // it caused the error of the layers above
+		return k.damagedError(content.err)
+	}
+	return err
+}
+
+// damagedError does not blame the file for errors of the disk.
+func (k fileKind) damagedError(err error) error {
+	if path := (*fs.PathError)(nil); errors.As(err, &path) {
+		return fmt.Errorf("read %s: %w", k.noun, err)
+	}
+	return fmt.Errorf("%w (%w)", k.damaged, err)
+}
+
+func damagedError(err error) error { return backupFile.damagedError(err) }
+
+// readEnd reads the rest of an archive, to verify gzip's checksum and the last encrypted block.
+func (k fileKind) readEnd(uncompressed io.Reader) error {
+	trailing, err := io.Copy(io.Discard, io.LimitReader(uncompressed, 1<<20))
+	if err != nil {
+		return k.damagedError(err)
+	}
+	if trailing == 1<<20 {
+		return k.damagedError(errors.New("there is data after the end"))
+	}
+	return nil
 }
 
 // errorRecorder keeps read errors, because gzip and tar replace them with errors of their own.
@@ -131,6 +162,9 @@ func readArchive(content io.Reader, snapshot io.Writer) (*Backup, error) {
 	}
 	archive := tar.NewReader(uncompressed)
 	first, err := archive.Next()
+	if err == nil && first.Name == moveManifestName {
+		return nil, errMoveNotBackup
+	}
 	if err != nil || first.Name != manifestName {
 		return nil, ErrNotBackup
 	}
@@ -146,13 +180,8 @@ func readArchive(content io.Reader, snapshot io.Writer) (*Backup, error) {
 	if contents.SnapshotSize, err = readSnapshot(archive, snapshot); err != nil {
 		return nil, err
 	}
-	// Read on to verify gzip's checksum and the last encrypted block.
-	trailing, err := io.Copy(io.Discard, io.LimitReader(uncompressed, 1<<20))
-	if err != nil {
-		return nil, damagedError(err)
-	}
-	if trailing == 1<<20 {
-		return nil, damagedError(errors.New("there is data after the end"))
+	if err := backupFile.readEnd(uncompressed); err != nil {
+		return nil, err
 	}
 	return contents, nil
 }

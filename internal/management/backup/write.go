@@ -69,16 +69,33 @@ type Contents struct {
 // renames it to path, so that a file of that name is always valid. It passes the snapshot that it read
 // back to check, if that is set.
 func Create(path string, recipients Recipients, contents Contents, check func(io.Reader) error) (size int64, err error) {
+	fill := func(archive *tar.Writer) error { return writeArchive(archive, contents) }
+	return backupFile.create(path, recipients, fill, func(from io.Reader, key Key) error {
+		_, err := Read(from, key, check)
+		return err
+	})
+}
+
+// createPartial creates the hidden file, with mode 0600, that later gets the name path.
+func (k fileKind) createPartial(path string) (*os.File, error) {
 	if _, err := os.Lstat(path); err == nil {
-		return 0, existsError(path)
+		return nil, existsError(path)
 	}
+	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+partialFileMarker+"*")
+	if err != nil {
+		return nil, explainWriteError(fmt.Errorf("write %s: %w", k.noun, err))
+	}
+	return file, nil
+}
+
+// create writes an encrypted archive, which gets its name after verify has read it from the disk.
+func (k fileKind) create(path string, recipients Recipients, fill func(*tar.Writer) error, verify func(io.Reader, Key) error) (size int64, err error) {
 	if len(recipients) == 0 {
 		return 0, errors.New("no key to encrypt for: pass a recipient")
 	}
-	folder := filepath.Dir(path)
-	file, err := os.CreateTemp(folder, "."+filepath.Base(path)+partialFileMarker+"*") // mode 0600
+	file, err := k.createPartial(path)
 	if err != nil {
-		return 0, explainWriteError(fmt.Errorf("write backup: %w", err))
+		return 0, err
 	}
 	defer func() {
 		_ = file.Close()
@@ -86,27 +103,27 @@ func Create(path string, recipients Recipients, contents Contents, check func(io
 		err = explainWriteError(err)
 	}()
 	recorder := &fileKeyRecorder{Recipient: recipients[0]}
-	if err := write(file, append([]age.Recipient{recorder}, recipients[1:]...), contents); err != nil {
-		return 0, fmt.Errorf("write backup %q: %w", path, err)
+	if err := write(file, append([]age.Recipient{recorder}, recipients[1:]...), fill); err != nil {
+		return 0, fmt.Errorf("write %s %q: %w", k.noun, path, err)
 	}
 	if err := file.Sync(); err != nil {
-		return 0, fmt.Errorf("write backup %q: %w", path, err)
+		return 0, fmt.Errorf("write %s %q: %w", k.noun, path, err)
 	}
 	// Drop the page cache, to read from disk.
 	_ = unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED)
 	if size, err = file.Seek(0, io.SeekEnd); err != nil {
-		return 0, fmt.Errorf("verify backup %q: %w", path, err)
+		return 0, fmt.Errorf("verify %s %q: %w", k.noun, path, err)
 	}
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
-		return 0, fmt.Errorf("verify backup %q: %w", path, err)
+		return 0, fmt.Errorf("verify %s %q: %w", k.noun, path, err)
 	}
-	if _, err := Read(file, Key{age.NewInjectedFileKeyIdentity(recorder.fileKey)}, check); err != nil {
-		return 0, fmt.Errorf("verify backup %q: %w", path, err)
+	if err := verify(file, Key{age.NewInjectedFileKeyIdentity(recorder.fileKey)}); err != nil {
+		return 0, fmt.Errorf("verify %s %q: %w", k.noun, path, err)
 	}
 	if err := renameNoReplace(file.Name(), path); err != nil {
 		return 0, err
 	}
-	return size, syncFolder(folder)
+	return size, syncFolder(filepath.Dir(path))
 }
 
 func existsError(path string) error {
@@ -126,12 +143,12 @@ func renameNoReplace(from, to string) error {
 		return existsError(to)
 	}
 	if err != nil {
-		return fmt.Errorf("rename backup to %q: %w", to, err)
+		return fmt.Errorf("rename the new file to %q: %w", to, err)
 	}
 	return nil
 }
 
-func write(to io.Writer, recipients []age.Recipient, contents Contents) error {
+func write(to io.Writer, recipients []age.Recipient, fill func(*tar.Writer) error) error {
 	encrypted, err := age.Encrypt(to, recipients...)
 	if err != nil {
 		return fmt.Errorf("encrypt: %w", err)
@@ -141,7 +158,7 @@ func write(to io.Writer, recipients []age.Recipient, contents Contents) error {
 		return err
 	}
 	archive := tar.NewWriter(compressed)
-	if err := writeArchive(archive, contents); err != nil {
+	if err := fill(archive); err != nil {
 		return err
 	}
 	return errors.Join(archive.Close(), compressed.Close(), encrypted.Close())
@@ -158,13 +175,7 @@ func writeArchive(archive *tar.Writer, contents Contents) error {
 		manifest.Files = append(manifest.Files, File{Path: path, Size: int64(len(content)), SHA256: hex.EncodeToString(sum[:])})
 	}
 	slices.SortFunc(manifest.Files, func(a, b File) int { return bytes.Compare([]byte(a.Path), []byte(b.Path)) })
-	put := func(name string, content []byte) error {
-		if err := archive.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o600, Size: int64(len(content)), ModTime: manifest.Created}); err != nil {
-			return err
-		}
-		_, err := archive.Write(content)
-		return err
-	}
+	put := func(name string, content []byte) error { return writeEntry(archive, name, content, manifest.Created) }
 	text, err := json.MarshalIndent(manifest, "", "  ")
 	if err != nil {
 		return fmt.Errorf("encode manifest: %w", err)
@@ -192,6 +203,14 @@ func writeArchive(archive *tar.Writer, contents Contents) error {
 			return nil
 		}
 	}
+}
+
+func writeEntry(archive *tar.Writer, name string, content []byte, created time.Time) error {
+	if err := archive.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o600, Size: int64(len(content)), ModTime: created}); err != nil {
+		return err
+	}
+	_, err := archive.Write(content)
+	return err
 }
 
 func partName(number int) string { return fmt.Sprintf("%s%06d", snapshotFolder, number) }
