@@ -81,6 +81,17 @@ type managementCluster struct {
 // originUp is the origin of the kubeconfig that slipway up writes.
 const originUp = "slipway up"
 
+// originTo is the origin of the kubeconfig of a move's target.
+const originTo = "--to"
+
+// choosingFlags returns the flags that choose another kubeconfig and context than the ones from an origin.
+func choosingFlags(origin string) (fileFlag, contextFlag string) {
+	if origin == originTo {
+		return originTo, "--to-context"
+	}
+	return "--kubeconfig", "--context"
+}
+
 // kubeconfigSource is a list of kubeconfig files and their origin.
 type kubeconfigSource struct {
 	paths  []string
@@ -116,6 +127,7 @@ type loadedConfig struct {
 func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
 	var none loadedConfig
 	where := strings.Join(s.paths, string(filepath.ListSeparator))
+	fileFlag, contextFlag := choosingFlags(s.origin)
 	existing := 0
 	for _, path := range s.paths {
 		if _, err := os.Stat(path); err == nil {
@@ -136,7 +148,7 @@ func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
 	}
 	raw, err := rules.Load()
 	if err != nil {
-		return none, fmt.Errorf("kubeconfig %s (from %s) is invalid: %s; correct the file, or choose another one with --kubeconfig", where, s.origin, parseErrorText(err))
+		return none, fmt.Errorf("kubeconfig %s (from %s) is invalid: %s; correct the file, or choose another one with %s", where, s.origin, parseErrorText(err), fileFlag)
 	}
 	if contextName != "" && raw.Contexts[contextName] == nil {
 		var have []string
@@ -146,7 +158,7 @@ func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
 		return none, fmt.Errorf("kubeconfig %s has no context %q; use one of: %s", where, contextName, sortedList(have))
 	}
 	if len(raw.Clusters) == 0 {
-		return none, fmt.Errorf("kubeconfig %s (from %s) has no cluster; correct the file, or choose another one with --kubeconfig", where, s.origin)
+		return none, fmt.Errorf("kubeconfig %s (from %s) has no cluster; correct the file, or choose another one with %s", where, s.origin, fileFlag)
 	}
 	// Other clusters of the file may have values that only other programs accept.
 	if selected := raw.Contexts[cmp.Or(contextName, raw.CurrentContext)]; selected != nil {
@@ -158,7 +170,8 @@ func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
 	}
 	config, err := clientcmd.NewNonInteractiveClientConfig(*raw, contextName, &clientcmd.ConfigOverrides{}, nil).ClientConfig()
 	if err != nil {
-		return none, fmt.Errorf("kubeconfig %s (from %s) cannot be used: %s; correct the file, choose a context with --context, or another file with --kubeconfig", where, s.origin, phrase.OneLine(err.Error()))
+		return none, fmt.Errorf("kubeconfig %s (from %s) cannot be used: %s; correct the file, choose a context with %s, or another file with %s",
+			where, s.origin, phrase.OneLine(err.Error()), contextFlag, fileFlag)
 	}
 	// The API server has its own priority and fairness; a client-side limit only adds delay.
 	config.QPS = -1
@@ -268,7 +281,9 @@ func newScheme() (*runtime.Scheme, error) {
 func (m *managementCluster) checkInstalled() error {
 	_, err := m.client.RESTMapper().RESTMapping(clusterv1.GroupVersion.WithKind("Cluster").GroupKind(), clusterv1.GroupVersion.Version)
 	if meta.IsNoMatchError(err) {
-		return fmt.Errorf("the cluster at %s (from %s) is not a management cluster: it does not serve Clusters; choose another kubeconfig with --kubeconfig, or install Slipway with: slipway controllers --install", m.config.Host, m.origin)
+		fileFlag, _ := choosingFlags(m.origin)
+		return fmt.Errorf("the cluster at %s (from %s) is not a management cluster: it does not serve Clusters; choose another kubeconfig with %s, "+
+			"or install Slipway with: slipway controllers --install", m.config.Host, m.origin, fileFlag)
 	}
 	if err != nil {
 		return fmt.Errorf("discover the kinds of %s: %w", m.config.Host, err)

@@ -67,6 +67,7 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway host check":         {{hostileName}, {hostileText}},
 		"slipway host release":       {{hostileName}, {hostileText}},
 		"slipway host remove":        {{hostileName}, {hostileText}},
+		"slipway move":               hostileMoves(t),
 		"slipway why":                {{"cluster", "other"}, {hostileText, hostileName}, {"Machine", hostileName}},
 	}
 	for _, kind := range server.kinds {
@@ -92,6 +93,17 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 				runWithHostileText(t, state, append(strings.Fields(path)[1:], arguments...))
 			}
 		}
+	}
+}
+
+// hostileMoves has no move that would wait for controllers.
+func hostileMoves(t *testing.T) [][]string {
+	t.Helper()
+	file, key, recipient := newMoveFile(t, hostileName)
+	return [][]string{
+		{"--to-file", file + ".new", "--recipient", recipient, "--dry-run"}, {"--to-file", file, "--key", key, "--dry-run"}, {hostileName, "--to-file", file},
+		{"--from-file", file, "--key", key, "--dry-run"}, {"--from-file", hostileText, "--key", key}, {hostileName, "--rollback", "--dry-run"},
+		{hostileText, "--to", os.Getenv("KUBECONFIG")}, {"--to", hostileText}, {"--to", os.Getenv("KUBECONFIG"), "--to-context", hostileText},
 	}
 }
 

@@ -164,7 +164,13 @@ func (s *hostileServer) objects(r *http.Request, version string, parts []string)
 		}
 	}
 	if len(parts) == 1 && r.Method == http.MethodGet {
-		return http.StatusOK, map[string]any{"apiVersion": kind.GroupVersion().String(), "kind": kind.Kind + "List", "metadata": map[string]any{"resourceVersion": "1"}, "items": []any{s.object(kind)}}
+		items := []any{s.object(kind)}
+		if kind.Kind == "CustomResourceDefinition" { // slipway move finds its kinds here
+			items = append(items, s.crds["clusters.cluster.x-k8s.io"], s.crds["machines.cluster.x-k8s.io"])
+		}
+		return http.StatusOK, map[string]any{
+			"apiVersion": kind.GroupVersion().String(), "kind": kind.Kind + "List", "metadata": map[string]any{"resourceVersion": "1"}, "items": items,
+		}
 	}
 	object := s.object(kind)
 	if r.Method == http.MethodPatch { // the result of the dry run

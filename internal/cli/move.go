@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/move"
+)
+
+// moveRequestTimeout ends a request that gets no answer, because clusters are paused meanwhile.
+const moveRequestTimeout = 30 * time.Second
+
+func (t *tool) moveCommand() *cobra.Command {
+	var flags moveFlags
+	command := &cobra.Command{
+		Use:   "move [CLUSTER]",
+		Short: "Move clusters to another management cluster, or to and from a file",
+		Long: `Move clusters with all their objects to another management cluster. Their machines keep running. Without
+CLUSTER and --namespace, the clusters of all namespaces move.
+
+Each cluster is checked, paused, copied, resumed in the target, and then deleted in the source. A cluster that
+cannot move stays, and the others move. Shared objects, such as classes, are copied and also stay. To continue
+an interrupted move, repeat the command; to undo it, add --rollback.
+
+--to-file moves the clusters into a file, encrypted like a backup, which is then their only copy. --from-file
+moves them from the file into the management cluster. Import a file only once.
+
+The exit code is 1 if a cluster stays or its move is interrupted.`,
+		Example: `  # list the objects, then move all clusters
+  slipway move --to other.kubeconfig --dry-run
+  slipway move --to other.kubeconfig
+
+  # move one cluster, or undo its interrupted move
+  slipway move demo -n team-a --to other.kubeconfig
+  slipway move demo -n team-a --to other.kubeconfig --rollback
+
+  # through a file
+  slipway backup key slipway.key
+  slipway move -n team-a --to-file team-a.age
+  slipway move --from-file team-a.age --key slipway.key --kubeconfig other.kubeconfig`,
+		Args: func(command *cobra.Command, arguments []string) error {
+			if len(arguments) == 0 {
+				return nil
+			}
+			return oneName("cluster")(command, arguments)
+		},
+		RunE: func(command *cobra.Command, arguments []string) error {
+			if err := flags.complete(command.Flags(), arguments); err != nil {
+				return err
+			}
+			return t.move(command.Context(), flags)
+		},
+		ValidArgsFunction: t.completeClusters(&flags.targetFlags),
+	}
+	flags.addFlags(command)
+	return command
+}
+
+// moveStep is an operation of package move.
+type moveStep func(context.Context, move.Options) (move.Report, error)
+
+func (t *tool) move(ctx context.Context, flags moveFlags) error {
+	m, err := t.connect(ctx, flags.targetFlags)
+	if err != nil {
+		return err
+	}
+	options, err := t.moveOptions(ctx, m, flags)
+	if err != nil {
+		return err
+	}
+	var step moveStep
+	switch {
+	case flags.rollback:
+		step, err = move.Rollback, t.confirmForcedRollback(ctx, flags)
+	case flags.toFile != "":
+		step, err = t.exportStep(m.id, flags)
+	case flags.fromFile != "":
+		step, err = importStep(flags)
+	default:
+		step = move.Run
+	}
+	if err != nil {
+		return err
+	}
+	p := newProgress(t.err, t.now)
+	options.Progress = p.setDetail
+	p.start(flags.title())
+	report, err := step(ctx, options)
+	if err = moveError(flags, report, err); err != nil {
+		p.failed()
+	} else {
+		p.done("")
+	}
+	printMoveReport(t.out, flags, report)
+	if err == nil && len(report.Results) == 0 {
+		fmt.Fprintln(t.out, nothingToMove(flags, report))
+	}
+	return err
+}
+
+// moveOptions connects to both sides. m is the source, except with --from-file.
+func (t *tool) moveOptions(ctx context.Context, m *managementCluster, flags moveFlags) (options move.Options, err error) {
+	options = move.Options{DryRun: flags.dryRun, Force: flags.force, Patience: flags.timeout}
+	own, err := m.moveClient()
+	if err != nil {
+		return options, err
+	}
+	if options.Selection, err = t.moveSelection(ctx, m, flags); err != nil {
+		return options, err
+	}
+	if flags.fromFile != "" {
+		options.Target = own
+		return options, nil
+	}
+	options.Source = own
+	if flags.to != "" {
+		options.Target, err = connectMoveTarget(ctx, flags.to, flags.toContext)
+	}
+	return options, err
+}
+
+func (t *tool) moveSelection(ctx context.Context, m *managementCluster, flags moveFlags) (move.Selection, error) {
+	switch {
+	case flags.name == "" && flags.followsContext():
+		return move.Selection{}, nil
+	case flags.name == "" || flags.fromFile != "":
+		return move.Selection{Namespace: m.namespace, Name: flags.name}, nil
+	}
+	namespace, err := t.findNamespace(ctx, m, clustertree.ClusterKind, flags.name, destructiveUse)
+	return move.Selection{Namespace: namespace, Name: flags.name}, err
+}
+
+// connectMoveTarget uses only the given file: neither $KUBECONFIG nor the kubeconfig of slipway up.
+func connectMoveTarget(ctx context.Context, kubeconfig, contextName string) (client.Client, error) {
+	loaded, err := kubeconfigSource{paths: []string{kubeconfig}, origin: originTo, explicit: true}.loadConfig(contextName)
+	if err != nil {
+		return nil, err
+	}
+	m, err := connectTo(ctx, loaded.Config, originTo)
+	if err != nil {
+		return nil, err
+	}
+	return m.moveClient()
+}
+
+// moveClient returns a client whose requests time out.
+func (m *managementCluster) moveClient() (client.Client, error) {
+	config := rest.CopyConfig(m.config)
+	config.Timeout = moveRequestTimeout
+	c, err := client.New(config, client.Options{Scheme: m.client.Scheme()})
+	if err != nil {
+		return nil, fmt.Errorf("connect to %s: %w", config.Host, err)
+	}
+	return c, m.checkInstalled()
+}
+
+func (t *tool) confirmForcedRollback(ctx context.Context, flags moveFlags) error {
+	const warning = "--force also resumes clusters that were already handed over. If the target still runs, or the file is imported, " +
+		"two management clusters act on the same machines and may destroy them"
+	if !flags.force || flags.dryRun {
+		return nil
+	}
+	if flags.yes {
+		t.warnf("%s", warning)
+		return nil
+	}
+	user := t.newPrompt(ctx)
+	if user == nil {
+		return errors.New(warning + "; to confirm that without a terminal, add --yes")
+	}
+	yes, err := user.confirm(warning + ".\nIs the target or the file permanently gone?")
+	if err == nil && !yes {
+		err = errors.New("nothing is rolled back")
+	}
+	return err
+}
