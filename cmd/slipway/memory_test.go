@@ -74,7 +74,7 @@ func startTestManagement(t *testing.T) *testManagement {
 	}
 	config := rest.CopyConfig(running.AdminConfig())
 	config.QPS = -1
-	c, err := client.New(config, client.Options{Scheme: known})
+	c, err := client.NewWithWatch(config, client.Options{Scheme: known})
 	if err != nil {
 		t.Fatal(err)
 	}
