@@ -228,7 +228,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 			return err
 		}
 	}
-	if err := errors.Join(addConversion(mgr, options), reportReady(mgr, options.Ready)); err != nil {
+	if err := errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), reportReady(mgr, options.Ready)); err != nil {
 		return err
 	}
 	return mgr.Start(ctx)

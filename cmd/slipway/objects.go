@@ -108,7 +108,7 @@ func rbacObjects() ([]client.Object, error) {
 	objects = append(objects, systemRole(roleName+"-inventory", components.InventoryRules()...)...)
 	bundlePolicy, bundleBinding := webhook.Policy(controllerUsers())
 	objects = append(append(objects, systemRole(webhook.Name, webhook.SystemRules()...)...), bundlePolicy, bundleBinding)
-	return slices.Concat(objects, writePolicyObjects(), policy.Objects(controllerUsers()), admission.Objects(), machineadmission.Objects()), nil
+	return slices.Concat(objects, probeRole(), writePolicyObjects(), policy.Objects(controllerUsers()), admission.Objects(), machineadmission.Objects()), nil
 }
 
 // roleBindings gives the controllers their rights in these namespaces; without any, in all. Both roles are bound, because

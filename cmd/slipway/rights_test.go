@@ -84,6 +84,7 @@ func TestRightsInOneNamespace(t *testing.T) {
 		t.Errorf("the process does not report namespace late:\n%s", text)
 	}
 	checkLimitedAccess(t, p.client, newTestClient(t, server.ControllersConfig()))
+	testMoveProbe(f, "team")
 
 	// The process ends when the namespace gets its RoleBinding, so that the next one includes it.
 	for _, object := range roleBindings("late") {

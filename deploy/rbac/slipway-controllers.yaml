@@ -946,6 +946,40 @@ spec:
   validationActions:
   - Deny
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: slipway-controllers-probe
+  namespace: kube-system
+rules:
+- apiGroups:
+  - ""
+  resourceNames:
+  - slipway-controllers-probe
+  resources:
+  - configmaps
+  verbs:
+  - watch
+  - patch
+  - delete
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: slipway-controllers-probe
+  namespace: kube-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: slipway-controllers-probe
+subjects:
+- apiGroup: rbac.authorization.k8s.io
+  kind: User
+  name: slipway:controllers
+- kind: ServiceAccount
+  name: slipway-controllers
+  namespace: kube-system
+---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package probe
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptrace"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-logr/logr"
+
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/system/proxies"
+)
+
+// checkTimeout limits the check of one cluster.
+const checkTimeout = 10 * time.Second
+
+// Checker checks clusters from the process of the controllers. Its errors are for the user of slipway move.
+type Checker struct {
+	Enabled map[Provider]bool
+	// Docker and Node are the container engine and the node of the Docker provider.
+	Docker *containers.Connector
+	Node   containers.KubernetesNode
+	Log    logr.Logger
+}
+
+// Check returns the reason why this process cannot take over a cluster.
+func (c Checker) Check(ctx context.Context, question Question) error {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	switch provider := question.Provider; {
+	case provider == Memory && !c.Enabled[provider]:
+		return fmt.Errorf("the provider %s is off in the target; start its controllers with --in-memory-clusters, and without %[1]s in --disable", provider)
+	case provider != "" && !c.Enabled[provider]:
+		return fmt.Errorf("the provider %s is off in the target; install its kinds, and start the controllers without %[1]s in --disable", provider)
+	case provider == Docker:
+		// This is first, because it also opens the way to the cluster's network.
+		if err := c.checkEngine(ctx, question); err != nil {
+			return fmt.Errorf("the target's controllers cannot manage its containers: %w", err)
+		}
+	}
+	if question.Endpoint == "" {
+		return nil
+	}
+	server := "https://" + question.Endpoint
+	if err := connect(ctx, server, proxies.ForServer(server)); err != nil {
+		return fmt.Errorf("the target's controllers do not reach its endpoint %s: %w; check routes, firewalls, and their HTTPS_PROXY and NO_PROXY",
+			question.Endpoint, err)
+	}
+	return nil
+}
+
+func (c Checker) checkEngine(ctx context.Context, question Question) error {
+	own, err := c.Docker.Client(ctx)
+	if err != nil {
+		return err
+	}
+	if err := own.CheckOwner(ctx); err != nil || !question.LoadBalancer {
+		return err
+	}
+	// Without claims and records, this client does not take the containers from the source.
+	host := own.Engine().Host
+	docker, err := containers.New(ctx, containers.Options{
+		Host: host, ManagementID: cmp.Or(question.ManagementID, own.ManagementID()), Node: c.Node, Logger: c.Log,
+	})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = docker.Close() }()
+	balancer, err := docker.LoadBalancer(ctx, containers.Key{Namespace: question.Namespace, Name: question.Name})
+	if err != nil || balancer.Exists {
+		return err
+	}
+	return fmt.Errorf("their engine at %s does not have the cluster's load balancer; give them the engine of the source", host)
+}
+
+// connect returns nil if a server accepts a connection, through its proxy if it has one. It stops when the TLS handshake with the
+// server begins: the cluster's certificate authority is still in the source, and an API server that is down prevents no move.
+func connect(ctx context.Context, server string, proxy proxies.Func) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var handshakesLeft atomic.Int32
+	handshakesLeft.Store(1)
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{TLSHandshakeStart: func() {
+		if handshakesLeft.Add(-1) == 0 {
+			cancel()
+		}
+	}})
+	request, err := http.NewRequestWithContext(ctx, http.MethodHead, server, nil)
+	if err != nil {
+		return err
+	}
+	if proxy != nil {
+		if address, err := proxy(request); err == nil && address != nil && address.Scheme == "https" {
+			handshakesLeft.Add(1)
+		}
+	}
+	transport := &http.Transport{Proxy: proxy, DisableKeepAlives: true, TLSHandshakeTimeout: checkTimeout}
+	defer transport.CloseIdleConnections()
+	response, err := transport.RoundTrip(request)
+	if err == nil {
+		_ = response.Body.Close()
+	}
+	if handshakesLeft.Load() <= 0 {
+		return nil
+	}
+	return err
+}

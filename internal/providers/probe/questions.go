@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package probe
+
+import (
+	"strconv"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+const (
+	// Name is the name of the ConfigMap. It is fixed, so that the controllers need no right to others in kube-system.
+	Name = "slipway-controllers-probe"
+	// QuestionsKey has a JSON list of Question.
+	QuestionsKey = "questions"
+	// AnsweredKey is added by each process that has read the questions, even if none is about its namespaces.
+	AnsweredKey = "answered"
+	// MaxQuestions limits the connections that one ConfigMap causes. Further questions get no answer.
+	MaxQuestions = 100
+)
+
+// Provider is a built-in provider, with its name in the flag --disable.
+type Provider string
+
+// The built-in providers.
+const (
+	Docker Provider = "docker"
+	Hosts  Provider = "hosts"
+	Memory Provider = "memory"
+)
+
+// Question describes a cluster that is about to arrive.
+type Question struct {
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
+	// Provider must be on; empty for other providers.
+	Provider Provider `json:"provider,omitempty"`
+	// LoadBalancer is true if the container engine must have the cluster's load balancer, labelled with ManagementID. An empty
+	// ManagementID is that of the controllers.
+	LoadBalancer bool   `json:"loadBalancer,omitempty"`
+	ManagementID string `json:"managementID,omitempty"`
+	// Endpoint is the HOST:PORT that must accept a connection; may be empty.
+	Endpoint string `json:"endpoint,omitempty"`
+}
+
+// AnswerKey returns the key for the answer to the question with this index. Its value is the problem, or empty.
+func AnswerKey(index int) string { return "answer-" + strconv.Itoa(index) }
+
+// NewConfigMap returns the ConfigMap without data.
+func NewConfigMap() *corev1.ConfigMap {
+	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: Name}}
+}
