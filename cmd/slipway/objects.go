@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	machineadmission "github.com/slipway-project/slipway/internal/model/machines/admission"
+	"github.com/slipway-project/slipway/internal/model/protection"
 	"github.com/slipway-project/slipway/internal/model/topology/admission"
 	"github.com/slipway-project/slipway/internal/providers/docker/policy"
 )
@@ -108,7 +109,8 @@ func rbacObjects() ([]client.Object, error) {
 	objects = append(objects, systemRole(roleName+"-inventory", components.InventoryRules()...)...)
 	bundlePolicy, bundleBinding := webhook.Policy(controllerUsers())
 	objects = append(append(objects, systemRole(webhook.Name, webhook.SystemRules()...)...), bundlePolicy, bundleBinding)
-	return slices.Concat(objects, probeRole(), writePolicyObjects(), policy.Objects(controllerUsers()), admission.Objects(), machineadmission.Objects()), nil
+	return slices.Concat(objects, probeRole(), writePolicyObjects(), protection.Objects(),
+		policy.Objects(controllerUsers()), admission.Objects(), machineadmission.Objects()), nil
 }
 
 // roleBindings gives the controllers their rights in these namespaces; without any, in all. Both roles are bound, because

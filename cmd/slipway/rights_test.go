@@ -85,6 +85,7 @@ func TestRightsInOneNamespace(t *testing.T) {
 	}
 	checkLimitedAccess(t, p.client, newTestClient(t, server.ControllersConfig()))
 	testMoveProbe(f, "team")
+	testDeletionProtection(f, "team", "late")
 
 	// The process ends when the namespace gets its RoleBinding, so that the next one includes it.
 	for _, object := range roleBindings("late") {

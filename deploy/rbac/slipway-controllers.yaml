@@ -1044,6 +1044,112 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: slipway-deletion-protection
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - '*'
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - '*'
+  validations:
+  - expression: oldObject.metadata.?annotations[?"slipway.dev/deletion-protection"].orValue("false")
+      == "false" || "clusterctl.cluster.x-k8s.io/delete-for-move" in oldObject.metadata.annotations
+      || has(oldObject.metadata.deletionTimestamp)
+    message: 'slipway: protected from deletion; remove the annotation slipway.dev/deletion-protection
+      from the Cluster'
+    messageExpression: '"slipway: " + request.kind.kind + " " + oldObject.metadata.name
+      + " is protected from deletion; to lift that, run: kubectl annotate " + (request.kind.kind
+      == "Cluster" ? "cluster " + oldObject.metadata.name : oldObject.metadata.annotations["slipway.dev/deletion-protection"]
+      == "inherited" ? "cluster " + oldObject.metadata.labels["cluster.x-k8s.io/cluster-name"]
+      : request.resource.resource + "." + request.resource.group + " " + oldObject.metadata.name)
+      + " -n " + oldObject.metadata.namespace + " slipway.dev/deletion-protection-"'
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-deletion-protection
+spec:
+  matchResources:
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - clusters
+  policyName: slipway-deletion-protection
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-deletion-protection-parts
+spec:
+  matchResources:
+    objectSelector:
+      matchExpressions:
+      - key: cluster.x-k8s.io/cluster-name
+        operator: Exists
+  policyName: slipway-deletion-protection
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-deletion-protection-namespaces
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - namespaces
+  paramKind:
+    apiVersion: cluster.x-k8s.io/v1beta2
+    kind: Cluster
+  validations:
+  - expression: params.metadata.?annotations[?"slipway.dev/deletion-protection"].orValue("false")
+      == "false" || "clusterctl.cluster.x-k8s.io/delete-for-move" in params.metadata.annotations
+      || has(params.metadata.deletionTimestamp)
+    message: 'slipway: protected from deletion; remove the annotation slipway.dev/deletion-protection
+      from the Cluster'
+    messageExpression: '"slipway: " + "Cluster " + params.metadata.name + " in this
+      namespace" + " is protected from deletion; to lift that, run: kubectl annotate
+      " + "cluster " + params.metadata.name + " -n " + params.metadata.namespace +
+      " slipway.dev/deletion-protection-"'
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-deletion-protection-namespaces
+spec:
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: slipway-deletion-protection-namespaces
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: slipway-docker-policy
 spec:
   failurePolicy: Ignore

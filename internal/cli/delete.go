@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/protection"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
@@ -56,6 +57,10 @@ func (t *tool) deleteCluster(ctx context.Context, flags targetFlags, name string
 		return err
 	}
 	key := client.ObjectKeyFromObject(cluster)
+	if protection.Protected(cluster) {
+		lift := shell.Command("kubectl annotate cluster %s%s %s-", key.Name, operations.NamespaceFlag(key.Namespace), clusterv1.DeletionProtectionAnnotation)
+		return withHint(fmt.Errorf("Cluster %s is protected from deletion", key), "To lift the protection, run: %s", lift)
+	}
 	p := newProgress(t.err, t.now)
 	// Start the watch before the deletion, to see all objects. The wait timeout begins after the deletion request.
 	var watched *clusterTreeWatch

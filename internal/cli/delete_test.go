@@ -8,21 +8,31 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
-// The command deletes the Cluster even if the wait times out at once.
+// The command refuses a protected Cluster, and deletes another even if the wait times out at once.
 func TestDeleteIgnoresWaitTimeout(t *testing.T) {
 	running, m := startManagementCluster(t)
 	cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "brief", Finalizers: []string{"example.com/held"}}}
+	cluster.Annotations = map[string]string{clusterv1.DeletionProtectionAnnotation: "true"}
 	cluster.Spec.InfrastructureRef = clusterv1.ContractVersionedObjectReference{APIGroup: "infrastructure.cluster.x-k8s.io", Kind: "DockerCluster", Name: "brief"}
 	if err := m.client.Create(t.Context(), cluster); err != nil {
 		t.Fatal(err)
 	}
 	tool, _, _ := newTool()
-	err := tool.deleteCluster(t.Context(), targetFlags{kubeconfig: running.KubeconfigPath(), namespace: "default"}, "brief", time.Nanosecond)
+	flags := targetFlags{kubeconfig: running.KubeconfigPath(), namespace: "default"}
+	err := tool.deleteCluster(t.Context(), flags, "brief", 0)
+	if err == nil || !strings.Contains(err.Error(), "protected from deletion\nTo lift the protection, run: kubectl annotate cluster brief") {
+		t.Fatalf("got error %v", err)
+	}
+	if err := m.client.Patch(t.Context(), cluster, client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"annotations":null}}`))); err != nil {
+		t.Fatal(err)
+	}
+	err = tool.deleteCluster(t.Context(), flags, "brief", time.Nanosecond)
 	if err == nil || !strings.Contains(err.Error(), "The deletion continues; for details, run: slipway describe cluster brief") {
 		t.Errorf("got error %v", err)
 	}

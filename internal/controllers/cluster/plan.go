@@ -47,6 +47,9 @@ func Plan(snapshot Snapshot) plan.Plan[clusterv1.ClusterStatus] {
 }
 
 func decide(s state) plan.Decision {
+	if copies := copyProtection(s); len(copies) > 0 {
+		return plan.Act("CopyingDeletionProtection", "", copies...)
+	}
 	if paused, why := lifecycle.Paused(s.Cluster, s.Cluster); paused {
 		return plan.Wait(clusterv1.PausedReason, why)
 	}

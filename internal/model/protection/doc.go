@@ -1,0 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package protection has the rule by which an annotation protects a Cluster from deletion, and the ValidatingAdmissionPolicies
+// that enforce it. The controller for Clusters copies the annotation to the control plane and the infrastructure cluster.
+package protection

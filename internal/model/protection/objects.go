@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package protection
+
+import (
+	"fmt"
+
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+)
+
+const name = "slipway-deletion-protection"
+
+// Objects returns the policies with their bindings.
+func Objects() []client.Object { return append(objectPolicy(), namespacePolicy()...) }
+
+// objectPolicy is for Clusters, and for objects with a Cluster's label, because the kinds of providers can be in any API group.
+func objectPolicy() []client.Object {
+	// The request for a collection has no name, so the message takes it from the object.
+	holder := fmt.Sprintf(`(request.kind.kind == "Cluster" ? "cluster " + oldObject.metadata.name : `+
+		`oldObject.metadata.annotations[%q] == %q ? "cluster " + oldObject.metadata.labels[%q] : `+
+		`request.resource.resource + "." + request.resource.group + " " + oldObject.metadata.name)`,
+		clusterv1.DeletionProtectionAnnotation, Inherited, clusterv1.ClusterNameLabel)
+	policy := newPolicy(name, admissionv1.Fail, deletionsOf("*", "*"), "oldObject", `request.kind.kind + " " + oldObject.metadata.name`, holder)
+	clusters, parts := newBinding(name, policy), newBinding(name+"-parts", policy)
+	clusters.Spec.MatchResources = deletionsOf(clusterv1.GroupVersion.Group, "clusters")
+	parts.Spec.MatchResources = &admissionv1.MatchResources{ObjectSelector: &metav1.LabelSelector{
+		MatchExpressions: []metav1.LabelSelectorRequirement{{Key: clusterv1.ClusterNameLabel, Operator: metav1.LabelSelectorOpExists}},
+	}}
+	return []client.Object{policy, clusters, parts}
+}
+
+// namespacePolicy is evaluated for each Cluster in the namespace. Without it, the namespace's deletion would spare the protected
+// objects, but delete their Machines and Secrets. It ignores failures, so that namespaces can be deleted without the CRD.
+func namespacePolicy() []client.Object {
+	policy := newPolicy(name+"-namespaces", admissionv1.Ignore, deletionsOf("", "namespaces"), "params",
+		`"Cluster " + params.metadata.name + " in this namespace"`, `"cluster " + params.metadata.name`)
+	policy.Spec.ParamKind = &admissionv1.ParamKind{APIVersion: clusterv1.GroupVersion.String(), Kind: "Cluster"}
+	binding := newBinding(policy.Name, policy)
+	binding.Spec.ParamRef = &admissionv1.ParamRef{Selector: &metav1.LabelSelector{}, ParameterNotFoundAction: new(admissionv1.AllowAction)}
+	return []client.Object{policy, binding}
+}
+
+func deletionsOf(group, resource string) *admissionv1.MatchResources {
+	return &admissionv1.MatchResources{ResourceRules: []admissionv1.NamedRuleWithOperations{{RuleWithOperations: admissionv1.RuleWithOperations{
+		Operations: []admissionv1.OperationType{admissionv1.Delete},
+		Rule:       admissionv1.Rule{APIGroups: []string{group}, APIVersions: []string{"*"}, Resources: []string{resource}},
+	}}}}
+}
+
+// newPolicy refuses requests if the object in a variable is protected. The expressions subject and holder name that object, and
+// the object from which the user removes the annotation.
+func newPolicy(
+	name string, failure admissionv1.FailurePolicyType, match *admissionv1.MatchResources, variable, subject, holder string,
+) *admissionv1.ValidatingAdmissionPolicy {
+	return &admissionv1.ValidatingAdmissionPolicy{
+		TypeMeta:   metav1.TypeMeta{APIVersion: admissionv1.SchemeGroupVersion.String(), Kind: "ValidatingAdmissionPolicy"},
+		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Spec: admissionv1.ValidatingAdmissionPolicySpec{FailurePolicy: &failure, MatchConstraints: match, Validations: []admissionv1.Validation{{
+			Expression: unprotected(variable), Reason: new(metav1.StatusReasonForbidden),
+			Message: "slipway: protected from deletion; remove the annotation " + clusterv1.DeletionProtectionAnnotation + " from the Cluster",
+			MessageExpression: fmt.Sprintf(`"slipway: " + %s + " is protected from deletion; to lift that, run: kubectl annotate " + %s + " -n " + `+
+				`%s.metadata.namespace + " %s-"`, subject, holder, variable, clusterv1.DeletionProtectionAnnotation),
+		}}},
+	}
+}
+
+func newBinding(name string, policy *admissionv1.ValidatingAdmissionPolicy) *admissionv1.ValidatingAdmissionPolicyBinding {
+	return &admissionv1.ValidatingAdmissionPolicyBinding{
+		TypeMeta:   metav1.TypeMeta{APIVersion: admissionv1.SchemeGroupVersion.String(), Kind: "ValidatingAdmissionPolicyBinding"},
+		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Spec:       admissionv1.ValidatingAdmissionPolicyBindingSpec{PolicyName: policy.Name, ValidationActions: []admissionv1.ValidationAction{admissionv1.Deny}},
+	}
+}
