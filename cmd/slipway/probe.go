@@ -30,12 +30,8 @@ func addProbe(mgr manager.Manager, docker *containers.Connector, options cli.Con
 	if err != nil {
 		return fmt.Errorf("connect to answer slipway move: %w", err)
 	}
-	node, err := containers.NodeFromEnvironment()
-	if err != nil {
-		return err
-	}
 	log := options.Log.WithName("probe")
-	checker := probe.Checker{Docker: docker, Node: node, Log: log, Enabled: map[probe.Provider]bool{
+	checker := probe.Checker{Docker: docker, Enabled: map[probe.Provider]bool{
 		probe.Docker: !options.Disabled.Has(cli.PartDocker), probe.Hosts: !options.Disabled.Has(cli.PartHosts), probe.Memory: options.InMemory,
 	}}
 	if err := mgr.Add(&probe.Responder{Client: uncached, Namespaces: watchedNamespaces(options), Check: checker.Check, Log: log}); err != nil {

@@ -19,7 +19,7 @@ func Objects() []client.Object { return append(objectPolicy(), namespacePolicy()
 
 // objectPolicy is for Clusters, and for objects with a Cluster's label, because the kinds of providers can be in any API group.
 func objectPolicy() []client.Object {
-	// The request for a collection has no name, so the message takes it from the object.
+	// The request for a collection has no name, so the message uses the name of the object.
 	holder := fmt.Sprintf(`(request.kind.kind == "Cluster" ? "cluster " + oldObject.metadata.name : `+
 		`oldObject.metadata.annotations[%q] == %q ? "cluster " + oldObject.metadata.labels[%q] : `+
 		`request.resource.resource + "." + request.resource.group + " " + oldObject.metadata.name)`,

@@ -27,6 +27,7 @@ func TestQuestionFor(t *testing.T) {
 		address  = "[::1]:6443"
 		endpoint = `spec: {controlPlaneEndpoint: {host: "::1", port: 6443}}`
 		steps    = `initialization: {infrastructureProvisioned: true, controlPlaneInitialized: true}`
+		hosts    = `apiVersion: infrastructure.slipway.dev/v1alpha1, kind: HostCluster`
 		running  = endpoint + `, status: {` + steps + `}`
 		infra    = `apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, metadata: {annotations: {slipway.dev/management-id: first}}, kind: `
 	)
@@ -37,7 +38,7 @@ func TestQuestionFor(t *testing.T) {
 		"no infrastructure": {running, "", probe.Question{Endpoint: address}},
 		"no endpoint":       {`status: {` + steps + `}`, "", probe.Question{}},
 		"another provider":  {running, infra + "AWSCluster", probe.Question{Endpoint: address}},
-		"hosts":             {running, "apiVersion: infrastructure.slipway.dev/v1alpha1, kind: HostCluster", probe.Question{Provider: probe.Hosts, Endpoint: address}},
+		"hosts":             {running, hosts, probe.Question{Provider: probe.Hosts, Endpoint: address}},
 		"memory":            {running, infra + "DevCluster, spec: {backend: {inMemory: {}}}", probe.Question{Provider: probe.Memory}},
 		"Docker":            {running, infra + "DockerCluster", probe.Question{Provider: probe.Docker, LoadBalancer: true, ManagementID: "first", Endpoint: address}},
 		"new":               {endpoint, infra + "DevCluster", probe.Question{Provider: probe.Docker, ManagementID: "first"}},

@@ -3,15 +3,12 @@
 package probe
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptrace"
 	"sync/atomic"
 	"time"
-
-	"github.com/go-logr/logr"
 
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/system/proxies"
@@ -23,10 +20,7 @@ const checkTimeout = 10 * time.Second
 // Checker checks clusters from the process of the controllers. Its errors are for the user of slipway move.
 type Checker struct {
 	Enabled map[Provider]bool
-	// Docker and Node are the container engine and the node of the Docker provider.
-	Docker *containers.Connector
-	Node   containers.KubernetesNode
-	Log    logr.Logger
+	Docker  *containers.Connector
 }
 
 // Check returns the reason why this process cannot take over a cluster.
@@ -63,20 +57,11 @@ func (c Checker) checkEngine(ctx context.Context, question Question) error {
 	if err := own.CheckOwner(ctx); err != nil || !question.LoadBalancer {
 		return err
 	}
-	// Without claims and records, this client does not take the containers from the source.
-	host := own.Engine().Host
-	docker, err := containers.New(ctx, containers.Options{
-		Host: host, ManagementID: cmp.Or(question.ManagementID, own.ManagementID()), Node: c.Node, Logger: c.Log,
-	})
-	if err != nil {
-		return err
-	}
-	defer func() { _ = docker.Close() }()
-	balancer, err := docker.LoadBalancer(ctx, containers.Key{Namespace: question.Namespace, Name: question.Name})
+	balancer, err := own.For(question.ManagementID).LoadBalancer(ctx, containers.Key{Namespace: question.Namespace, Name: question.Name})
 	if err != nil || balancer.Exists {
 		return err
 	}
-	return fmt.Errorf("their engine at %s does not have the cluster's load balancer; give them the engine of the source", host)
+	return fmt.Errorf("their engine at %s does not have the cluster's load balancer; give them the engine of the source", own.Engine().Host)
 }
 
 // connect returns nil if a server accepts a connection, through its proxy if it has one. It stops when the TLS handshake with the
