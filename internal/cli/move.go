@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/move"
+	"github.com/slipway-project/slipway/internal/operations/moveprobe"
 )
 
 // moveRequestTimeout ends a request that gets no answer, because clusters are paused meanwhile.
@@ -109,7 +110,7 @@ func (t *tool) move(ctx context.Context, flags moveFlags) error {
 
 // moveOptions connects to both sides. m is the source, except with --from-file.
 func (t *tool) moveOptions(ctx context.Context, m *managementCluster, flags moveFlags) (options move.Options, err error) {
-	options = move.Options{DryRun: flags.dryRun, Force: flags.force, Patience: flags.timeout}
+	options = move.Options{DryRun: flags.dryRun, Force: flags.force, Patience: flags.timeout, Probe: moveprobe.Check}
 	own, err := m.moveClient()
 	if err != nil {
 		return options, err
