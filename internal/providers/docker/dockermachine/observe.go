@@ -110,6 +110,12 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 	if err := observeOwners(ctx, reader, &snapshot); err != nil {
 		return snapshot, err
 	}
+	if snapshot.Machine == nil {
+		var err error
+		if snapshot.Cluster, err = engine.PausedCluster(ctx, reader, object); err != nil {
+			return snapshot, err
+		}
+	}
 	infrastructure, err := readDockerCluster(ctx, reader, &snapshot)
 	if err != nil {
 		return snapshot, err
