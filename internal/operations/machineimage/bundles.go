@@ -35,7 +35,7 @@ func MissingBundles(versions, architectures []string) ([]Build, error) {
 	return missing, nil
 }
 
-// OutdatedBundles returns the builds of the bundles in the cache of this machine whose agent was built from other sources than those in
+// OutdatedBundles returns the builds of the bundles in the cache of this machine whose agent was not built from the sources in
 // sourceDir or its default.
 func OutdatedBundles(sourceDir string, versions, architectures []string) ([]Build, error) {
 	var renewals []Build

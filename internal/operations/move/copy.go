@@ -99,7 +99,7 @@ func (m *mover) copyMember(ctx context.Context, j *job, o *object) error {
 	return m.create(ctx, o, j.copies, hold)
 }
 
-// create makes the copy of an object, and adds it to copies, which has those of its owners.
+// create makes the copy of an object, and adds it to copies, which has the copies of its owners.
 func (m *mover) create(ctx context.Context, o *object, copies map[types.UID]*object, hold mark) error {
 	created := m.newCopy(o, copies)
 	if hold.Phase != "" {

@@ -93,7 +93,7 @@ func newGraph(kinds []Kind, objects []*object) *graph {
 	return g
 }
 
-// owners omits owners of other kinds, such as those of GitOps tools. They stay, so copies lose these references.
+// owners omits owners of other kinds, such as the objects of GitOps tools. They stay, so copies lose these references.
 func (g *graph) owners(o *object) []*object {
 	var owners []*object
 	for _, ref := range o.GetOwnerReferences() {

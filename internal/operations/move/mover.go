@@ -38,7 +38,7 @@ type job struct {
 	*unit
 	// original is the root in the source as this process has last written it.
 	original *object
-	// copies are the objects in the target, for those in the source.
+	// copies are the objects in the target, by the UIDs of their originals.
 	copies  map[types.UID]*object
 	state   State
 	problem error

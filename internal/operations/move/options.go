@@ -47,7 +47,7 @@ type Options struct {
 
 	// The rest is for simulations.
 
-	// Kinds defaults to those of the CRDs.
+	// Kinds defaults to the kinds of the CRDs.
 	Kinds []Kind
 	// Fence and TargetFence default to admission policies.
 	Fence, TargetFence Fence

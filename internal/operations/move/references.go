@@ -19,7 +19,7 @@ type reference struct {
 	field string
 }
 
-// referencesOf finds references by their form, because the contract does not list those of providers. A wrong guess names no
+// referencesOf finds references by their form, because the contract does not list the fields of providers. A wrong guess names no
 // object, or copies one too many.
 func referencesOf(o *object) []reference {
 	var found []reference

@@ -65,7 +65,7 @@ func retryConflicts(ctx context.Context, c client.Client, o *object, write func(
 	}
 }
 
-// copiesOf returns what an earlier attempt has created in the target for a unit, root first.
+// copiesOf returns the objects that an earlier attempt has created in the target for a unit, root first.
 func (m *mover) copiesOf(j *job) []*object {
 	root := m.target.byKey[keyOf(j.root)]
 	if root == nil || !m.isHeldCopy(root) || !markOf(root).isOfRoot() {

@@ -23,7 +23,7 @@ const (
 	Stayed State = "Stayed"
 	// RolledBack is managed by the source again.
 	RolledBack State = "RolledBack"
-	// Interrupted has a move that must be continued or rolled back.
+	// Interrupted waits for a command that continues its move or rolls it back.
 	Interrupted State = "Interrupted"
 )
 

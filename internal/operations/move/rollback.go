@@ -73,7 +73,7 @@ func (m *mover) checkRollback(j *job) error {
 	case found.Phase != committed:
 		return nil
 	case !m.Force:
-		return refusal("the target has taken it over; run the move again to complete that, or add --force if the target is lost for good")
+		return refusal("the target has taken it over; run the move again to complete that, or add --force if the target is permanently lost")
 	}
 	if m.Target != nil {
 		if copied := m.target.byKey[keyOf(j.root)]; copied != nil && !m.isHeldCopy(copied) && lifecycle.FirstUID(copied) == lifecycle.FirstUID(j.root) {

@@ -20,7 +20,7 @@ func (m *mover) isHeldCopy(o *object) bool {
 	return found.From == m.from && (found.Phase == held || found.Phase == arriving)
 }
 
-// settleShared releases the held shared objects that a released unit needs, and removes those that no unit needs. It comes last,
+// settleShared releases the held shared objects that a released unit needs, and removes the unneeded ones. It comes last,
 // because a class deletes the revisions of clusters that it does not see.
 func (m *mover) settleShared(ctx context.Context) error {
 	if err := m.loadTarget(ctx); err != nil {
@@ -32,7 +32,7 @@ func (m *mover) settleShared(ctx context.Context) error {
 			needed[o], used[o] = true, used[o] || markOf(u.root).Phase != arriving
 		}
 	}
-	// The copies of a unit that is still under way may not exist yet.
+	// The copies of a unit that is still moving may not exist yet.
 	for _, u := range m.source.units {
 		if markOf(u.root).To == m.to && !slices.ContainsFunc(m.jobs, func(j *job) bool { return j.root.GetUID() == u.root.GetUID() && j.state != Interrupted }) {
 			for _, o := range u.shared {

@@ -190,7 +190,7 @@ func (g *graph) extras(s Selection) []*object {
 	}))
 }
 
-// bystanders returns what a user might expect to move with some units: the other objects in their namespaces, and referenced objects of
+// bystanders returns the objects that stay near some units: the others in their namespaces, and referenced objects of
 // kinds that do not move.
 func (g *graph) bystanders(units []*unit) map[Ref]bool {
 	found, namespaces, known := map[Ref]bool{}, map[string]bool{}, map[string]bool{secretKind.Kind: true, configMapKind.Kind: true}
