@@ -113,14 +113,24 @@ func (n testNode) createNetwork() {
 		}
 		return strings.TrimSpace(output)
 	}
-	run(append(create, n.name)...) // the engine chooses a free subnet
-	subnet, err := netip.ParsePrefix(run("network", "inspect", "-f", "{{(index .IPAM.Config 0).Subnet}}", n.name))
-	if err != nil {
-		n.t.Fatal(err)
+	// The tests of other packages create networks meanwhile, and the engine gives them the subnet that has just become free.
+	for attempt := 1; ; attempt++ {
+		run(append(create, n.name)...) // the engine chooses a free subnet
+		subnet, err := netip.ParsePrefix(run("network", "inspect", "-f", "{{(index .IPAM.Config 0).Subnet}}", n.name))
+		if err != nil {
+			n.t.Fatal(err)
+		}
+		run("network", "rm", n.name)
+		bridge := subnet.Addr().Next()
+		_, err = n.docker("", append(create, "--subnet", subnet.String(), "--gateway", bridge.String(),
+			"--aux-address", "DefaultGatewayIPv4="+bridge.Next().String(), n.name)...)
+		if err == nil {
+			break
+		}
+		if attempt == 10 {
+			n.t.Fatal(err)
+		}
 	}
-	run("network", "rm", n.name)
-	bridge := subnet.Addr().Next()
-	run(append(create, "--subnet", subnet.String(), "--gateway", bridge.String(), "--aux-address", "DefaultGatewayIPv4="+bridge.Next().String(), n.name)...)
 	n.removeLater("network", "rm")
 }
 
@@ -138,7 +148,7 @@ func startNode(t *testing.T, image string) testNode {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.eventually(30*time.Second, "ctr", "version")
+	n.eventually(2*time.Minute, "ctr", "version")
 	return n
 }
 
@@ -189,7 +199,7 @@ func TestNodeBoots(t *testing.T) {
 	if _, err := n.docker("", "restart", n.name); err != nil {
 		t.Fatal(err)
 	}
-	n.eventually(30*time.Second, "ctr", "version")
+	n.eventually(2*time.Minute, "ctr", "version")
 	if after := n.run("cat", "/etc/machine-id"); len(identity) != 33 || after != identity {
 		t.Errorf("machine-id changed from %q to %q in a restart", identity, after)
 	}

@@ -32,6 +32,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/slipway-project/slipway/deploy"
+	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 )
 
 // token authenticates the client of the test.
@@ -198,12 +199,7 @@ func isTrue(crd *apiextensionsv1.CustomResourceDefinition, conditionType apiexte
 // freeAddress returns an unused address on loopback.
 func freeAddress(t *testing.T) string {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = listener.Close() }()
-	return listener.Addr().String()
+	return fmt.Sprintf("127.0.0.1:%d", workloadtest.FreePort(t))
 }
 
 func writeKey(t *testing.T, path string) {

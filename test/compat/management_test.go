@@ -30,6 +30,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
+	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 )
 
@@ -83,7 +84,7 @@ func (m *management) up(flags ...string) {
 	log.SetLogger(logr.Discard())
 	arguments := append([]string{"up", "--detach"}, flags...)
 	if port := m.settings().APIServerPort; port != 0 && !isFree(port) {
-		arguments = append(arguments, "--"+standalone.FlagAPIServerPort, strconv.Itoa(freePort(m.T)))
+		arguments = append(arguments, "--"+standalone.FlagAPIServerPort, strconv.Itoa(workloadtest.FreePort(m.T)))
 	}
 	m.Cleanup(func() {
 		if _, err := m.try("down"); err != nil {
@@ -115,16 +116,6 @@ func (m *management) settings() (settings struct{ APIServerPort, EtcdPort int })
 func isFree(port int) bool {
 	listener, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 	return err == nil && listener.Close() == nil
-}
-
-func freePort(t *testing.T) int {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close()
-	return listener.Addr().(*net.TCPAddr).Port
 }
 
 // apply applies the objects in a file.

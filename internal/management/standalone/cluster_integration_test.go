@@ -280,8 +280,10 @@ func TestLeftoverChildIsStopped(t *testing.T) {
 	}
 	gone := make(chan error, 1)
 	go func() { gone <- stray.Wait() }()
-	eventually(t, 20*time.Second, "etcd listens", func() bool {
-		return tryListen(net.IPv4(127, 0, 0, 1), port) != nil
+	// A listener of the test could take the port at the moment at which etcd wants it.
+	eventually(t, time.Minute, "etcd listens", func() bool {
+		connection, err := net.Dial("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+		return err == nil && connection.Close() == nil
 	})
 	again := startCluster(t, Options{Home: home})
 	<-gone
