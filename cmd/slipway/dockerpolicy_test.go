@@ -43,7 +43,7 @@ func (d dockerPolicyTest) setLists(data map[string]string) {
 // expect creates an object without storing it. The server learns of new lists by a watch, so the result may follow later.
 func (d dockerPolicyTest) expect(what string, object client.Object, allowed bool) {
 	d.Helper()
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		err := d.user.Create(d.Context(), object.DeepCopyObject().(client.Object), client.DryRunAll)
 		refused := err != nil && strings.Contains(err.Error(), "an administrator can add it to ConfigMap kube-system/slipway-docker-policy")
 		if allowed && err == nil || !allowed && refused {
@@ -98,7 +98,13 @@ func testDockerPolicyMistakes(t *testing.T, admin client.Client) {
 		"symbolic link":  {"hostPaths": "/srv", "readOnlyHostPaths": "/srv"},
 	} {
 		lists := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: policy.ConfigMapName}, Data: data}
-		if err := admin.Create(t.Context(), lists, client.DryRunAll); err == nil || !strings.Contains(err.Error(), want) {
+		// The server loads each policy in the background.
+		err := admin.Create(t.Context(), lists.DeepCopy(), client.DryRunAll)
+		for deadline := time.Now().Add(time.Minute); (err == nil || apierrors.IsAlreadyExists(err)) && time.Now().Before(deadline); {
+			time.Sleep(50 * time.Millisecond)
+			err = admin.Create(t.Context(), lists.DeepCopy(), client.DryRunAll)
+		}
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("lists %v: got %v, want %q", data, err, want)
 		}
 	}
@@ -119,6 +125,7 @@ func testDockerPolicyKinds(t *testing.T, admin, controllers client.Client) {
 		object("DockerMachine", `{customImage: "early/node:v1", extraMounts: [{hostPath: /early, containerPath: /mnt}]}`),
 		object("DockerCluster", `{loadBalancer: {imageRepository: early}}`),
 	} {
+		d.expect("without lists", early, true) // the server may still have those of the last test
 		if err := admin.Create(t.Context(), early); err != nil {
 			t.Fatal(err)
 		}

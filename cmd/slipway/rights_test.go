@@ -54,7 +54,7 @@ func TestRightsInOneNamespace(t *testing.T) {
 	p := &sharingProcesses{T: t, server: server, client: newTestClient(t, server.AdminConfig()), credentials: map[string]bool{}}
 
 	t.Run("DockerPolicy", func(t *testing.T) { testDockerPolicy(t, p.client) })
-	t.Run("DockerPolicyMistakes", func(t *testing.T) { testDockerPolicyMistakes(t, p.client) }) // the server uses all policies by now
+	t.Run("DockerPolicyMistakes", func(t *testing.T) { testDockerPolicyMistakes(t, p.client) })
 	t.Run("DockerPolicyKinds", func(t *testing.T) {
 		testDockerPolicyKinds(t, p.client, newTestClient(t, server.ControllersConfig()))
 	})
