@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -98,7 +99,8 @@ func (a autoscaler) remove(node *corev1.Node) {
 	tainted.Spec.Taints = append(tainted.Spec.Taints, corev1.Taint{Key: "ToBeDeletedByClusterAutoscaler", Effect: corev1.TaintEffectNoSchedule})
 	a.must(a.workload.Patch(a.Context(), tainted, client.MergeFrom(node)))
 	var machine *unstructured.Unstructured
-	a.must(retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+	// The controllers write a new Machine for longer than the default of four attempts lasts.
+	a.must(retry.RetryOnConflict(wait.Backoff{Steps: 100, Duration: 200 * time.Millisecond}, func() error {
 		all := a.list("Machine")
 		i := slices.IndexFunc(all, func(m unstructured.Unstructured) bool {
 			id, _, _ := unstructured.NestedString(m.Object, "spec", "providerID")

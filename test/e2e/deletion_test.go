@@ -61,7 +61,9 @@ func (m *managementCluster) kubeadmProblem(key client.ObjectKey, role containers
 		if machine.Role != role || !machine.Running() {
 			continue
 		}
-		got, err := m.docker.Exec(m.t.Context(), machine.Key, []string{"pgrep", "-x", "kubeadm"}, nil)
+		// The node looks itself, because on a busy engine a whole join fits between two commands.
+		const script = "for _ in {1..200}; do pgrep -x kubeadm && exit; sleep 0.1; done; exit 1"
+		got, err := m.docker.Exec(m.t.Context(), machine.Key, []string{"bash", "-c", script}, nil)
 		if err == nil && got.ExitCode == 0 {
 			return ""
 		}

@@ -148,13 +148,19 @@ func (w *workloadCluster) testComponents(t *testing.T) {
 		"kube-scheduler":          {"--profiling=false"},
 	} {
 		pods := &corev1.PodList{}
-		if err := w.api.List(t.Context(), pods, client.InNamespace("kube-system"), client.MatchingLabels{"component": component}); err != nil {
-			t.Fatal(err)
-		}
-		if len(pods.Items) != 1 || pods.Items[0].Status.Phase != corev1.PodRunning {
-			t.Errorf("%d pods of %s; want one that runs", len(pods.Items), component)
-			continue
-		}
+		// The kubelet creates mirror Pods and reports their phase in its own time.
+		eventually(t, 3*time.Minute, "one pod of "+component+" runs", func() string {
+			if err := w.api.List(t.Context(), pods, client.InNamespace("kube-system"), client.MatchingLabels{"component": component}); err != nil {
+				return err.Error()
+			}
+			if len(pods.Items) != 1 {
+				return fmt.Sprintf("there are %d", len(pods.Items))
+			}
+			if phase := pods.Items[0].Status.Phase; phase != corev1.PodRunning {
+				return "its phase is " + string(phase)
+			}
+			return ""
+		})
 		for _, flag := range flags {
 			if !slices.Contains(pods.Items[0].Spec.Containers[0].Command, flag) {
 				t.Errorf("%s runs without %s: %v", component, flag, pods.Items[0].Spec.Containers[0].Command)

@@ -212,10 +212,12 @@ func TestKubeconfigIsCachedBetweenAttempts(t *testing.T) {
 	store.set("demo-kubeconfig", refusing)
 	patient := fastTiming
 	patient.kubeconfigMaxAge = 500 * time.Millisecond
+	began := time.Now()
 	c, events := startConnections(t, store, patient)
 	eventually(t, events, "the server refuses", disconnectedWith(c, "refused"))
 	time.Sleep(300 * time.Millisecond) // about 60 attempts
-	if reads := store.readCount(); reads > 3 {
+	// A busy machine sleeps longer, and each kubeconfigMaxAge allows another read.
+	if reads := store.readCount(); reads > 3+int(time.Since(began)/patient.kubeconfigMaxAge) {
 		t.Errorf("the Secret was read %d times", reads)
 	}
 	store.set("demo-kubeconfig", server.kubeconfig(t, nil))

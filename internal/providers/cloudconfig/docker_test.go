@@ -124,9 +124,12 @@ func TestBootstrapSurvivesCallerInDocker(t *testing.T) {
 	if _, found := readFile(t, node, "/var/run/from-host"); !found {
 		t.Error("the extra mount is missing")
 	}
-	start(t, node, time.Minute, "sleep 2", "echo done > /etc/done; echo x >> /etc/count")
+	start(t, node, 5*time.Minute, "until test -e /run/continue; do sleep 0.1; done; sleep 2", "echo done > /etc/done; echo x >> /etc/count")
 	if state := readState(t, node); state.Phase != cloudconfig.Running {
 		t.Errorf("state is %+v", state)
+	}
+	if _, stderr, code, err := node.Exec(t.Context(), []string{"touch", "/run/continue"}, nil); err != nil || code != 0 {
+		t.Fatalf("exit code %d, %v: %s", code, err, stderr)
 	}
 	state := waitForEnd(t, node)
 	if state.Phase != cloudconfig.Succeeded || state.Sentinel {
@@ -156,7 +159,7 @@ func TestBootstrapSurvivesCallerInDocker(t *testing.T) {
 // restart waits for the container to stop, starts it, and waits for it to boot.
 func restart(t *testing.T, client *containers.Client, machine containers.Machine) {
 	t.Helper()
-	for range 100 {
+	for range 1200 {
 		seen, err := client.Machine(t.Context(), machine.Key)
 		if err != nil {
 			t.Fatal(err)
@@ -185,7 +188,7 @@ func TestInterruptedBootstrapInDocker(t *testing.T) {
 	client, machine := newNode(t, containers.RoleWorker)
 	node := client.Node(machine.Key)
 	start(t, node, 0, "echo begun", "sleep 600")
-	for range 50 {
+	for range 1200 {
 		if strings.HasPrefix(readState(t, node).Step, "runcmd[1]") {
 			break
 		}

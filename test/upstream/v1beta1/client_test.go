@@ -14,6 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/util/retry"
@@ -55,6 +56,9 @@ func startManagementCluster(t *testing.T) client.WithWatch {
 	must(t, err)
 	return c
 }
+
+// whileControllersWrite outlasts the writes that follow a change; the default of four attempts does not.
+var whileControllersWrite = wait.Backoff{Steps: 100, Duration: 200 * time.Millisecond}
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -121,7 +125,7 @@ func TestTypedClient(t *testing.T) {
 
 	// An update sends empty structs, which must neither be refused nor replace the control plane.
 	controlPlane := &controlplanev1beta1.KubeadmControlPlane{}
-	must(t, retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+	must(t, retry.RetryOnConflict(whileControllersWrite, func() error {
 		must(t, c.Get(ctx, client.ObjectKey{Namespace: "default", Name: "typed-control-plane"}, controlPlane))
 		controlPlane.Labels["updated"] = "true"
 		return c.Update(ctx, controlPlane)
@@ -136,7 +140,7 @@ func TestTypedClient(t *testing.T) {
 
 func testWrittenCondition(t *testing.T, c client.Client, key client.ObjectKey) {
 	machine := &clusterv1beta1.Machine{}
-	must(t, retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+	must(t, retry.RetryOnConflict(whileControllersWrite, func() error {
 		must(t, c.Get(t.Context(), key, machine))
 		machine.Status.Conditions = append(machine.Status.Conditions, clusterv1beta1.Condition{Type: "Backup", Status: corev1.ConditionTrue, LastTransitionTime: metav1.Now()})
 		return c.Status().Update(t.Context(), machine)

@@ -141,7 +141,8 @@ func TestStopAPIServerInDocker(t *testing.T) {
 	}
 	// A watching client learns that the server stops and does not delay it.
 	runInNode(t, c, node, "kubectl --kubeconfig=/etc/kubernetes/admin.conf get nodes --watch >/kind/watch 2>&1 </dev/null & disown")
-	const serves = "kubectl --kubeconfig=/etc/kubernetes/admin.conf get --raw=/readyz"
+	// kubeadm waits only until the server is live.
+	const serves = "for _ in {1..60}; do kubectl --kubeconfig=/etc/kubernetes/admin.conf get --raw=/readyz && exit; sleep 1; done; exit 1"
 	runInNode(t, c, node, serves)
 	began := time.Now()
 	if err := c.StopAPIServer(t.Context(), node.Key); err != nil {
