@@ -7,7 +7,7 @@ SHELL := bash
 .ONESHELL:
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-hosts e2e-aws e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-scale clean clean-images
+.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-hosts e2e-aws e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-scale bench-move clean clean-images
 
 # All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
 # would then fail without -buildvcs=false.
@@ -240,6 +240,10 @@ bench-scale: N := 50
 bench-scale: binaries ## measure a management cluster with N clusters in memory; updates docs/performance.md
 	@mkdir -p .cache
 	go run ./test/bench -mode scale -clusters $(N) -kubernetes-version $(VERSION) -json .cache/scale-$(N).json -write docs/performance.md
+
+bench-move: N := 100
+bench-move: binaries ## measure a move of N clusters in memory to a second management cluster; updates docs/performance.md
+	go run ./test/bench -mode move -clusters $(N) -kubernetes-version $(VERSION) -write docs/performance.md
 
 # Containers, volumes and networks have the id of the management cluster as a label; settings.json in the data directory contains
 # the id. It is removed last, so that an interrupted clean can be repeated. .ci/run keeps its data directory in .cache/home, and the

@@ -7,6 +7,7 @@
 //	upgrade     scaling, upgrade and repair of a cluster, by phase, the availability of its API meanwhile, and the CPU time
 //	            and memory of the management cluster
 //	scale       the cost of many clusters in memory, without containers, and of the same clusters with a ClusterClass
+//	move        a move of many clusters in memory to a second management cluster
 //
 // The first three also measure a baseline: a script that does the same with kubeadm and without Slipway (baseline.sh,
 // baseline-hosts.sh, baseline-upgrade.sh).
@@ -75,6 +76,7 @@ type mode struct {
 var modes = map[string]mode{
 	"quickstart": {measure: (*benchmark).measureQuickstart, makeTarget: "bench-quickstart"},
 	"hosts":      {measure: (*benchmark).measureHosts, makeTarget: "bench-hosts"},
+	"move":       {measure: (*benchmark).measureMove, makeTarget: "bench-move"},
 	"scale":      {measure: (*benchmark).measureScale, makeTarget: "bench-scale"},
 	"upgrade":    {measure: (*benchmark).measureUpgrade, makeTarget: "bench-upgrade"},
 }
@@ -82,12 +84,12 @@ var modes = map[string]mode{
 func main() {
 	b := benchmark{}
 	var outputPath, modeName string
-	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade or scale")
+	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade, scale or move")
 	flag.StringVar(&b.version, "kubernetes-version", nodeimage.PinnedVersions()[0], "Kubernetes version")
 	flag.StringVar(&b.fromVersion, "from-version", nodeimage.PinnedVersions()[1], "Kubernetes version before the upgrade")
 	flag.IntVar(&b.workers, "workers", 2, "number of workers in the modes quickstart and hosts")
 	flag.IntVar(&b.runs, "runs", 3, "number of runs; the tables show medians")
-	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in mode scale, at least 2")
+	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in the modes scale and move, at least 2")
 	flag.StringVar(&b.jsonPath, "json", "", "file for the results of mode scale as JSON")
 	flag.StringVar(&outputPath, "write", "", "file in which to replace the tables")
 	flag.Parse()
@@ -97,10 +99,10 @@ func main() {
 	context.AfterFunc(ctx, stop) // a second signal ends the process during the cleanup
 	selected, known := modes[modeName]
 	if !known {
-		fmt.Fprintf(os.Stderr, "bench: unknown mode %q: use quickstart, hosts, upgrade or scale\n", modeName)
+		fmt.Fprintf(os.Stderr, "bench: unknown mode %q: use quickstart, hosts, upgrade, scale or move\n", modeName)
 		os.Exit(2)
 	}
-	b.inMemory = modeName == "scale"
+	b.inMemory = modeName == "scale" || modeName == "move"
 	if b.clusters < 2 {
 		fmt.Fprintln(os.Stderr, "bench: -clusters must be at least 2")
 		os.Exit(2)
