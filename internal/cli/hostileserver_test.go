@@ -166,7 +166,7 @@ func (s *hostileServer) objects(r *http.Request, version string, parts []string)
 	if len(parts) == 1 && r.Method == http.MethodGet {
 		items := []any{s.object(kind)}
 		if kind.Kind == "CustomResourceDefinition" { // slipway move finds its kinds here
-			items = append(items, s.crds["clusters.cluster.x-k8s.io"], s.crds["machines.cluster.x-k8s.io"])
+			items = append(items, s.withoutSchemas("clusters.cluster.x-k8s.io"), s.withoutSchemas("machines.cluster.x-k8s.io"))
 		}
 		return http.StatusOK, map[string]any{
 			"apiVersion": kind.GroupVersion().String(), "kind": kind.Kind + "List", "metadata": map[string]any{"resourceVersion": "1"}, "items": items,
@@ -177,6 +177,16 @@ func (s *hostileServer) objects(r *http.Request, version string, parts []string)
 		object["spec"] = map[string]any{hostileText: hostileText, "list": []any{hostileText, map[string]any{hostileText: hostileText}}}
 	}
 	return http.StatusOK, object
+}
+
+// withoutSchemas returns a CRD that is quick to decode.
+func (s *hostileServer) withoutSchemas(name string) apiextensionsv1.CustomResourceDefinition {
+	definition := *s.crds[name]
+	definition.Spec.Versions = slices.Clone(definition.Spec.Versions)
+	for i := range definition.Spec.Versions {
+		definition.Spec.Versions[i].Schema = nil
+	}
+	return definition
 }
 
 // object fills an object from its schema. Times, references and labels stay valid, so that the command line can read
