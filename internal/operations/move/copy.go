@@ -45,14 +45,6 @@ func (m *mover) copy(ctx context.Context, jobs []*job) error {
 				return err
 			}
 		}
-		// A deletion goes on in the target. Its dependents exist by now, so none of them loses its owner.
-		for _, o := range j.members {
-			if o.GetDeletionTimestamp() != nil && !isData(o) {
-				if err := m.Target.Delete(ctx, nameOf(o)); client.IgnoreNotFound(err) != nil {
-					return refusedBy(err, o)
-				}
-			}
-		}
 		return nil
 	})
 }
@@ -163,6 +155,9 @@ func ownersOfCopy(o *object, copies map[types.UID]*object) []metav1.OwnerReferen
 func (m *mover) restoreFields(ctx context.Context, o, copied *object, copies map[types.UID]*object, managers []metav1.ManagedFieldsEntry) error {
 	if status, _ := o.Object["status"].(map[string]any); len(status) > 0 && m.source.kindOf(o).Status {
 		patch := mergePatch{"status": withGeneration(status, o.GetGeneration(), copied.GetGeneration())}
+		if condition := pausedCondition(&object{Object: patch}); condition != nil && confirmsCopy(o) {
+			condition["status"] = string(metav1.ConditionUnknown)
+		}
 		if err := m.Target.Status().Patch(ctx, nameOf(o), patch, asMover); err != nil {
 			return refusedBy(err, o)
 		}

@@ -6,7 +6,7 @@
 //
 //	check    the target accepts each object, and reaches the cluster
 //	pause    the source is fenced, and its controllers confirm the pause
-//	copy     the copies are held: paused, with a mark
+//	copy     the copies are held: paused, with a mark; the target's controllers confirm that they see them
 //	commit   one write to the root in the source decides that the target takes over
 //	release  the target resumes the copies
 //	remove   the originals are deleted, without their finalizers

@@ -141,7 +141,7 @@ func (m *mover) arrive(ctx context.Context, jobs []*job) error {
 	for _, j := range jobs {
 		j.state = Interrupted
 	}
-	for _, step := range []func(context.Context, []*job) error{m.removeCopies, m.copy, m.releaseAll} {
+	for _, step := range []func(context.Context, []*job) error{m.removeCopies, m.copy, m.confirmCopies, m.releaseAll} {
 		if err := step(ctx, healthy(jobs)); err != nil {
 			return err
 		}

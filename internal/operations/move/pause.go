@@ -5,6 +5,7 @@ package move
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -45,29 +46,40 @@ func (m *mover) pause(ctx context.Context, jobs []*job) error {
 }
 
 func (m *mover) awaitPause(ctx context.Context, jobs []*job) error {
+	var pausing map[schema.GroupKind]bool
+	err := m.await(ctx, jobs, func(j *job) string { return stillActing(j.unit, pausing) }, func(ctx context.Context) error {
+		if err := m.loadSource(ctx); err != nil {
+			return err
+		}
+		pausing = m.source.pausingKinds()
+		return m.each(ctx, jobs, m.refresh)
+	})
+	if err != nil {
+		return err
+	}
+	return m.resumeFreeHosts(ctx)
+}
+
+// await reads a side until pending is empty for all jobs. After the time of Patience, it becomes the problem of its job.
+func (m *mover) await(ctx context.Context, jobs []*job, pending func(*job) string, read func(context.Context) error) error {
 	for waited, poll := time.Duration(0), firstPoll; len(healthy(jobs)) > 0; waited, poll = waited+poll, min(2*poll, longestPoll) {
 		if err := m.Sleep(ctx, poll); err != nil {
 			return err
 		}
-		if err := m.loadSource(ctx); err != nil {
+		if err := read(ctx); err != nil {
 			return err
 		}
-		pausing := m.source.pausingKinds()
-		if err := m.each(ctx, jobs, m.refresh); err != nil {
-			return err
-		}
-		acting := where(healthy(jobs), func(j *job) bool { return stillActing(j.unit, pausing) != "" })
-		if len(acting) == 0 {
+		late := where(healthy(jobs), func(j *job) bool { return pending(j) != "" })
+		if len(late) == 0 {
 			break
 		}
 		if waited >= m.Patience {
-			for _, j := range acting {
-				j.problem = refusef("after %s, %s; check that its controller runs, or allow more time with --timeout", m.Patience, stillActing(j.unit, pausing))
+			for _, j := range late {
+				j.problem = refusef("after %s, %s; check that its controller runs, or allow more time with --timeout", m.Patience, pending(j))
 			}
-			break
 		}
 	}
-	return m.resumeFreeHosts(ctx)
+	return nil
 }
 
 // resumeFreeHosts resumes the Hosts that their cluster has released while they were being paused.
@@ -105,8 +117,8 @@ func (m *mover) refresh(ctx context.Context, j *job) error {
 // needsHold reports whether the controller of a member ignores the pause of its Cluster.
 func needsHold(o *object) bool { return is(o, hostKind) }
 
-// pausingKinds returns the kinds that report the condition Paused. A new object has no conditions yet, although its controller may act.
-func (g *graph) pausingKinds() map[schema.GroupKind]bool {
+// knownPausingKinds are kinds of Slipway's controllers that report the condition Paused.
+var knownPausingKinds = func() map[schema.GroupKind]bool {
 	infrastructure := "infrastructure." + clusterKind.Group
 	kinds := map[schema.GroupKind]bool{}
 	for group, names := range map[string][]string{
@@ -118,6 +130,12 @@ func (g *graph) pausingKinds() map[schema.GroupKind]bool {
 			kinds[schema.GroupKind{Group: group, Kind: name}] = true
 		}
 	}
+	return kinds
+}()
+
+// pausingKinds returns the kinds that report the condition Paused. A new object has no conditions yet, although its controller may act.
+func (g *graph) pausingKinds() map[schema.GroupKind]bool {
+	kinds := maps.Clone(knownPausingKinds)
 	for _, o := range g.objects {
 		if pausedCondition(o) != nil {
 			kinds[keyOf(o).GroupKind] = true
@@ -137,13 +155,17 @@ func stillActing(u *unit, pausing map[schema.GroupKind]bool) string {
 		if !pausing[keyOf(o).GroupKind] || hasAnnotation(o, clusterv1.ManagedByAnnotation) {
 			continue
 		}
-		condition := pausedCondition(o)
-		generation, known := condition["observedGeneration"].(int64)
-		if condition["status"] != "True" || known && generation != o.GetGeneration() || needsHold(o) && markOf(o).Phase == "" {
+		if !reportsPause(o) || needsHold(o) && markOf(o).Phase == "" {
 			return fmt.Sprintf("%s does not report that it is paused", refTo(o))
 		}
 	}
 	return ""
+}
+
+func reportsPause(o *object) bool {
+	condition := pausedCondition(o)
+	generation, known := condition["observedGeneration"].(int64)
+	return condition["status"] == "True" && (!known || generation == o.GetGeneration())
 }
 
 func pausedCondition(o *object) map[string]any {

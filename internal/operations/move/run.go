@@ -98,7 +98,7 @@ func (m *mover) moveBatch(ctx context.Context, jobs []*job) error {
 		if err := m.loadTarget(ctx); err != nil {
 			return err
 		}
-		for _, step := range []func(context.Context, []*job) error{m.pause, m.removeCopies, m.copy} {
+		for _, step := range []func(context.Context, []*job) error{m.pause, m.removeCopies, m.copy, m.confirmCopies} {
 			if err := step(ctx, healthy(pending)); err != nil {
 				return err
 			}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package move
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+)
+
+// confirmCopies waits until the target's controllers see the copies. Each kind has a cache of its own, so a controller could otherwise
+// see a resumed Cluster before its Machines, and create others.
+func (m *mover) confirmCopies(ctx context.Context, jobs []*job) error {
+	if err := m.await(ctx, jobs, m.unconfirmed, m.loadTarget); err != nil {
+		return err
+	}
+	// Deletions continue in the target. They are repeated only now, because a controller that misses the Cluster also misses its pause.
+	isDeleted := func(o *object) bool { return o.GetDeletionTimestamp() != nil && !isData(o) }
+	deleting := where(jobs, func(j *job) bool { return slices.ContainsFunc(j.members, isDeleted) })
+	err := m.each(ctx, deleting, func(ctx context.Context, j *job) error {
+		for _, o := range j.members {
+			if !isDeleted(o) {
+				continue
+			}
+			if err := m.Target.Delete(ctx, nameOf(o)); client.IgnoreNotFound(err) != nil {
+				return refusedBy(err, o)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return m.await(ctx, deleting, m.unconfirmed, m.loadTarget)
+}
+
+// confirmsCopy reports whether the copy of an object starts with an unknown condition Paused, which its controller then sets.
+// Controllers of other providers may ignore a change of the status.
+func confirmsCopy(o *object) bool {
+	kind := keyOf(o).GroupKind
+	return (kind.Group == clusterKind.Group || knownPausingKinds[kind]) && pausedCondition(o) != nil && !hasAnnotation(o, clusterv1.ManagedByAnnotation)
+}
+
+// unconfirmed describes a copy that its controller has not seen; empty if there is none.
+func (m *mover) unconfirmed(j *job) string {
+	for _, o := range j.members {
+		if copied := m.target.byKey[keyOf(o)]; copied != nil && confirmsCopy(o) && !reportsPause(copied) {
+			return fmt.Sprintf("%s in the target does not report that it is paused", refTo(o))
+		}
+	}
+	return ""
+}
