@@ -179,6 +179,17 @@ func (m *moveTest) testFile() {
 	var saved []*unstructured.Unstructured
 	export, restore := m.options(), m.options()
 	export.Target, restore.Source = nil, nil
+
+	// A file with an outdated cluster is deleted.
+	export.Discard = func() error { saved = nil; return nil }
+	m.expect(move.RolledBack, "changed while the file was written")(move.Export(m.Context(), export, func(objects []*unstructured.Unstructured) error {
+		saved = objects
+		m.source.patch(&clusterv1.MachineDeployment{}, "memory-workers", `{"metadata":{"labels":{"edited":"true"}}}`)
+		return nil
+	}))
+	if saved != nil {
+		m.Fatal("the outdated file is kept")
+	}
 	m.expect(move.Moved, "")(move.Export(m.Context(), export, func(objects []*unstructured.Unstructured) error {
 		saved = objects
 		return nil

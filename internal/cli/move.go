@@ -81,13 +81,13 @@ func (t *tool) move(ctx context.Context, flags moveFlags) error {
 	var step moveStep
 	switch {
 	case flags.rollback:
-		step, err = move.Rollback, t.confirmForcedRollback(ctx, flags)
+		step, err = move.Rollback, t.confirmForce(ctx, flags)
 	case flags.toFile != "":
 		step, err = t.exportStep(m.id, flags)
 	case flags.fromFile != "":
 		step, err = importStep(flags)
 	default:
-		step = move.Run
+		step, err = move.Run, t.confirmForce(ctx, flags)
 	}
 	if err != nil {
 		return err
@@ -164,9 +164,14 @@ func (m *managementCluster) moveClient() (client.Client, error) {
 	return c, m.checkInstalled()
 }
 
-func (t *tool) confirmForcedRollback(ctx context.Context, flags moveFlags) error {
-	const warning = "--force also resumes clusters that were already handed over. If the target still runs, or the file is imported, " +
+func (t *tool) confirmForce(ctx context.Context, flags moveFlags) error {
+	warning := "--force also resumes clusters that were already handed over. If the target still runs, or the file is imported, " +
 		"two management clusters act on the same machines and may destroy them"
+	question := "Is the other side or the file permanently gone?"
+	if !flags.rollback {
+		warning = "--force deletes the last objects of clusters that were handed over, and that the target no longer has"
+		question = "Were these clusters deleted in the target, or moved on?"
+	}
 	if !flags.force || flags.dryRun {
 		return nil
 	}
@@ -178,9 +183,9 @@ func (t *tool) confirmForcedRollback(ctx context.Context, flags moveFlags) error
 	if user == nil {
 		return errors.New(warning + "; to confirm that without a terminal, add --yes")
 	}
-	yes, err := user.confirm(warning + ".\nIs the target or the file permanently gone?")
+	yes, err := user.confirm(warning + ".\n" + question)
 	if err == nil && !yes {
-		err = errors.New("nothing is rolled back")
+		err = errors.New("nothing is changed")
 	}
 	return err
 }

@@ -74,8 +74,8 @@ func TestMoveUsage(t *testing.T) {
 		"--to k --recipient r":             "--recipient has no effect",
 		"--to k --key f":                   "--key has no effect",
 		"--from-file f":                    "needs --key",
-		"--from-file f --key k --rollback": "cannot be rolled back",
-		"--to k --force":                   "--force has no effect",
+		"--from-file f --key k --rollback": "to finish an import",
+		"--to-file f --force":              "--force has no effect",
 		"--rollback --yes":                 "--yes has no effect",
 		"--to k --timeout 0":               "--timeout must be positive",
 	} {
@@ -151,7 +151,7 @@ func TestForcedRollbackNeedsConfirmation(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, failures)
 	}
 	tool, _, failures = newTool()
-	err = tool.confirmForcedRollback(t.Context(), parseMove(t, "--rollback", "--force", "--yes"))
+	err = tool.confirmForce(t.Context(), parseMove(t, "--rollback", "--force", "--yes"))
 	if err != nil || !strings.HasPrefix(failures.String(), "Warning") {
 		t.Errorf("with --yes: %v, %s", err, failures)
 	}

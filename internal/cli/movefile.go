@@ -23,6 +23,7 @@ func (t *tool) exportStep(sourceID string, flags moveFlags) (moveStep, error) {
 		return nil, err
 	}
 	return func(ctx context.Context, options move.Options) (move.Report, error) {
+		options.Discard = func() error { return os.Remove(flags.toFile) }
 		return move.Export(ctx, options, func(objects []*unstructured.Unstructured) error {
 			content := backup.Move{Created: t.now().UTC(), Slipway: t.wiring.Version, ManagementClusterID: sourceID, Objects: objects}
 			return backup.CreateMove(flags.toFile, recipients, content)

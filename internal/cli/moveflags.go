@@ -39,7 +39,7 @@ func (f *moveFlags) addFlags(command *cobra.Command) {
 	set.StringVar(&f.key, "key", "", "file with the key, for --from-file or to continue an interrupted --to-file; - for standard input")
 	set.BoolVar(&f.dryRun, "dry-run", false, "run the checks and list the objects, without changing anything")
 	set.BoolVar(&f.rollback, "rollback", false, "undo an interrupted move; without --to, if its target is gone or is a file")
-	set.BoolVar(&f.force, "force", false, "with --rollback, also take back clusters that were handed over to a target that is lost")
+	set.BoolVar(&f.force, "force", false, "after the hand-over: with --rollback, resume clusters whose target is lost; without, delete clusters that it no longer has")
 	set.BoolVar(&f.yes, "yes", false, "with --force, do not ask for confirmation")
 	set.DurationVar(&f.timeout, "timeout", move.DefaultPatience, "how long to wait until controllers and providers have paused a cluster")
 	for _, name := range []string{"to", "to-file", "from-file", "key"} {
@@ -73,8 +73,8 @@ func (f *moveFlags) complete(set *pflag.FlagSet, arguments []string) error {
 		{len(f.recipients) > 0 && f.toFile == "", "--recipient has no effect without --to-file"},
 		{f.key != "" && f.toFile == "" && f.fromFile == "", "--key has no effect without --from-file or --to-file"},
 		{f.key == "" && f.fromFile != "", "--from-file needs --key: the file that was created with: slipway backup key FILE"},
-		{f.rollback && f.fromFile != "", "an import cannot be rolled back; to finish it, omit --rollback"},
-		{f.force && !f.rollback, "--force has no effect without --rollback"},
+		{f.rollback && f.fromFile != "", "to finish an import, omit --rollback; to delete its paused copies, run: slipway move --rollback --force"},
+		{f.force && !f.rollback && f.to == "", "--force has no effect without --rollback or --to"},
 		{f.yes && !f.force, "--yes has no effect without --force"},
 		{f.timeout <= 0, "--timeout must be positive, such as 5m"},
 	} {

@@ -47,6 +47,11 @@ func confirmsCopy(o *object) bool {
 
 // unconfirmed describes a copy that its controller has not seen; empty if there is none.
 func (m *mover) unconfirmed(j *job) string {
+	for _, o := range slices.Concat(j.shared, j.members) {
+		if m.target.byKey[keyOf(o)] == nil && o.GetDeletionTimestamp() == nil && len(o.GetOwnerReferences()) == 0 {
+			return fmt.Sprintf("%s has disappeared from the target", refTo(o))
+		}
+	}
 	for _, o := range j.members {
 		if copied := m.target.byKey[keyOf(o)]; copied != nil && confirmsCopy(o) && !reportsPause(copied) {
 			return fmt.Sprintf("%s in the target does not report that it is paused", refTo(o))

@@ -72,9 +72,9 @@ func (m *mover) copyShared(ctx context.Context, o *object, copies map[types.UID]
 			return err
 		}
 		// Its copy may have been interrupted.
-		return m.restoreFields(ctx, o, existing, copies, o.GetManagedFields())
+		return m.restoreFields(ctx, o, existing, managersOfCopy(o, copies))
 	}
-	return m.create(ctx, o, copies, hold)
+	return m.create(ctx, o, copies, hold, false)
 }
 
 func (m *mover) copyMember(ctx context.Context, j *job, o *object) error {
@@ -85,14 +85,18 @@ func (m *mover) copyMember(ctx context.Context, j *job, o *object) error {
 	var hold mark
 	if o == j.root {
 		hold = mark{Phase: arriving, From: m.from}
-	} else if needsHold(o) {
+	} else if holdsCopy(o) {
 		hold = mark{Phase: held, From: m.from}
 	}
-	return m.create(ctx, o, j.copies, hold)
+	return m.create(ctx, o, j.copies, hold, true)
 }
 
+// holdsCopy reports whether the copy of a member is paused by itself. If it lost its Cluster, as when one command rolls back while another
+// one copies, the garbage collector would delete it, and its finalizer the running machine.
+func holdsCopy(o *object) bool { return needsHold(o) || len(o.GetFinalizers()) > 0 && !isData(o) }
+
 // create makes the copy of an object, and adds it to copies, which has the copies of its owners.
-func (m *mover) create(ctx context.Context, o *object, copies map[types.UID]*object, hold mark) error {
+func (m *mover) create(ctx context.Context, o *object, copies map[types.UID]*object, hold mark, member bool) error {
 	created := m.newCopy(o, copies)
 	if hold.Phase != "" {
 		hold.Paused = wasPaused(o)
@@ -102,7 +106,7 @@ func (m *mover) create(ctx context.Context, o *object, copies map[types.UID]*obj
 		}
 	}
 	// A creation gives all fields to its manager. If the original has only such a manager, no second write is needed.
-	manager, managers := asMover, slices.DeleteFunc(o.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == FieldManager })
+	manager, managers := asMover, managersOfCopy(o, copies)
 	if len(managers) == 1 && managers[0].Operation == metav1.ManagedFieldsOperationUpdate && isData(o) && o.Object["status"] == nil {
 		manager, managers = client.FieldOwner(managers[0].Manager), nil
 	}
@@ -110,7 +114,10 @@ func (m *mover) create(ctx context.Context, o *object, copies map[types.UID]*obj
 		return refusedBy(err, o)
 	}
 	copies[o.GetUID()] = created
-	return m.restoreFields(ctx, o, created, copies, managers)
+	if hold.Phase == held && member {
+		managers = nil // the release writes them
+	}
+	return m.restoreFields(ctx, o, created, managers)
 }
 
 // newCopy returns an object as it is created in the target.
@@ -151,8 +158,21 @@ func ownersOfCopy(o *object, copies map[types.UID]*object) []metav1.OwnerReferen
 	return owners
 }
 
+func managersOfCopy(o *object, copies map[types.UID]*object) []metav1.ManagedFieldsEntry {
+	managers := slices.DeleteFunc(o.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == FieldManager })
+	for _, entry := range managers {
+		for _, owner := range o.GetOwnerReferences() {
+			if copied := copies[owner.UID]; copied != nil && entry.FieldsV1 != nil {
+				// Owner references are keyed by their UIDs.
+				entry.FieldsV1.SetRawBytes(bytes.ReplaceAll(entry.FieldsV1.GetRawBytes(), []byte(owner.UID), []byte(copied.GetUID())))
+			}
+		}
+	}
+	return managers
+}
+
 // restoreFields writes the status and the field managers, which a creation ignores. Without its managers, a later apply could remove no field.
-func (m *mover) restoreFields(ctx context.Context, o, copied *object, copies map[types.UID]*object, managers []metav1.ManagedFieldsEntry) error {
+func (m *mover) restoreFields(ctx context.Context, o, copied *object, managers []metav1.ManagedFieldsEntry) error {
 	if status, _ := o.Object["status"].(map[string]any); len(status) > 0 && m.source.kindOf(o).Status {
 		patch := mergePatch{"status": withGeneration(status, o.GetGeneration(), copied.GetGeneration())}
 		if condition := pausedCondition(&object{Object: patch}); condition != nil && confirmsCopy(o) {
@@ -164,14 +184,6 @@ func (m *mover) restoreFields(ctx context.Context, o, copied *object, copies map
 	}
 	if len(managers) == 0 {
 		return nil
-	}
-	for _, entry := range managers {
-		for _, owner := range o.GetOwnerReferences() {
-			if copied := copies[owner.UID]; copied != nil && entry.FieldsV1 != nil {
-				// Owner references are keyed by their UIDs.
-				entry.FieldsV1.SetRawBytes(bytes.ReplaceAll(entry.FieldsV1.GetRawBytes(), []byte(owner.UID), []byte(copied.GetUID())))
-			}
-		}
 	}
 	return refusedBy(m.Target.Patch(ctx, nameOf(o), mergePatch{"metadata": map[string]any{"managedFields": managers}}, asMover), o)
 }

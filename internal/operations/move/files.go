@@ -4,6 +4,7 @@ package move
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -45,31 +46,55 @@ func (m *mover) export(ctx context.Context, write func([]*object) error) error {
 	if err := m.check(ctx, fresh); err != nil || m.DryRun {
 		return err
 	}
-	var failure error
 	if m.Saved != nil {
-		for _, j := range healthy(fresh) {
-			j.unit = saved.unitOf[saved.byUID[j.root.GetUID()]]
-		}
-	} else if err := m.pause(ctx, healthy(fresh)); err != nil {
+		return m.continueExport(ctx, jobs, healthy(fresh), saved)
+	}
+	if err := m.pause(ctx, healthy(fresh)); err != nil {
 		return err
-	} else if failure = m.save(healthy(fresh), write); failure != nil {
-		for _, j := range healthy(fresh) {
-			j.problem = refusal("the file was not written")
+	}
+	failure := m.save(healthy(fresh), write)
+	if failure == nil {
+		changed, err := m.findChanged(ctx, healthy(fresh))
+		if err != nil {
+			return err
+		}
+		// An import of the file would take a cluster that the source resumes, so none moves.
+		if len(changed) > 0 {
+			if err := m.Discard(); err != nil {
+				return err
+			}
+			failure = fmt.Errorf("the objects of %s changed while the file was written; stop the program that writes them", describe(changed))
 		}
 	}
-	changed, err := m.commitUnchanged(ctx, healthy(fresh))
+	if failure != nil {
+		m.extras = nil
+		for _, j := range healthy(fresh) {
+			j.problem = refusal("there is no file")
+		}
+	}
+	if err := m.undo(ctx, where(fresh, (*job).canRollBack)); err != nil || failure != nil {
+		return errors.Join(failure, err)
+	}
+	if err := m.commit(ctx, fresh); err != nil {
+		return err
+	}
+	return m.finish(ctx, healthy(jobs))
+}
+
+// continueExport commits the units that are as in the file. The others stay paused, because the file has them.
+func (m *mover) continueExport(ctx context.Context, jobs, uncommitted []*job, saved *graph) error {
+	for _, j := range uncommitted {
+		j.unit = saved.unitOf[saved.byUID[j.root.GetUID()]]
+	}
+	changed, err := m.findChanged(ctx, uncommitted)
 	if err != nil {
 		return err
 	}
 	for _, j := range changed {
-		j.problem = refusal("its objects changed in the source after the file was written; do not import it from this file")
+		j.problem = refusal("its objects have changed since the file was written; roll it back, and never import it from this file")
 	}
-	if err := m.undo(ctx, where(fresh, (*job).canRollBack)); err != nil {
+	if err := m.commit(ctx, uncommitted); err != nil {
 		return err
-	}
-	if failure != nil {
-		m.extras = nil
-		return failure
 	}
 	return m.finish(ctx, healthy(jobs))
 }

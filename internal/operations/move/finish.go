@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
@@ -34,7 +35,11 @@ func (m *mover) finish(ctx context.Context, jobs []*job) error {
 		}
 	}
 	return m.each(ctx, jobs, func(ctx context.Context, j *job) error {
-		if err := removeAll(ctx, m.Source, append([]*object{j.original}, j.members[1:]...)); err != nil {
+		err := m.disown(ctx, j)
+		if err == nil {
+			err = removeAll(ctx, m.Source, append([]*object{j.original}, j.members[1:]...))
+		}
+		if err != nil {
 			return fmt.Errorf("it has moved, but the source keeps a part: %w", err)
 		}
 		j.state = Moved
@@ -64,7 +69,11 @@ func (m *mover) releaseAll(ctx context.Context, jobs []*job) error {
 func (m *mover) findCopies(j *job) error {
 	root := m.target.byKey[keyOf(j.root)]
 	if root == nil || lifecycle.FirstUID(root) != lifecycle.FirstUID(j.root) {
-		return refusal("the target has taken it over, and no longer has it; if no management cluster manages it, resume it here with --rollback --force")
+		if m.Force {
+			return nil
+		}
+		return refusal("the target has taken it over, and no longer has it; if it was deleted or moved on there, remove it here with --force; " +
+			"if the target has lost it, resume it here with --rollback --force")
 	}
 	j.copies = map[types.UID]*object{}
 	for _, o := range objectsOf([]*job{j}) {
@@ -76,17 +85,23 @@ func (m *mover) findCopies(j *job) error {
 // release resumes a unit in the target. The root is last, so a root without a mark means that all is done.
 func (m *mover) release(ctx context.Context, j *job) error {
 	root := j.copies[j.root.GetUID()]
-	if !m.isHeldCopy(root) {
+	if root == nil || !m.isHeldCopy(root) {
 		return nil
 	}
 	if err := m.addOwners(ctx, j); err != nil {
 		return err
 	}
 	for _, o := range j.members[1:] {
-		if copied := j.copies[o.GetUID()]; copied != nil && needsHold(o) && m.isHeldCopy(copied) {
-			if _, err := replaceMark(ctx, m.Target, copied, mark{}); err != nil {
-				return err
-			}
+		copied := j.copies[o.GetUID()]
+		if copied == nil || !m.isHeldCopy(copied) || isData(o) {
+			continue
+		}
+		patch := &object{Object: markPatch(copied, mark{})}
+		if managers := managersOfCopy(o, j.copies); len(managers) > 0 {
+			patch.SetManagedFields(managers)
+		}
+		if err := m.Target.Patch(ctx, nameOf(o), mergePatch(patch.Object), asMover); client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("resume %s: %w", refTo(o), err)
 		}
 	}
 	_, err := replaceMark(ctx, m.Target, root, mark{})

@@ -35,7 +35,7 @@ var (
 // Kind is a kind whose objects can move. Secrets and ConfigMaps always can.
 type Kind struct {
 	schema.GroupVersionKind
-	// Status means that the kind has this subresource, and Labelled that its CRD has clusterv1.MoveLabel or MoveHierarchyLabel.
+	// Status means that the kind has this subresource, and Labelled that its CRD has one of clusterctl's labels for moves.
 	Namespaced, Status, Labelled bool
 }
 
@@ -81,7 +81,8 @@ func hasProviderLabel(crd *object) bool {
 }
 
 func hasMoveLabel(o *object) bool {
-	return field(o.Object, "metadata", "labels", clusterv1.MoveLabel) != nil || field(o.Object, "metadata", "labels", clusterv1.MoveHierarchyLabel) != nil
+	labels, _ := field(o.Object, "metadata", "labels").(map[string]any)
+	return labels[clusterv1.ClusterctlMoveLabel] != nil || labels[clusterv1.ClusterctlMoveHierarchyLabel] != nil
 }
 
 func is(o *object, kind schema.GroupVersionKind) bool {

@@ -25,7 +25,7 @@ const (
 	removing  phase = "Removing"
 	// arriving is the phase of a root in the target.
 	arriving phase = "Arriving"
-	// held is for other objects that the pause of a Cluster does not reach: Hosts, and shared objects in the target.
+	// held is for objects with a pause of their own: Hosts, and in the target also shared objects and objects with finalizers.
 	held phase = "Held"
 
 	// fileID takes the place of the id of a management cluster.

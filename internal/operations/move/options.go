@@ -34,10 +34,13 @@ type Options struct {
 	Selection      Selection
 	// DryRun stops after the checks.
 	DryRun bool
-	// Force lets Rollback resume a cluster after the commit. The caller knows that the target is lost.
+	// Force is for a move whose other side is lost. Rollback then resumes a cluster after the commit, or removes the copy of a move to this
+	// side. Run deletes the originals of a committed cluster that the target no longer has.
 	Force bool
 	// Saved are the objects in the file of an interrupted Export, which then continues without writing another file.
 	Saved []*unstructured.Unstructured
+	// Discard deletes the file of an Export that is rolled back after it was written. It may be nil.
+	Discard func() error
 	// Probe returns the clusters that the target's controllers do not reach. It may be nil.
 	Probe func(ctx context.Context, target client.Client, clusters []Destination) (map[types.NamespacedName]error, error)
 	// Patience limits the wait for the source's controllers.
@@ -68,6 +71,9 @@ func (o *Options) setDefaults() {
 	}
 	if o.Progress == nil {
 		o.Progress = func(string) {}
+	}
+	if o.Discard == nil {
+		o.Discard = func() error { return nil }
 	}
 	if o.Fence == nil {
 		o.Fence = policyFence{o.Source, o.Sleep}

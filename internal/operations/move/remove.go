@@ -36,7 +36,7 @@ func removeAll(ctx context.Context, c client.Client, members []*object) error {
 func remove(ctx context.Context, c client.Client, o *object) error {
 	return retryConflicts(ctx, c, o, func(o *object) (err error) {
 		// Webhooks of providers may allow the deletion only with the annotation.
-		if len(o.GetFinalizers()) > 0 || !isData(o) && o.GetKind() != "KubeadmConfig" {
+		if len(o.GetFinalizers()) > 0 || hasAnnotation(o, clusterv1.DeletionProtectionAnnotation) || !isData(o) && o.GetKind() != "KubeadmConfig" {
 			annotations := map[string]any{clusterv1.DeleteForMoveAnnotation: "", clusterv1.PausedAnnotation: ""}
 			if o, err = patchUnchanged(ctx, c, o, map[string]any{"metadata": map[string]any{"annotations": annotations, "finalizers": nil}}); err != nil {
 				return err
@@ -67,17 +67,23 @@ func retryConflicts(ctx context.Context, c client.Client, o *object, write func(
 
 // copiesOf returns the objects that an earlier attempt has created in the target for a unit, root first.
 func (m *mover) copiesOf(j *job) []*object {
+	var copies []*object
 	root := m.target.byKey[keyOf(j.root)]
-	if root == nil || !m.isHeldCopy(root) || !markOf(root).isOfRoot() {
+	arrives := root != nil && m.isHeldCopy(root) && markOf(root).isOfRoot()
+	if arrives {
+		copies = slices.DeleteFunc(slices.Clone(m.target.unitOf[root].members), func(o *object) bool {
+			return isData(o) && !hasAnnotation(o, clusterv1.OriginAnnotation) // the target had an equal one
+		})
+	} else if root != nil {
 		return nil
 	}
-	copies := slices.DeleteFunc(slices.Clone(m.target.unitOf[root].members), func(o *object) bool {
-		return isData(o) && !hasAnnotation(o, clusterv1.OriginAnnotation) // the target had an equal one
-	})
-	// The objects that connect these to the root may not have been copied yet.
+	// The objects that connect these to the root may not have been copied yet, or are gone.
 	for _, o := range j.members {
 		copied := m.target.byKey[keyOf(o)]
-		if copied != nil && lifecycle.FirstUID(copied) == lifecycle.FirstUID(o) && m.target.unitOf[copied] == nil && len(m.target.referrers[copied]) == 0 {
+		if copied == nil || lifecycle.FirstUID(copied) != lifecycle.FirstUID(o) || m.target.unitOf[copied] != nil {
+			continue
+		}
+		if m.isHeldCopy(copied) && !isData(o) || arrives && len(m.target.referrers[copied]) == 0 {
 			copies = append(copies, copied)
 		}
 	}

@@ -39,7 +39,7 @@ func (m *mover) rollback(ctx context.Context) error {
 			copied := m.target.byKey[keyOf(root)]
 			return copied != nil && m.isHeldCopy(copied)
 		}
-		return markOf(root).isOfRoot() && markOf(root).Phase != arriving
+		return markOf(root).isOfRoot() && (markOf(root).Phase != arriving || m.Target == nil)
 	})
 	for _, j := range jobs {
 		j.state, j.problem = Interrupted, m.checkRollback(j)
@@ -47,7 +47,17 @@ func (m *mover) rollback(ctx context.Context) error {
 	if m.DryRun {
 		return nil
 	}
-	if err := m.undo(ctx, healthy(jobs)); err != nil {
+	err := m.each(ctx, where(jobs, func(j *job) bool { return markOf(j.root).Phase == arriving }), func(ctx context.Context, j *job) error {
+		if err := removeAll(ctx, m.Source, j.members); err != nil {
+			return err
+		}
+		j.state = RolledBack
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if err := m.undo(ctx, where(healthy(jobs), func(j *job) bool { return j.state == Interrupted })); err != nil {
 		return err
 	}
 	// A move raises the fence before it marks a Cluster, and a rollback lowers it afterwards.
@@ -66,6 +76,8 @@ func (m *mover) rollback(ctx context.Context) error {
 func (m *mover) checkRollback(j *job) error {
 	found := markOf(j.root)
 	switch {
+	case found.Phase == arriving && !m.Force:
+		return refusal("it is the paused copy of a move to this management cluster; complete or roll back that move, or add --force to delete the copy")
 	case found.Phase == removing:
 		return refusal("it has moved, and the source has deleted a part of it; run the move again to complete that")
 	case m.Target != nil && found.Phase != "" && found.To != m.to:

@@ -103,8 +103,11 @@ func (m *mover) moveBatch(ctx context.Context, jobs []*job) error {
 				return err
 			}
 		}
-		changed, err := m.commitUnchanged(ctx, healthy(pending))
+		changed, err := m.findChanged(ctx, healthy(pending))
 		if err != nil {
+			return err
+		}
+		if err := m.commit(ctx, where(pending, func(j *job) bool { return !slices.Contains(changed, j) })); err != nil {
 			return err
 		}
 		if pending = changed; round == maxCopies {
@@ -124,8 +127,8 @@ func refuseChanging(jobs []*job) {
 	}
 }
 
-// commitUnchanged commits the units whose copies are current, and returns the others.
-func (m *mover) commitUnchanged(ctx context.Context, jobs []*job) ([]*job, error) {
+// findChanged returns the units whose copies are outdated.
+func (m *mover) findChanged(ctx context.Context, jobs []*job) ([]*job, error) {
 	if len(jobs) == 0 {
 		return nil, nil
 	}
@@ -133,12 +136,14 @@ func (m *mover) commitUnchanged(ctx context.Context, jobs []*job) ([]*job, error
 		return nil, err
 	}
 	pausing := m.source.pausingKinds()
-	unchanged := func(j *job) bool {
+	return where(jobs, func(j *job) bool {
 		current := m.source.unitOf[m.source.byUID[j.root.GetUID()]]
-		return current != nil && slices.EqualFunc(current.members, j.members, sameVersion) && stillActing(current, pausing) == ""
-	}
-	changed := where(jobs, func(j *job) bool { return !unchanged(j) })
-	return changed, m.each(ctx, where(jobs, unchanged), func(ctx context.Context, j *job) error { return m.advance(ctx, j, committed) })
+		return current == nil || !slices.EqualFunc(current.members, j.members, sameVersion) || stillActing(current, pausing) != ""
+	}), nil
+}
+
+func (m *mover) commit(ctx context.Context, jobs []*job) error {
+	return m.each(ctx, jobs, func(ctx context.Context, j *job) error { return m.advance(ctx, j, committed) })
 }
 
 // advance writes the next phase to the root in the source.

@@ -4,6 +4,7 @@ package move
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -26,31 +27,78 @@ func (m *mover) settleShared(ctx context.Context) error {
 	if err := m.loadTarget(ctx); err != nil {
 		return err
 	}
-	needed, used := map[*object]bool{}, map[*object]bool{}
-	for _, u := range m.target.units {
-		for _, o := range slices.Concat(u.members, u.shared) {
-			needed[o], used[o] = true, used[o] || markOf(u.root).Phase != arriving
+	used, unneeded := m.sortHeld(nil, m.target)
+	if len(unneeded) > 0 {
+		// Another command may have created them for a unit in any namespace, whose copies do not exist yet.
+		target, err := load(ctx, m.Target, m.Kinds, "")
+		if err != nil {
+			return fmt.Errorf("target: %w", err)
+		}
+		var source *graph
+		if m.Source != nil {
+			if source, err = load(ctx, m.Source, m.Kinds, ""); err != nil {
+				return fmt.Errorf("source: %w", err)
+			}
+		}
+		used, unneeded = m.sortHeld(source, target)
+	}
+	for _, o := range used {
+		if _, err := replaceMark(ctx, m.Target, o, mark{}); client.IgnoreNotFound(err) != nil && !errors.Is(err, errTakenOver) {
+			return fmt.Errorf("target: %w", err)
 		}
 	}
-	// The copies of a unit that is still moving may not exist yet.
-	for _, u := range m.source.units {
-		if markOf(u.root).To == m.to && !slices.ContainsFunc(m.jobs, func(j *job) bool { return j.root.GetUID() == u.root.GetUID() && j.state != Interrupted }) {
-			for _, o := range u.shared {
-				needed[m.target.byKey[keyOf(o)]] = true
+	if err := removeAll(ctx, m.Target, unneeded); err != nil {
+		return fmt.Errorf("target: %w", err)
+	}
+	return nil
+}
+
+// sortHeld returns the held objects of the target that a released unit uses, and the unneeded ones. source may be nil.
+func (m *mover) sortHeld(source, target *graph) (used, unneeded []*object) {
+	needed, released := map[*object]bool{}, map[*object]bool{}
+	for _, u := range target.units {
+		for _, o := range slices.Concat(u.members, u.shared) {
+			// A held Host without its Cluster is a root too.
+			needed[o], released[o] = needed[o] || markOf(u.root).Phase != held, released[o] || !m.isHeldCopy(u.root)
+		}
+	}
+	if source != nil {
+		for _, u := range source.units {
+			if found := markOf(u.root); found.isOfRoot() && found.To == m.to {
+				for _, o := range slices.Concat(u.members, u.shared) {
+					needed[target.byKey[keyOf(o)]] = true
+				}
 			}
 		}
 	}
-	for _, o := range slices.Backward(m.target.ownersFirst(m.target.objects)) {
-		var err error
+	for _, o := range target.ownersFirst(target.objects) {
 		switch {
 		case !m.isHeldCopy(o) || markOf(o).Phase != held:
-		case used[o]:
-			_, err = replaceMark(ctx, m.Target, o, mark{})
+		case released[o]:
+			used = append(used, o)
 		case !needed[o]:
-			err = remove(ctx, m.Target, o)
+			unneeded = append(unneeded, o)
 		}
-		if client.IgnoreNotFound(err) != nil {
-			return fmt.Errorf("target: %w", err)
+	}
+	return used, unneeded
+}
+
+// disown keeps the garbage collector of the source from deleting shared objects with their owners in a unit.
+func (m *mover) disown(ctx context.Context, j *job) error {
+	isMember := func(owner metav1.OwnerReference) bool {
+		return slices.ContainsFunc(j.members, func(member *object) bool { return member.GetUID() == owner.UID })
+	}
+	for _, o := range j.shared {
+		err := retryConflicts(ctx, m.Source, o, func(o *object) error {
+			if isKept(o) || !slices.ContainsFunc(o.GetOwnerReferences(), isMember) {
+				return nil
+			}
+			others := slices.DeleteFunc(o.GetOwnerReferences(), isMember)
+			_, err := patchUnchanged(ctx, m.Source, o, map[string]any{"metadata": map[string]any{"ownerReferences": others}})
+			return err
+		})
+		if err != nil {
+			return err
 		}
 	}
 	return nil

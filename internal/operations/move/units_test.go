@@ -210,3 +210,30 @@ func TestNamesInTheTarget(t *testing.T) {
 		}
 	}
 }
+
+// Held objects outlive a command that was killed, or that another one has rolled back.
+func TestLeftoversInTheTarget(t *testing.T) {
+	marked := func(m mark) string { return fmt.Sprintf("metadata: {annotations: {slipway.dev/move: '%s'}}", m) }
+	isHeld := "{" + marked(mark{Phase: held, From: "source"}) + "}"
+	m := &mover{from: "source", to: "target"}
+	m.target = graphOf(t, `
+		Cluster resumed {spec: {oneSecret: used}}
+		Cluster paused {spec: {oneSecret: awaited}, `+marked(mark{Phase: arriving, From: "source"})+`}
+		Secret used `+isHeld+`
+		Secret awaited `+isHeld+`
+		Secret early `+isHeld+`
+		Secret unneeded `+isHeld+`
+		Secret foreign {`+marked(mark{Phase: held, From: "other"})+`}
+		Machine orphan `+isHeld)
+	source := graphOf(t, `
+		Cluster next {spec: {oneSecret: early}, `+marked(mark{Phase: copying, To: "target"})+`}
+		Secret early
+		Cluster rolled-back
+		Machine orphan <Cluster/rolled-back`)
+	if used, unneeded := m.sortHeld(source, m.target); names(used) != "Secret/used" || names(unneeded) != "Machine/orphan Secret/unneeded" {
+		t.Errorf("used are %s, and unneeded %s", names(used), names(unneeded))
+	}
+	if got := names(m.copiesOf(&job{unit: source.units[1]})); got != "Machine/orphan" {
+		t.Errorf("the copies of the cluster without a root in the target are %q", got)
+	}
+}
