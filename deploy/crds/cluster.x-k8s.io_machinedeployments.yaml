@@ -341,7 +341,12 @@ spec:
                     || e.values.all(v, !format.labelValue().validate(v).hasValue()))))
                 - message: 'selector cannot be changed: make another MachineDeployment
                     with the selector you want, then delete this one'
-                  rule: self == oldSelf
+                  rule: self == oldSelf || has(oldSelf.matchLabels) && oldSelf.matchLabels.all(k,
+                    has(self.matchLabels) && k in self.matchLabels || k in ['cluster.x-k8s.io/cluster-name',
+                    'cluster.x-k8s.io/deployment-name']) && (!has(self.matchLabels)
+                    || self.matchLabels.all(k, k in oldSelf.matchLabels && self.matchLabels[k]
+                    == oldSelf.matchLabels[k])) && has(self.matchExpressions) == has(oldSelf.matchExpressions)
+                    && (!has(self.matchExpressions) || self.matchExpressions == oldSelf.matchExpressions)
               template:
                 description: template is the template for new Machines.
                 properties:

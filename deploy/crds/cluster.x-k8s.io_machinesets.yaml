@@ -222,7 +222,10 @@ spec:
                     || e.values.all(v, !format.labelValue().validate(v).hasValue()))))
                 - message: 'selector cannot be changed: make another MachineSet with
                     the selector you want, then delete this one'
-                  rule: self == oldSelf
+                  rule: self == oldSelf || has(oldSelf.matchLabels) && oldSelf.matchLabels.all(k,
+                    k == 'cluster.x-k8s.io/set-name') && !has(oldSelf.matchExpressions)
+                    && (!has(self.matchLabels) || self.matchLabels.size() == 0) &&
+                    !has(self.matchExpressions)
               template:
                 description: template is the template for new Machines.
                 properties:

@@ -72,6 +72,14 @@ var kindRuleCases = []ruleCase{
 	accepted("MachineDeployment", "spec.template.metadata.annotations={a: "+strings.Repeat("x", 262143)+"}"),
 	rejected("MachineDeployment", "annotations hold more than the 256 KiB", "spec.template.metadata.annotations={a: "+strings.Repeat("x", 262140)+", b: xyz}"),
 	rejected("MachineDeployment", "selector cannot be changed", "spec.selector.matchLabels={}").onUpdate(),
+	// Cluster API's webhooks add these labels to selectors, and a manifest that is applied again removes them.
+	accepted("MachineDeployment", "spec.selector={}").onUpdate("spec.selector.matchLabels={cluster.x-k8s.io/deployment-name: a}",
+		"spec.template.metadata.labels={cluster.x-k8s.io/deployment-name: a}"),
+	accepted("MachineSet", "spec.selector={}").onUpdate("spec.selector.matchLabels={cluster.x-k8s.io/set-name: a}",
+		"spec.template.metadata.labels={cluster.x-k8s.io/set-name: a}"),
+	rejected("MachineSet", "selector cannot be changed", "spec.selector={}").onUpdate(),
+	rejected("MachineDeployment", "selector cannot be changed", "spec.selector.matchLabels={pool: a, b: c}",
+		"spec.template.metadata.labels={pool: a, b: c}").onUpdate(),
 	accepted("MachineDeployment", "spec.template.spec.version=v1.38.0").onUpdate(),
 
 	accepted("KubeadmControlPlane", "spec.replicas=9"),

@@ -88,7 +88,7 @@ type MachineSetSpec struct {
 	// +required
 	// +kubebuilder:validation:XValidation:rule="!has(self.matchExpressions) || self.matchExpressions.all(e, e.operator in ['In', 'NotIn'] ? has(e.values) && e.values.size() > 0 : e.operator in ['Exists', 'DoesNotExist'] && (!has(e.values) || e.values.size() == 0))",message="one of selector.matchExpressions is not valid: use the operator In or NotIn with values, or Exists or DoesNotExist without"
 	// +kubebuilder:validation:XValidation:rule="(!has(self.matchLabels) || self.matchLabels.all(k, !format.qualifiedName().validate(k).hasValue() && !format.labelValue().validate(self.matchLabels[k]).hasValue())) && (!has(self.matchExpressions) || self.matchExpressions.all(e, !format.qualifiedName().validate(e.key).hasValue() && (!has(e.values) || e.values.all(v, !format.labelValue().validate(v).hasValue()))))",message="selector asks for a label that cannot be: write each key as a name or prefix/name, and key and value each as at most 63 letters, digits, '-', '_' and '.' that begin and end with a letter or digit"
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="selector cannot be changed: make another MachineSet with the selector you want, then delete this one"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf || has(oldSelf.matchLabels) && oldSelf.matchLabels.all(k, k == 'cluster.x-k8s.io/set-name') && !has(oldSelf.matchExpressions) && (!has(self.matchLabels) || self.matchLabels.size() == 0) && !has(self.matchExpressions)",message="selector cannot be changed: make another MachineSet with the selector you want, then delete this one"
 	Selector metav1.LabelSelector `json:"selector,omitempty,omitzero"`
 
 	// template is the template for new Machines.

@@ -143,10 +143,16 @@ func stepMessage(s state, step machines.RolloutStep) string {
 	return strings.Join(changes, ", ")
 }
 
+// selectorChanged ignores the labels that all Machines of the set have. Cluster API's webhook adds two of them to selectors.
 func selectorChanged(s state) bool {
-	selector := s.newSet.Spec.Selector.DeepCopy()
-	delete(selector.MatchLabels, clusterv1.MachineDeploymentUniqueLabel)
-	return !equality.Semantic.DeepEqual(*selector, s.Deployment.Spec.Selector)
+	ofSet, ofDeployment := s.newSet.Spec.Selector.DeepCopy(), s.Deployment.Spec.Selector.DeepCopy()
+	delete(ofSet.MatchLabels, clusterv1.MachineDeploymentUniqueLabel)
+	for _, label := range []string{clusterv1.ClusterNameLabel, clusterv1.MachineDeploymentNameLabel} {
+		if _, found := ofDeployment.MatchLabels[label]; !found {
+			delete(ofSet.MatchLabels, label)
+		}
+	}
+	return !equality.Semantic.DeepEqual(ofSet, ofDeployment)
 }
 
 // waitForProgress explains the state of a MachineDeployment without actions.

@@ -101,3 +101,8 @@
   - "machinedrainrules.cluster.x-k8s.io v1beta2.spec.machines[].clusterSelector.matchExpressions[].values[]: pattern was"
   - "machinedrainrules.cluster.x-k8s.io v1beta2.spec.pods[].selector.matchExpressions[].values[]: pattern was"
   - "machinedrainrules.cluster.x-k8s.io v1beta2.spec.pods[].namespaceSelector.matchExpressions[].values[]: pattern was"
+
+- reason: These rules accept all changes that self == oldSelf accepted, and also the removal of the labels that Cluster API's webhooks add.
+  broken:
+  - "machinedeployments.cluster.x-k8s.io v1beta2.spec.selector: new rule self == oldSelf || "
+  - "machinesets.cluster.x-k8s.io v1beta2.spec.selector: new rule self == oldSelf || "
