@@ -4,6 +4,7 @@ package kubeadmcontrolplane
 
 import (
 	"fmt"
+	"maps"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -59,6 +60,15 @@ func hasUserCertificates(s *state, machine *machineState, due time.Time) bool {
 // bootstrap provider may have filled it in, and neither does DNS, which is updated in the workload cluster.
 func isSameNodeConfig(made, wanted bootstrapv1.KubeadmConfigSpec) bool {
 	made.ClusterConfiguration.DNS = wanted.ClusterConfiguration.DNS
+	// Cluster API's controllers store two defaults, which ours add only to the bootstrap data.
+	if wanted.ClusterConfiguration.ControlPlaneEndpoint == "" {
+		made.ClusterConfiguration.ControlPlaneEndpoint = ""
+	}
+	const localMode = "ControlPlaneKubeletLocalMode"
+	if _, set := wanted.ClusterConfiguration.FeatureGates[localMode]; !set && made.ClusterConfiguration.FeatureGates[localMode] {
+		made.ClusterConfiguration.FeatureGates = maps.Clone(made.ClusterConfiguration.FeatureGates)
+		delete(made.ClusterConfiguration.FeatureGates, localMode)
+	}
 	if equality.Semantic.DeepEqual(wanted.JoinConfiguration.Discovery, bootstrapv1.Discovery{}) {
 		made.JoinConfiguration.Discovery = wanted.JoinConfiguration.Discovery
 	}
