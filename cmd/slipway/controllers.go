@@ -139,7 +139,11 @@ func memoryControllers(fleet *clusters.Server) []registeredController {
 
 // enabledControllers returns the controllers that the options select.
 func enabledControllers(docker *containers.Connector, fleet *clusters.Server, machines hosts.Reader, options cli.ControllerOptions) []registeredController {
-	enabled, withDocker := coreControllers(), !options.Disabled.Has(cli.PartDocker)
+	var enabled []registeredController
+	withCore, withDocker := !options.Disabled.Has(cli.PartCore), !options.Disabled.Has(cli.PartDocker)
+	if withCore {
+		enabled = coreControllers()
+	}
 	if withDocker {
 		enabled = append(enabled, dockerControllers(docker)...)
 	} else {
@@ -154,7 +158,7 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, ma
 	if !options.Disabled.Has(cli.PartHosts) {
 		enabled = append(enabled, hostsControllers(machines)...)
 	}
-	if options.DefaultNetwork {
+	if withCore && options.DefaultNetwork {
 		enabled = append(enabled, register(defaultnetwork.Controller()))
 	}
 	return enabled
@@ -362,12 +366,17 @@ func newGovernor(mgr manager.Manager, scale float64) engine.Governor {
 	return governor.New(governor.Options{Reader: mgr.GetCache(), Scale: scale})
 }
 
-// leaseName returns the name of the leader election lease. Processes for different namespaces use different leases.
-func leaseName(namespace string) string {
-	if namespace == "" {
-		return roleName
+// leaseName returns the name of the leader election lease. Processes for different namespaces use different leases, as do
+// processes with only providers, which run beside the core controllers.
+func leaseName(options cli.ControllerOptions) string {
+	name := roleName
+	if options.Disabled.Has(cli.PartCore) {
+		name += "-providers"
 	}
-	return roleName + "." + namespace
+	if options.Namespace == "" {
+		return name
+	}
+	return name + "." + options.Namespace
 }
 
 // cachesReady reports a process as ready when it has read all objects, so that a rollout replaces one process after the other.
@@ -405,7 +414,7 @@ func newManager(known *runtime.Scheme, options cli.ControllerOptions) (manager.M
 		HealthProbeBindAddress:  options.HealthAddress,
 		PprofBindAddress:        options.ProfilerAddress,
 		LeaderElection:          options.LeaderElection,
-		LeaderElectionID:        leaseName(options.Namespace),
+		LeaderElectionID:        leaseName(options),
 		LeaderElectionNamespace: "kube-system",
 		// The process ends when it loses the lease.
 		LeaderElectionReleaseOnCancel: true,

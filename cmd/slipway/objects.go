@@ -4,6 +4,7 @@ package main
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -53,7 +54,20 @@ func objectsFor(installation cli.Installation) ([]client.Object, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(objects, access, protectionObjects(installation.Disabled), roleBindings(installation.Namespaces...)), nil
+	objects = slices.Concat(objects, access, protectionObjects(installation.Disabled), roleBindings(installation.Namespaces...))
+	if installation.Disabled.Has(cli.PartCore) {
+		objects = withoutObjects(objects, slices.Concat([]client.Object{inventory}, protectionObjects(nil), admission.Objects(), machineadmission.Objects()))
+	}
+	return objects, nil
+}
+
+// withoutObjects removes the objects that have the type and name of an omitted one.
+func withoutObjects(objects, omitted []client.Object) []client.Object {
+	return slices.DeleteFunc(objects, func(object client.Object) bool {
+		return slices.ContainsFunc(omitted, func(other client.Object) bool {
+			return reflect.TypeOf(other) == reflect.TypeOf(object) && other.GetName() == object.GetName()
+		})
+	})
 }
 
 // rbacObjects returns a role with the rules that the controllers declare, one that aggregates it with the roles of other

@@ -21,9 +21,9 @@ func probeRole() []client.Object {
 	})
 }
 
-// addProbe answers slipway move. Processes that stand by do not answer, nor do dry runs, because they would manage no cluster.
+// addProbe answers slipway move. Processes that stand by do not answer, nor do dry runs and providers alone, because they would manage no cluster.
 func addProbe(mgr manager.Manager, docker *containers.Connector, options cli.ControllerOptions) error {
-	if options.DryRun {
+	if options.DryRun || options.Disabled.Has(cli.PartCore) {
 		return nil
 	}
 	uncached, err := client.NewWithWatch(mgr.GetConfig(), client.Options{Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(), HTTPClient: mgr.GetHTTPClient()})

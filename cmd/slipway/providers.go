@@ -37,7 +37,10 @@ func enabledCRDs(disabled cli.Disabled) ([]*apiextensionsv1.CustomResourceDefini
 		if strings.HasPrefix(crd.Spec.Names.Kind, "Dev") {
 			return !servesDevKinds(disabled)
 		}
-		return crd.Spec.Group == infrav1.GroupVersion.Group && disabled.Has(cli.PartDocker)
+		if crd.Spec.Group == infrav1.GroupVersion.Group {
+			return disabled.Has(cli.PartDocker)
+		}
+		return disabled.Has(cli.PartCore)
 	}), err
 }
 
@@ -48,8 +51,11 @@ func protectionObjects(disabled cli.Disabled) []client.Object {
 }
 
 // addProviders records the built-in providers for clusterctl, and watches the health of the others. It returns nil for
-// controllers that are limited to some namespaces, in which no provider runs.
+// controllers that are limited to some namespaces, in which no provider runs, and without the core controllers.
 func addProviders(ctx context.Context, mgr manager.Manager, options cli.ControllerOptions) (engine.ProviderHealth, error) {
+	if options.Disabled.Has(cli.PartCore) {
+		return nil, nil
+	}
 	if !options.DryRun {
 		uncached, err := client.New(options.Config, client.Options{Scheme: mgr.GetScheme()})
 		if err != nil {

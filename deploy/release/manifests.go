@@ -117,7 +117,7 @@ func (t treeWriter) add(source, folder, name string) error {
 		return err
 	}
 	for _, entry := range entries {
-		if strings.HasPrefix(entry.Name(), ".") {
+		if strings.HasPrefix(entry.Name(), ".") || path.Ext(entry.Name()) == ".go" {
 			continue // files of editors
 		}
 		if err := t.add(filepath.Join(source, entry.Name()), folder, path.Join(name, entry.Name())); err != nil {

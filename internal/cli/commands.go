@@ -35,8 +35,11 @@ objects, and controllers create workload clusters from them.`,
 			t.createCommand(), t.getCommand(), t.describeCommand(), t.whyCommand(), t.planCommand(), t.upgradeCommand(), t.rolloutCommand(), t.rotateCommand(), t.classCommand(), t.deleteCommand(),
 			t.hostCommand(), t.moveCommand(),
 		},
-		management: {t.upCommand(), t.downCommand(), t.statusCommand(), t.accessCommand(), t.auditCommand(), t.backupCommand(), t.restoreCommand(), t.controllersCommand(), t.providerCommand(), t.imageCommand(), t.simulateCommand()},
-		"":         {t.versionCommand(), t.completionCommand()},
+		management: {
+			t.upCommand(), t.downCommand(), t.statusCommand(), t.accessCommand(), t.auditCommand(), t.backupCommand(), t.restoreCommand(),
+			t.controllersCommand(), t.adoptCommand(), t.providerCommand(), t.imageCommand(), t.simulateCommand(),
+		},
+		"": {t.versionCommand(), t.completionCommand()},
 	} {
 		for _, command := range commands {
 			command.GroupID = id

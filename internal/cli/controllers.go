@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/takeover"
 	"github.com/slipway-project/slipway/internal/system/proxies"
 )
 
@@ -84,7 +85,7 @@ slipway-controllers, which has the role.`,
 	f.BoolVar(&flags.defaultNetwork, "default-network", true, "keep the ConfigMap default-network in each namespace with Clusters")
 	f.BoolVar(&flags.inMemory, "in-memory-clusters", false, "serve clusters in the memory of this process (DevCluster); everyone with the right to create them can open loopback ports and use its memory")
 	addRunawayLimitFlag(command, &flags.runawayLimit)
-	addDisableFlag(command, &flags.disable, noParts)
+	addDisableFlag(command, &flags.disable, noParts, PartCore)
 	flags.conversion.addFlags(command)
 	f.BoolVar(&flags.debug, "debug", false, "log debug messages")
 	return command
@@ -117,10 +118,8 @@ func (t *tool) controllers(ctx context.Context, flags controllersFlags) error {
 	if m.id == "" {
 		return fmt.Errorf("the user of the kubeconfig may not read namespace kube-system of %s, whose UID is the id of the management cluster; use one with the ClusterRole slipway-controllers", m.config.Host)
 	}
-	if !flags.dryRun {
-		if err := checkNoOtherControllers(ctx, m, kubeconfigHomes(flags.target.kubeconfig)); err != nil {
-			return err
-		}
+	if err := flags.checkAlone(ctx, m, installation.Disabled); err != nil {
+		return err
 	}
 	level := slog.LevelInfo
 	if flags.debug {
@@ -164,6 +163,17 @@ func (t *tool) controllers(ctx context.Context, flags controllersFlags) error {
 	}
 }
 
+// checkAlone returns an error if other controllers manage the same objects.
+func (f *controllersFlags) checkAlone(ctx context.Context, m *managementCluster, disabled Disabled) error {
+	if f.dryRun {
+		return nil
+	}
+	if err := checkNoOtherControllers(ctx, m, kubeconfigHomes(f.target.kubeconfig)); err != nil || disabled.Has(PartCore) {
+		return err
+	}
+	return takeover.CheckControllersMayRun(ctx, m.client)
+}
+
 // crashRecord returns a file that outlasts this process. The /dev/shm of a Pod outlasts its containers, and unlike an
 // emptyDir it does not hinder the drain of the node.
 func (f *controllersFlags) crashRecord(managementID string) string {
@@ -173,6 +183,9 @@ func (f *controllersFlags) crashRecord(managementID string) string {
 	directory := "/dev/shm"
 	if _, err := os.Stat(directory); err != nil {
 		directory = os.TempDir()
+	}
+	if slices.Contains(f.disable, PartCore) {
+		managementID += "-providers" // the other controllers may run on the same machine
 	}
 	return filepath.Join(directory, fmt.Sprintf("slipway-reconciles-%d-%s%s", os.Geteuid(), managementID, url.PathEscape(f.namespace)))
 }
@@ -184,7 +197,7 @@ func (f *controllersFlags) check() (Installation, error) {
 	if err != nil {
 		return installation, err
 	}
-	if installation.Disabled, err = parseDisabled(f.disable); err != nil {
+	if installation.Disabled, err = parseDisabled(f.disable, PartCore); err != nil {
 		return installation, err
 	}
 	if installation.Conversion, err = f.conversion.endpoint(); err != nil {
@@ -199,6 +212,10 @@ func (f *controllersFlags) check() (Installation, error) {
 		err = operations.UsageErrorf("--conversion-bind-address writes a certificate and --dry-run writes nothing; use only one of them")
 	case f.inMemory && installation.Disabled.Has(PartMemory):
 		err = operations.UsageErrorf("--in-memory-clusters needs the provider that --disable=memory switches off; use only one of them")
+	case installation.Disabled.Has(PartCore) && (f.share || installation.Conversion != nil):
+		err = operations.UsageErrorf("--disable=core runs only providers, in one process and in v1beta2; omit --share and --conversion-bind-address")
+	case installation.Disabled.Has(PartCore) && installation.Disabled.Has(PartDocker) && installation.Disabled.Has(PartHosts) && !f.inMemory:
+		err = operations.UsageErrorf("--disable leaves no controller; keep a provider, or add --in-memory-clusters")
 	case installation.Disabled.Has(PartV1Beta1) && (!f.install || installation.Conversion == nil):
 		err = operations.UsageErrorf("--disable=v1beta1 changes the CRDs, and objects that were written in that version still need their conversion; add --install and --conversion-bind-address")
 	default:

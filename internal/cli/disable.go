@@ -18,6 +18,8 @@ const (
 	PartMemory  = creation.ProviderMemory
 	PartHosts   = creation.ProviderHosts
 	PartV1Beta1 = "v1beta1"
+	// PartCore stands for all controllers except the infrastructure providers. Only slipway controllers can run without them.
+	PartCore = "core"
 
 	noParts = "none"
 )
@@ -38,14 +40,18 @@ func (d Disabled) flagValue() string {
 	return strings.Join(d, ",")
 }
 
-func addDisableFlag(command *cobra.Command, into *[]string, defaultText string) {
-	command.Flags().StringSliceVar(into, "disable", nil,
-		"switch off the built-in providers docker, hosts and memory, or the API version v1beta1; or none (default: "+defaultText+")")
-	_ = command.RegisterFlagCompletionFunc("disable", cobra.FixedCompletions(append(slices.Clone(optionalParts), noParts), cobra.ShellCompDirectiveNoFileComp))
+func addDisableFlag(command *cobra.Command, into *[]string, defaultText string, further ...string) {
+	text := "switch off the built-in providers docker, hosts and memory, or the API version v1beta1; "
+	if slices.Contains(further, PartCore) {
+		text += "core, to run only providers beside Cluster API's managers; "
+	}
+	command.Flags().StringSliceVar(into, "disable", nil, text+"or none (default: "+defaultText+")")
+	values := slices.Concat(optionalParts, further, []string{noParts})
+	_ = command.RegisterFlagCompletionFunc("disable", cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 }
 
 // parseDisabled returns the sorted parts of --disable: nil without the flag, and an empty list for none.
-func parseDisabled(values []string) (Disabled, error) {
+func parseDisabled(values []string, further ...string) (Disabled, error) {
 	if values == nil {
 		return nil, nil
 	}
@@ -53,9 +59,10 @@ func parseDisabled(values []string) (Disabled, error) {
 	if slices.Equal(values, []string{noParts}) {
 		return parts, nil
 	}
+	known := slices.Concat(optionalParts, further)
 	for _, value := range values {
-		if !slices.Contains(optionalParts, value) {
-			return nil, operations.UsageErrorf("--disable: %q is not one of %s; use %s alone to enable all", value, strings.Join(optionalParts, ", "), noParts)
+		if !slices.Contains(known, value) {
+			return nil, operations.UsageErrorf("--disable: %q is not one of %s; use %s alone to enable all", value, strings.Join(known, ", "), noParts)
 		}
 		parts = append(parts, value)
 	}

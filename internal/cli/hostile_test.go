@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations/remedy"
@@ -51,6 +52,7 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway get kubeconfig":     {{hostileName}, {"other"}},
 		"slipway get classes":        {{}, {"-A"}, {"-o", "yaml"}},
 		"slipway describe class":     {{hostileName}, {"other"}},
+		"slipway adopt":              {{"--dry-run"}, {"--undo"}, {"--image", hostileText}, {"--conversion-url", hostileText}},
 		"slipway class adopt":        {{hostileName, "--class", hostileName}, {"other", "--class", "c"}, {hostileName, "--class", hostileText}},
 		"slipway describe cluster":   {{hostileName}, {hostileName, "--show-conditions"}, {hostileName, "--show-machinesets", "-o", "wide"}, {hostileName, "-o", "json"}, {hostileName, "-o", "yaml"}, {"other"}},
 		"slipway plan":               {{"-f", manifest}, {"-f", manifest, "-o", "json"}, {"-f", manifest + hostileText}},
@@ -111,6 +113,7 @@ func runWithHostileText(t *testing.T, state hostileState, arguments []string) {
 	t.Helper()
 	tool, out, failures := newTool()
 	tool.wiring.SimulatedControllers = planningControllers
+	tool.wiring.InstalledObjects = func(Installation) ([]client.Object, error) { return nil, nil }
 	ctx, done := context.WithTimeout(t.Context(), 20*time.Second)
 	defer done()
 	code := tool.run(ctx, arguments)

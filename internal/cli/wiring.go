@@ -36,7 +36,7 @@ type Wiring struct {
 type Installation struct {
 	// Namespaces are the ones in which the controllers get rights; empty for all.
 	Namespaces []string
-	// Disabled providers get no CRDs.
+	// Disabled providers get no CRDs. Without the core controllers, the policies for their kinds are left out too.
 	Disabled Disabled
 	// Conversion is the endpoint that converts v1beta1; nil to install v1beta2 only.
 	Conversion *webhook.Endpoint
