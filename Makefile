@@ -7,7 +7,7 @@ SHELL := bash
 .ONESHELL:
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-hosts e2e-aws e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-scale bench-move clean clean-images
+.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-hosts e2e-aws e2e-adopt e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-scale bench-move clean clean-images
 
 # All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
 # would then fail without -buildvcs=false.
@@ -168,7 +168,7 @@ e2e: images test-containers test-e2e ## run the tests on containers (20 minutes)
 
 # FROM is the version that the tests upgrade to VERSION; both are those of examples/talk.
 e2e-long: export SLIPWAY_E2E_UPGRADE := 1
-e2e-long: images from-images test-containers test-e2e test-engines e2e-hosts e2e-aws ## add upgrades, faults, clusterctl, hosts and AWS
+e2e-long: images from-images test-containers test-e2e test-engines e2e-hosts e2e-aws e2e-adopt ## add upgrades, faults, clusterctl, hosts, AWS and adopt
 
 e2e-hosts: prerequisites build gotest ## create, upgrade, repair and delete a cluster on six empty hosts, and give a host faults (20 minutes)
 	@hack/prerequisites tests
@@ -176,6 +176,11 @@ e2e-hosts: prerequisites build gotest ## create, upgrade, repair and delete a cl
 
 e2e-aws: images from-images ## run the AWS provider against a simulated EC2, beside clusters of containers and in memory (10 minutes)
 	@test/aws/run $(FROM) $(VERSION)
+
+# The first build of Cluster API's managers takes minutes.
+e2e-adopt: build ## take over clusters in memory from Cluster API's managers, and give them back
+	@$(EXPORT_BINARIES)
+	test/upstream/adopt/run
 
 # RUN selects tests by name. RUN=TestHost needs neither the package nor images.
 e2e-vm: ARCH = amd64
