@@ -75,7 +75,7 @@ func (m *managementCluster) listResources(ctx context.Context) (engineResources,
 		return found, fmt.Errorf("list volumes: %w", err)
 	}
 	for _, item := range volumes.Items {
-		if item.Labels[containers.LabelManagementCluster] == m.id || m.volumes.has(item.Name) {
+		if item.Labels[containers.LabelManagementCluster] == m.id || item.Labels[containers.LabelMovedFrom] == m.id || m.volumes.has(item.Name) {
 			found.volumes = append(found.volumes, item.Name)
 		}
 	}
@@ -143,6 +143,12 @@ func (m *managementCluster) removeResources() error {
 	}
 	if found, err = m.listResources(ctx); err != nil {
 		errs = append(errs, err)
+	}
+	// The owner volume stays after a move, until make clean.
+	owners, err := m.engine.VolumeList(ctx, dockerclient.VolumeListOptions{Filters: dockerclient.Filters{}.Add("label", containers.LabelOwnerOf+"="+m.id)})
+	errs = append(errs, err)
+	for _, item := range owners.Items {
+		found.volumes = append(found.volumes, item.Name)
 	}
 	for _, name := range found.volumes {
 		_, err := m.engine.VolumeRemove(ctx, name, dockerclient.VolumeRemoveOptions{Force: true})

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+)
+
+// TestMoveFaults moves a cluster there and back, and kills slipway move ten times at random moments. No container may be replaced or
+// orphaned. In the end make clean runs for both management clusters.
+func TestMoveFaults(t *testing.T) {
+	skipUnlessLongEnabled(t)
+	seed := envInt(t, "SLIPWAY_E2E_SEED", int(time.Now().UnixNano()%1_000_000))
+	t.Logf("repeat the test with SLIPWAY_E2E_SEED=%d", seed)
+	m := &moveFaults{moveTest: newMoveTest(t), random: rand.New(rand.NewPCG(uint64(seed), 0))}
+	before := m.identities()
+	m.rollBackBlockedMove()
+	m.expectHeld(1)
+
+	start := time.Now()
+	m.holder.mustSlipway(m.moveArguments()...)
+	m.duration = time.Since(start)
+	m.swap()
+	for round := 0; m.kills < 9; round++ {
+		m.expectHeld(1)
+		m.expectKept(before, 0)
+		m.moveWithKill(round%3 == 2)
+	}
+	m.expectHeld(1)
+	m.expectKept(before, 0)
+	m.moveDuringRollout()
+
+	if m.holder == m.creator {
+		m.holder.mustSlipway(m.moveArguments()...)
+		m.swap()
+	}
+	before = m.identities()
+	m.holder.mustKubectl(fmt.Sprintf(emptyDockerCluster, m.key.Name), "replace", "-f", "-")
+	m.waitForManagementID()
+	m.holder.mustKubectl("", "wait", "dockercluster", m.key.Name, "--for=jsonpath={.spec.controlPlaneEndpoint.host}", "--timeout=2m")
+	m.expectHeld(1)
+
+	m.creator.recordVolumes()
+	m.other.makeClean()
+	m.expectKept(before, 0)
+	m.holder.makeClean() // the end of the test checks that nothing is left
+}
+
+const emptyDockerCluster = "{apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: DockerCluster, metadata: {name: %s}, spec: {}}"
+
+type moveFaults struct {
+	*moveTest
+	random *rand.Rand
+	// duration is the time that a move takes.
+	duration time.Duration
+	kills    int
+}
+
+// killMove starts slipway move, and kills it when wait returns. It reports whether the command was still running.
+func (m *moveFaults) killMove(wait func()) bool {
+	m.t.Helper()
+	var output strings.Builder
+	command := exec.CommandContext(m.t.Context(), slipwayPath, m.moveArguments()...)
+	command.Env, command.Stdout, command.Stderr = commandEnv(m.holder.home), &output, &output
+	if err := command.Start(); err != nil {
+		m.t.Fatal(err)
+	}
+	wait()
+	_ = command.Process.Kill() // it may have ended
+	if err := command.Wait(); err != nil && command.ProcessState.Exited() {
+		m.t.Fatalf("slipway move: %v\n%s", err, &output)
+	}
+	m.t.Logf("slipway move, %s:\n%s", command.ProcessState, &output)
+	return !command.ProcessState.Exited()
+}
+
+// rollBackBlockedMove rolls back a move that cannot have been committed.
+func (m *moveFaults) rollBackBlockedMove() {
+	m.t.Helper()
+	m.holder.mustKubectl("", "annotate", "dockercluster", m.key.Name, clusterv1.BlockMoveAnnotation+"=")
+	m.killMove(func() {
+		eventually(m.t, time.Minute, "the source has released the containers", func() string {
+			if custody, err := m.holder.docker.Custody(m.t.Context(), m.key); err != nil || !custody.Moving {
+				return fmt.Sprintf("the engine has recorded %+v: %v", custody, err)
+			}
+			return ""
+		})
+	})
+	m.holder.mustSlipway(m.moveArguments("--rollback")...)
+	m.holder.mustKubectl("", "annotate", "dockercluster", m.key.Name, clusterv1.BlockMoveAnnotation+"-")
+}
+
+// moveWithKill kills a move at a random moment. It then completes the move, or rolls it back if that is desired and still possible.
+func (m *moveFaults) moveWithKill(rollBack bool) {
+	m.t.Helper()
+	delay := time.Duration(m.random.Int64N(int64(m.duration)))
+	if !m.killMove(func() { time.Sleep(delay) }) {
+		m.duration = delay
+		m.swap()
+		return
+	}
+	m.kills++
+	m.t.Logf("kill %d after %.2f s", m.kills, delay.Seconds())
+	if rollBack {
+		got := m.holder.slipway(m.moveArguments("--rollback")...)
+		m.t.Logf("rollback: %s", got)
+		if _, err := m.holder.getObject("Cluster", m.key); err == nil && got.exitCode == 0 {
+			return
+		}
+	}
+	m.holder.mustSlipway(m.moveArguments()...)
+	m.swap()
+}
+
+// moveDuringRollout moves the cluster while its new worker has a container and no Node. That container must become the worker.
+func (m *moveFaults) moveDuringRollout() {
+	m.t.Helper()
+	want := m.identities()
+	old := m.workload.nodes(m.t)[1].Name
+	m.holder.mustSlipway("rollout", "restart", "machinedeployment/"+m.key.Name+"-workers")
+	var successor containers.Machine
+	eventually(m.t, creationTimeout, "the new worker has a container", func() string {
+		found, err := m.holder.docker.Machines(m.t.Context(), m.key)
+		at := slices.IndexFunc(found, func(c containers.Machine) bool { return c.Exists && want["container "+c.Name] == "" })
+		if at < 0 {
+			return fmt.Sprintf("there is none (%v)", err)
+		}
+		successor = found[at]
+		return ""
+	})
+	for kills := m.kills; m.kills == kills; {
+		m.moveWithKill(false)
+	}
+	delete(want, "container "+old)
+	delete(want, "Node "+old)
+	m.expectHeld(1)
+	m.expectKept(want, 1)
+	if got := m.identities()["container "+successor.Name]; !strings.HasPrefix(got, successor.ID) {
+		m.t.Fatalf("container %s of the new worker was replaced: %v", successor.ID, m.identities())
+	}
+}
+
+// makeClean runs make clean in a copy of the Makefile, so that the repository keeps its programs, and the engine keeps running.
+func (m *managementCluster) makeClean() {
+	m.t.Helper()
+	dir := m.t.TempDir()
+	for _, err := range []error{
+		os.Mkdir(filepath.Join(dir, "bin"), 0o700), os.Symlink(slipwayPath, filepath.Join(dir, "bin/slipway")),
+		os.Mkdir(filepath.Join(dir, "hack"), 0o700), os.WriteFile(filepath.Join(dir, "hack/prerequisites"), []byte("#!/bin/sh\n"), 0o700),
+		os.Symlink(filepath.Join(repoRoot, "Makefile"), filepath.Join(dir, "Makefile")),
+	} {
+		if err != nil {
+			m.t.Fatal(err)
+		}
+	}
+	got := m.run(nil, "", "make", "-C", dir, "clean")
+	if m.t.Logf("make clean: %s", got); got.exitCode != 0 {
+		m.t.FailNow()
+	}
+}
