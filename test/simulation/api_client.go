@@ -53,6 +53,9 @@ func (c *apiClient) write(what string, object any, do func() error) error {
 	if c.workload && !sim.workload.reachable() {
 		return fmt.Errorf("%s: %w", what, errTimeout)
 	}
+	if c.workload {
+		sim.checkResponsible("writes to the workload cluster")
+	}
 	dies := p.writesLeft == 0
 	if p.writesLeft >= 0 {
 		p.writesLeft--

@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -10,6 +11,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -44,6 +47,9 @@ func (sim *simulation) applyFleet() {
 
 // onClassChange lets the environment react to a new or changed spec.
 func (sim *simulation) onClassChange(before, after *unstructured.Unstructured) {
+	if sim.pair != nil && after != nil && after.GetNamespace() == fleetNamespace {
+		sim.after(100*time.Millisecond, func() { sim.reportHostedPause(after) })
+	}
 	switch {
 	case after == nil || before != nil && before.GetGeneration() == after.GetGeneration():
 	case sim.onTemplateCreated != nil && sim.actor.process != nil && strings.HasSuffix(after.GetKind(), "Template"):
@@ -51,7 +57,7 @@ func (sim *simulation) onClassChange(before, after *unstructured.Unstructured) {
 	case after.GetNamespace() != fleetNamespace:
 	case after.GetKind() == controlPlaneKind.Kind:
 		sim.after(sim.randomDuration(30*time.Second, time.Minute), func() {
-			if current := findSame(sim.store, after); current.GetGeneration() == after.GetGeneration() {
+			if current := findSame(sim.store, after); current != nil && current.GetGeneration() == after.GetGeneration() {
 				sim.applyHostedStatus(current, map[string]any{
 					"observedGeneration": current.GetGeneration(), "replicas": int64(1), "upToDateReplicas": int64(1), "readyReplicas": int64(1), "availableReplicas": int64(1),
 				})
@@ -66,7 +72,23 @@ func (sim *simulation) onClassChange(before, after *unstructured.Unstructured) {
 	}
 }
 
+// reportHostedPause reports the pause on the objects of the fleet's Cluster that an object belongs to.
+func (sim *simulation) reportHostedPause(changed *unstructured.Unstructured) {
+	name := cmp.Or(changed.GetLabels()[clusterv1.ClusterNameLabel], changed.GetName())
+	cluster := sim.store.Find(clusterKind.GroupKind(), types.NamespacedName{Namespace: fleetNamespace, Name: name})
+	for _, kind := range []schema.GroupVersionKind{clusterKind, infraClusterKind, controlPlaneKind, clusterKind.GroupVersion().WithKind("MachineHealthCheck")} {
+		for _, object := range sim.store.All(kind.GroupKind()) {
+			if cluster != nil && strings.HasPrefix(object.GetName(), name) {
+				sim.reportPause(object, isPausedCluster(cluster))
+			}
+		}
+	}
+}
+
 func (sim *simulation) applyHostedStatus(object *unstructured.Unstructured, status map[string]any) {
+	if current := findSame(sim.store, object); current == nil || current.GetUID() != object.GetUID() {
+		return // it has moved
+	}
 	intent := plan.IntentFor(object.GroupVersionKind(), object)
 	intent.Object["status"] = status
 	if _, err := sim.store.ApplyObject(intent, "hosted", true, "status"); err != nil {

@@ -16,12 +16,13 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
 
 // cloud is an infrastructure provider and its controllers, which follow the contract.
 type cloud struct {
 	sim *simulation
-	// instances holds all instances ever created, by UID of their infrastructure machine.
+	// instances holds all instances ever created, by the first UID of their infrastructure machine.
 	instances map[types.UID]*instance
 	// scheduled holds the objects with a pending reconcile.
 	scheduled map[types.NamespacedName]bool
@@ -72,6 +73,11 @@ func (c *cloud) onChange(kind schema.GroupKind, key types.NamespacedName) {
 	case infraClusterKind.GroupKind(), clusterKind.GroupKind():
 		c.sim.after(c.sim.randomDuration(5*time.Millisecond, time.Second), c.reconcileCluster)
 	}
+	if kind == clusterKind.GroupKind() && c.sim.pair != nil {
+		for _, object := range c.sim.store.All(infraMachineKind.GroupKind()) {
+			c.onChange(infraMachineKind.GroupKind(), client.ObjectKeyFromObject(object))
+		}
+	}
 }
 
 func (c *cloud) schedule(key types.NamespacedName, pause time.Duration) {
@@ -88,7 +94,7 @@ func (c *cloud) schedule(key types.NamespacedName, pause time.Duration) {
 func (c *cloud) reconcileCluster() {
 	sim := c.sim
 	object := sim.find(infraClusterKind, clusterName)
-	if object == nil {
+	if object == nil || sim.reportPause(object, isPaused(sim, object)) {
 		return
 	}
 	provisioned, _, _ := unstructured.NestedBool(object.Object, "status", "initialization", "provisioned")
@@ -148,11 +154,33 @@ func isPaused(sim *simulation, object *unstructured.Unstructured) bool {
 	return paused
 }
 
+// reportPause keeps the condition Paused current in runs with moves, which wait for it. It returns true if the reconcile ends here:
+// the object has changed, or is paused.
+func (sim *simulation) reportPause(object *unstructured.Unstructured, paused bool) bool {
+	if sim.pair == nil {
+		return false
+	}
+	if status, _ := condition(object, clusterv1.PausedCondition); paused == (status == "True") {
+		return paused
+	}
+	sim.store.MustModify(object, "status", func(content map[string]any) {
+		list, _, _ := unstructured.NestedSlice(content, "status", "conditions")
+		list = slices.DeleteFunc(list, func(one any) bool { return one.(map[string]any)["type"] == clusterv1.PausedCondition })
+		if paused {
+			list = append(list, map[string]any{
+				"type": clusterv1.PausedCondition, "status": "True", "reason": "Paused", "message": "", "lastTransitionTime": sim.workload.timestamp(),
+			})
+		}
+		_ = unstructured.SetNestedSlice(content, list, "status", "conditions")
+	})
+	return true
+}
+
 // reconcileMachine moves an infrastructure machine one step forward.
 func (c *cloud) reconcileMachine(key types.NamespacedName) {
 	sim := c.sim
 	object := sim.store.Find(infraMachineKind.GroupKind(), key)
-	if object == nil {
+	if object == nil || sim.reportPause(object, isPaused(sim, object)) {
 		return
 	}
 	if object.GetDeletionTimestamp() != nil {
@@ -171,7 +199,7 @@ func (c *cloud) reconcileMachine(key types.NamespacedName) {
 	if provisioned, _, _ := unstructured.NestedBool(object.Object, "status", "initialization", "provisioned"); provisioned {
 		return
 	}
-	if i := c.instances[object.GetUID()]; i != nil {
+	if i := c.instances[lifecycle.FirstUID(object)]; i != nil {
 		c.updateStatus(object, i)
 		return
 	}
@@ -192,8 +220,9 @@ func (c *cloud) reconcileMachine(key types.NamespacedName) {
 
 // deleteMachine terminates the instance of an infrastructure machine, then removes the finalizer.
 func (c *cloud) deleteMachine(object *unstructured.Unstructured) {
-	i := c.instances[object.GetUID()]
+	i := c.instances[lifecycle.FirstUID(object)]
 	if i != nil && i.running {
+		c.sim.checkResponsible("terminates instance " + i.name)
 		c.sim.after(c.delay+c.sim.randomDuration(time.Second, 8*time.Second), func() { c.terminateInstance(i, client.ObjectKeyFromObject(object)) })
 		return
 	}
@@ -225,8 +254,9 @@ func (c *cloud) createInstance(object, machine *unstructured.Unstructured, data 
 		name: machine.GetName(), version: version, controlPlane: controlPlane, providerID: "cloud:////" + string(object.GetUID()),
 		bootstrapData: data, running: true, neverJoins: c.instancesNeverJoin,
 	}
-	c.instances[object.GetUID()] = created
+	c.instances[lifecycle.FirstUID(object)] = created
 	sim.logf("cloud: creates instance %s", created.name)
+	sim.checkResponsible("creates instance " + created.name)
 	sim.invariants.checkInstanceCreated(object, machine)
 	sim.after(c.delay+sim.randomDuration(2*time.Second, 15*time.Second), func() { sim.workload.bootInstance(created) })
 	pause := c.delay + sim.randomDuration(time.Second, 6*time.Second)
@@ -253,7 +283,7 @@ func (c *cloud) updateStatus(object *unstructured.Unstructured, i *instance) {
 func (c *cloud) terminateInstance(i *instance, key types.NamespacedName) {
 	if i.running {
 		c.sim.logf("cloud: terminates instance %s", i.name)
-		c.sim.invariants.checkInstanceTerminated(i)
+		c.sim.home().invariants.checkInstanceTerminated(i)
 		i.terminated = true
 		c.sim.workload.setRunning(i, false)
 	}
@@ -278,5 +308,5 @@ func (sim *simulation) instanceOfMachine(machine string) *instance {
 	if object == nil {
 		return nil
 	}
-	return sim.cloud.instances[object.GetUID()]
+	return sim.cloud.instances[lifecycle.FirstUID(object)]
 }

@@ -33,13 +33,13 @@ var faults = map[string]stepType{
 	}},
 	"the caches are stale because all watches break": {drawSeed: 0x60b7c4d41b6885d1, weight: 3, maxDuration: 2 * time.Minute, do: func(sim *simulation, step Step) {
 		for _, p := range sim.processes {
-			for _, kind := range sim.store.Kinds() {
+			for _, kind := range sim.home().store.Kinds() {
 				p.stalledUntil[kind] = sim.now.Add(step.Duration)
 			}
 		}
 	}},
 	"the cache of one kind is stale because its watch breaks": {drawSeed: 0x6d55c318271a7ac2, weight: 8, maxDuration: 4 * time.Minute, do: func(sim *simulation, step Step) {
-		kinds := sim.store.Kinds()
+		kinds := sim.home().store.Kinds()
 		kind := kinds[step.Choice%len(kinds)]
 		if step.Choice%3 == 0 {
 			kind = machineKind.GroupKind() // the kind with the most failure modes

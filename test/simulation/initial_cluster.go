@@ -209,6 +209,7 @@ func (r *Runner) prepare(seed uint64, start initialCluster) (*simulation, error)
 		}
 		r.settled[start] = settled
 	}
+	settled.runner = r // copies of a Runner share their settled clusters
 	return settled.fork(seed), nil
 }
 

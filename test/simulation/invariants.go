@@ -70,6 +70,11 @@ const (
 	invariantNodeKept                 = "the host of a living machine is not cleaned or stopped"
 	invariantNotAvailable             = "a host that may run a node is not free"
 	invariantQuarantineKept           = "only a release ends a quarantine"
+	invariantOneSideActs              = "only one management cluster acts"
+	invariantMoveKeepsMachines        = "a move replaces and loses no machine"
+	invariantOneSideComplete          = "each cluster ends complete on one side"
+	invariantStaysPaused              = "a paused cluster stays paused"
+	invariantMoveEnds                 = "a move without faults ends"
 )
 
 // maxReconciles limits the reconciles of all controllers in one run.
@@ -82,7 +87,7 @@ const gracePeriod = 90 * time.Second
 // the reasoning of a plan.
 type invariants struct {
 	sim *simulation
-	// instanceCount is the number of instances ever created, by UID of their Machine.
+	// instanceCount is the number of instances ever created, by the first UID of their Machine.
 	instanceCount map[types.UID]int
 	// cleanupBlocked contains the names of Machines that were deleted while something prevented the
 	// cleanup of their Node and token.
@@ -204,11 +209,8 @@ func statusOf(object *unstructured.Unstructured) map[string]any {
 // is paused.
 func (inv *invariants) checkPaused(object *unstructured.Unstructured) {
 	actor := inv.sim.actor
-	cluster := inv.sim.observedByActor(clusterKind.GroupKind(), clusterKey)
-	if cluster == nil {
-		return
-	}
-	if paused, _, _ := unstructured.NestedBool(cluster.Object, "spec", "paused"); paused {
+	cluster := inv.sim.observedByActor(clusterKind.GroupKind(), inv.sim.clusterOfWrite(object))
+	if cluster != nil && isPausedCluster(cluster) {
 		inv.sim.reportViolation(invariantPaused, "%s writes %s", actor, kindAndName(object))
 	}
 }

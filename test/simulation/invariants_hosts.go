@@ -8,12 +8,13 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/inmemory/etcdmodel"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
 
 // checkInstanceCreated checks that no Machine gets a second instance.
 func (inv *invariants) checkInstanceCreated(object, machine *unstructured.Unstructured) {
-	inv.instanceCount[machine.GetUID()]++
-	if inv.instanceCount[machine.GetUID()] > 1 {
+	inv.instanceCount[lifecycle.FirstUID(machine)]++
+	if inv.instanceCount[lifecycle.FirstUID(machine)] > 1 {
 		inv.sim.reportViolation(invariantOneInstance, "%s gets a second instance, for %s", kindAndName(machine), kindAndName(object))
 	}
 }

@@ -77,6 +77,9 @@ func (sim *simulation) startProcess() *process {
 	if sim.site != nil {
 		bench.Operators[operations.System], p.name = sim.site, sim.site.name+"/"+p.name
 	}
+	if sim.pair != nil {
+		p.name = sim.side + "/" + p.name
+	}
 	for i, controller := range sim.controllers(sim.nextVersion) {
 		stepper := controller(bench)
 		p.steppers = append(p.steppers, stepper)

@@ -39,6 +39,8 @@ type Runner struct {
 	settled    map[initialCluster]*simulation
 	// hostRules validate the kinds of the provider for hosts; nil unless the seeds are runs of that provider.
 	hostRules *rules.Rules
+	// moves is true if the seeds are runs with two management clusters.
+	moves bool
 }
 
 // NewRunner parses the CRD schemas once for all runs.
@@ -64,6 +66,9 @@ func (r *Runner) draw(seed uint64) (initialCluster, []Step) {
 	if r.hostRules != nil {
 		return drawHostScenario(seed)
 	}
+	if r.moves {
+		return drawMoveScenario(seed)
+	}
 	return drawScenario(seed)
 }
 
@@ -86,17 +91,10 @@ func (r *Runner) run(seed uint64, start initialCluster, steps []Step, withLog bo
 			newDatacenter(sim, start).run(seed, steps)
 			return
 		}
-		if start.createdInRun {
-			sim.applyManifests(start)
-		}
-		sim.startProcess()
-		end := sim.scheduleSteps(steps)
-		sim.checkWakeups(seed, end)
-		sim.runUntil(end)
-		sim.upgradeWorkers()
-		sim.checkConvergence(convergenceTimeout)
-		if start.ofClass {
-			sim.invariants.checkNoOrphans()
+		if r.moves {
+			newPair(sim, start).run(seed, steps)
+		} else {
+			sim.run(seed, start, steps)
 		}
 		if withLog { // as slow as a part of the run
 			if altered := sim.store.FindMutated(); altered != "" {
@@ -109,6 +107,22 @@ func (r *Runner) run(seed uint64, start initialCluster, steps []Step, withLog bo
 		result.Log = sim.log.String()
 	}
 	return result, nil
+}
+
+// run plays the steps in one management cluster, which must then converge.
+func (sim *simulation) run(seed uint64, start initialCluster, steps []Step) {
+	if start.createdInRun {
+		sim.applyManifests(start)
+	}
+	sim.startProcess()
+	end := sim.scheduleSteps(steps)
+	sim.checkWakeups(seed, end)
+	sim.runUntil(end)
+	sim.upgradeWorkers()
+	sim.checkConvergence(convergenceTimeout)
+	if start.ofClass {
+		sim.invariants.checkNoOrphans()
+	}
 }
 
 // Shrink removes steps as long as the run violates the same invariant, and returns the smallest run

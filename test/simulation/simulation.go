@@ -41,6 +41,11 @@ type simulation struct {
 	withPool bool
 	// site is nil unless the controllers are those of the provider for hosts.
 	site *site
+	// pair is nil unless the run has a second management cluster to move to. side is the name of this one.
+	pair *pair
+	side string
+	// fenced are the Clusters that only a move may create; nil until a move installs the fence.
+	fenced map[types.NamespacedName]bool
 	// clusterDeleted is true after the user deleted the cluster.
 	clusterDeleted bool
 	// rotationRequested is true once the user has requested new authorities.
@@ -199,6 +204,9 @@ func (sim *simulation) onChange(before, after *unstructured.Unstructured) {
 	}
 	sim.cloud.onChange(kind, key)
 	sim.onClassChange(before, after)
+	if sim.pair != nil {
+		sim.pair.checkWrite(sim, before, after)
+	}
 	sim.invariants.checkWrite(before, after)
 }
 

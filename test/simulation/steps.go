@@ -45,7 +45,7 @@ var stepTypes map[string]stepType
 
 func init() {
 	stepTypes = map[string]stepType{}
-	for _, group := range []map[string]stepType{userActions, classActions, poolActions, faults, hostSteps()} {
+	for _, group := range []map[string]stepType{userActions, classActions, poolActions, faults, hostSteps(), moveSteps} {
 		maps.Copy(stepTypes, group)
 	}
 }
@@ -69,7 +69,7 @@ func StepNames() []string { return slices.Sorted(maps.Keys(stepTypes)) }
 
 // ScenarioNames returns the names of all scenarios.
 func ScenarioNames() []string {
-	return slices.Concat(slices.Sorted(maps.Keys(scenarios)), slices.Sorted(maps.Keys(hostScenarios)))
+	return slices.Concat(slices.Sorted(maps.Keys(scenarios)), slices.Sorted(maps.Keys(hostScenarios)), slices.Sorted(maps.Keys(moveScenarios)))
 }
 
 // ScenarioOfSeed returns the name of the scenario that a seed runs: every fourth seed has one. It is
@@ -77,6 +77,9 @@ func ScenarioNames() []string {
 func (r *Runner) ScenarioOfSeed(seed uint64) string {
 	if r.hostRules != nil {
 		return pickScenario(seed, hostScenarios)
+	}
+	if r.moves {
+		return pickScenario(seed, moveScenarios)
 	}
 	return pickScenario(seed, scenarios)
 }

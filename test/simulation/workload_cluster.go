@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -158,7 +159,11 @@ func (c *workloadCluster) scheduleProbe() {
 
 // broadcast sends an event to all processes.
 func (c *workloadCluster) broadcast(happened engine.WorkloadEvent) {
-	for _, p := range c.sim.processes {
+	processes := c.sim.processes
+	if pair := c.sim.pair; pair != nil {
+		processes = slices.Concat(pair.sides[0].processes, pair.sides[1].processes)
+	}
+	for _, p := range processes {
 		c.sim.after(c.sim.randomDuration(time.Millisecond, 100*time.Millisecond), func() { p.deliver(happened) })
 	}
 }

@@ -135,6 +135,7 @@ func (o etcdOperator) Operate(_ context.Context, operation plan.Operation) error
 	if !c.reachable() || sim.chance(sim.apiFaults.lostRequests) {
 		return errTimeout
 	}
+	sim.checkResponsible("changes etcd")
 	switch operation := operation.(type) {
 	case etcd.MoveLeader:
 		if c.etcd.Leader == operation.From.ID {

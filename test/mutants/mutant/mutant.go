@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Mutant is a plausible defect in the controllers or the engine.
+// Mutant is a plausible defect in the controllers, the engine or a move.
 type Mutant struct {
 	// Name is unique, in lower-case words with hyphens.
 	Name string
@@ -32,6 +32,9 @@ type Mutant struct {
 
 // OfHosts reports whether the mutant needs the runs of the provider for hosts.
 func (m Mutant) OfHosts() bool { return strings.Contains(m.File, "/hosts/") }
+
+// OfMoves reports whether the mutant needs the runs with two management clusters.
+func (m Mutant) OfMoves() bool { return strings.HasPrefix(m.Name, "move-") }
 
 // Named returns the mutants with the given comma-separated names, or all if there are none.
 func Named(names string) ([]Mutant, error) {
@@ -55,6 +58,7 @@ func All() []Mutant {
 	var mutants []Mutant
 	for _, group := range [][]Mutant{
 		engineMutants, controlPlaneMutants, workerMutants, poolMutants, machineMutants, clusterMutants, classMutants, authorityMutants, hostMutants,
+		moveMutants,
 	} {
 		mutants = append(mutants, group...)
 	}

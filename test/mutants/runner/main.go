@@ -57,13 +57,18 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	searches := map[bool]*search{}
-	for ofHosts, runner := range map[bool]*simulation.Runner{false: runner, true: forHosts} {
-		searches[ofHosts] = &search{runner: runner, highestSeed: *seeds, maxSeeds: *tries, passesUnmodified: map[uint64]bool{}}
+	newSearch := func(runner *simulation.Runner) *search {
+		return &search{runner: runner, highestSeed: *seeds, maxSeeds: *tries, passesUnmodified: map[uint64]bool{}}
 	}
+	inCloud, onHosts, withMoves := newSearch(runner), newSearch(forHosts), newSearch(runner.ForMoves())
 	survived := 0
 	for _, m := range wanted {
-		s := searches[m.OfHosts()]
+		s := inCloud
+		if m.OfHosts() {
+			s = onHosts
+		} else if m.OfMoves() {
+			s = withMoves
+		}
 		if *story {
 			if err := s.printLog(m); err != nil {
 				return err

@@ -8,6 +8,7 @@
 //	go run ./test/simulation/run -seed 42 -shrink # a failing seed, with as few steps as possible
 //	go run ./test/simulation/run -seeds 300 -first # stops at the first violation
 //	go run ./test/simulation/run -hosts -seed 42  # the same for the provider for hosts
+//	go run ./test/simulation/run -moves -seed 42  # the same for moves between two management clusters
 package main
 
 import (
@@ -43,7 +44,19 @@ type options struct {
 	stopAtFirst bool
 	shrink      bool
 	hosts       bool
+	moves       bool
 	profile     string
+}
+
+// names returns the name of the runs, and the variable of make sim that selects one of them.
+func (o options) names() (name, variable string) {
+	switch {
+	case o.hosts:
+		return "simulation of hosts", "HOST_SEED"
+	case o.moves:
+		return "simulation of moves", "MOVE_SEED"
+	}
+	return "simulation", "SEED"
 }
 
 func run() error {
@@ -55,6 +68,7 @@ func run() error {
 	flag.BoolVar(&o.stopAtFirst, "first", false, "stop at the first violation")
 	flag.BoolVar(&o.shrink, "shrink", false, "with -seed: remove steps as long as the run violates the same invariant")
 	flag.BoolVar(&o.hosts, "hosts", false, "run the controllers of the provider for hosts")
+	flag.BoolVar(&o.moves, "moves", false, "move clusters between two management clusters")
 	flag.StringVar(&o.profile, "profile", "", "write a CPU profile to this file, and a profile of allocations to FILE.allocs")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -85,10 +99,15 @@ func run() error {
 
 func newRunner(ctx context.Context, o options) (*simulation.Runner, error) {
 	runner, err := simulation.NewShippedRunner(ctx)
-	if err != nil || !o.hosts {
-		return runner, err
+	switch {
+	case err != nil:
+		return nil, err
+	case o.hosts:
+		return runner.ForHosts()
+	case o.moves:
+		return runner.ForMoves(), nil
 	}
-	return runner.ForHosts()
+	return runner, nil
 }
 
 func runOne(ctx context.Context, o options) error {
@@ -159,10 +178,7 @@ func runMany(ctx context.Context, o options, out io.Writer) error {
 	}
 	cost := fmt.Sprintf("%d seeds from %d in %s, with %.2f CPU seconds and %d reconciles each", done, o.from, time.Since(start).Truncate(time.Second),
 		(cpuTime()-cpu).Seconds()/float64(max(done, 1)), reconciles/max(done, 1))
-	name, variable := "simulation", "SEED"
-	if o.hosts {
-		name, variable = "simulation of hosts", "HOST_SEED"
-	}
+	name, variable := o.names()
 	if total == 0 {
 		fmt.Fprintf(out, "ok  \t%s: all invariants held: %s\n", name, cost)
 		return nil

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import "time"
+
+// The writes of a Cluster and its fences in a move without a repetition.
+const (
+	commitWrite  = 7
+	releaseWrite = 9
+)
+
+// killedAfter kills the next command when one of these writes has taken effect.
+func killedAfter(seconds, write int) Step { return at(seconds, killStep, 0, (write-1)*4+3) }
+
+// moveScenarios are situations that random steps rarely reach. Each comment describes the failure that it guards against.
+var moveScenarios = map[string]scenario{
+	// The tool ends the pause, or creates the Cluster again.
+	"GitOps tool during a move": {drawSeed: 0x4be1a7c3905d62f8, start: small, steps: []Step{at(5, gitOpsStep, time.Minute, 0), at(10, moveStep, 0, 0)}},
+	// The move cannot distinguish its own pause from the user's.
+	"paused cluster moves and returns": {drawSeed: 0x91c05e3fa7d2b846, start: small, steps: []Step{
+		at(5, pauseStep, 0, 0), at(10, moveStep, 0, 0), at(60, moveStep, 0, 0),
+	}},
+	// The source resumes although the target has taken over.
+	"rollback after the release": {drawSeed: 0x2d7f84b9e6103ac5, start: small, steps: []Step{
+		killedAfter(9, releaseWrite), at(10, moveStep, 0, 0), at(40, rollbackStep, 0, 0),
+	}},
+	// The first cluster takes the templates or the class with it.
+	"clusters with the same templates move one by one": {drawSeed: 0xe8536a0dc41f97b2, start: small, steps: []Step{
+		at(0, neighbourStep, 0, 0), at(10, moveOthersStep, 0, 0), at(60, moveStep, 0, 0), at(120, moveOthersStep, 0, 0),
+	}},
+	"clusters of a class move one by one": {drawSeed: 0x7a19d2c85fb0e463, start: inFleet, steps: []Step{
+		killedAfter(9, commitWrite), at(10, moveStep, 0, 0), at(40, moveStep, 0, 0), at(70, moveOthersStep, 0, 0),
+	}},
+	// The source's controllers have not seen the pause, and continue the upgrade.
+	"stale Cluster in the source during an upgrade": {drawSeed: 0xc3f6b05174e8a92d, start: large, steps: []Step{
+		at(5, "the user upgrades the control plane", 0, 0), at(9, staleClusterStep, 100*time.Second, 0), at(10, moveStep, 0, 0),
+	}},
+	// The target's controllers see the owners without their Machines, and create others.
+	"stale Machines in the target": {drawSeed: 0x58ad3e9621c7f0b4, start: small, steps: []Step{
+		at(9, "the cache of one kind is stale because its watch breaks", time.Minute, 600), at(10, moveStep, 0, 0),
+	}},
+	// The provider is still at work in the source.
+	"provider blocks a move": {drawSeed: 0x0f62c9d4b83a571e, start: small, steps: []Step{at(5, blockStep, time.Minute, 0), at(10, moveStep, 0, 0)}},
+}
