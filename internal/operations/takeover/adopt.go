@@ -18,6 +18,10 @@ func (r *Report) Err() error {
 	if len(r.Obstacles) == 0 {
 		return nil
 	}
+	if r.record != nil && r.record.phase != "" && r.record.phase != phaseAdopted {
+		return fmt.Errorf("an interrupted switch cannot continue because of %s, and may have stopped all controllers; return with: slipway adopt --undo",
+			phrase.Plural(len(r.Obstacles), "obstacle"))
+	}
 	return fmt.Errorf("Slipway cannot take over this management cluster, because of %s; nothing was changed", phrase.Plural(len(r.Obstacles), "obstacle"))
 }
 

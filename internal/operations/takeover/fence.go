@@ -29,7 +29,8 @@ func fence(r *record) []client.Object {
 	var rules []admissionv1.NamedRuleWithOperations
 	var managers []string
 	for _, m := range r.Managers {
-		rules = append(rules, rule(appsv1.GroupName, admissionv1.Update, []string{m.Name}, "deployments", "deployments/scale"))
+		rules = append(rules, rule(appsv1.GroupName, admissionv1.Update, []string{m.Name}, "deployments", "deployments/scale"),
+			rule(appsv1.GroupName, admissionv1.Create, []string{m.Name}, "deployments"))
 		managers = append(managers, strconv.Quote(m.key().String()))
 	}
 	for _, webhook := range r.Webhooks {

@@ -198,10 +198,13 @@ func (s *server) expectFence() {
 	s.t.Helper()
 	deployment, definitions := s.coreManager(), s.definitions(managers[0], "")
 	deployment.Spec.Replicas = new(int32(1))
+	again := deployment.DeepCopy()
+	again.ResourceVersion = ""
 	scale := &autoscalingv1.Scale{Spec: autoscalingv1.ScaleSpec{Replicas: 1}}
 	for request, err := range map[string]error{
 		"update":  s.client.Update(s.t.Context(), deployment),
 		"scale":   s.client.SubResource("scale").Update(s.t.Context(), deployment, client.WithSubResourceBody(scale)),
+		"create":  s.client.Create(s.t.Context(), again),
 		"webhook": s.client.Create(s.t.Context(), definitions[len(definitions)-1]),
 	} {
 		if err == nil || !strings.Contains(err.Error(), "slipway adopt --undo") {

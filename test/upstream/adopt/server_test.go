@@ -64,7 +64,7 @@ func startServer(t *testing.T) *server {
 	return s
 }
 
-// enableLoopback also makes 10.0.0.0/8 local, so that a process that listens on all addresses answers at those of Services.
+// enableLoopback also makes 10.0.0.0/8 local, so that a process that listens on all addresses answers at the addresses of Services.
 func enableLoopback(t *testing.T) {
 	t.Helper()
 	if all, err := net.Interfaces(); err != nil || len(all) == 0 || all[0].Flags&net.FlagUp != 0 {
