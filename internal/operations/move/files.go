@@ -43,7 +43,8 @@ func (m *mover) export(ctx context.Context, write func([]*object) error) error {
 		}
 	}
 	fresh := where(healthy(jobs), func(j *job) bool { return !markOf(j.root).isPastCommit() })
-	if err := m.check(ctx, fresh); err != nil || m.DryRun {
+	err := m.check(ctx, fresh)
+	if m.keepSpareHosts(); err != nil || m.DryRun {
 		return err
 	}
 	if m.Saved != nil {

@@ -3,9 +3,11 @@
 package move
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -44,6 +46,7 @@ func (m *mover) rollback(ctx context.Context) error {
 	for _, j := range jobs {
 		j.state, j.problem = Interrupted, m.checkRollback(j)
 	}
+	refuseSeveralLosses(jobs)
 	if m.DryRun {
 		return nil
 	}
@@ -71,6 +74,17 @@ func (m *mover) rollback(ctx context.Context) error {
 		return err
 	}
 	return m.settleShared(ctx)
+}
+
+// refuseSeveralLosses keeps Force, which declares one other side lost, from also resuming a cluster that a third one manages.
+func refuseSeveralLosses(jobs []*job) {
+	forced := where(healthy(jobs), func(j *job) bool { return markOf(j.root).Phase == arriving || markOf(j.root).Phase == committed })
+	otherSide := func(j *job) string { return cmp.Or(markOf(j.root).From, markOf(j.root).To) }
+	if slices.ContainsFunc(forced, func(j *job) bool { return otherSide(j) != otherSide(forced[0]) }) {
+		for _, j := range forced {
+			j.problem = refusal("moves with several other management clusters are unfinished; complete the moves whose other side is not lost, or name one cluster")
+		}
+	}
 }
 
 func (m *mover) checkRollback(j *job) error {

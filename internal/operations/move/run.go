@@ -42,10 +42,28 @@ func (m *mover) run(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := m.moveAll(ctx, m.addJobs(func(root *object) bool { return !is(root, clusterKind) })); err != nil {
+	others := m.addJobs(func(root *object) bool { return !is(root, clusterKind) })
+	m.keepSpareHosts()
+	if err := m.moveAll(ctx, others); err != nil {
 		return err
 	}
 	return m.copyExtras(ctx)
+}
+
+// keepSpareHosts leaves the free Hosts with a cluster that stays, because its repairs and rollouts need them.
+func (m *mover) keepSpareHosts() {
+	for _, stays := range where(m.jobs, func(j *job) bool {
+		return j.problem != nil && is(j.root, clusterKind) && !markOf(j.original).isPastCommit()
+	}) {
+		if text(stays.root.Object, "spec", "infrastructureRef", "apiGroup") != hostKind.Group && !slices.ContainsFunc(stays.members, needsHold) {
+			continue
+		}
+		for _, j := range healthy(m.jobs) {
+			if is(j.root, hostKind) && j.state != Interrupted && j.root.GetNamespace() == stays.root.GetNamespace() {
+				j.state, j.problem = Stayed, refusef("%s stays, and may need it", refTo(stays.root))
+			}
+		}
+	}
 }
 
 func (m *mover) moveAll(ctx context.Context, jobs []*job) error {

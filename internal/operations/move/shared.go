@@ -136,7 +136,7 @@ func (m *mover) addOwners(ctx context.Context, j *job) error {
 	return nil
 }
 
-// copyExtras copies the classes and templates that no moved cluster has taken along. One that the target refuses is reported as left.
+// copyExtras copies the classes and templates that no moved cluster has taken along. One that the target refuses gets a result of its own.
 func (m *mover) copyExtras(ctx context.Context) error {
 	extras := m.source.extras(m.Selection)
 	// The objects of a cluster that has stayed are no extras.
@@ -164,9 +164,12 @@ func (m *mover) copyExtras(ctx context.Context) error {
 		return err
 	}
 	for _, o := range extras {
-		if err := step(o); err == nil {
+		switch err := step(o); {
+		case err == nil:
 			m.extras = append(m.extras, o)
-		} else if m.left[refTo(o)] = true; !isRefusal(err) {
+		case isRefusal(err):
+			m.jobs = append(m.jobs, &job{unit: &unit{root: o, members: []*object{o}}, original: o, state: Stayed, problem: err})
+		default:
 			return err
 		}
 	}
