@@ -4,8 +4,10 @@ package containers
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -153,6 +155,29 @@ func (c *Client) pull(ctx context.Context, name string) error {
 		watchdog.Reset(pullStallTimeout)
 	}
 	return firstCause(ctx, nil)
+}
+
+// LoadArchive adds the images of an archive to the engine.
+func (c *Client) LoadArchive(ctx context.Context, archive io.Reader) error {
+	return c.callEngine(ctx, c.timeouts.load, func(ctx context.Context) error {
+		result, err := c.api.ImageLoad(ctx, archive, client.ImageLoadWithQuiet(true))
+		if err != nil {
+			return withHint(err)
+		}
+		defer result.Close()
+		for messages := json.NewDecoder(result); messages.More(); {
+			var message struct {
+				Error string `json:"error"`
+			}
+			if err := messages.Decode(&message); err != nil {
+				return fmt.Errorf("read the engine's answer: %w", err)
+			}
+			if message.Error != "" {
+				return errors.New(firstLine(message.Error))
+			}
+		}
+		return nil
+	})
 }
 
 // firstCause prefers the context's cause over the resulting call error.

@@ -4,6 +4,7 @@ package dockermachine
 
 import (
 	"context"
+	"os"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -17,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
+	"github.com/slipway-project/slipway/internal/providers/selfmanaged"
 	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
@@ -39,7 +41,7 @@ func DevController(docker *containers.Connector, networkImage string) engine.Con
 func controller[Status any](docker *containers.Connector, networkImage string, kinds conversion.Kinds,
 	toObject func(*infrav1.DockerMachine) client.Object, toStatus func(infrav1.DockerMachineStatus) Status,
 ) engine.Controller[Snapshot, Status] {
-	observer := &observer{connector: docker, waiter: waiter.New(), networkImage: networkImage, kinds: kinds}
+	observer := &observer{connector: docker, waiter: waiter.New(), networkImage: networkImage, own: selfmanaged.Read(os.Getenv), kinds: kinds}
 	return engine.Controller[Snapshot, Status]{
 		Name: controllerNames[kinds], Kind: kinds.MachineGVK(),
 		Inputs: []engine.Input{

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
+	"github.com/slipway-project/slipway/internal/providers/selfmanaged"
 	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
@@ -55,6 +56,8 @@ type Snapshot struct {
 	// NetworkImage is the image of the default pod network's agent if the node's image does not contain it and the
 	// engine has it. Otherwise it is empty, because the user may install another network.
 	NetworkImage plan.Known[string]
+	// ControllersImage is the image of the controllers, for a control plane of their own cluster.
+	ControllersImage string
 	// Boot, LoadedImages and Bootstrap are read from running containers.
 	Boot         plan.Known[containers.BootState]
 	LoadedImages plan.Known[[]string]
@@ -92,6 +95,7 @@ type observer struct {
 	cache     nodeCache
 	// networkImage is the image of the default pod network's agent.
 	networkImage string
+	own          selfmanaged.Cluster
 	kinds        conversion.Kinds
 }
 

@@ -48,6 +48,9 @@ func (o *observer) observeNode(ctx context.Context, docker *containers.Client, s
 
 	network, err := o.missingNetworkImage(ctx, docker, container)
 	snapshot.NetworkImage = plan.Observed(network, err, snapshot.Now)
+	if o.own.MayRunControllers(snapshot.Machine) {
+		snapshot.ControllersImage = o.own.Image
+	}
 	if len(desiredImages(*snapshot)) > 0 {
 		images, err := docker.NodeImages(ctx, key)
 		snapshot.LoadedImages = plan.Observed(images, err, snapshot.Now)

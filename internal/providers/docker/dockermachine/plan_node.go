@@ -105,23 +105,28 @@ func loadImages(s state, missing []string) plan.Decision {
 	if !s.LoadedImages.OK() {
 		return plan.Wait(infrav1.WaitingForPreloadedImagesReason, s.LoadedImages.Err).RecheckAt(s.Now.Add(engineRecheck))
 	}
-	reason := s.Kinds.FieldPath("preLoadImages") + " names them"
-	if network := s.NetworkImage.Value; slices.Contains(missing, network) && !slices.Contains(s.DockerMachine.Spec.PreLoadImages, network) {
-		const networkReason = "the node's image does not contain the default pod network"
-		if len(missing) > 1 {
-			reason += ", and " + networkReason
-		} else {
-			reason = networkReason
-		}
+	var reasons []string
+	preloaded := func(image string) bool { return slices.Contains(s.DockerMachine.Spec.PreLoadImages, image) }
+	if slices.ContainsFunc(missing, preloaded) {
+		reasons = append(reasons, s.Kinds.FieldPath("preLoadImages")+" names them")
 	}
-	return plan.Act("LoadingImages", "", operate(operations.LoadImages{ManagementID: s.id, Ref: s.target, Machine: s.key, Images: missing}, reason))
+	if network := s.NetworkImage.Value; slices.Contains(missing, network) && !preloaded(network) {
+		reasons = append(reasons, "the node's image does not contain the default pod network")
+	}
+	if slices.Contains(missing, s.ControllersImage) {
+		reasons = append(reasons, "the controllers may run on this node")
+	}
+	load := operations.LoadImages{ManagementID: s.id, Ref: s.target, Machine: s.key, Images: missing}
+	return plan.Act("LoadingImages", "", operate(load, strings.Join(reasons, ", and ")))
 }
 
 // desiredImages returns the images that a node needs before its bootstrap.
 func desiredImages(s Snapshot) []string {
 	images := slices.Clone(s.DockerMachine.Spec.PreLoadImages)
-	if network := s.NetworkImage.Value; network != "" && !slices.Contains(images, network) {
-		images = append(images, network)
+	for _, image := range []string{s.NetworkImage.Value, s.ControllersImage} {
+		if image != "" && !slices.Contains(images, image) {
+			images = append(images, image)
+		}
 	}
 	return images
 }

@@ -5,6 +5,7 @@ package hostmachine
 import (
 	"context"
 	"fmt"
+	"os"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -17,12 +18,13 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
+	"github.com/slipway-project/slipway/internal/providers/selfmanaged"
 	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
 // Controller returns the controller for HostMachines.
 func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.HostMachineStatus] {
-	observer := &observer{remote: remote, waiter: waiter.New()}
+	observer := &observer{remote: remote, waiter: waiter.New(), own: selfmanaged.Read(os.Getenv)}
 	return engine.Controller[Snapshot, hostsv1.HostMachineStatus]{
 		Name: "hostmachine", Kind: hosts.MachineKind,
 		Inputs: []engine.Input{

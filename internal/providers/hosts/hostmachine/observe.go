@@ -19,8 +19,10 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
+	"github.com/slipway-project/slipway/internal/providers/selfmanaged"
 	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
@@ -48,17 +50,22 @@ type Snapshot struct {
 	Progress *operations.Progress
 	Problem  *hosts.Problem
 	// Bundles has the existing bundles of the Machine's version and of OtherVersions.
-	Bundles     map[string]operations.Bundle
+	Bundles map[string]operations.Bundle
+	// OwnCluster is the name of the Cluster in which the controllers run; empty if they do not manage it.
+	OwnCluster string
+	// Supplies are the files of the controllers, for a new control plane of their own cluster.
+	Supplies    []operations.Supply
 	LastFailure *plan.Failure
 }
 
 type observer struct {
 	remote operations.Reader
 	waiter *waiter.Waiter
+	own    selfmanaged.Cluster
 }
 
 func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
-	s := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure()}
+	s := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure(), OwnCluster: o.own.Key.Name}
 	var err error
 	if s.HostMachine, err = get[hostsv1.HostMachine](ctx, reader, key.Namespace, key.Name); s.HostMachine == nil {
 		return s, err
@@ -184,5 +191,18 @@ func (o *observer) observeHost(ctx context.Context, s *Snapshot) {
 	if s.Progress = &progress; progress.Bootstrap.Phase == cloudconfig.Running {
 		host := s.Host
 		o.waiter.Start(client.ObjectKeyFromObject(s.HostMachine), "bootstrap", func(ctx context.Context) error { return o.remote.WaitForBootstrap(ctx, host) })
+	}
+	if o.own.MayRunControllers(s.Machine) && bootstrapPhase(*s) == cloudconfig.NotStarted {
+		o.observeSupplies(s)
+	}
+}
+
+func (o *observer) observeSupplies(s *Snapshot) {
+	all, err := bundles.List("")
+	if err == nil {
+		s.Supplies, err = operations.FindSupplies(all, o.own.Image)
+	}
+	if err != nil {
+		s.Problem = &hosts.Problem{Reason: hostsv1.BundleNotAvailableReason, Message: err.Error(), Remedy: "run slipway pivot " + o.own.Key.Name + " again"}
 	}
 }

@@ -59,6 +59,10 @@ func planNode(s Snapshot) plan.Decision {
 	if decided, needed := planImages(s); needed {
 		return decided
 	}
+	// Before the bootstrap, because an older machine may be removed as soon as this one has joined.
+	if next := operations.NextSupply(on(s), *s.Progress, s.Supplies); next != nil {
+		return plan.Act("Sending", "sending the files of the controllers to Host "+s.Host.Name, operations.Do(next, "the controllers may run on this node"))
+	}
 	return startBootstrap(s)
 }
 
@@ -88,7 +92,11 @@ func planInstallation(s Snapshot) plan.Decision {
 }
 
 func buildCommand(s Snapshot, version string) string {
-	return fmt.Sprintf("slipway image build --hosts --kubernetes-version %s --architecture %s", version, s.Host.Status.System.Architecture)
+	command := fmt.Sprintf("slipway image build --hosts --kubernetes-version %s --architecture %s", version, s.Host.Status.System.Architecture)
+	if s.OwnCluster != "" {
+		command += ", and then slipway pivot " + s.OwnCluster
+	}
+	return command
 }
 
 // upload continues with the first file that the host has not received completely.

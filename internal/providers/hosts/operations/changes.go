@@ -57,6 +57,15 @@ func install(ctx context.Context, node cloudconfig.Node, operation Install) erro
 	return err
 }
 
+func keep(ctx context.Context, node cloudconfig.Node, operation Keep) error {
+	supply, imported := operation.Supply, ""
+	if supply.Image {
+		imported = controllersMarker + supply.File.SHA256
+	}
+	_, err := run(ctx, node, "UploadFailed", keepScript, nil, operation.ClaimID, supply.File.SHA256, supply.Place, imported)
+	return err
+}
+
 // runJob runs the agent with arguments unless the marker exists.
 func runJob(ctx context.Context, node cloudconfig.Node, on On, reason, marker string, arguments ...string) error {
 	_, err := run(ctx, node, reason, jobScript, nil, append([]string{on.ClaimID, marker}, arguments...)...)

@@ -41,12 +41,18 @@ func NewClient(pool *remote.Pool, secrets client.Reader) *Client {
 // Bundle implements Reader.
 func (c *Client) Bundle(version, architecture string) (Bundle, error) {
 	found, err := bundles.Find("", version, architecture)
-	file := func(name string, of bundles.File) File {
-		return File{Name: name, Path: of.Path, SHA256: of.SHA256, Size: of.Size}
-	}
+	return describeBundle(found), err
+}
+
+func describeBundle(found bundles.Bundle) Bundle {
 	return Bundle{
-		Agent: file("the agent", found.Agent), Node: file("the programs of "+version, found.Node), Addons: file("the add-on images of "+version, found.Addons),
-	}, err
+		Agent: describeFile("the agent", found.Agent), Node: describeFile("the programs of "+found.Version, found.Node),
+		Addons: describeFile("the add-on images of "+found.Version, found.Addons),
+	}
+}
+
+func describeFile(name string, of bundles.File) File {
+	return File{Name: name, Path: of.Path, SHA256: of.SHA256, Size: of.Size}
 }
 
 // Operate performs one operation.
@@ -69,6 +75,8 @@ func (c *Client) Operate(ctx context.Context, operation plan.Operation) error {
 		return install(ctx, node, operation)
 	case ImportImages:
 		return runJob(ctx, node, on, "ImportFailed", "images-"+operation.Version, "import", operation.Archive, operation.Version)
+	case Keep:
+		return keep(ctx, node, operation)
 	case StartBootstrap:
 		return c.startBootstrap(ctx, node, operation)
 	case HandOver:

@@ -81,8 +81,15 @@ func (c *Client) Progress(ctx context.Context, host *hostsv1.Host) (Progress, er
 		hash, size, _ := strings.Cut(line, " ")
 		progress.Received[hash] = report{"size": {size}}.number("size")
 	}
+	for _, line := range found["kept"] {
+		if progress.Kept == nil {
+			progress.Kept = map[string]string{}
+		}
+		hash, place, _ := strings.Cut(line, " ")
+		progress.Kept[place] = hash
+	}
 	for _, marker := range found["done"] {
-		if version, ok := strings.CutPrefix(marker, "images-"); ok {
+		if version, ok := strings.CutPrefix(marker, "images-"); ok && !strings.HasPrefix(version, controllersMarker) {
 			progress.Imported = append(progress.Imported, version)
 		}
 	}

@@ -35,6 +35,8 @@ type Progress struct {
 	Bootstrap cloudconfig.State
 	// Imported are the versions of ImportImages.
 	Imported []string
+	// Kept has the SHA-256 of each Supply by its place.
+	Kept map[string]string
 }
 
 // Bundle has the files for the hosts of one Kubernetes version and architecture.

@@ -65,6 +65,15 @@ fi
 job install install
 rm -f "$dir/incoming/$2"`
 
+// keepScript has the arguments id, the file's hash, its place, and for an image the name of its import. The file gets its place last,
+// because that marks the end of both. The controllers do not run as root.
+const keepScript = `hold "$1"
+file=$dir/incoming/$2 next=$dir/keeping.$2 place=$dir/cache/$3
+if [ "$(sha256sum < "$file" | cut -c 1-64)" != "$2" ]; then rm -f "$file"; fail "a file was damaged on its way, and is sent again"; fi
+(umask 022; mkdir -p "${place%/*}") && chmod 0644 "$file" && sync "$file" && rm -f "$next" && ln "$file" "$next" || exit
+[ -z "$4" ] || job "images-$4" import "$2" "$4"
+rm -f "$file" && mv "$next" "$place" && sync "${place%/*}"`
+
 // jobScript has the arguments id, marker, and the agent's arguments.
 const jobScript = `hold "$1"; shift; job "$@"`
 
@@ -104,6 +113,10 @@ exit 0`
 const progressScript = `echo "claim=$(head -n 1 "$dir/claim" 2>/dev/null)"
 for marker in "$dir"/done/*; do echo "done=${marker##*/}"; done
 for file in "$dir"/incoming/*; do [ ! -f "$file" ] || echo "received=${file##*/} $(stat -c %s "$file")"; done
+for file in "$dir"/cache/*/*/*; do
+  case $file in *.json) sum=$(sha256sum < "$file" | cut -c 1-64) ;; *) sum=${file##*/} ;; esac
+  [ ! -f "$file" ] || echo "kept=$sum ${file#"$dir"/cache/}"
+done
 [ ! -e "$dir/settings.json" ] || printf 'settings=%s\n' "$(cat "$dir/settings.json")"
 echo end=`
 
