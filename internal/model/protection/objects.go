@@ -24,7 +24,7 @@ func objectPolicy() []client.Object {
 		`oldObject.metadata.annotations[%q] == %q ? "cluster " + oldObject.metadata.labels[%q] : `+
 		`request.resource.resource + "." + request.resource.group + " " + oldObject.metadata.name)`,
 		clusterv1.DeletionProtectionAnnotation, Inherited, clusterv1.ClusterNameLabel)
-	policy := newPolicy(name, admissionv1.Fail, deletionsOf("*", "*"), "oldObject", `request.kind.kind + " " + oldObject.metadata.name`, holder)
+	policy := newPolicy(name, admissionv1.Fail, deletionsOf("*", "*"), refuseProtected("oldObject", `request.kind.kind + " " + oldObject.metadata.name`, holder))
 	clusters, parts := newBinding(name, policy), newBinding(name+"-parts", policy)
 	clusters.Spec.MatchResources = deletionsOf(clusterv1.GroupVersion.Group, "clusters")
 	parts.Spec.MatchResources = &admissionv1.MatchResources{ObjectSelector: &metav1.LabelSelector{
@@ -36,12 +36,24 @@ func objectPolicy() []client.Object {
 // namespacePolicy is evaluated for each Cluster in the namespace. Without it, the namespace's deletion would spare the protected
 // objects, but delete their Machines and Secrets. It ignores failures, so that namespaces can be deleted without the CRD.
 func namespacePolicy() []client.Object {
-	policy := newPolicy(name+"-namespaces", admissionv1.Ignore, deletionsOf("", "namespaces"), "params",
-		`"Cluster " + params.metadata.name + " in this namespace"`, `"cluster " + params.metadata.name`)
+	policy := newPolicy(name+"-namespaces", admissionv1.Ignore, deletionsOf("", "namespaces"),
+		refuseProtected("params", `"Cluster " + params.metadata.name + " in this namespace"`, `"cluster " + params.metadata.name`))
 	policy.Spec.ParamKind = &admissionv1.ParamKind{APIVersion: clusterv1.GroupVersion.String(), Kind: "Cluster"}
 	binding := newBinding(policy.Name, policy)
 	binding.Spec.ParamRef = &admissionv1.ParamRef{Selector: &metav1.LabelSelector{}, ParameterNotFoundAction: new(admissionv1.AllowAction)}
 	return []client.Object{policy, binding}
+}
+
+// OwnClusterObjects returns a policy for a management cluster that manages itself. The deletion of that Cluster could never finish, so
+// the annotation does not lift it.
+func OwnClusterObjects(namespace, cluster string) []client.Object {
+	policy := newPolicy(name+"-self", admissionv1.Fail, deletionsOf(clusterv1.GroupVersion.Group, "clusters"), []admissionv1.Validation{{
+		Expression: fmt.Sprintf(`oldObject.metadata.namespace != %q || oldObject.metadata.name != %q || oldObject.metadata.?annotations[?%q].hasValue()`,
+			namespace, cluster, clusterv1.DeleteForMoveAnnotation),
+		Reason:  new(metav1.StatusReasonForbidden),
+		Message: "slipway: Cluster " + cluster + " runs this management cluster and cannot delete itself; move it to another one first, with: slipway move",
+	}})
+	return []client.Object{policy, newBinding(policy.Name, policy)}
 }
 
 func deletionsOf(group, resource string) *admissionv1.MatchResources {
@@ -51,20 +63,24 @@ func deletionsOf(group, resource string) *admissionv1.MatchResources {
 	}}}}
 }
 
-// newPolicy refuses requests if the object in a variable is protected. The expressions subject and holder name that object, and
+// refuseProtected refuses requests if the object in a variable is protected. The expressions subject and holder name that object, and
 // the object from which the user removes the annotation.
+func refuseProtected(variable, subject, holder string) []admissionv1.Validation {
+	return []admissionv1.Validation{{
+		Expression: unprotected(variable), Reason: new(metav1.StatusReasonForbidden),
+		Message: "slipway: protected from deletion; remove the annotation " + clusterv1.DeletionProtectionAnnotation + " from the Cluster",
+		MessageExpression: fmt.Sprintf(`"slipway: " + %s + " is protected from deletion; to lift that, run: kubectl annotate " + %s + " -n " + `+
+			`%s.metadata.namespace + " %s-"`, subject, holder, variable, clusterv1.DeletionProtectionAnnotation),
+	}}
+}
+
 func newPolicy(
-	name string, failure admissionv1.FailurePolicyType, match *admissionv1.MatchResources, variable, subject, holder string,
+	name string, failure admissionv1.FailurePolicyType, match *admissionv1.MatchResources, validations []admissionv1.Validation,
 ) *admissionv1.ValidatingAdmissionPolicy {
 	return &admissionv1.ValidatingAdmissionPolicy{
 		TypeMeta:   metav1.TypeMeta{APIVersion: admissionv1.SchemeGroupVersion.String(), Kind: "ValidatingAdmissionPolicy"},
 		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec: admissionv1.ValidatingAdmissionPolicySpec{FailurePolicy: &failure, MatchConstraints: match, Validations: []admissionv1.Validation{{
-			Expression: unprotected(variable), Reason: new(metav1.StatusReasonForbidden),
-			Message: "slipway: protected from deletion; remove the annotation " + clusterv1.DeletionProtectionAnnotation + " from the Cluster",
-			MessageExpression: fmt.Sprintf(`"slipway: " + %s + " is protected from deletion; to lift that, run: kubectl annotate " + %s + " -n " + `+
-				`%s.metadata.namespace + " %s-"`, subject, holder, variable, clusterv1.DeletionProtectionAnnotation),
-		}}},
+		Spec:       admissionv1.ValidatingAdmissionPolicySpec{FailurePolicy: &failure, MatchConstraints: match, Validations: validations},
 	}
 }
 
