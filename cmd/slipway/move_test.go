@@ -21,6 +21,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/protection"
 	"github.com/slipway-project/slipway/internal/operations/move"
 )
 
@@ -49,6 +50,37 @@ func TestMove(t *testing.T) {
 
 	m.target.patch(&clusterv1.MachineDeployment{}, "memory-workers", `{"spec":{"replicas":3}}`)
 	m.target.waitUntil("scaled", func() string { return m.target.availabilityProblem(3, 3, m.version) })
+	m.source, m.target = m.target, m.source
+	m.testBackup()
+}
+
+// testBackup imports a snapshot while its source still manages the cluster.
+func (m *moveTest) testBackup() {
+	saved, err := move.Snapshot(m.Context(), m.source.client)
+	if err != nil {
+		m.Fatal(err)
+	}
+	m.expect(move.Moved, "")(move.Import(m.Context(), move.Options{Target: m.target.client, Patience: waitTimeout}, saved))
+	if original, copied := m.source.cluster().Spec.Paused, m.target.cluster().Spec.Paused; original != nil || copied == nil || !*copied {
+		m.Fatal("want only the copy paused")
+	}
+	if diff := cmp.Diff(m.source.firstUIDs(), m.target.firstUIDs()); diff != "" {
+		m.Fatalf("machines (-source +target):\n%s", diff)
+	}
+
+	// A cluster that manages itself can leave, but not be deleted.
+	for _, object := range protection.OwnClusterObjects("default", "memory") {
+		if err := m.target.client.Create(m.Context(), object); err != nil {
+			m.Fatal(err)
+		}
+	}
+	m.target.waitUntil("protected", func() string {
+		if err := m.target.client.Delete(m.Context(), m.target.cluster(), client.DryRunAll); !strings.Contains(fmt.Sprint(err), "cannot delete itself") {
+			return fmt.Sprint("deletion: ", err)
+		}
+		return ""
+	})
+	m.expect(move.Moved, "")(move.Export(m.Context(), move.Options{Source: m.target.client}, func([]*unstructured.Unstructured) error { return nil }))
 }
 
 func (m *moveTest) options() move.Options {

@@ -30,11 +30,11 @@ const (
 var (
 	moveFile = fileKind{
 		noun:     "file",
-		foreign:  errors.New("this is not the file of a move: pass a file that slipway move --to-file wrote"),
+		foreign:  errors.New("this is not the file of a move: pass a file that slipway move --to-file or slipway backup --kubeconfig wrote"),
 		wrongKey: errors.New("the key does not match the file: pass the key that was current at the time of the move with --key"),
 		damaged:  errors.New("the file is damaged or incomplete: copy it again"),
 	}
-	errMoveNotBackup = errors.New("this is the file of a move, not a backup: import its clusters with slipway move --from-file")
+	errMoveNotBackup = errors.New("this file has clusters, not a data directory: start slipway up, and import them with slipway move --from-file")
 	errBackupNotMove = errors.New("this is a backup of a whole management cluster, not the file of a move: restore it with slipway restore")
 	errMoveTooLarge  = fmt.Errorf("a file has at most %d objects, %d MiB in all and %d MiB for each", maxMoveObjects, maxMoveBytes>>20, maxFileBytes>>20)
 )
@@ -43,9 +43,11 @@ var (
 type Move struct {
 	Created time.Time `json:"created"`
 	// Slipway is the version of slipway.
-	Slipway             string                       `json:"slipway,omitempty"`
-	ManagementClusterID string                       `json:"managementClusterID,omitempty"`
-	Objects             []*unstructured.Unstructured `json:"-"`
+	Slipway             string `json:"slipway,omitempty"`
+	ManagementClusterID string `json:"managementClusterID,omitempty"`
+	// Backup means that the clusters have stayed in their management cluster.
+	Backup  bool                         `json:"backup,omitempty"`
+	Objects []*unstructured.Unstructured `json:"-"`
 }
 
 // moveManifest states the size first, so that a reader can refuse a file before it reads any object.
