@@ -25,7 +25,7 @@ var imports = map[string][]string{
 	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/indexes", "nodeimage/bundles"},
 	"simulate":    {"api/...", "model/...", "inmemory/...", "engine"},
 	"management":  {"api/...", "model/...", "system/...", "inmemory/apistore/rules"},
-	"operations":  {"api/...", "model/...", "system/...", "deploy/network", "engine", "simulate", "nodeimage/...", "providers/..."},
+	"operations":  {"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/..."},
 	"cli": {
 		"api/...", "model/...", "system/...", "inmemory/apistore", "deploy/...", "engine", "engine/rotation", "simulate", "management/...",
 		"operations/...", "nodeimage/...", "providers/...",

@@ -107,7 +107,7 @@ func (r Request) copyTemplate(e *Edit, cluster *clusterv1.Cluster, old *unstruct
 		if number > 1 {
 			name = fmt.Sprintf("%s-%d", first, number)
 		}
-		made := copyTemplateAs(old, cluster, name)
+		made := CopyTemplateAs(old, cluster, name)
 		if err := unstructured.SetNestedField(made.Object, newImage, machineimage.Path(old)...); err != nil {
 			return fmt.Errorf("%s %s: %w", old.GetKind(), old.GetName(), err)
 		}
@@ -140,14 +140,14 @@ func addOwner(existing *unstructured.Unstructured, cluster *clusterv1.Cluster) *
 	if len(owners) == 0 || slices.ContainsFunc(owners, func(owner metav1.OwnerReference) bool { return owner.UID == cluster.UID }) {
 		return nil
 	}
-	shared := copyTemplateAs(existing, cluster, existing.GetName())
+	shared := CopyTemplateAs(existing, cluster, existing.GetName())
 	shared.SetOwnerReferences(append(slices.Clone(owners), shared.GetOwnerReferences()...))
 	return shared
 }
 
-// copyTemplateAs copies a template under another name. The Cluster owns the copy, so the garbage collector deletes it
+// CopyTemplateAs copies a template under another name. The Cluster owns the copy, so the garbage collector deletes it
 // with the Cluster.
-func copyTemplateAs(old *unstructured.Unstructured, cluster *clusterv1.Cluster, name string) *unstructured.Unstructured {
+func CopyTemplateAs(old *unstructured.Unstructured, cluster *clusterv1.Cluster, name string) *unstructured.Unstructured {
 	made := &unstructured.Unstructured{Object: map[string]any{}}
 	made.SetGroupVersionKind(old.GroupVersionKind())
 	made.SetNamespace(old.GetNamespace())

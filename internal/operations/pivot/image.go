@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pivot
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+
+	"github.com/klauspost/compress/zstd"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/slipway-project/slipway/deploy/release"
+	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+)
+
+// image is the image of the controllers.
+type image struct {
+	name string
+	// tag and architecture are set if it is made from the program.
+	tag, architecture string
+}
+
+// delivered returns the name if Slipway must bring the image to the nodes; else "".
+func (i image) delivered() string {
+	if i.tag == "" {
+		return ""
+	}
+	return i.name
+}
+
+var notInTags = regexp.MustCompile(`[^A-Za-z0-9.-]`)
+
+func (o Options) chooseImage(nodes []corev1.Node) (image, error) {
+	if o.Image != "" {
+		return image{name: o.Image}, nil
+	}
+	const remedy = "or push the controllers' image to a registry, and name it with --image"
+	architecture, err := release.Architecture(o.Program)
+	if err != nil {
+		return image{}, fmt.Errorf("%w, %s", err, remedy)
+	}
+	for _, node := range nodes {
+		if other := node.Status.NodeInfo.Architecture; other != architecture {
+			return image{}, fmt.Errorf("this program is for %s, and node %s is %s; run the command on such a machine, %s", architecture, node.Name, other, remedy)
+		}
+	}
+	hash := sha256.New()
+	if err := copyFile(hash, o.Program); err != nil {
+		return image{}, err
+	}
+	// Builds from a checkout can have the same version.
+	tag := fmt.Sprintf("%.60s-%.6x", notInTags.ReplaceAllString(o.Version, "_"), hash.Sum(nil))
+	return image{name: release.ImageName + ":" + tag, tag: tag, architecture: architecture}, nil
+}
+
+// pack returns the archive of the image in the cache. A new one replaces the archives of other programs.
+func (o Options) pack(i image) (bundles.File, error) {
+	cache, err := bundles.CacheDir("")
+	if err != nil {
+		return bundles.File{}, err
+	}
+	if found, err := bundles.FindControllers(cache, i.name); !errors.Is(err, fs.ErrNotExist) {
+		return found, err
+	}
+	o.Detail("making the image " + i.name)
+	dir := bundles.ControllersDir(cache, i.name)
+	if err := errors.Join(os.RemoveAll(filepath.Dir(dir)), os.MkdirAll(dir, 0o755)); err != nil {
+		return bundles.File{}, fmt.Errorf("make the controllers' image: %w", err)
+	}
+	plain, err := release.WriteImage(release.Options{Version: i.tag, Programs: map[string]string{i.architecture: o.Program}, Dir: dir})
+	if err != nil {
+		return bundles.File{}, err
+	}
+	if err := errors.Join(compress(plain), os.Remove(plain)); err != nil {
+		return bundles.File{}, fmt.Errorf("make the controllers' image: %w", err)
+	}
+	return bundles.FindControllers(cache, i.name)
+}
+
+// compress writes a file in the form that the agent of hosts imports: with zstd, and named by its hash.
+func compress(path string) error {
+	file, err := os.Create(path + ".zst")
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	hash := sha256.New()
+	encoder, err := zstd.NewWriter(io.MultiWriter(file, hash), zstd.WithEncoderLevel(zstd.SpeedFastest))
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(copyFile(encoder, path), encoder.Close(), file.Sync()); err != nil {
+		return err
+	}
+	return os.Rename(file.Name(), filepath.Join(filepath.Dir(path), fmt.Sprintf("%x", hash.Sum(nil))))
+}
+
+func copyFile(to io.Writer, path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	_, err = io.Copy(to, file)
+	return err
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pivot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/kubernetes/scheme"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/yaml"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/protection"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+)
+
+// world is a settled cluster on hosts before its pivot.
+type world struct {
+	Options
+	cluster                      *clusterv1.Cluster
+	node                         *corev1.Node
+	infrastructure, controlPlane string
+	// source and target are further objects.
+	source, target []client.Object
+	installed      bool
+}
+
+func newWorld(t *testing.T) *world {
+	t.Setenv("SLIPWAY_CACHE", t.TempDir())
+	quiet := func(string) {}
+	return &world{
+		Options: Options{
+			Key: client.ObjectKey{Namespace: "default", Name: "home"}, Image: "registry.example.com/slipway:v1", Patience: time.Nanosecond,
+			Begin: quiet, Detail: quiet, Note: quiet, CheckTarget: func(context.Context) error { return nil },
+		},
+		cluster:        &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "home"}},
+		node:           &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a", Labels: map[string]string{controlPlaneRole: ""}}},
+		infrastructure: "{kind: HostCluster}", controlPlane: "{kind: KubeadmControlPlane}",
+	}
+}
+
+func (w *world) run(t *testing.T) error {
+	t.Helper()
+	known, tree := runtime.NewScheme(), clustertree.Tree{Cluster: w.cluster}
+	parse := func(text string) *contract.Object {
+		object := &unstructured.Unstructured{}
+		if err := yaml.Unmarshal([]byte(text), object); err != nil {
+			t.Fatal(err)
+		}
+		return &contract.Object{Unstructured: object}
+	}
+	tree.Infrastructure, tree.ControlPlane = parse(w.infrastructure), parse(w.controlPlane)
+	if err := errors.Join(scheme.AddToScheme(known), clusterv1.AddToScheme(known), hostsv1.AddToScheme(known)); err != nil {
+		t.Fatal(err)
+	}
+	w.Source = fake.NewClientBuilder().WithScheme(known).WithObjects(w.cluster).WithObjects(w.source...).Build()
+	w.Target = fake.NewClientBuilder().WithScheme(known).WithObjects(w.node).WithObjects(w.target...).Build()
+	w.ReadTree = func(context.Context) (clustertree.Tree, error) { return tree, nil }
+	w.Install = func(ctx context.Context, _ []string, objects []client.Object) (err error) {
+		for _, object := range objects {
+			err = errors.Join(err, w.Target.Create(ctx, object))
+		}
+		w.installed = true
+		return err
+	}
+	_, err := Run(t.Context(), w.Options)
+	return err
+}
+
+func (w *world) addMachineOnHost() {
+	machine, host := &clusterv1.Machine{}, &hostsv1.Host{}
+	machine.Namespace, machine.Name, machine.Spec.Version = "default", "m", "v1.36.0"
+	machine.Spec.InfrastructureRef.Kind, machine.Spec.InfrastructureRef.Name = hostsv1.HostMachineKind, "m"
+	host.Namespace, host.Name, host.Status.System.Architecture = "default", "h", "arm64"
+	host.Spec.Claim = &hostsv1.HostClaim{Machine: "m", Phase: hostsv1.ClaimActive}
+	w.source = append(w.source, machine, host)
+}
+
+func TestChecksComeFirst(t *testing.T) {
+	for want, change := range map[string]func(*world){
+		"is paused":        func(w *world) { w.cluster.Spec.Paused = new(true) },
+		"is in memory":     func(w *world) { w.infrastructure = "{kind: DevCluster, spec: {backend: {inMemory: {}}}}" },
+		"AWSCluster; push": func(w *world) { w.infrastructure, w.Image = "{kind: AWSCluster}", "" },
+		"no node of Cluster": func(w *world) {
+			w.node.Spec.Taints = []corev1.Taint{{Key: "dedicated", Effect: corev1.TaintEffectNoSchedule}}
+		},
+		"name it with --image": func(w *world) {
+			w.Image, w.Program, w.node.Status.NodeInfo.Architecture = "", os.Args[0], "s390x"
+		},
+		"from another installation": func(w *world) {
+			w.target = append(w.target, &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: controllersKey.Namespace, Name: controllersKey.Name}})
+		},
+		"2 of 3 are up to date": func(w *world) {
+			w.controlPlane = "{kind: KubeadmControlPlane, spec: {replicas: 3}, status: {upToDateReplicas: 2, readyReplicas: 3}}"
+		},
+		"--kubernetes-version v1.36.0 --architecture arm64": (*world).addMachineOnHost,
+		"complete that first": func(w *world) {
+			w.Update, w.cluster.Annotations = true, map[string]string{clusterv1.MoveAnnotation: "{}"}
+		},
+		"no pivot has prepared": func(w *world) { w.cluster.Annotations = map[string]string{clusterv1.MoveAnnotation: "{}"} },
+	} {
+		w := newWorld(t)
+		change(w)
+		err := w.run(t)
+		stored := &clusterv1.Cluster{}
+		if !strings.Contains(fmt.Sprint(err), want) || w.installed || w.Source.Get(t.Context(), w.Key, stored) != nil || protection.Protected(stored) {
+			t.Errorf("got %v after an installation: %t; want %q before any change", err, w.installed, want)
+		}
+	}
+}
+
+// Present nodes may have an image that future ones cannot pull.
+func TestNothingMovesWithoutTheImage(t *testing.T) {
+	w := newWorld(t)
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: controllersKey.Namespace, Name: "p", Labels: map[string]string{"app": controllersKey.Name}}}
+	pod.Spec = corev1.PodSpec{NodeName: "a", Containers: []corev1.Container{{Image: w.Image}}}
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff"}}}}
+	w.target = append(w.target, pod)
+	if err := w.run(t); !strings.Contains(fmt.Sprint(err), "node a cannot pull the image") {
+		t.Errorf("got %v", err)
+	}
+	deployment, err := readControllers(t.Context(), w.Target)
+	if err != nil || deployment == nil {
+		t.Fatalf("no Deployment: %v", err)
+	}
+	if policy := deployment.Spec.Template.Spec.Containers[0].ImagePullPolicy; policy != corev1.PullAlways {
+		t.Errorf("the pull policy is %s", policy)
+	}
+	if own := ownOf(deployment); own.Key != w.Key || own.Image != "" || !own.OnHosts {
+		t.Errorf("the Deployment describes %+v", own)
+	}
+}
