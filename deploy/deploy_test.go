@@ -62,7 +62,8 @@ func TestLabelsOfTheKindsForHosts(t *testing.T) {
 		_, listed := definition.Labels["clusterctl.cluster.x-k8s.io"]
 		_, unowned := definition.Labels["clusterctl.cluster.x-k8s.io/move"]
 		kind := definition.Spec.Names.Kind
-		if !listed || unowned != (kind == "Host" || strings.HasSuffix(kind, "Template")) || definition.Labels["cluster.x-k8s.io/v1beta2"] != definition.Spec.Versions[0].Name {
+		if !listed || unowned != (kind == "Host" || strings.HasSuffix(kind, "Template")) ||
+			definition.Labels["cluster.x-k8s.io/v1beta2"] != definition.Spec.Versions[0].Name {
 			t.Errorf("CRD %s has the labels %v", definition.Name, definition.Labels)
 		}
 	}

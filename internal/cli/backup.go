@@ -28,6 +28,7 @@ const recipientHelp = "age1... public key to encrypt for; repeatable (default: t
 
 type backupFlags struct {
 	home       string
+	target     targetFlags
 	recipients []string
 	output     format
 }
@@ -42,7 +43,10 @@ and settings. The management cluster may run or be stopped. The file is verified
 name.
 
 The file and the key are enough for slipway restore on any machine. The workload clusters are not in
-the backup: they keep running without the management cluster.`,
+the backup: they keep running without the management cluster.
+
+With --kubeconfig it backs up any other management cluster, such as one that manages itself. The file
+then has the objects that slipway move would take, and slipway move --from-file imports them.`,
 		Example: `  # once: create the key, and keep its file somewhere else
   slipway backup key slipway.key
 
@@ -61,11 +65,17 @@ the backup: they keep running without the management cluster.`,
 			return nil
 		},
 		RunE: func(command *cobra.Command, arguments []string) error {
+			if f := command.Flags(); flags.target.kubeconfig == "" && (f.Changed("kubeconfig") || f.Changed("context")) {
+				return operations.UsageErrorf("--kubeconfig is empty; pass a file, or omit it and --context to back up slipway up")
+			}
 			return t.backup(command.Context(), arguments[0], flags)
 		},
 	}
 	addHomeFlag(command, &flags.home)
 	command.Flags().StringArrayVar(&flags.recipients, "recipient", nil, recipientHelp)
+	command.Flags().StringVar(&flags.target.kubeconfig, "kubeconfig", "", "back up the clusters of this management cluster, instead of the data directory")
+	command.Flags().StringVar(&flags.target.context, "context", "", "context of --kubeconfig to use")
+	_ = command.MarkFlagFilename("kubeconfig")
 	flags.output.addFlag(command)
 	command.AddCommand(t.backupKeyCommand(), t.backupScheduleCommand())
 	return command
@@ -97,9 +107,17 @@ func (t *tool) backup(ctx context.Context, path string, flags backupFlags) error
 	}
 	p := newProgress(t.err, t.now)
 	p.start("Backing up the management cluster")
-	size, err := standalone.Backup(ctx, standalone.BackupOptions{
-		Home: flags.home, Path: path, Recipients: recipients, Version: t.wiring.Version, Now: now, BinariesDir: builtBinaries,
-	})
+	var size int64
+	restore := "slipway restore %s --key KEY-FILE"
+	if flags.target.kubeconfig != "" {
+		restore = "slipway move --from-file %s --key KEY-FILE"
+		size, err = t.backUpClusters(ctx, flags.target, path, recipients, now)
+	} else {
+		noteOtherKubeconfig(flags.home, p)
+		size, err = standalone.Backup(ctx, standalone.BackupOptions{
+			Home: flags.home, Path: path, Recipients: recipients, Version: t.wiring.Version, Now: now, BinariesDir: builtBinaries,
+		})
+	}
 	if err != nil {
 		p.failed()
 		return err
@@ -109,7 +127,7 @@ func (t *tool) backup(ctx context.Context, path string, flags backupFlags) error
 		return flags.output.print(t.out, backupOutput{File: path, Size: size, Taken: now.UTC()})
 	}
 	fmt.Fprintf(t.out, "%s\n", path)
-	p.println("To restore it: %s", shell.Command("slipway restore %s --key KEY-FILE", path))
+	p.println("To restore it: %s", shell.Command(restore, path))
 	return nil
 }
 

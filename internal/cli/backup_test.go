@@ -79,7 +79,10 @@ func TestCompareMachines(t *testing.T) {
 			[]infrav1.DockerMachine{copied}, []containers.Machine{younger},
 			backupDifference{machinesWithoutContainer: []string{"a"}, unknownContainers: []string{"c-a"}},
 		},
-		"only the volume is left": {[]infrav1.DockerMachine{object("a", "1")}, []containers.Machine{{Key: types.NamespacedName{Namespace: "default", Name: "a"}}}, backupDifference{machinesWithoutContainer: []string{"a"}}},
+		"only the volume is left": {
+			[]infrav1.DockerMachine{object("a", "1")}, []containers.Machine{{Key: types.NamespacedName{Namespace: "default", Name: "a"}}},
+			backupDifference{machinesWithoutContainer: []string{"a"}},
+		},
 	} {
 		got := compareMachines(test.objects, test.there)
 		if diff := cmp.Diff(test.want, got, cmp.AllowUnexported(backupDifference{})); diff != "" {

@@ -84,6 +84,9 @@ const originUp = "slipway up"
 // originTo is the origin of the kubeconfig of a move's target.
 const originTo = "--to"
 
+// originPivot is the origin of the kubeconfig of a pivot's target.
+const originPivot = "the cluster to pivot into"
+
 // choosingFlags returns the flags that choose another kubeconfig and context than the ones from an origin.
 func choosingFlags(origin string) (fileFlag, contextFlag string) {
 	if origin == originTo {
@@ -148,7 +151,8 @@ func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
 	}
 	raw, err := rules.Load()
 	if err != nil {
-		return none, fmt.Errorf("kubeconfig %s (from %s) is invalid: %s; correct the file, or choose another one with %s", where, s.origin, parseErrorText(err), fileFlag)
+		return none, fmt.Errorf("kubeconfig %s (from %s) is invalid: %s; correct the file, or choose another one with %s",
+			where, s.origin, parseErrorText(err), fileFlag)
 	}
 	if contextName != "" && raw.Contexts[contextName] == nil {
 		var have []string
@@ -257,6 +261,9 @@ func connectTo(ctx context.Context, config *rest.Config, origin string) (*manage
 }
 
 func unreachableError(host, origin, cause string) error {
+	if origin == originPivot {
+		return fmt.Errorf("%s does not answer at %s (%s); wait until it is ready, and run the command on a machine that reaches it", origin, host, cause)
+	}
 	if origin == originUp {
 		return fmt.Errorf("no management cluster answers at %s (%s); start one with: slipway up", host, cause)
 	}

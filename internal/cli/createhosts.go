@@ -16,7 +16,6 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/inventory"
-	"github.com/slipway-project/slipway/internal/operations/machineimage"
 )
 
 // createClusterOnHosts checks the Hosts and builds their bundles before it writes anything.
@@ -65,8 +64,7 @@ func (m *managementCluster) chooseRanges(ctx context.Context, spec *creation.Spe
 	return all, nil
 }
 
-// prepareHosts refuses a new cluster that cannot run on the Hosts, and builds the missing and outdated bundles. A build takes minutes, so
-// validate runs before it.
+// prepareHosts refuses a new cluster that cannot run on the Hosts, and provides its bundles.
 func (t *tool) prepareHosts(ctx context.Context, m *managementCluster, flags createFlags, cluster *clusterv1.Cluster, version string, all []hostsv1.Host,
 	objects topology.Objects, validate func() error,
 ) error {
@@ -81,61 +79,6 @@ func (t *tool) prepareHosts(ctx context.Context, m *managementCluster, flags cre
 			return withHint(err, "Nothing was written to the management cluster")
 		}
 	}
-	builds, err := t.findBundleBuilds(m, flags.from, []string{version}, layout.Architectures(all), flags.dryRun)
-	if err != nil || len(builds) == 0 {
-		return err
-	}
-	if err := validate(); err != nil {
-		return err
-	}
-	return t.buildImages(ctx, m, flags.target, flags.from, builds, newProgress(t.err, t.now))
-}
-
-// findBundleBuilds returns the builds of the bundles from which new machines are installed: the missing ones, then those with an outdated agent.
-func (t *tool) findBundleBuilds(m *managementCluster, from buildFlags, versions, architectures []string, dryRun bool) ([]machineimage.Build, error) {
-	builds, err := t.findMissingBundles(m, from, versions, architectures, dryRun)
-	if err != nil || !m.isLocal() {
-		return builds, err
-	}
-	if outdated := t.noteOutdatedBundles(from, versions, architectures, dryRun); !dryRun {
-		builds = append(builds, outdated...)
-	}
-	return builds, nil
-}
-
-// noteOutdatedBundles prints a note for each bundle with an outdated agent, and returns their builds.
-func (t *tool) noteOutdatedBundles(from buildFlags, versions, architectures []string, dryRun bool) []machineimage.Build {
-	outdated, err := machineimage.OutdatedBundles(from.source, versions, architectures)
-	if err != nil {
-		t.printNote("%s", err) // the bundles work as they are
-	}
-	for _, build := range outdated {
-		if dryRun {
-			t.printNote("the bundle %s has the agent of another version of Slipway; it is renewed without --dry-run, or with: %s", build.Name, build.Command)
-		} else {
-			t.printNote("the bundle %s has the agent of another version of Slipway, and is renewed", build.Name)
-		}
-	}
-	return outdated
-}
-
-// findMissingBundles returns the bundles for hosts that must be built here. A bundle that cannot be built is an error.
-func (t *tool) findMissingBundles(m *managementCluster, from buildFlags, versions, architectures []string, dryRun bool) ([]machineimage.Build, error) {
-	missing, err := machineimage.MissingBundles(versions, architectures)
-	if err != nil {
-		return nil, err
-	}
-	var builds []machineimage.Build
-	for _, build := range missing {
-		if !m.isLocal() {
-			t.printNote("cannot check the bundles of a management cluster on another machine; if it lacks %s, run there: %s", build.Name, build.Command)
-		} else if err := from.checkVersion(build.Version); err != nil {
-			return nil, fmt.Errorf("the bundle %s does not exist and cannot be built: %w", build.Name, err)
-		} else if dryRun {
-			t.printNote("the bundle %s does not exist; build it with: %s", build.Name, build.Command)
-		} else {
-			builds = append(builds, build)
-		}
-	}
-	return builds, nil
+	need := bundleNeed{target: flags.target, from: flags.from, versions: []string{version}, architectures: layout.Architectures(all), dryRun: flags.dryRun}
+	return t.provideBundles(ctx, m, need, validate, newProgress(t.err, t.now))
 }

@@ -70,6 +70,7 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway host release":       {{hostileName}, {hostileText}},
 		"slipway host remove":        {{hostileName}, {hostileText}},
 		"slipway move":               hostileMoves(t),
+		"slipway pivot":              {{hostileName, "--dry-run"}, {"other", "--dry-run"}, {hostileName, "--image", hostileText}, {hostileText, "--dry-run"}},
 		"slipway why":                {{"cluster", "other"}, {hostileText, hostileName}, {"Machine", hostileName}},
 	}
 	for _, kind := range server.kinds {

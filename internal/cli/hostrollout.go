@@ -50,18 +50,11 @@ func (t *tool) prepareUpgradeOnHosts(ctx context.Context, m *managementCluster, 
 	for _, stage := range stages {
 		installed = append(installed, stage.Request.Version)
 	}
-	var missing []machineimage.Build
-	// New nodes also need the add-on images of the present version, but not its agent.
-	if present := versions.Full(tree.ControlPlane.DesiredVersion()); !slices.Contains(installed, present) {
-		if missing, err = t.findMissingBundles(m, flags.from, []string{present}, architectures, flags.dryRun); err != nil {
-			return err
-		}
+	need := bundleNeed{target: flags.target, from: flags.from, versions: slices.Compact(installed), architectures: architectures, dryRun: flags.dryRun}
+	if present := versions.Full(tree.ControlPlane.DesiredVersion()); !slices.Contains(need.versions, present) {
+		need.addonsOf = present
 	}
-	builds, err := t.findBundleBuilds(m, flags.from, slices.Compact(installed), architectures, flags.dryRun)
-	if err != nil || len(missing)+len(builds) == 0 {
-		return err
-	}
-	return t.buildImages(ctx, m, flags.target, flags.from, slices.Concat(missing, builds), p)
+	return t.provideBundles(ctx, m, need, nil, p)
 }
 
 // prepareRestartOnHosts is prepareUpgradeOnHosts for slipway rollout restart.
@@ -88,11 +81,8 @@ func (t *tool) prepareRestartOnHosts(ctx context.Context, m *managementCluster, 
 		return withHint(err, "Nothing was written to the management cluster")
 	}
 	version, _, _ := unstructured.NestedString(object.Object, paths.version...)
-	builds, err := t.findBundleBuilds(m, buildFlags{}, []string{versions.Full(version)}, architectures, false)
-	if err != nil || len(builds) == 0 {
-		return err
-	}
-	return t.buildImages(ctx, m, flags, buildFlags{}, builds, newProgress(t.err, t.now))
+	need := bundleNeed{target: flags, versions: []string{versions.Full(version)}, architectures: architectures}
+	return t.provideBundles(ctx, m, need, nil, newProgress(t.err, t.now))
 }
 
 // addBundlesToForecast adds the first machine that waits for each missing bundle.

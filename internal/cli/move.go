@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/move"
 	"github.com/slipway-project/slipway/internal/operations/moveprobe"
@@ -33,7 +34,8 @@ cannot move stays, and the others move. Shared objects, such as classes, are cop
 an interrupted move, repeat the command; to undo it, add --rollback.
 
 --to-file moves the clusters into a file, encrypted like a backup, which is then their only copy. --from-file
-moves them from the file into the management cluster. Import a file only once.
+moves them from the file into the management cluster. Import a file only once. It also reads a file of
+slipway backup --kubeconfig, whose clusters then stay paused.
 
 The exit code is 1 if a cluster stays or its move is interrupted.`,
 		Example: `  # list the objects, then move all clusters
@@ -79,13 +81,20 @@ func (t *tool) move(ctx context.Context, flags moveFlags) error {
 		return err
 	}
 	var step moveStep
+	var imported backup.Move
 	switch {
 	case flags.rollback:
 		step, err = move.Rollback, t.confirmForce(ctx, flags)
 	case flags.toFile != "":
 		step, err = t.exportStep(m.id, flags)
 	case flags.fromFile != "":
-		step, err = importStep(flags)
+		imported, err = readMoveFile(flags.fromFile, flags.key) // it verifies the whole file first
+		if imported.Backup {                                    // the lost management cluster is among its clusters, and does not answer
+			options.Probe = nil
+		}
+		step = func(ctx context.Context, options move.Options) (move.Report, error) {
+			return move.Import(ctx, options, imported.Objects)
+		}
 	default:
 		step, err = move.Run, t.confirmForce(ctx, flags)
 	}
@@ -104,6 +113,9 @@ func (t *tool) move(ctx context.Context, flags moveFlags) error {
 	printMoveReport(t.out, flags, report)
 	if err == nil && len(report.Results) == 0 {
 		fmt.Fprintln(t.out, nothingToMove(flags, report))
+	}
+	if moved, _ := countResults(report, move.Moved); imported.Backup && moved > 0 {
+		err = errors.Join(err, t.compareImported(ctx, m, flags.targetFlags, report))
 	}
 	return err
 }
@@ -153,15 +165,22 @@ func connectMoveTarget(ctx context.Context, kubeconfig, contextName string) (cli
 	return m.moveClient()
 }
 
-// moveClient returns a client whose requests time out.
+// moveClient returns a client for a side of a move.
 func (m *managementCluster) moveClient() (client.Client, error) {
+	if err := m.checkInstalled(); err != nil {
+		return nil, err
+	}
+	return m.clientWithTimeout()
+}
+
+func (m *managementCluster) clientWithTimeout() (client.Client, error) {
 	config := rest.CopyConfig(m.config)
 	config.Timeout = moveRequestTimeout
 	c, err := client.New(config, client.Options{Scheme: m.client.Scheme()})
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", config.Host, err)
 	}
-	return c, m.checkInstalled()
+	return c, nil
 }
 
 func (t *tool) confirmForce(ctx context.Context, flags moveFlags) error {

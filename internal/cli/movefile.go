@@ -49,14 +49,6 @@ func isRegularFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// importStep verifies the whole file first.
-func importStep(flags moveFlags) (moveStep, error) {
-	file, err := readMoveFile(flags.fromFile, flags.key)
-	return func(ctx context.Context, options move.Options) (move.Report, error) {
-		return move.Import(ctx, options, file.Objects)
-	}, err
-}
-
 func readMoveFile(path, keyPath string) (backup.Move, error) {
 	key, err := readKey(keyPath)
 	if err != nil {

@@ -39,7 +39,8 @@ func (f *moveFlags) addFlags(command *cobra.Command) {
 	set.StringVar(&f.key, "key", "", "file with the key, for --from-file or to continue an interrupted --to-file; - for standard input")
 	set.BoolVar(&f.dryRun, "dry-run", false, "run the checks and list the objects, without changing anything")
 	set.BoolVar(&f.rollback, "rollback", false, "undo an interrupted move; without --to, if its target is gone or is a file")
-	set.BoolVar(&f.force, "force", false, "after the hand-over: with --rollback, resume clusters whose target is lost; without, delete clusters that it no longer has")
+	set.BoolVar(&f.force, "force", false,
+		"after the hand-over: with --rollback, resume clusters whose target is lost; without, delete clusters that it no longer has")
 	set.BoolVar(&f.yes, "yes", false, "with --force, do not ask for confirmation")
 	set.DurationVar(&f.timeout, "timeout", move.DefaultPatience, "how long to wait until controllers and providers have paused a cluster")
 	for _, name := range []string{"to", "to-file", "from-file", "key"} {

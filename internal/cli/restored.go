@@ -102,6 +102,9 @@ func (d backupDifference) text() string {
 	if len(d.changedHosts) > 0 {
 		parts = append(parts, "Hosts whose machines have changed: "+sortedList(d.changedHosts))
 	}
+	if len(parts) == 0 {
+		parts = []string{"no changed machine was found"}
+	}
 	return fmt.Sprintf("%s: %s; to continue with the state of the backup: %s", d.cluster, strings.Join(parts, ", "),
 		shell.Command("kubectl patch cluster %s%s --type=merge -p %s", d.cluster.Name, operations.NamespaceFlag(d.cluster.Namespace), `{"spec":{"paused":false}}`))
 }

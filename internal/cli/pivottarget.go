@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/operations/pivot"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+)
+
+// connectPivotTarget connects to the workload cluster. It writes the kubeconfig first, because the move takes its Secret from the source,
+// and a repeated command then has only the file.
+func connectPivotTarget(ctx context.Context, source *managementCluster, key client.ObjectKey, flags pivotFlags) (*managementCluster, error) {
+	if own, err := pivot.FindOwn(ctx, source.client); err == nil && own.Key == key {
+		return source, nil
+	}
+	saved, err := os.ReadFile(flags.file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("--output-file: %w", err)
+	}
+	secret := &corev1.Secret{}
+	err = source.client.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: credentials.KubeconfigSecretName(key.Name)}, secret)
+	if client.IgnoreNotFound(err) != nil {
+		return nil, fmt.Errorf("read the kubeconfig of Cluster %s: %w", key, err)
+	}
+	text, fromSecret := secret.Data[credentials.KubeconfigKey], err == nil
+	if !fromSecret {
+		if text = saved; len(saved) == 0 {
+			return nil, missingPivotTarget(ctx, source, key)
+		}
+	}
+	config, err := inlineConfig(text)
+	if err != nil {
+		return nil, fmt.Errorf("the kubeconfig of Cluster %s cannot be used: %s", key, phrase.OneLine(err.Error()))
+	}
+	if old, err := inlineConfig(saved); len(saved) > 0 && (err != nil || old.Host != config.Host) {
+		return nil, fmt.Errorf("%s exists and is not a kubeconfig of Cluster %s; remove it, or choose another file with --output-file", flags.file, key)
+	}
+	target, err := connectTo(ctx, config, originPivot)
+	if err == nil && fromSecret && !flags.dryRun {
+		err = writePrivateFile(flags.file, text)
+	}
+	return target, err
+}
+
+func missingPivotTarget(ctx context.Context, source *managementCluster, key client.ObjectKey) error {
+	cluster, err := source.getCluster(ctx, key.Namespace, key.Name)
+	if err != nil {
+		return err
+	}
+	return kubeconfigNotFound(cluster, client.ObjectKey{Namespace: key.Namespace, Name: credentials.KubeconfigSecretName(key.Name)})
+}
+
+// inlineConfig refuses a kubeconfig that names files or programs, because other users may write its Secret.
+func inlineConfig(text []byte) (*rest.Config, error) {
+	if _, err := credentials.ParseKubeconfig(text); err != nil {
+		return nil, err
+	}
+	config, err := clientcmd.RESTConfigFromKubeConfig(text)
+	if err != nil {
+		return nil, err
+	}
+	if config.ExecProvider != nil || config.AuthProvider != nil {
+		return nil, errors.New("its user authenticates by running a program")
+	}
+	config.QPS, config.UserAgent, config.WarningHandlerWithContext = -1, "slipway", serverWarnings{}
+	return config, nil
+}
