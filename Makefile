@@ -7,7 +7,7 @@ SHELL := bash
 .ONESHELL:
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-hosts e2e-aws e2e-adopt e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-scale bench-move clean clean-images
+.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-hosts e2e-pivot e2e-aws e2e-adopt e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-scale bench-move clean clean-images
 
 # All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
 # would then fail without -buildvcs=false.
@@ -171,11 +171,15 @@ e2e: images test-containers test-e2e ## run the tests on containers (20 minutes)
 
 # FROM is the version that the tests upgrade to VERSION; both are those of examples/talk.
 e2e-long: export SLIPWAY_E2E_UPGRADE := 1
-e2e-long: images from-images test-containers test-e2e test-engines e2e-hosts e2e-aws e2e-adopt ## add upgrades, faults, clusterctl, hosts, AWS and adopt
+e2e-long: images from-images test-containers test-e2e test-engines e2e-hosts e2e-pivot e2e-aws e2e-adopt ## add upgrades, faults, clusterctl, hosts, pivots, AWS and adopt
 
 e2e-hosts: prerequisites build gotest ## create, upgrade, repair and delete a cluster on six empty hosts, and give a host faults (20 minutes)
 	@hack/prerequisites tests
 	SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_HOSTS=1 SLIPWAY_E2E_VERSION=$(VERSION) $(GOTEST) -count=1 -timeout 90m -v -run '$(or $(RUN),TestHosts.)' ./test/e2e
+
+e2e-pivot: images from-images gotest ## let a cluster of containers and one on hosts upgrade and repair themselves (25 minutes)
+	@hack/prerequisites tests
+	SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_PIVOT=1 SLIPWAY_E2E_VERSION=$(VERSION) $(GOTEST) -count=1 -timeout 90m -v -run '$(or $(RUN),TestPivot)' ./test/e2e
 
 e2e-aws: images from-images ## run the AWS provider against a simulated EC2, beside clusters of containers and in memory (10 minutes)
 	@test/aws/run $(FROM) $(VERSION)
@@ -347,11 +351,11 @@ clean: ## remove the clusters, the management cluster, its data and bin/
 clean-images: clean ## run clean, and remove the images, the bundles for hosts and their cache
 	@hack/prerequisites engine
 	docker images -q --filter reference=slipway/node --filter reference=slipway/haproxy --filter reference=slipway.dev/network \
-		--filter reference=slipway/test-host | sort -u | xargs -r docker rmi -f >/dev/null
+		--filter reference=slipway/test-host --filter reference=localhost/slipway-controllers | sort -u | xargs -r docker rmi -f >/dev/null
 	hack/prerequisites stop-engine
 	cache=$(CACHE_DIR)
 	# In caches of earlier versions, base belongs to root.
-	for part in binaries debian images hosts debs sources build.lock base; do
+	for part in binaries debian images hosts controllers debs sources build.lock base; do
 		[ ! -e "$$cache/$$part" ] || rm -rf "$$cache/$$part" 2>/dev/null || sudo rm -rf "$$cache/$$part"
 	done
 	rm -rf .cache

@@ -13,11 +13,12 @@
 //	SLIPWAY_E2E_VERSION       Kubernetes version of the clusters (default: the newest)
 //	SLIPWAY_E2E_TALK_VERSION  version for the manifests of examples/talk (default: SLIPWAY_E2E_VERSION)
 //	SLIPWAY_E2E_KILLS         number of kills in TestKill (default 20)
-//	SLIPWAY_E2E_SEED          seed of TestKill and TestMoveFaults (default: a new one, which the test logs)
+//	SLIPWAY_E2E_SEED          seed of TestKill, TestMoveFaults and the pivots (default: a new one, which the test logs)
 //	SLIPWAY_E2E_UPGRADE       if set, run the long tests too: upgrades to the next minor version, faults during rollouts and moves, five
 //	                          control planes, clusterctl, the Dev kinds, a node image like kind's, and a cluster that cloud-init bootstraps;
 //	                          "make e2e-long" sets it, and builds the images of both versions first
 //	SLIPWAY_E2E_HOSTS         if set, run the long tests on hosts too; "make e2e-hosts" sets it. Package testhosts describes the hosts
+//	SLIPWAY_E2E_PIVOT         if set, run the pivots on containers and on hosts too; "make e2e-pivot" sets it
 //	SLIPWAY_E2E_PROGRAM       the slipway under test (default: built from this checkout)
 //	SLIPWAY_E2E_IDS           file to which each management cluster's id and data directory are appended (default: none)
 package e2e

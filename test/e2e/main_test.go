@@ -24,9 +24,10 @@ import (
 )
 
 const (
-	enableVariable      = "SLIPWAY_TEST_E2E"
-	enableLongVariable  = "SLIPWAY_E2E_UPGRADE"
-	enableHostsVariable = "SLIPWAY_E2E_HOSTS"
+	enableVariable       = "SLIPWAY_TEST_E2E"
+	enableLongVariable   = "SLIPWAY_E2E_UPGRADE"
+	enableHostsVariable  = "SLIPWAY_E2E_HOSTS"
+	enablePivotsVariable = "SLIPWAY_E2E_PIVOT"
 )
 
 const (

@@ -129,6 +129,9 @@ func (n *Network) AddFlags() []string {
 // VirtualIP returns an address that no host gets.
 func (n *Network) VirtualIP() string { return n.address(virtualIPByte) }
 
+// SecondVirtualIP returns a free address for another cluster.
+func (n *Network) SecondVirtualIP() string { return n.address(virtualIPByte + 1) }
+
 func (n *Network) address(last byte) string {
 	bytes := n.subnet.Addr().As4()
 	bytes[3] = last

@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"bufio"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	dockerclient "github.com/moby/moby/client"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/test/testhosts"
+)
+
+// pivotTest has the management cluster of slipway up, and its cluster "home" with three control planes, which manages itself as own.
+type pivotTest struct {
+	t          *testing.T
+	first, own *managementCluster
+	home       *workloadCluster
+	random     *rand.Rand
+}
+
+func skipUnlessPivotsEnabled(t *testing.T) {
+	t.Helper()
+	skipUnlessEnabled(t)
+	if os.Getenv(enablePivotsVariable) == "" {
+		t.Skipf("takes many minutes and needs the node images of %s and %s: set %s=1", talkFrom, talkTo, enablePivotsVariable)
+	}
+}
+
+func newPivotTest(t *testing.T, first *managementCluster, flags ...string) *pivotTest {
+	t.Helper()
+	seed := envInt(t, "SLIPWAY_E2E_SEED", int(time.Now().UnixNano()%1_000_000))
+	t.Logf("repeat the test with SLIPWAY_E2E_SEED=%d", seed)
+	first.mustSlipway(append([]string{"create", "cluster", "home", "--kubernetes-version", talkFrom, "--wait=9m"}, flags...)...)
+	p := &pivotTest{t: t, first: first, home: first.waitForCluster(keyOf("home"), 3, 0), random: rand.New(rand.NewPCG(uint64(seed), 0))}
+	p.own = newManagementCluster(t)
+	p.own.hosts = first.hosts
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("Pods: %s", p.home.kubectl("", "get", "pods,machines", "--all-namespaces", "-o", "wide", "--request-timeout=10s"))
+			t.Logf("controllers: %s", p.home.kubectl("", "logs", "-n", "kube-system", "-l", "app=slipway-controllers", "--tail=60", "--request-timeout=10s"))
+			// Its nodes are on the network of own too, and its controllers would restore containers.
+			t.Logf("removing the cluster: %v", first.removeResources())
+		}
+	})
+	return p
+}
+
+func (p *pivotTest) kubeconfig() string { return filepath.Join(p.own.home, "kubeconfig") }
+
+func (p *pivotTest) arguments(flags ...string) []string {
+	return append([]string{"pivot", "home", "--output-file", p.kubeconfig()}, flags...)
+}
+
+// killAfter kills a pivot at a random moment after it has printed a text. It reports whether the command was still running.
+func (p *pivotTest) killAfter(text string, within time.Duration) bool {
+	p.t.Helper()
+	command := exec.CommandContext(p.t.Context(), slipwayPath, p.arguments("--rollout")...)
+	command.Env = commandEnv(p.first.home)
+	output, err := command.StderrPipe()
+	if err == nil {
+		err = command.Start()
+	}
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	var printed []string
+	for lines, armed := bufio.NewScanner(output), false; lines.Scan(); {
+		if printed = append(printed, lines.Text()); !armed && strings.Contains(lines.Text(), text) {
+			armed = true
+			time.AfterFunc(time.Duration(p.random.Int64N(int64(within))), func() { _ = command.Process.Kill() }) // it may have ended
+		}
+	}
+	if err := command.Wait(); err != nil && command.ProcessState.Exited() {
+		p.t.Fatalf("slipway pivot: %v\n%s", err, strings.Join(printed, "\n"))
+	}
+	p.t.Logf("slipway pivot, %s:\n%s", command.ProcessState, strings.Join(printed, "\n"))
+	return !command.ProcessState.Exited()
+}
+
+func (p *pivotTest) nodeUIDs() (uids []string) {
+	for _, node := range p.home.nodes(p.t) {
+		uids = append(uids, string(node.UID))
+	}
+	return uids
+}
+
+// pivotWithKills kills the command at least ten times, lets it finish, and removes the first management cluster.
+func (p *pivotTest) pivotWithKills() {
+	p.t.Helper()
+	kills := 0
+	kill := func(within time.Duration, texts ...string) {
+		for _, text := range texts {
+			if p.killAfter(text, within) {
+				kills++
+			}
+		}
+	}
+	kill(4*time.Second, "Delivering", "Delivering")
+	before := p.nodeUIDs()
+	kill(time.Second, "Starting the controllers", "Starting the controllers", "Starting the controllers")
+	kill(300*time.Millisecond, "checking Cluster", "pausing", "pausing", "copying", "copying", "copying", "handing over", "handing over")
+	if kills < 10 {
+		p.t.Errorf("the command was killed only %d times", kills)
+	}
+	p.t.Log(p.first.mustSlipway(p.arguments()...))
+	if left := p.first.kubectl("", "get", "clusters,machines,hosts", "--all-namespaces", "-o", "name"); left.stdout != "" || left.exitCode != 0 {
+		p.t.Errorf("the first management cluster keeps: %s", left)
+	}
+	p.first.mustSlipway("down")
+	p.own.connectTo(p.kubeconfig(), "")
+	p.own.docker = p.own.docker.For(p.first.id)
+	p.home = p.own.waitForCluster(p.home.key, 3, 0)
+	p.own.waitForControllers()
+	p.t.Log(p.own.mustSlipway("pivot", "home")) // an update
+	if after := p.nodeUIDs(); !slices.Equal(before, after) {
+		p.t.Fatalf("the Nodes %v have become %v", before, after)
+	}
+}
+
+func (p *pivotTest) expectNoDeletion() {
+	p.t.Helper()
+	p.own.expectRefusal(p.own.kubectl("", "delete", "kubeadmcontrolplanes", "--all", "--dry-run=server"), "is protected from deletion")
+	p.own.mustKubectl("", "annotate", "cluster", "home", clusterv1.DeletionProtectionAnnotation+"-")
+	p.own.expectRefusal(p.own.slipway("delete", "cluster", "home"), "cannot delete itself", "slipway move")
+}
+
+func (p *pivotTest) upgrade() {
+	p.t.Helper()
+	probe := p.home.probeAPI(p.t)
+	start := time.Now()
+	p.own.mustSlipway("upgrade", "cluster", "home", "--to", talkTo, "--wait=19m")
+	p.t.Logf("upgraded after %.0f s", time.Since(start).Seconds())
+	p.own.waitForCluster(p.home.key, 3, 0)
+	probe.expectAvailable()
+	p.home.expectVersions(p.t, true, talkTo, talkTo, talkTo)
+	p.home.expectVoters(p.t, 3)
+	p.own.waitForControllers()
+}
+
+// loseMachine ends a machine on which a process of the controllers runs.
+func (p *pivotTest) loseMachine(end func(machine, node string)) {
+	p.t.Helper()
+	p.own.mustKubectl(fmt.Sprintf(healthChecks, "home"), "apply", "-f", "-")
+	node := p.own.controllerPods()[0].Spec.NodeName
+	machines, err := p.home.listMachines(p.t.Context())
+	at := slices.IndexFunc(machines, func(machine clusterv1.Machine) bool { return machine.Status.NodeRef.Name == node })
+	if at < 0 {
+		p.t.Fatalf("no Machine has node %s: %v", node, err)
+	}
+	end(machines[at].Name, node)
+	eventually(p.t, 2*rolloutTimeout, "the lost Machine is replaced", func() string {
+		if _, err := p.own.getObject("Machine", keyOf(machines[at].Name)); !apierrors.IsNotFound(err) {
+			return fmt.Sprint("it still exists: ", err)
+		}
+		return p.home.problem(p.t.Context(), 3, 0)
+	})
+	p.home.expectVoters(p.t, 3)
+	p.own.waitForControllers()
+}
+
+// TestPivot follows a cluster of containers that manages itself, until it is lost and a backup brings its other cluster back.
+func TestPivot(t *testing.T) {
+	skipUnlessPivotsEnabled(t)
+	t.Cleanup(func() { removeControllersImages(t) })
+	first := startManagementCluster(t)
+	p := newPivotTest(t, first, "--control-plane-machine-count", "3", "--worker-machine-count", "0")
+	first.mustSlipway(p.arguments("--dry-run")...)
+	first.expectRefusal(first.slipway(p.arguments()...), "3 machines of the control plane must be replaced", "--rollout")
+	p.killAfter("Replacing", 20*time.Second)
+	p.pivotWithKills()
+	first.makeClean()
+	p.expectNoDeletion()
+	p.own.mustSlipway("create", "cluster", "other", "--kubernetes-version", version, "--worker-machine-count", "0", "--wait")
+	p.upgrade()
+	p.loseMachine(func(machine, _ string) { p.home.killMachine(t, machine) })
+
+	last := startManagementCluster(t)
+	key, file := filepath.Join(t.TempDir(), "key"), filepath.Join(t.TempDir(), "backup.age")
+	last.mustSlipway("backup", "key", key)
+	last.mustSlipway("backup", file, "--kubeconfig", p.kubeconfig())
+	for _, node := range p.home.nodes(t) {
+		if _, err := last.engine.ContainerRemove(t.Context(), node.Name, dockerclient.ContainerRemoveOptions{Force: true}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	report := last.mustSlipway("move", "--from-file", file, "--key", key)
+	if t.Log(report); !containsAll(report, []string{"default/home: machines without a container", "default/other: no changed machine"}) {
+		t.Error("the import does not compare the backup with the containers")
+	}
+	last.docker = last.docker.For(p.own.id)
+	before := last.connectWorkload(keyOf("other")).nodes(t)[0].UID
+	last.mustKubectl("", "patch", "cluster", "other", "--type=merge", "-p", `{"spec":{"paused":false}}`)
+	last.mustKubectl("", "scale", "machinedeployment", "other-workers", "--replicas=1")
+	if after := last.waitForCluster(keyOf("other"), 1, 1).nodes(t)[0].UID; after != before {
+		t.Errorf("the control plane's Node %s has become %s", before, after)
+	}
+	last.mustKubectl("", "delete", "cluster", "home", "--wait=false")
+	last.mustKubectl("", "patch", "cluster", "home", "--type=merge", "-p", `{"spec":{"paused":false}}`)
+	last.mustKubectl("", "delete", "clusters", "--all", "--timeout=5m")
+}
+
+func removeControllersImages(t *testing.T) {
+	t.Helper()
+	const script = `docker images --format '{{.Repository}}:{{.Tag}}' localhost/slipway-controllers |
+grep -F -- "-$(sha256sum <"$0" | cut -c 1-12)" | xargs -r docker rmi`
+	if output, err := exec.Command("sh", "-c", script, slipwayPath).CombinedOutput(); err != nil {
+		t.Errorf("remove the controllers' image: %v\n%s", err, output)
+	}
+}
+
+// TestPivotOnHosts is TestPivot on five hosts. In the end the clusters move back, and the hosts are as before.
+func TestPivotOnHosts(t *testing.T) {
+	skipUnlessPivotsEnabled(t)
+	hosts := []*testhosts.Host{{Name: "a"}, {Name: "b", Bare: true}, {Name: "c"}, {Name: "d"}, {Name: "e"}}
+	pool := newHostPool(t, hosts...)
+	pool.add(nil, hosts...)
+	p := newPivotTest(t, pool.managementCluster, pool.clusterFlags(3, 0)...)
+	p.pivotWithKills()
+	p.expectNoDeletion()
+	p.upgrade()
+	var lost *testhosts.Host
+	p.loseMachine(func(_, node string) { lost = pool.hosts[node]; pool.must(lost.PowerOff(t.Context())) })
+	pool.must(lost.PowerOn(t.Context()))
+	p.own.mustSlipway("create", "cluster", "other", "--kubernetes-version", talkTo, "--provider", "hosts", "--endpoint", pool.network.SecondVirtualIP(),
+		"--worker-machine-count", "0", "--wait")
+	p.own.waitForCluster(keyOf("other"), 1, 0)
+	p.own.mustSlipway("host", "release", p.own.object(lost).Name)
+
+	pool.mustSlipway("up", "--detach", "--kubernetes-version", version)
+	t.Log(p.own.mustSlipway("move", "--to", filepath.Join(pool.home, "kubeconfig")))
+	pool.waitForCluster(keyOf("home"), 3, 0)
+	pool.mustSlipway("delete", "cluster", "other")
+	pool.deleteAndCompare("home")
+}
