@@ -22,7 +22,7 @@ require (
 	github.com/opencontainers/go-digest v1.0.0
 	github.com/opencontainers/image-spec v1.1.1
 	github.com/prometheus/client_golang v1.24.0
-	github.com/slipway-project/slipway/api v0.0.0-20261226173548-64fdd39c8f8d
+	github.com/slipway-project/slipway/api v0.0.0-20261227041802-e10744fd2b0f
 	github.com/spf13/cobra v1.10.2
 	github.com/spf13/pflag v1.0.10
 	github.com/ulikunitz/xz v0.5.18
