@@ -181,9 +181,10 @@ func TestPivot(t *testing.T) {
 	p.pivotWithKills()
 	first.makeClean()
 	p.expectNoDeletion()
-	p.own.mustSlipway("create", "cluster", "other", "--kubernetes-version", version, "--worker-machine-count", "0", "--wait")
 	p.upgrade()
 	p.loseMachine(func(machine, _ string) { p.home.killMachine(t, machine) })
+	// Only now, because two cores cannot run a fifth API server during the upgrade.
+	p.own.mustSlipway("create", "cluster", "other", "--kubernetes-version", version, "--worker-machine-count", "0", "--wait")
 
 	last := startManagementCluster(t)
 	key, file := filepath.Join(t.TempDir(), "key"), filepath.Join(t.TempDir(), "backup.age")
