@@ -13,7 +13,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/clientcmd"
+	"k8s.io/utils/ptr"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -70,12 +72,18 @@ func (t *tool) compareImported(ctx context.Context, m *managementCluster, flags 
 	if err != nil {
 		return fmt.Errorf("the clusters are imported and paused, but were not compared with their machines: %w", err)
 	}
+	clusters := &clusterv1.ClusterList{}
+	if err := m.client.List(ctx, clusters); err != nil {
+		return fmt.Errorf("list Clusters: %w", err)
+	}
 	fmt.Fprintln(t.out, "Clusters from a backup arrive paused. Resume them only if their former management cluster can never start again.")
-	for _, result := range report.Results {
-		if result.State != move.Moved || result.Root.Kind != clustertree.ClusterKind.Kind {
+	for _, cluster := range clusters.Items {
+		root := move.Ref{Kind: clustertree.ClusterKind.Kind, Namespace: cluster.Namespace, Name: cluster.Name}
+		imported := slices.ContainsFunc(report.Results, func(result move.Result) bool { return result.Root == root && result.State == move.Moved })
+		if !imported || !ptr.Deref(cluster.Spec.Paused, false) { // the user may have resumed it after an earlier import
 			continue
 		}
-		d := backupDifference{cluster: types.NamespacedName{Namespace: result.Root.Namespace, Name: result.Root.Name}}
+		d := backupDifference{cluster: types.NamespacedName{Namespace: root.Namespace, Name: root.Name}}
 		if at := slices.IndexFunc(differences, func(other backupDifference) bool { return other.cluster == d.cluster }); at >= 0 {
 			d = differences[at]
 		}

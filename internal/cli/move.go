@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -145,6 +147,8 @@ func (t *tool) moveSelection(ctx context.Context, m *managementCluster, flags mo
 	switch {
 	case flags.name == "" && flags.followsContext():
 		return move.Selection{}, nil
+	case flags.name == "" && flags.fromFile == "" && apierrors.IsNotFound(m.client.Get(ctx, client.ObjectKey{Name: m.namespace}, &corev1.Namespace{})):
+		return move.Selection{}, fmt.Errorf("the source has no namespace %q; list its clusters with: slipway get clusters -A", m.namespace)
 	case flags.name == "" || flags.fromFile != "":
 		return move.Selection{Namespace: m.namespace, Name: flags.name}, nil
 	}
@@ -184,8 +188,8 @@ func (m *managementCluster) clientWithTimeout() (client.Client, error) {
 }
 
 func (t *tool) confirmForce(ctx context.Context, flags moveFlags) error {
-	warning := "--force also resumes clusters that were already handed over. If the target still runs, or the file is imported, " +
-		"two management clusters act on the same machines and may destroy them"
+	warning := "--force also resumes clusters that were already handed over, and deletes paused copies. If the target still runs, " +
+		"or the file is imported, two management clusters act on the same machines and may destroy them"
 	question := "Is the other side or the file permanently gone?"
 	if !flags.rollback {
 		warning = "--force deletes the last objects of clusters that were handed over, and that the target no longer has"

@@ -26,6 +26,8 @@ func (f *moveFlags) describeResult(result move.Result) (words string, wanted boo
 		return "stays", false
 	case result.State == move.RolledBack && !f.rollback:
 		return "stays, rolled back", false
+	case result.State == move.RolledBack && result.Copy:
+		words = "its paused copy is deleted"
 	case result.State == move.RolledBack:
 		words = "rolled back"
 	case result.State == move.Movable:
@@ -80,10 +82,10 @@ func printMoveReport(out io.Writer, flags moveFlags, report move.Report) {
 
 func moveSummary(flags moveFlags, report move.Report) []string {
 	moved, objects := countResults(report, move.Moved)
-	rolledBack, _ := countResults(report, move.RolledBack)
+	resumed := slices.ContainsFunc(report.Results, func(result move.Result) bool { return result.State == move.RolledBack && !result.Copy })
 	shared := phrase.Plural(len(report.Shared), "shared object")
 	switch {
-	case flags.rollback && flags.to == "" && rolledBack > 0:
+	case flags.rollback && flags.to == "" && resumed:
 		return []string{"Their copies were not removed. Do not import the clusters that were rolled back from a file of this move, or resume them in its target."}
 	case flags.rollback || len(report.Results) == 0:
 		return nil
@@ -148,6 +150,9 @@ func moveError(flags moveFlags, report move.Report, stopped error) error {
 // withNextMoves adds the next commands. unfinished means that clusters may be paused or fenced.
 func withNextMoves(err error, flags moveFlags, unfinished bool) error {
 	hasFile := !flags.rollback && isRegularFile(flags.toFile)
+	if flags.rollback && unfinished && flags.to != "" {
+		err = withHint(err, "To complete the move instead: %s", flags.without("rollback").without("force").without("yes").commandLine())
+	}
 	switch {
 	case flags.rollback, !unfinished && (!hasFile || flags.dryRun):
 		return withHint(err, "To try again: %s", flags.commandLine())

@@ -79,7 +79,7 @@ func (t *tool) pivot(ctx context.Context, flags pivotFlags, name string) error {
 	}
 	flags.file = cmp.Or(flags.file, name+".kubeconfig")
 	key := client.ObjectKey{Namespace: source.namespace, Name: name}
-	target, err := connectPivotTarget(ctx, source, key, flags)
+	target, kubeconfig, err := connectPivotTarget(ctx, source, key, flags)
 	if err != nil {
 		return err
 	}
@@ -87,6 +87,12 @@ func (t *tool) pivot(ctx context.Context, flags pivotFlags, name string) error {
 	options, err := t.pivotOptions(source, target, key, flags, p)
 	if err != nil {
 		return err
+	}
+	options.SaveKubeconfig = func() error {
+		if kubeconfig == nil {
+			return nil
+		}
+		return writePrivateFile(flags.file, kubeconfig)
 	}
 	report, err := pivot.Run(ctx, options)
 	if err == nil && !pivot.Complete(report) {

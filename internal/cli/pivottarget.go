@@ -19,39 +19,39 @@ import (
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
-// connectPivotTarget connects to the workload cluster. It writes the kubeconfig first, because the move takes its Secret from the source,
-// and a repeated command then has only the file.
-func connectPivotTarget(ctx context.Context, source *managementCluster, key client.ObjectKey, flags pivotFlags) (*managementCluster, error) {
+// connectPivotTarget connects to the workload cluster. A repeated command may have only the file, because the move takes the Secret from
+// the source. The text is the kubeconfig, unless the file or the source has it already.
+func connectPivotTarget(ctx context.Context, source *managementCluster, key client.ObjectKey, flags pivotFlags) (*managementCluster, []byte, error) {
 	if own, err := pivot.FindOwn(ctx, source.client); err == nil && own.Key == key {
-		return source, nil
+		return source, nil, nil
 	}
 	saved, err := os.ReadFile(flags.file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("--output-file: %w", err)
+		return nil, nil, fmt.Errorf("--output-file: %w", err)
 	}
 	secret := &corev1.Secret{}
 	err = source.client.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: credentials.KubeconfigSecretName(key.Name)}, secret)
 	if client.IgnoreNotFound(err) != nil {
-		return nil, fmt.Errorf("read the kubeconfig of Cluster %s: %w", key, err)
+		return nil, nil, fmt.Errorf("read the kubeconfig of Cluster %s: %w", key, err)
 	}
 	text, fromSecret := secret.Data[credentials.KubeconfigKey], err == nil
 	if !fromSecret {
 		if text = saved; len(saved) == 0 {
-			return nil, missingPivotTarget(ctx, source, key)
+			return nil, nil, missingPivotTarget(ctx, source, key)
 		}
 	}
 	config, err := inlineConfig(text)
 	if err != nil {
-		return nil, fmt.Errorf("the kubeconfig of Cluster %s cannot be used: %s", key, phrase.OneLine(err.Error()))
+		return nil, nil, fmt.Errorf("the kubeconfig of Cluster %s cannot be used: %s", key, phrase.OneLine(err.Error()))
 	}
 	if old, err := inlineConfig(saved); len(saved) > 0 && (err != nil || old.Host != config.Host) {
-		return nil, fmt.Errorf("%s exists and is not a kubeconfig of Cluster %s; remove it, or choose another file with --output-file", flags.file, key)
+		return nil, nil, fmt.Errorf("%s exists and is not a kubeconfig of Cluster %s; remove it, or choose another file with --output-file", flags.file, key)
 	}
 	target, err := connectTo(ctx, config, originPivot)
-	if err == nil && fromSecret && !flags.dryRun {
-		err = writePrivateFile(flags.file, text)
+	if !fromSecret {
+		text = nil
 	}
-	return target, err
+	return target, text, err
 }
 
 func missingPivotTarget(ctx context.Context, source *managementCluster, key client.ObjectKey) error {

@@ -29,6 +29,9 @@ func NamespaceFlag(namespace string) shell.Words {
 // ResumeCommand returns the command that resumes a Cluster, or "" if it is not paused.
 func ResumeCommand(cluster *clusterv1.Cluster) string {
 	namespace := NamespaceFlag(cluster.Namespace)
+	if _, moving := cluster.Annotations[clusterv1.MoveAnnotation]; moving { // the fence refuses other ways
+		return "repeat the slipway move or pivot that has paused it, or roll that back"
+	}
 	if ptr.Deref(cluster.Spec.Paused, false) {
 		return shell.Command(`kubectl patch cluster %s%s --type merge -p '{"spec":{"paused":null}}'`, cluster.Name, namespace)
 	}

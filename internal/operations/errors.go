@@ -89,6 +89,9 @@ func describeStatus(status metav1.Status) string {
 	case metav1.StatusReasonUnauthorized:
 		return "the management cluster rejects the credentials of the kubeconfig; use a current one"
 	case metav1.StatusReasonForbidden:
+		if strings.Contains(status.Message, "denied request: slipway: ") { // our policies name the remedy, which is no other permission
+			return status.Message
+		}
 		return fmt.Sprintf("forbidden: %s; use a kubeconfig with this permission", status.Message)
 	default:
 		return status.Message

@@ -49,6 +49,8 @@ type Result struct {
 	// Objects includes the root.
 	Objects []Ref
 	State   State
+	// Copy means that the root is the paused copy of a move to this side, which a rollback deletes.
+	Copy bool
 	// Problem is the reason why it has not moved.
 	Problem error
 }
@@ -69,7 +71,7 @@ func (m *mover) report() Report {
 		shared[refTo(o)] = true
 	}
 	for _, j := range m.jobs {
-		result := Result{Root: refTo(j.root), State: j.state, Problem: j.problem}
+		result := Result{Root: refTo(j.root), State: j.state, Copy: markOf(j.root).Phase == arriving, Problem: j.problem}
 		for _, o := range j.members {
 			result.Objects = append(result.Objects, refTo(o))
 			delete(left, refTo(o))

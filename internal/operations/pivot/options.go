@@ -34,6 +34,8 @@ type Options struct {
 	ReadTree func(context.Context) (clustertree.Tree, error)
 	// CheckTarget returns an error if Slipway's kinds cannot be installed in the target.
 	CheckTarget func(context.Context) error
+	// SaveKubeconfig keeps the target's kubeconfig, because the move takes its Secret from the source.
+	SaveKubeconfig func() error
 	// Install applies Slipway's kinds and rights, without the disabled built-in providers, and then further objects.
 	Install func(ctx context.Context, disabled []string, further []client.Object) error
 	// InstallProviders gives the target the other providers of the source.

@@ -72,7 +72,10 @@ func (o Options) checkPrepared(ctx context.Context) error {
 	if err == nil && own.Key != o.Key {
 		err = fmt.Errorf("Cluster %s has moved or is moving, and no pivot has prepared that; complete its move, or roll it back", o.Key)
 	}
-	return err
+	if err != nil || o.DryRun {
+		return err
+	}
+	return o.SaveKubeconfig()
 }
 
 // prepare does everything before the move.
@@ -84,6 +87,9 @@ func (o Options) prepare(ctx context.Context, cluster *clusterv1.Cluster) error 
 	}
 	defer p.close()
 	if err := p.prepare(ctx); err != nil || o.DryRun {
+		return err
+	}
+	if err := o.SaveKubeconfig(); err != nil {
 		return err
 	}
 	o.Begin("Starting the controllers")

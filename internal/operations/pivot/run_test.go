@@ -36,7 +36,7 @@ type world struct {
 	infrastructure, controlPlane string
 	// source and target are further objects.
 	source, target []client.Object
-	installed      bool
+	changed        bool
 }
 
 func newWorld(t *testing.T) *world {
@@ -69,12 +69,13 @@ func (w *world) run(t *testing.T) error {
 	}
 	w.Source = fake.NewClientBuilder().WithScheme(known).WithObjects(w.cluster).WithObjects(w.source...).Build()
 	w.Target = fake.NewClientBuilder().WithScheme(known).WithObjects(w.node).WithObjects(w.target...).Build()
+	w.SaveKubeconfig = func() error { w.changed = true; return nil }
 	w.ReadTree = func(context.Context) (clustertree.Tree, error) { return tree, nil }
 	w.Install = func(ctx context.Context, _ []string, objects []client.Object) (err error) {
 		for _, object := range objects {
 			err = errors.Join(err, w.Target.Create(ctx, object))
 		}
-		w.installed = true
+		w.changed = true
 		return err
 	}
 	_, err := Run(t.Context(), w.Options)
@@ -117,8 +118,8 @@ func TestChecksComeFirst(t *testing.T) {
 		change(w)
 		err := w.run(t)
 		stored := &clusterv1.Cluster{}
-		if !strings.Contains(fmt.Sprint(err), want) || w.installed || w.Source.Get(t.Context(), w.Key, stored) != nil || protection.Protected(stored) {
-			t.Errorf("got %v after an installation: %t; want %q before any change", err, w.installed, want)
+		if !strings.Contains(fmt.Sprint(err), want) || w.changed || w.Source.Get(t.Context(), w.Key, stored) != nil || protection.Protected(stored) {
+			t.Errorf("got %v after a change: %t; want %q before any change", err, w.changed, want)
 		}
 	}
 }
