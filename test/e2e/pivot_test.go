@@ -46,7 +46,7 @@ func newPivotTest(t *testing.T, first *managementCluster, flags ...string) *pivo
 	p.own = newManagementCluster(t)
 	p.own.hosts = first.hosts
 	t.Cleanup(func() {
-		if t.Failed() {
+		if t.Failed() && p.home != nil {
 			t.Logf("Pods: %s", p.home.kubectl("", "get", "pods,machines", "--all-namespaces", "-o", "wide", "--request-timeout=10s"))
 			t.Logf("controllers: %s", p.home.kubectl("", "logs", "-n", "kube-system", "-l", "app=slipway-controllers", "--tail=60", "--request-timeout=10s"))
 			// Its nodes are on the network of own too, and its controllers would restore containers.
@@ -195,6 +195,7 @@ func TestPivot(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	p.home = nil // its address soon belongs to no network of this test
 	report := last.mustSlipway("move", "--from-file", file, "--key", key)
 	if t.Log(report); !containsAll(report, []string{"default/home: machines without a container", "default/other: no changed machine"}) {
 		t.Error("the import does not compare the backup with the containers")

@@ -199,7 +199,7 @@ func (s *server) expectFence() {
 	deployment, definitions := s.coreManager(), s.definitions(managers[0], "")
 	deployment.Spec.Replicas = new(int32(1))
 	again := deployment.DeepCopy()
-	again.ResourceVersion = ""
+	again.ResourceVersion, again.Labels = "", nil // another policy refuses the label of the provider
 	scale := &autoscalingv1.Scale{Spec: autoscalingv1.ScaleSpec{Replicas: 1}}
 	for request, err := range map[string]error{
 		"update":  s.client.Update(s.t.Context(), deployment),
