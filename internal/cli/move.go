@@ -136,6 +136,9 @@ func (t *tool) moveOptions(ctx context.Context, m *managementCluster, flags move
 		options.Target = own
 		return options, nil
 	}
+	if namespace := options.Selection.Namespace; namespace != "" && apierrors.IsNotFound(own.Get(ctx, client.ObjectKey{Name: namespace}, &corev1.Namespace{})) {
+		return options, fmt.Errorf("the source has no namespace %q; list its clusters with: slipway get clusters -A", namespace)
+	}
 	options.Source = own
 	if flags.to != "" {
 		options.Target, err = connectMoveTarget(ctx, flags.to, flags.toContext)
@@ -147,8 +150,6 @@ func (t *tool) moveSelection(ctx context.Context, m *managementCluster, flags mo
 	switch {
 	case flags.name == "" && flags.followsContext():
 		return move.Selection{}, nil
-	case flags.name == "" && flags.fromFile == "" && apierrors.IsNotFound(m.client.Get(ctx, client.ObjectKey{Name: m.namespace}, &corev1.Namespace{})):
-		return move.Selection{}, fmt.Errorf("the source has no namespace %q; list its clusters with: slipway get clusters -A", m.namespace)
 	case flags.name == "" || flags.fromFile != "":
 		return move.Selection{Namespace: m.namespace, Name: flags.name}, nil
 	}
