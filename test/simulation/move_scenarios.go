@@ -34,11 +34,13 @@ var moveScenarios = map[string]scenario{
 	}},
 	// The source's controllers have not seen the pause, and continue the upgrade.
 	"stale Cluster in the source during an upgrade": {drawSeed: 0xc3f6b05174e8a92d, start: large, steps: []Step{
-		at(5, "the user upgrades the control plane", 0, 0), at(9, staleClusterStep, 100*time.Second, 0), at(10, moveStep, 0, 0),
+		at(5, "the user upgrades the control plane", 0, 0), at(9, staleClusterStep, 100*time.Second, 0),
+		killedAfter(9, releaseWrite), at(10, moveStep, 0, 0),
 	}},
-	// The target's controllers see the owners without their Machines, and create others.
+	// The target's controllers see the owners without their Machines, and create others. These have new names only after a replacement.
 	"stale Machines in the target": {drawSeed: 0x58ad3e9621c7f0b4, start: small, steps: []Step{
-		at(9, "the cache of one kind is stale because its watch breaks", time.Minute, 600), at(10, moveStep, 0, 0),
+		at(0, "the user deletes a worker Machine", 0, 0), at(300, settledStep, 0, 0),
+		at(309, "the cache of one kind is stale because its watch breaks", time.Minute, 600), at(310, moveStep, 0, 0),
 	}},
 	// The provider is still at work in the source.
 	"provider blocks a move": {drawSeed: 0x0f62c9d4b83a571e, start: small, steps: []Step{at(5, blockStep, time.Minute, 0), at(10, moveStep, 0, 0)}},

@@ -28,6 +28,7 @@ const (
 	pauseStep        = "the user pauses the Cluster until the moves are over"
 	neighbourStep    = "the user adds a Cluster with the same templates"
 	staleClusterStep = "the cache of Clusters is stale"
+	settledStep      = "the earlier changes of machines are complete"
 	neighbourName    = "neighbour"
 )
 
@@ -75,6 +76,7 @@ var moveSteps = map[string]stepType{
 			p.stalledUntil[clusterKind.GroupKind()] = sim.now.Add(step.Duration)
 		}
 	}},
+	settledStep:   {do: func(sim *simulation, _ Step) { sim.pair.changing = 0 }},
 	neighbourStep: {do: func(sim *simulation, _ Step) { sim.addNeighbour() }},
 }
 
