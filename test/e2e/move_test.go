@@ -16,6 +16,9 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
+// fenceRecord stays after a move, because it keeps the source from creating the cluster again.
+const fenceRecord = "ConfigMap kube-system/slipway-moved-clusters"
+
 // moveTest is a cluster of containers with one control plane, and two management clusters on its engine.
 type moveTest struct {
 	t   *testing.T
@@ -35,7 +38,7 @@ func newMoveTest(t *testing.T) *moveTest {
 	source.mustSlipway("create", "cluster", m.key.Name, "--kubernetes-version", version, "--worker-machine-count", "1")
 	m.other = startManagementCluster(t)
 	m.other.docker = m.other.docker.For(source.id)
-	m.retained = append(m.other.mustListObjects(), defaultResourceSet)
+	m.retained = m.other.mustListObjects()
 	m.workload = source.waitForCluster(m.key, 1, 1)
 	return m
 }
@@ -126,13 +129,13 @@ func (m *moveTest) waitForManagementID() {
 	})
 }
 
-// deleteCluster checks that neither ID leaves anything in the engine.
-func (m *moveTest) deleteCluster() {
+// deleteCluster checks that neither ID leaves anything in the engine. The sides keep only these further objects.
+func (m *moveTest) deleteCluster(inHolder, inOther []string) {
 	m.t.Helper()
 	m.creator.recordVolumes()
 	m.holder.mustSlipway("delete", "cluster", m.key.Name, "--wait=4m")
-	m.holder.expectNothingLeft(m.retained)
-	m.other.expectNothingLeft(m.retained)
+	m.holder.expectNothingLeft(slices.Concat(m.retained, inHolder))
+	m.other.expectNothingLeft(slices.Concat(m.retained, inOther))
 }
 
 // TestMove moves a cluster to a second management cluster, which scales and deletes it while the first one runs again.
@@ -157,7 +160,8 @@ func TestMove(t *testing.T) {
 	m.holder.mustKubectl("", "annotate", "dockercluster", m.key.Name, clusterv1.ManagementIDAnnotation+"-") // as a GitOps tool may
 	m.addWorker(before)
 	m.waitForManagementID()
-	m.deleteCluster()
+	kept := []string{defaultResourceSet, fenceRecord}
+	m.deleteCluster(kept, kept)
 	if later := slices.DeleteFunc(actions(), func(line string) bool { return slices.Contains(earlier, line) }); len(later) > 0 {
 		t.Errorf("the source has acted after the move:\n%s", strings.Join(later, "\n"))
 	}
@@ -176,5 +180,5 @@ func TestClusterctlMove(t *testing.T) {
 	m.expectHeld(1)
 	m.expectKept(before, 0)
 	m.addWorker(before)
-	m.deleteCluster()
+	m.deleteCluster([]string{defaultResourceSet}, nil)
 }
