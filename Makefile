@@ -177,7 +177,7 @@ e2e-hosts: prerequisites build gotest ## create, upgrade, repair and delete a cl
 	@hack/prerequisites tests
 	SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_HOSTS=1 SLIPWAY_E2E_VERSION=$(VERSION) $(GOTEST) -count=1 -timeout 90m -v -run '$(or $(RUN),TestHosts.)' ./test/e2e
 
-e2e-pivot: images from-images gotest ## let a cluster of containers and one on hosts upgrade and repair themselves (45 minutes)
+e2e-pivot: images from-images gotest ## let a cluster of containers and one on hosts upgrade and repair themselves (35 minutes)
 	@hack/prerequisites tests
 	SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_PIVOT=1 SLIPWAY_E2E_VERSION=$(VERSION) $(GOTEST) -count=1 -timeout 90m -v -run '$(or $(RUN),TestPivot)' ./test/e2e
 
