@@ -118,7 +118,7 @@ func (c *classPolicyTest) expect(want string, timeout time.Duration, request fun
 
 func (c *classPolicyTest) edit(object *unstructured.Unstructured, patch, want string) {
 	c.Helper()
-	c.expect(want, 30*time.Second, func() error {
+	c.expect(want, 5*time.Second, func() error {
 		return c.user.Patch(c.Context(), object.DeepCopy(), c.merge(patch), client.DryRunAll, client.FieldOwner("kubectl-edit"))
 	})
 }

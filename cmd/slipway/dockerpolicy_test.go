@@ -43,7 +43,7 @@ func (d dockerPolicyTest) setLists(data map[string]string) {
 // expect creates an object without storing it. The server learns of new lists by a watch, so the result may follow later.
 func (d dockerPolicyTest) expect(what string, object client.Object, allowed bool) {
 	d.Helper()
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
 		err := d.user.Create(d.Context(), object.DeepCopyObject().(client.Object), client.DryRunAll)
 		refused := err != nil && strings.Contains(err.Error(), "an administrator can add it to ConfigMap kube-system/slipway-docker-policy")
 		if allowed && err == nil || !allowed && refused {
