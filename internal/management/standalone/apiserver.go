@@ -109,9 +109,17 @@ func newReadinessProbe(home dataDir, url string) (*readinessProbe, error) {
 	}}}, nil
 }
 
-// check returns an error that lists the failed checks of /readyz.
-func (p *readinessProbe) check(ctx context.Context) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, p.url+"/readyz?verbose", nil)
+// checkStarted returns an error that lists the failed checks of /readyz.
+func (p *readinessProbe) checkStarted(ctx context.Context) error { return p.get(ctx, "/readyz?verbose") }
+
+// checkHealthy is checkStarted for a server that has started. Its check informer-sync fails for a moment whenever an admission policy
+// is the first to use a kind for its parameters, as within a second of slipway up. The server answers all requests meanwhile.
+func (p *readinessProbe) checkHealthy(ctx context.Context) error {
+	return p.get(ctx, "/readyz?verbose&exclude=informer-sync")
+}
+
+func (p *readinessProbe) get(ctx context.Context, path string) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, p.url+path, nil)
 	if err != nil {
 		return fmt.Errorf("call /readyz: %w", err)
 	}

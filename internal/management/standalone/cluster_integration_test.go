@@ -19,6 +19,7 @@ import (
 
 	"github.com/go-logr/logr"
 	"github.com/go-logr/logr/testr"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -136,6 +137,7 @@ func TestClusterKeepsDataAfterRestart(t *testing.T) {
 	}
 	assertEncrypted(t, m, "/registry/secrets/default/kept")
 	assertAnonymousSeesHealthOnly(t, m)
+	assertHealthyWhilePolicyLoads(t, m)
 
 	if _, err := Start(t.Context(), Options{Home: home, BinariesDir: binaries(t)}); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), strconv.Itoa(os.Getpid())) {
 		t.Errorf("second start: %v", err)
@@ -195,6 +197,38 @@ func assertAnonymousSeesHealthOnly(t *testing.T, m *ManagementCluster) {
 		_ = response.Body.Close()
 		if response.StatusCode != want {
 			t.Errorf("anonymous GET %s: %d, want %d", path, response.StatusCode, want)
+		}
+	}
+}
+
+// The API server loads policies once a second, and then starts to watch the kinds of their parameters.
+func assertHealthyWhilePolicyLoads(t *testing.T, m *ManagementCluster) {
+	t.Helper()
+	probe, err := newReadinessProbe(m.home, m.URL())
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := metav1.ObjectMeta{Name: "parameters"}
+	rule := admissionv1.RuleWithOperations{
+		Operations: []admissionv1.OperationType{admissionv1.Delete},
+		Rule:       admissionv1.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{"pods"}},
+	}
+	err = install.Objects(t.Context(), m.AdminConfig(), []client.Object{
+		&admissionv1.ValidatingAdmissionPolicy{ObjectMeta: name, Spec: admissionv1.ValidatingAdmissionPolicySpec{
+			ParamKind:        &admissionv1.ParamKind{APIVersion: "v1", Kind: "ConfigMap"},
+			MatchConstraints: &admissionv1.MatchResources{ResourceRules: []admissionv1.NamedRuleWithOperations{{RuleWithOperations: rule}}},
+			Validations:      []admissionv1.Validation{{Expression: "true"}},
+		}},
+		&admissionv1.ValidatingAdmissionPolicyBinding{ObjectMeta: name, Spec: admissionv1.ValidatingAdmissionPolicyBindingSpec{
+			PolicyName: name.Name, ValidationActions: []admissionv1.ValidationAction{admissionv1.Deny},
+		}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for end := time.Now().Add(1500 * time.Millisecond); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
+		if err := probe.checkHealthy(t.Context()); err != nil && strings.Contains(err.Error(), "informer-sync") {
+			t.Fatal(err)
 		}
 	}
 }

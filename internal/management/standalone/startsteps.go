@@ -147,7 +147,7 @@ func (m *ManagementCluster) startAPIServer(ctx context.Context) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	if err := m.apiServerChild.awaitReady(ctx, startLimit(apiServerReadyTimeout), probe.check); err != nil {
+	if err := m.apiServerChild.awaitReady(ctx, startLimit(apiServerReadyTimeout), probe.checkStarted); err != nil {
 		return "", err
 	}
 	c, err := client.New(m.AdminConfig(), client.Options{})

@@ -160,7 +160,7 @@ func (s *State) checkHealth(ctx context.Context, dir dataDir) error {
 	}
 	probeCtx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	if err := probe.check(probeCtx); err != nil {
+	if err := probe.checkHealthy(probeCtx); err != nil {
 		s.Message = fmt.Sprintf("kube-apiserver is not ready: %v; see %s", err, dir.logPath(apiServerName))
 	}
 	if s.Database, err = readDatabase(ctx, dir, s.EtcdPort); err != nil {
