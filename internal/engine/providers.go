@@ -65,7 +65,7 @@ func (k *providerKinds) resolve(ctx context.Context, role string, ref contract.R
 	crd := &metav1.PartialObjectMetadata{}
 	crd.SetGroupVersionKind(crdKind)
 	name := contract.CRDName(kind)
-	if err := k.reader.Get(ctx, client.ObjectKey{Name: name}, crd); err != nil {
+	if err := k.reader.Get(ctx, client.ObjectKey{Name: name}, crd, client.UnsafeDisableDeepCopy); err != nil {
 		if apierrors.IsNotFound(err) {
 			return schema.GroupVersionKind{}, "", noKindError{fmt.Errorf("%w: %s.%s (there is no CRD %s; install the provider or correct the reference)", ErrNoProvider, kind.Kind, kind.Group, name)}
 		}

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -69,8 +70,12 @@ func (r *reconciler) urgency(live *unstructured.Unstructured, decided *decision,
 	after, _ := decided.status.Object["status"].(map[string]any)
 	result := inSlot
 	switch {
+	case before == nil && isPaused(after):
+		return debounced // a move writes the status of its copy in a moment, and no controller acts on it before
 	case decided.outcome.Kind == plan.Blocked, failed, goalLost(before, after), decided.outcome.Kind == plan.Converged && goalsReached(after):
 		result = soon
+	case before != nil && isPaused(before) != isPaused(after):
+		result = soon // a move waits for it
 	case before == nil:
 		result = debounced // others may wait for the first status
 	}
@@ -115,6 +120,10 @@ func goalsReached(status map[string]any) bool {
 		current := conditionStatus(status, goal)
 		return current != "" && current != metav1.ConditionTrue
 	})
+}
+
+func isPaused(status map[string]any) bool {
+	return conditionStatus(status, clusterv1.PausedCondition) == metav1.ConditionTrue
 }
 
 // conditionStatus returns the status of a condition; empty when there is no such condition.

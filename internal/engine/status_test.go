@@ -15,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -170,6 +171,29 @@ func TestLostGoalIsWrittenSoon(t *testing.T) {
 		}
 		env.now = env.now.Add(result.RequeueAfter)
 		env.reconcile()
+	}
+}
+
+// A move waits for the pause of each object, and writes the first status of a copy itself.
+func TestPauseWaitsForNoSlot(t *testing.T) {
+	paused := true
+	env := newStatusEnv(t, func() (plan.Decision, clusterv1.MachineStatus) {
+		return plan.Wait("W", "not finished"), clusterv1.MachineStatus{
+			Initialization: clusterv1.MachineInitializationStatus{InfrastructureProvisioned: new(true)},
+			Conditions:     conditions.Update(nil, 0, time.Unix(0, 0), lifecycle.PausedCondition(paused, "")),
+		}
+	})
+	env.reconciler.engine.pacer.next.Store(env.now.Add(20 * time.Second).UnixNano()) // reserves the slots until then
+	for _, wait := range []time.Duration{progressFactor * debounceMin, debounceMin, debounceMin} {
+		result, writes := env.reconcile()
+		if len(writes) > 0 || result.RequeueAfter != wait {
+			t.Fatalf("paused %t: the writes are %v, next reconcile after %s, want %s", paused, writes, result.RequeueAfter, wait)
+		}
+		env.now = env.now.Add(result.RequeueAfter)
+		if _, writes = env.reconcile(); !slices.Equal(writes, []string{"apply status"}) {
+			t.Fatalf("paused %t: after %s the writes are %v", paused, wait, writes)
+		}
+		paused = !paused
 	}
 }
 
