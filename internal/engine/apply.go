@@ -27,6 +27,9 @@ func (r *reconciler) apply(ctx context.Context, key Key, state *objectState, dec
 	if statusErr == nil {
 		return r.applyActions(ctx, key, state, decided)
 	}
+	if r.noLongerOwned(ctx) {
+		return reconcile.Result{}, nil
+	}
 	state.status.failures++
 	if isConflict(statusErr) {
 		// The pause grows, because a cache that is stuck can show a deleted object for long.

@@ -36,7 +36,11 @@ var errNotOwned = errors.New("another process owns the object now")
 func (r *reconciler) reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	key, sharding := request.NamespacedName, r.engine.options.Sharding
 	if sharding == nil {
-		return r.reconcileRecorded(ctx, key)
+		result, err := r.reconcileRecorded(ctx, key)
+		if r.noLongerOwned(ctx) {
+			return reconcile.Result{}, nil // the end of the process has interrupted it
+		}
+		return result, err
 	}
 	object := r.engine.newObject(r.kind)
 	if object == nil {
@@ -61,9 +65,9 @@ func (r *reconciler) reconcile(ctx context.Context, request reconcile.Request) (
 	return result, err
 }
 
-// noLongerOwned reports whether another process has taken over the object of a reconcile.
+// noLongerOwned reports whether another process has taken over the object of a reconcile, or this one is stopping.
 func (r *reconciler) noLongerOwned(ctx context.Context) bool {
-	return r.engine.options.Sharding != nil && !r.engine.options.Sharding.StillOwns(ctx)
+	return errors.Is(ctx.Err(), context.Canceled) || r.engine.options.Sharding != nil && !r.engine.options.Sharding.StillOwns(ctx)
 }
 
 // acquiredObjects returns a source that enqueues all objects whenever this process acquires some of

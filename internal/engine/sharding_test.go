@@ -61,6 +61,22 @@ func TestObjectLostDuringReconcile(t *testing.T) {
 	}
 }
 
+func TestProcessStopsDuringReconcile(t *testing.T) {
+	env := newTestEnv(t, Options{}, writesConfigMaps(), createConfigMap, testMachine())
+	ctx, stop := context.WithCancel(t.Context())
+	env.refuse = func(write string) error {
+		if write != "create ConfigMap" {
+			return nil
+		}
+		stop()
+		return context.Canceled
+	}
+	_, err := env.reconciler.reconcile(ctx, reconcile.Request{NamespacedName: subjectKey})
+	if ctx.Err() == nil || err != nil || env.countLogs("action failed") > 0 || env.countEvents("Warning") > 0 {
+		t.Errorf("the end of the process must not cause a failure: %v, context %v", err, ctx.Err())
+	}
+}
+
 func TestAcquiredObjectsAreEnqueued(t *testing.T) {
 	o := &fakeSharding{}
 	env := newTestEnv(t, Options{Sharding: o}, writesConfigMaps(), createConfigMap, testMachine())

@@ -133,7 +133,7 @@ func (s *Simulator) reconcileBatches(ctx context.Context, key reconcileKey) erro
 		}
 		// The end of the context interrupts a long plan, but no actions: the store ignores it.
 		last := s.reconcile(ctx, key)
-		if last.err != "" && ctx.Err() != nil {
+		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if s.reconciles[key] = last; len(last.result.Applied) < largeBatch {
