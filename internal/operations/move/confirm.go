@@ -4,7 +4,6 @@ package move
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -15,7 +14,7 @@ import (
 // confirmCopies waits until the target's controllers see the copies. Each kind has a cache of its own, so a controller could otherwise
 // see a resumed Cluster before its Machines, and create others.
 func (m *mover) confirmCopies(ctx context.Context, jobs []*job) error {
-	if err := m.await(ctx, jobs, m.unconfirmed, m.loadTarget); err != nil {
+	if err := m.await(ctx, m.Target, jobs, m.unconfirmed, m.loadTarget); err != nil {
 		return err
 	}
 	// Deletions continue in the target. They are repeated only now, because a controller that misses the Cluster also misses its pause.
@@ -35,7 +34,7 @@ func (m *mover) confirmCopies(ctx context.Context, jobs []*job) error {
 	if err != nil {
 		return err
 	}
-	return m.await(ctx, deleting, m.unconfirmed, m.loadTarget)
+	return m.await(ctx, m.Target, deleting, m.unconfirmed, m.loadTarget)
 }
 
 // confirmsCopy reports whether the copy of an object starts with an unknown condition Paused, which its controller then sets.
@@ -45,17 +44,17 @@ func confirmsCopy(o *object) bool {
 	return (kind.Group == clusterKind.Group || knownPausingKinds[kind]) && pausedCondition(o) != nil && !hasAnnotation(o, clusterv1.ManagedByAnnotation)
 }
 
-// unconfirmed describes a copy that its controller has not seen; empty if there is none.
-func (m *mover) unconfirmed(j *job) string {
+// unconfirmed returns the copies that their controllers have not seen.
+func (m *mover) unconfirmed(j *job) (found []obstacle) {
 	for _, o := range slices.Concat(j.shared, j.members) {
 		if m.target.byKey[keyOf(o)] == nil && o.GetDeletionTimestamp() == nil && len(o.GetOwnerReferences()) == 0 {
-			return fmt.Sprintf("%s has disappeared from the target", refTo(o))
+			found = append(found, obstacle{o, "has disappeared from the target"})
 		}
 	}
 	for _, o := range j.members {
 		if copied := m.target.byKey[keyOf(o)]; copied != nil && confirmsCopy(o) && !reportsPause(copied) {
-			return fmt.Sprintf("%s in the target does not report that it is paused", refTo(o))
+			found = append(found, obstacle{copied, "in the target does not report that it is paused"})
 		}
 	}
-	return ""
+	return found
 }

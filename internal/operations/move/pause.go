@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -15,8 +14,6 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 )
-
-const firstPoll, longestPoll = 250 * time.Millisecond, 2 * time.Second
 
 // pause fences and pauses units in the source, and waits until its controllers have stopped. It reads their objects again.
 func (m *mover) pause(ctx context.Context, jobs []*job) error {
@@ -47,7 +44,7 @@ func (m *mover) pause(ctx context.Context, jobs []*job) error {
 
 func (m *mover) awaitPause(ctx context.Context, jobs []*job) error {
 	var pausing map[schema.GroupKind]bool
-	err := m.await(ctx, jobs, func(j *job) string { return stillActing(j.unit, pausing) }, func(ctx context.Context) error {
+	err := m.await(ctx, m.Source, jobs, func(j *job) []obstacle { return stillActing(j.unit, pausing) }, func(ctx context.Context) error {
 		if err := m.loadSource(ctx); err != nil {
 			return err
 		}
@@ -58,28 +55,6 @@ func (m *mover) awaitPause(ctx context.Context, jobs []*job) error {
 		return err
 	}
 	return m.resumeFreeHosts(ctx)
-}
-
-// await reads a side until pending is empty for all jobs. After the time of Patience, it becomes the problem of its job.
-func (m *mover) await(ctx context.Context, jobs []*job, pending func(*job) string, read func(context.Context) error) error {
-	for waited, poll := time.Duration(0), firstPoll; len(healthy(jobs)) > 0; waited, poll = waited+poll, min(2*poll, longestPoll) {
-		if err := m.Sleep(ctx, poll); err != nil {
-			return err
-		}
-		if err := read(ctx); err != nil {
-			return err
-		}
-		late := where(healthy(jobs), func(j *job) bool { return pending(j) != "" })
-		if len(late) == 0 {
-			break
-		}
-		if waited >= m.Patience {
-			for _, j := range late {
-				j.problem = refusef("after %s, %s; check that its controller runs, or allow more time with --timeout", m.Patience, pending(j))
-			}
-		}
-	}
-	return nil
 }
 
 // resumeFreeHosts resumes the Hosts that their cluster has released while they were being paused.
@@ -144,22 +119,23 @@ func (g *graph) pausingKinds() map[schema.GroupKind]bool {
 	return kinds
 }
 
-// stillActing describes a member whose controller may not have stopped; empty if there is none. A controller reports the pause after
-// its previous work on the object has ended.
-func stillActing(u *unit, pausing map[schema.GroupKind]bool) string {
+// stillActing returns the members whose controllers may not have stopped. A controller reports the pause after its previous work on
+// the object has ended.
+func stillActing(u *unit, pausing map[schema.GroupKind]bool) (found []obstacle) {
 	for _, o := range u.members {
 		if hasAnnotation(o, clusterv1.BlockMoveAnnotation) {
-			return fmt.Sprintf("%s still has the annotation %s", refTo(o), clusterv1.BlockMoveAnnotation)
+			found = append(found, obstacle{o, "still has the annotation " + clusterv1.BlockMoveAnnotation})
+			continue
 		}
 		// No controller of the management cluster acts for an object that is managed by another program.
 		if !pausing[keyOf(o).GroupKind] || hasAnnotation(o, clusterv1.ManagedByAnnotation) {
 			continue
 		}
 		if !reportsPause(o) || needsHold(o) && markOf(o).Phase == "" {
-			return fmt.Sprintf("%s does not report that it is paused", refTo(o))
+			found = append(found, obstacle{o, "does not report that it is paused"})
 		}
 	}
-	return ""
+	return found
 }
 
 func reportsPause(o *object) bool {

@@ -156,7 +156,7 @@ func (m *mover) findChanged(ctx context.Context, jobs []*job) ([]*job, error) {
 	pausing := m.source.pausingKinds()
 	return where(jobs, func(j *job) bool {
 		current := m.source.unitOf[m.source.byUID[j.root.GetUID()]]
-		return current == nil || !slices.EqualFunc(current.members, j.members, sameVersion) || stillActing(current, pausing) != ""
+		return current == nil || !slices.EqualFunc(current.members, j.members, sameVersion) || len(stillActing(current, pausing)) > 0
 	}), nil
 }
 

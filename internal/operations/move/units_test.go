@@ -178,7 +178,7 @@ func TestStillActing(t *testing.T) {
 		"Host x {spec: {claim: {cluster: a}}, " + paused + "}":                                       "Host default/x does not report",
 	} {
 		g := graphOf(t, "Cluster a {"+paused+"}\nInfra other {"+paused+"}\n"+member)
-		if got := stillActing(g.units[0], g.pausingKinds()); !strings.Contains(got, want) || (got == "") != (want == "") {
+		if got := fmt.Sprint(stillActing(g.units[0], g.pausingKinds())); !strings.Contains(got, want) || (got == "[]") != (want == "") {
 			t.Errorf("%s: got %q; want %q", member, got, want)
 		}
 	}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package move
+
+import (
+	"context"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+const (
+	firstPoll, longestPoll = 250 * time.Millisecond, 2 * time.Second
+	// rereadAfter limits the time in which changes of other objects than the obstacles go unnoticed.
+	rereadAfter = 10 * time.Second
+)
+
+// obstacle is an object that a job waits for, as last read.
+type obstacle struct {
+	object *object
+	// problem follows the name of the object in a message.
+	problem string
+}
+
+func (o obstacle) String() string { return refTo(o.object).String() + " " + o.problem }
+
+// await reads a side until no job has an obstacle. After the time of Patience, an obstacle becomes the problem of its job.
+//
+// Reading a large side takes seconds from the controllers that the move waits for. So between two readings it polls only the obstacles
+// of the last job, which the controllers reach last.
+func (m *mover) await(ctx context.Context, side client.Client, jobs []*job, obstacles func(*job) []obstacle, read func(context.Context) error) error {
+	var polled []obstacle
+	var readAt time.Duration
+	for waited, poll := time.Duration(0), firstPoll; len(healthy(jobs)) > 0; waited, poll = waited+poll, min(2*poll, longestPoll) {
+		if err := m.Sleep(ctx, poll); err != nil {
+			return err
+		}
+		if polled = fromFirstUnchanged(ctx, side, polled); len(polled) > 0 && waited < min(readAt+rereadAfter, m.Patience) {
+			continue
+		}
+		if err := read(ctx); err != nil {
+			return err
+		}
+		late := where(healthy(jobs), func(j *job) bool { return len(obstacles(j)) > 0 })
+		if len(late) == 0 {
+			break
+		}
+		polled, readAt = obstacles(late[len(late)-1]), waited
+		if waited >= m.Patience {
+			for _, j := range late {
+				j.problem = refusef("after %s, %s; check that its controller runs, or allow more time with --timeout", m.Patience, obstacles(j)[0])
+			}
+		}
+	}
+	return nil
+}
+
+// fromFirstUnchanged drops obstacles until one is as it was read. It drops all after an error, which the next reading reports.
+func fromFirstUnchanged(ctx context.Context, side client.Client, obstacles []obstacle) []obstacle {
+	for i, one := range obstacles {
+		current, err := get(ctx, side, one.object)
+		if err != nil {
+			break
+		}
+		if current.GetResourceVersion() == one.object.GetResourceVersion() {
+			return obstacles[i:]
+		}
+	}
+	return nil
+}
