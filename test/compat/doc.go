@@ -11,9 +11,10 @@
 //     requires SLIPWAY_TEST_BINARIES. The YAML files are the input of the next recording. Keys and
 //     passwords in there exist for this test only. A start renews the certificates; the authorities are
 //     valid until December 2036.
+//   - testdata/moves has a file of slipway move --to-file of each recorded version, with its key. TestMoveFiles imports it.
 //   - testdata/exceptions.yaml lists intended breaks with their reasons.
 //
 // To record a version, run in its checkout:
 //
-//	go test ./test/compat -run 'TestPrograms|TestData' -record v1.2
+//	go test ./test/compat -run 'TestPrograms|TestData|TestMoveFiles' -record v1.2
 package compat
