@@ -110,7 +110,9 @@ func newReadinessProbe(home dataDir, url string) (*readinessProbe, error) {
 }
 
 // checkStarted returns an error that lists the failed checks of /readyz.
-func (p *readinessProbe) checkStarted(ctx context.Context) error { return p.get(ctx, "/readyz?verbose") }
+func (p *readinessProbe) checkStarted(ctx context.Context) error {
+	return p.get(ctx, "/readyz?verbose")
+}
 
 // checkHealthy is checkStarted for a server that has started. Its check informer-sync fails for a moment whenever an admission policy
 // is the first to use a kind for its parameters, as within a second of slipway up. The server answers all requests meanwhile.
