@@ -10,6 +10,7 @@ import (
 	"embed"
 	"fmt"
 	"io/fs"
+	"sync"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"sigs.k8s.io/yaml"
@@ -21,6 +22,21 @@ var crds embed.FS
 // CRDs returns all CustomResourceDefinitions, ordered by file name. Callers can change them. An error
 // means that an embedded file is invalid.
 func CRDs() ([]*apiextensionsv1.CustomResourceDefinition, error) {
+	parsed, err := parsedCRDs()
+	if err != nil {
+		return nil, err
+	}
+	copies := make([]*apiextensionsv1.CustomResourceDefinition, len(parsed))
+	for i, definition := range parsed {
+		copies[i] = definition.DeepCopy()
+	}
+	return copies, nil
+}
+
+// parsedCRDs parses once, because that takes a third of a second, and a start needs the CRDs five times.
+var parsedCRDs = sync.OnceValues(readCRDs)
+
+func readCRDs() ([]*apiextensionsv1.CustomResourceDefinition, error) {
 	files, err := fs.Glob(crds, "crds/*.yaml")
 	if err != nil {
 		return nil, fmt.Errorf("list embedded CRDs: %w", err)
