@@ -91,6 +91,8 @@ type ManagementCluster struct {
 	// ownAuditPolicy is the content of the file in Options.AuditPolicy, if any.
 	ownAuditPolicy []byte
 	etcd           *etcdClient
+	// objects waits for the objects to install; nil after their installation.
+	objects func() ([]client.Object, error)
 
 	etcdChild, apiServerChild, controllerManagerChild *child
 

@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -143,6 +145,7 @@ func (m *ManagementCluster) startAPIServer(ctx context.Context) (string, error) 
 	if err := m.runAPIServer(); err != nil {
 		return "", err
 	}
+	m.prepareObjects()
 	probe, err := newReadinessProbe(m.home, m.url)
 	if err != nil {
 		return "", err
@@ -200,25 +203,33 @@ func (m *ManagementCluster) runAPIServer() (err error) {
 	return nil
 }
 
+// prepareObjects builds the objects to install in the background, because the API server starts on one core.
+func (m *ManagementCluster) prepareObjects() {
+	facts := Facts{WebhookURL: webhookURL(m.settings.WebhookPort), Disabled: m.settings.Disabled}
+	m.objects = sync.OnceValues(func() (objects []client.Object, err error) {
+		if m.options.ObjectsFor != nil {
+			if facts.CABundle, err = os.ReadFile(m.home.certificatePath(authorityFile)); err != nil {
+				return nil, fmt.Errorf("load certificate authority: %w", err)
+			}
+			if objects, err = m.options.ObjectsFor(facts); err != nil {
+				return nil, err
+			}
+		}
+		return slices.Concat(objects, m.options.Objects, controllerManagerRoleBindings()), nil
+	})
+	go func(build func() ([]client.Object, error)) { _, _ = build() }(m.objects) // installObjects gets the result
+}
+
+// installObjects runs before the garbage collector starts, which looks for new kinds only every 30 seconds.
 func (m *ManagementCluster) installObjects(ctx context.Context) (string, error) {
-	// Install the caller's CRDs first, so that the garbage collector finds them at its start. It looks
-	// for new kinds only every 30 seconds.
-	objects := append(append([]client.Object(nil), m.options.Objects...), controllerManagerRoleBindings()...)
 	if m.options.Webhook != nil {
 		if err := m.startWebhook(); err != nil {
 			return "", err
 		}
 	}
-	if m.options.ObjectsFor != nil {
-		bundle, err := os.ReadFile(m.home.certificatePath(authorityFile))
-		if err != nil {
-			return "", fmt.Errorf("load certificate authority: %w", err)
-		}
-		more, err := m.options.ObjectsFor(Facts{WebhookURL: webhookURL(m.settings.WebhookPort), CABundle: bundle, Disabled: m.settings.Disabled})
-		if err != nil {
-			return "", err
-		}
-		objects = append(more, objects...)
+	objects, err := m.objects()
+	if m.objects = nil; err != nil {
+		return "", err
 	}
 	return "", install.Objects(ctx, m.AdminConfig(), objects)
 }

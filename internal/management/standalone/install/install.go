@@ -71,7 +71,7 @@ func Objects(ctx context.Context, config *rest.Config, objects []client.Object) 
 	if err := keepConvertedVersions(installed.Items, definitions); err != nil {
 		return err
 	}
-	return applyInOrder(ctx, c, definitions, others)
+	return applyInOrder(ctx, c, withoutUnchanged(installed.Items, definitions), others)
 }
 
 // Apply is Objects for the objects of a provider, without the checks of Slipway's own CRDs. It uses the same field manager,
