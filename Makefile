@@ -247,10 +247,20 @@ bench-hosts: prerequisites build ## measure the way from empty hosts to a cluste
 bench-upgrade: images from-images ## measure scaling, upgrade and repair, and the availability of the API meanwhile; updates docs/performance.md
 	@go run ./test/bench -mode upgrade -from-version $(FROM) -kubernetes-version $(VERSION) $(if $(RUNS),-runs $(RUNS)) -write docs/performance.md
 
-# N is the number of clusters. They run in memory, without containers or images.
+# N is the number of clusters. They run in memory, without containers or images. With BASE, that commit and this tree take RUNS turns each.
 bench-scale: N := 50
-bench-scale: binaries ## measure a management cluster with N clusters in memory; updates docs/performance.md
+bench-scale: binaries ## measure a management cluster with N clusters in memory, or beside the commit BASE; updates docs/performance.md
 	@mkdir -p .cache
+	if [ '$(origin BASE)' = 'command line' ]; then
+		commit=$$(git rev-parse --quiet --verify --short=8 '$(BASE)^{commit}') || { echo "BASE names no commit of this clone" >&2; exit 2; }
+		base=.cache/bases/$$commit
+		rm -rf "$$base" && mkdir -p "$$base/source"
+		git archive "$$commit" | tar -x -C "$$base/source"
+		(cd "$$base/source" && $(FAST_GO) build -buildvcs=false -o ../slipway ./cmd/slipway)
+		rm -rf "$$base/source"
+		SLIPWAY_SOURCE=$$PWD exec go run ./test/bench -mode compare -base "$$base/slipway" -clusters $(N) -runs $(or $(RUNS),3) \
+			-kubernetes-version $(VERSION) -write docs/performance.md
+	fi
 	go run ./test/bench -mode scale -clusters $(N) -kubernetes-version $(VERSION) -json .cache/scale-$(N).json -write docs/performance.md
 
 bench-move: N := 100

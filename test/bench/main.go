@@ -7,6 +7,7 @@
 //	upgrade     scaling, upgrade and repair of a cluster, by phase, the availability of its API meanwhile, and the CPU time
 //	            and memory of the management cluster
 //	scale       the cost of many clusters in memory, without containers, and of the same clusters with a ClusterClass
+//	compare     the creation of many clusters in memory, their cost at rest and a restart, beside another build of Slipway
 //	move        a move of many clusters in memory to a second management cluster
 //
 // The first three also measure a baseline: a script that does the same with kubeadm and without Slipway (baseline.sh,
@@ -52,7 +53,10 @@ type benchmark struct {
 	runs        int
 	clusters    int
 	jsonPath    string
+	base        string
 
+	// program is the slipway to run, and binaries its folder of Kubernetes programs; empty for the one that it builds.
+	program, binaries string
 	// inMemory is true if the run needs no container engine.
 	inMemory bool
 	// home is the data directory of the management cluster, and id its ID, a label of all its containers.
@@ -75,6 +79,7 @@ type mode struct {
 
 var modes = map[string]mode{
 	"quickstart": {measure: (*benchmark).measureQuickstart, makeTarget: "bench-quickstart"},
+	"compare":    {measure: (*benchmark).measureComparison, makeTarget: "bench-scale BASE"},
 	"hosts":      {measure: (*benchmark).measureHosts, makeTarget: "bench-hosts"},
 	"move":       {measure: (*benchmark).measureMove, makeTarget: "bench-move"},
 	"scale":      {measure: (*benchmark).measureScale, makeTarget: "bench-scale"},
@@ -82,15 +87,16 @@ var modes = map[string]mode{
 }
 
 func main() {
-	b := benchmark{}
+	b := benchmark{program: "bin/slipway"}
 	var outputPath, modeName string
-	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade, scale or move")
+	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade, scale, compare or move")
 	flag.StringVar(&b.version, "kubernetes-version", nodeimage.PinnedVersions()[0], "Kubernetes version")
 	flag.StringVar(&b.fromVersion, "from-version", nodeimage.PinnedVersions()[1], "Kubernetes version before the upgrade")
 	flag.IntVar(&b.workers, "workers", 2, "number of workers in the modes quickstart and hosts")
 	flag.IntVar(&b.runs, "runs", 3, "number of runs; the tables show medians")
-	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in the modes scale and move, at least 2")
+	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in the modes scale, compare and move, at least 2")
 	flag.StringVar(&b.jsonPath, "json", "", "file for the results of mode scale as JSON")
+	flag.StringVar(&b.base, "base", "", "the other slipway of mode compare; the tables show the name of its folder")
 	flag.StringVar(&outputPath, "write", "", "file in which to replace the tables")
 	flag.Parse()
 	ctrllog.SetLogger(logr.Discard())
@@ -99,10 +105,14 @@ func main() {
 	context.AfterFunc(ctx, stop) // a second signal ends the process during the cleanup
 	selected, known := modes[modeName]
 	if !known {
-		fmt.Fprintf(os.Stderr, "bench: unknown mode %q: use quickstart, hosts, upgrade, scale or move\n", modeName)
+		fmt.Fprintf(os.Stderr, "bench: unknown mode %q: use quickstart, hosts, upgrade, scale, compare or move\n", modeName)
 		os.Exit(2)
 	}
-	b.inMemory = modeName == "scale" || modeName == "move"
+	b.inMemory = modeName == "scale" || modeName == "compare" || modeName == "move"
+	if (modeName == "compare") != (b.base != "") {
+		fmt.Fprintln(os.Stderr, "bench: -mode compare needs -base, and other modes do not take it")
+		os.Exit(2)
+	}
 	if b.clusters < 2 {
 		fmt.Fprintln(os.Stderr, "bench: -clusters must be at least 2")
 		os.Exit(2)
@@ -114,11 +124,11 @@ func main() {
 	}
 }
 
-// start starts a management cluster with an empty data directory.
+// start starts the management cluster of the data directory.
 func (b *benchmark) start(ctx context.Context) (err error) {
 	b.id = ""
 	start := time.Now()
-	if _, err := b.slipway(ctx, "up", "--detach", "--kubernetes-version", b.version); err != nil {
+	if _, err := b.slipway(ctx, "up", "--detach", "--kubernetes-version", b.version, "--binaries", b.binaries); err != nil {
 		return err
 	}
 	b.startTime = time.Since(start)
@@ -157,7 +167,7 @@ func logf(format string, values ...any) { fmt.Fprintf(os.Stderr, format+"\n", va
 
 // slipway runs a command and returns its output.
 func (b *benchmark) slipway(ctx context.Context, arguments ...string) (string, error) {
-	command := exec.CommandContext(ctx, "bin/slipway", arguments...)
+	command := exec.CommandContext(ctx, b.program, arguments...)
 	// SIGTERM allows the command to end cleanly.
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) }
 	command.Env = append(slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "KUBECONFIG=") }),

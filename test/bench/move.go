@@ -39,7 +39,7 @@ func (b *benchmark) measureMove(ctx context.Context, _ string) (tables string, e
 		return "", err
 	}
 	logf("%d clusters are Available in the source", b.clusters)
-	target := &benchmark{version: b.version, inMemory: true}
+	target := &benchmark{program: b.program, version: b.version, inMemory: true}
 	if target.home, err = os.MkdirTemp("", "slipway-bench-"); err != nil {
 		return "", fmt.Errorf("create data directory: %w", err)
 	}

@@ -51,38 +51,47 @@ type measurement struct {
 	Resident map[string]int64   `json:"residentBytes"`
 }
 
-// measureScale creates a fleet of clusters in memory, changes it and deletes it.
-func (b *benchmark) measureScale(ctx context.Context, _ string) (string, error) {
+// measureFleet creates a fleet of clusters in memory, and observes it at rest.
+func (b *benchmark) measureFleet(ctx context.Context) (scaleResults, error) {
 	results := scaleResults{Clusters: b.clusters, Machines: b.clusters * machinesPerCluster}
-	management, err := newWatchClient(b.kubeconfig())
-	if err != nil {
-		return "", err
-	}
 	// The first cluster is separate, because it also makes the controllers watch the kinds of the provider.
 	first, err := b.measure(ctx, func() error { return b.scaleFleet(ctx, 1) })
 	if err != nil {
-		return "", err
+		return results, err
 	}
 	results.SingleSeconds = first.Seconds
 	logf("first cluster: %.1f s", first.Seconds)
 	if results.Creation, err = b.measure(ctx, func() error { return b.scaleFleet(ctx, b.clusters) }); err != nil {
-		return "", err
+		return results, err
 	}
 	logf("%d clusters: %.1f s, %.0f writes", b.clusters, results.Creation.Seconds, sum(results.Creation.Writes))
 	state, err := standalone.Status(ctx, b.home)
 	if err != nil {
-		return "", err
+		return results, err
 	}
 	if state.Database != nil && b.emptyState.Database != nil {
 		results.DatabaseBytes = (state.Database.InUseBytes - b.emptyState.Database.InUseBytes) / int64(b.clusters)
 	}
 	if err := sleep(ctx, settleTime); err != nil {
-		return "", err
+		return results, err
 	}
 	if results.Settled, err = b.measure(ctx, func() error { return sleep(ctx, settledPeriod) }); err != nil {
-		return "", err
+		return results, err
 	}
 	logf("settled: %.0f writes, %.0f requests in %s%s", sum(results.Settled.Writes), results.Settled.Requests, settledPeriod, formatTop(results.Settled.Writes))
+	return results, nil
+}
+
+// measureScale also changes the fleet and deletes it.
+func (b *benchmark) measureScale(ctx context.Context, _ string) (string, error) {
+	results, err := b.measureFleet(ctx)
+	if err != nil {
+		return "", err
+	}
+	management, err := newWatchClient(b.kubeconfig())
+	if err != nil {
+		return "", err
+	}
 	if results.ScaleUpSeconds, err = scaleUpWorkers(ctx, management, min(b.clusters, maxScaleUps)); err != nil {
 		return "", err
 	}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestComparisonTable(t *testing.T) {
+	runs := func(seconds ...float64) (all []fleetRun) {
+		for _, took := range seconds {
+			creation := measurement{
+				Seconds: took, CPU: map[string]float64{"kube-apiserver": took, "slipway": took / 2},
+				Writes: map[string]float64{"POST machines": 800}, Resident: map[string]int64{"slipway": 1 << 30},
+			}
+			all = append(all, fleetRun{scaleResults{Clusters: 11, Machines: 44, Creation: creation, Settled: creation}, 4 * time.Second})
+		}
+		return all
+	}
+	b := &benchmark{base: ".cache/bases/4cd976bc/slipway", clusters: 11, runs: 3}
+	table := b.comparisonTable(runs(10, 99, 5), runs(20, 40))
+	for _, line := range []string{
+		"`make bench-scale BASE=4cd976bc N=11 RUNS=3`",
+		"| clusters per minute until all are Available | 60.0 | 22.5 | 2.67 |",
+		"| CPU seconds per cluster | 1.50 | 4.50 | 0.33 |",
+		"| write requests per machine | 20.0 | 20.0 | 1.00 |",
+		"| highest resident memory of all processes, MiB | 1024 | 1024 | 1.00 |",
+	} {
+		if !strings.Contains(table, line) {
+			t.Errorf("%q is missing in:\n%s", line, table)
+		}
+	}
+}
