@@ -37,7 +37,7 @@ type Controller[Snapshot, Status any] struct {
 	Invariants func(Snapshot, plan.Plan[Status]) []string
 	// DebouncedStatusFields are status fields that no other controller waits for: the engine writes
 	// their changes together, after a pause. It does so with conditions and observedGeneration in any
-	// kind, and writes all other fields immediately.
+	// kind, and writes all other fields immediately, except in the first status of a paused object.
 	DebouncedStatusFields []string
 	// PromptStatusFields are written after a short pause. A field that is also debounced is prompt
 	// only after the object has shown it once.

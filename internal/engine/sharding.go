@@ -28,8 +28,8 @@ type Sharding interface {
 	OnAcquired(func())
 }
 
-// errNotOwned rejects an action on an object that another process has taken over.
-var errNotOwned = errors.New("another process owns the object now")
+// errNotOwned rejects an action on an object that another process has taken over, or in a process that is stopping.
+var errNotOwned = errors.New("this process no longer owns the object")
 
 // reconcile reconciles a key if this process owns the object. For an object that does not exist it only
 // clears the state.

@@ -70,11 +70,11 @@ func (r *reconciler) urgency(live *unstructured.Unstructured, decided *decision,
 	after, _ := decided.status.Object["status"].(map[string]any)
 	result := inSlot
 	switch {
-	case before == nil && isPaused(after):
+	case len(before) == 0 && isPaused(after):
 		return debounced // a move writes the status of its copy in a moment, and no controller acts on it before
 	case decided.outcome.Kind == plan.Blocked, failed, goalLost(before, after), decided.outcome.Kind == plan.Converged && goalsReached(after):
 		result = soon
-	case before != nil && isPaused(before) != isPaused(after):
+	case isPaused(before) != isPaused(after), isPaused(after) && pausedGeneration(before) != pausedGeneration(after):
 		result = soon // a move waits for it
 	case before == nil:
 		result = debounced // others may wait for the first status
@@ -126,16 +126,24 @@ func isPaused(status map[string]any) bool {
 	return conditionStatus(status, clusterv1.PausedCondition) == metav1.ConditionTrue
 }
 
+func pausedGeneration(status map[string]any) any {
+	return findCondition(status, clusterv1.PausedCondition)["observedGeneration"]
+}
+
 // conditionStatus returns the status of a condition; empty when there is no such condition.
 func conditionStatus(status map[string]any, conditionType string) metav1.ConditionStatus {
+	current, _ := findCondition(status, conditionType)["status"].(string)
+	return metav1.ConditionStatus(current)
+}
+
+func findCondition(status map[string]any, conditionType string) map[string]any {
 	list, _ := status["conditions"].([]any)
 	for _, item := range list {
 		if condition, _ := item.(map[string]any); condition["type"] == conditionType {
-			current, _ := condition["status"].(string)
-			return metav1.ConditionStatus(current)
+			return condition
 		}
 	}
-	return ""
+	return nil
 }
 
 // conditionUpdates returns the applied objects of a plan that only writes conditions of other objects;

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -176,24 +177,36 @@ func TestLostGoalIsWrittenSoon(t *testing.T) {
 
 // A move waits for the pause of each object, and writes the first status of a copy itself.
 func TestPauseWaitsForNoSlot(t *testing.T) {
-	paused := true
+	paused, generation := true, int64(0)
 	env := newStatusEnv(t, func() (plan.Decision, clusterv1.MachineStatus) {
 		return plan.Wait("W", "not finished"), clusterv1.MachineStatus{
 			Initialization: clusterv1.MachineInitializationStatus{InfrastructureProvisioned: new(true)},
-			Conditions:     conditions.Update(nil, 0, time.Unix(0, 0), lifecycle.PausedCondition(paused, "")),
+			Conditions:     conditions.Update(nil, generation, time.Unix(0, 0), lifecycle.PausedCondition(paused, "")),
 		}
 	})
 	env.reconciler.engine.pacer.next.Store(env.now.Add(20 * time.Second).UnixNano()) // reserves the slots until then
-	for _, wait := range []time.Duration{progressFactor * debounceMin, debounceMin, debounceMin} {
+	for _, step := range []struct {
+		paused     bool
+		generation int64
+		wait       time.Duration
+	}{{true, 1, progressFactor * debounceMin}, {false, 1, debounceMin}, {true, 1, debounceMin}, {true, 2, debounceMin}} {
+		paused, generation = step.paused, step.generation
 		result, writes := env.reconcile()
-		if len(writes) > 0 || result.RequeueAfter != wait {
-			t.Fatalf("paused %t: the writes are %v, next reconcile after %s, want %s", paused, writes, result.RequeueAfter, wait)
+		if len(writes) > 0 || result.RequeueAfter != step.wait {
+			t.Fatalf("%+v: the writes are %v, next reconcile after %s", step, writes, result.RequeueAfter)
 		}
 		env.now = env.now.Add(result.RequeueAfter)
 		if _, writes = env.reconcile(); !slices.Equal(writes, []string{"apply status"}) {
-			t.Fatalf("paused %t: after %s the writes are %v", paused, wait, writes)
+			t.Fatalf("%+v: the writes are %v", step, writes)
 		}
-		paused = !paused
+	}
+	// The Go types of some kinds show an empty status in place of none.
+	empty := &unstructured.Unstructured{Object: map[string]any{"status": map[string]any{}}}
+	first := &unstructured.Unstructured{Object: map[string]any{"status": map[string]any{
+		"ready": true, "conditions": []any{map[string]any{"type": clusterv1.PausedCondition, "status": "True"}},
+	}}}
+	if got := env.reconciler.urgency(empty, &decision{status: first}, false); got != debounced {
+		t.Errorf("the first status after an empty one has the urgency %d, want %d", got, debounced)
 	}
 }
 

@@ -138,6 +138,9 @@ func (s *Stepper) Reconcile(ctx context.Context, key Key) (ReconcileResult, erro
 	}
 	s.reset()
 	next, err := s.reconciler.reconcile(ctx, reconcile.Request{NamespacedName: key})
+	if errors.Is(ctx.Err(), context.Canceled) {
+		err = ctx.Err() // a running controller ends without an error
+	}
 	if err != nil {
 		return ReconcileResult{}, err
 	}

@@ -131,9 +131,9 @@ func (s *Simulator) reconcileBatches(ctx context.Context, key reconcileKey) erro
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		// The end of the context interrupts a long plan, but no actions: the store ignores it.
+		// A deadline interrupts a long plan, but no actions: the store ignores it.
 		last := s.reconcile(ctx, key)
-		if ctx.Err() != nil {
+		if last.err != "" && ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if s.reconciles[key] = last; len(last.result.Applied) < largeBatch {
