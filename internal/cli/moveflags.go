@@ -42,7 +42,7 @@ func (f *moveFlags) addFlags(command *cobra.Command) {
 	set.BoolVar(&f.force, "force", false,
 		"after the hand-over: with --rollback, resume clusters whose target is lost; without, delete clusters that it no longer has")
 	set.BoolVar(&f.yes, "yes", false, "with --force, do not ask for confirmation")
-	set.DurationVar(&f.timeout, "timeout", move.DefaultPatience, "how long to wait until controllers and providers have paused a cluster")
+	set.DurationVar(&f.timeout, "timeout", move.DefaultPatience, "how long to wait without progress until controllers and providers have paused a cluster")
 	for _, name := range []string{"to", "to-file", "from-file", "key"} {
 		_ = command.MarkFlagFilename(name)
 	}

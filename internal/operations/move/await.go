@@ -4,6 +4,7 @@ package move
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -24,18 +25,20 @@ type obstacle struct {
 
 func (o obstacle) String() string { return refTo(o.object).String() + " " + o.problem }
 
-// await reads a side until no job has an obstacle. After the time of Patience, an obstacle becomes the problem of its job.
+// await reads a side until no job has an obstacle. When the obstacles have not become fewer for the time of Patience, each
+// becomes the problem of its job.
 //
 // Reading a large side takes seconds from the controllers that the move waits for. So between two readings it polls only the obstacles
 // of the last job, which the controllers reach last.
 func (m *mover) await(ctx context.Context, side client.Client, jobs []*job, obstacles func(*job) []obstacle, read func(context.Context) error) error {
 	var polled []obstacle
-	var readAt time.Duration
+	var readAt, deadline time.Duration
+	fewest := math.MaxInt
 	for waited, poll := time.Duration(0), firstPoll; len(healthy(jobs)) > 0; waited, poll = waited+poll, min(2*poll, longestPoll) {
 		if err := m.Sleep(ctx, poll); err != nil {
 			return err
 		}
-		if polled = fromFirstUnchanged(ctx, side, polled); len(polled) > 0 && waited < min(readAt+rereadAfter, m.Patience) {
+		if polled = fromFirstUnchanged(ctx, side, polled); len(polled) > 0 && waited < min(readAt+rereadAfter, deadline) {
 			continue
 		}
 		if err := read(ctx); err != nil {
@@ -46,7 +49,14 @@ func (m *mover) await(ctx context.Context, side client.Client, jobs []*job, obst
 			break
 		}
 		polled, readAt = obstacles(late[len(late)-1]), waited
-		if waited >= m.Patience {
+		count := 0
+		for _, j := range late {
+			count += len(obstacles(j))
+		}
+		if count < fewest {
+			fewest, deadline = count, waited+m.Patience
+		}
+		if waited >= deadline {
 			for _, j := range late {
 				j.problem = refusef("after %s, %s; check that its controller runs, or allow more time with --timeout", m.Patience, obstacles(j)[0])
 			}

@@ -4,6 +4,7 @@ package move
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,5 +59,22 @@ func TestAwaitReadsRarely(t *testing.T) {
 		if (j.problem == nil) != (test.problem == "") || j.problem != nil && !strings.HasPrefix(j.problem.Error(), test.problem) {
 			t.Errorf("%s: the problem is %v, want %q", name, j.problem, test.problem)
 		}
+	}
+}
+
+func TestAwaitOutlastsPatienceWithProgress(t *testing.T) {
+	side := &changingSide{}
+	m := &mover{Options: Options{Patience: 5 * time.Second, Sleep: func(_ context.Context, pause time.Duration) error {
+		side.now += pause
+		return nil
+	}}}
+	j := jobFor(named(clusterKind, "a", "one"), Interrupted, nil)
+	left := slices.Repeat([]obstacle{{j.root, "is busy"}}, 20)
+	err := m.await(t.Context(), side, []*job{j}, func(*job) []obstacle { return left }, func(context.Context) error {
+		left = left[1:]
+		return nil
+	})
+	if err != nil || j.problem != nil || side.now < 2*m.Patience {
+		t.Errorf("after %s: problem %v, error %v", side.now, j.problem, err)
 	}
 }

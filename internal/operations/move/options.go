@@ -43,7 +43,7 @@ type Options struct {
 	Discard func() error
 	// Probe returns the clusters that the target's controllers do not reach. It may be nil.
 	Probe func(ctx context.Context, target client.Client, clusters []Destination) (map[types.NamespacedName]error, error)
-	// Patience limits the wait for the source's controllers.
+	// Patience limits a wait for controllers while it makes no progress.
 	Patience time.Duration
 	// Progress receives a line for each step. It may be nil.
 	Progress func(string)
