@@ -7,7 +7,7 @@
 //	upgrade     scaling, upgrade and repair of a cluster, by phase, the availability of its API meanwhile, and the CPU time
 //	            and memory of the management cluster
 //	scale       the cost of many clusters in memory, without containers, and of the same clusters with a ClusterClass
-//	compare     the creation of many clusters in memory, their cost at rest and a restart, beside another build of Slipway
+//	compare     the creation of many clusters in memory, their cost when settled and a restart, beside another build of Slipway
 //	move        a move of many clusters in memory to a second management cluster
 //
 // The first three also measure a baseline: a script that does the same with kubeadm and without Slipway (baseline.sh,
@@ -113,8 +113,8 @@ func main() {
 		fmt.Fprintln(os.Stderr, "bench: -mode compare needs -base, and other modes do not take it")
 		os.Exit(2)
 	}
-	if b.clusters < 2 {
-		fmt.Fprintln(os.Stderr, "bench: -clusters must be at least 2")
+	if b.clusters < 2 || b.runs < 1 {
+		fmt.Fprintln(os.Stderr, "bench: -clusters must be at least 2, and -runs at least 1")
 		os.Exit(2)
 	}
 	if err := b.run(ctx, selected, outputPath); err != nil {

@@ -51,7 +51,7 @@ type measurement struct {
 	Resident map[string]int64   `json:"residentBytes"`
 }
 
-// measureFleet creates a fleet of clusters in memory, and observes it at rest.
+// measureFleet creates a fleet of clusters in memory, and observes it when it is settled.
 func (b *benchmark) measureFleet(ctx context.Context) (scaleResults, error) {
 	results := scaleResults{Clusters: b.clusters, Machines: b.clusters * machinesPerCluster}
 	// The first cluster is separate, because it also makes the controllers watch the kinds of the provider.

@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-var writer = flag.String("program", "", "the slipway that writes the data directory of -record; empty: that of this tree")
+var writer = flag.String("program", "", "the slipway that writes the data directory and the move of -record; empty: that of this tree")
 
 // recordData records the data directory and the backup that a program writes.
 func recordData(t *testing.T) {

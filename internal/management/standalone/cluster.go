@@ -52,7 +52,7 @@ type Options struct {
 	AuditPolicy string
 	// Objects are installed before Start returns.
 	Objects []client.Object
-	// ObjectsFor returns further objects to install. Optional.
+	// ObjectsFor returns further objects to install. Another goroutine calls it while the API server starts. Optional.
 	ObjectsFor func(Facts) ([]client.Object, error)
 	// Webhook returns a handler that the API server can call on loopback. The context ends when the
 	// cluster begins to stop. Optional.

@@ -43,7 +43,9 @@ func TestOnlyChangedCRDsAreApplied(t *testing.T) {
 		for i := range installed {
 			apiextensionsv1.SetObjectDefaults_CustomResourceDefinition(&installed[i])
 			installed[i].ManagedFields = []metav1.ManagedFieldsEntry{{Manager: FieldManager}}
-			installed[i].Status.Conditions = []apiextensionsv1.CustomResourceDefinitionCondition{{Type: apiextensionsv1.Established, Status: apiextensionsv1.ConditionTrue}}
+			installed[i].Status.Conditions = []apiextensionsv1.CustomResourceDefinitionCondition{
+				{Type: apiextensionsv1.Established, Status: apiextensionsv1.ConditionTrue},
+			}
 		}
 		want := 0
 		if change != nil {
