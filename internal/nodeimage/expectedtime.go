@@ -8,7 +8,7 @@ import (
 )
 
 // compileMinutes are the times for which the larger parts are compiled for the first time on two cores.
-var compileMinutes = map[string]int{"etcd": 1, "kubernetes": 8, "coredns": 7, "containerd": 3, "cni-plugins": 1, "runc": 1}
+var compileMinutes = map[string]int{"etcd": 1, "kubernetes": 8, "coredns": 2, "containerd": 3, "cni-plugins": 1, "runc": 1}
 
 // ExpectedMinutes returns for how many minutes two cores may compile the missing programs of a management
 // cluster or, with node, of a node image. Official releases take less time, but only the build finds out

@@ -111,8 +111,8 @@ func etcdPart(r release) part {
 func coreDNSPart(r release) part {
 	return part{
 		name: "coredns", version: r.coreDNS, exact: true, module: coreDNSModule,
-		programs: []program{{output: "coredns", pkgs: []string{coreDNSModule}}},
-	}.compiledFrom(filepath.Join(r.dir, "coredns"))
+		programs: []program{{output: "coredns", pkgs: []string{"."}}},
+	}.compiledFrom(filepath.Join(r.dir, "coredns"), "main.go")
 }
 
 func containerdPart(source, version string) part {

@@ -155,7 +155,7 @@ func TestToolchainModule(t *testing.T) {
 }
 
 // TestModulesUseUpstreamVersions verifies the purpose of separate modules: each project is built with
-// the dependencies that it chose and tested. The newest version of Kubernetes is an exception.
+// the dependencies that it chose and tested. The newest version of Kubernetes and its CoreDNS are exceptions.
 func TestModulesUseUpstreamVersions(t *testing.T) {
 	tools := testToolchain(t)
 	source, err := FindSource()
@@ -169,10 +169,9 @@ func TestModulesUseUpstreamVersions(t *testing.T) {
 	pinned := map[string]string{filepath.Join(source, "runtime"): containerdModule}
 	for i, r := range releases {
 		if i > 0 {
-			pinned[r.dir] = kubernetesModule
+			pinned[r.dir], pinned[filepath.Join(r.dir, "coredns")] = kubernetesModule, coreDNSModule
 		}
 		pinned[filepath.Join(r.dir, "etcd")] = etcdModule
-		pinned[filepath.Join(r.dir, "coredns")] = coreDNSModule
 	}
 	for dir, module := range pinned {
 		list := command{dir: dir, env: tools.environment(), program: tools.path, args: []string{"list", "-m", "-f", "{{.GoMod}}", module}}
@@ -198,8 +197,8 @@ func TestModulesUseUpstreamVersions(t *testing.T) {
 	}
 }
 
-// TestNewestVersionSharesPackages verifies that slipway and the newest version of Kubernetes have the same
-// dependencies, so that Go compiles the packages of both only once.
+// TestNewestVersionSharesPackages verifies that slipway, the newest version of Kubernetes and its CoreDNS have
+// the same dependencies, so that Go compiles their common packages only once.
 func TestNewestVersionSharesPackages(t *testing.T) {
 	source, err := FindSource()
 	if err != nil {
@@ -209,18 +208,22 @@ func TestNewestVersionSharesPackages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ours, theirs, common := requirements(t, "../../go.mod"), requirements(t, filepath.Join(releases[0].dir, "go.mod")), 0
-	for path, version := range theirs {
-		if ours[path] == "" || version == "v0.0.0" {
-			continue
+	theirs := requirements(t, filepath.Join(releases[0].dir, "go.mod"))
+	delete(theirs, "github.com/coredns/caddy") // only kubeadm's parser of Corefiles, in an older version than CoreDNS needs
+	for _, file := range []string{"../../go.mod", filepath.Join(releases[0].dir, "coredns", "go.mod")} {
+		ours, common := requirements(t, file), 0
+		for path, version := range theirs {
+			if ours[path] == "" || version == "v0.0.0" {
+				continue
+			}
+			common++
+			if ours[path] != version {
+				t.Errorf("%s is %s in %s and %s for %s; use the newer one in both", path, ours[path], file, version, releases[0].version)
+			}
 		}
-		common++
-		if ours[path] != version {
-			t.Errorf("%s is %s in go.mod and %s for %s; use the newer one in both", path, ours[path], version, releases[0].version)
+		if common < 50 {
+			t.Errorf("%s has only %d modules in common; check the parser", file, common)
 		}
-	}
-	if common < 50 {
-		t.Errorf("only %d modules in common; check the parser", common)
 	}
 }
 
