@@ -84,6 +84,8 @@ func apiServerArguments(listen net.IP, port, etcdPort int, url string) []string 
 		// A single user and one set of controllers need no priority levels; the limit on requests in
 		// flight still applies.
 		"--enable-priority-and-fairness=false",
+		// The few clients have caches of their own. This one would hold each object in each served version; see ADR 49.
+		"--watch-cache=false",
 		"--enable-logs-handler=false",
 		"--profiling=false",
 		"--v=1",

@@ -261,7 +261,9 @@ func (m *ManagementCluster) AdminConfig() *rest.Config { return restConfig(m.hom
 
 // ControllersConfig connects as ControllersUser.
 func (m *ManagementCluster) ControllersConfig() *rest.Config {
-	return restConfig(m.home, m.url, controllersFile)
+	config := restConfig(m.home, m.url, controllersFile)
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return longWatches{next} })
+	return config
 }
 
 // Report reports a phase of the caller, such as the start of the controllers.
