@@ -153,6 +153,8 @@ func stepScript(step Step) string {
 		return createUserScript(s)
 	case KubeletArgument:
 		return kubeletArgumentScript(s)
+	case KubeletRestart:
+		return kubeletRestartScript
 	case Skipped:
 		return fmt.Sprintf("printf '%%s\\n' %s >> %s/skipped", shell.Literal(oneLine(s.What+": "+s.Why)), StateDirectory)
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Step is one action in the node: WriteFile, Command, CreateUser, KubeletArgument or Skipped.
+// Step is one action in the node: WriteFile, Command, CreateUser, KubeletArgument, KubeletRestart or Skipped.
 type Step interface {
 	// Title describes the step in a few words, without secrets.
 	Title() string
@@ -105,6 +105,10 @@ func WithProviderID(steps []Step, providerID string) []Step {
 // WithKubeletArgument returns a copy of the steps with one more. It follows the files, which may replace /etc/default/kubelet, and
 // precedes the first runcmd, which may start the kubelet.
 func WithKubeletArgument(steps []Step, argument KubeletArgument) []Step {
+	return insertBeforeRun(steps, argument)
+}
+
+func insertBeforeRun(steps []Step, added Step) []Step {
 	at := len(steps)
 	for i, step := range steps {
 		if command, ok := step.(Command); ok && strings.HasPrefix(command.Origin, sectionRun) {
@@ -114,6 +118,6 @@ func WithKubeletArgument(steps []Step, argument KubeletArgument) []Step {
 	}
 	result := make([]Step, 0, len(steps)+1)
 	result = append(result, steps[:at]...)
-	result = append(result, argument)
+	result = append(result, added)
 	return append(result, steps[at:]...)
 }

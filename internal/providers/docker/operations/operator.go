@@ -132,8 +132,11 @@ func startBootstrap(ctx context.Context, docker *containers.Client, operation St
 	if err != nil {
 		return errorWithReason{"InvalidBootstrapData", fmt.Errorf("Secret %s: %w", secretKey(operation), err)}
 	}
-	if err := docker.TagPauseImage(ctx, operation.Machine); err != nil {
-		return err
+	if _, ownImage := machine.Labels[containers.LabelNetwork]; !ownImage {
+		if err := docker.TagPauseImage(ctx, operation.Machine); err != nil {
+			return err
+		}
 	}
-	return cloudconfig.Start(ctx, node, cloudconfig.WithProviderID(cloudconfig.AdaptToContainers(steps), operation.ProviderID), operation.Timeout)
+	steps = cloudconfig.WithKubeletRestart(cloudconfig.WithQuickStaticPods(cloudconfig.AdaptToContainers(steps)))
+	return cloudconfig.Start(ctx, node, cloudconfig.WithProviderID(steps, operation.ProviderID), operation.Timeout)
 }

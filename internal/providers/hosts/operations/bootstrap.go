@@ -126,6 +126,7 @@ func adapt(steps []cloudconfig.Step, operation StartBootstrap, existingUsers []s
 			}
 		}
 	}
+	steps = cloudconfig.WithKubeletRestart(steps)
 	return cloudconfig.WithProviderID(cloudconfig.WithNodeAddress(steps, operation.Settings.NodeAddress), operation.ProviderID)
 }
 

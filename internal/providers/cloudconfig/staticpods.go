@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cloudconfig
+
+import (
+	"regexp"
+	"slices"
+)
+
+const patchesDirectory = "/run/slipway/patches"
+
+// quickProbe tries the startup probe each second, for as long in total as kubeadm's. That one has a period of ten seconds, so a Pod
+// would be Ready up to 20 seconds after its program.
+const quickProbe = `{"op":"add","path":"/spec/containers/0/startupProbe/initialDelaySeconds","value":0},` +
+	`{"op":"add","path":"/spec/containers/0/startupProbe/periodSeconds","value":1},` +
+	`{"op":"add","path":"/spec/containers/0/startupProbe/failureThreshold","value":250}`
+
+// managerBurst lets kube-controller-manager create the accounts of its controllers at once. At its default rate that takes five
+// seconds, in which no node can join. The flag comes first, so that one of the user has priority.
+const managerBurst = `{"op":"add","path":"/spec/containers/0/command/1","value":"--kube-api-burst=300"}`
+
+var staticPodPatches = []struct{ target, operations string }{
+	{"etcd", quickProbe}, {"kube-apiserver", quickProbe}, {"kube-controller-manager", quickProbe + "," + managerBurst}, {"kube-scheduler", quickProbe},
+}
+
+var (
+	initKind = kindLine("InitConfiguration")
+	// ownStaticPods matches patches, and the timeouts from which kubeadm derives the startup probes.
+	ownStaticPods = regexp.MustCompile(`(?m)^(patches|timeouts|\s+timeoutForControlPlane):`)
+)
+
+// WithQuickStaticPods returns a copy of the steps in which kubeadm patches the Pods of a control plane to be ready sooner. A
+// configuration with patches or timeouts stays as it is, because kubeadm takes only one folder of patches.
+func WithQuickStaticPods(steps []Step) []Step {
+	at := slices.IndexFunc(steps, func(step Step) bool {
+		file, ok := step.(WriteFile)
+		return ok && (initKind.Match(file.Content) || joinsControlPlane(step))
+	})
+	if at < 0 || ownStaticPods.Match(steps[at].(WriteFile).Content) {
+		return steps
+	}
+	file := steps[at].(WriteFile)
+	for _, kind := range []*regexp.Regexp{initKind, joinKind} {
+		file.Content = kind.ReplaceAll(file.Content, []byte("${0}\npatches: {directory: "+patchesDirectory+"}"))
+	}
+	added := []Step{file}
+	for _, patch := range staticPodPatches {
+		added = append(added, WriteFile{Path: patchesDirectory + "/" + patch.target + "+json.json", Mode: 0o644, Content: []byte("[" + patch.operations + "]\n")})
+	}
+	return slices.Concat(steps[:at], added, steps[at+1:])
+}
