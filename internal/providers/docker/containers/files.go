@@ -16,18 +16,34 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// writeFile writes one file into a container, running or not. It cannot write to file systems mounted in the
-// container, such as /run.
+// containerFile is a file to write into a container.
+type containerFile struct {
+	path    string
+	mode    int64
+	content []byte
+}
+
+// writeFile writes one file into a container; see writeFiles.
 func (c *Client) writeFile(ctx context.Context, id, file string, mode int64, content []byte) error {
+	return c.writeFiles(ctx, id, containerFile{file, mode, content})
+}
+
+// writeFiles writes files into a container, running or not, in their order and in one request, which takes tenths of a second.
+// It cannot write to file systems mounted in the container, such as /run.
+func (c *Client) writeFiles(ctx context.Context, id string, files ...containerFile) error {
 	var archive bytes.Buffer
+	var paths []string
+	var err error
 	writer := tar.NewWriter(&archive)
-	header := &tar.Header{Name: strings.TrimPrefix(file, "/"), Mode: mode, Size: int64(len(content)), ModTime: time.Unix(0, 0), Typeflag: tar.TypeReg}
-	if err := errors.Join(writer.WriteHeader(header), write(writer, content), writer.Close()); err != nil {
-		return fmt.Errorf("write %s: %w", file, err)
+	for _, file := range files {
+		header := &tar.Header{Name: strings.TrimPrefix(file.path, "/"), Mode: file.mode, Size: int64(len(file.content)), ModTime: time.Unix(0, 0), Typeflag: tar.TypeReg}
+		paths, err = append(paths, file.path), errors.Join(err, writer.WriteHeader(header), write(writer, file.content))
 	}
-	_, err := c.api.CopyToContainer(ctx, id, client.CopyToContainerOptions{DestinationPath: "/", Content: &archive})
+	if err = errors.Join(err, writer.Close()); err == nil {
+		_, err = c.api.CopyToContainer(ctx, id, client.CopyToContainerOptions{DestinationPath: "/", Content: &archive})
+	}
 	if err != nil {
-		return fmt.Errorf("write %s: %w", file, err)
+		return fmt.Errorf("write %s: %w", strings.Join(paths, " and "), err)
 	}
 	return nil
 }

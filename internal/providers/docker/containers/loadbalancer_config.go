@@ -73,10 +73,7 @@ func (c *Client) reloadConfig(ctx context.Context, id string, cluster Key, confi
 		return &LoadBalancerConfigError{Cluster: cluster, Output: haproxyAlerts(string(check.Stderr) + string(check.Stdout))}
 	}
 	c.loadedConfigs.Delete(id)
-	if err := c.writeFile(ctx, id, digestPath, 0o644, nil); err != nil {
-		return err
-	}
-	if err := c.writeFile(ctx, id, configPath, 0o644, []byte(config)); err != nil {
+	if err := c.writeFiles(ctx, id, containerFile{digestPath, 0o644, nil}, containerFile{configPath, 0o644, []byte(config)}); err != nil {
 		return err
 	}
 	if _, err := c.api.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGHUP"}); err != nil {

@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"time"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/network"
@@ -83,13 +84,20 @@ func (c *Client) PreflightLoadBalancer(ctx context.Context, image string) error 
 }
 
 // startNewLoadBalancer starts a load balancer for the first time with a configuration without servers, which always
-// loads. HAProxy must run to validate the desired configuration.
+// loads. HAProxy must run to validate another one. A new cluster has no servers yet, and needs no reload.
 func (c *Client) startNewLoadBalancer(ctx context.Context, id string, spec LoadBalancerSpec) error {
 	plain, err := HAProxyConfig(nil)
 	if err != nil {
 		return err
 	}
-	prepare := func(id string) error { return c.writeFile(ctx, id, configPath, 0o644, []byte(plain)) }
+	prepare := func(id string) error {
+		loaded := loadedConfig{Digest: ConfigDigest(plain), At: time.Now()}
+		err := c.writeFiles(ctx, id, containerFile{configPath, 0o644, []byte(plain)}, containerFile{digestPath, 0o644, []byte(loaded.String())})
+		if err == nil {
+			c.loadedConfigs.Store(id, loaded)
+		}
+		return err
+	}
 	if err := prepare(id); err != nil {
 		return err
 	}
