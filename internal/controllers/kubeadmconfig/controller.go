@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
@@ -21,7 +20,6 @@ import (
 
 // Controller returns the KubeadmConfig controller.
 func Controller() engine.Controller[Snapshot, bootstrapv1.KubeadmConfigStatus] {
-	spent := &removedTokens{uids: map[engine.Key]types.UID{}}
 	return engine.Controller[Snapshot, bootstrapv1.KubeadmConfigStatus]{
 		Name: name, Kind: kind,
 		Inputs: []engine.Input{
@@ -39,8 +37,9 @@ func Controller() engine.Controller[Snapshot, bootstrapv1.KubeadmConfigStatus] {
 			engine.Writes(secretKind, "create", "patch"),
 			engine.Writes(configMapKind, "create", "delete"),
 			engine.WritesWorkload(secretKind, "create", "patch", "delete"),
+			engine.WritesWorkload(configMapKind, "patch"),
 		},
-		Observe: spent.observe,
+		Observe: new(observer).observe,
 		Object: func(s Snapshot) client.Object {
 			if s.Config == nil {
 				return nil

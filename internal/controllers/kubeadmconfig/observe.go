@@ -68,6 +68,8 @@ type Snapshot struct {
 	// TokenSigned is true when the workload cluster has signed its public information with the token.
 	// It is read only until the bootstrap data exists.
 	TokenSigned bool
+	// ClusterInfo is that information while the signature is missing; nil if it cannot be read.
+	ClusterInfo *corev1.ConfigMap
 	// FreshTokenSecret is a generated secret for a token that does not exist yet.
 	FreshTokenSecret string
 	LastFailure      *plan.Failure
@@ -106,37 +108,30 @@ type Certificate struct {
 	Hashes []string
 }
 
-// removedTokens caches the KubeadmConfigs whose tokens are known to be deleted, by key, so that a
-// settled KubeadmConfig causes no request to the workload cluster. It is in memory only: a new process
-// checks each token once more.
-type removedTokens struct {
-	mu   sync.Mutex
-	uids map[engine.Key]types.UID
+// observer remembers the KubeadmConfigs whose token or lock is known to be gone, so that a settled
+// KubeadmConfig causes no requests. A new process checks each of them once more.
+type observer struct {
+	withoutToken, withoutLock configSet
 }
 
-func (t *removedTokens) has(config *bootstrapv1.KubeadmConfig) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.uids[client.ObjectKeyFromObject(config)] == config.UID
+// configSet has the UIDs of KubeadmConfigs by key.
+type configSet struct{ uids sync.Map }
+
+func (c *configSet) has(config *bootstrapv1.KubeadmConfig) bool {
+	uid, _ := c.uids.Load(client.ObjectKeyFromObject(config))
+	return uid == config.UID
 }
 
-func (t *removedTokens) add(config *bootstrapv1.KubeadmConfig) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.uids[client.ObjectKeyFromObject(config)] = config.UID
+func (c *configSet) add(config *bootstrapv1.KubeadmConfig) {
+	c.uids.Store(client.ObjectKeyFromObject(config), config.UID)
 }
 
-func (t *removedTokens) remove(key engine.Key) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	delete(t.uids, key)
-}
-
-func (t *removedTokens) observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
+func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
 	s := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure()}
 	config := &bootstrapv1.KubeadmConfig{}
 	if err := reader.Get(ctx, key, config); err != nil {
-		t.remove(key)
+		o.withoutToken.uids.Delete(key)
+		o.withoutLock.uids.Delete(key)
 		return s, client.IgnoreNotFound(err)
 	}
 	s.Config = config
@@ -154,9 +149,12 @@ func (t *removedTokens) observe(ctx context.Context, reader engine.Reader, key e
 		return s, err
 	}
 	reads := requiredObjects(s)
-	if reads.lock {
+	if initialized := controlPlaneInitialized(s.Cluster); reads.lock && !(initialized && o.withoutLock.has(config)) {
 		if err := observeLock(ctx, reader, &s); err != nil {
 			return s, err
+		}
+		if initialized && s.Lock == nil {
+			o.withoutLock.add(config)
 		}
 	}
 	if reads.data {
@@ -169,13 +167,13 @@ func (t *removedTokens) observe(ctx context.Context, reader engine.Reader, key e
 			s.DataSecret = data
 		}
 	}
-	token := needsToken(s) && !(tokenObsolete(s) && t.has(config))
+	token := needsToken(s) && !(tokenObsolete(s) && o.withoutToken.has(config))
 	if token {
 		if err := observeToken(ctx, reader, &s); err != nil {
 			return s, err
 		}
 		if tokenObsolete(s) && s.Token.OK() && (s.Token.Value == nil || !isOurToken(config, s.Token.Value)) {
-			t.add(config)
+			o.withoutToken.add(config)
 		}
 	}
 	if !reads.data || !needsRendering(s) {
@@ -278,7 +276,9 @@ func observeToken(ctx context.Context, reader engine.Reader, s *Snapshot) error 
 	switch {
 	case err == nil:
 		s.Token = plan.KnownValue(secret, now)
-		s.TokenSigned = tokenInUse(*s) || isTokenSigned(ctx, workload, currentTokenID(*s))
+		if s.TokenSigned = tokenInUse(*s); !s.TokenSigned {
+			observeSignature(ctx, workload, s)
+		}
 		return nil
 	case !apierrors.IsNotFound(err):
 		s.Token = plan.Unknown[*corev1.Secret](err, now)
@@ -297,16 +297,17 @@ func generateTokenSecret(s *Snapshot) error {
 	return nil
 }
 
-// isTokenSigned reports whether the workload cluster has signed its public information with the token,
+// observeSignature reads whether the workload cluster has signed its public information with the token,
 // so that a joining host can trust it. An error counts as "not yet"; a later reconcile reads it again.
-func isTokenSigned(ctx context.Context, workload client.Reader, id string) bool {
+func observeSignature(ctx context.Context, workload client.Reader, s *Snapshot) {
 	information := &corev1.ConfigMap{}
 	key := client.ObjectKey{Namespace: metav1.NamespacePublic, Name: "cluster-info"}
 	if err := workload.Get(ctx, key, information); err != nil {
-		return false
+		return
 	}
-	_, signed := information.Data["jws-kubeconfig-"+id]
-	return signed
+	if _, s.TokenSigned = information.Data[credentials.Token{ID: currentTokenID(*s)}.SignatureKey()]; !s.TokenSigned {
+		s.ClusterInfo = information
+	}
 }
 
 // observeRenderInputs reads the certificates, files and versions for the bootstrap data.

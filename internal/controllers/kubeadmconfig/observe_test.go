@@ -85,11 +85,9 @@ func newFakeClient(t *testing.T, objects ...client.Object) client.Client {
 	return fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build()
 }
 
-func newRemovedTokens() *removedTokens { return &removedTokens{uids: map[engine.Key]types.UID{}} }
-
 func mustObserve(t *testing.T, workload client.Client, objects ...client.Object) (s Snapshot, live int) {
 	t.Helper()
-	s, err := newRemovedTokens().observe(context.Background(), fakeReader{Client: newFakeClient(t, objects...), workload: workload, uncachedReads: &live}, engine.Key{Namespace: "default", Name: "worker"})
+	s, err := new(observer).observe(context.Background(), fakeReader{Client: newFakeClient(t, objects...), workload: workload, uncachedReads: &live}, engine.Key{Namespace: "default", Name: "worker"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -177,7 +175,7 @@ func TestRemovedTokenIsNotReadAgain(t *testing.T) {
 	config, machine, cluster := ownedObjects()
 	machine.Status.NodeRef.Name = "worker"
 	token := credentials.TokenSecret(credentials.Token{ID: tokenID(config), Secret: "0123456789abcdef"}, testTime.Add(time.Hour), tokenDescription(config))
-	live, spent := 0, newRemovedTokens()
+	live, spent := 0, new(observer)
 	look := func(workload client.Client) Snapshot {
 		t.Helper()
 		s, err := spent.observe(t.Context(), fakeReader{Client: newFakeClient(t, config, machine, cluster), workload: workload, uncachedReads: &live}, engine.Key{Namespace: "default", Name: "worker"})
@@ -201,6 +199,23 @@ func TestRemovedTokenIsNotReadAgain(t *testing.T) {
 }
 
 // A lock shows whether its Machine exists. A Machine without the lock generates no keys.
+func TestReleasedLockIsNotReadAgain(t *testing.T) {
+	config, machine, cluster := ownedObjects()
+	machine.Labels, machine.Status.NodeRef.Name = map[string]string{clusterv1.MachineControlPlaneLabel: ""}, "worker"
+	config.Spec.ClusterConfiguration.EncryptionAlgorithm = bootstrapv1.EncryptionAlgorithmECDSAP256
+	lock, seen := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo-lock"}}, new(observer)
+	for i, step := range []struct{ locked, read bool }{{true, true}, {true, true}, {false, true}, {false, false}} {
+		objects, reads := []client.Object{config, machine, cluster}, 0
+		if step.locked {
+			objects = append(objects, lock)
+		}
+		s, err := seen.observe(t.Context(), fakeReader{Client: newFakeClient(t, objects...), uncachedReads: &reads}, client.ObjectKeyFromObject(config))
+		if err != nil || (s.Lock != nil) != step.locked || (reads > 0) != step.read {
+			t.Errorf("step %d: lock %+v after %d reads (%v)", i, s.Lock, reads, err)
+		}
+	}
+}
+
 func TestObserveLock(t *testing.T) {
 	config, machine, cluster := ownedObjects()
 	machine.Labels = map[string]string{clusterv1.MachineControlPlaneLabel: ""}
@@ -227,7 +242,7 @@ func TestObserveLock(t *testing.T) {
 	holder := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "holder"}}
 	live := 0
 	late := fakeReader{Client: newFakeClient(t, config, machine, cluster), server: newFakeClient(t, holder, lock("holder")), uncachedReads: &live}
-	if s, err := newRemovedTokens().observe(t.Context(), late, engine.Key{Namespace: "default", Name: "worker"}); err != nil || !s.Lock.MachineExists {
+	if s, err := new(observer).observe(t.Context(), late, engine.Key{Namespace: "default", Name: "worker"}); err != nil || !s.Lock.MachineExists {
 		t.Errorf("the lock of a Machine that is not in the cache yet is %+v (%v)", s.Lock, err)
 	}
 	s, _ = mustObserve(t, nil, config, machine, cluster, lock("worker"))
@@ -298,7 +313,7 @@ func TestStaleCertificates(t *testing.T) {
 			}{{machine, object}, {made, stale}} {
 				live := 0
 				reader := fakeContractReader{fakeReader{Client: newFakeClient(t, config, at.machine, demo, secret), uncachedReads: &live}, at.controlPlane}
-				s, err := newRemovedTokens().observe(t.Context(), reader, engine.Key{Namespace: "default", Name: "worker"})
+				s, err := new(observer).observe(t.Context(), reader, engine.Key{Namespace: "default", Name: "worker"})
 				if err != nil {
 					t.Fatal(err)
 				}

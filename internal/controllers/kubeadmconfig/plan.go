@@ -37,6 +37,10 @@ const (
 	initTokenTTL = time.Minute
 	// signatureTimeout is how long a join waits for the signature. Some clusters sign by other means.
 	signatureTimeout = 20 * time.Second
+	// signerAbsent is how long a control plane waits before this controller signs. After a rollout has removed the leading
+	// kube-controller-manager, the next one needs 20 seconds, in which the machine can start etcd and its API server. A worker
+	// would gain nothing: it needs that program at once, for the kubelet's certificate.
+	signerAbsent = 1500 * time.Millisecond
 )
 
 var (

@@ -84,6 +84,9 @@ func joinToken(s Snapshot) (credentials.Token, *plan.Decision) {
 	if age >= signatureTimeout {
 		return token, nil
 	}
+	if age >= signerAbsent && isControlPlane(s) && s.ClusterInfo != nil {
+		return token, new(plan.Act("WaitingForTokenSignature", "", signClusterInfo(s, token)))
+	}
 	return token, new(plan.Wait("WaitingForTokenSignature", fmt.Sprintf("Cluster %s has not signed its public information with the bootstrap token yet", s.Cluster.Name)).
 		RecheckAt(s.Now.Add(min(max(age/8, recheckSignature), recheckSoon))))
 }

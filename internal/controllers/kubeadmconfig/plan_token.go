@@ -248,3 +248,14 @@ func removeToken(s Snapshot, otherwise plan.Decision) plan.Decision {
 	ref.Cluster = clusterKey(s)
 	return plan.Act("RemovingBootstrapToken", "", plan.Delete{Ref: ref, Reason: ownerName(s) + " does not need it any more"})
 }
+
+// signClusterInfo adds the signature that kube-controller-manager would add. If the kubeconfig in the ConfigMap has changed
+// meanwhile, that program corrects the signature.
+func signClusterInfo(s Snapshot, token credentials.Token) plan.Action {
+	ref := plan.RefTo(configMapKind, s.ClusterInfo)
+	ref.Cluster = clusterKey(s)
+	return plan.Patch{Ref: ref, Reason: "no kube-controller-manager has signed it with the token", Operations: []plan.PatchOperation{
+		{Op: "test", Path: "/metadata/uid", Value: string(s.ClusterInfo.UID)},
+		{Op: "add", Path: "/data/" + token.SignatureKey(), Value: token.Sign(s.ClusterInfo.Data["kubeconfig"]), Secret: true},
+	}}
+}

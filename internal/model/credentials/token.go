@@ -3,6 +3,9 @@
 package credentials
 
 import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -47,6 +50,19 @@ func (t Token) GoString() string { return t.String() }
 
 // SecretName returns the name of the token's Secret in the workload cluster.
 func (t Token) SecretName() string { return "bootstrap-token-" + t.ID }
+
+// SignatureKey is the key of the token's signature in the ConfigMap cluster-info.
+func (t Token) SignatureKey() string { return "jws-kubeconfig-" + t.ID }
+
+// Sign returns the signature by which a joining machine trusts the kubeconfig in cluster-info: a JWS with detached content
+// (RFC 7515, appendix F). kube-controller-manager computes the same text.
+func (t Token) Sign(kubeconfig string) string {
+	encode := base64.RawURLEncoding.EncodeToString
+	header := encode(fmt.Appendf(nil, `{"alg":"HS256","kid":%q}`, t.ID))
+	sum := hmac.New(sha256.New, []byte(t.Secret))
+	sum.Write([]byte(header + "." + encode([]byte(kubeconfig))))
+	return header + ".." + encode(sum.Sum(nil))
+}
 
 // NewToken generates a token of about 113 random bits. The same bytes give the same token.
 func NewToken(random io.Reader) (Token, error) {

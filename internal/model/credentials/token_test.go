@@ -12,6 +12,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+func TestSign(t *testing.T) {
+	const want = "eyJhbGciOiJIUzI1NiIsImtpZCI6ImFiY2RlZiJ9..v28Ea_KqmHOtFWksJ_4tbV6AFRNzMkrRUG_jsuLJz-4"
+	if got := (Token{ID: "abcdef", Secret: "0123456789abcdef"}).Sign("text"); got != want {
+		t.Errorf("the signature is %s, want %s", got, want)
+	}
+}
+
 func TestTokenRoundTrip(t *testing.T) {
 	token, err := NewToken(rand.Reader)
 	if err != nil {

@@ -4,12 +4,8 @@ package clusters
 
 import (
 	"cmp"
-	"crypto/hmac"
-	"crypto/sha256"
 	"crypto/tls"
-	"encoding/base64"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"strings"
@@ -138,7 +134,7 @@ func (c *cluster) afterWrite(r request) {
 }
 
 // signClusterInfo simulates the bootstrap signer: joining machines trust the cluster-info ConfigMap
-// because of the signature with their token, a JWS with detached content (RFC 7515, appendix F).
+// because of the signature with their token.
 func (c *cluster) signClusterInfo(id string, now time.Time) error {
 	information, exists := read[corev1.ConfigMap](c.objects, configMaps, types.NamespacedName{Namespace: metav1.NamespacePublic, Name: clusterInfoName})
 	if !exists {
@@ -146,7 +142,7 @@ func (c *cluster) signClusterInfo(id string, now time.Time) error {
 	}
 	name, signature := "jws-kubeconfig-"+id, ""
 	if secret, exists := read[corev1.Secret](c.objects, secrets, types.NamespacedName{Namespace: metav1.NamespaceSystem, Name: "bootstrap-token-" + id}); exists {
-		signature = detachedJWS(information.Data["kubeconfig"], id, secret.Data["token-secret"])
+		signature = credentials.Token{ID: id, Secret: string(secret.Data["token-secret"])}.Sign(information.Data["kubeconfig"])
 	}
 	if information.Data[name] == signature {
 		return nil
@@ -157,14 +153,6 @@ func (c *cluster) signClusterInfo(id string, now time.Time) error {
 	}
 	information.TypeMeta = typeMeta(configMaps)
 	return c.objects.putInternal(now, information)
-}
-
-func detachedJWS(text, id string, secret []byte) string {
-	encode := base64.RawURLEncoding.EncodeToString
-	header := encode(fmt.Appendf(nil, `{"alg":"HS256","kid":%q}`, id))
-	sum := hmac.New(sha256.New, secret)
-	_, _ = fmt.Fprintf(sum, "%s.%s", header, encode([]byte(text)))
-	return header + ".." + encode(sum.Sum(nil))
 }
 
 // serveOpenAPI returns just enough for kubectl to leave the validation of fields to the server.
