@@ -286,6 +286,29 @@ func TestExternalEtcdIsNotRead(t *testing.T) {
 	}
 }
 
+// A read of etcd would wait for a host that is gone. A host with the hook may still have a member.
+func TestRemovedHostIsNotAsked(t *testing.T) {
+	gone := MachineObjects{Infrastructure: &Infrastructure{Metadata: &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: &metav1.Time{}}}}}
+	controlPlane, cluster, _ := newTestObjects()
+	s := Snapshot{ControlPlane: controlPlane, Cluster: cluster, Objects: map[string]MachineObjects{
+		"removed": gone, "held": gone, "running": {Infrastructure: &Infrastructure{Metadata: &metav1.PartialObjectMetadata{}}},
+	}}
+	for _, name := range []string{"active", "held", "missing", "removed", "running"} {
+		machine := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		if machine.Status.NodeRef.Name = name; name != "active" {
+			machine.DeletionTimestamp = &metav1.Time{}
+		}
+		if name == "held" {
+			machine.Annotations = map[string]string{preTerminateHook: ""}
+		}
+		s.Machines = append(s.Machines, machine)
+	}
+	observeEtcd(t.Context(), fakeReader{}, &s)
+	if got := strings.Join(reachableEtcdNodes(s.Etcd.Value), " "); got != "active held running" {
+		t.Errorf("the members on %s were asked", got)
+	}
+}
+
 // Orphans are control-plane Machines without a controller. Machines of other clusters, workers, and
 // deleted Machines without the hook do not count. No certificates are generated beside orphans.
 func TestOrphans(t *testing.T) {

@@ -81,9 +81,15 @@ func observeWorkload(ctx context.Context, reader engine.Reader, s *Snapshot) {
 	s.Addons.CertificateExpiry = observeCertificateExpiry(ctx, reader, *s)
 }
 
-// observeEtcd reads the members on the Nodes of all Machines, including Machines that are being deleted.
+// observeEtcd reads the members on the Nodes of all Machines, including Machines that are being deleted. It leaves out released
+// hosts that are being removed: each read would wait seconds for them.
 func observeEtcd(ctx context.Context, reader engine.Reader, s *Snapshot) {
-	if nodes := nodeNames(*s); !hasExternalEtcd(s.ControlPlane) && len(nodes) > 0 {
+	withHosts := slices.DeleteFunc(slices.Clone(s.Machines), func(machine *clusterv1.Machine) bool {
+		_, held := machine.Annotations[preTerminateHook]
+		host := s.Objects[machine.Name].Infrastructure
+		return machine.DeletionTimestamp != nil && !held && (host == nil || host.Metadata != nil && host.Metadata.DeletionTimestamp != nil)
+	})
+	if nodes := nodeNames(withHosts); !hasExternalEtcd(s.ControlPlane) && len(nodes) > 0 {
 		view, err := reader.Workloads().Etcd(ctx, client.ObjectKeyFromObject(s.Cluster), nodes)
 		s.Etcd = plan.Observed(view, err, reader.Now())
 	}
@@ -91,7 +97,7 @@ func observeEtcd(ctx context.Context, reader engine.Reader, s *Snapshot) {
 
 // observeNodes reads from the cache.
 func observeNodes(ctx context.Context, workload client.Reader, s Snapshot, nodes map[string]Node) error {
-	names := nodeNames(s)
+	names := nodeNames(s.Machines)
 	for _, member := range s.Etcd.Value.Members {
 		if member.Started() && !slices.Contains(names, member.Name) {
 			names = append(names, member.Name)
@@ -164,10 +170,10 @@ func observePods(ctx context.Context, workload client.Reader, s Snapshot, pods m
 	return nil
 }
 
-// nodeNames returns the sorted Nodes of all Machines, including Machines that are being deleted.
-func nodeNames(s Snapshot) []string {
+// nodeNames returns the sorted Nodes of Machines.
+func nodeNames(list []*clusterv1.Machine) []string {
 	var names []string
-	for _, machine := range s.Machines {
+	for _, machine := range list {
 		if machine.Status.NodeRef.IsDefined() {
 			names = append(names, machine.Status.NodeRef.Name)
 		}

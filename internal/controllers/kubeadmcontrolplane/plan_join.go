@@ -8,6 +8,9 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
@@ -32,8 +35,8 @@ func releaseNextJoin(s *state) *plan.Decision {
 }
 
 // joinBlockers returns the reasons why no Machine may join now. If etcd would refuse the member, kubeadm would give up and
-// the host would be lost. Otherwise all Machines have to be healthy, or at least one while a failed Machine is being
-// replaced.
+// the host would be lost. Otherwise all Machines have to be healthy or await their first probes, or at least one has to be
+// healthy while a failed Machine is being replaced.
 func joinBlockers(s *state) []string {
 	if s.unreachable != "" {
 		return []string{s.unreachable}
@@ -67,11 +70,30 @@ func joinBlockers(s *state) []string {
 		return problems
 	}
 	for _, machine := range sortedByAge(s.active) {
-		if len(machine.unhealthy) > 0 && !machine.joinHeld && !machine.failedToJoin {
+		if len(machine.unhealthy) > 0 && !machine.joinHeld && !machine.failedToJoin && !awaitsFirstProbes(s, machine) {
 			problems = append(problems, fmt.Sprintf("Machine %s (%s)", machine.Name, strings.Join(machine.unhealthy, ", ")))
 		}
 	}
 	return append(problems, memberProblems(s)...)
+}
+
+// awaitsFirstProbes reports whether a Machine has completed its join, and its containers that are not ready run for the first
+// time and have not passed their startup probe yet. The kubelet tries that probe only every ten seconds. The next join does not
+// depend on it, because memberProblems asks etcd itself.
+func awaitsFirstProbes(s *state, machine *machineState) bool {
+	if machine.mayStillJoin || s.stackedEtcd && !machine.hasVote {
+		return false
+	}
+	return !slices.ContainsFunc(components(s.ControlPlane), func(part component) bool {
+		pod := s.Workload.Value.Pods[podName(part, machine.Machine)]
+		return slices.Contains(machine.unhealthy, part.condition) && !isInFirstStartup(pod)
+	})
+}
+
+func isInFirstStartup(pod *corev1.PodStatus) bool {
+	return pod != nil && len(pod.ContainerStatuses) > 0 && !slices.ContainsFunc(pod.ContainerStatuses, func(container corev1.ContainerStatus) bool {
+		return container.State.Running == nil || container.RestartCount > 0 || ptr.Deref(container.Started, true)
+	})
 }
 
 // drainGracePeriod is how long a join waits for the drain of a Machine that is being deleted.
