@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -109,6 +110,7 @@ func ForecastClasses(ctx context.Context, options ForecastOptions, classes []typ
 
 // ForecastTopologies returns the effects of dry runs on some Clusters of some classes.
 func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, clusters []types.NamespacedName) (ClassForecast, error) {
+	defer debug.SetGCPercent(debug.SetGCPercent(forecastGCPercent))
 	forecast := ClassForecast{Changes: []Change{}, Effects: []ClusterEffect{}, Mistakes: classMistakes(options.DryRuns), details: options.Details}
 	namespaces := map[string]bool{}
 	for _, key := range append(slices.Clone(classes), clusters...) {
@@ -131,7 +133,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 		return forecast, err
 	}
 	simulator.enumMembers = harmless
-	if err := simulator.copyManagementObjects(ctx, options.Source); err != nil {
+	if err := simulator.copyForClasses(ctx, options.Source); err != nil {
 		return forecast, fmt.Errorf("copy the management cluster: %w", err)
 	}
 	var newClusters []*unstructured.Unstructured // they belong to no wave

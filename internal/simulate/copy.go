@@ -79,7 +79,7 @@ const clusterGroup = "cluster.x-k8s.io"
 // data. (Revisions of classes are read, and the Workloads of the source read kubeconfigs to connect.)
 func (s *Simulator) Copy(ctx context.Context, source Source) (CopyResult, error) {
 	var copied CopyResult
-	if err := s.copyManagementObjects(ctx, source); err != nil {
+	if err := s.copyManagementObjects(ctx, source, s.options.CRDs); err != nil {
 		return copied, err
 	}
 	if err := s.copyKind(ctx, source, configMapKind); err != nil {
@@ -101,9 +101,9 @@ func (s *Simulator) Copy(ctx context.Context, source Source) (CopyResult, error)
 }
 
 // copyManagementObjects copies the objects of the simulator's CRDs.
-func (s *Simulator) copyManagementObjects(ctx context.Context, source Source) error {
+func (s *Simulator) copyManagementObjects(ctx context.Context, source Source, crds []*apiextensionsv1.CustomResourceDefinition) error {
 	var hostsRefused error
-	for _, crd := range s.options.CRDs {
+	for _, crd := range crds {
 		// No simulated controller reads clusterctl's inventory, and users of single namespaces may not.
 		if crd.Spec.Scope != apiextensionsv1.NamespaceScoped || crd.Spec.Group == "clusterctl."+clusterGroup {
 			continue
@@ -138,6 +138,25 @@ func preferredVersion(crd *apiextensionsv1.CustomResourceDefinition) schema.Grou
 		}
 	}
 	return kind
+}
+
+// copyForClasses leaves out the providers' objects of Machines, which are two fifths of a fleet and which no class describes. Pools have
+// bootstrap configurations of their own.
+func (s *Simulator) copyForClasses(ctx context.Context, source Source) error {
+	var described, configs []*apiextensionsv1.CustomResourceDefinition
+	for _, crd := range s.options.CRDs {
+		switch kind := crd.Spec.Names.Kind; {
+		case crd.Spec.Group == "bootstrap."+clusterGroup && strings.HasSuffix(kind, "Config"):
+			configs = append(configs, crd)
+		case crd.Spec.Group != "infrastructure."+clusterGroup || !strings.HasSuffix(kind, "Machine"):
+			described = append(described, crd)
+		}
+	}
+	err := s.copyManagementObjects(ctx, source, described)
+	if err != nil || len(s.Store.All(schema.GroupKind{Group: clusterGroup, Kind: clusterv1.MachinePoolKind})) == 0 {
+		return err
+	}
+	return s.copyManagementObjects(ctx, source, configs)
 }
 
 func (s *Simulator) copyKind(ctx context.Context, source Source, kind schema.GroupVersionKind) error {
