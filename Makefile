@@ -7,7 +7,7 @@ SHELL := bash
 .ONESHELL:
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-hosts e2e-pivot e2e-aws e2e-adopt e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-scale bench-move clean clean-images
+.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-hosts e2e-pivot e2e-aws e2e-adopt e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-distance bench-scale bench-move clean clean-images
 
 # All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
 # would then fail without -buildvcs=false.
@@ -207,6 +207,7 @@ test-containers: build gotest
 	SLIPWAY_TEST_PYTHON=/usr/bin/python3 $(GOTEST) -count=1 ./internal/model/bootstrap
 	if [ "$$(id -u)" = 0 ]; then
 		for module in host network; do (cd internal/nodeimage/$$module && GOWORK=off SLIPWAY_TEST_NETNS=1 $(GOTEST) -count=1 ./...); done
+		SLIPWAY_TEST_NETNS=1 $(GOTEST) -count=1 -run TestDelayLine ./test/bench
 	else
 		echo "internal/nodeimage: skipped the tests in network namespaces, which require root"
 	fi
@@ -248,6 +249,7 @@ bench-upgrade: images from-images ## measure scaling, upgrade and repair, and th
 	@go run ./test/bench -mode upgrade -from-version $(FROM) -kubernetes-version $(VERSION) $(if $(RUNS),-runs $(RUNS)) -write docs/performance.md
 
 # N is the number of clusters. They run in memory, without containers or images. With BASE, that commit and this tree take RUNS turns each.
+# UPSTREAM=1 adds Cluster API's managers to that comparison.
 bench-scale: N := 50
 bench-scale: binaries ## measure a management cluster with N clusters in memory, or beside the commit BASE; updates docs/performance.md
 	@mkdir -p .cache
@@ -259,9 +261,12 @@ bench-scale: binaries ## measure a management cluster with N clusters in memory,
 		(cd "$$base/source" && $(FAST_GO) build -buildvcs=false -o ../slipway ./cmd/slipway)
 		rm -rf "$$base/source"
 		SLIPWAY_SOURCE=$$PWD exec go run ./test/bench -mode compare -base "$$base/slipway" -clusters $(N) -runs $(or $(RUNS),3) \
-			-kubernetes-version $(VERSION) -write docs/performance.md
+			$(if $(UPSTREAM),-upstream) -kubernetes-version $(VERSION) -write docs/performance.md
 	fi
 	go run ./test/bench -mode scale -clusters $(N) -kubernetes-version $(VERSION) -json .cache/scale-$(N).json -write docs/performance.md
+
+bench-distance: images from-images ## measure a cluster's life with delays and losses on the way to it, as root; updates docs/performance.md
+	@go run ./test/bench -mode distance -from-version $(FROM) -kubernetes-version $(VERSION) -runs $(or $(RUNS),1) -write docs/performance.md
 
 bench-move: N := 100
 bench-move: binaries ## measure a move of N clusters in memory to a second management cluster; updates docs/performance.md

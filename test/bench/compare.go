@@ -22,17 +22,30 @@ type fleetRun struct {
 type comparedFigure struct {
 	label, format string
 	value         func(fleetRun) float64
+	// aim is for a comparison with aimBase, and met reports whether the figure or its ratio meets it; nil without an aim.
+	aim string
+	met func(figure, ratio float64) bool
+}
+
+// aimBase is the commit that the aims refer to.
+const aimBase = "4cd976bc"
+
+func ratioAtMost(limit float64) func(_, ratio float64) bool {
+	return func(_, ratio float64) bool { return ratio <= limit }
 }
 
 // comparedFigures leave out the first cluster, as the creation does.
 var comparedFigures = []comparedFigure{
-	{"clusters per minute until all are Available", "%.1f", func(r fleetRun) float64 { return float64(r.Clusters-1) * 60 / r.Creation.Seconds }},
-	{"CPU seconds per cluster", "%.2f", func(r fleetRun) float64 { return sum(r.Creation.CPU) / float64(r.Clusters-1) }},
-	{"of these in kube-apiserver", "%.2f", func(r fleetRun) float64 { return r.Creation.CPU["kube-apiserver"] / float64(r.Clusters-1) }},
-	{"write requests per machine", "%.1f", func(r fleetRun) float64 { return sum(r.Creation.Writes) / float64(r.Machines-machinesPerCluster) }},
-	{"highest resident memory of all processes, MiB", "%.0f", func(r fleetRun) float64 { return sum(residentOf(r.Creation)) / (1 << 20) }},
-	{"settled: CPU cores in use", "%.3f", func(r fleetRun) float64 { return sum(r.Settled.CPU) / r.Settled.Seconds }},
-	{"seconds of `slipway up` with the data of the fleet", "%.1f", func(r fleetRun) float64 { return r.restart.Seconds() }},
+	{"clusters per minute until all are Available", "%.1f", func(r fleetRun) float64 { return float64(r.Clusters-1) * 60 / r.Creation.Seconds },
+		"ratio 3", func(_, ratio float64) bool { return ratio >= 3 }},
+	{"CPU seconds per cluster", "%.2f", func(r fleetRun) float64 { return sum(r.Creation.CPU) / float64(r.Clusters-1) }, "", nil},
+	{"of these in kube-apiserver", "%.2f", func(r fleetRun) float64 { return r.Creation.CPU["kube-apiserver"] / float64(r.Clusters-1) }, "", nil},
+	{"write requests per machine", "%.1f", func(r fleetRun) float64 { return sum(r.Creation.Writes) / float64(r.Machines-machinesPerCluster) },
+		"16", func(writes, _ float64) bool { return writes <= 16 }},
+	{"highest resident memory of all processes, MiB", "%.0f", func(r fleetRun) float64 { return sum(residentOf(r.Creation)) / (1 << 20) },
+		"ratio 0.5", ratioAtMost(0.5)},
+	{"settled: CPU cores in use", "%.3f", func(r fleetRun) float64 { return sum(r.Settled.CPU) / r.Settled.Seconds }, "ratio 0.33", ratioAtMost(1.0 / 3)},
+	{"seconds of `slipway up` with the data of the fleet", "%.1f", func(r fleetRun) float64 { return r.restart.Seconds() }, "ratio 0.5", ratioAtMost(0.5)},
 }
 
 // measureComparison alternates between this build and the base. Both use the same Kubernetes programs.
@@ -43,7 +56,7 @@ func (b *benchmark) measureComparison(ctx context.Context, _ string) (string, er
 	}
 	b.binaries = strings.TrimSpace(folder)
 	programs := [2]string{b.program, b.base}
-	var runs [2][]fleetRun
+	var runs [3][]fleetRun
 	for range b.runs {
 		for side, program := range programs {
 			logf("%s", program)
@@ -53,8 +66,15 @@ func (b *benchmark) measureComparison(ctx context.Context, _ string) (string, er
 			}
 			runs[side] = append(runs[side], run)
 		}
+		if b.upstream {
+			run, err := b.measureUpstream(ctx)
+			if err != nil {
+				return "", err
+			}
+			runs[2] = append(runs[2], run)
+		}
 	}
-	return b.comparisonTable(runs[0], runs[1]), nil
+	return b.comparisonTable(runs[0], runs[1], runs[2]), nil
 }
 
 func (b *benchmark) measureSide(ctx context.Context, program string) (run fleetRun, err error) {
@@ -76,18 +96,40 @@ func (b *benchmark) measureSide(ctx context.Context, program string) (run fleetR
 	return run, err
 }
 
-func (b *benchmark) comparisonTable(own, base []fleetRun) string {
+// comparisonTable has a column for upstream if that has runs.
+func (b *benchmark) comparisonTable(own, base, upstream []fleetRun) string {
 	var text tableWriter
 	name := filepath.Base(filepath.Dir(b.base))
-	text.line("%s", b.introduction(fmt.Sprintf("bench-scale BASE=%s N=%d RUNS=%d", name, b.clusters, b.runs),
-		fmt.Sprintf("%s; 1 control plane and %d workers per cluster", b.version, machinesPerCluster-1)))
-	text.line("| %d clusters | Slipway | `%s` | Ratio |", b.clusters, name)
-	text.line("|---|---:|---:|---:|")
+	target := fmt.Sprintf("bench-scale BASE=%s N=%d RUNS=%d", name, b.clusters, b.runs)
+	header := []string{fmt.Sprint(b.clusters, " clusters"), "Slipway", "`" + name + "`", "Ratio"}
+	if name == aimBase {
+		header = append(header, "Aim")
+	}
+	if len(upstream) > 0 {
+		header, target = append(header, "Cluster API's managers"), target+" UPSTREAM=1"
+	}
+	text.line("%s", b.introduction(target, fmt.Sprintf("%s; 1 control plane and %d workers per cluster", b.version, machinesPerCluster-1)))
+	text.line("| %s |\n|---|%s", strings.Join(header, " | "), strings.Repeat("---:|", len(header)-1))
 	for _, figure := range comparedFigures {
 		ours, theirs := figure.median(own), figure.median(base)
-		text.line("| %s | %s | %s | %.2f |", figure.label, fmt.Sprintf(figure.format, ours), fmt.Sprintf(figure.format, theirs), ours/theirs)
+		row := []string{figure.label, figure.cell(ours), figure.cell(theirs), fmt.Sprintf("%.2f", ours/theirs)}
+		if name == aimBase {
+			row = append(row, markMissed(figure.aim, figure.met == nil || figure.met(ours, ours/theirs)))
+		}
+		if len(upstream) > 0 {
+			row = append(row, figure.cell(figure.median(upstream)))
+		}
+		text.line("| %s |", strings.Join(row, " | "))
 	}
 	return text.String()
+}
+
+// cell is a dash for a figure that was not measured.
+func (f comparedFigure) cell(value float64) string {
+	if value == 0 {
+		return "-"
+	}
+	return fmt.Sprintf(f.format, value)
 }
 
 func (f comparedFigure) median(runs []fleetRun) float64 {

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
@@ -35,6 +37,24 @@ func newClient(kubeconfig string) (client.Client, error) {
 	}
 	config.Timeout = clientTimeout
 	return client.New(config, client.Options{Scheme: types})
+}
+
+// newCachedClient reads from watches until the context ends. Polls of the API server would take processor time from the machines that
+// are being measured, which the baselines have for themselves.
+func newCachedClient(ctx context.Context, kubeconfig string) (client.Client, error) {
+	config, types, err := loadConfig(kubeconfig)
+	if err != nil {
+		return nil, err
+	}
+	objects, err := cache.New(config, cache.Options{Scheme: types})
+	if err != nil {
+		return nil, fmt.Errorf("create cache: %w", err)
+	}
+	go func() { _ = objects.Start(ctx) }() // it fails only when it is started twice
+	if !objects.WaitForCacheSync(ctx) {
+		return nil, ctx.Err()
+	}
+	return client.New(config, client.Options{Scheme: types, Cache: &client.CacheOptions{Reader: objects}})
 }
 
 // newWatchClient is newClient without a timeout, which would end watches.

@@ -6,8 +6,10 @@
 //	hosts       the same on empty hosts, over SSH
 //	upgrade     scaling, upgrade and repair of a cluster, by phase, the availability of its API meanwhile, and the CPU time
 //	            and memory of the management cluster
+//	distance    creation, upgrade, scaling and repair with delays and losses between the management cluster and the cluster
 //	scale       the cost of many clusters in memory, without containers, and of the same clusters with a ClusterClass
 //	compare     the creation of many clusters in memory, their cost when settled and a restart, beside another build of Slipway
+//	            and, with -upstream, Cluster API's managers
 //	move        a move of many clusters in memory to a second management cluster
 //
 // The first three also measure a baseline: a script that does the same with kubeadm and without Slipway (baseline.sh,
@@ -41,7 +43,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
-// clusterName is the name of the cluster of quickstart, hosts and upgrade.
+// clusterName is the name of the cluster of the modes with containers.
 const clusterName = "bench"
 
 // benchmark is one run of this command.
@@ -54,6 +56,7 @@ type benchmark struct {
 	clusters    int
 	jsonPath    string
 	base        string
+	upstream    bool
 
 	// program is the slipway to run, and binaries its folder of Kubernetes programs; empty for the one that it builds.
 	program, binaries string
@@ -65,6 +68,8 @@ type benchmark struct {
 	// startTime is the duration of slipway up, and emptyState the state after it.
 	startTime  time.Duration
 	emptyState standalone.State
+	// managers are processes that count besides those of the management cluster.
+	managers []standalone.Process
 	// initialLoad is the load average before the run.
 	initialLoad string
 }
@@ -80,6 +85,7 @@ type mode struct {
 var modes = map[string]mode{
 	"quickstart": {measure: (*benchmark).measureQuickstart, makeTarget: "bench-quickstart"},
 	"compare":    {measure: (*benchmark).measureComparison, makeTarget: "bench-scale BASE"},
+	"distance":   {measure: (*benchmark).measureDistances, makeTarget: "bench-distance"},
 	"hosts":      {measure: (*benchmark).measureHosts, makeTarget: "bench-hosts"},
 	"move":       {measure: (*benchmark).measureMove, makeTarget: "bench-move"},
 	"scale":      {measure: (*benchmark).measureScale, makeTarget: "bench-scale"},
@@ -89,7 +95,7 @@ var modes = map[string]mode{
 func main() {
 	b := benchmark{program: "bin/slipway"}
 	var outputPath, modeName string
-	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade, scale, compare or move")
+	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade, distance, scale, compare or move")
 	flag.StringVar(&b.version, "kubernetes-version", nodeimage.PinnedVersions()[0], "Kubernetes version")
 	flag.StringVar(&b.fromVersion, "from-version", nodeimage.PinnedVersions()[1], "Kubernetes version before the upgrade")
 	flag.IntVar(&b.workers, "workers", 2, "number of workers in the modes quickstart and hosts")
@@ -97,6 +103,7 @@ func main() {
 	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in the modes scale, compare and move, at least 2")
 	flag.StringVar(&b.jsonPath, "json", "", "file for the results of mode scale as JSON")
 	flag.StringVar(&b.base, "base", "", "the other slipway of mode compare; the tables show the name of its folder")
+	flag.BoolVar(&b.upstream, "upstream", false, "add Cluster API's managers to mode compare")
 	flag.StringVar(&outputPath, "write", "", "file in which to replace the tables")
 	flag.Parse()
 	ctrllog.SetLogger(logr.Discard())
@@ -105,7 +112,7 @@ func main() {
 	context.AfterFunc(ctx, stop) // a second signal ends the process during the cleanup
 	selected, known := modes[modeName]
 	if !known {
-		fmt.Fprintf(os.Stderr, "bench: unknown mode %q: use quickstart, hosts, upgrade, scale, compare or move\n", modeName)
+		fmt.Fprintf(os.Stderr, "bench: unknown mode %q: use quickstart, hosts, upgrade, distance, scale, compare or move\n", modeName)
 		os.Exit(2)
 	}
 	b.inMemory = modeName == "scale" || modeName == "compare" || modeName == "move"
@@ -138,6 +145,9 @@ func (b *benchmark) start(ctx context.Context) (err error) {
 }
 
 func (b *benchmark) run(ctx context.Context, selected mode, outputPath string) (err error) {
+	if os.Getenv(processesVariable) != "" {
+		return b.measureBesideUpstream(ctx)
+	}
 	if b.home, err = os.MkdirTemp("", "slipway-bench-"); err != nil {
 		return fmt.Errorf("create data directory: %w", err)
 	}

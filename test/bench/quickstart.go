@@ -71,7 +71,9 @@ type phaseReader func(ctx context.Context, management client.Client) ([]string, 
 
 // measureCreation creates a cluster with Slipway and deletes it.
 func (b *benchmark) measureCreation(ctx context.Context, start time.Time, completedPhases phaseReader, flags ...string) (phaseTimes, error) {
-	management, err := newClient(b.kubeconfig())
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	management, err := newCachedClient(ctx, b.kubeconfig())
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +151,7 @@ func (b *benchmark) completedPhases(ctx context.Context, management client.Clien
 func (b *benchmark) quickstartTables(slipway, baseline []phaseTimes, finalState standalone.State, images []image) string {
 	var text tableWriter
 	text.line("%s", b.introduction("bench-quickstart", fmt.Sprintf("%s, 1 control plane and %d workers", b.version, b.workers)))
-	text.compare("Seconds since the start until", quickstartPhases, "all nodes were Ready", 1.3, slipway, baseline)
+	text.compare("Seconds since the start until", quickstartPhases, "all nodes were Ready", 0.8, slipway, baseline)
 	text.line("| Management cluster | |")
 	text.line("|---|---:|")
 	text.line("| `slipway up` with an empty data directory, until ready | %.1f s |", b.startTime.Seconds())

@@ -135,7 +135,7 @@ func (b *benchmark) measure(ctx context.Context, action func() error) (measureme
 	if err != nil {
 		return measurement{}, err
 	}
-	recorder, start := recordUsage(ctx, state.Processes), time.Now()
+	recorder, start := recordUsage(ctx, append(state.Processes, b.managers...)), time.Now()
 	actionErr := action()
 	duration := time.Since(start)
 	usage, err := recorder.stop()

@@ -33,8 +33,16 @@ func (w *tableWriter) compare(header string, phases []phase, goal string, aim fl
 		w.line("| %s | %s | %s |", phase.label, formatSeconds(median(slipway, phase.name)), formatSeconds(median(baseline, phase.name)))
 	}
 	last := phases[len(phases)-1].name
-	w.line("\nSlipway takes %.2f times as long as the baseline (aim: at most %.1f). All runs, in seconds until %s: Slipway %s; baseline %s.\n",
-		median(slipway, last).Seconds()/median(baseline, last).Seconds(), aim, goal, listTimes(slipway, last), listTimes(baseline, last))
+	ratio := median(slipway, last).Seconds() / median(baseline, last).Seconds()
+	w.line("\nSlipway takes %.2f times as long as the baseline (aim: %s). All runs, in seconds until %s: Slipway %s; baseline %s.\n",
+		ratio, markMissed(fmt.Sprintf("at most %.1f", aim), ratio <= aim), goal, listTimes(slipway, last), listTimes(baseline, last))
+}
+
+func markMissed(aim string, met bool) string {
+	if met {
+		return aim
+	}
+	return aim + ", **missed**"
 }
 
 // formatSeconds returns a dash for a phase that was not measured.

@@ -39,19 +39,19 @@ const (
 
 const (
 	stageTimeout = 15 * time.Minute
-	// pollInterval is a compromise: polls load the management cluster.
+	// pollInterval is a compromise: some polls read from the workload cluster.
 	pollInterval = 200 * time.Millisecond
 	// addonsTimeout bounds the reads from the workload cluster in a poll.
 	addonsTimeout = 2 * time.Second
 )
 
-// healthCheck is a MachineHealthCheck with short timeouts, because only the repair after them is of interest.
+// healthCheck is a MachineHealthCheck for Machines with a label. Its timeouts are short, because only the repair after them is of interest.
 const healthCheck = `apiVersion: cluster.x-k8s.io/v1beta2
 kind: MachineHealthCheck
-metadata: {name: ` + clusterName + `-control-plane, namespace: default}
+metadata: {name: ` + clusterName + `-quick, namespace: default}
 spec:
   clusterName: ` + clusterName + `
-  selector: {matchLabels: {cluster.x-k8s.io/control-plane: ""}}
+  selector: {matchExpressions: [{key: %s, operator: Exists}]}
   checks:
     nodeStartupTimeoutSeconds: 300
     unhealthyNodeConditions:
@@ -148,6 +148,8 @@ type clusterUnderTest struct {
 
 // measureStages creates a cluster, measures all stages, and deletes it.
 func (b *benchmark) measureStages(ctx context.Context) (stageResults, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	c := clusterUnderTest{benchmark: b, stageResults: newStageResults(), workloadKubeconfig: filepath.Join(b.home, "workload.kubeconfig")}
 	if err := c.create(ctx); err != nil {
 		return c.stageResults, err
@@ -165,12 +167,8 @@ func (b *benchmark) measureStages(ctx context.Context) (stageResults, error) {
 	if err := c.measureStage(ctx, stageUpgrade, phaseUpgraded, upgrade, func(s clusterSnapshot) []string { return s.completedUpgrade(b.version) }); err != nil {
 		return c.stageResults, err
 	}
-	check := &unstructured.Unstructured{}
-	if err := yaml.Unmarshal([]byte(healthCheck), check); err != nil {
-		return c.stageResults, fmt.Errorf("read MachineHealthCheck: %w", err)
-	}
-	if err := c.management.Create(ctx, check); err != nil {
-		return c.stageResults, fmt.Errorf("create MachineHealthCheck: %w", err)
+	if err := createHealthCheck(ctx, c.management, clusterv1.MachineControlPlaneLabel); err != nil {
+		return c.stageResults, err
 	}
 	for _, stage := range []string{stageFollower, stageLeader} {
 		machine, err := c.selectControlPlane(ctx, stage == stageLeader)
@@ -184,6 +182,17 @@ func (b *benchmark) measureStages(ctx context.Context) (stageResults, error) {
 	}
 	_, err := b.slipway(ctx, "delete", "cluster", clusterName, "--wait=2m")
 	return c.stageResults, err
+}
+
+func createHealthCheck(ctx context.Context, management client.Client, label string) error {
+	check := &unstructured.Unstructured{}
+	if err := yaml.Unmarshal(fmt.Appendf(nil, healthCheck, label), check); err != nil {
+		return fmt.Errorf("read MachineHealthCheck: %w", err)
+	}
+	if err := management.Create(ctx, check); err != nil {
+		return fmt.Errorf("create MachineHealthCheck: %w", err)
+	}
+	return nil
 }
 
 // create creates a cluster of one control plane and one worker.
@@ -205,7 +214,7 @@ func (c *clusterUnderTest) create(ctx context.Context) error {
 		return err
 	}
 	c.processes = state.Processes
-	if c.management, err = newClient(c.kubeconfig()); err != nil {
+	if c.management, err = newCachedClient(ctx, c.kubeconfig()); err != nil {
 		return err
 	}
 	c.workload, err = newClient(c.workloadKubeconfig)

@@ -25,9 +25,9 @@ func (b *benchmark) upgradeTables(slipway, baseline []stageResults) string {
 	var text tableWriter
 	text.line("%s", b.introduction("bench-upgrade", fmt.Sprintf("%s to %s, %d control planes and %d worker", b.fromVersion, b.version, controlPlanes, upgradeWorkers)))
 	text.availabilityTable(slipway, baseline)
-	text.compare(fmt.Sprintf("Seconds since scaling from 1 to %d control planes, until", controlPlanes), scaleUpPhases, "all nodes were Ready", 1.5,
+	text.compare(fmt.Sprintf("Seconds since scaling from 1 to %d control planes, until", controlPlanes), scaleUpPhases, "all nodes were Ready", 0.9,
 		timesOf(slipway, stageScaleUp), timesOf(baseline, stageScaleUp))
-	text.compare("Seconds since the start of the upgrade, until", upgradePhases, "the upgrade was complete", 1.5,
+	text.compare("Seconds since the start of the upgrade, until", upgradePhases, "the upgrade was complete", 0.8,
 		timesOf(slipway, stageUpgrade), timesOf(baseline, stageUpgrade))
 	text.repairTable(slipway)
 	text.usageTable(slipway)

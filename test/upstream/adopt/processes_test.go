@@ -45,14 +45,18 @@ func (s *server) runDeployments() {
 	}()
 	s.t.Cleanup(func() {
 		<-done
-		for _, p := range running {
-			_ = p.command.Process.Kill() // it may have ended
-			<-p.ended
-		}
+		kill(running)
 		if s.t.Failed() {
 			s.t.Logf("for the logs of the processes, run: test/upstream/adopt/run -artifacts")
 		}
 	})
+}
+
+func kill(running map[string]*process) {
+	for _, p := range running {
+		_ = p.command.Process.Kill() // it may have ended
+		<-p.ended
+	}
 }
 
 func (s *server) syncDeployments(ctx context.Context, running map[string]*process) error {

@@ -37,10 +37,10 @@ const (
 
 // server is a management cluster without controllers.
 type server struct {
-	t                  *testing.T
-	folder, kubeconfig string
-	config             *rest.Config
-	client             client.Client
+	t                        *testing.T
+	folder, home, kubeconfig string
+	config                   *rest.Config
+	client                   client.Client
 }
 
 func startServer(t *testing.T) *server {
@@ -50,9 +50,9 @@ func startServer(t *testing.T) *server {
 	}
 	log.SetLogger(logr.Discard())
 	enableLoopback(t)
-	s := &server{t: t, folder: t.ArtifactDir()}
+	s := &server{t: t, folder: t.ArtifactDir(), home: t.TempDir()}
 	cluster, err := standalone.Start(t.Context(), standalone.Options{
-		Home: t.TempDir(), BinariesDir: os.Getenv(binariesVariable), AuditPolicy: standalone.AuditPolicyNone, NoControllers: true, Log: logr.Discard(),
+		Home: s.home, BinariesDir: os.Getenv(binariesVariable), AuditPolicy: standalone.AuditPolicyNone, NoControllers: true, Log: logr.Discard(),
 	})
 	s.must(err)
 	t.Cleanup(func() { s.must(cluster.Stop(context.Background())) })
@@ -111,7 +111,7 @@ func (s *server) await(check func() error) {
 // command returns a process that does not outlive the test.
 func (s *server) command(program string, arguments ...string) *exec.Cmd {
 	command := exec.Command(program, arguments...)
-	command.Env = []string{"GOGC=400", "KUBECONFIG=" + s.kubeconfig, "SLIPWAY_HOME=" + filepath.Join(s.folder, "home")}
+	command.Env = []string{"GOGC=" + os.Getenv("GOGC"), "KUBECONFIG=" + s.kubeconfig, "SLIPWAY_HOME=" + filepath.Join(s.folder, "home")}
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	return command
 }
