@@ -149,11 +149,11 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 		return s, err
 	}
 	reads := requiredObjects(s)
-	if initialized := controlPlaneInitialized(s.Cluster); reads.lock && !(initialized && o.withoutLock.has(config)) {
+	if reads.lock && !(controlPlaneInitialized(s.Cluster) && o.withoutLock.has(config)) {
 		if err := observeLock(ctx, reader, &s); err != nil {
 			return s, err
 		}
-		if initialized && s.Lock == nil {
+		if controlPlaneInitialized(s.Cluster) && s.Lock == nil {
 			o.withoutLock.add(config)
 		}
 	}

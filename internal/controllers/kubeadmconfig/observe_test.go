@@ -198,7 +198,13 @@ func TestRemovedTokenIsNotReadAgain(t *testing.T) {
 	}
 }
 
-// A lock shows whether its Machine exists. A Machine without the lock generates no keys.
+func TestMachineWithoutCluster(t *testing.T) {
+	config, machine, _ := ownedObjects()
+	if s, _ := mustObserve(t, nil, config, machine); Plan(s).Outcome.Reason != "ClusterNotFound" {
+		t.Errorf("the outcome is %s", Plan(s).Outcome)
+	}
+}
+
 func TestReleasedLockIsNotReadAgain(t *testing.T) {
 	config, machine, cluster := ownedObjects()
 	machine.Labels, machine.Status.NodeRef.Name = map[string]string{clusterv1.MachineControlPlaneLabel: ""}, "worker"
@@ -216,6 +222,7 @@ func TestReleasedLockIsNotReadAgain(t *testing.T) {
 	}
 }
 
+// A lock shows whether its Machine exists. A Machine without the lock generates no keys.
 func TestObserveLock(t *testing.T) {
 	config, machine, cluster := ownedObjects()
 	machine.Labels = map[string]string{clusterv1.MachineControlPlaneLabel: ""}
