@@ -87,6 +87,8 @@ type Infrastructure struct {
 	ClonedFromName, ClonedFromGroupKind string
 	// Metadata is the metadata of the object, with the managed fields of this controller.
 	Metadata *metav1.PartialObjectMetadata
+	// Deleting is true when the provider is removing the host.
+	Deleting bool
 	// ReadError explains why the object could not be read. It may exist.
 	ReadError string
 	// BootstrapEnded is true when the provider reports that the bootstrap of the host has ended.
@@ -264,6 +266,7 @@ func newInfrastructureFacts(object *contract.Object) *Infrastructure {
 		ClonedFromName:      annotations[clusterv1.TemplateClonedFromNameAnnotation],
 		ClonedFromGroupKind: annotations[clusterv1.TemplateClonedFromGroupKindAnnotation],
 		Metadata:            metadata,
+		Deleting:            object.GetDeletionTimestamp() != nil,
 	}
 }
 

@@ -288,11 +288,11 @@ func TestExternalEtcdIsNotRead(t *testing.T) {
 
 // A read of etcd would wait for a host that is gone. A host with the hook may still have a member.
 func TestRemovedHostIsNotAsked(t *testing.T) {
-	gone := MachineObjects{Infrastructure: &Infrastructure{Metadata: &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: &metav1.Time{}}}}}
-	controlPlane, cluster, _ := newTestObjects()
-	s := Snapshot{ControlPlane: controlPlane, Cluster: cluster, Objects: map[string]MachineObjects{
-		"removed": gone, "held": gone, "running": {Infrastructure: &Infrastructure{Metadata: &metav1.PartialObjectMetadata{}}},
-	}}
+	controlPlane, cluster, host := newTestObjects()
+	running := MachineObjects{Infrastructure: newInfrastructureFacts(&contract.Object{Unstructured: host})}
+	host.SetDeletionTimestamp(&metav1.Time{Time: testTime})
+	gone := MachineObjects{Infrastructure: newInfrastructureFacts(&contract.Object{Unstructured: host})}
+	s := Snapshot{ControlPlane: controlPlane, Cluster: cluster, Objects: map[string]MachineObjects{"removed": gone, "held": gone, "running": running}}
 	for _, name := range []string{"active", "held", "missing", "removed", "running"} {
 		machine := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{Name: name}}
 		if machine.Status.NodeRef.Name = name; name != "active" {

@@ -87,7 +87,7 @@ func observeEtcd(ctx context.Context, reader engine.Reader, s *Snapshot) {
 	withHosts := slices.DeleteFunc(slices.Clone(s.Machines), func(machine *clusterv1.Machine) bool {
 		_, held := machine.Annotations[preTerminateHook]
 		host := s.Objects[machine.Name].Infrastructure
-		return machine.DeletionTimestamp != nil && !held && (host == nil || host.Metadata != nil && host.Metadata.DeletionTimestamp != nil)
+		return machine.DeletionTimestamp != nil && !held && (host == nil || host.Deleting)
 	})
 	if nodes := nodeNames(withHosts); !hasExternalEtcd(s.ControlPlane) && len(nodes) > 0 {
 		view, err := reader.Workloads().Etcd(ctx, client.ObjectKeyFromObject(s.Cluster), nodes)

@@ -78,10 +78,10 @@ func joinBlockers(s *state) []string {
 }
 
 // awaitsFirstProbes reports whether a Machine has completed its join, and its containers that are not ready run for the first
-// time and have not passed their startup probe yet. The kubelet tries that probe only every ten seconds. The next join does not
-// depend on it, because memberProblems asks etcd itself.
+// time and have not passed their startup probe yet. The kubelet tries that probe only every ten seconds. Until then the answer of
+// its etcd member shows that the host runs.
 func awaitsFirstProbes(s *state, machine *machineState) bool {
-	if machine.mayStillJoin || s.stackedEtcd && !machine.hasVote {
+	if machine.mayStillJoin || !machine.hasVote {
 		return false
 	}
 	return !slices.ContainsFunc(components(s.ControlPlane), func(part component) bool {

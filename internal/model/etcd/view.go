@@ -160,7 +160,7 @@ func (v View) Problem(member Member) string {
 	answer, asked := v.Statuses[v.NodeOf(member)]
 	switch {
 	case !asked:
-		return "the member was not asked, because no Machine is known for it"
+		return "the member was not asked, because no host is known for it"
 	case answer.Err != "":
 		return answer.Err
 	case answer.ID != member.ID:
