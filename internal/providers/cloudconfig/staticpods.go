@@ -3,6 +3,7 @@
 package cloudconfig
 
 import (
+	"path"
 	"regexp"
 	"slices"
 )
@@ -25,8 +26,10 @@ var staticPodPatches = []struct{ target, operations string }{
 
 var (
 	initKind = kindLine("InitConfiguration")
+	// currentFormat has the timeouts in each machine's own configuration. Earlier formats have them in the cluster's.
+	currentFormat = regexp.MustCompile(`(?m)^apiVersion: kubeadm\.k8s\.io/v1beta4$`)
 	// ownStaticPods matches patches, and the timeouts from which kubeadm derives the startup probes.
-	ownStaticPods = regexp.MustCompile(`(?m)^(patches|timeouts|\s+timeoutForControlPlane):`)
+	ownStaticPods = regexp.MustCompile(`(?m)^(patches|timeouts):`)
 )
 
 // WithQuickStaticPods returns a copy of the steps in which kubeadm patches the Pods of a control plane to be ready sooner. A
@@ -34,7 +37,7 @@ var (
 func WithQuickStaticPods(steps []Step) []Step {
 	at := slices.IndexFunc(steps, func(step Step) bool {
 		file, ok := step.(WriteFile)
-		return ok && (initKind.Match(file.Content) || joinsControlPlane(step))
+		return ok && path.Dir(file.Path) == "/run/kubeadm" && currentFormat.Match(file.Content) && (initKind.Match(file.Content) || joinsControlPlane(step))
 	})
 	if at < 0 || ownStaticPods.Match(steps[at].(WriteFile).Content) {
 		return steps

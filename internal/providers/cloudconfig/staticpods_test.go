@@ -9,16 +9,22 @@ import (
 	jsonpatch "github.com/evanphx/json-patch/v5"
 )
 
+const (
+	kubeadmPath = "/run/kubeadm/kubeadm.yaml"
+	v1beta4     = "apiVersion: kubeadm.k8s.io/v1beta4\n"
+)
+
 func TestQuickStaticPods(t *testing.T) {
-	const initialize, join = "kind: ClusterConfiguration\n---\nkind: InitConfiguration\nskipPhases: []\n", "kind: JoinConfiguration\n"
+	const initialize, join = "kind: ClusterConfiguration\n---\n" + v1beta4 + "kind: InitConfiguration\nskipPhases: []\n", v1beta4 + "kind: JoinConfiguration\n"
 	for config, patched := range map[string]bool{
 		initialize: true, join + "controlPlane: {}\n": true, join: false, "text": false,
-		initialize + "patches:\n  directory: /mine\n":             false,
-		join + "controlPlane: {}\ntimeouts:\n  discovery: 9m\n":   false,
-		"apiServer:\n  timeoutForControlPlane: 9m\n" + initialize: false,
+		initialize + "patches:\n  directory: /mine\n":           false,
+		join + "controlPlane: {}\ntimeouts:\n  discovery: 9m\n": false,
+		strings.ReplaceAll(initialize, "v1beta4", "v1beta3"):    false,
 	} {
-		steps := WithQuickStaticPods([]Step{WriteFile{Content: []byte(config)}, Command{Shell: "kubeadm"}})
-		got := string(steps[0].(WriteFile).Content)
+		script := WriteFile{Path: "/root/script", Content: []byte(initialize)}
+		steps := WithQuickStaticPods([]Step{script, WriteFile{Path: kubeadmPath, Content: []byte(config)}})
+		got := string(steps[1].(WriteFile).Content)
 		if !patched && (got != config || len(steps) != 2) {
 			t.Errorf("%q becomes %q in %d steps", config, got, len(steps))
 		}
@@ -29,7 +35,7 @@ func TestQuickStaticPods(t *testing.T) {
 }
 
 func TestBurstOfUserHasPriority(t *testing.T) {
-	file := WithQuickStaticPods([]Step{WriteFile{Content: []byte("kind: InitConfiguration\n")}})[3].(WriteFile)
+	file := WithQuickStaticPods([]Step{WriteFile{Path: kubeadmPath, Content: []byte(v1beta4 + "kind: InitConfiguration\n")}})[3].(WriteFile)
 	patch, err := jsonpatch.DecodePatch(file.Content)
 	if err != nil {
 		t.Fatal(err)
