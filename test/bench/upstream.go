@@ -13,6 +13,7 @@ import (
 	"strconv"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // processesVariable lists the managers of Cluster API as JSON. It is set when TestFleet of test/upstream/adopt runs this program.
@@ -25,7 +26,7 @@ func (b *benchmark) measureUpstream(ctx context.Context) (run fleetRun, err erro
 		return run, err
 	}
 	b.id = ""
-	if err := os.MkdirAll(b.home, 0o700); err != nil {
+	if err := withWatchCache(b.binaries, b.home); err != nil {
 		return run, err
 	}
 	self, err := os.Executable()
@@ -38,13 +39,23 @@ func (b *benchmark) measureUpstream(ctx context.Context) (run fleetRun, err erro
 		return run, err
 	}
 	test := exec.CommandContext(ctx, "test/upstream/adopt/run", "-run", "TestFleet", "-timeout", "0")
-	test.Env = append(os.Environ(), "GOGC=100", "SLIPWAY_TEST_BINARIES="+b.binaries, "SLIPWAY_TEST_BENCH="+string(arguments))
+	test.Env = append(os.Environ(), "GOGC=100", "SLIPWAY_TEST_BINARIES="+b.home, "SLIPWAY_TEST_BENCH="+string(arguments))
 	test.Stdout, test.Stderr = os.Stderr, os.Stderr
 	if err := test.Run(); err != nil {
 		return run, fmt.Errorf("run Cluster API's managers: %w", err)
 	}
 	text, err := os.ReadFile(results)
 	return run, errors.Join(err, json.Unmarshal(text, &run.scaleResults))
+}
+
+// withWatchCache fills a folder with programs whose API server has its watch cache, as in the clusters that Cluster API runs on.
+func withWatchCache(binaries, folder string) error {
+	script := "#!/bin/sh\nexec " + shell.Literal(filepath.Join(binaries, "kube-apiserver")) + ` "$@" --watch-cache=true` + "\n"
+	err := errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(filepath.Join(folder, "kube-apiserver"), []byte(script), 0o700))
+	for _, name := range []string{"etcd", "kube-controller-manager"} {
+		err = errors.Join(err, os.Symlink(filepath.Join(binaries, name), filepath.Join(folder, name)))
+	}
+	return err
 }
 
 // measureBesideUpstream is the run of this program that measureUpstream causes.
