@@ -373,7 +373,7 @@ func (t *tool) waitForFleet(ctx context.Context, m *managementCluster, flags fle
 	waiting, cancel := context.WithTimeout(ctx, flags.wait)
 	defer cancel()
 	p.start(title)
-	// Resource version 0 allows an answer from the server's watch cache, which is much cheaper. Only the final check
+	// Resource version 0 allows an answer from a watch cache, if the server has one. Only the final check
 	// needs the latest state.
 	latest := false
 	for failures, pause := 0, firstFleetPollInterval; ; pause = min(pause*5/4, fleetPollInterval) {

@@ -30,7 +30,7 @@ func Binaries(ctx context.Context, o Options) (string, error) {
 }
 
 // ManagementBinaries is like Binaries, but obtains only etcd and Kubernetes. That is all that a management
-// cluster needs, and without CoreDNS it takes half as long to compile.
+// cluster needs.
 func ManagementBinaries(ctx context.Context, o Options) (string, error) {
 	return o.binaries(ctx, managementParts)
 }
