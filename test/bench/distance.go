@@ -148,7 +148,10 @@ func (c *distantCluster) repair(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(createHealthCheck(ctx, c.management, clusterv1.MachineDeploymentNameLabel), removeContainer(ctx, workers[0].Status.NodeRef.Name)); err != nil {
+	if err := createHealthCheck(ctx, c.management, clusterv1.MachineDeploymentNameLabel); err != nil {
+		return err
+	}
+	if err := removeContainer(ctx, workers[0].Status.NodeRef.Name); err != nil {
 		return err
 	}
 	_, err = c.awaitWorkers(ctx, 2, workers[0].Name)

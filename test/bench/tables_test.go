@@ -36,7 +36,8 @@ func TestUpgradeTables(t *testing.T) {
 		"| two control planes are added | kept open | 300 | 1 | 90.00 s | 0 of 300 | 11.00 s |\n",
 		"| the control plane with the etcd leader is killed and replaced | new for each request | 300 | 0 | 0.20 s | - | - |\n",
 		"| **the upgrade is complete** | 15.0 | 10.0 |\n",
-		"Slipway takes 1.50 times as long as the baseline (aim: at most 0.8, **missed**). All runs, in seconds until the upgrade was complete: Slipway 12.0, 15.0, 90.0; baseline 10.0, 10.0, 11.0.\n",
+		"Slipway takes 1.50 times as long as the baseline (aim: at most 0.8, **missed**). " +
+			"All runs, in seconds until the upgrade was complete: Slipway 12.0, 15.0, 90.0; baseline 10.0, 10.0, 11.0.\n",
 		"| **it is replaced and the cluster is complete** | 15.0 | 15.0 |\n",
 		"| etcd | 0.0 s, 0 MiB | 0.0 s, 0 MiB | 0.0 s, 0 MiB | 0.0 s, 0 MiB |\n| slipway | 15.0 s, 90 MiB |",
 	} {

@@ -87,7 +87,8 @@ func newFakeClient(t *testing.T, objects ...client.Object) client.Client {
 
 func mustObserve(t *testing.T, workload client.Client, objects ...client.Object) (s Snapshot, live int) {
 	t.Helper()
-	s, err := new(observer).observe(context.Background(), fakeReader{Client: newFakeClient(t, objects...), workload: workload, uncachedReads: &live}, engine.Key{Namespace: "default", Name: "worker"})
+	reader := fakeReader{Client: newFakeClient(t, objects...), workload: workload, uncachedReads: &live}
+	s, err := new(observer).observe(context.Background(), reader, engine.Key{Namespace: "default", Name: "worker"})
 	if err != nil {
 		t.Fatal(err)
 	}

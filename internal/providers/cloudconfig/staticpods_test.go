@@ -41,7 +41,8 @@ func TestBurstOfUserHasPriority(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := patch.Apply([]byte(`{"spec":{"containers":[{"command":["manager","--kube-api-burst=7"],"startupProbe":{"periodSeconds":10}}]}}`))
-	if err != nil || !strings.Contains(string(got), `["manager","--kube-api-burst=300","--kube-api-burst=7"]`) || !strings.Contains(string(got), `"periodSeconds":1,`) {
+	const command = `["manager","--kube-api-burst=300","--kube-api-burst=7"]`
+	if err != nil || !strings.Contains(string(got), command) || !strings.Contains(string(got), `"periodSeconds":1,`) {
 		t.Errorf("%s gives %s (%v)", file.Path, got, err)
 	}
 }

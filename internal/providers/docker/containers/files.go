@@ -36,7 +36,8 @@ func (c *Client) writeFiles(ctx context.Context, id string, files ...containerFi
 	var err error
 	writer := tar.NewWriter(&archive)
 	for _, file := range files {
-		header := &tar.Header{Name: strings.TrimPrefix(file.path, "/"), Mode: file.mode, Size: int64(len(file.content)), ModTime: time.Unix(0, 0), Typeflag: tar.TypeReg}
+		name := strings.TrimPrefix(file.path, "/")
+		header := &tar.Header{Name: name, Mode: file.mode, Size: int64(len(file.content)), ModTime: time.Unix(0, 0), Typeflag: tar.TypeReg}
 		paths, err = append(paths, file.path), errors.Join(err, writer.WriteHeader(header), write(writer, file.content))
 	}
 	if err = errors.Join(err, writer.Close()); err == nil {
