@@ -45,8 +45,11 @@ func request(ctx context.Context, writer client.Client, action plan.Action, owne
 		if action.ResourceVersion != "" {
 			only.ResourceVersion = &action.ResourceVersion
 		}
-		err := writer.Delete(ctx, object, only, client.PropagationPolicy(metav1.DeletePropagationBackground))
-		if err != nil {
+		options := []client.DeleteOption{only, client.PropagationPolicy(metav1.DeletePropagationBackground)}
+		if action.Immediately {
+			options = append(options, client.GracePeriodSeconds(0))
+		}
+		if err := writer.Delete(ctx, object, options...); err != nil {
 			return nil, client.IgnoreNotFound(err)
 		}
 		return &pendingWrite{kind: action.Ref.GroupVersionKind, key: client.ObjectKeyFromObject(object), uid: action.Ref.UID, deleted: true}, nil

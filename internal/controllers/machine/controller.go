@@ -51,7 +51,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachineStatus] {
 			engine.WritesContract(roleBootstrap, "patch", "delete"),
 			engine.WritesContract(roleInfrastructure, "patch", "delete"),
 			engine.WritesWorkload(nodeKind, "patch", "delete"),
-			engine.WritesWorkload(podKind, "evict"),
+			engine.WritesWorkload(podKind, "evict", "delete"),
 		},
 		Observe: observe,
 		Object: func(s Snapshot) client.Object {

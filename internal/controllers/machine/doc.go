@@ -18,8 +18,8 @@
 // # Deletion
 //
 // The steps are: wait for another control plane, wait for pre-drain hooks, drain the Node, detach volumes, wait
-// for pre-terminate hooks, delete the infrastructure object, delete the bootstrap object, delete the Node,
-// remove the finalizer. Each step derives its state from the observed objects, so it can be repeated after a
+// for pre-terminate hooks, delete the infrastructure object, delete the bootstrap object, delete the Node and
+// its Pods of DaemonSets, remove the finalizer. Each step derives its state from the observed objects, so it can be repeated after a
 // crash. The steps for the Node are skipped if the whole cluster, the control plane or the last control-plane
 // Machine is deleted; pre-terminate hooks are never skipped. A control plane does not count as deleted if it
 // cannot be read, or if its last Machine still waits for a successor.
@@ -50,7 +50,7 @@
 //
 // The Node is cordoned. Then each plan reads its Pods, the MachineDrainRules and the PodDisruptionBudgets
 // again, because no events announce changes. plan_drainrules.go determines the order of Pods, plan_budgets.go
-// predicts whether the API server allows an eviction. Pods are only evicted, never deleted: users override a
+// predicts whether the API server allows an eviction. A drain only evicts Pods, and deletes none: users override a
 // budget with the Machine's timeout or annotation.
 //
 // # Taints

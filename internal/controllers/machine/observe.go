@@ -43,6 +43,8 @@ type Snapshot struct {
 	Drain plan.Known[*Drain]
 	// Volumes is set only while volumes are detached, like Drain.
 	Volumes plan.Known[*Volumes]
+	// DaemonPods are the Pods of DaemonSets on the Node. They are read only between the deletions of the host and the Node.
+	DaemonPods []metav1.ObjectMeta
 	// Revisions is empty while the Machine is being deleted.
 	Revisions Revisions
 	// Rollout is nil for a Machine without MachineDeployment and while the Machine is being deleted.
@@ -135,6 +137,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 			return snapshot, err
 		}
 		observeDrain(ctx, reader, &snapshot)
+		observeDaemonPods(ctx, reader, &snapshot)
 	}
 	if !machines.Deleting(machine) {
 		snapshot.Revisions, snapshot.Rollout, err = observeOwners(ctx, reader, machine)

@@ -80,6 +80,24 @@ func observeDrain(ctx context.Context, reader engine.Reader, s *Snapshot) {
 	s.Volumes = plan.KnownValue(volumes, reader.Now())
 }
 
+// observeDaemonPods ignores errors, because Kubernetes deletes these Pods too.
+func observeDaemonPods(ctx context.Context, reader engine.Reader, s *Snapshot) {
+	node, derived := s.Node.Value, newState(*s)
+	if !s.Node.OK() || node == nil || node.DeletionTimestamp != nil || !derived.needsNodeCleanup || derived.hostMayExist {
+		return
+	}
+	pods := &corev1.PodList{}
+	workload, err := reader.Workloads().Reader(ctx, client.ObjectKeyFromObject(s.Cluster))
+	if err != nil || workload.List(ctx, pods, client.MatchingFields{"spec.nodeName": node.Name}) != nil {
+		return
+	}
+	for i := range pods.Items {
+		if pod := &pods.Items[i]; isDaemonSetPod(pod) {
+			s.DaemonPods = append(s.DaemonPods, metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID})
+		}
+	}
+}
+
 func readDrain(ctx context.Context, reader engine.Reader, workload client.Reader, s *Snapshot, draining bool) error {
 	observed := &Drain{}
 	pods := &corev1.PodList{}

@@ -136,6 +136,27 @@ func TestObserveDrainReadsOnlyWhatIsNeeded(t *testing.T) {
 }
 
 // A failed list must not count as an empty one.
+func TestDaemonPodsAreReadAfterTheHost(t *testing.T) {
+	daemon := podOnNode(newPod("kube-system", "proxy", nil), func(pod *corev1.Pod) {
+		pod.OwnerReferences = []metav1.OwnerReference{{Kind: "DaemonSet", Name: "proxy", Controller: new(true)}}
+	})
+	for _, test := range []struct {
+		hostGone bool
+		refused  string
+		want     int
+	}{{false, "", 0}, {true, "", 1}, {true, "PodList", 0}} {
+		s := drainingSnapshot()
+		if test.hostGone {
+			s.Infrastructure.Object = nil
+		}
+		workload := newWorkloadClient(t, new([]string), test.refused, daemon, podOnNode(newPod("shop", "web", nil)))
+		observeDaemonPods(t.Context(), providerReader{fakeReader: newFakeReader(t), workloads: fakeWorkloads{nodes: workload}}, &s)
+		if len(s.DaemonPods) != test.want || test.want > 0 && s.DaemonPods[0].Name != "proxy" {
+			t.Errorf("%+v: got %v", test, s.DaemonPods)
+		}
+	}
+}
+
 func TestObserveDrainFailures(t *testing.T) {
 	web := podOnNode(newPod("shop", "web", nil))
 	for refused, objects := range map[string][]client.Object{

@@ -137,12 +137,25 @@ func deleteNode(s state) (decided plan.Decision, done bool) {
 	default:
 		action := plan.Delete{Ref: nodeRef(s, node), Reason: "its host is deleted", NoEvent: true}
 		triedEnough := s.LastFailure.Of(action) && s.LastFailure.Count >= minNodeDeletionAttempts
-		return plan.Act(clusterv1.DeletingNodeReason, fmt.Sprintf("waiting for the deletion of Node %s", node.Name), action), triedEnough && expired(deadline)
+		actions := append([]plan.Action{action}, deleteDaemonPods(s)...)
+		return plan.Act(clusterv1.DeletingNodeReason, fmt.Sprintf("waiting for the deletion of Node %s", node.Name), actions...), triedEnough && expired(deadline)
 	}
 	if timeout > 0 {
 		decided = decided.RecheckAt(plan.Earliest(decided.Recheck, deadline))
 	}
 	return decided, expired(deadline)
+}
+
+// deleteDaemonPods follows the deletion of the Node, before which DaemonSets would replace these Pods. Kubernetes deletes them
+// 40 to 60 seconds later, and until then each stops the rollout of its DaemonSet, such as kube-proxy's in an upgrade.
+func deleteDaemonPods(s state) []plan.Action {
+	var actions []plan.Action
+	for i := range s.DaemonPods {
+		ref := plan.RefTo(podKind, &s.DaemonPods[i])
+		ref.Cluster = clusterKey(s)
+		actions = append(actions, plan.Delete{Ref: ref, Immediately: true, Reason: "its host is deleted", NoEvent: true})
+	}
+	return actions
 }
 
 // nodeDeletionTimeout returns 0 for no timeout.

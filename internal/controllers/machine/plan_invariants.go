@@ -28,6 +28,7 @@ func invariants(snapshot Snapshot, decided plan.Plan[clusterv1.MachineStatus]) [
 				check(object == nil || object.GetUID() != action.Ref.UID || foreignController(s.Machine, object) == nil, "it belongs to another Machine")
 			}
 			check(action.Ref.Kind != nodeKind.Kind || !s.hostMayExist && s.needsNodeCleanup, "a Node may be deleted only after its host, and not with its cluster")
+			check(action.Ref.Kind != podKind.Kind || !s.hostMayExist, "a Pod may be deleted only after its host")
 		case plan.Evict:
 			check(mayEvict(s), "Pods may be evicted only from a cordoned Node whose Machine is being deleted, after the hooks and before the host is deleted")
 			check(action.Ref.UID != "", "an eviction must have the Pod's UID")

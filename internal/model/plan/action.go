@@ -105,7 +105,9 @@ type Delete struct {
 	// ResourceVersion is a precondition; may be empty. It is for unused objects, which may be in use again
 	// when a delayed request arrives.
 	ResourceVersion string
-	Reason          string
+	// Immediately deletes a Pod without waiting for its kubelet.
+	Immediately bool
+	Reason      string
 	// NoEvent omits the action from the events of the reconciled object.
 	NoEvent bool
 }
