@@ -15,8 +15,8 @@ var engineMutants = []Mutant{
 		Name: "delete-without-uid", Invariant: "objects of others are left alone", Step: "arrive late", Scenario: "delayed delete requests",
 		Description: "a delete has no UID precondition and may delete a later object of the same name",
 		File:        "internal/engine/requests.go",
-		Old:         "err := writer.Delete(ctx, object, only, client.PropagationPolicy(metav1.DeletePropagationBackground))",
-		New:         "_ = only\n\t\terr := writer.Delete(ctx, object, client.PropagationPolicy(metav1.DeletePropagationBackground))",
+		Old:         "[]client.DeleteOption{only, client.PropagationPolicy(",
+		New:         "[]client.DeleteOption{client.PropagationPolicy(",
 	},
 	{
 		Name: "foreign-finalizers-removed", Invariant: "objects of others are left alone", Step: "adds a finalizer", Scenario: "Machine deletion blocked by a finalizer",
