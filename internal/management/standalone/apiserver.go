@@ -13,6 +13,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // serviceCIDR is a mandatory setting, but the management cluster has no nodes and no pods that would
@@ -120,6 +121,14 @@ func (p *readinessProbe) checkStarted(ctx context.Context) error {
 // is the first to use a kind for its parameters, as within a second of slipway up. The server answers all requests meanwhile.
 func (p *readinessProbe) checkHealthy(ctx context.Context) error {
 	return p.get(ctx, "/readyz?verbose&exclude=informer-sync")
+}
+
+// isStarting reports whether the server answers, and has not finished the steps of its start. It needs no etcd.
+func (p *readinessProbe) isStarting(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	err := p.get(ctx, "/readyz?verbose&exclude=etcd&exclude=etcd-readiness")
+	return err != nil && strings.Contains(err.Error(), "poststarthook/")
 }
 
 func (p *readinessProbe) get(ctx context.Context, path string) error {

@@ -55,7 +55,7 @@ type child struct {
 
 	stopping chan struct{}
 	done     chan struct{}
-	exits    chan string // the first exit, for awaitReady
+	exits    chan string // the oldest exit that nobody has read
 
 	mu        sync.Mutex
 	process   *os.Process
@@ -65,6 +65,8 @@ type child struct {
 	stopped   bool
 	lastExit  string
 	lastLines []string
+	// killReason describes the next exit, if restart causes it.
+	killReason string
 }
 
 func newChild(name string, home dataDir, binaries string, arguments []string, log logr.Logger, onChange func(processRecord)) (*child, error) {
@@ -161,6 +163,7 @@ func (c *child) runOnce() string {
 	if cause := c.home.explainOutput(c.output.recentCause()); cause != nil && c.dir == "" {
 		exit = cause.Error()
 	}
+	exit, c.killReason = cmp.Or(c.killReason, exit), ""
 	c.lastExit, c.lastLines = exit, relevantLines(c.output.tail(), 4)
 	c.mu.Unlock()
 	c.onChange(c.record())
@@ -203,6 +206,15 @@ func describeExit(state *os.ProcessState, err error) string {
 		return "ended by signal " + status.Signal().String()
 	}
 	return fmt.Sprintf("exit status %d", state.ExitCode())
+}
+
+// restart kills the process, so that run starts it again.
+func (c *child) restart(reason string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.process != nil && c.process.Kill() == nil {
+		c.killReason = reason
+	}
 }
 
 // stop sends SIGTERM, and SIGKILL after the grace period or when the context ends. It returns when the

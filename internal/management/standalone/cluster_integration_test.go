@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -279,7 +280,7 @@ func TestChildIsRestarted(t *testing.T) {
 	if err := c.Create(t.Context(), secret("kept")); err != nil {
 		t.Fatal(err)
 	}
-	for _, victim := range []*child{m.apiServerChild, m.etcdChild, m.controllerManagerChild} {
+	kill := func(victim *child) {
 		before := victim.record()
 		if err := before.Signal(syscall.SIGKILL); err != nil {
 			t.Fatal(err)
@@ -288,14 +289,35 @@ func TestChildIsRestarted(t *testing.T) {
 			now := victim.record()
 			return now.Restarts == before.Restarts+1 && now.IsAlive()
 		})
-		eventually(t, 60*time.Second, "the secret is readable after the restart of "+victim.name, func() bool {
+	}
+	awaitRecovery := func(from string, restarted *child, restarts int, lastExit string) {
+		eventually(t, 40*time.Second, "the secret is readable after "+from, func() bool {
 			return c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "kept"}, &corev1.Secret{}) == nil
 		})
+		eventually(t, 20*time.Second, "status is healthy after "+from, func() bool {
+			state, err := Status(t.Context(), string(m.home))
+			return err == nil && state.Healthy && slices.ContainsFunc(state.Processes, func(p Process) bool {
+				return p.Name == restarted.name && p.Restarts == restarts && strings.Contains(p.LastExit, lastExit)
+			})
+		})
 	}
-	eventually(t, 20*time.Second, "status is healthy", func() bool {
-		state, err := Status(t.Context(), string(m.home))
-		return err == nil && state.Healthy && state.Processes[1].Restarts == 1 && strings.Contains(state.Processes[1].LastExit, "signal 9")
-	})
+	for _, victim := range []*child{m.apiServerChild, m.etcdChild, m.controllerManagerChild} {
+		kill(victim)
+		awaitRecovery("the restart of "+victim.name, victim, 1, "signal 9")
+	}
+
+	probe, err := newReadinessProbe(m.home, m.url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	kill(m.apiServerChild)
+	for deadline := time.Now().Add(time.Minute); !probe.isStarting(t.Context()); time.Sleep(5 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("kube-apiserver never reported an unfinished start")
+		}
+	}
+	kill(m.etcdChild)
+	awaitRecovery("the end of etcd during the start of kube-apiserver", m.apiServerChild, 3, "etcd ended during its start")
 }
 
 // A remaining child process must not block the next start.

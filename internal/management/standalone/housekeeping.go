@@ -31,6 +31,7 @@ func (m *ManagementCluster) startHousekeeping() {
 			}
 		})
 	}
+	m.housekeeping.Go(func() { m.repeatInterruptedStarts(ctx) })
 	runEvery(etcdMaintenanceInterval, "maintain etcd", func(ctx context.Context) error {
 		summary, err := m.etcd.maintain(ctx)
 		if summary != "" {
@@ -56,4 +57,21 @@ func (m *ManagementCluster) renewCertificates(now time.Time) error {
 	}
 	m.options.Log.Info("renewed certificates", "files", written)
 	return writeKubeconfig(m.home, m.url)
+}
+
+// repeatInterruptedStarts restarts kube-apiserver if etcd ends during its start. A step of that start does not repeat a failed
+// read, so the server would stay unready for a minute, and then exit.
+func (m *ManagementCluster) repeatInterruptedStarts(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-m.etcdChild.exits:
+		}
+		if probe, err := newReadinessProbe(m.home, m.url); err != nil {
+			m.options.Log.Error(err, "check whether kube-apiserver is starting")
+		} else if probe.isStarting(ctx) {
+			m.apiServerChild.restart("killed by slipway, because etcd ended during its start")
+		}
+	}
 }
