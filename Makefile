@@ -7,7 +7,7 @@ SHELL := bash
 .ONESHELL:
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race check pins gen e2e e2e-long e2e-hosts e2e-pivot e2e-aws e2e-adopt e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-distance bench-scale bench-move clean clean-images
+.PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race guard check pins gen e2e e2e-long e2e-hosts e2e-pivot e2e-aws e2e-adopt e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-distance bench-scale bench-move clean clean-images
 
 # All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
 # would then fail without -buildvcs=false.
@@ -129,6 +129,10 @@ test-servers: build gotest ## run the tests on real API servers, and the compari
 test-race: build gotest ## run the tests of the engine, the management cluster and clusters in memory on real API servers, with the race detector
 	@$(EXPORT_BINARIES)
 	CGO_ENABLED=1 $(FAST_GOTEST) -race -timeout 30m $(CONCURRENT)
+
+# docs/adr/0016-fewer-writes.md describes the numbers. A commit that raises one explains why.
+guard: ## compare the writes and allocations for one cluster with the committed numbers (UPDATE=1 records new ones)
+	@go test -count=1 -v -run '^TestGuard$$' ./internal/simulate $(if $(UPDATE),-update)
 
 # SEED runs one seed and prints its log, SHRINK=1 with as few steps as violate the same invariant. SEEDS is the number of seeds,
 # FROM the first one. The provider for hosts has runs of its own: HOST_SEED is SEED for them, and HOST_SEEDS their number.

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package sourcetree
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestDocumentedTargetsExist(t *testing.T) {
+	makefile, command := read(t, "Makefile"), regexp.MustCompile("`make ([a-z][a-z0-9-]*)[ `]")
+	found := 0
+	for _, page := range files(t, func(path string) bool { return strings.HasSuffix(path, ".md") }) {
+		for _, match := range command.FindAllStringSubmatch(read(t, page), -1) {
+			found++
+			if !strings.Contains(makefile, "\n"+match[1]+":") {
+				t.Errorf("%s names make %s, which the Makefile does not have", page, match[1])
+			}
+		}
+	}
+	if found == 0 {
+		t.Error("no page names a target")
+	}
+}
