@@ -165,7 +165,7 @@ func (t *tool) forecastTakeover(
 	}
 	connected, done := context.WithCancel(ctx)
 	defer done()
-	workloads, err := t.connectWorkloads(connected, m, selected)
+	workloads, err := t.newPlanner(m, planFlags{}).ConnectWorkloads(connected, selected)
 	if err != nil {
 		return simulate.TakeoverForecast{}, err
 	}

@@ -10,31 +10,28 @@ import (
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/contract"
-	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 )
 
 // classFlags select a ClusterClass and the values of its variables.
 type classFlags struct {
-	class          string
-	values         []string
-	workers, pools map[string]int
+	class string
+	creation.ClassChoices
 }
 
 func (f *classFlags) addFlags(command *cobra.Command) {
 	flags := command.Flags()
 	flags.StringVar(&f.class, "class", "", "ClusterClass that describes the cluster: NAME or NAMESPACE/NAME")
-	flags.StringArrayVar(&f.values, "set", nil, "value of a variable of the class, such as cpu=4 or limits.pods=200; may be repeated")
-	flags.StringToIntVar(&f.workers, "workers", nil, "number of worker machines by their class, such as small=3,large=1")
-	flags.StringToIntVar(&f.pools, "pools", nil, "number of machines in MachinePools by their class, such as spot=3")
+	flags.StringArrayVar(&f.Values, "set", nil, "value of a variable of the class, such as cpu=4 or limits.pods=200; may be repeated")
+	flags.StringToIntVar(&f.Workers, "workers", nil, "number of worker machines by their class, such as small=3,large=1")
+	flags.StringToIntVar(&f.Pools, "pools", nil, "number of machines in MachinePools by their class, such as spot=3")
 }
 
 func (f classFlags) isUsed() bool {
-	return f.class != "" || len(f.values)+len(f.workers)+len(f.pools) > 0
+	return f.class != "" || len(f.Values)+len(f.Workers)+len(f.Pools) > 0
 }
 
 // key returns the namespace and name of the class.
@@ -83,21 +80,4 @@ func (m *managementCluster) getClass(ctx context.Context, key client.ObjectKey) 
 	}
 	slices.Sort(names)
 	return nil, fmt.Errorf("ClusterClass %s does not exist; there are: %s", key, strings.Join(names, ", "))
-}
-
-// readTemplates reads the templates of a class. Missing ones are left out.
-func (m *managementCluster) readTemplates(ctx context.Context, class *clusterv1.ClusterClass) (map[clusterv1.ClusterClassTemplateReference]*contract.Object, error) {
-	templates := map[clusterv1.ClusterClassTemplateReference]*contract.Object{}
-	for _, used := range topology.TemplatesOf(class) {
-		object := &unstructured.Unstructured{}
-		object.SetAPIVersion(used.Ref.APIVersion)
-		object.SetKind(used.Ref.Kind)
-		switch err := m.client.Get(ctx, client.ObjectKey{Namespace: class.Namespace, Name: used.Ref.Name}, object); {
-		case err == nil:
-			templates[used.Ref] = &contract.Object{Unstructured: object, Contract: contract.V1Beta2}
-		case !apierrors.IsNotFound(err):
-			return nil, fmt.Errorf("read %s %s: %w", used.Ref.Kind, used.Ref.Name, err)
-		}
-	}
-	return templates, nil
 }

@@ -40,17 +40,17 @@ func TestWorkersOfClass(t *testing.T) {
 	one, two := []string{"a"}, []string{"a", "b"}
 	for _, test := range []struct {
 		deployments, pools []string
-		flags              classFlags
+		flags              creation.ClassChoices
 		want               string
 	}{
-		{one, one, classFlags{}, `{"machineDeployments":[{"class":"a","name":"a","replicas":2}]}`},
-		{nil, one, classFlags{}, `{"machinePools":[{"class":"a","name":"a","replicas":2}]}`},
-		{one, two, classFlags{pools: map[string]int{"b": 3}}, `{"machinePools":[{"class":"b","name":"b","replicas":3}]}`},
-		{two, nil, classFlags{}, "--workers a=1,b=1"},
-		{nil, nil, classFlags{}, "describes no workers"},
-		{one, nil, classFlags{workers: map[string]int{"a": 30000}}, "from 0 to 10000"},
+		{one, one, creation.ClassChoices{}, `{"machineDeployments":[{"class":"a","name":"a","replicas":2}]}`},
+		{nil, one, creation.ClassChoices{}, `{"machinePools":[{"class":"a","name":"a","replicas":2}]}`},
+		{one, two, creation.ClassChoices{Pools: map[string]int{"b": 3}}, `{"machinePools":[{"class":"b","name":"b","replicas":3}]}`},
+		{two, nil, creation.ClassChoices{}, "--workers a=1,b=1"},
+		{nil, nil, creation.ClassChoices{}, "describes no workers"},
+		{one, nil, creation.ClassChoices{Workers: map[string]int{"a": 30000}}, "from 0 to 10000"},
 	} {
-		workers, err := workersOfClass(&creation.Spec{Workers: 2}, classWithWorkers(test.deployments, test.pools), test.flags)
+		workers, err := creation.WorkersOfClass(&creation.Spec{Workers: 2}, classWithWorkers(test.deployments, test.pools), test.flags)
 		checkWorkersTopology(t, workers, err, test.want)
 	}
 }

@@ -44,7 +44,7 @@ with --set, or by a change of the class or the cluster.`,
 	flags.target.addFlags(command)
 	f := command.Flags()
 	f.StringVar(&flags.class.class, "class", "", "ClusterClass: NAME or NAMESPACE/NAME")
-	f.StringArrayVar(&flags.class.values, "set", nil, "value of a variable of the class, such as cpu=4; may be repeated")
+	f.StringArrayVar(&flags.class.Values, "set", nil, "value of a variable of the class, such as cpu=4; may be repeated")
 	f.StringToStringVar(&flags.workerClasses, "worker-class", nil, "class of each MachineDeployment and MachinePool if there are several, such as demo-gpu=large")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show the effects without changing the cluster")
 	return command
@@ -70,7 +70,7 @@ func (t *tool) adoptCluster(ctx context.Context, flags adoptFlags, name string) 
 	if err != nil {
 		return err
 	}
-	request := adoption.Request{Class: class, Values: flags.class.values, WorkerClasses: flags.workerClasses}
+	request := adoption.Request{Class: class, Values: flags.class.Values, WorkerClasses: flags.workerClasses}
 	objects, err := request.Plan(ctx, m.client, tree, simulate.ForecastOptions{Scheme: known, Controllers: t.wiring.SimulatedControllers(), Start: t.now()})
 	if err != nil {
 		return err

@@ -4,17 +4,13 @@ package cli
 
 import (
 	"context"
-	"maps"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -37,7 +33,7 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 			return operations.UsageErrorf("--%s: the ClusterClass decides on it; omit the flag", name)
 		}
 	}
-	if flags.request.Workers > 0 && len(flags.class.workers)+len(flags.class.pools) > 0 {
+	if flags.request.Workers > 0 && len(flags.class.Workers)+len(flags.class.Pools) > 0 {
 		return operations.UsageErrorf("--worker-machine-count: --workers and --pools state all workers; add the number there, such as --workers CLASS=%d", flags.request.Workers)
 	}
 	spec, err := flags.request.Validate()
@@ -55,26 +51,20 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 	if flags.isNew, err = t.beginCluster(ctx, m, spec); err != nil {
 		return err
 	}
-	cluster, err := clusterOfClass(&spec, class, flags)
+	cluster, err := creation.ClusterOfClass(&spec, class, flags.class.ClassChoices)
 	if err != nil {
 		return err
 	}
-	objects, err := m.computeObjects(ctx, class, cluster)
+	objects, err := creation.CompleteFromClass(ctx, m.client, &spec, class, cluster)
+	switch {
+	case err != nil, spec.InMemory:
+	case spec.Hosts != nil:
+		err = t.prepareClassHosts(ctx, m, flags, spec, cluster, objects)
+	default:
+		err = t.buildClassImages(ctx, m, flags, objects, spec.Version)
+	}
 	if err != nil {
 		return err
-	}
-	_, spec.InMemory, _ = unstructured.NestedMap(objects.Infrastructure.Object, "spec", "backend", "inMemory")
-	if !spec.InMemory {
-		cluster.Labels = map[string]string{creation.NetworkLabel: creation.NetworkDefault}
-		if objects.Infrastructure.GroupVersionKind() == clustertree.HostClusterKind {
-			spec.Hosts = &hostsv1.HostClusterSpec{} // the class has the settings
-			err = t.prepareClassHosts(ctx, m, flags, spec, cluster, objects)
-		} else {
-			err = t.buildClassImages(ctx, m, flags, objects, spec.Version)
-		}
-		if err != nil {
-			return err
-		}
 	}
 	return t.applyClusterOfClass(ctx, m, spec, cluster, flags)
 }
@@ -94,100 +84,6 @@ func (t *tool) prepareClassHosts(ctx context.Context, m *managementCluster, flag
 	return t.prepareHosts(ctx, m, flags, cluster, spec.Version, all, objects, func() error {
 		return m.dryRunCreate(ctx, spec, []*unstructured.Unstructured{plan.Intent(clustertree.ClusterKind, cluster)})
 	})
-}
-
-func clusterOfClass(spec *creation.Spec, class *clusterv1.ClusterClass, flags createFlags) (*clusterv1.Cluster, error) {
-	values := flags.class.values
-	if _, isVariable := creation.SchemaAt(class, []string{creation.ReplicasValue}); !isVariable {
-		values = slices.DeleteFunc(slices.Clone(values), func(one string) bool {
-			number, found := strings.CutPrefix(one, creation.ReplicasValue+"=")
-			if count, err := strconv.ParseInt(number, 10, 32); found && err == nil && count >= 0 {
-				spec.Workers = int32(count)
-				return true
-			}
-			return false
-		})
-	}
-	variables, err := creation.VariableValues(class, values)
-	if err != nil {
-		return nil, err
-	}
-	cluster := creation.ClusterManifest(*spec)
-	cluster.Labels = nil
-	cluster.Spec.InfrastructureRef, cluster.Spec.ControlPlaneRef = clusterv1.ContractVersionedObjectReference{}, clusterv1.ContractVersionedObjectReference{}
-	cluster.Spec.Topology = clusterv1.Topology{
-		ClassRef: clusterv1.ClusterClassRef{Name: class.Name}, Version: spec.Version, Variables: variables,
-		ControlPlane: clusterv1.ControlPlaneTopology{Replicas: &spec.ControlPlanes},
-	}
-	if class.Namespace != cluster.Namespace {
-		cluster.Spec.Topology.ClassRef.Namespace = class.Namespace
-	}
-	cluster.Spec.Topology.Workers, err = workersOfClass(spec, class, flags.class)
-	return cluster, err
-}
-
-// workersOfClass returns one group for each class in the flags, and sets the total number of workers in spec.
-func workersOfClass(spec *creation.Spec, class *clusterv1.ClusterClass, flags classFlags) (clusterv1.WorkersTopology, error) {
-	var workers clusterv1.WorkersTopology
-	switch deployments, pools := topology.WorkerClasses(class); {
-	case spec.Workers == 0 || len(flags.workers)+len(flags.pools) > 0:
-	case len(deployments) == 1:
-		flags.workers = map[string]int{deployments[0]: int(spec.Workers)}
-	case len(deployments) > 1:
-		return workers, operations.UsageErrorf("ClusterClass %s has several classes of workers; choose with: --workers %s=1", class.Name, strings.Join(deployments, "=1,"))
-	case len(pools) == 1:
-		flags.pools = map[string]int{pools[0]: int(spec.Workers)}
-	case len(pools) > 1:
-		return workers, operations.UsageErrorf("ClusterClass %s has several classes of pools; choose with: --pools %s=1", class.Name, strings.Join(pools, "=1,"))
-	default:
-		return workers, operations.UsageErrorf("ClusterClass %s describes no workers; set --worker-machine-count 0", class.Name)
-	}
-	spec.Workers = 0
-	for _, counts := range []map[string]int{flags.workers, flags.pools} {
-		for _, name := range slices.Sorted(maps.Keys(counts)) {
-			if counts[name] < 0 || counts[name] > maxGroupMachines {
-				return workers, operations.UsageErrorf("%s=%d: set a number of machines from 0 to %d", name, counts[name], maxGroupMachines)
-			}
-			spec.Workers += int32(counts[name])
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(flags.workers)) {
-		workers.MachineDeployments = append(workers.MachineDeployments, clusterv1.MachineDeploymentTopology{Class: name, Name: groupName(name), Replicas: new(int32(flags.workers[name]))})
-	}
-	for _, name := range slices.Sorted(maps.Keys(flags.pools)) {
-		workers.MachinePools = append(workers.MachinePools, clusterv1.MachinePoolTopology{Class: name, Name: groupName(name), Replicas: new(int32(flags.pools[name]))})
-	}
-	return workers, nil
-}
-
-// maxGroupMachines is the limit of the API for a group of workers in a topology.
-const maxGroupMachines = 10000
-
-// groupName returns a valid name for the workers of a class, whose name can have other characters.
-func groupName(class string) string {
-	name := strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
-			return r
-		}
-		return '-'
-	}, strings.ToLower(class))
-	if name = strings.Trim(name[:min(len(name), 40)], "-"); name == "" {
-		return "workers"
-	}
-	return name
-}
-
-// computeObjects returns the objects that the controllers will create for a new Cluster.
-func (m *managementCluster) computeObjects(ctx context.Context, class *clusterv1.ClusterClass, cluster *clusterv1.Cluster) (topology.Objects, error) {
-	templates, err := m.readTemplates(ctx, class)
-	if err != nil {
-		return topology.Objects{}, err
-	}
-	upgrade, err := topology.NextVersions(cluster, class, topology.Existing{})
-	if err != nil {
-		return topology.Objects{}, err
-	}
-	return topology.Compute(topology.Input{Cluster: cluster, Class: class, Templates: templates, Versions: upgrade.Versions, Cancel: ctx.Done()})
 }
 
 // buildClassImages builds the missing images of the machines.
@@ -229,15 +125,9 @@ func (t *tool) buildClassImages(ctx context.Context, m *managementCluster, flags
 }
 
 func (t *tool) applyClusterOfClass(ctx context.Context, m *managementCluster, spec creation.Spec, cluster *clusterv1.Cluster, flags createFlags) error {
-	objects := []*unstructured.Unstructured{plan.Intent(clustertree.ClusterKind, cluster)}
-	if !spec.InMemory {
-		needed, err := m.needsResourceSet(ctx, spec)
-		if err != nil {
-			return err
-		}
-		if needed {
-			objects = append(objects, plan.Intent(clustertree.ClusterResourceSetKind, creation.ResourceSetManifest(spec)))
-		}
+	objects, err := creation.ManifestsOfClass(ctx, m.client, spec, cluster)
+	if err != nil {
+		return err
 	}
 	if flags.dryRun {
 		return printObjects(t.out, flags.output, objects)

@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -21,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
@@ -68,30 +68,11 @@ func (t *tool) getClasses(ctx context.Context, flags targetFlags, output format)
 	for i := range list.Items {
 		class := &list.Items[i]
 		rows = append(rows, []string{
-			class.Namespace, class.Name, strconv.Itoa(len(clustersOf(class, clusters.Items))), strconv.Itoa(len(class.Spec.Variables)), classState(class),
+			class.Namespace, class.Name, strconv.Itoa(len(clustersOf(class, clusters.Items))), strconv.Itoa(len(class.Spec.Variables)), diagnosis.ClassState(class),
 			age(t.now(), class.CreationTimestamp.Time),
 		})
 	}
 	return writeTable(t.out, rows)
-}
-
-// classState describes the most important condition of a class in a few words.
-func classState(class *clusterv1.ClusterClass) string {
-	if class.DeletionTimestamp != nil {
-		return "terminating when no cluster uses it"
-	}
-	for _, problem := range []string{clusterv1.VariablesReadyCondition, clusterv1.ValidCondition, clusterv1.RefVersionsUpToDateCondition} {
-		if conditions.HasStatus(class.Status.Conditions, problem, metav1.ConditionFalse) {
-			return problem + " is False"
-		}
-	}
-	if conditions.HasStatus(class.Status.Conditions, clusterv1.RollingOutCondition, metav1.ConditionTrue) {
-		return "changing its clusters"
-	}
-	if conditions.HasStatus(class.Status.Conditions, clusterv1.RollingOutCondition, metav1.ConditionUnknown) {
-		return "blocked"
-	}
-	return "ready"
 }
 
 func clustersOf(class *clusterv1.ClusterClass, all []clusterv1.Cluster) []*clusterv1.Cluster {
@@ -137,7 +118,7 @@ func (t *tool) describeClass(ctx context.Context, flags targetFlags, name string
 	if err := m.listVisible(ctx, clusters, m.namespace); err != nil {
 		return fmt.Errorf("list Clusters: %w", err)
 	}
-	fmt.Fprintf(t.out, "ClusterClass %s/%s: %s\n", class.Namespace, class.Name, classState(class))
+	fmt.Fprintf(t.out, "ClusterClass %s/%s: %s\n", class.Namespace, class.Name, diagnosis.ClassState(class))
 	for _, condition := range class.Status.Conditions {
 		if condition.Message != "" {
 			fmt.Fprintf(t.out, "  %s is %s: %s\n", terminal.EscapeLine(condition.Type), condition.Status, terminal.EscapeLine(condition.Message))

@@ -179,7 +179,7 @@ func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
 	}
 	// The API server has its own priority and fairness; a client-side limit only adds delay.
 	config.QPS = -1
-	config.WarningHandlerWithContext = serverWarnings{}
+	config.WarningHandlerWithContext = operations.ServerWarnings{}
 	config.UserAgent = "slipway"
 	namespaceOf := func(name string) string { return ptr.Deref(raw.Contexts[name], clientcmdapi.Context{}).Namespace }
 	return loadedConfig{Config: config, namespace: namespaceOf(cmp.Or(contextName, raw.CurrentContext)), currentNamespace: namespaceOf(raw.CurrentContext)}, nil

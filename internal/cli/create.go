@@ -16,7 +16,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
@@ -214,7 +213,7 @@ func (t *tool) beginCluster(ctx context.Context, m *managementCluster, spec crea
 // checkObjects returns the objects of a cluster after the server has validated them.
 func (m *managementCluster) checkObjects(ctx context.Context, spec *creation.Spec) (objects []*unstructured.Unstructured, err error) {
 	if !spec.InMemory {
-		if spec.WithResourceSet, err = m.needsResourceSet(ctx, *spec); err != nil {
+		if spec.WithResourceSet, err = creation.NeedsResourceSet(ctx, m.client, *spec); err != nil {
 			return nil, err
 		}
 	}
@@ -309,14 +308,4 @@ func (m *managementCluster) checkNamespace(ctx context.Context, name string) err
 		return fmt.Errorf("namespace %s is being deleted; wait for its deletion, or use another one", name)
 	}
 	return nil
-}
-
-// needsResourceSet reports whether no ClusterResourceSet in the namespace selects the cluster. Such a cluster would
-// have no pod network.
-func (m *managementCluster) needsResourceSet(ctx context.Context, spec creation.Spec) (bool, error) {
-	sets := &addonsv1.ClusterResourceSetList{}
-	if err := m.client.List(ctx, sets, client.InNamespace(spec.Namespace)); err != nil {
-		return false, fmt.Errorf("list ClusterResourceSets: %w", err)
-	}
-	return len(clustertree.SelectResourceSets(sets.Items, creation.ClusterManifest(spec))) == 0, nil
 }

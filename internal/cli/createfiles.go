@@ -19,6 +19,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
@@ -71,11 +72,11 @@ func (t *tool) createFiles(ctx context.Context, in io.Reader, flags createFilesF
 	for i, given := range objects {
 		var warnings []string
 		t.warnOfNamesakeInFile(ctx, m, given)
-		if exists[i], err = m.checkNew(collectWarnings(ctx, &warnings), given.object, m.namespace, objects[:i]); err != nil {
-			return fmt.Errorf("%s: %w", given.position, operations.WithoutSecrets(err, given.object))
+		if exists[i], err = m.checkNew(operations.CollectWarnings(ctx, &warnings), given.Object, m.namespace, objects[:i]); err != nil {
+			return fmt.Errorf("%s: %w", given.Position, operations.WithoutSecrets(err, given.Object))
 		}
 		for _, warning := range warnings {
-			remarks = append(remarks, fmt.Sprintf("%s %s: %s", given.object.GetKind(), given.object.GetName(), plan.RedactText(warning, given.object)))
+			remarks = append(remarks, fmt.Sprintf("%s %s: %s", given.Object.GetKind(), given.Object.GetName(), plan.RedactText(warning, given.Object)))
 		}
 	}
 	for _, remark := range remarks {
@@ -84,17 +85,17 @@ func (t *tool) createFiles(ctx context.Context, in io.Reader, flags createFilesF
 	for i, given := range objects {
 		created := false
 		if !exists[i] {
-			if created, err = m.createFromFile(ctx, given.object); err != nil {
-				return withHint(fmt.Errorf("%s: %w", given.position, operations.WithoutSecrets(err, given.object)), "Run the same command again to create the remaining objects")
+			if created, err = m.createFromFile(ctx, given.Object); err != nil {
+				return withHint(fmt.Errorf("%s: %w", given.Position, operations.WithoutSecrets(err, given.Object)), "Run the same command again to create the remaining objects")
 			}
 		}
-		fmt.Fprintf(t.out, "%s %s %s\n", given.object.GetKind(), phrase.OneLine(given.object.GetName()), createdText(created))
+		fmt.Fprintf(t.out, "%s %s %s\n", given.Object.GetKind(), phrase.OneLine(given.Object.GetName()), createdText(created))
 	}
 	deadline, p := t.now().Add(flags.wait), newProgress(t.err, t.now)
 	for _, given := range objects {
-		if flags.wait > 0 && given.object.GroupVersionKind().GroupKind() == clustertree.ClusterKind.GroupKind() {
-			if err := t.waitForCluster(ctx, m, client.ObjectKeyFromObject(given.object), max(deadline.Sub(t.now()).Round(time.Second), time.Second), p,
-				infrastructureRefOf(given.object)); err != nil {
+		if flags.wait > 0 && given.Object.GroupVersionKind().GroupKind() == clustertree.ClusterKind.GroupKind() {
+			if err := t.waitForCluster(ctx, m, client.ObjectKeyFromObject(given.Object), max(deadline.Sub(t.now()).Round(time.Second), time.Second), p,
+				infrastructureRefOf(given.Object)); err != nil {
 				return err
 			}
 		}
@@ -103,11 +104,11 @@ func (t *tool) createFiles(ctx context.Context, in io.Reader, flags createFilesF
 }
 
 // checkNew completes an object, and validates it unless it exists. earlier are the objects before it in the files.
-func (m *managementCluster) checkNew(ctx context.Context, object *unstructured.Unstructured, namespace string, earlier []fileObject) (exists bool, err error) {
+func (m *managementCluster) checkNew(ctx context.Context, object *unstructured.Unstructured, namespace string, earlier []changes.Write) (exists bool, err error) {
 	kind := object.GroupVersionKind()
 	mapping, err := m.client.RESTMapper().RESTMapping(kind.GroupKind(), kind.Version)
 	if meta.IsNoMatchError(err) {
-		return false, m.notServedError(kind)
+		return false, changes.NotServedError(m.client.RESTMapper(), kind)
 	}
 	if err != nil {
 		return false, fmt.Errorf("look up kind %s: %w", kind.Kind, err)
@@ -118,13 +119,13 @@ func (m *managementCluster) checkNew(ctx context.Context, object *unstructured.U
 	if err := m.client.Get(ctx, client.ObjectKeyFromObject(object), object.DeepCopy()); !apierrors.IsNotFound(err) {
 		return true, err
 	}
-	if err := m.dropNulls(ctx, object, mapping.Resource); err != nil {
+	if err := changes.DropNulls(ctx, m.client, object, mapping.Resource); err != nil {
 		return false, err
 	}
 	err = m.applyAsKubectl(ctx, object.DeepCopy(), client.DryRunAll)
 	// The server validates nothing in a namespace that does not exist yet.
-	if apierrors.IsNotFound(err) && slices.ContainsFunc(earlier, func(other fileObject) bool {
-		return other.object.GetKind() == "Namespace" && other.object.GetName() == object.GetNamespace()
+	if apierrors.IsNotFound(err) && slices.ContainsFunc(earlier, func(other changes.Write) bool {
+		return other.Object.GetKind() == "Namespace" && other.Object.GetName() == object.GetNamespace()
 	}) {
 		return false, nil
 	}
@@ -134,7 +135,7 @@ func (m *managementCluster) checkNew(ctx context.Context, object *unstructured.U
 // createFromFile writes an object that was missing at the check. It does not overwrite that of another command.
 func (m *managementCluster) createFromFile(ctx context.Context, object *unstructured.Unstructured) (created bool, err error) {
 	live := object.DeepCopy()
-	live.SetResourceVersion(onlyIfNew)
+	live.SetResourceVersion(operations.OnlyIfNew)
 	if err := m.applyAsKubectl(ctx, live); !isTaken(err) {
 		return true, err
 	}

@@ -20,10 +20,6 @@ import (
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
-// onlyIfNew is a resource version that no object has. An apply with it creates a missing object, and has a conflict with an
-// existing one. A create request would do that too, but its fields get another manager than those of a later apply.
-const onlyIfNew = "1"
-
 // errCreatedMeanwhile means that an object exists which was missing at the check.
 var errCreatedMeanwhile = errors.New("another command has created it at the same time")
 
@@ -36,20 +32,20 @@ func (m *managementCluster) createObjects(ctx context.Context, spec creation.Spe
 		if err != nil {
 			return nil, false, err
 		}
-		incomplete := objects[len(objects)-1].GetResourceVersion() == onlyIfNew
+		incomplete := objects[len(objects)-1].GetResourceVersion() == operations.OnlyIfNew
 		if kept := keptReplicasNotes(spec, objects); len(kept) > 0 && (contested || incomplete && flags.replicasGiven) {
 			return nil, false, fmt.Errorf("Cluster %s/%s already exists: another command has begun it with other numbers of machines; choose another name, or repeat the command with the same numbers (%s)",
 				spec.Namespace, spec.Name, strings.Join(kept, "; "))
 		}
 		applied, err = m.applyObjects(ctx, objects)
 		if !errors.Is(err, errCreatedMeanwhile) || attempt > len(objects) {
-			return applied, objects[0].GetResourceVersion() == onlyIfNew || contested && incomplete, err
+			return applied, objects[0].GetResourceVersion() == operations.OnlyIfNew || contested && incomplete, err
 		}
 		contested = true
 	}
 }
 
-// dryRunCreate validates all objects on the server before the first is written, and marks the missing ones with onlyIfNew.
+// dryRunCreate validates all objects on the server before the first is written, and marks the missing ones with OnlyIfNew.
 // Existing objects must match, because create never changes a cluster. Only the number of machines may differ: the user may
 // have scaled the cluster, and objects get the present number.
 func (m *managementCluster) dryRunCreate(ctx context.Context, spec creation.Spec, objects []*unstructured.Unstructured) error {
@@ -73,7 +69,7 @@ func (m *managementCluster) dryRunCreate(ctx context.Context, spec creation.Spec
 			keepReplicas(object, live)
 			keepCertificateRenewal(object, live)
 		} else {
-			object.SetResourceVersion(onlyIfNew)
+			object.SetResourceVersion(operations.OnlyIfNew)
 		}
 		changes, err := m.wouldChange(ctx, object, live)
 		switch {
@@ -118,7 +114,7 @@ func (m *managementCluster) applyObjects(ctx context.Context, objects []*unstruc
 			written.SetOwnerReferences([]metav1.OwnerReference{*plan.OwnerReference(clustertree.ClusterKind, applied[0], false)})
 		}
 		err := m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(written), operations.FieldOwner)
-		if object.GetResourceVersion() == onlyIfNew && isTaken(err) {
+		if object.GetResourceVersion() == operations.OnlyIfNew && isTaken(err) {
 			err = errCreatedMeanwhile
 		}
 		if err != nil {
@@ -130,5 +126,5 @@ func (m *managementCluster) applyObjects(ctx context.Context, objects []*unstruc
 	return applied, nil
 }
 
-// isTaken interprets the error of an apply with onlyIfNew.
+// isTaken interprets the error of an apply with OnlyIfNew.
 func isTaken(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/outline"
 )
 
 func (t *tool) describeCommand() *cobra.Command {
@@ -20,7 +21,7 @@ func (t *tool) describeCommand() *cobra.Command {
 
 func (t *tool) describeClusterCommand() *cobra.Command {
 	var flags targetFlags
-	var options treeOptions
+	var options outline.Options
 	var output tableOrFormat
 	var watch bool
 	command := &cobra.Command{
@@ -61,7 +62,7 @@ column for each value. --watch shows changes until Ctrl-C.`,
 	return command
 }
 
-func (t *tool) describeCluster(ctx context.Context, flags targetFlags, name string, options treeOptions, output format, watch bool) error {
+func (t *tool) describeCluster(ctx context.Context, flags targetFlags, name string, options outline.Options, output format, watch bool) error {
 	m, cluster, err := t.findCluster(ctx, flags, name, harmlessUse)
 	if err != nil {
 		return err
@@ -76,7 +77,7 @@ func (t *tool) describeCluster(ctx context.Context, flags targetFlags, name stri
 	if tree.Cluster == nil {
 		return clusterNotFound(cluster.Namespace, name, nil)
 	}
-	root := newTreeRows(tree, options)
+	root := outline.New(tree, options)
 	if output != formatTable {
 		return output.print(t.out, newTreeRowOutput(root))
 	}
@@ -87,7 +88,7 @@ func (t *tool) describeCluster(ctx context.Context, flags targetFlags, name stri
 	return writeTree(t.out, root, t.now(), width)
 }
 
-// treeRowOutput is a treeRow in JSON and YAML output.
+// treeRowOutput is an outline.Row in JSON and YAML output.
 type treeRowOutput struct {
 	Name       string             `json:"name"`
 	Replicas   string             `json:"replicas,omitempty"`
@@ -99,9 +100,9 @@ type treeRowOutput struct {
 	Children   []treeRowOutput    `json:"children,omitempty"`
 }
 
-func newTreeRowOutput(b treeRow) treeRowOutput {
+func newTreeRowOutput(b outline.Row) treeRowOutput {
 	d := treeRowOutput{
-		Name: b.title(), Replicas: b.Replicas, Available: b.Available, Ready: b.Ready, UpToDate: b.UpToDate,
+		Name: b.Title(), Replicas: b.Replicas, Available: b.Available, Ready: b.Ready, UpToDate: b.UpToDate,
 		Condition: b.Condition, Conditions: b.Conditions,
 	}
 	for _, child := range b.Children {
@@ -111,7 +112,7 @@ func newTreeRowOutput(b treeRow) treeRowOutput {
 }
 
 // treeRows formats a tree as a table. A message with several lines takes several rows.
-func treeRows(root treeRow, now time.Time) [][]string {
+func treeRows(root outline.Row, now time.Time) [][]string {
 	rows := [][]string{{"NAME", "REPLICAS", "AVAILABLE", "READY", "UP TO DATE", "STATUS", "REASON", "SINCE", "MESSAGE"}}
 	return appendTreeRow(rows, root, "", "", now)
 }
@@ -121,8 +122,8 @@ const maxMessageWidth = 100
 
 // appendTreeRow appends the rows of an object and its children. prefix precedes its name, under the names of its
 // children.
-func appendTreeRow(rows [][]string, b treeRow, lead, under string, now time.Time) [][]string {
-	first := []string{lead + b.title(), b.Replicas, b.Available, b.Ready, b.UpToDate}
+func appendTreeRow(rows [][]string, b outline.Row, lead, under string, now time.Time) [][]string {
+	first := []string{lead + b.Title(), b.Replicas, b.Available, b.Ready, b.UpToDate}
 	below := under
 	if len(b.Children) > 0 {
 		below += "│ "

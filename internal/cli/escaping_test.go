@@ -14,6 +14,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/slipway-project/slipway/internal/operations/outline"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -96,8 +97,8 @@ func TestTableAlignsWideCharacters(t *testing.T) {
 		t.Fatal(err)
 	}
 	now := time.Now()
-	root := treeRow{Kind: "Cluster", Name: "漢字漢字", Condition: &metav1.Condition{Type: "Ready", Reason: "here"}}
-	root.Children = []treeRow{{Kind: "Machine", Name: "e\u0301", Condition: &metav1.Condition{Type: "Ready", Reason: "here"}}}
+	root := outline.Row{Kind: "Cluster", Name: "漢字漢字", Condition: &metav1.Condition{Type: "Ready", Reason: "here"}}
+	root.Children = []outline.Row{{Kind: "Machine", Name: "e\u0301", Condition: &metav1.Condition{Type: "Ready", Reason: "here"}}}
 	var tree strings.Builder
 	if err := writeTree(&tree, root, now, 60); err != nil {
 		t.Fatal(err)

@@ -12,8 +12,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -222,20 +220,14 @@ func (t *tool) getKubeconfig(ctx context.Context, flags targetFlags, name string
 	if err != nil {
 		return err
 	}
-	secret := &corev1.Secret{}
-	key := client.ObjectKey{Namespace: cluster.Namespace, Name: credentials.KubeconfigSecretName(name)}
-	if err := m.client.Get(ctx, key, secret); apierrors.IsNotFound(err) {
-		return kubeconfigNotFound(cluster, key)
-	} else if err != nil {
-		return fmt.Errorf("read Secret %s: %w", key, err)
-	}
-	text := secret.Data[credentials.KubeconfigKey]
-	if len(text) == 0 {
-		return fmt.Errorf("Secret %s has no kubeconfig under key %q; delete the Secret to create it again", key, credentials.KubeconfigKey)
+	text, err := operations.ReadKubeconfig(ctx, m.client, cluster)
+	if err != nil {
+		return err
 	}
 	if output == formatJSON {
 		converted, err := yaml.YAMLToJSON(text)
 		if err != nil {
+			key := client.ObjectKey{Namespace: cluster.Namespace, Name: credentials.KubeconfigSecretName(name)}
 			return fmt.Errorf("Secret %s has an invalid kubeconfig (%s); delete the Secret to create it again", key, phrase.OneLine(err.Error()))
 		}
 		var printed bytes.Buffer
@@ -249,17 +241,4 @@ func (t *tool) getKubeconfig(ctx context.Context, flags targetFlags, name string
 	}
 	_, err = terminal.Unwrap(t.out).Write(text)
 	return err
-}
-
-// kubeconfigNotFound explains why a cluster has no kubeconfig.
-func kubeconfigNotFound(cluster *clusterv1.Cluster, secret client.ObjectKey) error {
-	name, namespace := cluster.Name, operations.NamespaceFlag(cluster.Namespace)
-	switch {
-	case cluster.DeletionTimestamp != nil:
-		return fmt.Errorf("Cluster %s/%s is being deleted and has no kubeconfig any longer", cluster.Namespace, name)
-	case !cluster.Spec.ControlPlaneEndpoint.IsValid():
-		return fmt.Errorf("Cluster %s/%s has no kubeconfig yet, because its infrastructure is not provisioned; see its progress with: slipway describe cluster %s%s", cluster.Namespace, name, shell.Quote(name), namespace)
-	default:
-		return fmt.Errorf("Cluster %s/%s has no kubeconfig yet (Secret %s does not exist); see its progress with: slipway describe cluster %s%s", cluster.Namespace, name, secret, shell.Quote(name), namespace)
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
 // unknownCommandError suggests a similar command, or the only subcommand.
@@ -70,4 +71,9 @@ func exampleObject(command *cobra.Command, word string) string {
 		return fmt.Sprintf("cluster/%s", word)
 	}
 	return "machinedeployment/demo-workers"
+}
+
+// warnf prints a warning of the command itself.
+func (t *tool) warnf(format string, values ...any) {
+	fmt.Fprintln(t.err, "Warning: "+terminal.EscapeLine(fmt.Sprintf(format, values...)))
 }

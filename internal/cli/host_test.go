@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/operations/outline"
 	"github.com/slipway-project/slipway/internal/operations/remedy"
 )
 
@@ -151,7 +152,7 @@ func TestWhyHost(t *testing.T) {
 func TestDescribeNamesHosts(t *testing.T) {
 	tree, now := readRecordedTree(t, "testdata/chains/hosts.yaml")
 	var out strings.Builder
-	if err := writeTable(&out, treeRows(newTreeRows(tree, treeOptions{Grouping: true}), now)); err != nil {
+	if err := writeTable(&out, treeRows(outline.New(tree, outline.Options{Grouping: true}), now)); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"Machine/stopped (Host h1)", "Machine/silent (Host h2)", "systemctl start kubelet"} {

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
@@ -77,9 +78,9 @@ func (t *tool) warnOfNamesake(ctx context.Context, m *managementCluster, kind sc
 }
 
 // warnOfNamesakeInFile is warnOfNamesake for objects that leave their namespace to the command.
-func (t *tool) warnOfNamesakeInFile(ctx context.Context, m *managementCluster, given fileObject) {
-	if given.object.GetNamespace() == "" {
-		t.warnOfNamesake(ctx, m, given.object.GroupVersionKind(), given.object.GetName())
+func (t *tool) warnOfNamesakeInFile(ctx context.Context, m *managementCluster, given changes.Write) {
+	if given.Object.GetNamespace() == "" {
+		t.warnOfNamesake(ctx, m, given.Object.GroupVersionKind(), given.Object.GetName())
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/pivot"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
@@ -59,7 +60,7 @@ func missingPivotTarget(ctx context.Context, source *managementCluster, key clie
 	if err != nil {
 		return err
 	}
-	return kubeconfigNotFound(cluster, client.ObjectKey{Namespace: key.Namespace, Name: credentials.KubeconfigSecretName(key.Name)})
+	return operations.KubeconfigNotFound(cluster, client.ObjectKey{Namespace: key.Namespace, Name: credentials.KubeconfigSecretName(key.Name)})
 }
 
 // inlineConfig refuses a kubeconfig that names files or programs, because other users may write its Secret.
@@ -74,6 +75,6 @@ func inlineConfig(text []byte) (*rest.Config, error) {
 	if config.ExecProvider != nil || config.AuthProvider != nil {
 		return nil, errors.New("its user authenticates by running a program")
 	}
-	config.QPS, config.UserAgent, config.WarningHandlerWithContext = -1, "slipway", serverWarnings{}
+	config.QPS, config.UserAgent, config.WarningHandlerWithContext = -1, "slipway", operations.ServerWarnings{}
 	return config, nil
 }

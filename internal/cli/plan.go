@@ -10,16 +10,12 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
@@ -99,11 +95,14 @@ func (t *tool) planFiles(ctx context.Context, in io.Reader, flags planFlags) err
 	for _, given := range objects {
 		t.warnOfNamesakeInFile(ctx, m, given)
 	}
-	forecast, err := t.forecast(ctx, m, objects, flags)
+	if err := m.checkInstalled(); err != nil {
+		return err
+	}
+	proposal, err := t.newPlanner(m, flags).Plan(ctx, objects, remarks...)
 	if err != nil {
 		return err
 	}
-	forecast.Notes = append(remarks, forecast.Notes...)
+	forecast := proposal.Forecast
 	if flags.output != formatTable {
 		err = flags.output.print(t.out, forecast)
 	} else {
@@ -115,146 +114,15 @@ func (t *tool) planFiles(ctx context.Context, in io.Reader, flags planFlags) err
 	return checkForecast(forecast)
 }
 
-// forecast validates the objects on the management cluster with dry runs, and simulates the controllers from that
-// state.
-func (t *tool) forecast(ctx context.Context, m *managementCluster, objects []fileObject, flags planFlags) (simulate.Forecast, error) {
-	var none simulate.Forecast
-	if err := m.checkInstalled(); err != nil {
-		return none, err
-	}
-	known, err := newScheme()
-	if err != nil {
-		return none, err
-	}
-	namespaces := map[string]bool{}
-	reader := &planReader{Reader: m.client, namespaces: namespaces}
-	question := simulate.ForecastOptions{
-		Source: simulate.Source{Reader: reader}, Scheme: known, Controllers: t.wiring.SimulatedControllers(), Start: t.now(), Details: flags.details, Timeout: flags.timeout,
-	}
-	var notes []string
-	for _, object := range objects {
-		var warnings []string
-		applied, err := m.dryRunApply(collectWarnings(ctx, &warnings), object, flags)
-		if err != nil {
-			return none, err
-		}
-		if len(warnings) > 0 {
-			notes = append(notes, fmt.Sprintf("The management cluster warns of %s %s: %s.", applied.After.GetKind(), applied.After.GetName(), phrase.OneLine(plan.RedactText(strings.Join(warnings, ". "), applied.After))))
-		}
-		if applied.Before != nil && operations.AppliedClientSide(applied.Before.GetManagedFields()) {
-			notes = append(notes, fmt.Sprintf("%s %s/%s was last applied without --server-side. The next kubectl apply, with or without it, also removes fields that are missing in %s. The plan does not show this.",
-				applied.After.GetKind(), applied.After.GetNamespace(), applied.After.GetName(), object.position))
-		}
-		question.DryRuns = append(question.DryRuns, applied)
-		namespaces[applied.After.GetNamespace()] = true
-	}
-	classes, err := simulate.AffectedClasses(ctx, reader, question.DryRuns)
-	if err != nil {
-		return none, err
-	}
-	if _, rebased := simulate.Rebases(question.DryRuns); len(classes)+len(rebased) > 0 {
-		effects, err := simulate.ForecastClasses(ctx, question, classes)
-		if reader.limited && len(classes) > 0 {
-			notes = append(notes, "You may not list all namespaces, so this plan has only the Clusters in the namespaces of the files.")
-		}
-		return simulate.Forecast{Changes: effects.Changes, Notes: notes, Classes: &effects}, err
-	}
-	connected, done := context.WithCancel(ctx)
-	defer done()
-	if question.Source.Workloads, err = t.connectWorkloads(connected, m, namespaces); err != nil {
-		return none, err
-	}
-	forecast, err := simulate.RunForecast(ctx, question)
-	if err != nil {
-		return none, err
-	}
-	forecast.Notes = append(notes, forecast.Notes...)
-	addImagesToForecast(ctx, m, flags.target, &forecast)
-	addBundlesToForecast(m, &forecast)
-	return forecast, nil
-}
-
-// dryRunApply applies an object on the server without storing it, and returns the result.
-func (m *managementCluster) dryRunApply(ctx context.Context, given fileObject, flags planFlags) (simulate.DryRunResult, error) {
-	object := given.object.DeepCopy()
-	kind := object.GroupVersionKind()
-	mapping, err := m.client.RESTMapper().RESTMapping(kind.GroupKind(), kind.Version)
-	if meta.IsNoMatchError(err) {
-		return simulate.DryRunResult{}, fmt.Errorf("%s: %w", given.position, m.notServedError(kind))
-	}
-	if err != nil {
-		return simulate.DryRunResult{}, fmt.Errorf("%s: look up kind %s: %w", given.position, kind.Kind, err)
-	}
-	if mapping.Scope.Name() == meta.RESTScopeNameNamespace && object.GetNamespace() == "" {
-		object.SetNamespace(flags.target.namespace)
-	}
-	live := &unstructured.Unstructured{}
-	live.SetGroupVersionKind(kind)
-	err = m.client.Get(ctx, client.ObjectKeyFromObject(object), live)
-	if apierrors.IsNotFound(err) {
-		live = nil
-	} else if err != nil {
-		return simulate.DryRunResult{}, fmt.Errorf("%s: read %s %s: %w", given.position, kind.Kind, object.GetName(), err)
-	}
-	if err := m.dropNulls(ctx, object, mapping.Resource); err != nil {
-		return simulate.DryRunResult{}, fmt.Errorf("%s: %w", given.position, err)
-	}
-	options := []client.ApplyOption{client.FieldOwner(flags.fieldManager), client.DryRunAll}
-	if flags.forceConflicts {
-		options = append(options, client.ForceOwnership)
-	}
-	err = m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(object), options...)
-	if apierrors.IsConflict(err) {
-		return simulate.DryRunResult{}, fmt.Errorf("%s: %s %s: %s; to take over these fields, as with kubectl apply --server-side, add: --force-conflicts",
-			given.position, kind.Kind, object.GetName(), phrase.OneLine(operations.InnermostText(err)))
-	}
-	if err != nil {
-		return simulate.DryRunResult{}, fmt.Errorf("%s: %w", given.position, operations.WithoutSecrets(err, given.object))
-	}
-	return inStoredVersion(simulate.DryRunResult{Before: live, After: object})
-}
-
-const (
-	// workloadConnectTimeout bounds the connections to all workload clusters together.
-	workloadConnectTimeout  = 5 * time.Second
-	workloadConnectInterval = 50 * time.Millisecond
-)
-
-// connectWorkloads connects to the existing workload clusters in the namespaces, and waits briefly for them. The plan
-// names clusters that do not answer. It returns nil if the binary has no way to connect.
-func (t *tool) connectWorkloads(ctx context.Context, m *managementCluster, namespaces map[string]bool) (engine.Workloads, error) {
-	if t.wiring.ConnectWorkloads == nil {
-		return nil, nil
-	}
-	connections := t.wiring.ConnectWorkloads(ctx, m.client)
-	list := &clusterv1.ClusterList{}
-	if err := m.listVisible(ctx, list, m.namespace); err != nil {
-		return nil, fmt.Errorf("list Clusters: %w", err)
-	}
-	waiting, done := context.WithTimeout(ctx, workloadConnectTimeout)
-	defer done()
-	for i := range list.Items {
-		cluster := &list.Items[i]
-		if !namespaces[cluster.Namespace] || !ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false) {
-			continue
-		}
-		waitForConnection(waiting, connections, client.ObjectKeyFromObject(cluster))
-	}
-	return connections, ctx.Err()
-}
-
-func waitForConnection(ctx context.Context, connections engine.Workloads, cluster client.ObjectKey) {
-	ticker := time.NewTicker(workloadConnectInterval)
-	defer ticker.Stop()
-	for {
-		if _, err := connections.Reader(ctx, cluster); err == nil {
-			return
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
+func (t *tool) newPlanner(m *managementCluster, flags planFlags) changes.Planner {
+	return changes.Planner{
+		Client: m.client, Namespace: m.namespace, Controllers: t.wiring.SimulatedControllers, Connect: t.wiring.ConnectWorkloads, Now: t.now,
+		FieldManager: flags.fieldManager, ForceConflicts: flags.forceConflicts, Details: flags.details, Timeout: flags.timeout,
+		ReadTree: m.readClusterTree,
+		CheckImages: func(ctx context.Context, forecast *simulate.Forecast) {
+			addImagesToForecast(ctx, m, flags.target, forecast)
+			addBundlesToForecast(m, forecast)
+		},
 	}
 }
 
@@ -312,7 +180,7 @@ func (t *tool) planControllers(ctx context.Context, m *managementCluster, cluste
 	}
 	connected, done := context.WithCancel(ctx)
 	defer done()
-	workloads, err := t.connectWorkloads(connected, m, map[string]bool{cluster.Namespace: true})
+	workloads, err := t.newPlanner(m, planFlags{}).ConnectWorkloads(connected, map[string]bool{cluster.Namespace: true})
 	if err != nil {
 		return nil, err
 	}

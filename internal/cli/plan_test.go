@@ -75,7 +75,7 @@ func applyManifests(t *testing.T, m *managementCluster, names ...string) {
 		t.Fatal(err)
 	}
 	for _, one := range objects {
-		if err := m.client.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(one.object), client.FieldOwner("kubectl")); err != nil {
+		if err := m.client.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(one.Object), client.FieldOwner("kubectl")); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -89,7 +89,7 @@ func TestPlanOnManagementCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, one := range controlPlane {
-		if version, _, _ := unstructured.NestedString(one.object.Object, "spec", "version"); version != "" {
+		if version, _, _ := unstructured.NestedString(one.Object.Object, "spec", "version"); version != "" {
 			startFakeContainerEngine(t, containers.NodeImage(version))
 		}
 	}
@@ -164,7 +164,7 @@ func testClientSideApply(t *testing.T, tool *tool, direct, m *managementCluster,
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := objects[0].object.DeepCopy()
+	template := objects[0].Object.DeepCopy()
 	template.SetAnnotations(map[string]string{corev1.LastAppliedConfigAnnotation: "{}"})
 	if err := direct.client.Create(t.Context(), template, client.FieldOwner("kubectl-client-side-apply")); err != nil {
 		t.Fatal(err)
@@ -271,7 +271,7 @@ func TestReadFiles(t *testing.T) {
 			}
 			var names []string
 			for _, one := range found {
-				names = append(names, one.object.GetName())
+				names = append(names, one.Object.GetName())
 			}
 			if diff := cmp.Diff(test.want, names); diff != "" {
 				t.Errorf("objects (-want +got):\n%s", diff)
@@ -287,7 +287,7 @@ func TestReadFiles(t *testing.T) {
 	write("sub/3.YAML", strings.ReplaceAll(two, "two", "three"))
 	write("sub/README.md", "no object")
 	found, _, err := readFiles(nil, []string{sub})
-	if err != nil || len(found) != 3 || found[0].object.GetName() != "one" {
+	if err != nil || len(found) != 3 || found[0].Object.GetName() != "one" {
 		t.Errorf("folder: got %v, %v; want one, two, three", found, err)
 	}
 }

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 
@@ -21,30 +21,9 @@ func addFailIfBlockedFlag(command *cobra.Command, fail *bool) {
 	command.Flags().BoolVar(fail, "fail-if-blocked", false, "exit with code 3 if an object is Blocked or Failed, a class has a mistake, or a Cluster refuses its class")
 }
 
-// needsPerson reports whether an outcome remains until somebody changes an object.
-func needsPerson(outcome string) bool { return outcome == string(plan.Blocked) || outcome == "Failed" }
-
 // checkForecast also fails for a partial result, which does not show that nothing is blocked.
 func checkForecast(forecast simulate.Forecast) error {
-	var objects []string
-	for _, pending := range forecast.Pending {
-		if needsPerson(pending.Outcome) {
-			objects = append(objects, pending.Object)
-		}
-	}
-	mistakes := forecast.Mistakes
-	if forecast.Classes != nil {
-		mistakes = forecast.Classes.Mistakes
-		for _, effect := range forecast.Classes.Effects {
-			if effect.Refused != "" {
-				objects = append(objects, "Cluster "+effect.Cluster)
-			}
-		}
-	}
-	for _, mistake := range mistakes {
-		class, _, _ := strings.Cut(mistake, ":")
-		objects = append(objects, class)
-	}
+	objects := changes.BlockedObjects(forecast)
 	if len(objects) == 0 && forecast.IncompleteReason != "" {
 		return fmt.Errorf("--fail-if-blocked: the plan is incomplete: %s", forecast.IncompleteReason)
 	}
@@ -54,7 +33,7 @@ func checkForecast(forecast simulate.Forecast) error {
 func checkControllerPlans(all []simulate.ControllerPlan) error {
 	var objects []string
 	for _, one := range all {
-		if needsPerson(one.Outcome) {
+		if changes.NeedsPerson(one.Outcome) {
 			objects = append(objects, one.Object)
 		}
 	}

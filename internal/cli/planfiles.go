@@ -12,22 +12,13 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	"github.com/slipway-project/slipway/internal/model/manifest"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/changes"
 )
 
-// fileObject is an object and its position in a file.
-type fileObject struct {
-	object *unstructured.Unstructured
-	// position names the file, the document and the line.
-	position string
-}
-
-// readFiles reads objects from files, folders, and from in for "-". An object may occur only once, because each is
-// applied to the state of the management cluster. Remarks warn of duplicate keys and the like.
-func readFiles(in io.Reader, names []string) (all []fileObject, remarks []string, err error) {
+// readFiles reads objects from files, folders, and from in for "-". Remarks warn of duplicate keys and the like.
+func readFiles(in io.Reader, names []string) (all []changes.Write, remarks []string, err error) {
 	for _, name := range names {
 		paths, err := expandPath(name)
 		if err != nil {
@@ -38,31 +29,18 @@ func readFiles(in io.Reader, names []string) (all []fileObject, remarks []string
 			if err != nil {
 				return nil, nil, err
 			}
-			content, err := manifest.Read(text)
+			found, warnings, err := changes.ReadManifest(path, text)
 			if err != nil {
-				return nil, nil, fmt.Errorf("%s: %w", path, err)
+				return nil, nil, err
 			}
-			for _, found := range content.Objects {
-				all = append(all, fileObject{found.Unstructured, path + ", " + found.Position()})
-			}
-			for _, remark := range content.Warnings {
-				remarks = append(remarks, path+", "+remark+".")
-			}
+			all, remarks = append(all, found...), append(remarks, warnings...)
 			if len(all) > manifest.MaxObjects {
 				return nil, nil, fmt.Errorf("%s: more than %d objects with this file; plan fewer files at a time", path, manifest.MaxObjects)
 			}
 		}
 	}
-	if len(all) == 0 {
-		return nil, nil, fmt.Errorf("%s: no objects found", strings.Join(names, ", "))
-	}
-	seen := map[string]string{}
-	for _, one := range all {
-		id := fmt.Sprintf("%s %s/%s", one.object.GroupVersionKind().GroupKind(), one.object.GetNamespace(), one.object.GetName())
-		if before, twice := seen[id]; twice {
-			return nil, nil, fmt.Errorf("%s: %s %s is already in %s; remove one of them", one.position, one.object.GetKind(), one.object.GetName(), before)
-		}
-		seen[id] = one.position
+	if err := changes.CheckObjects(strings.Join(names, ", "), all); err != nil {
+		return nil, nil, err
 	}
 	return all, remarks, nil
 }

@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/manifest"
+	"github.com/slipway-project/slipway/internal/operations/changes"
 )
 
 // nullManifests are objects with nulls. kubectl apply and kubectl create send such fields, and the server drops them.
@@ -91,15 +92,14 @@ func TestPlanNulls(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	flags := planFlags{fieldManager: "kubectl"}
-	flags.target.namespace = "default"
+	planner := changes.Planner{Client: m.client, Namespace: "default", FieldManager: "kubectl"}
 	for _, document := range content.Objects {
 		created := document.Unstructured.DeepCopy()
 		if created.GetKind() != "Namespace" {
 			created.SetNamespace("default")
 		}
 		theirs := m.client.Create(t.Context(), created, client.DryRunAll)
-		_, ours := m.dryRunApply(t.Context(), fileObject{object: document.Unstructured, position: "file"}, flags)
+		_, ours := planner.DryRun(t.Context(), &changes.Write{Object: document.Unstructured, Position: "file"})
 		// A null cannot be an item of a list.
 		if valid := created.GetName() != "items"; (theirs == nil) != valid || (ours == nil) != valid {
 			t.Errorf("%s %s: slipway plan answers %v, the server %v; want valid: %t", created.GetKind(), created.GetName(), ours, theirs, valid)

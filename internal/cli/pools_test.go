@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/outline"
 	"github.com/slipway-project/slipway/internal/operations/upgrade"
 )
 
@@ -59,7 +61,8 @@ func TestPoolInTree(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := treeOptions{}.workersRow(tree).Children
+	parts := outline.New(tree, outline.Options{}).Children
+	rows := parts[slices.IndexFunc(parts, func(row outline.Row) bool { return row.Name == "Workers" })].Children
 	if row := rows[len(rows)-1]; row.Kind != "MachinePool" || len(row.Children) != 1 || len(tree.Others) > 0 {
 		t.Errorf("got row %+v and %d other objects", row, len(tree.Others))
 	}

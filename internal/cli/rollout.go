@@ -118,7 +118,7 @@ func (m *managementCluster) changeRollout(ctx context.Context, kind schema.Group
 			return "", err
 		}
 		cluster := &clusterv1.Cluster{}
-		if err := m.client.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: clusterNameOf(object)}, cluster); client.IgnoreNotFound(err) != nil {
+		if err := m.client.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: clustertree.ClusterNameOf(object)}, cluster); client.IgnoreNotFound(err) != nil {
 			return "", fmt.Errorf("read Cluster of %s %s: %w", kind.Kind, key, err)
 		}
 		patch, message, err := change(object, cluster, now)
@@ -136,25 +136,6 @@ func (m *managementCluster) changeRollout(ctx context.Context, kind schema.Group
 	}
 }
 
-// clusterNameOf returns the name of the Cluster that an object belongs to; empty for none.
-func clusterNameOf(object *unstructured.Unstructured) string {
-	if object.GroupVersionKind().GroupKind() == clustertree.ClusterKind.GroupKind() {
-		return object.GetName()
-	}
-	if name, _, _ := unstructured.NestedString(object.Object, "spec", "clusterName"); name != "" {
-		return name
-	}
-	if name := object.GetLabels()[clusterv1.ClusterNameLabel]; name != "" {
-		return name
-	}
-	for _, owner := range object.GetOwnerReferences() {
-		if owner.Kind == clustertree.ClusterKind.Kind && strings.HasPrefix(owner.APIVersion, clusterv1.GroupVersion.Group+"/") {
-			return owner.Name
-		}
-	}
-	return ""
-}
-
 func restartChange(object *unstructured.Unstructured, cluster *clusterv1.Cluster, now time.Time) (map[string]any, string, error) {
 	title := fmt.Sprintf("%s %s/%s", object.GetKind(), object.GetNamespace(), object.GetName())
 	if object.GetDeletionTimestamp() != nil {
@@ -170,7 +151,7 @@ func restartChange(object *unstructured.Unstructured, cluster *clusterv1.Cluster
 	}
 	after := now.UTC().Format(time.RFC3339)
 	message := fmt.Sprintf("%s replaces its machines created before %s; see the progress with: slipway describe cluster %s%s --watch",
-		title, after, shell.Quote(clusterNameOf(object)), operations.NamespaceFlag(object.GetNamespace()))
+		title, after, shell.Quote(clustertree.ClusterNameOf(object)), operations.NamespaceFlag(object.GetNamespace()))
 	return map[string]any{"spec": map[string]any{"rollout": map[string]any{"after": after}}}, message, nil
 }
 

@@ -29,15 +29,14 @@ func (m *managementCluster) fleetManifests(ctx context.Context, flags fleetFlags
 	if err != nil {
 		return nil, err
 	}
-	cluster, err := clusterOfClass(&spec, class, createFlags{class: flags.class})
+	cluster, err := creation.ClusterOfClass(&spec, class, flags.class.ClassChoices)
 	if err != nil {
 		return nil, err
 	}
-	objects, err := m.computeObjects(ctx, class, cluster)
-	if err != nil {
+	if _, err := creation.CompleteFromClass(ctx, m.client, &spec, class, cluster); err != nil {
 		return nil, err
 	}
-	if _, inMemory, _ := unstructured.NestedMap(objects.Infrastructure.Object, "spec", "backend", "inMemory"); !inMemory {
+	if !spec.InMemory {
 		return nil, operations.UsageErrorf("--class: ClusterClass %s describes real machines; choose a class of clusters in memory, such as examples/class/memory.yaml", class.Name)
 	}
 	return func(name string) []*unstructured.Unstructured {

@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/outline"
 )
 
 func TestTree(t *testing.T) {
 	forEachRecordedTree(t, func(t *testing.T, name string, tree clustertree.Tree, now time.Time) {
 		var out strings.Builder
-		if err := writeTable(&out, treeRows(newTreeRows(tree, treeOptions{Grouping: true}), now)); err != nil {
+		if err := writeTable(&out, treeRows(outline.New(tree, outline.Options{Grouping: true}), now)); err != nil {
 			t.Fatal(err)
 		}
 		checkGolden(t, "tree/"+name+".txt", out.String())
@@ -27,7 +28,7 @@ func TestTreeWithAllConditions(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out strings.Builder
-	if err := writeTable(&out, treeRows(newTreeRows(tree, treeOptions{MachineSets: true, Conditions: []string{"all"}, Grouping: true}), now)); err != nil {
+	if err := writeTable(&out, treeRows(outline.New(tree, outline.Options{MachineSets: true, Conditions: []string{"all"}, Grouping: true}), now)); err != nil {
 		t.Fatal(err)
 	}
 	checkGolden(t, "tree/ready-in-full.txt", out.String())
@@ -50,7 +51,7 @@ func TestTreeShowsMissingReferences(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out strings.Builder
-	if err := writeTable(&out, treeRows(newTreeRows(tree, treeOptions{}), now)); err != nil {
+	if err := writeTable(&out, treeRows(outline.New(tree, outline.Options{}), now)); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"DockerCluster/demo (does not exist)", "KubeadmControlPlane/demo-control-plane (does not exist)"} {

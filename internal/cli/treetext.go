@@ -10,6 +10,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/slipway-project/slipway/internal/operations/outline"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -32,7 +33,7 @@ type terminalLine struct {
 
 // writeTree prints a tree. For a terminal it prints few columns, with messages below their objects. Width 0 means no
 // terminal: all columns, with messages in the last.
-func writeTree(out io.Writer, root treeRow, now time.Time, width int) error {
+func writeTree(out io.Writer, root outline.Row, now time.Time, width int) error {
 	if width == 0 {
 		return writeTable(out, treeRows(root, now))
 	}
@@ -45,7 +46,7 @@ func writeTree(out io.Writer, root treeRow, now time.Time, width int) error {
 
 // appendTerminalLines appends the lines of an object and its children. prefix precedes its name, under the names of its
 // children.
-func appendTerminalLines(lines []terminalLine, b treeRow, lead, under string, now time.Time, width int) []terminalLine {
+func appendTerminalLines(lines []terminalLine, b outline.Row, lead, under string, now time.Time, width int) []terminalLine {
 	below := under + "  "
 	if len(b.Children) > 0 {
 		below = under + "│ "
@@ -55,7 +56,7 @@ func appendTerminalLines(lines []terminalLine, b treeRow, lead, under string, no
 	if b.Condition != nil && b.Condition.Type != "" {
 		cells[2], cells[3], message = b.Condition.Reason, age(now, b.Condition.LastTransitionTime.Time), b.Condition.Message
 	}
-	lines = appendText(append(lines, terminalLine{prefix: lead, text: b.label(), cells: cells}), below, message, width)
+	lines = appendText(append(lines, terminalLine{prefix: lead, text: b.Label(), cells: cells}), below, message, width)
 	for _, condition := range b.Conditions {
 		lines = append(lines, terminalLine{prefix: below + "  ", text: condition.Type, cells: []string{"", "", conditionColumn(condition), age(now, condition.LastTransitionTime.Time)}})
 		lines = appendText(lines, below+"    ", condition.Message, width)
@@ -71,7 +72,7 @@ func appendTerminalLines(lines []terminalLine, b treeRow, lead, under string, no
 }
 
 // readyColumn returns the number of ready machines and of desired machines.
-func readyColumn(b treeRow) string {
+func readyColumn(b outline.Row) string {
 	if b.Ready == "" || b.Desired == "" {
 		return b.Ready
 	}

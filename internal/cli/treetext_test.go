@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/outline"
 )
 
 // On a terminal, lines fit the width and no message is lost.
@@ -17,9 +18,9 @@ func TestTreeFitsTheTerminal(t *testing.T) {
 	forEachRecordedTree(t, func(t *testing.T, name string, tree clustertree.Tree, now time.Time) {
 		var output strings.Builder
 		for _, width := range []int{80, 100, 120} {
-			for _, options := range []treeOptions{{Grouping: true}, {MachineSets: true, Conditions: []string{"all"}}} {
+			for _, options := range []outline.Options{{Grouping: true}, {MachineSets: true, Conditions: []string{"all"}}} {
 				var out strings.Builder
-				if err := writeTree(&out, newTreeRows(tree, options), now, width); err != nil {
+				if err := writeTree(&out, outline.New(tree, options), now, width); err != nil {
 					t.Fatal(err)
 				}
 				for line := range strings.Lines(out.String()) {

@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/outline"
 	"github.com/slipway-project/slipway/internal/operations/upgrade"
 )
 
@@ -310,7 +311,7 @@ func TestCommandsOnAPIServer(t *testing.T) {
 	gone := make(chan error, 1)
 	go func() {
 		tool := &tool{out: &watched, err: &watched, now: time.Now}
-		gone <- tool.describeCluster(t.Context(), target, "demo", treeOptions{Grouping: true}, formatTable, true)
+		gone <- tool.describeCluster(t.Context(), target, "demo", outline.Options{Grouping: true}, formatTable, true)
 	}()
 	watched.waitFor(t, "MachineDeployment/demo-workers")
 	for _, test := range []struct{ line, want string }{

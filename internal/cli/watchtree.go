@@ -14,12 +14,13 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/outline"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
 // watchTree updates the tree of a cluster until the context ends or the Cluster is deleted.
-func (t *tool) watchTree(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster, options treeOptions) error {
+func (t *tool) watchTree(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster, options outline.Options) error {
 	key := client.ObjectKeyFromObject(cluster)
 	references, err := m.providerReferences(ctx, cluster)
 	if err != nil {
@@ -79,10 +80,10 @@ func ignoreCanceled(ctx context.Context, err error) error {
 type treePrinter struct {
 	tool    *tool
 	key     client.ObjectKey
-	options treeOptions
+	options outline.Options
 	// width and height are the size of the terminal; 0 without a terminal.
 	width, height int
-	last          *treeRow
+	last          *outline.Row
 }
 
 // print redraws the tree on a terminal. Elsewhere it prints the tree once, and then only changes.
@@ -96,7 +97,7 @@ func (s *treePrinter) print(tree clustertree.Tree) error {
 			width = 0
 		}
 		var text bytes.Buffer
-		if err := writeTree(&text, newTreeRows(tree, s.options), now, width); err != nil {
+		if err := writeTree(&text, outline.New(tree, s.options), now, width); err != nil {
 			return err
 		}
 		heading := fmt.Sprintf("Cluster %s at %s; stop with Ctrl-C", s.key, now.Format(time.TimeOnly))
@@ -105,7 +106,7 @@ func (s *treePrinter) print(tree clustertree.Tree) error {
 	}
 	// Groups would hide which Machine has changed.
 	s.options.Grouping = false
-	root := newTreeRows(tree, s.options)
+	root := outline.New(tree, s.options)
 	if s.last == nil {
 		s.last = &root
 		return writeTable(s.tool.out, treeRows(root, now))
@@ -136,7 +137,7 @@ func renderScreen(heading, text string, width, height int) string {
 }
 
 // treeChanges returns a line for each object that has changed.
-func treeChanges(before, after treeRow) []string {
+func treeChanges(before, after outline.Row) []string {
 	was, order := rowsByObject(before)
 	is, now := rowsByObject(after)
 	var changes []string
@@ -158,10 +159,10 @@ func treeChanges(before, after treeRow) []string {
 }
 
 // rowsByObject returns the rows of objects by "Kind/name", and the names in order.
-func rowsByObject(root treeRow) (rows map[string]treeRow, order []string) {
-	rows = map[string]treeRow{}
-	var visit func(treeRow)
-	visit = func(row treeRow) {
+func rowsByObject(root outline.Row) (rows map[string]outline.Row, order []string) {
+	rows = map[string]outline.Row{}
+	var visit func(outline.Row)
+	visit = func(row outline.Row) {
 		if row.Kind != "" {
 			name := row.Kind + "/" + row.Name
 			rows[name] = row
@@ -176,8 +177,8 @@ func rowsByObject(root treeRow) (rows map[string]treeRow, order []string) {
 }
 
 // rowState returns a row in one line.
-func rowState(b treeRow) string {
-	text := b.label() + ":"
+func rowState(b outline.Row) string {
+	text := b.Label() + ":"
 	// The replicas of a Machine are always 1.
 	if b.Replicas != "" && b.Kind != clustertree.MachineKind.Kind {
 		text += " " + b.Replicas + " machine"

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/outline"
 )
 
 // During a rollout, the tree shows the MachineSets, the progress, and the MachineHealthChecks.
@@ -18,7 +19,7 @@ func TestTreeDuringRollout(t *testing.T) {
 	for _, name := range []string{"drain-blocked", "etcd-member-unhealthy", "paused"} {
 		tree, now := readRecordedTree(t, "testdata/chains/"+name+".yaml")
 		var out strings.Builder
-		if err := writeTable(&out, treeRows(newTreeRows(tree, treeOptions{Grouping: true}), now)); err != nil {
+		if err := writeTable(&out, treeRows(outline.New(tree, outline.Options{Grouping: true}), now)); err != nil {
 			t.Fatal(err)
 		}
 		checkGolden(t, "tree/"+name+".txt", out.String())

@@ -97,7 +97,7 @@ func (t *tool) explain(ctx context.Context, flags targetFlags, word, name string
 // readClusterTreeOf reads the tree that contains an object; an empty tree if the object belongs to no Cluster.
 func (m *managementCluster) readClusterTreeOf(ctx context.Context, object *unstructured.Unstructured) (clustertree.Tree, error) {
 	cluster := &clusterv1.Cluster{}
-	key := client.ObjectKey{Namespace: object.GetNamespace(), Name: clusterNameOf(object)}
+	key := client.ObjectKey{Namespace: object.GetNamespace(), Name: clustertree.ClusterNameOf(object)}
 	if key.Name == "" {
 		return clustertree.Tree{}, nil
 	}

@@ -45,3 +45,7 @@ func AppliedClientSide(fields []metav1.ManagedFieldsEntry) bool {
 	lastApplied := fieldpath.NewSet(fieldpath.MakePathOrDie("metadata", "annotations", corev1.LastAppliedConfigAnnotation))
 	return len(csaupgrade.FindFieldsOwners(fields, metav1.ManagedFieldsOperationUpdate, lastApplied)) > 0
 }
+
+// OnlyIfNew is a resource version that no object has. An apply with it creates a missing object, and has a conflict with an
+// existing one. A create request would do that too, but its fields get another manager than those of a later apply.
+const OnlyIfNew = "1"

@@ -25,9 +25,10 @@ var imports = map[string][]string{
 	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/indexes", "nodeimage/bundles"},
 	"simulate":    {"api/...", "model/...", "inmemory/...", "engine"},
 	"management":  {"api/...", "model/...", "system/...", "inmemory/apistore/rules"},
-	"operations":  {"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/..."},
+	"operations":  {"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/...", "inmemory/apistore"},
+	"page":        {"api/...", "model/...", "simulate", "operations/..."},
 	"cli": {
-		"api/...", "model/...", "system/...", "inmemory/apistore", "deploy/...", "engine", "engine/rotation", "simulate", "management/...",
+		"api/...", "model/...", "system/...", "page", "deploy/...", "engine", "engine/rotation", "simulate", "management/...",
 		"operations/...", "nodeimage/...", "providers/...",
 	},
 	"cmd": {

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 )
 
@@ -89,3 +90,22 @@ func ReferenceKind(reference map[string]any) schema.GroupKind {
 var DockerMachineTemplateKind = infrav1.GroupVersion.WithKind("DockerMachineTemplate")
 
 var DevMachineTemplateKind = infrav1.GroupVersion.WithKind("DevMachineTemplate")
+
+// ClusterNameOf returns the name of the Cluster that an object belongs to; empty for none.
+func ClusterNameOf(object *unstructured.Unstructured) string {
+	if object.GroupVersionKind().GroupKind() == ClusterKind.GroupKind() {
+		return object.GetName()
+	}
+	if name, _, _ := unstructured.NestedString(object.Object, "spec", "clusterName"); name != "" {
+		return name
+	}
+	if name := object.GetLabels()[clusterv1.ClusterNameLabel]; name != "" {
+		return name
+	}
+	for _, owner := range object.GetOwnerReferences() {
+		if owner.Kind == ClusterKind.Kind && strings.HasPrefix(owner.APIVersion, clusterv1.GroupVersion.Group+"/") {
+			return owner.Name
+		}
+	}
+	return ""
+}

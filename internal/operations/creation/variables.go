@@ -21,8 +21,16 @@ const ReplicasValue = "replicas"
 // VariableValues parses the flags --set. Values have the types of the class's schemas: a version such as 1.30 stays text where
 // the schema wants a string. Errors contain no values, which may be secret.
 func VariableValues(class *clusterv1.ClusterClass, given []string) ([]clusterv1.ClusterVariable, error) {
-	values := map[string]any{}
+	return SetVariables(class, nil, given)
+}
+
+// SetVariables is VariableValues for a Cluster with variables. Other variables and fields keep their values.
+func SetVariables(class *clusterv1.ClusterClass, present []clusterv1.ClusterVariable, given []string) ([]clusterv1.ClusterVariable, error) {
+	values, isSet := map[string]any{}, map[string]bool{}
 	var order []string
+	for _, variable := range present {
+		values[variable.Name], order = decoded(variable.Value), append(order, variable.Name)
+	}
 	for _, one := range given {
 		path, text, found := strings.Cut(one, "=")
 		if !found || path == "" {
@@ -41,11 +49,10 @@ func VariableValues(class *clusterv1.ClusterClass, given []string) ([]clusterv1.
 			}
 			value = withTypes(parsed, schema)
 		}
-		if len(names) == 1 {
-			if _, repeated := values[names[0]]; repeated {
-				return nil, operations.UsageErrorf("--set %s: the variable is set twice", path)
-			}
+		if len(names) == 1 && isSet[path] {
+			return nil, operations.UsageErrorf("--set %s: the variable is set twice", path)
 		}
+		isSet[names[0]] = true
 		if _, exists := values[names[0]]; !exists {
 			order = append(order, names[0])
 		}

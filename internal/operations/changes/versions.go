@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package cli
+package changes
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -36,16 +37,18 @@ func inStoredVersion(result simulate.DryRunResult) (simulate.DryRunResult, error
 	return result, nil
 }
 
-// notServedError distinguishes an unknown version from an unknown kind.
-func (m *managementCluster) notServedError(kind schema.GroupVersionKind) error {
-	mappings, _ := m.client.RESTMapper().RESTMappings(kind.GroupKind()) // an error means none
+// NotServedError distinguishes an unknown version from an unknown kind.
+func NotServedError(mapper meta.RESTMapper, kind schema.GroupVersionKind) error {
+	mappings, _ := mapper.RESTMappings(kind.GroupKind()) // an error means none
 	var served []string
 	for _, mapping := range mappings {
 		served = append(served, mapping.GroupVersionKind.GroupVersion().String())
 	}
 	if len(served) == 0 {
-		return fmt.Errorf("the management cluster does not serve kind %s in %s; correct apiVersion and kind, or install the provider", kind.Kind, kind.GroupVersion())
+		return fmt.Errorf("the management cluster does not serve kind %s in %s; correct apiVersion and kind, or install the provider",
+			kind.Kind, kind.GroupVersion())
 	}
 	slices.Sort(served)
-	return fmt.Errorf("the management cluster does not serve kind %s in %s; write the object in %s", kind.Kind, kind.GroupVersion(), strings.Join(slices.Compact(served), " or "))
+	return fmt.Errorf("the management cluster does not serve kind %s in %s; write the object in %s",
+		kind.Kind, kind.GroupVersion(), strings.Join(slices.Compact(served), " or "))
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package cli
+// Package outline arranges the objects of a cluster as nested rows, for slipway describe cluster and the page.
+package outline
 
 import (
 	"fmt"
@@ -22,8 +23,8 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 )
 
-// treeRow is an object in the tree of slipway describe cluster.
-type treeRow struct {
+// Row is an object in the tree.
+type Row struct {
 	// Role is the role of the object in its Cluster, such as ControlPlane; empty for most.
 	Role string
 	// Kind is empty for headings and groups.
@@ -36,11 +37,11 @@ type treeRow struct {
 	Condition *metav1.Condition
 	// Conditions are set only if the user requested them.
 	Conditions []metav1.Condition
-	Children   []treeRow
+	Children   []Row
 }
 
-// label returns "Kind/name" or a heading, with the marks.
-func (r treeRow) label() string {
+// Label returns "Kind/name" or a heading, with the marks.
+func (r Row) Label() string {
 	label := r.Name
 	if r.Kind != "" {
 		label = r.Kind + "/" + r.Name
@@ -51,18 +52,18 @@ func (r treeRow) label() string {
 	return label
 }
 
-// title returns the label with the role.
-func (r treeRow) title() string {
+// Title returns the label with the role.
+func (r Row) Title() string {
 	if r.Role != "" {
-		return r.Role + " - " + r.label()
+		return r.Role + " - " + r.Label()
 	}
-	return r.label()
+	return r.Label()
 }
 
-func (r *treeRow) mark(text string) { r.Marks = append(r.Marks, text) }
+func (r *Row) mark(text string) { r.Marks = append(r.Marks, text) }
 
-// treeOptions select the content of a tree.
-type treeOptions struct {
+// Options select the content of a tree.
+type Options struct {
 	// Grouping shows Machines with the same state as one row.
 	Grouping bool
 	// MachineSets shows MachineSets between MachineDeployments and Machines.
@@ -73,14 +74,14 @@ type treeOptions struct {
 	Wide bool
 }
 
-func (o treeOptions) showsAllConditions(kind, name string) bool {
+func (o Options) showsAllConditions(kind, name string) bool {
 	return slices.ContainsFunc(o.Conditions, func(selected string) bool {
 		return selected == "all" || strings.EqualFold(selected, kind) || strings.EqualFold(selected, kind+"/"+name)
 	})
 }
 
-// newTreeRows returns the root row of a cluster tree.
-func newTreeRows(tree clustertree.Tree, o treeOptions) treeRow {
+// New returns the root row of a cluster tree.
+func New(tree clustertree.Tree, o Options) Row {
 	root := o.newRow("", clustertree.OfCluster(tree.Cluster), clusterv1.AvailableCondition)
 	if ptr.Deref(tree.Cluster.Spec.Paused, false) {
 		root.mark("paused")
@@ -104,21 +105,21 @@ func newTreeRows(tree clustertree.Tree, o treeOptions) treeRow {
 		root.Children = append(root.Children, workers)
 	}
 	if len(tree.HealthChecks) > 0 {
-		checks := treeRow{Name: "MachineHealthChecks"}
+		checks := Row{Name: "MachineHealthChecks"}
 		for _, check := range tree.HealthChecks {
 			checks.Children = append(checks.Children, o.healthCheckRow(check))
 		}
 		root.Children = append(root.Children, checks)
 	}
 	if len(tree.ResourceSets) > 0 {
-		sets := treeRow{Name: "ClusterResourceSets"}
+		sets := Row{Name: "ClusterResourceSets"}
 		for _, set := range tree.ResourceSets {
 			sets.Children = append(sets.Children, o.newRow("", clustertree.OfResourceSet(set), addonsv1.ResourcesAppliedCondition))
 		}
 		root.Children = append(root.Children, sets)
 	}
 	if len(tree.Others) > 0 {
-		others := treeRow{Name: "Others"}
+		others := Row{Name: "Others"}
 		for _, other := range tree.Others {
 			others.Children = append(others.Children, o.newRow("", clustertree.Of(other), clusterv1.ReadyCondition))
 		}
@@ -143,8 +144,8 @@ func addReplicas(a, b *int32) *int32 {
 }
 
 // newRow returns the row of one object. summary is the type of the condition that summarizes it.
-func (o treeOptions) newRow(role string, object clustertree.Object, summary string) treeRow {
-	row := treeRow{Role: role, Kind: object.Kind, Name: object.GetName(), Condition: conditions.Find(object.Conditions, summary)}
+func (o Options) newRow(role string, object clustertree.Object, summary string) Row {
+	row := Row{Role: role, Kind: object.Kind, Name: object.GetName(), Condition: conditions.Find(object.Conditions, summary)}
 	if object.GetDeletionTimestamp() != nil {
 		row.mark("deleting")
 		if deleting := conditions.Find(object.Conditions, clusterv1.DeletingCondition); deleting != nil {
@@ -163,7 +164,7 @@ func (o treeOptions) newRow(role string, object clustertree.Object, summary stri
 }
 
 // healthCheckRow shows the number of healthy machines and of all machines.
-func (o treeOptions) healthCheckRow(check *contract.Object) treeRow {
+func (o Options) healthCheckRow(check *contract.Object) Row {
 	b := o.newRow("", clustertree.Of(check), clusterv1.RemediationAllowedCondition)
 	counted := func(field string) *int32 {
 		value, found, err := unstructured.NestedInt64(check.Object, "status", field)
@@ -178,19 +179,19 @@ func (o treeOptions) healthCheckRow(check *contract.Object) treeRow {
 }
 
 // referencedRow returns a row for a reference of the Cluster, even if the object does not exist.
-func referencedRow(o treeOptions, role string, object *contract.Object, field clusterv1.ContractVersionedObjectReference, summary string) []treeRow {
+func referencedRow(o Options, role string, object *contract.Object, field clusterv1.ContractVersionedObjectReference, summary string) []Row {
 	switch {
 	case object != nil:
-		return []treeRow{o.newRow(role, clustertree.Of(object), summary)}
+		return []Row{o.newRow(role, clustertree.Of(object), summary)}
 	case field.IsDefined():
-		return []treeRow{{Role: role, Kind: field.Kind, Name: field.Name, Marks: []string{"does not exist"}}}
+		return []Row{{Role: role, Kind: field.Kind, Name: field.Name, Marks: []string{"does not exist"}}}
 	default:
 		return nil
 	}
 }
 
 // setReplicas sets the numeric columns.
-func (r *treeRow) setReplicas(current, desired, available, ready, upToDate *int32) {
+func (r *Row) setReplicas(current, desired, available, ready, upToDate *int32) {
 	r.Replicas, r.Desired = formatReplicas(current), formatReplicas(current)
 	if desired != nil {
 		r.Desired = formatReplicas(desired)
@@ -206,8 +207,8 @@ func formatReplicas(value *int32) string {
 	return strconv.Itoa(int(*value))
 }
 
-func (o treeOptions) workersRow(tree clustertree.Tree) treeRow {
-	workers := treeRow{Name: "Workers"}
+func (o Options) workersRow(tree clustertree.Tree) Row {
+	workers := Row{Name: "Workers"}
 	left := tree.WorkerMachines()
 	take := func(belongs func(clusterv1.Machine) bool) []clusterv1.Machine {
 		var taken []clusterv1.Machine
@@ -223,7 +224,7 @@ func (o treeOptions) workersRow(tree clustertree.Tree) treeRow {
 	inSet := func(set clusterv1.MachineSet) func(clusterv1.Machine) bool {
 		return func(m clusterv1.Machine) bool { return metav1.IsControlledBy(&m, &set) }
 	}
-	setBranch := func(set clusterv1.MachineSet) treeRow {
+	setBranch := func(set clusterv1.MachineSet) Row {
 		b := o.newRow("", clustertree.OfMachineSet(set), clusterv1.MachinesReadyCondition)
 		b.setReplicas(set.Status.Replicas, set.Spec.Replicas, set.Status.AvailableReplicas, set.Status.ReadyReplicas, set.Status.UpToDateReplicas)
 		b.Children = o.machineRows(tree, take(inSet(set)))
@@ -266,7 +267,7 @@ func (o treeOptions) workersRow(tree clustertree.Tree) treeRow {
 	return workers
 }
 
-func (o treeOptions) poolRow(tree clustertree.Tree, pool clusterv1.MachinePool, members []clusterv1.Machine) treeRow {
+func (o Options) poolRow(tree clustertree.Tree, pool clusterv1.MachinePool, members []clusterv1.Machine) Row {
 	row := o.newRow("", clustertree.OfMachinePool(pool), clusterv1.AvailableCondition)
 	row.setReplicas(pool.Status.Replicas, pool.Spec.Replicas, pool.Status.AvailableReplicas, pool.Status.ReadyReplicas, pool.Status.UpToDateReplicas)
 	row.Children = slices.Concat(
@@ -277,12 +278,12 @@ func (o treeOptions) poolRow(tree clustertree.Tree, pool clusterv1.MachinePool, 
 }
 
 // machineRows returns the rows of Machines. It groups Machines with the same state, except a few on Hosts, whose rows name these.
-func (o treeOptions) machineRows(tree clustertree.Tree, list []clusterv1.Machine) []treeRow {
+func (o Options) machineRows(tree clustertree.Tree, list []clusterv1.Machine) []Row {
 	const few = 20
 	if len(list) <= few && slices.ContainsFunc(list, func(m clusterv1.Machine) bool { return tree.HostOf(m.Name) != "" }) {
 		o.Grouping = false
 	}
-	var rows []treeRow
+	var rows []Row
 	var groups [][]clusterv1.Machine
 	for _, machine := range list {
 		at := -1
@@ -323,7 +324,7 @@ func canGroup(a, b clusterv1.Machine) bool {
 	return true
 }
 
-func (o treeOptions) machineGroupRow(group []clusterv1.Machine) treeRow {
+func (o Options) machineGroupRow(group []clusterv1.Machine) Row {
 	first := group[0]
 	b := o.newRow("", clustertree.OfMachine(first), clusterv1.ReadyCondition)
 	counted := func(conditionType string) *int32 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package cli
+package changes
 
 import (
 	"context"
@@ -15,16 +15,16 @@ import (
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 )
 
-// dropNulls removes null fields that the server drops when it creates the object by "kubectl apply" or "kubectl
+// DropNulls removes null fields that the server drops when it creates the object by "kubectl apply" or "kubectl
 // create". The dry run uses server-side apply, which keeps them.
-func (m *managementCluster) dropNulls(ctx context.Context, object *unstructured.Unstructured, resource schema.GroupVersionResource) error {
+func DropNulls(ctx context.Context, c client.Reader, object *unstructured.Unstructured, resource schema.GroupVersionResource) error {
 	if !hasNull(object.Object) {
 		return nil
 	}
 	found := &unstructured.Unstructured{}
 	found.SetGroupVersionKind(apiextensionsv1.SchemeGroupVersion.WithKind("CustomResourceDefinition"))
 	name := resource.GroupResource().String()
-	if err := m.client.Get(ctx, client.ObjectKey{Name: name}, found); err != nil {
+	if err := c.Get(ctx, client.ObjectKey{Name: name}, found); err != nil {
 		// Built-in kinds have no CRD.
 		return client.IgnoreNotFound(err)
 	}

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package changes
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+)
+
+// basis is the reader of a forecast. It records the objects that the forecast copies, and leaves out unaffected clusters.
+type basis struct {
+	client.Reader
+	only client.ObjectKey
+	// ofClasses limits the record to the inputs of a class's rollout. Otherwise no plan to stop one could be applied while it runs.
+	ofClasses bool
+	lists     map[listKey]map[string]version
+}
+
+type listKey struct {
+	kind      schema.GroupVersionKind
+	namespace string
+}
+
+// version changes with the spec of an object, with its deletion, and with the annotations that select or protect machines.
+type version struct {
+	uid            types.UID
+	generation     int64
+	marked, paused bool
+}
+
+func versionOf(object metav1.Object) version {
+	_, marked := object.GetAnnotations()[clusterv1.DeleteMachineAnnotation]
+	_, paused := object.GetAnnotations()[clusterv1.PausedAnnotation]
+	return version{object.GetUID(), object.GetGeneration(), marked, paused}
+}
+
+func newBasis(reader client.Reader, only client.ObjectKey) *basis {
+	return &basis{Reader: reader, only: only, lists: map[listKey]map[string]version{}}
+}
+
+func (b *basis) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	key := listKey{list.GetObjectKind().GroupVersionKind(), (&client.ListOptions{}).ApplyOptions(options).Namespace}
+	err := b.Reader.List(ctx, list, options...)
+	objects, copied := list.(*unstructured.UnstructuredList)
+	if err != nil || !copied || key.namespace == "" || key.kind.Group == "" {
+		return err
+	}
+	objects.Items = slices.DeleteFunc(objects.Items, func(object unstructured.Unstructured) bool {
+		return !mayBeShared(&object) && isOfOther(b.only, object.GetNamespace(), clustertree.ClusterNameOf(&object))
+	})
+	if !b.dependsOn(strings.TrimSuffix(key.kind.Kind, "List")) {
+		return nil
+	}
+	b.lists[key] = map[string]version{}
+	for i := range objects.Items {
+		if object := &objects.Items[i]; !isTemplate(object.GetKind()) || mayBeShared(object) {
+			b.lists[key][object.GetKind()+" "+object.GetName()] = versionOf(object)
+		}
+	}
+	return nil
+}
+
+// dependsOn leaves out the providers' objects of machines, which come and go with their Machines.
+func (b *basis) dependsOn(kind string) bool {
+	if b.ofClasses {
+		return kind == clusterv1.ClusterKind || kind == clusterv1.ClusterClassKind || isTemplate(kind)
+	}
+	return kind == clustertree.MachineKind.Kind || !strings.HasSuffix(kind, "Machine") && !strings.HasSuffix(kind, "Config")
+}
+
+// check fails if a recorded list differs now.
+func (b *basis) check(ctx context.Context) error {
+	now := newBasis(b.Reader, b.only)
+	for key, before := range b.lists {
+		list := &unstructured.UnstructuredList{}
+		list.SetGroupVersionKind(key.kind)
+		if err := now.List(ctx, list, client.InNamespace(key.namespace)); err != nil {
+			return fmt.Errorf("compare the plan with the objects in namespace %s: %w", key.namespace, err)
+		}
+		for name := range sets.KeySet(before).Union(sets.KeySet(now.lists[key])) {
+			// The templates of new clusters have no effect.
+			_, existed := before[name]
+			if before[name] != now.lists[key][name] && (existed || !isTemplate(strings.TrimSuffix(key.kind.Kind, "List"))) {
+				return outdated(name)
+			}
+		}
+	}
+	return nil
+}
+
+func isTemplate(kind string) bool { return strings.HasSuffix(kind, clusterv1.TemplateSuffix) }
+
+// mayBeShared reports whether a cluster can depend on an object of another one.
+func mayBeShared(object *unstructured.Unstructured) bool {
+	_, ofClass := object.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]
+	return isTemplate(object.GetKind()) && !ofClass || object.GetKind() == hostsv1.HostKind
+}
+
+func isOfOther(only client.ObjectKey, namespace, cluster string) bool {
+	return only.Name != "" && cluster != "" && only != client.ObjectKey{Namespace: namespace, Name: cluster}
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package changes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/slipway-project/slipway/internal/model/manifest"
+)
+
+// ReadManifest returns the objects of a file. Remarks warn of duplicate keys and the like.
+func ReadManifest(path string, text []byte) (all []Write, remarks []string, err error) {
+	content, err := manifest.Read(text)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", path, err)
+	}
+	for _, found := range content.Objects {
+		all = append(all, Write{Object: found.Unstructured, Position: path + ", " + found.Position()})
+	}
+	for _, remark := range content.Warnings {
+		remarks = append(remarks, path+", "+remark+".")
+	}
+	return all, remarks, nil
+}
+
+// CheckObjects requires that files have objects, and each only once, because each is applied to the state of the management cluster.
+func CheckObjects(files string, all []Write) error {
+	if len(all) == 0 {
+		return fmt.Errorf("%s: no objects found", files)
+	}
+	seen := map[string]string{}
+	for _, one := range all {
+		id := fmt.Sprintf("%s %s/%s", one.Object.GroupVersionKind().GroupKind(), one.Object.GetNamespace(), one.Object.GetName())
+		if before, twice := seen[id]; twice {
+			return fmt.Errorf("%s: %s %s is already in %s; remove one of them", one.Position, one.Object.GetKind(), one.Object.GetName(), before)
+		}
+		seen[id] = one.Position
+	}
+	return nil
+}
+
+// PlanManifest plans one file.
+func (p Planner) PlanManifest(ctx context.Context, name string, text []byte) (*Proposal, error) {
+	writes, remarks, err := ReadManifest(name, text)
+	if err = cmp.Or(err, CheckObjects(name, writes)); err != nil {
+		return nil, err
+	}
+	return p.Plan(ctx, writes, remarks...)
+}

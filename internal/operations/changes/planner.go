@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package changes plans a change of a management cluster, and applies exactly the planned writes. A change is a manifest, an edit of a
+// cluster, or a new cluster of a class.
+package changes
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/simulate"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+)
+
+// Planner plans changes of one management cluster.
+type Planner struct {
+	Client client.Client
+	// Namespace is for objects without one.
+	Namespace   string
+	Controllers func() []simulate.Controller
+	// Connect connects to workload clusters until the context ends; may be nil.
+	Connect  func(context.Context, client.Reader) engine.Workloads
+	ReadTree func(context.Context, *clusterv1.Cluster) (clustertree.Tree, error)
+	// CheckImages adds the images and bundles that new machines would wait for.
+	CheckImages func(context.Context, *simulate.Forecast)
+	Now         func() time.Time
+	// FieldManager and ForceConflicts are as for kubectl apply --server-side.
+	FieldManager   string
+	ForceConflicts bool
+	// Details and Timeout are as in simulate.ForecastOptions.
+	Details bool
+	Timeout time.Duration
+
+	// only is the one Cluster that a change can affect; empty if unknown.
+	only client.ObjectKey
+}
+
+// Plan validates the writes on the management cluster with dry runs, and simulates the controllers from that state. The
+// forecast begins with the given notes.
+func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Proposal, error) {
+	proposal := &Proposal{planner: p, writes: slices.Clone(writes)}
+	namespaces := map[string]bool{}
+	reader := &planReader{Reader: p.Client, namespaces: namespaces}
+	proposal.basis = newBasis(reader, p.only)
+	question := simulate.ForecastOptions{
+		Source: simulate.Source{Reader: proposal.basis}, Scheme: p.Client.Scheme(), Controllers: p.Controllers(), Start: p.Now(),
+		Details: p.Details, Timeout: p.Timeout,
+	}
+	for i := range proposal.writes {
+		var warnings []string
+		result, err := p.DryRun(operations.CollectWarnings(ctx, &warnings), &proposal.writes[i])
+		if err != nil {
+			return nil, err
+		}
+		notes = append(notes, proposal.writes[i].notes(result, warnings)...)
+		question.DryRuns = append(question.DryRuns, result)
+		namespaces[result.After.GetNamespace()] = true
+	}
+	classes, err := simulate.AffectedClasses(ctx, reader, question.DryRuns)
+	if err != nil {
+		return nil, err
+	}
+	if _, rebased := simulate.Rebases(question.DryRuns); len(classes)+len(rebased) > 0 {
+		proposal.basis.ofClasses = true
+		effects, err := simulate.ForecastClasses(ctx, question, classes)
+		if reader.limited && len(classes) > 0 {
+			notes = append(notes, "You may not list all namespaces, so this plan has only the Clusters in the namespaces of the files.")
+		}
+		proposal.Forecast = simulate.Forecast{Changes: effects.Changes, Notes: notes, Classes: &effects}
+		return proposal, err
+	}
+	connected, done := context.WithCancel(ctx)
+	defer done()
+	if question.Source.Workloads, err = p.ConnectWorkloads(connected, namespaces); err != nil {
+		return nil, err
+	}
+	if proposal.Forecast, err = simulate.RunForecast(ctx, question); err != nil {
+		return nil, err
+	}
+	proposal.Forecast.Notes = append(notes, proposal.Forecast.Notes...)
+	p.CheckImages(ctx, &proposal.Forecast)
+	return proposal, nil
+}
+
+func (w Write) notes(result simulate.DryRunResult, warnings []string) (notes []string) {
+	after := result.After
+	if len(warnings) > 0 {
+		notes = append(notes, fmt.Sprintf("The management cluster warns of %s %s: %s.",
+			after.GetKind(), after.GetName(), phrase.OneLine(plan.RedactText(strings.Join(warnings, ". "), after))))
+	}
+	if w.edited == nil && result.Before != nil && operations.AppliedClientSide(result.Before.GetManagedFields()) {
+		notes = append(notes, fmt.Sprintf("%s %s/%s was last applied without --server-side. The next kubectl apply, with or without it, "+
+			"also removes fields that are missing in %s. The plan does not show this.", after.GetKind(), after.GetNamespace(), after.GetName(), w.Position))
+	}
+	return notes
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package changes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/simulate"
+)
+
+// ErrOutdated means that objects have changed since a plan read them.
+var ErrOutdated = errors.New("plan again")
+
+func outdated(object string) error {
+	return fmt.Errorf("%s has changed meanwhile; %w", object, ErrOutdated)
+}
+
+// Proposal is a planned change.
+type Proposal struct {
+	Forecast simulate.Forecast
+
+	planner Planner
+	writes  []Write
+	basis   *basis
+}
+
+// Apply carries out the planned writes, unless the objects have changed. Kubernetes has no transaction of several objects: after
+// an interruption, a plan of the same change has the remaining writes.
+func (p *Proposal) Apply(ctx context.Context) error {
+	if err := p.basis.check(ctx); err != nil {
+		return err
+	}
+	for _, w := range p.writes {
+		if _, err := p.unchangedVersion(ctx, w, true); err != nil {
+			return err
+		}
+	}
+	var written []string
+	for i, w := range p.writes {
+		if err := p.write(ctx, w, i == 0); err != nil && i > 0 {
+			return fmt.Errorf("wrote only %s: %w", plan.JoinFirst(written, 10, ", "), err)
+		} else if err != nil {
+			return err
+		}
+		written = append(written, w.String())
+	}
+	return nil
+}
+
+func (p *Proposal) write(ctx context.Context, w Write, first bool) error {
+	for attempt := 1; ; attempt++ {
+		// Controllers answer the first write, for example with owner references on the other objects.
+		resourceVersion, err := p.unchangedVersion(ctx, w, first)
+		if err != nil {
+			return err
+		}
+		_, err = p.planner.send(ctx, p.planner.Client, w, resourceVersion)
+		switch {
+		case err == nil:
+			return nil
+		case !apierrors.IsConflict(err) && !apierrors.IsAlreadyExists(err), attempt == operations.MaxWriteAttempts:
+			return fmt.Errorf("write %s: %w", w, operations.WithoutSecrets(err, w.Object))
+		}
+	}
+}
+
+// unchangedVersion returns the resource version for a write, if the object is as the plan saw it. Its status may differ.
+func (p *Proposal) unchangedVersion(ctx context.Context, w Write, withMetadata bool) (string, error) {
+	live, err := p.planner.read(ctx, w)
+	switch {
+	case err != nil:
+		return "", err
+	case live == nil && w.before == nil:
+		return operations.OnlyIfNew, nil
+	case live == nil || w.before == nil || versionOf(live) != versionOf(w.before):
+		return "", outdated(w.String())
+	}
+	for _, field := range simulate.Diff(w.before, live).Fields {
+		if withMetadata || !strings.HasPrefix(field.Path, "metadata.") {
+			return "", outdated(w.String())
+		}
+	}
+	return live.GetResourceVersion(), nil
+}
