@@ -23,6 +23,10 @@ const (
 	// shortRequest is the time for a request to end. Connections that are older are kept ones, which get a GOAWAY.
 	shortRequest  = 500 * time.Millisecond
 	listenerLimit = 2 * time.Second
+	// blockBudget is for all phases in which SYNs are dropped, and leaves the rest of the second to the successor. If the first phases
+	// were slow, requests on kept connections get less time than shortRequest, but at least minGrace.
+	blockBudget = 650 * time.Millisecond
+	minGrace    = 200 * time.Millisecond
 	// handoverLifetime covers the phases, and limits the outage if the handover is killed.
 	handoverLifetime = 5 * time.Second
 )
@@ -68,6 +72,7 @@ func (c Config) drain(w *wire, terminate func() error) error {
 	if err := c.ensure(w.uplink, handoverLifetime, 2*lifetime); err != nil {
 		return err
 	}
+	blocked := time.Now()
 	if err := c.block(); err != nil {
 		log.Printf("new connections may fail for a moment: %v", err)
 	}
@@ -78,16 +83,20 @@ func (c Config) drain(w *wire, terminate func() error) error {
 	if err := terminate(); err != nil {
 		return err
 	}
+	terminated := time.Since(blocked)
 	await(listenerLimit, func() bool {
 		return !slices.ContainsFunc(c.sockets(), func(s *netlink.Socket) bool { return s.State == netlink.TCP_LISTEN })
 	})
-	await(shortRequest, func() bool { return len(c.connections()) == 0 })
+	closed := time.Since(blocked)
+	await(min(shortRequest, max(minGrace, blockBudget-closed)), func() bool { return len(c.connections()) == 0 })
 	// Watches remain. Without a reset, their clients would notice the move only at their next ping. Not every kernel can do this.
 	for _, s := range c.sockets() {
 		if s.State == netlink.TCP_ESTABLISHED {
 			_ = netlink.SocketDestroy(&net.TCPAddr{IP: s.ID.Source, Port: int(s.ID.SourcePort)}, client(s))
 		}
 	}
+	log.Printf("delayed new connections for %d ms; the API server got its signal after %d ms, and closed its port after %d ms",
+		time.Since(blocked).Milliseconds(), terminated.Milliseconds(), closed.Milliseconds())
 	return nil
 }
 
