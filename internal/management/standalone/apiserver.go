@@ -87,6 +87,8 @@ func apiServerArguments(listen net.IP, port, etcdPort int, url string) []string 
 		"--enable-priority-and-fairness=false",
 		// The few clients have caches of their own. This one would hold each object in each served version; see ADR 49.
 		"--watch-cache=false",
+		// Otherwise an open watch, such as one of slipway ui, delays the stop until the process is killed.
+		"--shutdown-watch-termination-grace-period=1s",
 		"--enable-logs-handler=false",
 		"--profiling=false",
 		"--v=1",
