@@ -34,7 +34,8 @@ var negativePolarityConditions = map[string]bool{
 	clusterv1.SetAsideCondition: true,
 }
 
-func isAbnormal(condition metav1.Condition) bool {
+// IsAbnormal reports whether a condition differs from that of a settled, healthy object.
+func IsAbnormal(condition metav1.Condition) bool {
 	if negativePolarityConditions[condition.Type] {
 		return condition.Status == metav1.ConditionTrue
 	}
@@ -101,7 +102,7 @@ func abnormal(object clustertree.Object) *metav1.Condition {
 		if rolloutPaused && (conditionType == clusterv1.RollingOutCondition || conditionType == clusterv1.MachinesUpToDateCondition) {
 			continue // the pause is the cause
 		}
-		if condition := conditions.Find(object.Conditions, conditionType); condition != nil && isAbnormal(*condition) {
+		if condition := conditions.Find(object.Conditions, conditionType); condition != nil && IsAbnormal(*condition) {
 			return condition
 		}
 	}

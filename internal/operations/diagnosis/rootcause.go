@@ -127,6 +127,9 @@ func (a analysis) compareCauses(x, y clustertree.Object) int {
 		if object.Kind == clustertree.MachineKind.Kind && config != nil && a.prerequisite(clustertree.Of(config), metav1.Condition{}) != nil {
 			return 2
 		}
+		if a.isOutdated(object, *NotReady(object)) { // it waits for its successor
+			return 2
+		}
 		switch NotReady(object).Type {
 		case clusterv1.ReadyCondition, clusterv1.AvailableCondition, clusterv1.DeletingCondition:
 			return 0
@@ -143,7 +146,7 @@ func (a analysis) compareCauses(x, y clustertree.Object) int {
 var missingReferenceReasons = []string{clusterv1.ObjectDoesNotExistReason, clusterv1.ObjectDeletedReason}
 
 func isMissingReference(condition metav1.Condition) bool {
-	return isAbnormal(condition) && slices.Contains(missingReferenceReasons, condition.Reason)
+	return IsAbnormal(condition) && slices.Contains(missingReferenceReasons, condition.Reason)
 }
 
 // rootReasons need action if they are the root cause. Otherwise the object may work in spite of them.

@@ -238,3 +238,20 @@ func TestNotReady(t *testing.T) {
 		}
 	}
 }
+
+func TestRolloutWaitsForTheNewMachineSet(t *testing.T) {
+	deployment := clusterv1.MachineDeployment{ObjectMeta: metav1.ObjectMeta{Name: "workers", UID: "1"}}
+	deployment.Status.Conditions = []metav1.Condition{{Type: clusterv1.RollingOutCondition, Status: metav1.ConditionTrue}}
+	set := func(name, failed string) (s clusterv1.MachineSet) {
+		s.Name, s.OwnerReferences = name, []metav1.OwnerReference{*metav1.NewControllerRef(&deployment, clustertree.MachineDeploymentKind)}
+		s.Status.Conditions = []metav1.Condition{{Type: failed, Status: metav1.ConditionFalse}}
+		return s
+	}
+	old, next := set("old", clusterv1.MachinesUpToDateCondition), set("new", clusterv1.MachinesReadyCondition)
+	for _, sets := range [][]clusterv1.MachineSet{{old, next}, {next, old}} {
+		tree := clustertree.Tree{MachineDeployments: []clusterv1.MachineDeployment{deployment}, MachineSets: sets}
+		if got := describe(RootCause(tree, clustertree.OfMachineDeployment(deployment))); !strings.Contains(got, "MachineSet/new") {
+			t.Errorf("with %s first: %s", sets[0].Name, got)
+		}
+	}
+}
