@@ -122,9 +122,8 @@ func planRevisions(s Snapshot, p progress) (decided plan.Decision, done bool) {
 	if len(s.Clusters) == 0 {
 		return deleteUnused(s, p, recorded)
 	}
-	if !slices.Contains(recorded, p.revision) {
-		recorded = append(recorded, p.revision)
-	}
+	// The current revision is last, also after a change was taken back, so that readers see which Clusters wait.
+	recorded = append(slices.DeleteFunc(recorded, func(name string) bool { return name == p.revision }), p.revision)
 	if !slices.Equal(recorded, topology.RecordedRevisions(s.Class)) {
 		return plan.Act("RecordingRevision", "", recordRevisions(s.Class, recorded)), false
 	}

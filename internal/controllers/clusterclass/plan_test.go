@@ -3,6 +3,7 @@
 package clusterclass
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/test/plantest"
 )
@@ -58,5 +60,15 @@ func TestNextClusters(t *testing.T) {
 		if !slices.Equal(next, test.next) {
 			t.Errorf("%s: clusters %v get it now, want %v", test.name, next, test.next)
 		}
+	}
+}
+
+func TestCurrentRevisionIsRecordedLast(t *testing.T) {
+	class := &clusterv1.ClusterClass{ObjectMeta: metav1.ObjectMeta{Name: "one", Annotations: map[string]string{
+		topology.RecordedRevisionsAnnotation: "one-1,one-2",
+	}}}
+	decided, _ := planRevisions(Snapshot{Class: class, Clusters: []Cluster{{}}}, progress{revision: "one-1"})
+	if want := plan.Act("RecordingRevision", "", recordRevisions(class, []string{"one-2", "one-1"})); !reflect.DeepEqual(decided, want) {
+		t.Errorf("after a change was taken back: got %+v, want %+v", decided, want)
 	}
 }

@@ -25,7 +25,7 @@ const (
 const (
 	// KindsInUseAnnotation on a ClusterClass lists the kinds of its Clusters' infrastructure and control planes, as Kind.group.
 	KindsInUseAnnotation = "slipway.dev/kinds-in-use"
-	// RecordedRevisionsAnnotation on a ClusterClass lists its stored revisions.
+	// RecordedRevisionsAnnotation on a ClusterClass lists its stored revisions, the current one last.
 	RecordedRevisionsAnnotation = "slipway.dev/revisions"
 	// RevisionAnnotation on a Cluster is the revision of its class that it should have.
 	RevisionAnnotation = "slipway.dev/class-revision"
