@@ -86,7 +86,8 @@ func (t *tool) createFiles(ctx context.Context, in io.Reader, flags createFilesF
 		created := false
 		if !exists[i] {
 			if created, err = m.createFromFile(ctx, given.Object); err != nil {
-				return withHint(fmt.Errorf("%s: %w", given.Position, operations.WithoutSecrets(err, given.Object)), "Run the same command again to create the remaining objects")
+				return withHint(fmt.Errorf("%s: %w", given.Position, operations.WithoutSecrets(err, given.Object)),
+					"Run the same command again to create the remaining objects")
 			}
 		}
 		fmt.Fprintf(t.out, "%s %s %s\n", given.Object.GetKind(), phrase.OneLine(given.Object.GetName()), createdText(created))
@@ -104,7 +105,8 @@ func (t *tool) createFiles(ctx context.Context, in io.Reader, flags createFilesF
 }
 
 // checkNew completes an object, and validates it unless it exists. earlier are the objects before it in the files.
-func (m *managementCluster) checkNew(ctx context.Context, object *unstructured.Unstructured, namespace string, earlier []changes.Write) (exists bool, err error) {
+func (m *managementCluster) checkNew(ctx context.Context, object *unstructured.Unstructured, namespace string, earlier []changes.Write,
+) (exists bool, err error) {
 	kind := object.GroupVersionKind()
 	mapping, err := m.client.RESTMapper().RESTMapping(kind.GroupKind(), kind.Version)
 	if meta.IsNoMatchError(err) {

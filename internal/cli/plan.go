@@ -118,7 +118,6 @@ func (t *tool) newPlanner(m *managementCluster, flags planFlags) changes.Planner
 	return changes.Planner{
 		Client: m.client, Namespace: m.namespace, Controllers: t.wiring.SimulatedControllers, Connect: t.wiring.ConnectWorkloads, Now: t.now,
 		FieldManager: flags.fieldManager, ForceConflicts: flags.forceConflicts, Details: flags.details, Timeout: flags.timeout,
-		ReadTree: m.readClusterTree,
 		CheckImages: func(ctx context.Context, forecast *simulate.Forecast) {
 			addImagesToForecast(ctx, m, flags.target, forecast)
 			addBundlesToForecast(m, forecast)

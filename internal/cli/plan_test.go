@@ -29,6 +29,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/machineset"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
@@ -112,13 +113,13 @@ func TestPlanOnManagementCluster(t *testing.T) {
 	tool, _, _ := newTool()
 	tool.wiring.SimulatedControllers = planningControllers
 	flags := planFlags{fieldManager: "kubectl"}
-	flags.target.namespace = "default"
+	m.namespace, direct.namespace = "default", "default"
 
 	objects, _, err := readFiles(nil, []string{talkFiles + "4-workers.yaml"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	forecast, err := tool.forecast(t.Context(), m, objects, flags)
+	forecast, err := forecastOf(t, tool, m, objects, flags)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,6 +152,7 @@ func TestPlanOnManagementCluster(t *testing.T) {
 
 	testClientSideApply(t, tool, direct, m, flags)
 	testInvalidFiles(t, tool, m, flags)
+	testApplyPlan(t, tool, direct)
 	if len(recorder.forbidden) > 0 {
 		t.Errorf("forbidden requests: %v", recorder.forbidden)
 	}
@@ -170,7 +172,7 @@ func testClientSideApply(t *testing.T, tool *tool, direct, m *managementCluster,
 		t.Fatal(err)
 	}
 	flags.fieldManager, flags.forceConflicts = "upgrade", true
-	forecast, err := tool.forecast(t.Context(), m, objects, flags)
+	forecast, err := forecastOf(t, tool, m, objects, flags)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -201,7 +203,7 @@ func testInvalidFiles(t *testing.T, tool *tool, m *managementCluster, flags plan
 		}
 		options := flags
 		options.fieldManager, options.forceConflicts = "somebody", name != "conflict"
-		_, err = tool.forecast(t.Context(), m, objects, options)
+		_, err = forecastOf(t, tool, m, objects, options)
 		if err == nil || !strings.Contains(operations.ErrorText(err), test.want) || !strings.Contains(operations.ErrorText(err), file) {
 			t.Errorf("%s: got error %q, want the file and %q", name, errorTextOrNone(err), test.want)
 		}
@@ -327,4 +329,12 @@ func TestControllerPlansText(t *testing.T) {
 	if full := controllerPlansText(all, true); !slices.Contains(strings.Split(full, "\n"), "  outcome: x") || !strings.Contains(full, "Cluster default/c (controller cluster): Converged Applied\n  outcome: settled") {
 		t.Errorf("incomplete output with --full:\n%s", full)
 	}
+}
+
+func forecastOf(t *testing.T, tool *tool, m *managementCluster, objects []changes.Write, flags planFlags) (simulate.Forecast, error) {
+	proposal, err := tool.newPlanner(m, flags).Plan(t.Context(), objects)
+	if err != nil {
+		return simulate.Forecast{}, err
+	}
+	return proposal.Forecast, nil
 }

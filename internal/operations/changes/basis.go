@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -23,7 +24,8 @@ import (
 // basis is the reader of a forecast. It records the objects that the forecast copies, and leaves out unaffected clusters.
 type basis struct {
 	client.Reader
-	only client.ObjectKey
+	only  client.ObjectKey
+	index Index
 	// ofClasses limits the record to the inputs of a class's rollout. Otherwise no plan to stop one could be applied while it runs.
 	ofClasses bool
 	lists     map[listKey]map[string]version
@@ -47,15 +49,17 @@ func versionOf(object metav1.Object) version {
 	return version{object.GetUID(), object.GetGeneration(), marked, paused}
 }
 
-func newBasis(reader client.Reader, only client.ObjectKey) *basis {
-	return &basis{Reader: reader, only: only, lists: map[listKey]map[string]version{}}
+func newBasis(reader client.Reader, only client.ObjectKey, index Index) *basis {
+	return &basis{Reader: reader, only: only, index: index, lists: map[listKey]map[string]version{}}
 }
 
 func (b *basis) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	key := listKey{list.GetObjectKind().GroupVersionKind(), (&client.ListOptions{}).ApplyOptions(options).Namespace}
-	err := b.Reader.List(ctx, list, options...)
 	objects, copied := list.(*unstructured.UnstructuredList)
-	if err != nil || !copied || key.namespace == "" || key.kind.Group == "" {
+	if !copied || key.namespace == "" || key.kind.Group == "" {
+		return b.Reader.List(ctx, list, options...)
+	}
+	if err := b.read(ctx, key, objects, options); err != nil {
 		return err
 	}
 	objects.Items = slices.DeleteFunc(objects.Items, func(object unstructured.Unstructured) bool {
@@ -73,6 +77,29 @@ func (b *basis) List(ctx context.Context, list client.ObjectList, options ...cli
 	return nil
 }
 
+// read gets a few objects by their names. A selector would not help: the server decodes each object of the namespace to apply it.
+func (b *basis) read(ctx context.Context, key listKey, list *unstructured.UnstructuredList, options []client.ListOption) error {
+	const few = 30
+	if b.index == nil || key.namespace != b.only.Namespace {
+		return b.Reader.List(ctx, list, options...)
+	}
+	kind := key.kind.GroupVersion().WithKind(strings.TrimSuffix(key.kind.Kind, "List"))
+	names, known := b.index.Names(b.only, kind.GroupKind())
+	if !known || len(names) > few {
+		return b.Reader.List(ctx, list, options...)
+	}
+	for _, name := range names {
+		object := unstructured.Unstructured{}
+		object.SetGroupVersionKind(kind)
+		if err := b.Get(ctx, client.ObjectKey{Namespace: key.namespace, Name: name}, &object); err == nil {
+			list.Items = append(list.Items, object)
+		} else if !apierrors.IsNotFound(err) {
+			return err
+		}
+	}
+	return nil
+}
+
 // dependsOn leaves out the providers' objects of machines, which come and go with their Machines.
 func (b *basis) dependsOn(kind string) bool {
 	if b.ofClasses {
@@ -83,7 +110,7 @@ func (b *basis) dependsOn(kind string) bool {
 
 // check fails if a recorded list differs now.
 func (b *basis) check(ctx context.Context) error {
-	now := newBasis(b.Reader, b.only)
+	now := newBasis(b.Reader, b.only, b.index)
 	for key, before := range b.lists {
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(key.kind)

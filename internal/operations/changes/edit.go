@@ -55,10 +55,10 @@ func Groups(tree clustertree.Tree) (groups []Group) {
 		}
 		add("controlPlane", controlPlane, &described.ControlPlane.Replicas)
 		for i, group := range described.Workers.MachineDeployments {
-			add("machineDeployments/"+group.Name, "Workers "+group.Name, &described.Workers.MachineDeployments[i].Replicas)
+			add("machineDeployments/"+group.Name, "Workers: "+group.Name, &described.Workers.MachineDeployments[i].Replicas)
 		}
 		for i, group := range described.Workers.MachinePools {
-			add("machinePools/"+group.Name, "Pool "+group.Name, &described.Workers.MachinePools[i].Replicas)
+			add("machinePools/"+group.Name, "Pool: "+group.Name, &described.Workers.MachinePools[i].Replicas)
 		}
 	}
 	add := func(object clustertree.Object, title string, number *int32) {
@@ -70,10 +70,10 @@ func Groups(tree clustertree.Tree) (groups []Group) {
 		add(clustertree.Of(tree.ControlPlane), controlPlane, tree.ControlPlane.Replicas().Desired)
 	}
 	for _, deployment := range tree.MachineDeployments {
-		add(clustertree.OfMachineDeployment(deployment), "Workers "+deployment.Name, deployment.Spec.Replicas)
+		add(clustertree.OfMachineDeployment(deployment), "Workers: "+deployment.Name, deployment.Spec.Replicas)
 	}
 	for _, pool := range tree.MachinePools {
-		add(clustertree.OfMachinePool(pool), "Pool "+pool.Name, pool.Spec.Replicas)
+		add(clustertree.OfMachinePool(pool), "Pool: "+pool.Name, pool.Spec.Replicas)
 	}
 	return groups
 }
@@ -89,10 +89,12 @@ func (p Planner) PlanEdit(ctx context.Context, edit Edit) (*Proposal, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &editor{Edit: edit}
-	if e.tree, err = p.ReadTree(ctx, cluster); err != nil {
-		return nil, err
+	// The tree may be stale. The dry runs find that out for the edited objects.
+	tree, known := p.Index.Tree(p.only)
+	if !known {
+		return nil, fmt.Errorf("the objects of Cluster %s are not loaded; try again", p.only)
 	}
+	e := &editor{Edit: edit, tree: tree}
 	e.tree.Cluster = cluster.DeepCopy()
 	switch err = e.scale(); {
 	case err != nil:

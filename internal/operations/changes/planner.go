@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -22,6 +22,12 @@ import (
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
+// Index knows the objects of each cluster. Its methods return false while they cannot answer.
+type Index interface {
+	Tree(cluster client.ObjectKey) (clustertree.Tree, bool)
+	Names(cluster client.ObjectKey, kind schema.GroupKind) ([]string, bool)
+}
+
 // Planner plans changes of one management cluster.
 type Planner struct {
 	Client client.Client
@@ -29,8 +35,9 @@ type Planner struct {
 	Namespace   string
 	Controllers func() []simulate.Controller
 	// Connect connects to workload clusters until the context ends; may be nil.
-	Connect  func(context.Context, client.Reader) engine.Workloads
-	ReadTree func(context.Context, *clusterv1.Cluster) (clustertree.Tree, error)
+	Connect func(context.Context, client.Reader) engine.Workloads
+	// Index saves a plan for one cluster from listing its namespace. Only PlanEdit requires it.
+	Index Index
 	// CheckImages adds the images and bundles that new machines would wait for.
 	CheckImages func(context.Context, *simulate.Forecast)
 	Now         func() time.Time
@@ -51,7 +58,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	proposal := &Proposal{planner: p, writes: slices.Clone(writes)}
 	namespaces := map[string]bool{}
 	reader := &planReader{Reader: p.Client, namespaces: namespaces}
-	proposal.basis = newBasis(reader, p.only)
+	proposal.basis = newBasis(reader, p.only, p.Index)
 	question := simulate.ForecastOptions{
 		Source: simulate.Source{Reader: proposal.basis}, Scheme: p.Client.Scheme(), Controllers: p.Controllers(), Start: p.Now(),
 		Details: p.Details, Timeout: p.Timeout,

@@ -28,15 +28,18 @@ func (p Planner) ConnectWorkloads(ctx context.Context, namespaces map[string]boo
 	}
 	connections := p.Connect(ctx, p.Client)
 	list := &clusterv1.ClusterList{}
-	if err := (&planReader{Reader: p.Client, namespaces: namespaces}).List(ctx, list); err != nil {
+	var selected []client.ListOption
+	if p.only.Name != "" {
+		selected = append(selected, client.InNamespace(p.only.Namespace), client.MatchingFields{"metadata.name": p.only.Name})
+	}
+	if err := (&planReader{Reader: p.Client, namespaces: namespaces}).List(ctx, list, selected...); err != nil {
 		return nil, fmt.Errorf("list Clusters: %w", err)
 	}
 	waiting, done := context.WithTimeout(ctx, workloadConnectTimeout)
 	defer done()
 	for i := range list.Items {
 		cluster := &list.Items[i]
-		if namespaces[cluster.Namespace] && !isOfOther(p.only, cluster.Namespace, cluster.Name) &&
-			ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false) {
+		if namespaces[cluster.Namespace] && ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false) {
 			waitForConnection(waiting, connections, client.ObjectKeyFromObject(cluster))
 		}
 	}

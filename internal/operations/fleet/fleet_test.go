@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package fleet
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/model/manifest"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+)
+
+// fleetOf loads test data of package cli. The time is a minute after the creation of its last object.
+func fleetOf(t *testing.T, path string) (*Fleet, client.ObjectKey) {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	content, readErr := manifest.Read(text)
+	if err := cmp.Or(err, readErr); err != nil {
+		t.Fatal(err)
+	}
+	var last time.Time
+	var cluster client.ObjectKey
+	f := New(Options{Namespaces: []string{""}, Now: func() time.Time { return last.Add(time.Minute) }})
+	for _, object := range content.Objects {
+		if f.store(keyOf(object.Unstructured), object.Unstructured); object.GetKind() == clusterKind.Kind {
+			cluster = client.ObjectKeyFromObject(object)
+		}
+		if created := object.GetCreationTimestamp(); created.After(last) {
+			last = created.Time
+		}
+	}
+	for s := range f.sources {
+		f.report(s, nil)
+	}
+	settle(f)
+	return f, cluster
+}
+
+func settle(f *Fleet) {
+	for f.describeNext() {
+	}
+}
+
+const testdata = "../../cli/testdata/"
+
+func TestStates(t *testing.T) {
+	for file, want := range map[string]string{
+		"ready": Ready, "creating-infrastructure": Creating, "creating-control-plane": Creating, "creating-workers": Creating, "deleting": Deleting,
+		"image-missing": Blocked, "paused": Paused, "certificates-expiring": Warning, "unreachable": Unavailable, "template-missing": Blocked,
+		"container-deleted": Blocked, "etcd-member-unhealthy": Degraded, "health-check-replaces": Degraded, "scaled-just-now": Changing,
+	} {
+		paths, _ := filepath.Glob(testdata + "*/" + file + ".yaml")
+		f, cluster := fleetOf(t, paths[0])
+		if got := f.Summaries()[cluster.String()]; got.State != want || (got.Cause == "") != (want == Ready) {
+			t.Errorf("%s: %s (%s), want %s", file, got.State, got.Cause, want)
+		}
+	}
+}
+
+func TestEndlessCreationNeedsAttention(t *testing.T) {
+	f, cluster := fleetOf(t, testdata+"objects/creating-control-plane.yaml")
+	later := f.Now().Add(patience)
+	f.Now = func() time.Time { return later }
+	f.later.Insert(cluster)
+	if settle(f); f.Summaries()[cluster.String()].State != Unavailable {
+		t.Errorf("got %+v", f.Summaries())
+	}
+}
+
+// TestListRemovesObjects covers deletions during an outage, for which no watch has an event.
+func TestListRemovesObjects(t *testing.T) {
+	f, cluster := fleetOf(t, testdata+"objects/ready.yaml")
+	f.prune(source{kind: clustertree.MachineKind.GroupKind()}, nil)
+	settle(f)
+	if lives := f.clusters[cluster].lives; len(lives) == 0 || slices.ContainsFunc(lives, func(l Life) bool { return l.Gone.IsZero() || l.Ready.IsZero() }) {
+		t.Errorf("the machines must have been ready, and be gone: %+v", lives)
+	}
+	for kind := range f.objects.byKind {
+		f.prune(source{kind: kind}, nil)
+	}
+	if settle(f); len(f.clusters)+len(f.objects.byParent) > 0 {
+		t.Errorf("left: %v, %v", f.clusters, f.objects.byParent)
+	}
+}
+
+func TestReferenceStartsWatch(t *testing.T) {
+	f := New(Options{Namespaces: []string{""}})
+	for kind, want := range map[schema.GroupKind]bool{{Kind: "Secret"}: false, {Group: "infrastructure.cluster.x-k8s.io", Kind: "AWSCluster"}: true} {
+		reference := map[string]any{"apiGroup": kind.Group, "kind": kind.Kind, "name": "a"}
+		f.store(objectKey{name: kind.Kind}, &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"infrastructureRef": reference}}})
+		if _, watched := f.sources[source{kind: kind}]; watched != want {
+			t.Errorf("%s is watched: %t", kind, watched)
+		}
+	}
+}
