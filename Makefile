@@ -8,6 +8,7 @@ SHELL := bash
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
 .PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race guard check pins gen e2e e2e-long e2e-hosts e2e-pivot e2e-aws e2e-adopt e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-distance bench-scale bench-move clean clean-images
+.PHONY: page check-page test-page screenshots bench-page test-monitoring
 
 # All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
 # would then fail without -buildvcs=false.
@@ -160,6 +161,40 @@ check: ## run linters, golden tests, and checks of generated files and modules
 	@hack/prerequisites go
 	hack/lint/check.sh
 
+# The page's targets need Node.js. Its build is committed, so that the program compiles without.
+web/node_modules/.package-lock.json: web/package-lock.json
+	@hack/prerequisites node
+	cd web && npm ci
+
+page: web/node_modules/.package-lock.json ## build the page of slipway ui from web/ into internal/page/assets
+	@cd web && npx vite build
+
+check-page: web/node_modules/.package-lock.json ## lint and type-check web/, and compare its build with the committed one
+	@cd web
+	built=$$(mktemp -d)
+	trap 'rm -rf "$$built"' EXIT
+	npx biome ci --error-on-warnings --colors=off
+	npx tsc
+	npx vite build --logLevel warn --outDir "$$built"
+	diff -r -q "$$built" ../internal/page/assets || { echo "internal/page/assets is outdated; run make page" >&2; exit 1; }
+
+IN_BROWSER = hack/prerequisites browser; $(EXPORT_BINARIES); cd web; node --import tsx
+
+test-page: build web/node_modules/.package-lock.json ## test the page in Chromium, with clusters in memory
+	@$(IN_BROWSER) --test --test-reporter=spec test/page.test.ts
+
+screenshots: build web/node_modules/.package-lock.json ## take the pictures of the page in docs/images
+	@$(IN_BROWSER) test/screenshots.ts
+
+bench-page: N := 1000
+bench-page: build web/node_modules/.package-lock.json ## measure the page with N clusters in memory; updates docs/performance.md
+	@$(IN_BROWSER) test/bench.ts $(N)
+
+test-monitoring: build gotest ## test the alert rules with promtool, and all queries with Prometheus
+	@hack/prerequisites prometheus
+	$(EXPORT_BINARIES)
+	SLIPWAY_TEST_PROMETHEUS=1 SLIPWAY_TEST_PROGRAM=$$PWD/bin/slipway $(GOTEST) -count=1 ./test/monitoring
+
 pins: ## report pinned versions that have been outdated for more than 60 days
 	@go run ./hack/pins
 
@@ -167,7 +202,7 @@ gen: ## generate CRDs, RBAC rules, the dependency graph, the sources that the pr
 	@hack/prerequisites go
 	api/gen/run.sh
 	go test ./cmd/slipway -update
-	go test ./internal/nodeimage/sources -update
+	go test ./internal/nodeimage/sources ./internal/page -update
 	hack/update-versions
 	go run ./hack/reference
 
@@ -364,7 +399,7 @@ clean: ## remove the clusters, the management cluster, its data and bin/
 		done <.cache/e2e-ids
 	fi
 	hack/prerequisites stop-engine
-	rm -rf bin .cache
+	rm -rf bin .cache web/node_modules
 	echo "Kept images and their cache; make clean-images removes them."
 
 clean-images: clean ## run clean, and remove the images, the bundles for hosts and their cache

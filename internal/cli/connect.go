@@ -76,6 +76,8 @@ type managementCluster struct {
 	namespace string
 	// searchesDefault is true if namespace comes from the context, and is not default.
 	searchesDefault bool
+	// ownNamespaces are as in loadedConfig.
+	ownNamespaces []string
 }
 
 // originUp is the origin of the kubeconfig that slipway up writes.
@@ -125,6 +127,8 @@ type loadedConfig struct {
 	*rest.Config
 	// namespace is that of the context, currentNamespace that of the current one; empty for none.
 	namespace, currentNamespace string
+	// ownNamespaces are the namespaces of all contexts with the same cluster and user.
+	ownNamespaces []string
 }
 
 func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
@@ -182,7 +186,14 @@ func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
 	config.WarningHandlerWithContext = operations.ServerWarnings{}
 	config.UserAgent = "slipway"
 	namespaceOf := func(name string) string { return ptr.Deref(raw.Contexts[name], clientcmdapi.Context{}).Namespace }
-	return loadedConfig{Config: config, namespace: namespaceOf(cmp.Or(contextName, raw.CurrentContext)), currentNamespace: namespaceOf(raw.CurrentContext)}, nil
+	loaded := loadedConfig{Config: config, namespace: namespaceOf(cmp.Or(contextName, raw.CurrentContext)), currentNamespace: namespaceOf(raw.CurrentContext)}
+	selected := raw.Contexts[cmp.Or(contextName, raw.CurrentContext)]
+	for _, other := range raw.Contexts {
+		if selected != nil && other.Cluster == selected.Cluster && other.AuthInfo == selected.AuthInfo && other.Namespace != "" {
+			loaded.ownNamespaces = append(loaded.ownNamespaces, other.Namespace)
+		}
+	}
+	return loaded, nil
 }
 
 // parseErrorText returns the parser's message without the file name, which the caller adds.
@@ -214,7 +225,7 @@ func (t *tool) connect(ctx context.Context, flags targetFlags) (*managementClust
 	if err != nil {
 		return nil, err
 	}
-	m.namespace = flags.selectNamespace(loaded.namespace)
+	m.namespace, m.ownNamespaces = flags.selectNamespace(loaded.namespace), loaded.ownNamespaces
 	m.searchesDefault = flags.followsContext() && m.namespace != metav1.NamespaceDefault
 	// Users run suggested commands with --context or without it.
 	isOther := func(namespace string) bool { return namespace != "" && namespace != metav1.NamespaceDefault }

@@ -37,7 +37,7 @@ func files(t *testing.T, matches func(path string) bool) []string {
 			return err
 		}
 		if entry.IsDir() {
-			if name := entry.Name(); path != root && (name == ".git" || name == ".cache" || name == "bin") {
+			if name := entry.Name(); path != root && (name == ".git" || name == ".cache" || name == "bin" || name == "node_modules") {
 				return filepath.SkipDir
 			}
 			return nil

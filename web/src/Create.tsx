@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { keyOf, setQuery, useAddress } from "./address";
+import { NoClasses } from "./Classes";
+import { Count, countsIn, Input, textIn, Variables, Version, valuesIn } from "./inputs";
+import { PlanForm } from "./PlanForm";
+import { Title } from "./parts";
+import type { Class, Session } from "./types";
+
+export function CreateView({ classes, session }: { classes: Class[]; session: Session }) {
+  const { query } = useAddress();
+  const chosen = classes.find((one) => keyOf(one) === query.get("class")) ?? classes[0];
+  return (
+    <>
+      <Title text="New cluster" />
+      {chosen ? (
+        <>
+          <div className="fields">
+            <label>
+              Class
+              <select value={keyOf(chosen)} onChange={(event) => setQuery("class", event.target.value)}>
+                {classes
+                  .map(keyOf)
+                  .sort()
+                  .map((key) => (
+                    <option key={key}>{key}</option>
+                  ))}
+              </select>
+            </label>
+          </div>
+          <Form key={keyOf(chosen)} of={chosen} session={session} />
+        </>
+      ) : (
+        <NoClasses />
+      )}
+    </>
+  );
+}
+
+function Form({ of, session }: { of: Class; session: Session }) {
+  const read = (form: FormData) => ({
+    create: {
+      class: keyOf(of),
+      name: textIn(form, "cluster"),
+      namespace: textIn(form, "namespace"),
+      version: textIn(form, "version"),
+      controlPlanes: Number(form.get("controlPlanes")),
+      workers: countsIn(form, "workers:"),
+      pools: countsIn(form, "pool:"),
+      values: valuesIn(form),
+    },
+  });
+  return (
+    <PlanForm session={session} read={read}>
+      <div className="fields">
+        <Input label="Name" name="cluster" required maxLength={63} />
+        <Input label="Namespace" name="namespace" required defaultValue={session.namespace} />
+        <Version session={session} required defaultValue={session.versions?.[0]} />
+      </div>
+      <fieldset>
+        <legend>Numbers of machines</legend>
+        <div className="fields">
+          <Count label="Control plane" name="controlPlanes" required defaultValue={1} min={1} />
+          {of.workers?.map((name, at) => (
+            <Count key={name} label={`Workers of class ${name}`} name={`workers:${name}`} placeholder="none" defaultValue={at === 0 ? 1 : undefined} />
+          ))}
+          {of.pools?.map((name) => (
+            <Count key={name} label={`Pool of class ${name}`} name={`pool:${name}`} placeholder="none" />
+          ))}
+        </div>
+      </fieldset>
+      <Variables fields={of.fields} />
+    </PlanForm>
+  );
+}

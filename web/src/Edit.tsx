@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { keyOf, link } from "./address";
+import { Count, countsIn, textIn, Variables, Version, valuesIn } from "./inputs";
+import { PlanForm } from "./PlanForm";
+import { Title } from "./parts";
+import type { Cluster, Session } from "./types";
+
+export function EditView({ cluster, session }: { cluster: Cluster; session: Session }) {
+  const { namespace, name } = cluster.summary;
+  const read = (form: FormData) => ({
+    edit: { namespace, name, version: textIn(form, "version"), replicas: countsIn(form, "group:"), values: valuesIn(form) },
+  });
+  return (
+    <>
+      <Title text={`Change ${name}`}>
+        <div className="actions">
+          <a className="button" href={link(`cluster/${keyOf(cluster.summary)}`)}>
+            Back to the cluster
+          </a>
+        </div>
+      </Title>
+      <PlanForm session={session} read={read}>
+        <p className="muted">Empty fields keep their values.</p>
+        <div className="fields">
+          <Version session={session} placeholder={cluster.version} />
+          {cluster.groups?.map((group) => (
+            <Count key={group.id} name={`group:${group.id}`} label={group.title} placeholder={String(group.replicas ?? "not set")} help="number of machines" />
+          ))}
+        </div>
+        <Variables fields={cluster.fields} />
+      </PlanForm>
+    </>
+  );
+}

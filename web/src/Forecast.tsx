@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { Badge, Card, Limited, Notes } from "./parts";
+import { plural, withKeys } from "./text";
+import type { Action, Change, ClassForecast, Plan } from "./types";
+
+export function ForecastCards({ plan }: { plan: Plan }) {
+  const { changes, classes, mistakes, notes, unrest } = plan.forecast;
+  return (
+    <>
+      <Notes list={classes?.mistakes ?? mistakes} className="notice bad" />
+      {unrest && <p className="notice warn">The forecast is incomplete: {unrest}.</p>}
+      <Card title="Changes">
+        <Limited list={withKeys(changes)} first={20}>
+          {(shown) => (
+            <ul className="rows">
+              {shown.map(([key, change]) => (
+                <Changed key={key} change={change} />
+              ))}
+            </ul>
+          )}
+        </Limited>
+      </Card>
+      {classes ? (
+        <Effects forecast={classes} />
+      ) : (
+        <>
+          <Actions plan={plan} />
+          <Result plan={plan} />
+        </>
+      )}
+      {notes && (
+        <Card title="Notes">
+          <Limited list={notes} first={10}>
+            {(shown) => <Notes list={shown} />}
+          </Limited>
+        </Card>
+      )}
+    </>
+  );
+}
+
+const valueText = (value: unknown) => (typeof value === "string" ? value : (JSON.stringify(value) ?? "not set"));
+
+function Changed({ change }: { change: Change }) {
+  return (
+    <li>
+      <b>{change.object}</b> {!change.fields && <Badge tone={change.new ? "good" : "neutral"}>{change.new ? "new" : "unchanged"}</Badge>}
+      {change.fields?.map((field) => (
+        <p key={field.path}>
+          <code>
+            {field.path}: <del className="bad">{valueText(field.from)}</del> → <ins className="good">{valueText(field.to)}</ins>
+          </code>
+        </p>
+      ))}
+    </li>
+  );
+}
+
+function toneOf(action: Action) {
+  return (action.target.startsWith("Machine ") && { create: "good", delete: "bad" }[action.do]) || "";
+}
+
+function Actions({ plan }: { plan: Plan }) {
+  const actions = plan.forecast.actions ?? [];
+  const count = (tone: string) => plural(actions.filter((action) => toneOf(action) === tone).length, "machine");
+  return (
+    <Card title="Steps, in order">
+      <p>
+        This creates {count("good")} and deletes {count("bad")}.
+      </p>
+      {actions.length > 0 && (
+        <Limited list={withKeys(actions)} first={40}>
+          {(shown) => (
+            <ol className="steps">
+              {shown.map(([at, action]) => (
+                <li key={at}>
+                  <span className={toneOf(action)}>{plan.steps?.[at]}</span> <span className="muted">({action.reason})</span>
+                </li>
+              ))}
+            </ol>
+          )}
+        </Limited>
+      )}
+      {actions.some((action) => action.invented) && <p className="muted">* is named after an object that does not exist yet, so its final name will differ.</p>}
+    </Card>
+  );
+}
+
+function Result({ plan }: { plan: Plan }) {
+  const { open = [], reached } = plan.forecast;
+  return (
+    open.length + (reached?.length ?? 0) > 0 && (
+      <Card title="Result">
+        <Limited list={open.map((one) => `${one.object}: ${one.outcome} (${one.reason}) ${one.message ?? ""}`)} first={3}>
+          {(shown) => <Notes list={shown} className={plan.blocked ? "notice bad" : "notice warn"} />}
+        </Limited>
+        <Limited list={reached ?? []} first={12}>
+          {(shown) => (
+            <ul>
+              {shown.map((one) => (
+                <li key={one.object}>
+                  <b>{one.object}</b>: {one.text}
+                </li>
+              ))}
+            </ul>
+          )}
+        </Limited>
+      </Card>
+    )
+  );
+}
+
+function Effects({ forecast }: { forecast: ClassForecast }) {
+  const effects = (forecast.clusters ?? []).toSorted((a, b) => Number(!a.refused) - Number(!b.refused));
+  return (
+    <>
+      <Card title={`Effects on ${plural(effects.length, "cluster")}`}>
+        <Limited list={effects} first={10}>
+          {(shown) => (
+            <ul className="rows">
+              {shown.map((effect) => (
+                <li key={effect.cluster}>
+                  <b>{effect.cluster}</b>{" "}
+                  {effect.refused ? (
+                    <p className="notice bad">Refused: {effect.refused}</p>
+                  ) : (
+                    `replaces ${plural(effect.replacedControlPlaneMachines, "control-plane machine")} and ${plural(effect.replacedWorkers, "worker")}`
+                  )}
+                  <Notes list={effect.changes} />
+                  {effect.postponed && <p>Changes that wait for an upgrade are not shown ({effect.postponed}).</p>}
+                </li>
+              ))}
+            </ul>
+          )}
+        </Limited>
+      </Card>
+      {forecast.rollouts?.map((rollout) => (
+        <Card key={rollout.class} title={`Waves of ${rollout.class}`}>
+          <Limited list={withKeys(rollout.waves)} first={10}>
+            {(shown) => (
+              <ol className="steps">
+                {shown.map(([key, wave]) => (
+                  <li key={key}>{wave.join(", ")}</li>
+                ))}
+              </ol>
+            )}
+          </Limited>
+          {rollout.stopped && (
+            <p className="notice bad">
+              The change {rollout.stoppedInWave ? `stops in wave ${rollout.stoppedInWave}` : "does not start"}: {rollout.stopped}.
+            </p>
+          )}
+        </Card>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,328 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The tests share one management cluster and one tab, and build on each other.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, afterEach, before, test } from "node:test";
+import { gzipSync } from "node:zlib";
+import axe from "axe-core";
+import type { Browser, Page } from "playwright-core";
+import { card, desktop, launch, line, phone, plan, press, visit } from "./browser";
+import { Management, root } from "./management";
+
+const [from, to] = ["v1.36.1", "v1.37.1"];
+const html = "<img src=x onerror=alert(1)><i>text</i>";
+const secret = "correct-horse-battery";
+const memoryClass = readFileSync(join(root, "examples/class/memory.yaml"), "utf8").replace(
+  "  variables:\n",
+  `  variables:
+  - name: registry
+    required: false
+    schema:
+      openAPIV3Schema:
+        type: object
+        properties:
+          token: {type: string, default: ${secret}-default, description: "${html}"}
+          tier: {type: string, enum: [free, paid]}
+`,
+);
+
+const m = new Management();
+let browser: Browser;
+let page: Page;
+let server: Awaited<ReturnType<Management["ui"]>>;
+const faults: string[] = [];
+
+async function open(link: string) {
+  const tab = await browser.newPage({ viewport: desktop, permissions: ["clipboard-read", "clipboard-write"] });
+  tab.setDefaultTimeout(120_000);
+  tab.on("pageerror", (error) => faults.push(error.message));
+  tab.on("console", (message) => /Content Security Policy|Trusted/.test(message.text()) && faults.push(message.text()));
+  tab.on("request", (request) => new URL(request.url()).origin !== new URL(link).origin && faults.push(request.url()));
+  await tab.goto(link);
+  return tab;
+}
+
+/** inspect runs axe on the present view: dark on a phone, and light on a desktop. */
+async function inspect(tab = page) {
+  if (await tab.evaluate("!window.axe")) await tab.evaluate(axe.source);
+  for (const [size, colorScheme] of [
+    [phone, "dark"],
+    [desktop, "light"],
+  ] as const) {
+    await tab.setViewportSize(size);
+    await tab.emulateMedia({ colorScheme });
+    await tab.evaluate("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))");
+    const violations = await tab.evaluate<axe.Result[]>("axe.run().then((result) => result.violations)");
+    assert.deepEqual(
+      violations.map((one) => `${one.id}: ${one.nodes[0]?.html} ${one.nodes[0]?.failureSummary}`),
+      [],
+    );
+    assert.ok(await tab.evaluate("document.documentElement.scrollWidth <= innerWidth"), "the page is wider than the screen");
+  }
+}
+
+const state = (name: string) => page.getByRole("status").getByText(name, { exact: true }).waitFor();
+const condition = (type: string, status: string, reason: string, message: string) => ({ type, status, reason, message, lastTransitionTime: new Date() });
+const field = (object: string, path: string) => m.kubectl(`get ${object} -o`, `jsonpath={${path}}`);
+
+async function edit(cluster: string, values: Record<string, string>) {
+  await visit(page, `cluster/${cluster}`);
+  await state("Ready");
+  await page.getByRole("link", { name: "Plan a change" }).click();
+  for (const [label, value] of Object.entries(values)) await page.getByLabel(label).fill(value);
+}
+
+/** apply plans again, as a user does, if controllers were still completing objects. */
+async function apply() {
+  for (let attempt = 1; ; attempt++) {
+    const [response] = await Promise.all([page.waitForResponse("**/api/apply"), press(page, "Apply this plan")]);
+    await card(page, "Changes").waitFor({ state: "detached" });
+    if (response.status() !== 409 || attempt === 3) return assert.equal(response.status(), 200);
+    await plan(page);
+  }
+}
+
+before(async () => {
+  browser = await launch();
+  await m.up();
+  server = await m.ui("--allow-writes");
+  page = await open(server.link);
+});
+afterEach(() => assert.deepEqual(faults.splice(0), []));
+after(() => Promise.all([browser?.close(), m.remove()]));
+
+test("the first look shows how to start, and the link works once", async () => {
+  await card(page, "No clusters yet").waitFor();
+  await inspect();
+  assert.equal(new URL(page.url()).search, "");
+  assert.equal(await page.evaluate("localStorage.length + sessionStorage.length"), 0);
+  assert.deepEqual(
+    (await page.context().cookies()).map((cookie) => [cookie.httpOnly, cookie.sameSite]),
+    [[true, "Strict"]],
+  );
+  const other = await open(server.link);
+  await other.getByText("This browser has no access").waitFor();
+  await other.close();
+  assert.ok(gzipSync(readFileSync(join(root, "internal/page/assets/page.js"))).length < 300_000);
+
+  await m.slipway(`create cluster plain --provider memory --worker-machine-count 1 --kubernetes-version ${from}`);
+  await line(page, "default/plain").getByText("Ready", { exact: true }).waitFor();
+  await line(page, "default/plain").press("Enter");
+  await card(page, "etcd members").getByText("Healthy", { exact: true }).waitFor();
+  await card(page, "etcd members").getByText("Certificates valid until").waitFor();
+  await inspect();
+  const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Download kubeconfig")]);
+  assert.equal(readFileSync(await download.path(), "utf8"), await m.slipway("get kubeconfig plain"));
+});
+
+test("an upgrade is planned, applied and watched", async () => {
+  // The hook stops the upgrade half-way.
+  const hook = "annotate machines -l cluster.x-k8s.io/deployment-name pre-terminate.delete.hook.machine.cluster.x-k8s.io/test";
+  await edit("default/plain", { "Kubernetes version": to });
+  await plan(page);
+  assert.match(
+    await card(page, "Steps").innerText(),
+    /creates 2 machines and deletes 2.*create Machine \S+control-plane.*delete Machine \S+control-plane.*create Machine \S+workers/s,
+  );
+  await inspect();
+  assert.equal(await field("kcp plain-control-plane", ".spec.version"), from);
+  await m.kubectl(`${hook}=test`);
+  await press(page, "Apply this plan");
+  await card(page, "Versions").getByText(`1 × ${to}`).nth(1).waitFor();
+  await card(page, "Versions").getByText(`1 × ${from}`).waitFor();
+  await page
+    .locator(".life", { hasText: `worker · ${from}` })
+    .locator(".reached", { hasText: "drained" })
+    .waitFor();
+  await m.kubectl(`${hook}-`);
+  await page.locator(".reached", { hasText: "gone" }).nth(1).waitFor();
+  await state("Ready");
+});
+
+test("a plan is refused after a change of its objects", async () => {
+  await edit("default/plain", { Workers: "3" });
+  await plan(page);
+  await m.kubectl("scale machinedeployment plain-workers --replicas 2");
+  await press(page, "Apply this plan");
+  await page.getByText("has changed meanwhile; plan again").waitFor();
+  assert.equal(await field("machinedeployment plain-workers", ".spec.replicas"), "2");
+  await edit("default/plain", { Workers: "1" });
+  await plan(page);
+  await apply();
+  assert.equal(await field("machinedeployment plain-workers", ".spec.replicas"), "1");
+});
+
+test("a dropped class generates the form of a cluster", async () => {
+  await visit(page, "manifest");
+  const dataTransfer = await page.evaluateHandle(
+    (bytes) => {
+      const dropped = new DataTransfer();
+      dropped.items.add(new File([new Uint8Array(bytes)], "class.yaml"));
+      return dropped;
+    },
+    [...Buffer.from(`\ufeff${memoryClass.replaceAll("\n", "\r\n")}`, "utf16le")],
+  );
+  await page.getByLabel("Or paste").waitFor();
+  await inspect();
+  await page.dispatchEvent("main", "drop", { dataTransfer });
+  await apply();
+  await visit(page, "create");
+  await page.getByLabel("Name", { exact: true }).fill("formed");
+  await page.getByLabel("registry.token").fill(secret);
+  await page.getByLabel("startup").fill("soon");
+  await assert.rejects(plan(page), /startup/);
+  await page.getByText(html).waitFor();
+  await inspect();
+  await page.getByLabel("startup").fill("");
+  await plan(page);
+  assert.doesNotMatch(await card(page, "Result").innerText(), /plain/);
+  await apply();
+  await state("Ready");
+});
+
+test("a variable changes, and the secret beside it stays in the server", async () => {
+  await edit("default/formed", {});
+  await page.getByLabel("registry.tier").selectOption("paid");
+  await plan(page);
+  await card(page, "Changes").getByText("paid").waitFor();
+  await apply();
+  assert.deepEqual(JSON.parse(await field("cluster formed", '.spec.topology.variables[?(@.name=="registry")].value')), { token: secret, tier: "paid" });
+
+  const [cookie] = await page.context().cookies();
+  const headers = { cookie: `${cookie?.name}=${cookie?.value}`, origin: new URL(page.url()).origin };
+  const change = JSON.stringify({ edit: { namespace: "default", name: "formed", values: ["registry.token=another"] } });
+  for (const [path, body] of [["watch/classes"], ["watch/cluster?namespace=default&name=formed"], ["plan", change]]) {
+    const response = await fetch(`${headers.origin}/api/${path}`, { headers, body, method: body ? "POST" : "GET" });
+    let text = "";
+    for await (const part of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
+      text += part;
+      if (text.includes("\n")) break;
+    }
+    assert.ok(text.includes("(not shown)") && !text.includes(secret), text);
+  }
+});
+
+test("a change of a class moves in waves", async () => {
+  await m.kubectl("create namespace team");
+  await m.slipway("create cluster second -n team --class default/memory --wait");
+  await m.kubectl("annotate clusterclass memory slipway.dev/max-changing-clusters=1");
+  await visit(page, "classes");
+  await page.getByText("Up to date: 2").waitFor();
+  await visit(page, "manifest");
+  await page.getByLabel("Or paste").fill(`{apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: DevMachineTemplate, metadata: {name: slow},
+    spec: {template: {spec: {backend: {inMemory: {vm: {provisioning: {startupDuration: 1h}}}}}}}}
+---
+${memoryClass.replaceAll("DevMachineTemplate, name: memory", "DevMachineTemplate, name: slow")}`);
+  await plan(page);
+  assert.equal(await card(page, "Waves of").getByRole("listitem").count(), 2);
+  await apply();
+  await visit(page, "classes");
+  await page.getByText("Changing: 1").waitFor();
+  await page.getByText("Waiting: 1").waitFor();
+  await inspect();
+});
+
+test("a broken cluster comes first, with its cause and the next command", async () => {
+  await m.patch("machinedeployment plain-workers", { spec: { template: { spec: { infrastructureRef: { name: "missing" } } } } });
+  await visit(page, "");
+  await page
+    .locator("a.line")
+    .first()
+    .filter({ hasText: /plain.*Blocked.*DevMachineTemplate \S*missing/ })
+    .waitFor();
+  await page.getByLabel("Group by").selectOption("state");
+  await inspect();
+  await page.getByLabel("Search").pressSequentially("plain missing");
+  await page.reload();
+  await page.getByRole("heading", { name: "Blocked · 1 cluster" }).waitFor();
+  assert.equal(await page.locator("a.line").count(), 1);
+  await line(page, "default/plain").click();
+  await page.getByRole("button", { name: "MachineDeployment plain-workers" }).click();
+  const why = card(page, "Why MachineDeployment/plain-workers");
+  await why.getByRole("button", { name: "Copy" }).first().click();
+  const copied = await page.evaluate(() => navigator.clipboard.readText());
+  assert.ok(JSON.parse(await m.slipway("why machinedeployment/plain-workers -o json")).next.includes(copied), copied);
+  await inspect();
+});
+
+test("a user who may read one namespace sees only that", async () => {
+  const kubeconfig = join(m.home, "viewer");
+  await m.slipway("access grant viewer --view team --output-file", kubeconfig);
+  const tab = await open((await m.ui("--kubeconfig", kubeconfig)).link);
+  await line(tab, "team/second").click();
+  await press(tab, "Download kubeconfig");
+  await tab.getByRole("alert").getByText("forbidden").waitFor();
+  await visit(tab, "cluster/default/plain");
+  await tab.getByText("no such cluster").waitFor();
+  await visit(tab, "");
+  await line(tab, "team/second").waitFor();
+  assert.equal(await tab.locator("a.line").count(), 1);
+  await tab.getByText("team · read-only").waitFor();
+  await tab.close();
+});
+
+test("a lost connection shows, and the page recovers", async () => {
+  await visit(page, "");
+  server.child.kill("SIGSTOP");
+  await page
+    .getByText("connection to slipway ui is lost")
+    .waitFor()
+    .finally(() => server.child.kill("SIGCONT"));
+  await line(page, "default/plain").waitFor();
+  await m.slipway("down");
+  await page.getByText("management cluster cannot be read").waitFor({ timeout: 15_000 });
+  await inspect();
+  // The following tests write statuses themselves.
+  await m.up("--no-controllers");
+  await m.kubectl("delete cluster second -n team --wait=false");
+  await line(page, "team/second").getByText("Deleting", { exact: true }).waitFor();
+  await page.getByRole("alert").waitFor({ state: "detached" });
+});
+
+test("Hosts are free, claimed or quarantined", async () => {
+  for (const [port, state, phase] of [
+    [1, "Available"],
+    [2, "Claimed", "Active"],
+    [3, "Quarantined", "Quarantined"],
+  ]) {
+    const spec = {
+      address: "127.0.0.1",
+      port,
+      user: "root",
+      keySecret: "none",
+      hostKey: "ssh-ed25519 AAAA",
+      failureDomain: html,
+      claim: phase && { id: "a", phase, cluster: "plain" },
+    };
+    await m.apply(JSON.stringify({ apiVersion: "infrastructure.slipway.dev/v1alpha1", kind: "Host", metadata: { name: `h${port}` }, spec }));
+    await m.patch(`host h${port} --subresource status`, {
+      status: { state, conditions: [condition("Ready", state === "Quarantined" ? "False" : "True", `${state}`, "")] },
+    });
+  }
+  await visit(page, "hosts");
+  await card(page, "3 Hosts")
+    .filter({ hasText: /h3.*Quarantined.*slipway host.*h2.*Cluster plain.*Claimed.*h1.*Available/ })
+    .waitFor();
+  await inspect();
+});
+
+test("names and messages with HTML are text", async () => {
+  assert.equal(await page.getByText(`failure domain ${html}`).count(), 3);
+  const conditions = [condition("SetAside", "True", "Crashed", html)];
+  await m.patch("cluster plain --subresource status", { status: { conditions } });
+  for (const path of ["", "cluster/default/plain", `?state=${encodeURIComponent(html)}`, "manifest"]) {
+    await visit(page, path);
+    if (path === "manifest") {
+      await page.getByLabel("Or paste").fill('{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: "<img src=x onerror=alert(1)>"}}');
+      await plan(page);
+    }
+    await page
+      .locator(path === "manifest" ? "section" : "main")
+      .getByText("<img src=x onerror")
+      .first()
+      .waitFor();
+    assert.equal(await page.locator("main img, main i").count(), 0);
+  }
+});
