@@ -68,7 +68,7 @@ func thirdPartyLicenses(ctx context.Context, modules []string) ([]byte, error) {
 		}
 	}
 	var list strings.Builder
-	list.WriteString("The programs of Slipway contain these Go modules and the Go standard library, under the following licenses.\n")
+	list.WriteString("The programs of Slipway contain these Go modules, npm packages and the Go standard library, under the following licenses.\n")
 	order := slices.SortedFunc(maps.Keys(texts), func(a, b string) int { return strings.Compare(users[a][0]+a, users[b][0]+b) })
 	for _, words := range order {
 		fmt.Fprintf(&list, "\n%s\n%s\n\n%s\n", strings.Repeat("=", 80), strings.Join(users[words], "\n"), texts[words])
@@ -122,4 +122,19 @@ func licenseTexts(folder string) ([]string, error) {
 		return nil, fmt.Errorf("no license file in %s", folder)
 	}
 	return texts, nil
+}
+
+// pageLibraries returns the npm packages in the page with their versions, and their licenses.
+func pageLibraries() (versions map[string]string, licenses []byte, err error) {
+	var libraries []struct{ Name, Version, Text string }
+	list, err := os.ReadFile("internal/page/assets/licenses.json")
+	if err = errors.Join(err, json.Unmarshal(list, &libraries)); err != nil {
+		return nil, nil, fmt.Errorf("read the licenses of the page: %w", err)
+	}
+	versions = map[string]string{}
+	for _, library := range libraries {
+		versions[library.Name] = library.Version
+		licenses = fmt.Appendf(licenses, "\n%s\nnpm: %s %s\n\n%s\n", strings.Repeat("=", 80), library.Name, library.Version, library.Text)
+	}
+	return versions, licenses, nil
 }

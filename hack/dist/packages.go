@@ -97,6 +97,9 @@ func (b build) writePackage(folder, name, prefix string, write func(*os.File) er
 	for _, program := range b.programs {
 		contents.Programs[prefix+program] = filepath.Join(b.folder, program)
 	}
+	if contents.NPM, _, err = pageLibraries(); err != nil {
+		return err
+	}
 	bill, err := nodeimage.PackageSBOM(contents, b.date)
 	if err != nil {
 		return err
@@ -139,7 +142,11 @@ func (b build) documents(ctx context.Context) (tree, error) {
 	if err != nil {
 		return nil, err
 	}
-	files["share/doc/slipway/third-party-licenses.txt"] = file{content: licenses}
+	_, ofPage, err := pageLibraries()
+	if err != nil {
+		return nil, err
+	}
+	files["share/doc/slipway/third-party-licenses.txt"] = file{content: append(licenses, ofPage...)}
 	files["share/doc/slipway/LICENSE"] = file{source: "LICENSE"}
 	return files, nil
 }

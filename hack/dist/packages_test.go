@@ -74,7 +74,8 @@ func TestPackages(t *testing.T) {
 		t.Errorf("the .deb has no unit for /usr/bin/slipway: %v", err)
 	}
 	licenses := files[top+"/share/doc/slipway/third-party-licenses.txt"]
-	for _, expected := range []string{"\nGo standard library\n", "\ngithub.com/spf13/cobra v", "Redistribution and use in source and binary forms"} {
+	for _, expected := range []string{"\nGo standard library\n", "\ngithub.com/spf13/cobra v", "\nnpm: react ",
+		"Redistribution and use in source and binary forms"} {
 		if !strings.Contains(licenses, expected) {
 			t.Errorf("the licenses lack %q", expected)
 		}
@@ -84,7 +85,7 @@ func TestPackages(t *testing.T) {
 	if err == nil {
 		err = json.Unmarshal(text, &bill)
 	}
-	if err != nil || len(bill.Packages) < 20 || bill.Packages[1].Name != "usr/bin/slipway" {
+	if err != nil || len(bill.Packages) < 20 || bill.Packages[1].Name != "usr/bin/slipway" || !strings.Contains(string(text), "pkg:npm/react@") {
 		t.Errorf("the bill of materials has %d entries: %v", len(bill.Packages), err)
 	}
 	check := exec.Command("sha256sum", "--check", "--strict", checksumsFile)

@@ -103,6 +103,8 @@ type PackagedFile struct {
 	Name, Version, SHA256 string
 	// Programs are the Go programs in the package: their names in it, and their files on this machine.
 	Programs map[string]string
+	// NPM has the versions of the npm packages in the programs.
+	NPM map[string]string
 }
 
 // PackageSBOM returns the bill of materials of a package: its programs with the Go modules that they were
@@ -116,6 +118,12 @@ func PackageSBOM(p PackagedFile, created time.Time) ([]byte, error) {
 		if err := document.addProgram(subject.ID, name, billedProgram{path: p.Programs[name]}); err != nil {
 			return nil, err
 		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.NPM)) {
+		document.add(subject.ID, "CONTAINS", spdxPackage{
+			ID: spdxID("npm", name, p.NPM[name]), Name: name, Version: p.NPM[name], DownloadLocation: noAssertion,
+			References: purl("pkg:npm/" + strings.Replace(name, "@", "%40", 1) + "@" + p.NPM[name]),
+		})
 	}
 	return document.encode()
 }
