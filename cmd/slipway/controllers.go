@@ -232,7 +232,8 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 			return err
 		}
 	}
-	if err := errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), reportReady(mgr, options.Ready)); err != nil {
+	err = errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), addStateMetrics(mgr, sharding, options), reportReady(mgr, options.Ready))
+	if err != nil {
 		return err
 	}
 	return mgr.Start(ctx)

@@ -19,6 +19,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	"sigs.k8s.io/yaml"
+
+	"github.com/slipway-project/slipway/internal/engine/statemetrics"
 )
 
 // nameFacts returns the names that users find in objects and around the program, and use in
@@ -128,6 +130,7 @@ func metricFacts() []fact {
 	go func() {
 		defer close(described)
 		metrics.Registry.(prometheus.Collector).Describe(described)
+		statemetrics.Collector{}.Describe(described)
 	}()
 	form := regexp.MustCompile(`fqName: "(slipway_[^"]+)".*variableLabels: \{([^}]*)\}`)
 	var facts []fact

@@ -91,7 +91,15 @@ func (s *ownedShard) onStaleWrite() {
 	s.cancel()
 }
 
-func (m *Manager) ownsCluster(cluster client.ObjectKey) bool {
+// OwnsAny reports whether this process owns a shard.
+func (m *Manager) OwnsAny() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.owned) > 0
+}
+
+// OwnsCluster reports whether this process owns the shard of a cluster. It does not permit a write; Begin does.
+func (m *Manager) OwnsCluster(cluster client.ObjectKey) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.owned[ForCluster(cluster.Namespace, cluster.Name)] != nil
@@ -99,7 +107,7 @@ func (m *Manager) ownsCluster(cluster client.ObjectKey) bool {
 
 func (m *Manager) closeUnowned() {
 	if m.options.CloseUnowned != nil {
-		m.options.CloseUnowned(m.ownsCluster)
+		m.options.CloseUnowned(m.OwnsCluster)
 	}
 }
 
