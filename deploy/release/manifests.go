@@ -37,7 +37,8 @@ func WriteManifests(o Options) (string, error) {
 		return "", err
 	}
 	output := filepath.Join(o.Dir, "slipway-manifests-"+o.Version+".tar.gz")
-	return output, writeTree(o, output, "slipway-manifests-"+o.Version, []string{"components", "controllers", "crds", "inventory", "kustomization.yaml", "rbac", "v1beta1"}, map[string]func(string) (string, error){
+	paths := []string{"components", "controllers", "crds", "inventory", "kustomization.yaml", "monitoring", "rbac", "v1beta1"}
+	return output, writeTree(o, output, "slipway-manifests-"+o.Version, paths, map[string]func(string) (string, error){
 		"kustomization.yaml": func(text string) (string, error) {
 			return replaceOnce(text, `(?m)^  newTag: .*$`, fmt.Sprintf("  newTag: %q", o.tag()))
 		},

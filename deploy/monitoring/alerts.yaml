@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: Apache-2.0
+# Alert rules for Prometheus; docs/monitoring.md describes them. Each management cluster needs a job whose name starts with "slipway".
+# Rules on clusters drop the label instance and look back three minutes, so an alert continues when another process takes over.
+groups:
+- name: slipway-clusters
+  rules:
+  - alert: SlipwayControlPlaneUnavailable
+    expr: |-
+      min by (job, namespace, cluster) (last_over_time(slipway_cluster_condition{condition=~"ControlPlaneAvailable|RemoteConnectionProbe"}[3m])) == 0
+      and on (job, namespace, cluster) last_over_time(slipway_cluster_condition{condition="ControlPlaneInitialized"}[3m]) == 1
+      unless on (job, namespace, cluster) last_over_time(slipway_cluster_condition{condition=~"Paused|Deleting"}[3m]) == 1
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: The control plane of cluster {{ $labels.namespace }}/{{ $labels.cluster }} is unavailable or unreachable.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+  - alert: SlipwayClusterUnavailable
+    expr: |-
+      max by (job, namespace, cluster) (last_over_time(slipway_cluster_condition{condition="Available"}[3m])) == 0
+      unless on (job, namespace, cluster) last_over_time(slipway_cluster_condition{condition=~"Paused|Deleting"}[3m]) == 1
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: Cluster {{ $labels.namespace }}/{{ $labels.cluster }} is not Available.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+  - alert: SlipwayReplicasMissing
+    expr: |-
+      max by (job, namespace, cluster, role) (last_over_time(slipway_cluster_replicas{state="desired"}[3m]))
+      - max by (job, namespace, cluster, role) (last_over_time(slipway_cluster_replicas{state="ready"}[3m])) > 0
+      unless on (job, namespace, cluster) last_over_time(slipway_cluster_condition{condition=~"Paused|Deleting"}[3m]) == 1
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: Cluster {{ $labels.namespace }}/{{ $labels.cluster }} has too few ready {{ $labels.role }} replicas.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+  - alert: SlipwayMachineNotReady
+    expr: |-
+      max by (job, namespace, cluster, machine) (last_over_time(slipway_machine_not_ready[3m]))
+      unless on (job, namespace, cluster) last_over_time(slipway_cluster_condition{condition=~"Paused|Deleting"}[3m]) == 1
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: Machine {{ $labels.machine }} of cluster {{ $labels.namespace }}/{{ $labels.cluster }} is not Ready.
+      command: slipway why machine/{{ $labels.machine }} -n {{ $labels.namespace }}
+  - alert: SlipwayRolloutSlow
+    expr: |-
+      max by (job, namespace, cluster) (last_over_time(slipway_cluster_condition{condition="RollingOut"}[3m])) == 1
+      unless on (job, namespace, cluster) last_over_time(slipway_cluster_condition{condition=~"Paused|Deleting"}[3m]) == 1
+    for: 4h
+    labels: {severity: warning}
+    annotations:
+      summary: The rollout of cluster {{ $labels.namespace }}/{{ $labels.cluster }} has not finished.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+  - alert: SlipwayDeletionSlow
+    expr: max by (job, namespace, cluster) (last_over_time(slipway_cluster_condition{condition="Deleting"}[3m])) == 1
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: The deletion of cluster {{ $labels.namespace }}/{{ $labels.cluster }} has not finished.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+  - alert: SlipwayClusterPaused
+    expr: max by (job, namespace, cluster) (last_over_time(slipway_cluster_condition{condition="Paused"}[3m])) == 1
+    for: 1d
+    labels: {severity: warning}
+    annotations:
+      summary: Cluster {{ $labels.namespace }}/{{ $labels.cluster }} is paused, which stops repairs and renewals.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+- name: slipway-certificates
+  rules:
+  - alert: SlipwayCertificateExpiring
+    expr: |-
+      max by (job, namespace, cluster, certificate) (last_over_time(slipway_certificate_expiry_timestamp_seconds{renewal="manual"}[3m])) - time()
+      < 30 * 86400 >= 7 * 86400
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: Certificate {{ $labels.certificate }} of cluster {{ $labels.namespace }}/{{ $labels.cluster }} expires within 30 days.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+  - alert: SlipwayCertificateExpiryImminent
+    expr: |-
+      max by (job, namespace, cluster, certificate) (last_over_time(slipway_certificate_expiry_timestamp_seconds{renewal="manual"}[3m])) - time()
+      < 7 * 86400
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: Certificate {{ $labels.certificate }} of cluster {{ $labels.namespace }}/{{ $labels.cluster }} expires within 7 days, or has expired.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+- name: slipway-controllers
+  rules:
+  - alert: SlipwayControllersDown
+    expr: |-
+      (group by (job) (up{job=~"slipway.*"}) unless on (job) slipway_clusters)
+      or absent(up{job=~"slipway.*"})
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: No process reports that it manages clusters, so no alert on clusters can fire.
+      command: slipway status
+  - alert: SlipwayProcessDown
+    expr: up{job=~"slipway.*"} == 0 and on (job) slipway_clusters
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: Process {{ $labels.instance }} cannot be scraped, so its clusters may be unmonitored.
+      command: kubectl get pods -n kube-system -l app=slipway-controllers -o wide
+  - alert: SlipwayReplacementsHeld
+    expr: sum by (job, reason) (increase(slipway_actions_held_total[15m])) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: A limit on the controllers has stopped the replacement of machines.
+      command: kubectl get events -A --field-selector reason={{ $labels.reason }}
+  - alert: SlipwayPlansRefused
+    expr: sum by (job, controller) (increase(slipway_plans_refused_total[15m])) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: Plans of controller {{ $labels.controller }} violate an invariant. Please report this defect.
+      command: kubectl get events -A --field-selector reason=PlanRefused
+  - alert: SlipwayActionsFailing
+    expr: sum by (job, controller) (increase(slipway_actions_total{result="error"}[10m])) > 0
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: Actions of controller {{ $labels.controller }} keep failing.
+      command: kubectl get events -A --field-selector type=Warning,reportingComponent=slipway-{{ $labels.controller }}

@@ -1,0 +1,216 @@
+# SPDX-License-Identifier: Apache-2.0
+# Run with: promtool test rules alerts_test.yaml
+# A check without exp_alerts expects no alert.
+rule_files: [alerts.yaml]
+evaluation_interval: 1m
+tests:
+- name: only initialized control planes are critical
+  interval: 1m
+  input_series:
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="a", condition="ControlPlaneInitialized"}', values: 1x9}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="a", condition="ControlPlaneAvailable"}', values: 0x6 1}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="b", condition="ControlPlaneInitialized"}', values: 1x9}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="b", condition="ControlPlaneAvailable"}', values: 1x9}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="b", condition="RemoteConnectionProbe"}', values: 0x6 1}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="new", condition="ControlPlaneInitialized"}', values: 0x9}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="new", condition="ControlPlaneAvailable"}', values: 0x9}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="old", condition="ControlPlaneInitialized"}', values: 1x9}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="old", condition="ControlPlaneAvailable"}', values: 0x9}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="old", condition="Deleting"}', values: 1x9}
+  alert_rule_test:
+  - {alertname: SlipwayControlPlaneUnavailable, eval_time: 4m}
+  - alertname: SlipwayControlPlaneUnavailable
+    eval_time: 5m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: team, cluster: a}
+      exp_annotations:
+        summary: The control plane of cluster team/a is unavailable or unreachable.
+        command: slipway why cluster/a -n team
+    - exp_labels: {severity: critical, namespace: team, cluster: b}
+      exp_annotations:
+        summary: The control plane of cluster team/b is unavailable or unreachable.
+        command: slipway why cluster/b -n team
+  - {alertname: SlipwayControlPlaneUnavailable, eval_time: 7m}
+- name: an alert survives a gap between two processes, and a pause in another management cluster
+  interval: 1m
+  input_series:
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="a", condition="Available", job="slipway", instance="one"}', values: 0x10 stale}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="a", condition="Available", job="slipway", instance="two"}', values: _x13 0x20 1}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="a", condition="Paused", job="slipway-b"}', values: 1x40}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="a", condition="Available", job="slipway-b"}', values: 0x40}
+  alert_rule_test:
+  - {alertname: SlipwayClusterUnavailable, eval_time: 29m}
+  - alertname: SlipwayClusterUnavailable
+    eval_time: 30m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: team, cluster: a, job: slipway}
+      exp_annotations:
+        summary: Cluster team/a is not Available.
+        command: slipway why cluster/a -n team
+  - {alertname: SlipwayClusterUnavailable, eval_time: 35m}
+- name: too few replicas alert, a surge does not
+  interval: 1m
+  input_series:
+  - {series: 'slipway_cluster_replicas{namespace="team", cluster="a", role="worker", state="desired"}', values: 3x70}
+  - {series: 'slipway_cluster_replicas{namespace="team", cluster="a", role="worker", state="ready"}', values: 2x60 4x9}
+  - {series: 'slipway_cluster_replicas{namespace="team", cluster="b", role="worker", state="desired"}', values: 3x70}
+  - {series: 'slipway_cluster_replicas{namespace="team", cluster="b", role="worker", state="ready"}', values: 0x70}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="b", condition="Paused"}', values: 1x70}
+  alert_rule_test:
+  - {alertname: SlipwayReplicasMissing, eval_time: 59m}
+  - alertname: SlipwayReplicasMissing
+    eval_time: 1h
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: team, cluster: a, role: worker}
+      exp_annotations:
+        summary: Cluster team/a has too few ready worker replicas.
+        command: slipway why cluster/a -n team
+  - {alertname: SlipwayReplicasMissing, eval_time: 61m}
+- name: a new phase of a Machine does not restart the wait
+  interval: 1m
+  input_series:
+  - {series: 'slipway_machine_not_ready{namespace="team", cluster="a", machine="a-1", phase="Pending"}', values: 1x9 stale}
+  - {series: 'slipway_machine_not_ready{namespace="team", cluster="a", machine="a-1", phase="Provisioning"}', values: _x10 1x20 stale}
+  - {series: 'slipway_machine_not_ready{namespace="team", cluster="b", machine="b-1", phase="Deleting"}', values: 1x40}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="b", condition="Deleting"}', values: 1x40}
+  alert_rule_test:
+  - {alertname: SlipwayMachineNotReady, eval_time: 29m}
+  - alertname: SlipwayMachineNotReady
+    eval_time: 30m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: team, cluster: a, machine: a-1}
+      exp_annotations:
+        summary: Machine a-1 of cluster team/a is not Ready.
+        command: slipway why machine/a-1 -n team
+  - {alertname: SlipwayMachineNotReady, eval_time: 34m}
+- name: long rollouts, deletions and pauses
+  interval: 1m
+  input_series:
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="a", condition="RollingOut"}', values: 1x240}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="b", condition="Deleting"}', values: 1x60}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="c", condition="Paused"}', values: 1x1440}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="c", condition="RollingOut"}', values: 1x240}
+  alert_rule_test:
+  - {alertname: SlipwayRolloutSlow, eval_time: 239m}
+  - alertname: SlipwayRolloutSlow
+    eval_time: 4h
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: team, cluster: a}
+      exp_annotations:
+        summary: The rollout of cluster team/a has not finished.
+        command: slipway why cluster/a -n team
+  - {alertname: SlipwayDeletionSlow, eval_time: 59m}
+  - alertname: SlipwayDeletionSlow
+    eval_time: 1h
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: team, cluster: b}
+      exp_annotations:
+        summary: The deletion of cluster team/b has not finished.
+        command: slipway why cluster/b -n team
+  - {alertname: SlipwayClusterPaused, eval_time: 23h}
+  - alertname: SlipwayClusterPaused
+    eval_time: 1d
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: team, cluster: c}
+      exp_annotations:
+        summary: Cluster team/c is paused, which stops repairs and renewals.
+        command: slipway why cluster/c -n team
+- name: certificates with 31, 29, 6 and 0 days left, and one that renews itself
+  interval: 1m
+  input_series:
+  - {series: 'slipway_certificate_expiry_timestamp_seconds{namespace="team", cluster="a", certificate="proxy", renewal="manual"}', values: 2678400x20}
+  - {series: 'slipway_certificate_expiry_timestamp_seconds{namespace="team", cluster="a", certificate="ca", renewal="manual"}', values: 2505600x20}
+  - {series: 'slipway_certificate_expiry_timestamp_seconds{namespace="team", cluster="a", certificate="etcd", renewal="manual"}', values: 518400x20}
+  - {series: 'slipway_certificate_expiry_timestamp_seconds{namespace="team", cluster="a", certificate="machines", renewal="manual"}', values: 0x20}
+  - {series: 'slipway_certificate_expiry_timestamp_seconds{namespace="team", cluster="a", certificate="kubeconfig", renewal="automatic"}', values: 0x20}
+  alert_rule_test:
+  - {alertname: SlipwayCertificateExpiring, eval_time: 14m}
+  - alertname: SlipwayCertificateExpiring
+    eval_time: 15m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: team, cluster: a, certificate: ca}
+      exp_annotations:
+        summary: Certificate ca of cluster team/a expires within 30 days.
+        command: slipway why cluster/a -n team
+  - {alertname: SlipwayCertificateExpiryImminent, eval_time: 4m}
+  - alertname: SlipwayCertificateExpiryImminent
+    eval_time: 5m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: team, cluster: a, certificate: etcd}
+      exp_annotations:
+        summary: Certificate etcd of cluster team/a expires within 7 days, or has expired.
+        command: slipway why cluster/a -n team
+    - exp_labels: {severity: critical, namespace: team, cluster: a, certificate: machines}
+      exp_annotations:
+        summary: Certificate machines of cluster team/a expires within 7 days, or has expired.
+        command: slipway why cluster/a -n team
+- name: no targets
+  interval: 1m
+  input_series: []
+  alert_rule_test:
+  - {alertname: SlipwayControllersDown, eval_time: 4m}
+  - alertname: SlipwayControllersDown
+    eval_time: 5m
+    exp_alerts:
+    - exp_labels: {severity: critical}
+      exp_annotations:
+        summary: No process reports that it manages clusters, so no alert on clusters can fire.
+        command: slipway status
+- name: one management cluster has an active process, the other only one that stands by
+  interval: 1m
+  input_series:
+  - {series: 'up{job="slipway", instance="one"}', values: 1x10}
+  - {series: 'up{job="slipway", instance="two"}', values: 0x10}
+  - {series: 'slipway_clusters{job="slipway", instance="one"}', values: 0x10}
+  - {series: 'up{job="slipway-b", instance="one"}', values: 1x10}
+  - {series: 'up{job="slipway-b", instance="two"}', values: 0x10}
+  - {series: 'up{job="other", instance="one"}', values: 0x10}
+  alert_rule_test:
+  - alertname: SlipwayControllersDown
+    eval_time: 5m
+    exp_alerts:
+    - exp_labels: {severity: critical, job: slipway-b}
+      exp_annotations:
+        summary: No process reports that it manages clusters, so no alert on clusters can fire.
+        command: slipway status
+  - {alertname: SlipwayProcessDown, eval_time: 9m}
+  - alertname: SlipwayProcessDown
+    eval_time: 10m
+    exp_alerts:
+    - exp_labels: {severity: warning, job: slipway, instance: two}
+      exp_annotations:
+        summary: Process two cannot be scraped, so its clusters may be unmonitored.
+        command: kubectl get pods -n kube-system -l app=slipway-controllers -o wide
+- name: counters alert while they grow
+  interval: 1m
+  input_series:
+  - {series: 'slipway_actions_held_total{reason="RunawayHeld"}', values: 1+1x5 6x30}
+  - {series: 'slipway_plans_refused_total{controller="machine"}', values: 1+2x5 11x30}
+  - {series: 'slipway_actions_total{result="error", controller="machine"}', values: 1+1x40}
+  - {series: 'slipway_actions_total{result="error", controller="cluster"}', values: 1 5x40}
+  - {series: 'slipway_actions_total{result="retry", controller="cluster"}', values: 1+1x40}
+  alert_rule_test:
+  - alertname: SlipwayReplacementsHeld
+    eval_time: 1m
+    exp_alerts:
+    - exp_labels: {severity: warning, reason: RunawayHeld}
+      exp_annotations:
+        summary: A limit on the controllers has stopped the replacement of machines.
+        command: kubectl get events -A --field-selector reason=RunawayHeld
+  - {alertname: SlipwayReplacementsHeld, eval_time: 21m}
+  - alertname: SlipwayPlansRefused
+    eval_time: 1m
+    exp_alerts:
+    - exp_labels: {severity: warning, controller: machine}
+      exp_annotations:
+        summary: Plans of controller machine violate an invariant. Please report this defect.
+        command: kubectl get events -A --field-selector reason=PlanRefused
+  - {alertname: SlipwayPlansRefused, eval_time: 21m}
+  - {alertname: SlipwayActionsFailing, eval_time: 30m}
+  - alertname: SlipwayActionsFailing
+    eval_time: 31m
+    exp_alerts:
+    - exp_labels: {severity: warning, controller: machine}
+      exp_annotations:
+        summary: Actions of controller machine keep failing.
+        command: kubectl get events -A --field-selector type=Warning,reportingComponent=slipway-machine
