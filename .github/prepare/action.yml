@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 name: Prepare
-description: Installs Go, and allows the user namespaces that tests create.
+description: Installs Go and Node.js, and allows the user namespaces that tests create.
 runs:
   using: composite
   steps:
@@ -8,5 +8,8 @@ runs:
       with:
         go-version: stable
         cache-dependency-path: "**/go.sum"
+    - uses: actions/setup-node@v5
+      with:
+        node-version: 22
     - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       shell: bash
