@@ -100,7 +100,7 @@ func changesClass(class *clusterv1.ClusterClass, object *unstructured.Unstructur
 // ForecastClasses returns the effects of changed classes, without the steps of each Cluster, so that it takes seconds for
 // hundreds of Clusters.
 func ForecastClasses(ctx context.Context, options ForecastOptions, classes []types.NamespacedName) (ClassForecast, error) {
-	clusters, err := clustersOfClasses(ctx, options.Source.Reader, classes)
+	clusters, err := ClustersOfClasses(ctx, options.Source.Reader, classes)
 	if err != nil {
 		return ClassForecast{}, err
 	}
@@ -172,7 +172,8 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	return forecast, nil
 }
 
-func clustersOfClasses(ctx context.Context, reader client.Reader, classes []types.NamespacedName) ([]types.NamespacedName, error) {
+// ClustersOfClasses returns the Clusters that use some classes.
+func ClustersOfClasses(ctx context.Context, reader client.Reader, classes []types.NamespacedName) ([]types.NamespacedName, error) {
 	list := &clusterv1.ClusterList{}
 	if err := reader.List(ctx, list); err != nil {
 		return nil, fmt.Errorf("list Clusters: %w", err)

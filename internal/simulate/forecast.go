@@ -7,11 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/slipway-project/slipway/internal/engine"
 )
 
 // DryRunResult holds an object before and after a server-side dry run. Before is nil for a new object.
@@ -30,6 +33,8 @@ type ForecastOptions struct {
 	DryRuns     []DryRunResult
 	// Details includes the secondary actions that accompany actions on machines.
 	Details bool
+	// KeepRevisions leaves Clusters at their revisions of classes. Without the other Clusters, each would be in the next wave.
+	KeepRevisions bool
 	// Timeout limits the real time of the simulation; 0 means no limit. The forecast is partial after a
 	// timeout.
 	Timeout time.Duration
@@ -93,6 +98,9 @@ func RunForecast(ctx context.Context, options ForecastOptions) (Forecast, error)
 	simulator, err := New(Options{Scheme: options.Scheme, CRDs: crds, Start: options.Start, Controllers: options.Controllers})
 	if err != nil {
 		return forecast, err
+	}
+	if options.KeepRevisions {
+		simulator.steppers = slices.DeleteFunc(simulator.steppers, func(s *engine.Stepper) bool { return s.Name() == classController })
 	}
 	result, err := simulator.Copy(ctx, options.Source)
 	if err != nil {

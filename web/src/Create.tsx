@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { useState } from "react";
 import { keyOf, setQuery, useAddress } from "./address";
 import { NoClasses } from "./Classes";
 import { Count, countsIn, Input, textIn, Variables, Version, valuesIn } from "./inputs";
@@ -9,7 +10,9 @@ import type { Class, Session } from "./types";
 
 export function CreateView({ classes, session }: { classes: Class[]; session: Session }) {
   const { query } = useAddress();
-  const chosen = classes.find((one) => keyOf(one) === query.get("class")) ?? classes[0];
+  // The order of the classes can change while the user fills in the form.
+  const [first] = useState(classes.map(keyOf).sort()[0]);
+  const chosen = classes.find((one) => keyOf(one) === query.get("class")) ?? classes.find((one) => keyOf(one) === first) ?? classes[0];
   return (
     <>
       <Title text="New cluster" />

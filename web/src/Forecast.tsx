@@ -67,7 +67,7 @@ function Actions({ plan }: { plan: Plan }) {
   return (
     <Card title="Steps, in order">
       <p>
-        This creates {count("good")} and deletes {count("bad")}.
+        {plan.forecast.unrest ? "The part shown here" : "This"} creates {count("good")} and deletes {count("bad")}.
       </p>
       {actions.length > 0 && (
         <Limited list={withKeys(actions)} first={40}>

@@ -22,8 +22,10 @@ const memoryClass = readFileSync(join(root, "examples/class/memory.yaml"), "utf8
     schema:
       openAPIV3Schema:
         type: object
+        default: {mirrors: 2}
         properties:
           token: {type: string, default: ${secret}-default, description: "${html}"}
+          mirrors: {type: integer}
           tier: {type: string, enum: [free, paid]}
 `,
 );
@@ -129,7 +131,7 @@ test("an upgrade is planned, applied and watched", async () => {
   await inspect();
   assert.equal(await field("kcp plain-control-plane", ".spec.version"), from);
   await m.kubectl(`${hook}=test`);
-  await press(page, "Apply this plan");
+  await apply();
   await card(page, "Versions").getByText(`1 × ${to}`).nth(1).waitFor();
   await card(page, "Versions").getByText(`1 × ${from}`).waitFor();
   await page
@@ -188,7 +190,11 @@ test("a variable changes, and the secret beside it stays in the server", async (
   await plan(page);
   await card(page, "Changes").getByText("paid").waitFor();
   await apply();
-  assert.deepEqual(JSON.parse(await field("cluster formed", '.spec.topology.variables[?(@.name=="registry")].value')), { token: secret, tier: "paid" });
+  assert.deepEqual(JSON.parse(await field("cluster formed", '.spec.topology.variables[?(@.name=="registry")].value')), {
+    mirrors: 2,
+    token: secret,
+    tier: "paid",
+  });
 
   const [cookie] = await page.context().cookies();
   const headers = { cookie: `${cookie?.name}=${cookie?.value}`, origin: new URL(page.url()).origin };
@@ -222,6 +228,14 @@ ${memoryClass.replaceAll("DevMachineTemplate, name: memory", "DevMachineTemplate
   await page.getByText("Changing: 1").waitFor();
   await page.getByText("Waiting: 1").waitFor();
   await inspect();
+
+  // The plan of a waiting cluster does not anticipate its wave.
+  await page.getByRole("list", { name: "Waiting" }).getByRole("link").click();
+  await page.getByRole("link", { name: "Plan a change" }).click();
+  await page.getByLabel("Control plane").fill("3");
+  await plan(page);
+  assert.match(await card(page, "Steps").innerText(), /creates 2 machines and deletes 0/);
+  await card(page, "Notes").getByText("waits for a change of its class").waitFor();
 });
 
 test("a broken cluster comes first, with its cause and the next command", async () => {
@@ -314,6 +328,7 @@ test("names and messages with HTML are text", async () => {
   await m.patch("cluster plain --subresource status", { status: { conditions } });
   for (const path of ["", "cluster/default/plain", `?state=${encodeURIComponent(html)}`, "manifest"]) {
     await visit(page, path);
+    await page.reload();
     if (path === "manifest") {
       await page.getByLabel("Or paste").fill('{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: "<img src=x onerror=alert(1)>"}}');
       await plan(page);

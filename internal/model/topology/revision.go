@@ -89,6 +89,12 @@ func RecordedRevisions(class *clusterv1.ClusterClass) []string {
 	return strings.FieldsFunc(class.Annotations[RecordedRevisionsAnnotation], func(r rune) bool { return r == ',' })
 }
 
+// IsCurrentRevision reports whether the controller of a class has recorded a revision as the current one.
+func IsCurrentRevision(class *clusterv1.ClusterClass, name string) bool {
+	recorded := RecordedRevisions(class)
+	return len(recorded) > 0 && recorded[len(recorded)-1] == name
+}
+
 // Encode returns the revision in its stored form.
 func (r Revision) Encode() ([]byte, error) {
 	content, err := r.content()

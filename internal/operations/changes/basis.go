@@ -3,6 +3,7 @@
 package changes
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -18,7 +19,9 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // basis is the reader of a forecast. It records the objects that the forecast copies, and leaves out unaffected clusters.
@@ -28,7 +31,10 @@ type basis struct {
 	index Index
 	// ofClasses limits the record to the inputs of a class's rollout. Otherwise no plan to stop one could be applied while it runs.
 	ofClasses bool
-	lists     map[listKey]map[string]version
+	// users are the Clusters of the changed classes, in all namespaces.
+	classes []client.ObjectKey
+	users   []string
+	lists   map[listKey]map[string]version
 }
 
 type listKey struct {
@@ -41,12 +47,24 @@ type version struct {
 	uid            types.UID
 	generation     int64
 	marked, paused bool
+	// waves has the metadata that decides when a Cluster follows its class.
+	waves string
 }
 
 func versionOf(object metav1.Object) version {
 	_, marked := object.GetAnnotations()[clusterv1.DeleteMachineAnnotation]
 	_, paused := object.GetAnnotations()[clusterv1.PausedAnnotation]
-	return version{object.GetUID(), object.GetGeneration(), marked, paused}
+	return version{uid: object.GetUID(), generation: object.GetGeneration(), marked: marked, paused: paused}
+}
+
+func (b *basis) versionOf(object *unstructured.Unstructured) version {
+	v, annotations := versionOf(object), object.GetAnnotations()
+	if b.ofClasses {
+		v.waves = fmt.Sprintln(annotations[topology.MaxChangingAnnotation], annotations[topology.FirstAnnotation], object.GetLabels())
+	} else {
+		v.waves = annotations[topology.RevisionAnnotation]
+	}
+	return v
 }
 
 func newBasis(reader client.Reader, only client.ObjectKey, index Index) *basis {
@@ -63,7 +81,11 @@ func (b *basis) List(ctx context.Context, list client.ObjectList, options ...cli
 		return err
 	}
 	objects.Items = slices.DeleteFunc(objects.Items, func(object unstructured.Unstructured) bool {
-		return !mayBeShared(&object) && isOfOther(b.only, object.GetNamespace(), clustertree.ClusterNameOf(&object))
+		other := isOfOther(b.only, object.GetNamespace(), clustertree.ClusterNameOf(&object))
+		if other {
+			object.SetOwnerReferences(nil) // the simulation would collect an object whose owner is left out
+		}
+		return other && !mayBeShared(&object)
 	})
 	if !b.dependsOn(strings.TrimSuffix(key.kind.Kind, "List")) {
 		return nil
@@ -71,7 +93,7 @@ func (b *basis) List(ctx context.Context, list client.ObjectList, options ...cli
 	b.lists[key] = map[string]version{}
 	for i := range objects.Items {
 		if object := &objects.Items[i]; !isTemplate(object.GetKind()) || mayBeShared(object) {
-			b.lists[key][object.GetKind()+" "+object.GetName()] = versionOf(object)
+			b.lists[key][object.GetKind()+" "+object.GetName()] = b.versionOf(object)
 		}
 	}
 	return nil
@@ -110,7 +132,14 @@ func (b *basis) dependsOn(kind string) bool {
 
 // check fails if a recorded list differs now.
 func (b *basis) check(ctx context.Context) error {
+	if len(b.classes) > 0 {
+		users, err := simulate.ClustersOfClasses(ctx, b.Reader, b.classes)
+		if err != nil || slices.ContainsFunc(users, func(key client.ObjectKey) bool { return !slices.Contains(b.users, key.String()) }) {
+			return cmp.Or(err, outdated("the list of the class's Clusters"))
+		}
+	}
 	now := newBasis(b.Reader, b.only, b.index)
+	now.ofClasses = b.ofClasses
 	for key, before := range b.lists {
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(key.kind)

@@ -53,6 +53,7 @@ func (p Planner) PlanCluster(ctx context.Context, n NewCluster) (*Proposal, erro
 	if err := p.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, class); err != nil {
 		return nil, err
 	}
+	n.Values = creation.WithDefaults(class, nil, n.Values)
 	cluster, err := creation.ClusterOfClass(&spec, class, creation.ClassChoices{Values: n.Values, Workers: n.Workers, Pools: n.Pools})
 	if err != nil {
 		return nil, err

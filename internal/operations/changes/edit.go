@@ -113,6 +113,7 @@ func (p Planner) PlanEdit(ctx context.Context, edit Edit) (*Proposal, error) {
 	if len(e.patches) == 0 {
 		return nil, errors.New("the cluster has these values already; change one of them")
 	}
+	p.keepRevision = cluster.Annotations[topology.RevisionAnnotation] != ""
 	return p.Plan(ctx, append(e.templates, e.patches...), e.notes...)
 }
 
@@ -158,12 +159,15 @@ func (e *editor) scale() error {
 func (e *editor) editTopology(ctx context.Context, c client.Reader, before *clusterv1.Cluster) (err error) {
 	described := &e.tree.Cluster.Spec.Topology
 	described.Version = cmp.Or(e.Version, described.Version)
+	class := &clusterv1.ClusterClass{}
+	if err := c.Get(ctx, topology.ClassOf(before), class); err != nil {
+		return err
+	}
+	if !topology.IsCurrentRevision(class, before.Annotations[topology.RevisionAnnotation]) {
+		e.notes = append(e.notes, "The cluster waits for a change of its class, which this plan does not include.")
+	}
 	if len(e.Values) > 0 {
-		class := &clusterv1.ClusterClass{}
-		if err := c.Get(ctx, topology.ClassOf(before), class); err != nil {
-			return err
-		}
-		if described.Variables, err = creation.SetVariables(class, described.Variables, e.Values); err != nil {
+		if described.Variables, err = creation.SetVariables(class, described.Variables, creation.WithDefaults(class, described.Variables, e.Values)); err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ package changes
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -50,6 +52,8 @@ type Planner struct {
 
 	// only is the one Cluster that a change can affect; empty if unknown.
 	only client.ObjectKey
+	// keepRevision is true if that Cluster has a revision of its class.
+	keepRevision bool
 }
 
 // Plan validates the writes on the management cluster with dry runs, and simulates the controllers from that state. The
@@ -61,7 +65,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	proposal.basis = newBasis(reader, p.only, p.Index)
 	question := simulate.ForecastOptions{
 		Source: simulate.Source{Reader: proposal.basis}, Scheme: p.Client.Scheme(), Controllers: p.Controllers(), Start: p.Now(),
-		Details: p.Details, Timeout: p.Timeout,
+		Details: p.Details, Timeout: p.Timeout, KeepRevisions: p.keepRevision,
 	}
 	for i := range proposal.writes {
 		var warnings []string
@@ -78,8 +82,11 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 		return nil, err
 	}
 	if _, rebased := simulate.Rebases(question.DryRuns); len(classes)+len(rebased) > 0 {
-		proposal.basis.ofClasses = true
+		proposal.basis.ofClasses, proposal.basis.classes = true, classes
 		effects, err := simulate.ForecastClasses(ctx, question, classes)
+		for _, effect := range effects.Effects {
+			proposal.basis.users = append(proposal.basis.users, effect.Cluster)
+		}
 		if reader.limited && len(classes) > 0 {
 			notes = append(notes, "You may not list all namespaces, so this plan has only the Clusters in the namespaces of the files.")
 		}
@@ -95,6 +102,10 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 		return nil, err
 	}
 	proposal.Forecast.Notes = append(notes, proposal.Forecast.Notes...)
+	// Other clusters claim and release Hosts all the time.
+	if !slices.ContainsFunc(proposal.Forecast.Hosts, func(host simulate.Host) bool { return host.Object.GetKind() == hostsv1.HostMachineKind }) {
+		maps.DeleteFunc(proposal.basis.lists, func(key listKey, _ map[string]version) bool { return key.kind.Kind == hostsv1.HostKind+"List" })
+	}
 	p.CheckImages(ctx, &proposal.Forecast)
 	return proposal, nil
 }

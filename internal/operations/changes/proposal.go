@@ -66,7 +66,7 @@ func (p *Proposal) write(ctx context.Context, w Write, first bool) error {
 		case err == nil:
 			return nil
 		case !apierrors.IsConflict(err) && !apierrors.IsAlreadyExists(err), attempt == operations.MaxWriteAttempts:
-			return fmt.Errorf("write %s: %w", w, operations.WithoutSecrets(err, w.Object))
+			return fmt.Errorf("write %s: %w", w, w.withoutSecrets(err))
 		}
 	}
 }

@@ -3,6 +3,7 @@
 package changes
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -60,7 +61,7 @@ func (p Planner) DryRun(ctx context.Context, w *Write) (none simulate.DryRunResu
 			w.Position, w, phrase.OneLine(operations.InnermostText(err)))
 	}
 	if err != nil {
-		return none, fmt.Errorf("%s: %w", w.Position, operations.WithoutSecrets(err, w.Object))
+		return none, fmt.Errorf("%s: %w", w.Position, w.withoutSecrets(err))
 	}
 	return inStoredVersion(simulate.DryRunResult{Before: w.before.DeepCopy(), After: after})
 }
@@ -89,4 +90,9 @@ func (p Planner) send(ctx context.Context, c client.Writer, w Write, resourceVer
 		options = append(options, client.ForceOwnership)
 	}
 	return object, c.Apply(ctx, client.ApplyConfigurationFromUnstructured(object), options...)
+}
+
+// withoutSecrets also hides the stored values, which a refusal can quote although the write does not contain them.
+func (w Write) withoutSecrets(err error) error {
+	return operations.WithoutSecrets(operations.WithoutSecrets(err, w.Object), cmp.Or(w.before, w.Object))
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/utils/ptr"
 
@@ -72,6 +73,27 @@ func appendFields(all []Field, path string, schema clusterv1.JSONSchemaProps, re
 		field.Present = valueText(plan.Redactor{EnumMembers: field.Choices}.Variable(value))
 	}
 	return append(all, field)
+}
+
+// WithDefaults puts the default of each missing object before the values for its fields. A form shows that default in the other
+// fields, but it would not apply to an object that has a value.
+func WithDefaults(class *clusterv1.ClusterClass, present []clusterv1.ClusterVariable, given []string) (all []string) {
+	values := map[string]any{}
+	for _, variable := range present {
+		values[variable.Name] = decoded(variable.Value)
+	}
+	for _, one := range given {
+		path, _, _ := strings.Cut(one, "=")
+		names := strings.Split(path, ".")
+		for end := 1; end < len(names); end++ {
+			schema, _ := SchemaAt(class, names[:end])
+			if _, exists, _ := unstructured.NestedFieldNoCopy(values, names[:end]...); !exists && schema.Default != nil {
+				setValue(values, names[:end], decoded(*schema.Default))
+				all = append(all, strings.Join(names[:end], ".")+"="+string(schema.Default.Raw))
+			}
+		}
+	}
+	return append(all, given...)
 }
 
 func decoded(stored clusterv1.JSON) (value any) {

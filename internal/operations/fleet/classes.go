@@ -24,7 +24,7 @@ type Class struct {
 	// WaveSize and First are the annotations that limit a change.
 	WaveSize string `json:"waveSize,omitempty"`
 	First    string `json:"first,omitempty"`
-	// Each cluster is in one of these lists, as "namespace/name".
+	// Each cluster that is not being deleted is in one of these lists, as "namespace/name".
 	Done     []string `json:"done,omitempty"`
 	Changing []string `json:"changing,omitempty"`
 	Waiting  []string `json:"waiting,omitempty"`
@@ -61,13 +61,13 @@ func describeClass(class *clusterv1.ClusterClass, clusters map[string]Summary) C
 			c.Tone = Bad
 		}
 	}
-	name, revisions := client.ObjectKeyFromObject(class).String(), topology.RecordedRevisions(class)
+	name := client.ObjectKeyFromObject(class).String()
 	for key, cluster := range clusters {
 		switch {
-		case cluster.Class != name:
-		case len(revisions) == 0 || cluster.revision != revisions[len(revisions)-1]:
+		case cluster.Class != name, cluster.State == Deleting:
+		case !topology.IsCurrentRevision(class, cluster.revision):
 			c.Waiting = append(c.Waiting, key)
-		case cluster.doneRevision != cluster.revision, rollingOut && !cluster.available:
+		case cluster.doneRevision != "" && (cluster.doneRevision != cluster.revision || rollingOut && !cluster.available):
 			c.Changing = append(c.Changing, key)
 		default:
 			c.Done = append(c.Done, key)

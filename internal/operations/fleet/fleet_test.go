@@ -7,18 +7,22 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/manifest"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
-// fleetOf loads test data of package cli. The time is a minute after the creation of its last object.
+// fleetOf loads test data of package cli. Its first line ends with the time.
 func fleetOf(t *testing.T, path string) (*Fleet, client.ObjectKey) {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -26,15 +30,18 @@ func fleetOf(t *testing.T, path string) (*Fleet, client.ObjectKey) {
 	if err := cmp.Or(err, readErr); err != nil {
 		t.Fatal(err)
 	}
-	var last time.Time
+	now, err := time.Parse("# Read at "+time.RFC3339, strings.SplitN(string(text), "\n", 2)[0])
+	if err != nil {
+		t.Fatal(err)
+	}
 	var cluster client.ObjectKey
-	f := New(Options{Namespaces: []string{""}, Now: func() time.Time { return last.Add(time.Minute) }})
+	f := New(Options{Namespaces: []string{""}, Now: func() time.Time { return now }})
 	for _, object := range content.Objects {
+		if regarding, isEvent := object.Object["regarding"].(map[string]any); isEvent && regarding["apiVersion"] == nil {
+			regarding["apiVersion"] = clusterv1.GroupVersion.String()
+		}
 		if f.store(keyOf(object.Unstructured), object.Unstructured); object.GetKind() == clusterKind.Kind {
 			cluster = client.ObjectKeyFromObject(object)
-		}
-		if created := object.GetCreationTimestamp(); created.After(last) {
-			last = created.Time
 		}
 	}
 	for s := range f.sources {
@@ -54,8 +61,8 @@ const testdata = "../../cli/testdata/"
 func TestStates(t *testing.T) {
 	for file, want := range map[string]string{
 		"ready": Ready, "creating-infrastructure": Creating, "creating-control-plane": Creating, "creating-workers": Creating, "deleting": Deleting,
-		"image-missing": Blocked, "paused": Paused, "certificates-expiring": Warning, "unreachable": Unavailable, "template-missing": Blocked,
-		"container-deleted": Blocked, "etcd-member-unhealthy": Degraded, "health-check-replaces": Degraded, "scaled-just-now": Changing,
+		"image-missing": Blocked, "paused": Blocked, "certificates-expiring": Warning, "unreachable": Unavailable, "template-missing": Blocked,
+		"container-deleted": Blocked, "etcd-member-unhealthy": Degraded, "health-check-replaces": Unavailable, "scaled-just-now": Changing,
 	} {
 		paths, _ := filepath.Glob(testdata + "*/" + file + ".yaml")
 		f, cluster := fleetOf(t, paths[0])
@@ -98,6 +105,18 @@ func TestReferenceStartsWatch(t *testing.T) {
 		f.store(objectKey{name: kind.Kind}, &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"infrastructureRef": reference}}})
 		if _, watched := f.sources[source{kind: kind}]; watched != want {
 			t.Errorf("%s is watched: %t", kind, watched)
+		}
+	}
+}
+
+func TestChangeWithoutProgressNeedsAttention(t *testing.T) {
+	f, cluster := fleetOf(t, testdata+"objects/ready.yaml")
+	tree, _ := f.Tree(cluster)
+	meta.SetStatusCondition(&tree.Cluster.Status.Conditions,
+		metav1.Condition{Type: clusterv1.RollingOutCondition, Status: metav1.ConditionTrue, LastTransitionTime: metav1.NewTime(f.Now())})
+	for after, want := range map[time.Duration]string{time.Minute: Changing, time.Hour: Stalled} {
+		if got := summarize(tree, true, f.clusters[cluster].lives, f.Now().Add(after)); got.State != want {
+			t.Errorf("after %s: %s, want %s", after, got.State, want)
 		}
 	}
 }

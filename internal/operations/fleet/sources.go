@@ -121,10 +121,7 @@ func (f *Fleet) listAndWatch(ctx context.Context, s source) error {
 			}
 		})
 	}
-	f.update(func() {
-		f.prune(s, seen)
-		f.report(s, nil)
-	})
+	f.update(func() { f.prune(s, seen) })
 	list.Items = nil
 	for ctx.Err() == nil {
 		began := time.Now()
@@ -146,6 +143,7 @@ func (f *Fleet) watch(ctx context.Context, s source, list *unstructured.Unstruct
 		return err
 	}
 	defer events.Stop()
+	f.update(func() { f.report(s, nil) })
 	for event := range events.ResultChan() {
 		object, ok := event.Object.(*unstructured.Unstructured)
 		switch {

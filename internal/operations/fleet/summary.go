@@ -3,6 +3,7 @@
 package fleet
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -37,6 +38,7 @@ const (
 	Blocked     = "Blocked"
 	Unavailable = "Unavailable"
 	Degraded    = "Degraded"
+	Stalled     = "Stalled"
 	Warning     = "Warning"
 	Creating    = "Creating"
 	Upgrading   = "Upgrading"
@@ -95,7 +97,7 @@ func summarize(tree clustertree.Tree, complete bool, lives []Life, now time.Time
 	if s.Cause = e.RootCause; e.Ready && len(e.Warnings) > 0 {
 		s.Cause = e.Warnings[0].Object + ": " + e.Warnings[0].Condition.Message
 	}
-	s.State, s.Tone = s.state(cluster, e, slices.ContainsFunc(lives, func(l Life) bool { return l.Tone == Bad }), now)
+	s.State, s.Tone = s.state(cluster, e, lives, now)
 	return s
 }
 
@@ -122,8 +124,8 @@ func rootOf(e remedy.Explanation) remedy.Explanation {
 	return e
 }
 
-func (s Summary) state(cluster *clusterv1.Cluster, e remedy.Explanation, machineFailed bool, now time.Time) (string, Tone) {
-	list := cluster.Status.Conditions
+func (s Summary) state(cluster *clusterv1.Cluster, e remedy.Explanation, lives []Life, now time.Time) (string, Tone) {
+	list, machineFailed := cluster.Status.Conditions, slices.ContainsFunc(lives, func(l Life) bool { return l.Tone == Bad })
 	switch {
 	case isTrue(list, clusterv1.PausedCondition):
 		return Paused, Neutral
@@ -141,6 +143,8 @@ func (s Summary) state(cluster *clusterv1.Cluster, e remedy.Explanation, machine
 		return Unavailable, Bad
 	case machineFailed:
 		return Degraded, Warn
+	case isStalled(e, lives, now):
+		return Stalled, Warn
 	case !e.Ready && len(s.Versions) > 1:
 		return Upgrading, Busy
 	case !e.Ready:
@@ -149,6 +153,15 @@ func (s Summary) state(cluster *clusterv1.Cluster, e remedy.Explanation, machine
 		return Warning, Warn
 	}
 	return Ready, Good
+}
+
+// isStalled also finds a blocked cluster after the event that reported it has expired.
+func isStalled(e remedy.Explanation, lives []Life, now time.Time) bool {
+	if len(e.Chain) == 0 || slices.ContainsFunc(lives, func(l Life) bool { return l.Tone == Busy || now.Sub(cmp.Or(l.Gone, l.Created)) < patience }) {
+		return false
+	}
+	since := e.Chain[len(e.Chain)-1].Condition.LastTransitionTime
+	return !since.IsZero() && now.Sub(since.Time) > patience
 }
 
 // neverAvailable compares the times of conditions, because no field records that a cluster has been available. The condition also
