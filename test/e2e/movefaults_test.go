@@ -133,7 +133,9 @@ func (m *moveFaults) moveDuringRollout() {
 	eventually(m.t, creationTimeout, "the new worker has a container", func() string {
 		found, err := m.holder.docker.Machines(m.t.Context(), m.key)
 		// The provider creates a container again, with fewer privileges, if the engine refuses to start it.
-		at := slices.IndexFunc(found, func(c containers.Machine) bool { return c.State == containers.StateRunning && want["container "+c.Name] == "" })
+		at := slices.IndexFunc(found, func(c containers.Machine) bool {
+			return c.State == containers.StateRunning && want["container "+c.Name] == ""
+		})
 		if at < 0 {
 			return fmt.Sprintf("there is none (%v)", err)
 		}
