@@ -95,7 +95,9 @@ func (t *tool) newPageServer(ctx context.Context, flags uiFlags) (*page.Server, 
 	}
 	options := fleet.Options{Namespaces: []string{m.namespace}, ManagementID: m.id, Now: t.now}
 	options.Client, err = client.NewWithWatch(m.config, client.Options{Scheme: m.client.Scheme(), Mapper: m.client.RESTMapper()})
-	if err == nil && !flags.target.namespaceFlag.Changed {
+	if err == nil && flags.target.namespaceFlag.Changed {
+		err = m.checkNamespace(ctx, m.namespace)
+	} else if err == nil {
 		options.Namespaces, err = fleet.ReadableNamespaces(ctx, m.client, append(options.Namespaces, m.ownNamespaces...))
 	}
 	if err != nil {

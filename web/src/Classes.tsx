@@ -24,6 +24,8 @@ export function NoClasses() {
         A ClusterClass describes a kind of cluster once. <a href={link("manifest")}>Plan a manifest</a> with one, or apply an example from Slipway's source:
       </p>
       <Command text="kubectl apply --server-side -f examples/class/memory.yaml" />
+      <p>A cluster without a class takes one command:</p>
+      <Command text="slipway create cluster demo --worker-machine-count 2" />
     </Card>
   );
 }

@@ -6,7 +6,7 @@ import { keyOf, link, useAddress } from "./address";
 import { Choice, matches, Search, States } from "./filters";
 import { Badge, Card, Command, Time, Title } from "./parts";
 import { compare, nameOf, plural, urgentFirst } from "./text";
-import type { Summary } from "./types";
+import type { Session, Summary } from "./types";
 
 const facets = [
   { name: "namespace", label: "Namespace", of: (c: Summary) => [c.namespace] },
@@ -16,9 +16,9 @@ const facets = [
 ];
 const groupings = [{ name: "state", of: (c: Summary) => [c.state] }, ...facets];
 
-export function FleetView({ clusters }: { clusters: Summary[] }) {
+export function FleetView({ clusters, session }: { clusters: Summary[]; session: Session }) {
   const { query } = useAddress();
-  if (clusters.length === 0) return <Start />;
+  if (clusters.length === 0) return <Start session={session} />;
   const all = clusters.toSorted(urgentFirst);
   const shown = all.filter(
     (c) =>
@@ -118,15 +118,16 @@ function Line({ cluster: c }: { cluster: Summary }) {
   );
 }
 
-function Start() {
+function Start({ session }: { session: Session }) {
+  const flags = `--worker-machine-count 2${session.namespaces ? ` -n ${session.namespace}` : ""}`;
   return (
     <>
       <Title text="Fleet" />
       <Card title="No clusters yet">
         <p>Create a cluster of containers. It appears here at once.</p>
-        <Command text="slipway create cluster demo --worker-machine-count 2" />
+        <Command text={`slipway create cluster demo ${flags}`} />
         <p>Without a container engine, try one in memory:</p>
-        <Command text="slipway create cluster tryout --provider memory --worker-machine-count 2" />
+        <Command text={`slipway create cluster tryout --provider memory ${flags}`} />
         <p>
           You can also <a href={link("create")}>create a cluster from a class</a>, or <a href={link("manifest")}>plan a manifest</a>.
         </p>

@@ -25,8 +25,8 @@ export function ForecastCards({ plan }: { plan: Plan }) {
         <Effects forecast={classes} />
       ) : (
         <>
-          <Actions plan={plan} />
           <Result plan={plan} />
+          <Actions plan={plan} />
         </>
       )}
       {notes && (
@@ -67,7 +67,8 @@ function Actions({ plan }: { plan: Plan }) {
   return (
     <Card title="Steps, in order">
       <p>
-        {plan.forecast.unrest ? "The part shown here" : "This"} creates {count("good")} and deletes {count("bad")}.
+        {plan.forecast.unrest ? "The part shown here" : "This"} creates {count("good")} and deletes {count("bad")}, including any change that is already in
+        progress.
       </p>
       {actions.length > 0 && (
         <Limited list={withKeys(actions)} first={40}>

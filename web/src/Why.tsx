@@ -25,7 +25,13 @@ export function WhyCard({ why, tone }: { why: Why; tone: string }) {
           <p className={`notice ${tone}`}>
             <b>Root cause:</b> {why.cause}
           </p>
-          <p>{why.needsAction ? "This needs action. Next:" : "The controllers continue when this is resolved. For details:"}</p>
+          <p>
+            {why.needsAction
+              ? "This needs action. Next:"
+              : why.replacement
+                ? `No action is needed: ${why.replacement}.`
+                : "The controllers continue when this is resolved. For details:"}
+          </p>
         </>
       )}
       <Steps steps={why.next} />

@@ -43,7 +43,7 @@ function viewAt(path: string) {
     case "manifest":
       return view("status", (_, session) => <ManifestView session={session} />);
     default:
-      return view<Summary>("clusters", (clusters) => <FleetView clusters={clusters} />);
+      return view<Summary>("clusters", (clusters, session) => <FleetView clusters={clusters} session={session} />);
   }
 }
 

@@ -266,6 +266,7 @@ export interface Why {
   chain?: Link[];
   cause?: string;
   needsAction: boolean;
+  replacement?: string;
   next?: Step[];
   notes?: string[];
   warnings?: string[];

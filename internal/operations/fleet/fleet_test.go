@@ -120,3 +120,17 @@ func TestChangeWithoutProgressNeedsAttention(t *testing.T) {
 		}
 	}
 }
+
+func TestGrowingControlPlaneIsNoOutage(t *testing.T) {
+	f, cluster := fleetOf(t, testdata+"objects/ready.yaml")
+	tree, _ := f.Tree(cluster)
+	now := metav1.NewTime(f.Now().Add(time.Minute))
+	for _, failed := range []string{clusterv1.AvailableCondition, clusterv1.ControlPlaneAvailableCondition} {
+		meta.SetStatusCondition(&tree.Cluster.Status.Conditions, metav1.Condition{Type: failed, Status: metav1.ConditionFalse, LastTransitionTime: now})
+	}
+	for second, want := range map[Tone]string{Busy: Changing, Bad: Unavailable, Good: Unavailable} {
+		if got := summarize(tree, true, []Life{{ControlPlane: true, Tone: Good}, {ControlPlane: true, Tone: second}}, now.Time); got.State != want {
+			t.Errorf("with a %s second machine: %s, want %s", second, got.State, want)
+		}
+	}
+}

@@ -127,7 +127,7 @@ func rootOf(e remedy.Explanation) remedy.Explanation {
 func (s Summary) state(cluster *clusterv1.Cluster, e remedy.Explanation, lives []Life, now time.Time) (string, Tone) {
 	list, machineFailed := cluster.Status.Conditions, slices.ContainsFunc(lives, func(l Life) bool { return l.Tone == Bad })
 	switch {
-	case isTrue(list, clusterv1.PausedCondition):
+	case ptr.Deref(cluster.Spec.Paused, false), isTrue(list, clusterv1.PausedCondition): // the condition follows a second later
 		return Paused, Neutral
 	case e.NeedsAction:
 		return Blocked, Bad
@@ -137,9 +137,7 @@ func (s Summary) state(cluster *clusterv1.Cluster, e remedy.Explanation, lives [
 		return Deleting, Busy
 	case !s.available && neverAvailable(list) && now.Sub(s.Created) < patience:
 		return Creating, Busy
-	// A cluster that only waits for new workers is not Available either.
-	case !s.available && (machineFailed || !isTrue(list, clusterv1.ControlPlaneAvailableCondition) || !isTrue(list, clusterv1.RemoteConnectionProbeCondition) ||
-		!isTrue(list, clusterv1.InfrastructureReadyCondition) || now.Sub(transition(list, clusterv1.AvailableCondition)) > patience):
+	case !s.available && (machineFailed || !onlyGrows(list, lives) || now.Sub(transition(list, clusterv1.AvailableCondition)) > patience):
 		return Unavailable, Bad
 	case machineFailed:
 		return Degraded, Warn
@@ -153,6 +151,16 @@ func (s Summary) state(cluster *clusterv1.Cluster, e remedy.Explanation, lives [
 		return Warning, Warn
 	}
 	return Ready, Good
+}
+
+// onlyGrows reports whether a cluster that is not Available works, and waits for new machines. A single control plane is not
+// Available while the second member of etcd has no Node.
+func onlyGrows(list []metav1.Condition, lives []Life) bool {
+	has := func(tone Tone) bool {
+		return slices.ContainsFunc(lives, func(l Life) bool { return l.ControlPlane && l.Tone == tone })
+	}
+	return isTrue(list, clusterv1.RemoteConnectionProbeCondition) && isTrue(list, clusterv1.InfrastructureReadyCondition) &&
+		(isTrue(list, clusterv1.ControlPlaneAvailableCondition) || has(Good) && has(Busy))
 }
 
 // isStalled also finds a blocked cluster after the event that reported it has expired.

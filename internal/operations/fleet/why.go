@@ -15,9 +15,11 @@ type Why struct {
 	Object string `json:"object"`
 	Ready  bool   `json:"ready"`
 	// Chain ends with the root cause.
-	Chain       []Link   `json:"chain,omitempty"`
-	Cause       string   `json:"cause,omitempty"`
-	NeedsAction bool     `json:"needsAction"`
+	Chain       []Link `json:"chain,omitempty"`
+	Cause       string `json:"cause,omitempty"`
+	NeedsAction bool   `json:"needsAction"`
+	// Replacement explains why no action is needed.
+	Replacement string   `json:"replacement,omitempty"`
 	Next        []Step   `json:"next,omitempty"`
 	Notes       []string `json:"notes,omitempty"`
 	Warnings    []string `json:"warnings,omitempty"`
@@ -38,7 +40,7 @@ type Step struct {
 
 func explain(advisor remedy.Advisor, object clustertree.Object) Why {
 	e := rootOf(advisor.ExplainWithWarnings(object))
-	why := Why{Object: object.String(), Ready: e.Ready, Cause: e.RootCause, NeedsAction: e.NeedsAction, Notes: e.Notes}
+	why := Why{Object: object.String(), Ready: e.Ready, Cause: e.RootCause, NeedsAction: e.NeedsAction, Replacement: e.Replacement, Notes: e.Notes}
 	for _, cause := range e.Chain {
 		why.Chain = append(why.Chain, Link{cause.Object, diagnosis.ConditionStatus(cause.Condition), cause.Condition.Message})
 	}
@@ -48,9 +50,6 @@ func explain(advisor remedy.Advisor, object clustertree.Object) Why {
 	}
 	for _, warning := range e.Warnings {
 		why.Warnings = append(why.Warnings, warning.Object+": "+warning.Condition.Message)
-	}
-	if e.Replacement != "" {
-		why.Notes = append(why.Notes, "No action is needed: "+e.Replacement+".")
 	}
 	if len(e.AlsoNotReady) > 0 {
 		why.Notes = append(why.Notes, "Also not ready: "+plan.JoinFirst(e.AlsoNotReady, 5, ", "))
