@@ -47,5 +47,5 @@ func AppliedClientSide(fields []metav1.ManagedFieldsEntry) bool {
 }
 
 // OnlyIfNew is a resource version that no object has. An apply with it creates a missing object, and has a conflict with an
-// existing one. A create request would do that too, but its fields get another manager than those of a later apply.
+// existing one. A create request would do that too, but its fields get another manager than with a later apply.
 const OnlyIfNew = "1"
