@@ -72,6 +72,7 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway move":               hostileMoves(t),
 		"slipway pivot":              {{hostileName, "--dry-run"}, {"other", "--dry-run"}, {hostileName, "--image", hostileText}, {hostileText, "--dry-run"}},
 		"slipway why":                {{"cluster", "other"}, {hostileText, hostileName}, {"Machine", hostileName}},
+		"slipway ui":                 {{"--context", hostileText}, {"--kubeconfig", hostileText}}, // it prints no objects; the tests in web/ cover the page
 	}
 	for _, kind := range server.kinds {
 		if kind.hasConditions() {
