@@ -10,10 +10,11 @@ SHELL := bash
 .PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race guard check pins gen e2e e2e-long e2e-hosts e2e-pivot e2e-aws e2e-adopt e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-distance bench-scale bench-move clean clean-images
 .PHONY: page check-page test-page screenshots bench-page test-monitoring
 
-# All builds use the same flags, so that they share Go's build cache. Git refuses to run in a checkout of another user; go build
-# would then fail without -buildvcs=false.
+# All builds use the flags of internal/nodeimage/toolchain.go, so that they share Go's build cache with that of Kubernetes. Git refuses
+# to run in a checkout of another user; go build would then fail without -buildvcs=false.
 export CGO_ENABLED := 0
-export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS 2>/dev/null)) -trimpath \
+SHARED_FLAGS := -trimpath -gcflags=all=-dwarf=false
+export GOFLAGS := $(filter-out $(SHARED_FLAGS),$(shell go env GOFLAGS 2>/dev/null)) $(SHARED_FLAGS) \
 	$(shell git describe --always >/dev/null 2>&1 || echo -buildvcs=false)
 # Less garbage collection saves about a fifth of the compiler's time. It is not exported, because benchmarks measure memory.
 FAST_GO := GOGC=$${GOGC:-400} GOMEMLIMIT=$${GOMEMLIMIT:-2GiB} go

@@ -42,9 +42,9 @@ var userSettings = []string{
 
 // buildSettings are the Go settings that affect the output. They override the user's environment and
 // the file that go env -w writes. Go reads the file for empty variables, so each setting has a value
-// where possible.
+// where possible. The linker drops debug information, so compiling it would waste a tenth of the time.
 var buildSettings = []string{
-	"GOENV=off", "GOWORK=off", "GO111MODULE=on", "GOFLAGS=-trimpath", "CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + runtime.GOARCH,
+	"GOENV=off", "GOWORK=off", "GO111MODULE=on", "GOFLAGS=-trimpath -gcflags=all=-dwarf=false", "CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + runtime.GOARCH,
 	"GOAMD64=v1", "GOARM64=v8.0", "GOFIPS140=off", "GOEXPERIMENT=", "GO_EXTLINK_ENABLED=", "GO_LDSO=",
 }
 

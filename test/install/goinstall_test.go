@@ -35,7 +35,7 @@ func (m *machine) goInstall() {
 	m.root(fmt.Sprintf("useradd --create-home --groups engine --non-unique --uid %d %s", os.Getuid(), m.login))
 	m.root("apt-get install --quiet --quiet --yes --no-install-recommends git")
 	m.environment = append(m.environment, "PATH=/home/"+m.login+"/go/bin:/usr/local/go/bin:/usr/bin:/usr/sbin",
-		"GOCACHE=/go/cache", "GOFLAGS=-trimpath", "GOPROXY=file:///go/modules", "GOSUMDB=off", "GOPRIVATE="+module)
+		"GOCACHE=/go/cache", "GOFLAGS=-trimpath -gcflags=all=-dwarf=false", "GOPROXY=file:///go/modules", "GOSUMDB=off", "GOPRIVATE="+module)
 	m.user("git config --global url.file:///go/repository.insteadOf https://" + module)
 	m.user("go install " + module + "/cmd/slipway@served 2>&1 | { grep -v '^go: downloading' || true; } && slipway version")
 }
