@@ -34,8 +34,8 @@ func compile(ctx context.Context, r release, arch, folder string) (build, error)
 		return b, err
 	}
 	// go build writes the commit into the program, so that slipway version prints it.
-	command := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=true", "-ldflags", "-s -w -buildid= -X main.version="+r.program,
-		"-o", program, "./cmd/slipway")
+	command := exec.CommandContext(ctx, "go", "build", "-trimpath", "-gcflags=all=-dwarf=false", "-buildvcs=true",
+		"-ldflags", "-s -w -buildid= -X main.version="+r.program, "-o", program, "./cmd/slipway")
 	// These settings change the program; the user's are for this machine.
 	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch, "GOFLAGS=", "GOAMD64=v1", "GOARM64=v8.0", "GOEXPERIMENT=", "GOFIPS140=off")
 	command.Stdout, command.Stderr = os.Stderr, os.Stderr

@@ -87,7 +87,7 @@ func skipUnlessComparable(t *testing.T) {
 	}
 	if build, ok := debug.ReadBuildInfo(); ok {
 		for _, setting := range build.Settings {
-			if setting.Key == "-race" || setting.Key == "-gcflags" {
+			if setting.Key == "-race" || setting.Key == "-gcflags" && setting.Value != "all=-dwarf=false" {
 				t.Skipf("allocations differ with %s", setting.Key)
 			}
 		}
