@@ -76,6 +76,8 @@ func (r *reconciler) urgency(live *unstructured.Unstructured, decided *decision,
 		result = soon
 	case isPaused(before) != isPaused(after), isPaused(after) && pausedGeneration(before) != pausedGeneration(after):
 		result = soon // a move waits for it
+	case decided.outcome.Reason == clusterv1.PausedReason && !isPaused(after):
+		result = soon // a move also waits for a controller that reports the pause in another condition
 	case before == nil:
 		result = debounced // others may wait for the first status
 	}

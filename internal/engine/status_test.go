@@ -208,6 +208,12 @@ func TestPauseWaitsForNoSlot(t *testing.T) {
 	if got := env.reconciler.urgency(empty, &decision{status: first}, false); got != debounced {
 		t.Errorf("the first status after an empty one has the urgency %d, want %d", got, debounced)
 	}
+	topology := &decision{outcome: plan.Wait(clusterv1.PausedReason, "").Outcome, status: &unstructured.Unstructured{Object: map[string]any{
+		"status": map[string]any{"conditions": []any{map[string]any{"type": clusterv1.TopologyReconciledCondition, "status": "False"}}},
+	}}}
+	if got := env.reconciler.urgency(empty, topology, false); got != soon {
+		t.Errorf("a pause in another condition has the urgency %d, want %d", got, soon)
+	}
 }
 
 func TestPendingStatusIsWrittenWhenObserveFails(t *testing.T) {

@@ -131,18 +131,23 @@ func (sim *simulation) leftovers() []string {
 
 // condition returns the status and the message of a condition.
 func condition(object *unstructured.Unstructured, which string) (status, message string) {
-	list, _, _ := unstructured.NestedSlice(object.Object, "status", "conditions")
-	at := slices.IndexFunc(list, func(element any) bool {
-		fields, ok := element.(map[string]any)
-		return ok && fields["type"] == which
-	})
-	if at < 0 {
+	fields := conditionFields(object, which)
+	if fields == nil {
 		return "", "the condition is missing"
 	}
-	fields, _ := list[at].(map[string]any)
 	status, _ = fields["status"].(string)
 	message, _ = fields["message"].(string)
 	return status, message
+}
+
+func conditionFields(object *unstructured.Unstructured, which string) map[string]any {
+	list, _, _ := unstructured.NestedSlice(object.Object, "status", "conditions")
+	for _, element := range list {
+		if fields, _ := element.(map[string]any); fields["type"] == which {
+			return fields
+		}
+	}
+	return nil
 }
 
 const (

@@ -34,7 +34,9 @@ func (inv *invariants) checkWave(before, after *unstructured.Unstructured) {
 		if cluster == nil {
 			continue
 		}
-		if status, _ := condition(cluster, clusterv1.TopologyReconciledCondition); status == "False" || isChanging(controlPlane) {
+		// An interrupted move leaves clusters paused, which is neither a change nor a failure.
+		reconciled := conditionFields(cluster, clusterv1.TopologyReconciledCondition)
+		if reconciled["status"] == "False" && reconciled["reason"] != clusterv1.PausedReason || isChanging(controlPlane) {
 			changing = append(changing, key.Name)
 		}
 	}

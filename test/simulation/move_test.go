@@ -19,6 +19,18 @@ func TestMoveScenarios(t *testing.T) {
 	}
 }
 
+func TestMoveSeeds(t *testing.T) {
+	r := testRunner(t).ForMoves()
+	for _, seed := range []uint64{
+		171, // an invariant counted paused clusters as changing
+		962, // the topology controller created an object again after the move had deleted it
+	} {
+		if result, err := r.Run(seed, false); err != nil || result.Violation != nil {
+			t.Errorf("seed %d: %v\n%s", seed, err, result)
+		}
+	}
+}
+
 func TestMoveRunsAreDeterministic(t *testing.T) {
 	r := testRunner(t).ForMoves()
 	var logs [2]string

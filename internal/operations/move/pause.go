@@ -9,10 +9,13 @@ import (
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
 // pause fences and pauses units in the source, and waits until its controllers have stopped. It reads their objects again.
@@ -133,6 +136,8 @@ func stillActing(u *unit, pausing map[schema.GroupKind]bool) (found []obstacle) 
 		}
 		if !reportsPause(o) || needsHold(o) && markOf(o).Phase == "" {
 			found = append(found, obstacle{o, "does not report that it is paused"})
+		} else if followsClass(o) && !topologyReportsPause(o) {
+			found = append(found, obstacle{o, "does not report that its topology is paused"})
 		}
 	}
 	return found
@@ -140,13 +145,33 @@ func stillActing(u *unit, pausing map[schema.GroupKind]bool) (found []obstacle) 
 
 func reportsPause(o *object) bool {
 	condition := pausedCondition(o)
-	generation, known := condition["observedGeneration"].(int64)
-	return condition["status"] == "True" && (!known || generation == o.GetGeneration())
+	return condition["status"] == "True" && isCurrent(condition, o)
 }
 
-func pausedCondition(o *object) map[string]any {
-	for _, condition := range slices.Concat(objectsAt(o.Object, "status", "conditions"), objectsAt(o.Object, "status", "v1beta2", "conditions")) {
-		if condition["type"] == clusterv1.PausedCondition {
+// followsClass reports whether Slipway's topology controller acts for an object. It is a second controller of the Cluster, so the condition
+// Paused does not cover it.
+func followsClass(o *object) bool {
+	_, defined, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "topology", "version")
+	return is(o, clusterKind) && defined &&
+		slices.ContainsFunc(o.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == topology.FieldManager })
+}
+
+func topologyReportsPause(cluster *object) bool {
+	condition := findCondition(cluster, clusterv1.TopologyReconciledCondition)
+	return condition["reason"] == clusterv1.PausedReason && isCurrent(condition, cluster)
+}
+
+func isCurrent(condition map[string]any, o *object) bool {
+	generation, known := condition["observedGeneration"].(int64)
+	return !known || generation == o.GetGeneration()
+}
+
+func pausedCondition(o *object) map[string]any { return findCondition(o, clusterv1.PausedCondition) }
+
+// findCondition prefers the conditions of v1beta2 in an object that has both lists.
+func findCondition(o *object, conditionType string) map[string]any {
+	for _, condition := range slices.Concat(objectsAt(o.Object, "status", "v1beta2", "conditions"), objectsAt(o.Object, "status", "conditions")) {
+		if condition["type"] == conditionType {
 			return condition
 		}
 	}

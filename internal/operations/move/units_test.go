@@ -184,6 +184,27 @@ func TestStillActing(t *testing.T) {
 	}
 }
 
+// The topology controller may still create objects after the Cluster's own controller has stopped.
+func TestTopologyStillActing(t *testing.T) {
+	for _, c := range []struct {
+		manager, reported string
+		acting            bool
+	}{
+		{"slipway-topology", "reason: Paused, observedGeneration: 2", false},
+		{"slipway-topology", "reason: Paused, observedGeneration: 1", true},
+		{"slipway-topology", "reason: ReconcileSucceeded, observedGeneration: 2", true},
+		{"capi-topology", "reason: ReconcileSucceeded", false},
+	} {
+		g := graphOf(t, fmt.Sprintf("Cluster a {spec: {topology: {version: v1.37.3}}, "+
+			"status: {conditions: [{type: Paused, status: 'True'}, {type: TopologyReconciled, %s}]}}", c.reported))
+		g.objects[0].SetGeneration(2)
+		g.objects[0].SetManagedFields([]metav1.ManagedFieldsEntry{{Manager: c.manager}})
+		if got := stillActing(g.units[0], g.pausingKinds()); (len(got) > 0) != c.acting {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
 func TestWithGeneration(t *testing.T) {
 	status := map[string]any{"observedGeneration": int64(7), "conditions": []any{map[string]any{"observedGeneration": int64(6), "type": "Ready"}}}
 	want := map[string]any{"observedGeneration": int64(1), "conditions": []any{map[string]any{"type": "Ready"}}}
