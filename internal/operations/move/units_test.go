@@ -187,16 +187,20 @@ func TestStillActing(t *testing.T) {
 // The topology controller may still create objects after the Cluster's own controller has stopped.
 func TestTopologyStillActing(t *testing.T) {
 	for _, c := range []struct {
-		manager, reported string
-		acting            bool
+		manager, reason string
+		observed        int64
+		acting          bool
 	}{
-		{"slipway-topology", "reason: Paused, observedGeneration: 2", false},
-		{"slipway-topology", "reason: Paused, observedGeneration: 1", true},
-		{"slipway-topology", "reason: ReconcileSucceeded, observedGeneration: 2", true},
-		{"capi-topology", "reason: ReconcileSucceeded", false},
+		{"slipway-topology", "Paused", 2, false},
+		{"slipway-topology", "Paused", 1, true},
+		{"slipway-topology", "ReconcileSucceeded", 2, true},
+		{"capi-topology", "ReconcileSucceeded", 2, false},
 	} {
-		g := graphOf(t, fmt.Sprintf("Cluster a {spec: {topology: {version: v1.37.3}}, "+
-			"status: {conditions: [{type: Paused, status: 'True'}, {type: TopologyReconciled, %s}]}}", c.reported))
+		g := graphOf(t, "Cluster a {spec: {topology: {version: v1.37.3}}}")
+		g.objects[0].Object["status"] = map[string]any{"conditions": []any{
+			map[string]any{"type": "Paused", "status": "True"},
+			map[string]any{"type": "TopologyReconciled", "reason": c.reason, "observedGeneration": c.observed},
+		}}
 		g.objects[0].SetGeneration(2)
 		g.objects[0].SetManagedFields([]metav1.ManagedFieldsEntry{{Manager: c.manager}})
 		if got := stillActing(g.units[0], g.pausingKinds()); (len(got) > 0) != c.acting {
