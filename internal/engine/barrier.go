@@ -39,7 +39,7 @@ const barrierTimeout = 5 * time.Second
 // visibleIn reports whether the cache shows the write.
 func (w pendingWrite) visibleIn(ctx context.Context, cache client.Reader, cachedType client.Object) (bool, error) {
 	object := cachedType.DeepCopyObject().(client.Object)
-	err := cache.Get(ctx, w.key, object)
+	err := cache.Get(ctx, w.key, object, client.UnsafeDisableDeepCopy)
 	if apierrors.IsNotFound(err) {
 		return w.deleted || !w.mayCreate, nil
 	}
