@@ -8,7 +8,7 @@ SHELL := bash
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
 .PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race guard check pins gen e2e e2e-long e2e-hosts e2e-pivot e2e-aws e2e-adopt e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-distance bench-scale bench-move clean clean-images
-.PHONY: page check-page test-page screenshots bench-page test-monitoring
+.PHONY: page check-page test-page screenshots bench-page bench-growth test-monitoring
 
 # All builds use the flags of internal/nodeimage/toolchain.go, so that they share Go's build cache with that of Kubernetes. Git refuses
 # to run in a checkout of another user; go build would then fail without -buildvcs=false.
@@ -304,6 +304,10 @@ bench-scale: binaries ## measure a management cluster with N clusters in memory,
 			$(if $(UPSTREAM),-upstream) -kubernetes-version $(VERSION) -write docs/performance.md
 	fi
 	go run ./test/bench -mode scale -clusters $(N) -kubernetes-version $(VERSION) -json .cache/scale-$(N).json -write docs/performance.md
+
+bench-growth: N := 2000
+bench-growth: binaries ## measure the cost of a cluster while a fleet in memory grows to N; updates docs/performance.md
+	@go run ./test/bench -mode growth -clusters $(N) -kubernetes-version $(VERSION) -write docs/performance.md
 
 bench-distance: images from-images ## measure a cluster's life with delays and losses on the way to it, as root; updates docs/performance.md
 	@go run ./test/bench -mode distance -from-version $(FROM) -kubernetes-version $(VERSION) -runs $(or $(RUNS),1) -write docs/performance.md

@@ -10,6 +10,7 @@
 //	scale       the cost of many clusters in memory, without containers, and of the same clusters with a ClusterClass
 //	compare     the creation of many clusters in memory, their cost when settled and a restart, beside another build of Slipway
 //	            and, with -upstream, Cluster API's managers
+//	growth      the cost of a cluster in memory while the fleet grows tenfold
 //	move        a move of many clusters in memory to a second management cluster
 //
 // The first three also measure a baseline: a script that does the same with kubeadm and without Slipway (baseline.sh,
@@ -86,6 +87,7 @@ var modes = map[string]mode{
 	"quickstart": {measure: (*benchmark).measureQuickstart, makeTarget: "bench-quickstart"},
 	"compare":    {measure: (*benchmark).measureComparison, makeTarget: "bench-scale BASE"},
 	"distance":   {measure: (*benchmark).measureDistances, makeTarget: "bench-distance"},
+	"growth":     {measure: (*benchmark).measureGrowth, makeTarget: "bench-growth"},
 	"hosts":      {measure: (*benchmark).measureHosts, makeTarget: "bench-hosts"},
 	"move":       {measure: (*benchmark).measureMove, makeTarget: "bench-move"},
 	"scale":      {measure: (*benchmark).measureScale, makeTarget: "bench-scale"},
@@ -95,12 +97,12 @@ var modes = map[string]mode{
 func main() {
 	b := benchmark{program: "bin/slipway"}
 	var outputPath, modeName string
-	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade, distance, scale, compare or move")
+	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade, distance, scale, growth, compare or move")
 	flag.StringVar(&b.version, "kubernetes-version", nodeimage.PinnedVersions()[0], "Kubernetes version")
 	flag.StringVar(&b.fromVersion, "from-version", nodeimage.PinnedVersions()[1], "Kubernetes version before the upgrade")
 	flag.IntVar(&b.workers, "workers", 2, "number of workers in the modes quickstart and hosts")
 	flag.IntVar(&b.runs, "runs", 3, "number of runs; the tables show medians")
-	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in the modes scale, compare and move, at least 2")
+	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in the modes scale, growth, compare and move, at least 2")
 	flag.StringVar(&b.jsonPath, "json", "", "file for the results of mode scale as JSON")
 	flag.StringVar(&b.base, "base", "", "the other slipway of mode compare; the tables show the name of its folder")
 	flag.BoolVar(&b.upstream, "upstream", false, "add Cluster API's managers to mode compare")
@@ -112,10 +114,10 @@ func main() {
 	context.AfterFunc(ctx, stop) // a second signal ends the process during the cleanup
 	selected, known := modes[modeName]
 	if !known {
-		fmt.Fprintf(os.Stderr, "bench: unknown mode %q: use quickstart, hosts, upgrade, distance, scale, compare or move\n", modeName)
+		fmt.Fprintf(os.Stderr, "bench: unknown mode %q: use quickstart, hosts, upgrade, distance, scale, growth, compare or move\n", modeName)
 		os.Exit(2)
 	}
-	b.inMemory = modeName == "scale" || modeName == "compare" || modeName == "move"
+	b.inMemory = slices.Contains([]string{"scale", "growth", "compare", "move"}, modeName)
 	if (modeName == "compare") != (b.base != "") {
 		fmt.Fprintln(os.Stderr, "bench: -mode compare needs -base, and other modes do not take it")
 		os.Exit(2)

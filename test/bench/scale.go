@@ -72,14 +72,19 @@ func (b *benchmark) measureFleet(ctx context.Context) (scaleResults, error) {
 	if state.Database != nil && b.emptyState.Database != nil {
 		results.DatabaseBytes = (state.Database.InUseBytes - b.emptyState.Database.InUseBytes) / int64(b.clusters)
 	}
+	results.Settled, err = b.measureSettled(ctx)
+	return results, err
+}
+
+func (b *benchmark) measureSettled(ctx context.Context) (measurement, error) {
 	if err := sleep(ctx, settleTime); err != nil {
-		return results, err
+		return measurement{}, err
 	}
-	if results.Settled, err = b.measure(ctx, func() error { return sleep(ctx, settledPeriod) }); err != nil {
-		return results, err
+	settled, err := b.measure(ctx, func() error { return sleep(ctx, settledPeriod) })
+	if err == nil {
+		logf("settled: %.0f writes, %.0f requests in %s%s", sum(settled.Writes), settled.Requests, settledPeriod, formatTop(settled.Writes))
 	}
-	logf("settled: %.0f writes, %.0f requests in %s%s", sum(results.Settled.Writes), results.Settled.Requests, settledPeriod, formatTop(results.Settled.Writes))
-	return results, nil
+	return settled, err
 }
 
 // measureScale also changes the fleet and deletes it.
