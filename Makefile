@@ -14,7 +14,7 @@ SHELL := bash
 # to run in a checkout of another user; go build would then fail without -buildvcs=false.
 export CGO_ENABLED := 0
 SHARED_FLAGS := -trimpath -gcflags=all=-dwarf=false
-export GOFLAGS := $(filter-out $(SHARED_FLAGS),$(shell go env GOFLAGS 2>/dev/null)) $(SHARED_FLAGS) \
+export GOFLAGS := $(SHARED_FLAGS) $(filter-out $(SHARED_FLAGS),$(shell go env GOFLAGS 2>/dev/null)) \
 	$(shell git describe --always >/dev/null 2>&1 || echo -buildvcs=false)
 # Less garbage collection saves about a fifth of the compiler's time. It is not exported, because benchmarks measure memory.
 FAST_GO := GOGC=$${GOGC:-400} GOMEMLIMIT=$${GOMEMLIMIT:-2GiB} go

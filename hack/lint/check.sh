@@ -11,7 +11,8 @@ set -uo pipefail
 cd "$(dirname "$0")/../.." || exit
 root=$PWD
 export CGO_ENABLED=0
-GOFLAGS="$(go env GOFLAGS | sed 's/-trimpath//') -trimpath"
+# The flags of the Makefile, to share its build cache.
+GOFLAGS="-trimpath -gcflags=all=-dwarf=false $(go env GOFLAGS | sed 's/-trimpath//; s/-gcflags=all=-dwarf=false//')"
 export GOFLAGS
 
 scratch=$(mktemp -d)
