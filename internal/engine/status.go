@@ -69,15 +69,15 @@ func (r *reconciler) urgency(live *unstructured.Unstructured, decided *decision,
 	before, _ := live.Object["status"].(map[string]any)
 	after, _ := decided.status.Object["status"].(map[string]any)
 	result := inSlot
+	// Some controllers report the pause in another condition than Paused.
+	otherPause := decided.outcome.Reason == clusterv1.PausedReason && !isPaused(after)
 	switch {
-	case len(before) == 0 && isPaused(after):
+	case len(before) == 0 && (isPaused(after) || otherPause):
 		return debounced // a move writes the status of its copy in a moment, and no controller acts on it before
 	case decided.outcome.Kind == plan.Blocked, failed, goalLost(before, after), decided.outcome.Kind == plan.Converged && goalsReached(after):
 		result = soon
-	case isPaused(before) != isPaused(after), isPaused(after) && pausedGeneration(before) != pausedGeneration(after):
+	case otherPause, isPaused(before) != isPaused(after), isPaused(after) && pausedGeneration(before) != pausedGeneration(after):
 		result = soon // a move waits for it
-	case decided.outcome.Reason == clusterv1.PausedReason && !isPaused(after):
-		result = soon // a move also waits for a controller that reports the pause in another condition
 	case before == nil:
 		result = debounced // others may wait for the first status
 	}

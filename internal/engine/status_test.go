@@ -211,8 +211,11 @@ func TestPauseWaitsForNoSlot(t *testing.T) {
 	topology := &decision{outcome: plan.Wait(clusterv1.PausedReason, "").Outcome, status: &unstructured.Unstructured{Object: map[string]any{
 		"status": map[string]any{"conditions": []any{map[string]any{"type": clusterv1.TopologyReconciledCondition, "status": "False"}}},
 	}}}
-	if got := env.reconciler.urgency(empty, topology, false); got != soon {
-		t.Errorf("a pause in another condition has the urgency %d, want %d", got, soon)
+	shown := &unstructured.Unstructured{Object: map[string]any{"status": map[string]any{"conditions": []any{}}}}
+	for live, want := range map[*unstructured.Unstructured]urgency{empty: debounced, shown: soon} {
+		if got := env.reconciler.urgency(live, topology, false); got != want {
+			t.Errorf("after %v, a pause in another condition has the urgency %d, want %d", live.Object, got, want)
+		}
 	}
 }
 

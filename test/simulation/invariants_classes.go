@@ -34,7 +34,7 @@ func (inv *invariants) checkWave(before, after *unstructured.Unstructured) {
 		if cluster == nil {
 			continue
 		}
-		// An interrupted move leaves clusters paused, which is neither a change nor a failure.
+		// An interrupted move leaves clusters paused, which is no change. The pause also hides an earlier failure from this check.
 		reconciled := conditionFields(cluster, clusterv1.TopologyReconciledCondition)
 		if reconciled["status"] == "False" && reconciled["reason"] != clusterv1.PausedReason || isChanging(controlPlane) {
 			changing = append(changing, key.Name)

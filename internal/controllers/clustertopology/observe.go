@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
@@ -71,7 +72,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return snapshot, client.IgnoreNotFound(err)
 	}
 	snapshot.Cluster = cluster
-	if !cluster.Spec.Topology.IsDefined() || cluster.DeletionTimestamp != nil {
+	// A move waits for the report of a pause, so no other read may delay or prevent it.
+	paused, _ := lifecycle.Paused(cluster, cluster)
+	if paused || !cluster.Spec.Topology.IsDefined() || cluster.DeletionTimestamp != nil {
 		return snapshot, nil
 	}
 	class := &clusterv1.ClusterClass{}
