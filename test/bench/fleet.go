@@ -65,7 +65,9 @@ func scaleUp(ctx context.Context, management client.WithWatch, deployment *clust
 		return 0, fmt.Errorf("list Machines: %w", err)
 	}
 	existing := runningByName(list.Items)
-	events, err := management.Watch(ctx, &clusterv1.MachineList{}, client.InNamespace(fleetName), ofCluster)
+	// Without a version, the server would decode all Machines of the fleet again, within the measured time.
+	from := &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: list.ResourceVersion}}
+	events, err := management.Watch(ctx, &clusterv1.MachineList{}, client.InNamespace(fleetName), ofCluster, from)
 	if err != nil {
 		return 0, fmt.Errorf("watch Machines: %w", err)
 	}
