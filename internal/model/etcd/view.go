@@ -46,6 +46,12 @@ type MemberStatus struct {
 	Version string
 	// RaftIndex and RaftAppliedIndex are the committed and the applied index.
 	RaftIndex, RaftAppliedIndex uint64
+	// Revision is the revision of the keys, which grows with each write.
+	Revision int64
+	// Size is the size of the database file in bytes, and SizeInUse the part that a defragmentation keeps.
+	Size, SizeInUse int64
+	// Quota is the Size at which the member raises NOSPACE: 0 when it reports none, negative without a limit.
+	Quota int64
 	// Problems are the errors that the member reports about itself.
 	Problems []string
 }
@@ -56,6 +62,8 @@ type View struct {
 	Members []Member
 	// Statuses are the answers by name of the Node.
 	Statuses map[string]MemberStatus
+	// StrayAlarms are the alarms of members that were removed. They still stop the whole cluster.
+	StrayAlarms []string
 }
 
 // Voters returns the members with a vote, whether they run or not.
