@@ -26,6 +26,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/slipway-project/slipway/internal/management/backup"
+	"github.com/slipway-project/slipway/internal/system/etcdfiles"
 )
 
 // smallSnapshot returns an etcd snapshot with a few keys.
@@ -368,13 +369,13 @@ func TestRestoreKeepsAvailableAddress(t *testing.T) {
 func TestRevisionBump(t *testing.T) {
 	now := time.Now()
 	old := int64(5000)
-	first := old + int64(revisionBump(old, now))
+	first := old + int64(etcdfiles.RevisionBump(old, now))
 	written := first + 1_000_000
-	again := old + int64(revisionBump(old, now.Add(time.Minute)))
+	again := old + int64(etcdfiles.RevisionBump(old, now.Add(time.Minute)))
 	if again <= written {
 		t.Errorf("the second restore continues at revision %d, but revision %d was in use", again, written)
 	}
-	if ahead := now.Add(time.Hour).UnixMicro(); revisionBump(ahead, now) == 0 {
+	if ahead := now.Add(time.Hour).UnixMicro(); etcdfiles.RevisionBump(ahead, now) == 0 {
 		t.Error("no new revision after the clock was set back")
 	}
 }
