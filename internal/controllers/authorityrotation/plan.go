@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 const (
@@ -93,6 +94,8 @@ func suspended(cluster *clusterv1.Cluster) *plan.Decision {
 		return new(plan.Wait(clusterv1.PausedReason, cause))
 	case cluster.DeletionTimestamp != nil:
 		return new(plan.Wait(clusterv1.DeletingReason, "the Cluster is being deleted"))
+	case restore.InProgress(cluster):
+		return new(restore.Hold(cluster))
 	case !isInitialized(cluster):
 		return new(plan.Wait(clusterv1.WaitingForControlPlaneInitializedReason, "the control plane is not initialized yet"))
 	default:

@@ -109,6 +109,8 @@ func decide(s Snapshot) plan.Decision {
 		return maintainDataSecret(s)
 	case dataSecretCreated(s) && nodeStateUnknown(s.Machine):
 		return waitForMachine(s)
+	case startsRestoredEtcd(s):
+		return initializeRestored(s)
 	case joinHeld(s):
 		return plan.Wait("JoinHeld", fmt.Sprintf("Machine %s has to wait for its turn to join: control-plane Machines join one by one, "+
 			"and the control plane removes the annotation %s when the turn comes", s.Machine.Name, bootstrapv1.HoldJoinAnnotation))

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // Keys of the Secret with the bootstrap data, by the bootstrap contract of Cluster API.
@@ -39,6 +40,21 @@ func initialize(s Snapshot) plan.Decision {
 	if s.Config.Spec.ClusterConfiguration.ControlPlaneEndpoint == "" && !s.Cluster.Spec.ControlPlaneEndpoint.IsValid() {
 		return plan.Wait("WaitingForControlPlaneEndpoint", fmt.Sprintf("Cluster %s has no spec.controlPlaneEndpoint yet", s.Cluster.Name)).
 			RecheckAt(s.Now.Add(recheckSecrets))
+	}
+	return createDataSecret(s, bootstrap.Init, shortLivedToken(s))
+}
+
+func startsRestoredEtcd(s Snapshot) bool {
+	return isControlPlane(s) && s.Config.Annotations[clusterv1.RestoredEtcdAnnotation] != ""
+}
+
+// initializeRestored needs no lock: the restore ends the hold of one Machine only.
+func initializeRestored(s Snapshot) plan.Decision {
+	if joinHeld(s) || !controlPlaneInitialized(s.Cluster) {
+		return restore.Hold(s.Cluster)
+	}
+	if problem := ensureCertificates(s); problem != nil {
+		return *problem
 	}
 	return createDataSecret(s, bootstrap.Init, shortLivedToken(s))
 }
@@ -133,7 +149,7 @@ func settingsProblem(s Snapshot) error {
 		return nil
 	}
 	step := joinStepOf(s)
-	if isControlPlane(s) && !controlPlaneInitialized(s.Cluster) && canInitialize(s.Config.Spec) {
+	if isControlPlane(s) && !controlPlaneInitialized(s.Cluster) && canInitialize(s.Config.Spec) || startsRestoredEtcd(s) {
 		step = bootstrap.Init
 	}
 	return bootstrap.Check("spec", renderInput(s, step, credentials.Token{}))
@@ -177,6 +193,9 @@ func renderInput(s Snapshot, step bootstrap.Step, token credentials.Token) boots
 		if content, ok := s.Contents[key.Name][key.Key]; ok {
 			in.Secrets[key] = content
 		}
+	}
+	if startsRestoredEtcd(s) {
+		in.Spec = restore.InitSpec(in.Spec)
 	}
 	if port := network.APIServerPort; port != 0 {
 		in.Spec = *in.Spec.DeepCopy()

@@ -54,7 +54,7 @@ func needsToken(s Snapshot) bool {
 	case s.DataSecret != nil:
 		return hasTokenAnnotation(s.DataSecret)
 	default:
-		return needsRendering(s) && bootstrap.NeedsToken(s.Config.Spec)
+		return needsRendering(s) && bootstrap.NeedsToken(s.Config.Spec) && !startsRestoredEtcd(s)
 	}
 }
 

@@ -92,7 +92,7 @@ func watchedClusterFields(object client.Object) string {
 	if !ok {
 		return ""
 	}
-	text := fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil,
+	text := fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, cluster.Annotations[clusterv1.EtcdRestoreAnnotation],
 		ptr.Deref(cluster.Status.Initialization.InfrastructureProvisioned, false), ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false))
 	for _, domain := range cluster.Status.FailureDomains {
 		text += fmt.Sprint(" ", domain.Name, ptr.Deref(domain.ControlPlane, false))

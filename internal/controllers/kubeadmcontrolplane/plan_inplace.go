@@ -42,7 +42,8 @@ func inPlaceUpdates(s *state) []plan.Action {
 
 func machineUpdate(s *state, machine *machineState, reason string) (plan.Patch, bool) {
 	wanted := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{
-		Labels: machineLabels(s.Snapshot), Annotations: templateAnnotations(s.ControlPlane, machine, preTerminateHook, controlplanev1.RemediationForAnnotation),
+		Labels:      machineLabels(s.Snapshot),
+		Annotations: templateAnnotations(s.ControlPlane, machine, preTerminateHook, controlplanev1.RemediationForAnnotation, clusterv1.RestoredEtcdAnnotation),
 	}}
 	if !machine.deleting {
 		wanted.Annotations = withAnnotation(wanted.Annotations, preTerminateHook, "")
@@ -62,7 +63,8 @@ func configUpdate(s *state, machine *machineState, reason string) (plan.Patch, b
 		return plan.Patch{}, false
 	}
 	wanted := &bootstrapv1.KubeadmConfig{ObjectMeta: metav1.ObjectMeta{
-		Labels: machineLabels(s.Snapshot), Annotations: templateAnnotations(s.ControlPlane, machine.Config, bootstrapv1.HoldJoinAnnotation),
+		Labels:      machineLabels(s.Snapshot),
+		Annotations: templateAnnotations(s.ControlPlane, machine.Config, bootstrapv1.HoldJoinAnnotation, clusterv1.RestoredEtcdAnnotation),
 	}}
 	if plan.MetadataInSync(machine.Config, wanted, name) {
 		return plan.Patch{}, false

@@ -102,6 +102,10 @@ func newConfig(s Snapshot, machine *clusterv1.Machine) *unstructured.Unstructure
 	if joins {
 		annotations = withAnnotation(annotations, bootstrapv1.HoldJoinAnnotation, "")
 	}
+	if id := machine.Annotations[clusterv1.RestoredEtcdAnnotation]; id != "" {
+		// The restore ends the hold when the old members are fenced.
+		annotations, joins = withAnnotation(annotations, clusterv1.RestoredEtcdAnnotation, id), false
+	}
 	config := &bootstrapv1.KubeadmConfig{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: machine.Namespace, Name: machine.Spec.Bootstrap.ConfigRef.Name,

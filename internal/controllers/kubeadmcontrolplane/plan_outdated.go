@@ -10,11 +10,13 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // firstReasons shortens a list of reasons, so that the text that follows still fits into an event.
@@ -29,6 +31,9 @@ func outdatedReasons(s *state, machine *machineState) []string {
 	}
 	if after := spec.Rollout.After; !after.IsZero() && !after.After(s.Now) && lifecycle.Created(machine).Time.Before(after.Time) {
 		reasons = append(reasons, "it was created before spec.rollout.after")
+	}
+	if machine.joinHeld && machine.Annotations[clusterv1.RestoredEtcdAnnotation] != "" && !restore.InProgress(s.Cluster) {
+		reasons = append(reasons, "it was created for a restore that has ended without it")
 	}
 	if machines.HasOutdatedAuthorities(machine) {
 		reasons = append(reasons, machines.OutdatedAuthoritiesMessage)

@@ -22,6 +22,8 @@ type step struct {
 // machineSteps bring the Machines and the etcd members to the state in the spec. The first step that acts decides; see choice
 // for steps that wait or are blocked.
 var machineSteps = []step{
+	{decide: holdForRestore, final: true},
+
 	// Repair the existing Machines, whatever else is wrong.
 	{decide: addMissingHooks},
 	{decide: removeStrayMember},

@@ -77,5 +77,5 @@ func deploymentsOfCluster(ctx context.Context, reader engine.Reader, cluster cli
 
 // watchedClusterFields leaves out the status of a Cluster, which changes with each Machine.
 func watchedClusterFields(cluster client.Object) string {
-	return fmt.Sprint(cluster.GetGeneration(), cluster.GetDeletionTimestamp() != nil)
+	return fmt.Sprint(cluster.GetGeneration(), cluster.GetDeletionTimestamp() != nil, cluster.GetAnnotations()[clusterv1.EtcdRestoreAnnotation])
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 const (
@@ -73,6 +74,9 @@ func decide(s state) plan.Decision {
 	}
 	if _, _, err := machines.RolloutLimits(s.Deployment.Spec.Rollout.Strategy, s.replicas); err != nil {
 		return plan.Block(invalidStrategyReason, "spec.rollout.strategy.rollingUpdate: "+err.Error())
+	}
+	if restore.InProgress(s.Cluster) {
+		return restore.Hold(s.Cluster)
 	}
 	return reconcileSets(s)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // The roles of provider kinds.
@@ -111,7 +112,7 @@ func watchedClusterFields(object client.Object) string {
 		return ""
 	}
 	s := Snapshot{Cluster: cluster}
-	fields := []any{cluster.Generation, cluster.DeletionTimestamp != nil, infrastructureProvisioned(s).ok, controlPlaneInitialized(s).ok}
+	fields := []any{cluster.Generation, cluster.DeletionTimestamp != nil, infrastructureProvisioned(s).ok, controlPlaneInitialized(s).ok, restore.InProgress(cluster)}
 	for _, conditionType := range machines.NodeStartupConditions {
 		if condition := conditions.Find(cluster.Status.Conditions, conditionType); condition != nil {
 			fields = append(fields, condition.Status, condition.LastTransitionTime.Unix())

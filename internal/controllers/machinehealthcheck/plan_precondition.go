@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // precondition is a state of the cluster that is required to check Machines.
@@ -79,6 +80,9 @@ func clusterReachable(s Snapshot) precondition {
 	cluster := s.HealthCheck.Spec.ClusterName
 	settled := s.Connection.ReachableSince.Add(reachableAfter)
 	switch {
+	case restore.InProgress(s.Cluster):
+		hold := restore.Hold(s.Cluster).Outcome
+		return precondition{reason: hold.Reason, message: hold.Message}
 	case !s.Connection.Connected:
 		cause := cmp.Or(s.Connection.Err, s.Nodes.Err, "not connected")
 		return precondition{reason: clusterv1.ConnectionDownReason, message: fmt.Sprintf("no answer from Cluster %s (%s): %s%s", cluster, lastAnswer, cause, consequence)}

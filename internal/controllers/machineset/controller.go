@@ -134,7 +134,7 @@ func setsWhere(ctx context.Context, reader engine.Reader, namespace string, matc
 
 // watchedClusterFields leaves out the status of a Cluster, which changes with each Machine.
 func watchedClusterFields(cluster client.Object) string {
-	return fmt.Sprint(cluster.GetGeneration(), cluster.GetDeletionTimestamp() != nil)
+	return fmt.Sprint(cluster.GetGeneration(), cluster.GetDeletionTimestamp() != nil, cluster.GetAnnotations()[clusterv1.EtcdRestoreAnnotation])
 }
 
 // watchedControlPlaneMachineFields returns the fields of a control-plane Machine that preflight checks read; empty for a

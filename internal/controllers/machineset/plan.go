@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 const (
@@ -76,6 +77,9 @@ func decide(s state) plan.Decision {
 	}
 	if adopted := adoptions(s.Snapshot); len(adopted) > 0 {
 		return plan.Act("Adopting", "", adopted...)
+	}
+	if restore.InProgress(s.Cluster) {
+		return restore.Hold(s.Cluster)
 	}
 	// Scaling comes first, so that it works even if the server rejects the in-place updates, for example because of an
 	// invalid label in the template.

@@ -41,7 +41,7 @@ func controller(name string, kinds conversion.Kinds) engine.Controller[Snapshot,
 			engine.Watches(&clusterv1.Cluster{}, func(ctx context.Context, reader engine.Reader, cluster client.Object) []engine.Key {
 				return o.poolsInCluster(ctx, reader, cluster, cluster.GetName())
 			}).WhenChanged(func(cluster client.Object) string {
-				return fmt.Sprint(cluster.GetGeneration(), cluster.GetDeletionTimestamp() != nil)
+				return fmt.Sprint(cluster.GetGeneration(), cluster.GetDeletionTimestamp() != nil, cluster.GetAnnotations()[clusterv1.EtcdRestoreAnnotation])
 			}),
 			engine.WatchesContract("ControlPlane", func(ctx context.Context, reader engine.Reader, controlPlane client.Object) []engine.Key {
 				return o.poolsInCluster(ctx, reader, controlPlane, controlPlane.GetLabels()[clusterv1.ClusterNameLabel])

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // batchSize limits the hosts that one plan creates, deletes or updates, so that the next plan follows the latest replicas. It
@@ -52,6 +53,9 @@ func decide(s state) plan.Decision {
 	}
 	if adopted := adoptions(s); len(adopted) > 0 {
 		return plan.Act("Adopting", "", adopted...)
+	}
+	if restore.InProgress(s.Cluster) {
+		return restore.Hold(s.Cluster)
 	}
 	decided := reconcileReplicas(s)
 	// The governor refuses whole plans, so these updates do not share one with creates and deletes.

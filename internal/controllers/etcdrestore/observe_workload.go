@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package etcdrestore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// Workload is the content of a restored cluster.
+type Workload struct {
+	// Nodes are from the API server.
+	Nodes []corev1.Node
+	// ReadyInCache are the Nodes that health checks see as Ready.
+	ReadyInCache []string
+	// StalePods are on Nodes whose machines are gone.
+	StalePods []plan.Ref
+}
+
+// liveReader returns the client for writes, because only that one reads Nodes past the cache, which may be from before the restore.
+func liveReader(ctx context.Context, reader engine.Reader, cluster *clusterv1.Cluster) (client.Reader, error) {
+	if reader.Workloads() == nil {
+		return nil, engine.ErrNotConnected
+	}
+	return reader.Workloads().Writer(ctx, client.ObjectKeyFromObject(cluster))
+}
+
+// readThroughQuorum succeeds only if etcd has a quorum now. The last probe of the connection may be seconds old.
+func readThroughQuorum(ctx context.Context, reader engine.Reader, cluster *clusterv1.Cluster) error {
+	live, err := liveReader(ctx, reader, cluster)
+	if err != nil {
+		return err
+	}
+	return client.IgnoreNotFound(live.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceSystem, Name: "kubeadm-config"}, &corev1.ConfigMap{}))
+}
+
+func observeWorkload(ctx context.Context, reader engine.Reader, s state) (Workload, error) {
+	live, err := liveReader(ctx, reader, s.Cluster)
+	if err != nil {
+		return Workload{}, err
+	}
+	cache, err := reader.Workloads().Reader(ctx, client.ObjectKeyFromObject(s.Cluster))
+	if err != nil {
+		return Workload{}, err
+	}
+	nodes, cached := &corev1.NodeList{}, &corev1.NodeList{}
+	if err := cmp.Or(live.List(ctx, nodes), cache.List(ctx, cached)); err != nil {
+		return Workload{}, fmt.Errorf("list Nodes: %w", err)
+	}
+	workload := Workload{Nodes: nodes.Items}
+	for i := range cached.Items {
+		if isReady(&cached.Items[i]) {
+			workload.ReadyInCache = append(workload.ReadyInCache, cached.Items[i].Name)
+		}
+	}
+	workload.StalePods, err = observeStalePods(ctx, live, s, nodes.Items)
+	return workload, err
+}
+
+// observeStalePods also covers Nodes that the Machine controller has deleted already. kubeadm finds the members of etcd by their Pods.
+func observeStalePods(ctx context.Context, live client.Reader, s state, nodes []corev1.Node) ([]plan.Ref, error) {
+	var names []string
+	for _, node := range staleNodes(s, nodes) {
+		names = append(names, node.Name)
+	}
+	static := &corev1.PodList{}
+	if err := live.List(ctx, static, client.InNamespace(metav1.NamespaceSystem), client.MatchingLabels{"tier": "control-plane"}); err != nil {
+		return nil, fmt.Errorf("list Pods of the control plane: %w", err)
+	}
+	for _, pod := range static.Items {
+		if name := pod.Spec.NodeName; name != "" && !slices.ContainsFunc(nodes, func(node corev1.Node) bool { return node.Name == name }) {
+			names = append(names, name)
+		}
+	}
+	var stale []plan.Ref
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		pods := &corev1.PodList{}
+		if err := live.List(ctx, pods, client.MatchingFields{"spec.nodeName": name}); err != nil {
+			return nil, fmt.Errorf("list Pods of Node %s: %w", name, err)
+		}
+		for i := range pods.Items {
+			// After an immediate deletion only finalizers keep a Pod.
+			if grace := pods.Items[i].DeletionGracePeriodSeconds; grace == nil || *grace > 0 {
+				stale = append(stale, s.inWorkload(podKind, &pods.Items[i]))
+			}
+		}
+	}
+	return stale, nil
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package etcdrestore
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
+)
+
+const (
+	// controlPlaneRole is the label and the default taint that kubeadm sets.
+	controlPlaneRole = "node-role.kubernetes.io/control-plane"
+
+	// registrationTimeout is how long health checks wait for Nodes. A person needs longer to restart the kubelets.
+	registrationTimeout       = 5 * time.Minute
+	manualRegistrationTimeout = time.Hour
+)
+
+// removeOldNodes runs when the restored API answers, so the data on the other survivors is not needed any more.
+func removeOldNodes(s state) plan.Decision {
+	if removal := remove(s, otherMachines(s), "its etcd member belongs to the old cluster"); removal != nil {
+		return *removal
+	}
+	if !isProvisioned(s.target) {
+		return wait(s, "waiting for the bootstrap of Machine "+s.target.Name)
+	}
+	var actions []plan.Action
+	for _, node := range staleNodes(s, s.Workload.Value.Nodes) {
+		actions = append(actions, plan.Delete{Ref: s.inWorkload(nodeKind, &node), Reason: "its machine is gone"})
+	}
+	for _, pod := range s.Workload.Value.StalePods {
+		actions = append(actions, plan.Delete{Ref: pod, Immediately: true, Reason: "its machine is gone", NoEvent: true})
+	}
+	if !s.running.Manual {
+		restart := restore.RestartKubelets{Cluster: plan.RefTo(kind, s.Cluster), ID: s.running.ID}
+		for _, machine := range nodeMachines(s) {
+			restart.Machines = append(restart.Machines, plan.RefTo(machineKind, machine))
+		}
+		actions = append(actions, operate(restart, "a kubelet registers its Node only at its start"))
+	}
+	return act("removing old Nodes and restarting the kubelets", append(actions, advance(s, restore.Registering, "the old Nodes are removed"))...)
+}
+
+// nodeMachines returns the Machines that should have a Node.
+func nodeMachines(s state) []*clusterv1.Machine {
+	return slices.DeleteFunc(slices.Clone(s.Machines), func(machine *clusterv1.Machine) bool {
+		return machine != s.target && (machines.Deleting(machine) || !isProvisioned(machine))
+	})
+}
+
+// staleNodes returns the Nodes of earlier machines, also if a present one has the same name. Workers that never had a Machine stay.
+func staleNodes(s state, nodes []corev1.Node) []corev1.Node {
+	present, names := map[string]bool{}, map[string]bool{}
+	for _, machine := range s.Machines {
+		if !isHostDeleted(machine) {
+			present[machine.Spec.ProviderID], names[machine.Status.NodeRef.Name] = true, true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(nodes), func(node corev1.Node) bool {
+		_, controlPlane := node.Labels[controlPlaneRole]
+		ours := controlPlane || node.Annotations[clusterv1.MachineAnnotation] != "" || names[node.Name]
+		// A cloud's controller sets the provider ID some time after the registration.
+		return !ours || node.Spec.ProviderID == "" || present[node.Spec.ProviderID]
+	})
+}
+
+func awaitNodes(s state) plan.Decision {
+	nodes := map[string]*corev1.Node{}
+	for i, node := range s.Workload.Value.Nodes {
+		nodes[node.Spec.ProviderID] = &s.Workload.Value.Nodes[i]
+	}
+	if mark := markControlPlane(s, nodes[s.target.Spec.ProviderID]); mark != nil {
+		return act("", mark)
+	}
+	var missing []string
+	for _, machine := range nodeMachines(s) {
+		if node := nodes[machine.Spec.ProviderID]; node == nil || !isReady(node) || !slices.Contains(s.Workload.Value.ReadyInCache, node.Name) {
+			missing = append(missing, machine.Name)
+		}
+	}
+	deadline := s.running.Since.Add(registrationTimeout)
+	if s.running.Manual {
+		deadline = s.running.Since.Add(manualRegistrationTimeout)
+	}
+	if len(missing) > 0 && s.Now.Before(deadline) {
+		return wait(s, fmt.Sprintf("waiting until %s for the Nodes of %s", deadline.UTC().Format(time.RFC3339), plan.JoinFirst(missing, 5, ", ")))
+	}
+	return act("", append(forgetKeys(s), advance(s, restore.Done, "etcd is restored"))...)
+}
+
+// markControlPlane repeats the last step of kubeadm for a Node that has registered again. It returns nil if there is nothing to do.
+func markControlPlane(s state, node *corev1.Node) plan.Action {
+	if node == nil {
+		return nil
+	}
+	if _, marked := node.Labels[controlPlaneRole]; marked {
+		return nil
+	}
+	wanted := &[]corev1.Taint{{Key: controlPlaneRole, Effect: corev1.TaintEffectNoSchedule}}
+	if config := s.TargetConfig; config != nil {
+		wanted = cmp.Or(config.Spec.InitConfiguration.NodeRegistration.Taints, config.Spec.JoinConfiguration.NodeRegistration.Taints, wanted)
+	}
+	taints := append([]corev1.Taint{}, node.Spec.Taints...)
+	for _, taint := range *wanted {
+		if !slices.ContainsFunc(taints, func(present corev1.Taint) bool { return present.MatchTaint(&taint) }) {
+			taints = append(taints, taint)
+		}
+	}
+	labels := map[string]string{controlPlaneRole: "", corev1.LabelNodeExcludeBalancers: ""}
+	maps.Copy(labels, node.Labels)
+	return plan.Patch{Ref: s.inWorkload(nodeKind, node), Reason: "it has registered again", Operations: []plan.PatchOperation{
+		{Op: "test", Path: "/metadata/resourceVersion", Value: node.ResourceVersion},
+		{Op: "add", Path: "/metadata/labels", Value: labels},
+		{Op: "add", Path: "/spec/taints", Value: taints},
+	}}
+}
+
+func isReady(node *corev1.Node) bool {
+	return slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
+	})
+}

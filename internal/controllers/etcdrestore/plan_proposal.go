@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package etcdrestore
+
+import (
+	"fmt"
+	"slices"
+
+	"k8s.io/utils/ptr"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
+)
+
+// propose returns the restore for a request, or why there can be none.
+func propose(s state, request restore.Request) (proposal restore.Proposal, refusal string) {
+	if problem := obstacle(s.Snapshot); problem != "" {
+		return proposal, problem
+	}
+	for _, name := range request.Fenced {
+		if s.machine(name) == nil && (s.running == nil || !slices.Contains(s.running.Lost, name)) {
+			return proposal, fmt.Sprintf("the control plane has no Machine %.100q; correct --fenced", name)
+		}
+	}
+	proposal = assignRoles(s, request)
+	switch {
+	case s.Workload.OK() && request.Snapshot == "":
+		return proposal, "its API answers, so etcd has a quorum; to return to an earlier state, use slipway snapshot restore"
+	case s.Workload.OK() && len(proposal.Survivors)+len(proposal.Unfenced) == 0:
+		return proposal, "its API answers, so a member of etcd still runs; stop all of them first"
+	case needsSnapshot(proposal, request) && !s.Source.OK() && request.Snapshot == "":
+		return proposal, "no machine with etcd's data answers, and no snapshot can be used: " + s.Source.Err
+	case needsSnapshot(proposal, request) && !s.Source.OK():
+		return proposal, s.Source.Err
+	case needsSnapshot(proposal, request):
+		proposal.Snapshot = new(s.Source.Value)
+		proposal.Snapshot.Nodes = nil
+		proposal.Notes = append(proposal.Notes, changesSince(s, s.Source.Value)...)
+	case !proposal.Manual && s.running == nil && quorumProblem(s) == "":
+		proposal.Notes = append(proposal.Notes, "etcd runs on most Machines. If only the network, the endpoint or the API servers fail, a recovery does not help.")
+	}
+	return proposal, ""
+}
+
+func needsSnapshot(proposal restore.Proposal, request restore.Request) bool {
+	return request.Snapshot != "" || len(proposal.Survivors) == 0 && !proposal.Manual
+}
+
+func assignRoles(s state, request restore.Request) restore.Proposal {
+	proposal := restore.Proposal{Manual: request.Manual || slices.ContainsFunc(s.controlPlanes, func(machine *clusterv1.Machine) bool {
+		return s.Members[machine.Name].State == restore.Unsupported
+	})}
+	var target *clusterv1.Machine
+	for _, machine := range s.controlPlanes {
+		member := s.Members[machine.Name]
+		if member.HasData() && !proposal.Manual {
+			proposal.Survivors = append(proposal.Survivors, machine.Name)
+			if isBetterTarget(machine, target) {
+				target, proposal.Target = machine, machine.Name
+			}
+			continue
+		}
+		proposal.Lost = append(proposal.Lost, machine.Name)
+		confirmed := slices.Contains(request.Fenced, machine.Name) || s.running != nil && slices.Contains(s.running.Lost, machine.Name)
+		if member.State == restore.Running || mayRunEtcd(machine, member) && !confirmed {
+			proposal.Unfenced = append(proposal.Unfenced, machine.Name)
+		}
+		if member.Problem != "" {
+			proposal.Notes = append(proposal.Notes, fmt.Sprintf("Machine %s does not answer: %s", machine.Name, member.Problem))
+		}
+	}
+	return proposal
+}
+
+// mayRunEtcd reports whether nothing proves that a machine has no member. One that does not answer may belong to the living majority.
+func mayRunEtcd(machine *clusterv1.Machine, member restore.Member) bool {
+	return member.State != restore.Gone && member.State != restore.Empty && ptr.Deref(machine.Spec.Bootstrap.DataSecretName, "") != ""
+}
+
+// isBetterTarget prefers the newest version, whose etcd can read the data of all others. A Machine must have completed its join.
+func isBetterTarget(machine, best *clusterv1.Machine) bool {
+	switch {
+	case machines.Deleting(machine) || !machine.Status.NodeRef.IsDefined() || !isProvisioned(machine):
+		return false
+	case best == nil:
+		return true
+	case machine.Spec.Version != best.Spec.Version:
+		return machines.LowestVersion([]string{machine.Spec.Version, best.Spec.Version}) == best.Spec.Version
+	default:
+		return machines.RemediationRequested(best) && !machines.RemediationRequested(machine)
+	}
+}
+
+func changesSince(s state, source restore.Snapshot) []string {
+	var notes, younger []string
+	gone := slices.Clone(source.Nodes)
+	for _, machine := range s.Machines {
+		node := machine.Status.NodeRef.Name
+		if at := slices.Index(gone, node); at >= 0 {
+			gone = slices.Delete(gone, at, at+1)
+		} else if node != "" && !slices.Contains(s.controlPlanes, machine) {
+			younger = append(younger, node)
+		}
+	}
+	if len(younger) > 0 {
+		notes = append(notes, "These workers are younger than the snapshot. They register again, and lose their Pods: "+plan.JoinFirst(younger, 10, ", "))
+	}
+	if len(gone) > 0 {
+		notes = append(notes, "These Nodes of the snapshot have no Machine. If they had one, they are removed: "+plan.JoinFirst(gone, 10, ", "))
+	}
+	if version := s.ControlPlane.Spec.Version; source.KubernetesVersion != version {
+		notes = append(notes, fmt.Sprintf("The snapshot is from Kubernetes %s. The cluster stays at %s.", source.KubernetesVersion, version))
+	}
+	return notes
+}

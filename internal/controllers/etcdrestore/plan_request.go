@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package etcdrestore
+
+import (
+	"time"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
+)
+
+// requestLifetime keeps an approval from taking effect much later, as after a pause, or from a backup of the management cluster.
+const requestLifetime = 30 * time.Minute
+
+func hasExpiredRequest(s state) bool {
+	if s.request == nil {
+		return hasRequest(s.Cluster)
+	}
+	return (s.request.Proposal != nil || s.request.Refusal != "") && s.Now.Sub(s.request.Answered) > requestLifetime
+}
+
+func dropRequest(s state) plan.Decision {
+	return plan.Act("DroppingRequest", "", append(forgetUnusedKeys(s),
+		annotate(kind, s.Cluster, "the request has expired or is not valid", map[string]string{clusterv1.EtcdRestoreRequestAnnotation: ""}))...)
+}
+
+func forgetUnusedKeys(s state) []plan.Action {
+	if s.running != nil {
+		return nil
+	}
+	return forgetKeys(s)
+}
+
+// answer proposes, refuses, or begins an approved restore if its proposal still holds.
+func answer(s state) plan.Decision {
+	request := *s.request
+	proposal, refusal := propose(s, request)
+	switch {
+	case refusal != "" || request.Proposal == nil:
+	case !proposal.SameEffect(*request.Proposal) || len(proposal.Unfenced) > 0:
+		refusal = "the Machines or the snapshots have changed since the proposal; repeat the command"
+	case s.LastFailure.OfOperation(restore.Verify{}):
+		refusal = s.LastFailure.Message
+	default:
+		return begin(s, proposal, request.ID)
+	}
+	request.Answered, request.Approved, request.Refusal, request.Proposal = s.Now.UTC().Truncate(time.Second), false, refusal, nil
+	if refusal == "" {
+		request.Proposal = &proposal
+	}
+	return plan.Act("AnsweringRequest", "", append(forgetUnusedKeys(s),
+		annotate(kind, s.Cluster, "a restore is requested", map[string]string{clusterv1.EtcdRestoreRequestAnnotation: restore.Encode(request)}))...)
+}
+
+// begin writes the record only if the whole snapshot can be read.
+func begin(s state, proposal restore.Proposal, request string) plan.Decision {
+	record := restore.Record{Proposal: proposal, ID: s.Now.Unix(), Request: request, Step: restore.Fencing, Since: s.Now.UTC().Truncate(time.Second)}
+	if record.Notes = nil; s.last != nil {
+		record.ID = max(record.ID, s.last.ID+1)
+	}
+	var actions []plan.Action
+	if source := proposal.Snapshot; source != nil {
+		record.Snapshot = &restore.Snapshot{Name: source.Name, Time: source.Time}
+		actions = append(actions, operate(restore.Verify{Cluster: plan.RefTo(kind, s.Cluster), Snapshot: source.Name}, "nothing stops for a damaged snapshot"))
+	}
+	reason := "a user has approved the restore"
+	if request == "" {
+		reason = "the provider proves that the quorum is lost, and the policy allows a recovery; recent writes may be lost"
+	}
+	return act("", append(actions, annotate(kind, s.Cluster, reason, map[string]string{
+		clusterv1.EtcdRestoreRequestAnnotation: "", clusterv1.EtcdRestoreAnnotation: restore.Encode(record),
+	}))...)
+}

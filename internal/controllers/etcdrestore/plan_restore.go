@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package etcdrestore
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/utils/ptr"
+
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
+)
+
+// startTimeout is the time after which a restore whose API does not answer is reported as blocked.
+const startTimeout = 10 * time.Minute
+
+func continueRestore(s state) plan.Decision {
+	if problem := obstacle(s.Snapshot); problem != "" {
+		return plan.Block(clusterv1.RestoreBlockedReason, problem)
+	}
+	for _, machine := range lostMachines(s) {
+		// No Machine joins during a restore, so the record has come back with an old manifest.
+		if machine.Status.NodeRef.IsDefined() && !slices.Contains(s.running.Lost, machine.Name) {
+			return plan.Block(clusterv1.RestoreBlockedReason, fmt.Sprintf(
+				"Machine %s has joined after this restore; remove the outdated annotation %s from the Cluster", machine.Name, clusterv1.EtcdRestoreAnnotation))
+		}
+	}
+	if name := s.running.Target; name != "" && (s.target == nil || s.Members[name].State == restore.Gone) {
+		return startAgain(s, fmt.Sprintf("Machine %s, which was to run etcd, is gone", name))
+	}
+	if s.running.Step == restore.Fencing {
+		return fence(s)
+	}
+	if s.TargetConfig != nil && s.TargetConfig.Annotations[clusterv1.RestoredEtcdAnnotation] != "" {
+		if _, held := s.TargetConfig.Annotations[bootstrapv1.HoldJoinAnnotation]; held {
+			return act("", plan.RemoveAnnotation(configKind, s.TargetConfig, bootstrapv1.HoldJoinAnnotation, "all old members are fenced"))
+		}
+	}
+	switch {
+	case s.target == nil:
+		return startAgain(s, "the record names no Machine")
+	case !s.Workload.OK() && !s.running.Manual && s.Now.Sub(s.running.Since) > startTimeout:
+		return startAgain(s, fmt.Sprintf("the API on Machine %s does not answer (%s)", s.target.Name, s.Workload.Err))
+	case !s.Workload.OK():
+		return wait(s, fmt.Sprintf("waiting for the API on Machine %s", s.target.Name))
+	case s.running.Step == restore.Starting:
+		return removeOldNodes(s)
+	default:
+		return awaitNodes(s)
+	}
+}
+
+func startAgain(s state, problem string) plan.Decision {
+	return plan.Block(clusterv1.RestoreBlockedReason, fmt.Sprintf("%s; to start over, repeat slipway recover cluster %s or slipway snapshot restore with --again",
+		problem, s.Cluster.Name))
+}
+
+// fence installs the data in the same plan in which it sees that no old member can run.
+func fence(s state) plan.Decision {
+	var fences []plan.Action
+	var fenced []plan.Ref
+	silent := ""
+	for _, name := range s.running.Survivors {
+		switch machine, member := s.machine(name), s.Members[name]; {
+		case machine == nil || member.State == restore.Gone || isHostDeleted(machine):
+		case member.FencedBy == s.running.ID:
+			fenced = append(fenced, plan.RefTo(machineKind, machine))
+		case member.State == restore.Silent:
+			silent = fmt.Sprintf("Machine %s has to be fenced, and does not answer (%s)", name, member.Problem)
+		default:
+			fences = append(fences, operate(restore.Fence{Machine: plan.RefTo(machineKind, machine), ID: s.running.ID}, "only one etcd cluster may accept writes"))
+		}
+	}
+	if silent != "" {
+		return startAgain(s, silent)
+	}
+	if len(fences) > 0 {
+		return act("stopping the old members", fences...)
+	}
+	if removal := remove(s, lostMachines(s), "it is lost, and its etcd member must not return"); removal != nil {
+		return *removal
+	}
+	return install(s, fenced)
+}
+
+func install(s state, fenced []plan.Ref) plan.Decision {
+	if s.target == nil {
+		return wait(s, fmt.Sprintf("waiting for KubeadmControlPlane %s to create a Machine", s.ControlPlane.Name))
+	}
+	next := advance(s, restore.Starting, "all old members are fenced")
+	switch member := s.Members[s.target.Name]; {
+	case s.running.Manual:
+		return act("", next)
+	case s.running.Snapshot == nil && len(fenced) == 0:
+		return startAgain(s, "the Machines with etcd's data are gone")
+	case member.State == restore.Unsupported:
+		return startAgain(s, fmt.Sprintf("the provider of Machine %s needs the manual steps", s.target.Name))
+	case member.State == restore.Gone:
+		return startAgain(s, fmt.Sprintf("the new Machine %s is gone", s.target.Name))
+	case member.State == restore.Silent:
+		return wait(s, fmt.Sprintf("waiting for the new Machine %s to boot", s.target.Name))
+	}
+	return act("restoring the data on Machine "+s.target.Name, operate(restore.Install{
+		Cluster: plan.RefTo(kind, s.Cluster), Machine: plan.RefTo(machineKind, s.target), ID: s.running.ID, New: s.running.Target == "",
+		Snapshot: s.running.SnapshotName(), Survivors: fenced,
+	}, "all old members are fenced"), next)
+}
+
+func advance(s state, step restore.Step, reason string) plan.Action {
+	record := *s.running
+	record.Step, record.Target, record.Since = step, s.target.Name, s.Now.UTC().Truncate(time.Second)
+	return annotate(kind, s.Cluster, reason, map[string]string{clusterv1.EtcdRestoreAnnotation: restore.Encode(record)})
+}
+
+// lostMachines returns the control planes that have no part in the restore and may still have a host.
+func lostMachines(s state) []*clusterv1.Machine {
+	return slices.DeleteFunc(otherMachines(s), func(machine *clusterv1.Machine) bool { return slices.Contains(s.running.Survivors, machine.Name) })
+}
+
+func otherMachines(s state) []*clusterv1.Machine {
+	return slices.DeleteFunc(slices.Clone(s.controlPlanes), func(machine *clusterv1.Machine) bool { return machine == s.target || isHostDeleted(machine) })
+}
+
+// isHostDeleted reports whether a Machine only waits for steps after that of its provider. The deletion of its Node needs the API.
+func isHostDeleted(machine *clusterv1.Machine) bool {
+	deleting := conditions.Find(machine.Status.Conditions, clusterv1.DeletingCondition)
+	return machines.Deleting(machine) && deleting != nil && slices.Contains([]string{
+		clusterv1.WaitingForBootstrapDeletionReason, clusterv1.DeletingNodeReason, clusterv1.DeletionCompletedReason,
+	}, deleting.Reason)
+}
+
+// remove deletes Machines without the steps that need their kubelet or their member. It returns nil for none.
+func remove(s state, list []*clusterv1.Machine, reason string) *plan.Decision {
+	if len(list) == 0 {
+		return nil
+	}
+	var actions []plan.Action
+	for _, machine := range list {
+		hooks, _ := machines.DeletionHooks(machine, clusterv1.PreTerminateDeleteHookAnnotationPrefix)
+		changes := map[string]string{}
+		for _, skip := range []string{clusterv1.ExcludeNodeDrainingAnnotation, clusterv1.ExcludeWaitForNodeVolumeDetachAnnotation} {
+			if _, set := machine.Annotations[skip]; !set {
+				changes[skip] = "true"
+			}
+		}
+		for _, hook := range hooks {
+			changes[hook] = ""
+		}
+		// The deletion comes first, because the owners of the hooks would add them again.
+		if !machines.Deleting(machine) {
+			actions = append(actions, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: reason})
+		} else if len(changes) > 0 {
+			actions = append(actions, annotate(machineKind, machine, "it can neither be drained nor leave etcd", changes))
+		}
+	}
+	message := "waiting for the deletion of " + plan.JoinFirst(machines.Names(list), 5, ", ")
+	if len(actions) > 0 {
+		return new(act(message, actions...))
+	}
+	return new(wait(s, message))
+}
+
+func isProvisioned(machine *clusterv1.Machine) bool {
+	return ptr.Deref(machine.Status.Initialization.InfrastructureProvisioned, false)
+}

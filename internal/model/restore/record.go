@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package restore describes the restore of a workload cluster's etcd, from a snapshot or from surviving members: the request, the record
+// of its progress, and its operations on machines (docs/adr/0052-restore-of-etcd.md).
+//
+// A user writes a Request to the Cluster. The controller etcdrestore adds a Proposal or a refusal, and the user approves. One write then
+// replaces the Request by a Record, and other controllers wait until its Step is Done. A new Request can replace an unfinished Record.
+package restore
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// Request is the value of clusterv1.EtcdRestoreRequestAnnotation.
+type Request struct {
+	// ID distinguishes the requests of several users.
+	ID string `json:"id"`
+	// Snapshot is empty to recover from a lost quorum, with the best data that exists.
+	Snapshot string `json:"snapshot,omitempty"`
+	// Fenced are Machines that the user has switched off permanently.
+	Fenced []string `json:"fenced,omitempty"`
+	// Manual is true if the user runs the commands on the machines.
+	Manual bool `json:"manual,omitempty"`
+
+	// The controller sets Answered, and Proposal or Refusal.
+	Answered time.Time `json:"answered,omitzero"`
+	Proposal *Proposal `json:"proposal,omitempty"`
+	Refusal  string    `json:"refusal,omitempty"`
+
+	Approved bool `json:"approved,omitempty"`
+}
+
+// Proposal states the role of each Machine of the control plane.
+type Proposal struct {
+	// Snapshot is nil if the data comes from the Survivors, or from the user.
+	Snapshot *Snapshot `json:"snapshot,omitempty"`
+	// Survivors answer and have data. They are fenced, and stay until the restored API answers.
+	Survivors []string `json:"survivors,omitempty"`
+	// Lost are all others. They are deleted before the restore.
+	Lost []string `json:"lost,omitempty"`
+	// Target is the Survivor that runs the restored member; empty for a new Machine.
+	Target string `json:"target,omitempty"`
+	Manual bool   `json:"manual,omitempty"`
+	// Unfenced are lost Machines that may still run etcd. A Proposal that has any cannot begin.
+	Unfenced []string `json:"unfenced,omitempty"`
+	// Notes are for the user.
+	Notes []string `json:"notes,omitempty"`
+}
+
+// SameEffect reports whether two proposals treat all Machines and the data alike.
+func (p Proposal) SameEffect(other Proposal) bool {
+	return p.SnapshotName() == other.SnapshotName() && p.Target == other.Target && p.Manual == other.Manual &&
+		slices.Equal(p.Survivors, other.Survivors) && slices.Equal(p.Lost, other.Lost)
+}
+
+// SnapshotName is empty without a Snapshot.
+func (p Proposal) SnapshotName() string {
+	if p.Snapshot == nil {
+		return ""
+	}
+	return p.Snapshot.Name
+}
+
+// Snapshot is a snapshot in the store of the cluster's policy.
+type Snapshot struct {
+	Name              string    `json:"name"`
+	Time              time.Time `json:"time"`
+	KubernetesVersion string    `json:"kubernetesVersion,omitempty"`
+	// Header is the encrypted key of the file. It is set if the controllers cannot decrypt it, so the user has to.
+	Header []byte `json:"header,omitempty"`
+	// Nodes are left out of a Proposal.
+	Nodes []string `json:"nodes,omitempty"`
+}
+
+// Step is a stage of a restore.
+type Step string
+
+// The steps in their order.
+const (
+	// Fencing stops or deletes all members, and ends when the target has the data.
+	Fencing Step = "Fencing"
+	// Starting waits for the API, removes the other control planes and outdated Nodes, and restarts the kubelets.
+	Starting Step = "Starting"
+	// Registering waits for the Nodes, so that health checks replace no Machine that the data does not list.
+	Registering Step = "Registering"
+	Done        Step = "Done"
+)
+
+var steps = []Step{Fencing, Starting, Registering, Done}
+
+// After reports whether another step is complete.
+func (s Step) After(other Step) bool { return slices.Index(steps, s) > slices.Index(steps, other) }
+
+// Record is the value of clusterv1.EtcdRestoreAnnotation.
+type Record struct {
+	Proposal
+	// ID grows with each restore of a cluster. Machines refuse the commands of an earlier one.
+	ID int64 `json:"id"`
+	// Request is the ID of the Request; empty if a policy has started the restore.
+	Request string    `json:"request,omitempty"`
+	Step    Step      `json:"step"`
+	Since   time.Time `json:"since"`
+}
+
+// IsTarget reports whether a Machine runs the restored member.
+func (r Record) IsTarget(machine *clusterv1.Machine) bool {
+	return machine.Name == r.Target || r.Target == "" && machine.Annotations[clusterv1.RestoredEtcdAnnotation] == fmt.Sprint(r.ID)
+}
+
+// RequestOf returns nil if a Cluster has no request.
+func RequestOf(cluster *clusterv1.Cluster) (*Request, error) {
+	return decode[Request](cluster, clusterv1.EtcdRestoreRequestAnnotation)
+}
+
+// RecordOf returns the last restore of a Cluster; nil if it has had none.
+func RecordOf(cluster *clusterv1.Cluster) (*Record, error) {
+	record, err := decode[Record](cluster, clusterv1.EtcdRestoreAnnotation)
+	if record != nil && (record.ID <= 0 || !slices.Contains(steps, record.Step)) {
+		return nil, invalid(clusterv1.EtcdRestoreAnnotation)
+	}
+	return record, err
+}
+
+func decode[T any](cluster *clusterv1.Cluster, annotation string) (*T, error) {
+	if cluster == nil || cluster.Annotations[annotation] == "" {
+		return nil, nil
+	}
+	value := new(T)
+	if json.Unmarshal([]byte(cluster.Annotations[annotation]), value) != nil {
+		return nil, invalid(annotation)
+	}
+	return value, nil
+}
+
+func invalid(annotation string) error {
+	return fmt.Errorf("the annotation %s of the Cluster is not valid; remove it", annotation)
+}
+
+// Encode returns the value of an annotation.
+func Encode[T Request | Record](value T) string {
+	text, _ := json.Marshal(value) // cannot fail for these types
+	return string(text)
+}
+
+// InProgress reports whether a Cluster, which may be nil, is being restored. A record that cannot be read counts.
+func InProgress(cluster *clusterv1.Cluster) bool {
+	record, err := RecordOf(cluster)
+	return err != nil || record != nil && record.Step != Done
+}
+
+// Hold is the decision of a controller that changes no Machine during a restore.
+func Hold(cluster *clusterv1.Cluster) plan.Decision {
+	return plan.Wait(clusterv1.RestoringEtcdReason, fmt.Sprintf("etcd of Cluster %s is being restored; scaling, rollouts and repairs wait", cluster.Name))
+}
+
+// KeySecretType is the type of the Secret in which a user passes the keys of single snapshots, by their names.
+const KeySecretType = "slipway.dev/etcd-restore"
+
+// KeySecretName returns the name of that Secret.
+func KeySecretName(cluster string) string { return cluster + "-etcd-restore" }
