@@ -27,6 +27,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	ipamv1 "github.com/slipway-project/slipway/api/ipam/v1beta2"
@@ -37,7 +38,7 @@ func scheme(t *testing.T) *runtime.Scheme {
 	s := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme, ipamv1.AddToScheme,
-		hostsv1.AddToScheme,
+		hostsv1.AddToScheme, etcdv1.AddToScheme,
 	} {
 		if err := add(s); err != nil {
 			t.Fatal(err)
@@ -123,7 +124,7 @@ func TestRoundTrip(t *testing.T) {
 	s := scheme(t)
 	kinds := 0
 	for kind := range s.AllKnownTypes() {
-		if strings.HasSuffix(kind.Kind, "Options") || kind.Kind == "WatchEvent" || kind.Version != "v1beta2" && kind.GroupVersion() != hostsv1.GroupVersion {
+		if strings.HasSuffix(kind.Kind, "Options") || kind.Kind == "WatchEvent" || kind.Version != "v1beta2" && kind.Version != "v1alpha1" {
 			continue
 		}
 		kinds++
@@ -153,8 +154,8 @@ func TestRoundTrip(t *testing.T) {
 			}
 		})
 	}
-	if kinds != 66 {
-		t.Errorf("%d kinds and lists are registered, want 66", kinds)
+	if kinds != 68 {
+		t.Errorf("%d kinds and lists are registered, want 68", kinds)
 	}
 }
 

@@ -30,7 +30,7 @@ func TestCRDs(t *testing.T) {
 		"Cluster", "Machine", "MachineSet", "MachineDeployment", "MachinePool", "MachineDrainRule", "MachineHealthCheck", "KubeadmConfig", "KubeadmConfigTemplate",
 		"KubeadmControlPlane", "KubeadmControlPlaneTemplate", "ClusterResourceSet", "ClusterResourceSetBinding",
 		"DockerCluster", "DockerClusterTemplate", "DockerMachine", "DockerMachineTemplate",
-		"Host", "HostCluster", "HostClusterTemplate", "HostMachine", "HostMachineTemplate",
+		"Host", "HostCluster", "HostClusterTemplate", "HostMachine", "HostMachineTemplate", "EtcdSnapshotPolicy",
 	} {
 		if !kinds[kind] {
 			t.Errorf("no CRD for kind %s", kind)

@@ -18,6 +18,7 @@ resources:
 - crds/cluster.x-k8s.io_machinesets.yaml
 - crds/controlplane.cluster.x-k8s.io_kubeadmcontrolplanes.yaml
 - crds/controlplane.cluster.x-k8s.io_kubeadmcontrolplanetemplates.yaml
+- crds/etcd.slipway.dev_etcdsnapshotpolicies.yaml
 - crds/infrastructure.cluster.x-k8s.io_devclusters.yaml
 - crds/infrastructure.cluster.x-k8s.io_devclustertemplates.yaml
 - crds/infrastructure.cluster.x-k8s.io_devmachinepools.yaml

@@ -32,6 +32,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
@@ -286,7 +287,7 @@ func newScheme() (*runtime.Scheme, error) {
 	known := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		scheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme,
-		hostsv1.AddToScheme,
+		hostsv1.AddToScheme, etcdv1.AddToScheme,
 	} {
 		if err := add(known); err != nil {
 			return nil, fmt.Errorf("make scheme: %w", err)

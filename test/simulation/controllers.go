@@ -17,6 +17,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/deploy"
@@ -103,7 +104,7 @@ func NewShippedRunner(ctx context.Context) (*Runner, error) {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		clientgoscheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme,
-		hostsv1.AddToScheme,
+		hostsv1.AddToScheme, etcdv1.AddToScheme,
 	} {
 		if err := add(scheme); err != nil {
 			return nil, fmt.Errorf("create scheme: %w", err)

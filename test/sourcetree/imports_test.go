@@ -25,14 +25,15 @@ var imports = map[string][]string{
 	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/indexes", "nodeimage/bundles"},
 	"simulate":    {"api/...", "model/...", "inmemory/...", "engine"},
 	"management":  {"api/...", "model/...", "system/...", "inmemory/apistore/rules"},
-	"operations":  {"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/...", "inmemory/apistore"},
+	"etcddata":    {"api/...", "model/...", "system/...", "engine", "management/backup"},
+	"operations":  {"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/...", "inmemory/apistore", "etcddata/..."},
 	"page":        {"api/...", "model/...", "simulate", "operations/..."},
 	"cli": {
 		"api/...", "model/...", "system/...", "page", "deploy/...", "engine", "engine/rotation", "simulate", "management/...",
-		"operations/...", "nodeimage/...", "providers/...",
+		"operations/...", "nodeimage/...", "providers/...", "etcddata/...",
 	},
 	"cmd": {
-		"api/...", "model/...", "deploy/...", "engine/...", "controllers/...", "providers/...", "simulate", "management/...", "cli",
+		"api/...", "model/...", "deploy/...", "engine/...", "controllers/...", "providers/...", "simulate", "management/...", "cli", "etcddata/...",
 	},
 	"hack": {"deploy/...", "nodeimage/...", "cli"},
 	"test": {"..."},

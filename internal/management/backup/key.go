@@ -75,6 +75,13 @@ func ParseRecipients(texts []string) (Recipients, error) {
 	return recipients, nil
 }
 
+// Encrypt returns an encrypted stream, and a key that opens only this stream.
+func (r Recipients) Encrypt(plain io.Reader) (io.Reader, Key, error) {
+	recorder := &fileKeyRecorder{Recipient: r[0]}
+	encrypted, err := age.EncryptReader(plain, append(Recipients{recorder}, r[1:]...)...)
+	return encrypted, Key{age.NewInjectedFileKeyIdentity(recorder.fileKey)}, err
+}
+
 // Key has one or more secret keys.
 type Key []age.Identity
 

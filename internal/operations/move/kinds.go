@@ -15,6 +15,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 )
 
@@ -22,14 +23,15 @@ import (
 const clusterctlGroup = "clusterctl.cluster.x-k8s.io"
 
 var (
-	clusterKind     = clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind)
-	classKind       = clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind)
-	drainRuleKind   = clusterv1.GroupVersion.WithKind("MachineDrainRule")
-	resourceSetKind = addonsv1.GroupVersion.WithKind("ClusterResourceSet")
-	hostKind        = hostsv1.GroupVersion.WithKind("Host")
-	secretKind      = corev1.SchemeGroupVersion.WithKind("Secret")
-	configMapKind   = corev1.SchemeGroupVersion.WithKind("ConfigMap")
-	namespaceKind   = corev1.SchemeGroupVersion.WithKind("Namespace")
+	clusterKind        = clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind)
+	classKind          = clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind)
+	drainRuleKind      = clusterv1.GroupVersion.WithKind("MachineDrainRule")
+	resourceSetKind    = addonsv1.GroupVersion.WithKind("ClusterResourceSet")
+	hostKind           = hostsv1.GroupVersion.WithKind("Host")
+	snapshotPolicyKind = etcdv1.GroupVersion.WithKind(etcdv1.EtcdSnapshotPolicyKind)
+	secretKind         = corev1.SchemeGroupVersion.WithKind("Secret")
+	configMapKind      = corev1.SchemeGroupVersion.WithKind("ConfigMap")
+	namespaceKind      = corev1.SchemeGroupVersion.WithKind("Namespace")
 )
 
 // Kind is a kind whose objects can move. Secrets and ConfigMaps always can.
@@ -96,5 +98,9 @@ func isData(o *object) bool { return isTemplate(o) || is(o, secretKind) || is(o,
 
 // isAlwaysShared reports whether an object is made for any number of clusters.
 func isAlwaysShared(o *object) bool {
-	return o.GetNamespace() == "" || is(o, classKind) || is(o, resourceSetKind) || is(o, drainRuleKind)
+	return o.GetNamespace() == "" || is(o, classKind) || selectsClusters(o)
+}
+
+func selectsClusters(o *object) bool {
+	return is(o, resourceSetKind) || is(o, drainRuleKind) || is(o, snapshotPolicyKind)
 }

@@ -52,7 +52,7 @@ func (g *graph) findUnits() {
 		}
 	}
 	g.assignData()
-	general := slices.DeleteFunc(slices.Clone(g.objects), func(o *object) bool { return !is(o, resourceSetKind) && !is(o, drainRuleKind) })
+	general := slices.DeleteFunc(slices.Clone(g.objects), func(o *object) bool { return !selectsClusters(o) })
 	for _, u := range g.units {
 		u.members = append([]*object{u.root}, g.ownersFirst(u.members[1:])...)
 		applying := slices.DeleteFunc(slices.Clone(general), func(o *object) bool { return !appliesTo(o, u.root) })
@@ -162,7 +162,7 @@ func (g *graph) needs(members, shared []*object) []*object {
 	return g.ownersFirst(found)
 }
 
-// appliesTo reports whether a ClusterResourceSet or MachineDrainRule can affect a root.
+// appliesTo reports whether an object that selects Clusters can affect a root.
 func appliesTo(o, root *object) bool {
 	if !is(root, clusterKind) || o.GetNamespace() != root.GetNamespace() {
 		return false
@@ -176,7 +176,7 @@ func appliesTo(o, root *object) bool {
 		return false
 	}
 	parsed, err := metav1.LabelSelectorAsSelector(&selector)
-	return err == nil && !parsed.Empty() && parsed.Matches(labels.Set(root.GetLabels()))
+	return err == nil && (!parsed.Empty() || is(o, snapshotPolicyKind)) && parsed.Matches(labels.Set(root.GetLabels()))
 }
 
 func (s Selection) includes(o *object) bool {

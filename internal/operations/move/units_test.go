@@ -18,7 +18,7 @@ import (
 func graphOf(t *testing.T, lines string) *graph {
 	t.Helper()
 	kinds := map[string]schema.GroupVersionKind{}
-	for _, kind := range []schema.GroupVersionKind{clusterKind, classKind, drainRuleKind, resourceSetKind, hostKind, secretKind, configMapKind} {
+	for _, kind := range []schema.GroupVersionKind{clusterKind, classKind, drainRuleKind, snapshotPolicyKind, resourceSetKind, hostKind, secretKind, configMapKind} {
 		kinds[kind.Kind] = kind
 	}
 	var objects []*object
@@ -85,6 +85,13 @@ var unitTests = map[string]struct {
 		MachineTemplate t {spec: {files: [{contentFrom: {secret: {name: file, key: k}}}]}}
 		Secret file`,
 		[]string{"Cluster/a Set/s MachineTemplate/t | Secret/file"}},
+	"policies for snapshots with their Secrets, also without a selector": {`
+		Cluster a
+		EtcdSnapshotPolicy all {spec: {keySecret: {name: key}, store: {s3: {credentialsSecret: {name: s3}}}}}
+		EtcdSnapshotPolicy other {spec: {clusterSelector: {matchLabels: {tier: x}}}}
+		Secret key
+		Secret s3`,
+		[]string{"Cluster/a | EtcdSnapshotPolicy/all Secret/key Secret/s3"}},
 	"templates of two clusters": {`
 		Cluster a
 		Cluster b

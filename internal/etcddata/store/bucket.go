@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package store
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"net/url"
+	"path"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	"github.com/slipway-project/slipway/internal/system/proxies"
+)
+
+// Entries of the Secret with the credentials for a bucket.
+const (
+	AccessKeyEntry    = "AWS_ACCESS_KEY_ID"
+	SecretKeyEntry    = "AWS_SECRET_ACCESS_KEY"
+	SessionTokenEntry = "AWS_SESSION_TOKEN"
+	AuthorityEntry    = "ca.crt"
+)
+
+const (
+	// partSize is the memory of an upload. It is the minimum of S3, whose 10,000 parts exceed maxSize.
+	partSize = 5 << 20
+	// maxAnswerBytes limits the answers that the library reads into memory.
+	maxAnswerBytes = 8 << 20
+)
+
+// Bucket returns the store in a bucket. It uses the given entries only: a default chain of credentials would lend the identity of the
+// controllers to each author of a policy.
+func Bucket(spec etcdv1.S3Store, entries map[string][]byte) (*Store, error) {
+	// Files add line ends and byte order marks.
+	entry := func(name string) string { return strings.Trim(string(entries[name]), " \t\r\n\ufeff") }
+	if entry(AccessKeyEntry) == "" || entry(SecretKeyEntry) == "" {
+		return nil, fmt.Errorf("the bucket needs credentials; set %s and %s", AccessKeyEntry, SecretKeyEntry)
+	}
+	server, err := url.Parse(spec.Endpoint)
+	if err != nil || server.Scheme != "http" && server.Scheme != "https" || server.User != nil || strings.Trim(server.Path, "/") != "" {
+		return nil, errors.New("the endpoint is not the URL of a server; write it like https://s3.example.com, without a bucket or a password")
+	}
+	if err := s3utils.CheckValidBucketName(spec.Bucket); err != nil {
+		return nil, fmt.Errorf("%q is not the name of a bucket: %w", spec.Bucket, err)
+	}
+	transport := &http.Transport{Proxy: proxies.ForServer(spec.Endpoint), IdleConnTimeout: 5 * time.Second, DisableCompression: true}
+	if authority := entry(AuthorityEntry); authority != "" {
+		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
+		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM([]byte(authority)) {
+			return nil, fmt.Errorf("%s contains no certificate; write the server's authority into it as PEM", AuthorityEntry)
+		}
+	}
+	client, err := minio.NewCore(server.Host, &minio.Options{
+		Creds:  credentials.NewStaticV4(entry(AccessKeyEntry), entry(SecretKeyEntry), entry(SessionTokenEntry)),
+		Secure: server.Scheme == "https", Region: spec.Region, Transport: limitedAnswers{transport}, MaxRetries: 3,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("endpoint %s: %w", spec.Endpoint, err)
+	}
+	prefix := strings.TrimLeft(path.Clean("/"+spec.Prefix)+"/", "/")
+	return &Store{files: s3Bucket{client: client, name: spec.Bucket, prefix: prefix}, patience: defaultPatience}, nil
+}
+
+type limitedAnswers struct{ http.RoundTripper }
+
+func (l limitedAnswers) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := l.RoundTripper.RoundTrip(request)
+	if err == nil && (request.Method != http.MethodGet || request.URL.RawQuery != "" || response.StatusCode != http.StatusOK) {
+		response.Body = http.MaxBytesReader(nil, response.Body, maxAnswerBytes)
+	}
+	return response, err
+}
+
+type s3Bucket struct {
+	client       *minio.Core
+	name, prefix string
+}
+
+func (b s3Bucket) String() string {
+	return "bucket " + b.client.EndpointURL().JoinPath(b.name, strings.TrimSuffix(b.prefix, "/")).String()
+}
+
+func (b s3Bucket) list(ctx context.Context, dir string) (names []string, _ error) {
+	for object := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + dir}) {
+		if object.Err != nil {
+			return nil, explainS3Error(object.Err)
+		}
+		if names = append(names, fmt.Sprintf("%.255s", strings.TrimPrefix(object.Key, b.prefix+dir))); len(names) > maxFiles {
+			return nil, errTooMany
+		}
+	}
+	return names, ctx.Err()
+}
+
+func (b s3Bucket) get(ctx context.Context, name string, to io.Writer) error {
+	body, _, _, err := b.client.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
+	if err == nil {
+		defer body.Close()
+		_, err = io.Copy(to, body)
+	}
+	return explainS3Error(err)
+}
+
+// put sends MD5 sums, which all servers accept and buckets with locked objects require.
+func (b s3Bucket) put(ctx context.Context, name string, from io.Reader, size int64) error {
+	options := minio.PutObjectOptions{PartSize: partSize, SendContentMd5: true, DisableContentSha256: true}
+	_, err := b.client.Client.PutObject(ctx, b.name, b.prefix+name, from, size, options)
+	return explainS3Error(err)
+}
+
+func (b s3Bucket) remove(ctx context.Context, name string) error {
+	return ignoreMissing(explainS3Error(b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{})))
+}
+
+func (b s3Bucket) removePartial(ctx context.Context, dir string) error {
+	found, err := b.client.ListMultipartUploads(ctx, b.name, b.prefix+dir, "", "", "", 1000)
+	for _, upload := range found.Uploads {
+		if name, ours := strings.CutPrefix(upload.Key, b.prefix+dir); ours && validName.MatchString(strings.TrimSuffix(name, dataSuffix)) {
+			err = errors.Join(err, b.client.AbortMultipartUpload(ctx, b.name, upload.Key, upload.UploadID))
+		}
+	}
+	return explainS3Error(err)
+}
+
+var s3Code = regexp.MustCompile(`^[A-Za-z]{1,48}$`)
+
+// explainS3Error quotes no text of the server, which may be any service in the network of the controllers.
+func explainS3Error(err error) error {
+	var answer minio.ErrorResponse
+	var network *net.OpError
+	var certificate *tls.CertificateVerificationError
+	switch {
+	case err == nil:
+		return nil
+	case errors.As(err, &certificate):
+		return fmt.Errorf("its certificate is not valid for this name or not trusted; check the endpoint, or add the authority as %s", AuthorityEntry)
+	case errors.As(err, &network):
+		return fmt.Errorf("it is unreachable (%w); check the endpoint and the network", network.Err)
+	case !errors.As(err, &answer):
+		return errors.New("its answer is incomplete or not one of S3; check the server, and the endpoint with its http or https")
+	case answer.Code == "NoSuchKey":
+		return fs.ErrNotExist
+	}
+	advice := "check the server, the endpoint and the region"
+	switch {
+	case answer.Code == "NoSuchBucket":
+		advice = "create the bucket"
+	case answer.StatusCode == http.StatusInsufficientStorage, strings.Contains(answer.Code, "Quota"):
+		advice = "it is full: make room for one snapshot more than the retention keeps"
+	case answer.StatusCode == http.StatusForbidden:
+		advice = "check the credentials, the clock, and the rights to list, get, put and delete objects"
+	}
+	return fmt.Errorf("the server answers %s; %s", strings.TrimSpace(fmt.Sprint(answer.StatusCode, " ", s3Code.FindString(answer.Code))), advice)
+}

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package snapshots
+
+import (
+	"fmt"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/restore"
+)
+
+// Suspended explains why no snapshot of a Cluster may be saved or removed now; empty if it may.
+func Suspended(cluster *clusterv1.Cluster) string {
+	switch paused, _ := lifecycle.Paused(cluster, cluster); {
+	case cluster.DeletionTimestamp != nil:
+		return "the Cluster is being deleted"
+	case paused:
+		return "the Cluster is paused"
+	case restore.InProgress(cluster):
+		return "a restore is in progress"
+	}
+	return ""
+}
+
+// RequestOf returns the start of a user's request, so that the record always fits into an annotation.
+func RequestOf(cluster *clusterv1.Cluster) string {
+	return fmt.Sprintf("%.128s", cluster.Annotations[etcdv1.SnapshotRequestAnnotation])
+}
