@@ -65,6 +65,22 @@ groups:
     annotations:
       summary: Cluster {{ $labels.namespace }}/{{ $labels.cluster }} is paused, which stops repairs and renewals.
       command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+- name: slipway-etcd-care
+  rules:
+  - alert: SlipwayEtcdNearQuota
+    expr: |-
+      max by (job, namespace, cluster) (last_over_time(slipway_etcd_size_bytes[3m]) / last_over_time(slipway_etcd_quota_bytes[3m])) >= 0.8
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: etcd of cluster {{ $labels.namespace }}/{{ $labels.cluster }} has reached 80% of its quota.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+  - alert: SlipwayEtcdAlarm
+    expr: max by (job, namespace, cluster, alarm) (last_over_time(slipway_etcd_alarm[3m])) == 1
+    labels: {severity: critical}
+    annotations:
+      summary: etcd of cluster {{ $labels.namespace }}/{{ $labels.cluster }} has raised {{ $labels.alarm }} and refuses writes.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
 - name: slipway-certificates
   rules:
   - alert: SlipwayCertificateExpiring

@@ -115,6 +115,35 @@ tests:
       exp_annotations:
         summary: Cluster team/c is paused, which stops repairs and renewals.
         command: slipway why cluster/c -n team
+- name: etcd at 80% and 79% of its quota, defragmented in time, without a quota, and with an alarm that is cleared
+  interval: 1m
+  input_series:
+  - {series: 'slipway_etcd_size_bytes{namespace="team", cluster="a"}', values: 80x20}
+  - {series: 'slipway_etcd_size_bytes{namespace="team", cluster="b"}', values: 79x20}
+  - {series: 'slipway_etcd_size_bytes{namespace="team", cluster="c"}', values: 90x9 30x10}
+  - {series: 'slipway_etcd_size_bytes{namespace="team", cluster="d"}', values: 500x20}
+  - {series: 'slipway_etcd_quota_bytes{namespace="team", cluster="a"}', values: 100x20}
+  - {series: 'slipway_etcd_quota_bytes{namespace="team", cluster="b"}', values: 100x20}
+  - {series: 'slipway_etcd_quota_bytes{namespace="team", cluster="c"}', values: 100x20}
+  - {series: 'slipway_etcd_alarm{namespace="team", cluster="c", alarm="NOSPACE"}', values: _x5 1x4 stale}
+  alert_rule_test:
+  - {alertname: SlipwayEtcdNearQuota, eval_time: 14m}
+  - alertname: SlipwayEtcdNearQuota
+    eval_time: 15m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: team, cluster: a}
+      exp_annotations:
+        summary: etcd of cluster team/a has reached 80% of its quota.
+        command: slipway why cluster/a -n team
+  - {alertname: SlipwayEtcdAlarm, eval_time: 4m}
+  - alertname: SlipwayEtcdAlarm
+    eval_time: 5m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: team, cluster: c, alarm: NOSPACE}
+      exp_annotations:
+        summary: etcd of cluster team/c has raised NOSPACE and refuses writes.
+        command: slipway why cluster/c -n team
+  - {alertname: SlipwayEtcdAlarm, eval_time: 13m}
 - name: certificates with 31, 29, 6 and 0 days left, and one that renews itself
   interval: 1m
   input_series:

@@ -27,6 +27,8 @@ var expected = map[string]string{
 	"SlipwayRolloutSlow":               `stuck=1`,
 	"SlipwayDeletionSlow":              `leaving=1`,
 	"SlipwayClusterPaused":             `paused=1`,
+	"SlipwayEtcdNearQuota":             ``,
+	"SlipwayEtcdAlarm":                 ``,
 	"SlipwayCertificateExpiring":       `ca,stuck=17\S+ etcd,stuck=17\S+ proxy,stuck=17\S+`,
 	"SlipwayCertificateExpiryImminent": `ca,paused=4\S+ etcd,paused=4\S+ proxy,paused=4\S+`,
 	"SlipwayControllersDown":           ``,
@@ -174,6 +176,9 @@ func TestQueries(t *testing.T) {
 			err = errors.Join(err, s.query(expression, expected[name]))
 		}
 		return err
+	})
+	s.waitFor("size of etcd", func() error {
+		return s.query(`slipway_etcd_quota_bytes / slipway_etcd_size_bytes{cluster="healthy"}`, "healthy=2048")
 	})
 	s.runCommands()
 

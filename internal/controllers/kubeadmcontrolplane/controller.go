@@ -59,7 +59,7 @@ func Controller() engine.Controller[Snapshot, controlplanev1.KubeadmControlPlane
 		Plan:                  Plan,
 		Invariants:            invariants,
 		DebouncedStatusFields: []string{"selector", "replicas", "readyReplicas", "availableReplicas", "upToDateReplicas", "versions", "version"},
-		Gauges:                []engine.Gauge[Snapshot]{certificateExpiryGauge},
+		Gauges:                []engine.Gauge[Snapshot]{certificateExpiryGauge, etcdSizeGauge, etcdInUseGauge, etcdQuotaGauge, etcdAlarmGauge},
 		Concurrency:           50,
 	}
 }

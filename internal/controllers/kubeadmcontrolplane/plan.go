@@ -40,7 +40,7 @@ func Plan(snapshot Snapshot) plan.Plan[controlplanev1.KubeadmControlPlaneStatus]
 		decided.Recheck = plan.Earliest(decided.Recheck, nextExpiryNotice(s, decided.Outcome))
 	}
 	planned := plan.New(decided, status(s, decided.Outcome))
-	planned.Warning = expiryWarning(s, decided.Outcome, planned.Status.Conditions)
+	planned.Warning = withSpaceWarning(expiryWarning(s, decided.Outcome, planned.Status.Conditions), planned.Status.Conditions)
 	return planned
 }
 
@@ -85,7 +85,7 @@ func decide(s *state) plan.Decision {
 // decideDetails chooses among the Machines, the certificates and the kubeconfig. An action that failed last is repeated only
 // when nothing else can be done.
 func decideDetails(s *state) plan.Decision {
-	decision, certificates := refuseInvalidJoins(s, decideMachines(s)), ensureCertificates(s.Snapshot)
+	decision, certificates := withEtcdCare(s, refuseInvalidJoins(s, decideMachines(s))), ensureCertificates(s.Snapshot)
 	if certificates != nil && len(decision.Actions) == 0 {
 		decision = certificates.RecheckAt(plan.Earliest(certificates.Recheck, decision.Recheck))
 	}

@@ -12,6 +12,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -41,6 +42,9 @@ func invariants(snapshot Snapshot, decided plan.Plan[controlplanev1.KubeadmContr
 			memberships++
 			if remove, ok := action.Operation.(etcd.RemoveMember); ok && !s.Etcd.Value.Without(remove.Member.ID).HasQuorum() {
 				problem = fmt.Sprintf("etcd would lose its quorum: %s", s.Etcd.Value.Without(remove.Member.ID))
+			}
+			if _, ok := action.Operation.(etcdcare.Defragment); ok {
+				problem = defragmentationProblem(s)
 			}
 		case plan.Patch:
 			switch {

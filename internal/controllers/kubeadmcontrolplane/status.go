@@ -49,6 +49,9 @@ func status(s *state, outcome plan.Outcome) controlplanev1.KubeadmControlPlaneSt
 	if s.stackedEtcd {
 		wanted = append(wanted, etcdClusterHealthyCondition(s))
 	}
+	if low := etcdSpaceLowCondition(s); low != nil {
+		wanted = append(wanted, *low)
+	}
 	result.Conditions = conditions.Update(s.ControlPlane.Status.Conditions, s.ControlPlane.Generation, s.Now, append(wanted,
 		healthCondition(s, controlplanev1.ControlPlaneComponentsHealthyCondition, podParts(s.all...)),
 		machinesReadyCondition(s),

@@ -47,8 +47,9 @@ type statusReply struct {
 
 // memberList is the list of members, as one member returned it.
 type memberList struct {
-	members []etcd.Member
-	err     error
+	members     []etcd.Member
+	strayAlarms []string
+	err         error
 }
 
 // view reads all members' statuses, and the member list from the first member that can return it.
@@ -82,7 +83,7 @@ func (e *etcdClients) view(ctx context.Context, nodes []string) (etcd.View, erro
 			}
 		case l := <-lists:
 			listing = false
-			if view.Members = l.members; l.err != nil {
+			if view.Members, view.StrayAlarms = l.members, l.strayAlarms; l.err != nil {
 				lastErr = l.err
 			} else {
 				timeout = time.After(max(time.Since(start), e.timing.etcdMinWait))
@@ -145,6 +146,7 @@ func (e *etcdClients) status(ctx context.Context, node string) statusReply {
 		answer = etcd.MemberStatus{
 			ID: status.Header.MemberId, Leader: status.Leader, Learner: status.IsLearner, Version: status.Version,
 			RaftIndex: status.RaftIndex, RaftAppliedIndex: status.RaftAppliedIndex, Problems: memberProblems(status.Errors),
+			Revision: status.Header.Revision, Size: status.DbSize, SizeInUse: status.DbSizeInUse, Quota: status.DbSizeQuota,
 		}
 		return nil
 	})
@@ -192,7 +194,12 @@ func (e *etcdClients) listMembers(ctx context.Context, node string) memberList {
 		for _, m := range members.Members {
 			slices.Sort(alarmsByMember[m.ID])
 			result.members = append(result.members, etcd.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, Learner: m.IsLearner, Alarms: alarmsByMember[m.ID]})
+			delete(alarmsByMember, m.ID)
 		}
+		for _, stray := range alarmsByMember {
+			result.strayAlarms = append(result.strayAlarms, stray...)
+		}
+		slices.Sort(result.strayAlarms)
 		return nil
 	})
 	if result.err != nil {

@@ -30,6 +30,7 @@ type etcdMembers struct {
 	ca             credentials.Pair
 	byName         map[string]*etcdMember
 	initialCluster string
+	flags          []string
 
 	mu    sync.Mutex
 	dials map[string]int
@@ -45,10 +46,15 @@ type etcdMember struct {
 // startEtcdMembers starts the members of one cluster.
 func startEtcdMembers(t *testing.T, names ...string) *etcdMembers {
 	t.Helper()
+	return startEtcdMembersWith(t, nil, names...)
+}
+
+func startEtcdMembersWith(t *testing.T, flags []string, names ...string) *etcdMembers {
+	t.Helper()
 	if os.Getenv(workloadtest.BinariesEnv) == "" {
 		t.Skipf("set %s to a folder with etcd and kubeadm", workloadtest.BinariesEnv)
 	}
-	m := &etcdMembers{t: t, ca: newEtcdCA(t), byName: map[string]*etcdMember{}, dials: map[string]int{}}
+	m := &etcdMembers{t: t, flags: flags, ca: newEtcdCA(t), byName: map[string]*etcdMember{}, dials: map[string]int{}}
 	var initial []string
 	for _, name := range names {
 		one := &etcdMember{name: name, dir: t.TempDir(), clientPort: workloadtest.FreePort(t), peerPort: workloadtest.FreePort(t)}
@@ -104,6 +110,7 @@ func (m *etcdMembers) start(name string) {
 		"--listen-client-urls", clients, "--advertise-client-urls", clients, "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers,
 		"--initial-cluster", m.initialCluster, "--client-cert-auth", "--trusted-ca-file", filepath.Join(one.dir, "etcd/ca.crt"),
 		"--cert-file", filepath.Join(one.dir, "etcd/server.crt"), "--key-file", filepath.Join(one.dir, "etcd/server.key"))
+	one.process.Args = append(one.process.Args, m.flags...)
 	if err := one.process.Start(); err != nil {
 		m.t.Fatal(err)
 	}

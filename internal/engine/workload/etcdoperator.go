@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -28,7 +29,7 @@ const (
 	etcdRefusedReason = "EtcdRefused"
 )
 
-// EtcdOperator executes the operations of package etcd.
+// EtcdOperator executes the operations of the packages etcd and etcdcare.
 type EtcdOperator struct{ connections *Connections }
 
 var _ engine.Operator = EtcdOperator{}
@@ -37,13 +38,19 @@ var _ engine.Operator = EtcdOperator{}
 func NewEtcdOperator(connections *Connections) EtcdOperator { return EtcdOperator{connections} }
 
 // Operate reads the members again before it executes the operation, because the plan may be outdated. It takes
-// twelve seconds at most. Errors have a FailureReason, except for engine.ErrNotConnected.
+// twelve seconds at most, plus etcdCareTimeout for long operations. Errors have a FailureReason, except for engine.ErrNotConnected.
 func (o EtcdOperator) Operate(ctx context.Context, operation plan.Operation) error {
 	switch operation := operation.(type) {
 	case etcd.MoveLeader:
 		return o.moveLeader(ctx, operation)
 	case etcd.RemoveMember:
 		return o.removeMember(ctx, operation)
+	case etcdcare.Compact:
+		return o.compact(ctx, operation)
+	case etcdcare.Defragment:
+		return o.defragment(ctx, operation)
+	case etcdcare.ClearNoSpace:
+		return o.clearNoSpace(ctx, operation)
 	default:
 		return fmt.Errorf("execute %T: unknown etcd operation", operation)
 	}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
@@ -29,7 +30,8 @@ var summaryConditions = map[string]bool{
 // negativePolarityConditions are abnormal if they are True.
 var negativePolarityConditions = map[string]bool{
 	clusterv1.RollingOutCondition: true, clusterv1.ScalingUpCondition: true, clusterv1.ScalingDownCondition: true,
-	clusterv1.RemediatingCondition: true, clusterv1.UpdatingCondition: true, clusterv1.DeletingCondition: true, clusterv1.PausedCondition: true,
+	controlplanev1.EtcdSpaceLowCondition: true,
+	clusterv1.RemediatingCondition:       true, clusterv1.UpdatingCondition: true, clusterv1.DeletingCondition: true, clusterv1.PausedCondition: true,
 	clusterv1.CertificatesExpiringCondition: true, clusterv1.RotatingAuthoritiesCondition: true, clusterv1.FieldsIgnoredCondition: true,
 	clusterv1.SetAsideCondition: true,
 }

@@ -36,7 +36,7 @@ type Server struct {
 
 // Start starts etcd and the server, which answers some seconds later, and stops both with the test. It skips
 // the test without binaries.
-func Start(t *testing.T) *Server {
+func Start(t *testing.T, etcdFlags ...string) *Server {
 	t.Helper()
 	if os.Getenv(BinariesEnv) == "" {
 		t.Skipf("set %s to a folder with kube-apiserver and etcd", BinariesEnv)
@@ -48,9 +48,9 @@ func Start(t *testing.T) *Server {
 		t.Fatal(err)
 	}
 	s.write("sa.key", pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}))
-	s.run("etcd", "--data-dir", filepath.Join(s.dir, "etcd"), "--unsafe-no-fsync",
+	s.run("etcd", append(etcdFlags, "--data-dir", filepath.Join(s.dir, "etcd"), "--unsafe-no-fsync",
 		"--listen-client-urls", fmt.Sprintf("http://127.0.0.1:%d", s.etcdPort), "--advertise-client-urls", fmt.Sprintf("http://127.0.0.1:%d", s.etcdPort),
-		"--listen-peer-urls", fmt.Sprintf("http://127.0.0.1:%d", FreePort(t)))
+		"--listen-peer-urls", fmt.Sprintf("http://127.0.0.1:%d", FreePort(t)))...)
 	s.Restart()
 	return s
 }
