@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,7 +50,9 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/engine/shards"
 	"github.com/slipway-project/slipway/internal/engine/workload"
+	"github.com/slipway-project/slipway/internal/etcddata/saver"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/snapshots"
 	"github.com/slipway-project/slipway/internal/providers/capacity"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/dockercluster"
@@ -168,6 +171,7 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, ma
 // declarations returns the declarations of all controllers, for RBAC and the dependency graph.
 func declarations() []engine.Declaration {
 	all := enabledControllers(nil, nil, nil, cli.ControllerOptions{InMemory: true, DefaultNetwork: true})
+	all = append(all, snapshotControllers(nil, cli.ControllerOptions{})...)
 	declared := make([]engine.Declaration, len(all))
 	for i, registered := range all {
 		declared[i] = registered.declaration
@@ -213,7 +217,9 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	pool := remote.NewPool()
 	defer pool.Close()
 	machines := hosts.NewClient(pool, mgr.GetAPIReader())
+	saving := saver.New(ctx, mgr.GetAPIReader(), connections)
 	operators := map[string]engine.Operator{
+		snapshots.System:  saving,
 		hosts.System:      machines,
 		memory.System:     memory.NewOperator(fleet, mgr.GetAPIReader()),
 		operations.System: operations.NewOperator(docker, mgr.GetAPIReader()),
@@ -228,7 +234,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	e := engine.New(mgr, engine.Options{
 		Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers, Crashes: crashes,
 	})
-	for _, registration := range enabledControllers(docker, fleet, machines, options) {
+	for _, registration := range append(enabledControllers(docker, fleet, machines, options), snapshotControllers(saving, options)...) {
 		if err := registration.add(e); err != nil {
 			return err
 		}
@@ -242,7 +248,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 
 // newCheckedManager removes from the options what the controllers have no kinds or rights for.
 func newCheckedManager(ctx context.Context, known *runtime.Scheme, options *cli.ControllerOptions) (manager.Manager, error) {
-	if err := disableMissingHosts(ctx, known, options); err != nil {
+	if err := cmp.Or(disableMissingHosts(ctx, known, options), disableMissingSnapshots(ctx, known, options)); err != nil {
 		return nil, err
 	}
 	missing, err := checkRights(ctx, known, options)

@@ -31,24 +31,29 @@ func hostsControllers(remote operations.Reader) []registeredController {
 // disableMissingHosts lets the other controllers start on an installation of an earlier version, which has neither the kinds for hosts
 // nor the rights to them.
 func disableMissingHosts(ctx context.Context, known *runtime.Scheme, options *cli.ControllerOptions) error {
-	if options.Disabled.Has(cli.PartHosts) {
+	return disableMissing(ctx, known, options, cli.PartHosts, "the provider for hosts", &hostsv1.HostList{})
+}
+
+// disableMissing switches a part off if its kind cannot be listed.
+func disableMissing(ctx context.Context, known *runtime.Scheme, options *cli.ControllerOptions, part, title string, list client.ObjectList) error {
+	if options.Disabled.Has(part) {
 		return nil
 	}
 	c, err := client.New(options.Config, client.Options{Scheme: known})
 	if err != nil {
-		return fmt.Errorf("connect to look for Hosts: %w", err)
+		return fmt.Errorf("connect to look for the kinds of %s: %w", title, err)
 	}
 	namespaces := watchedNamespaces(*options)
 	if len(namespaces) == 0 {
 		namespaces = []string{""}
 	}
 	for _, namespace := range namespaces {
-		err = c.List(ctx, &hostsv1.HostList{}, client.InNamespace(namespace), client.Limit(1))
+		err = c.List(ctx, list, client.InNamespace(namespace), client.Limit(1))
 		if !meta.IsNoMatchError(err) && !apierrors.IsForbidden(err) {
 			return nil
 		}
 	}
-	options.Log.Info("the provider for hosts is off; to use it, install this version's kinds and rights, and start the controllers again", "cause", err.Error())
-	options.Disabled = append(slices.Clone(options.Disabled), cli.PartHosts)
+	options.Log.Info(title+" is off; to use it, install this version's kinds and rights, and start the controllers again", "cause", err.Error())
+	options.Disabled = append(slices.Clone(options.Disabled), part)
 	return nil
 }

@@ -253,11 +253,11 @@ func (f *testManagement) applyExample() (version string) {
 // controllers and without a container engine.
 func TestClusterInMemory(t *testing.T) {
 	f := startTestManagement(t)
-	testClusterInMemory(f)
+	testClusterInMemory(f, testSnapshotsInMemory)
 	testPoolInMemory(f)
 }
 
-func testClusterInMemory(f *testManagement) {
+func testClusterInMemory(f *testManagement, beforeUpgrade ...func(*testManagement)) {
 	f.Helper()
 	first := f.applyExample()
 	f.waitUntil("made", func() string { return f.availabilityProblem(3, 2, first) })
@@ -280,6 +280,9 @@ func testClusterInMemory(f *testManagement) {
 	})
 	f.waitUntil("still Available", func() string { return f.availabilityProblem(3, 4, first) })
 
+	for _, test := range beforeUpgrade {
+		test(f)
+	}
 	f.patch(&controlplanev1.KubeadmControlPlane{}, "memory-control-plane", `{"spec":{"version":"v1.37.1"}}`)
 	f.patch(&clusterv1.MachineDeployment{}, "memory-workers", `{"spec":{"template":{"spec":{"version":"v1.37.1"}}}}`)
 	f.waitUntil("upgraded", func() string { return f.availabilityProblem(3, 4, "v1.37.1") })

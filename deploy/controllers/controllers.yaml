@@ -16,6 +16,8 @@ spec:
     metadata:
       labels:
         app: slipway-controllers
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       serviceAccountName: slipway-controllers
       securityContext:
@@ -71,6 +73,12 @@ spec:
           capabilities:
             drop:
             - ALL
+        volumeMounts:
+        - name: tmp
+          mountPath: /tmp
+      volumes:
+      - name: tmp # snapshots of etcd pass through it
+        emptyDir: {}
       affinity:
         podAntiAffinity: # the failure of a node stops one process only
           preferredDuringSchedulingIgnoredDuringExecution:

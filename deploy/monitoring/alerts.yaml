@@ -101,6 +101,22 @@ groups:
     annotations:
       summary: Certificate {{ $labels.certificate }} of cluster {{ $labels.namespace }}/{{ $labels.cluster }} expires within 7 days, or has expired.
       command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+- name: slipway-snapshots
+  rules:
+  - alert: SlipwayEtcdSnapshotOverdue
+    expr: max by (job, namespace, cluster) (last_over_time(slipway_etcd_snapshot_deadline_timestamp_seconds[3m])) < time()
+    for: 15m
+    labels: {severity: critical}
+    annotations:
+      summary: Cluster {{ $labels.namespace }}/{{ $labels.cluster }} has no recent snapshot of etcd.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+  - alert: SlipwayEtcdSnapshotsFailing
+    expr: max by (job, namespace, cluster) (last_over_time(slipway_etcd_snapshot_failures[3m])) > 0
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: Snapshots of cluster {{ $labels.namespace }}/{{ $labels.cluster }} keep failing.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
 - name: slipway-controllers
   rules:
   - alert: SlipwayControllersDown

@@ -144,6 +144,30 @@ tests:
         summary: etcd of cluster team/c has raised NOSPACE and refuses writes.
         command: slipway why cluster/c -n team
   - {alertname: SlipwayEtcdAlarm, eval_time: 13m}
+- name: snapshots that stop, and others that fail for ten minutes
+  interval: 1m
+  input_series:
+  - {series: 'slipway_etcd_snapshot_deadline_timestamp_seconds{namespace="team", cluster="a"}', values: 590x40}
+  - {series: 'slipway_etcd_snapshot_deadline_timestamp_seconds{namespace="team", cluster="b"}', values: 590x10 7200x30}
+  - {series: 'slipway_etcd_snapshot_failures{namespace="team", cluster="a"}', values: 1+1x40}
+  - {series: 'slipway_etcd_snapshot_failures{namespace="team", cluster="b"}', values: 1x10 0x30}
+  alert_rule_test:
+  - {alertname: SlipwayEtcdSnapshotOverdue, eval_time: 24m}
+  - alertname: SlipwayEtcdSnapshotOverdue
+    eval_time: 25m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: team, cluster: a}
+      exp_annotations:
+        summary: Cluster team/a has no recent snapshot of etcd.
+        command: slipway why cluster/a -n team
+  - {alertname: SlipwayEtcdSnapshotsFailing, eval_time: 29m}
+  - alertname: SlipwayEtcdSnapshotsFailing
+    eval_time: 30m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: team, cluster: a}
+      exp_annotations:
+        summary: Snapshots of cluster team/a keep failing.
+        command: slipway why cluster/a -n team
 - name: certificates with 31, 29, 6 and 0 days left, and one that renews itself
   interval: 1m
   input_series:

@@ -311,6 +311,14 @@ rules:
   verbs:
   - patch
 - apiGroups:
+  - etcd.slipway.dev
+  resources:
+  - etcdsnapshotpolicies
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
   - events.k8s.io
   resources:
   - events
@@ -669,6 +677,7 @@ rules:
   - machinesets.cluster.x-k8s.io
   - kubeadmcontrolplanes.controlplane.cluster.x-k8s.io
   - kubeadmcontrolplanetemplates.controlplane.cluster.x-k8s.io
+  - etcdsnapshotpolicies.etcd.slipway.dev
   - devclusters.infrastructure.cluster.x-k8s.io
   - devclustertemplates.infrastructure.cluster.x-k8s.io
   - devmachinepools.infrastructure.cluster.x-k8s.io

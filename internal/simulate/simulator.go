@@ -218,6 +218,9 @@ func (s *Simulator) simulateEnvironment() error {
 		if err := s.reconcileInfrastructure(cluster); err != nil {
 			return err
 		}
+		if err := s.assumeSnapshot(cluster); err != nil {
+			return err
+		}
 	}
 	s.noteForeignPools()
 	for _, machine := range s.machineObjects() {

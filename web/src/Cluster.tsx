@@ -32,6 +32,7 @@ export function ClusterView({ cluster }: { cluster: Cluster }) {
     Infrastructure: summary.infrastructure,
     Endpoint: cluster.endpoint,
     Created: <Time at={summary.created} />,
+    "Last snapshot": cluster.lastSnapshot && <Time at={cluster.lastSnapshot} />,
   };
   return (
     <>

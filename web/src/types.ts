@@ -60,6 +60,7 @@ export interface Cluster {
   events?: Event[];
   groups?: Group[];
   fields?: Field[];
+  lastSnapshot?: string;
 }
 
 export interface ClusterEffect {

@@ -14,6 +14,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/etcd"
@@ -97,7 +98,7 @@ func watchedClusterFields(object client.Object) string {
 	for _, domain := range cluster.Status.FailureDomains {
 		text += fmt.Sprint(" ", domain.Name, ptr.Deref(domain.ControlPlane, false))
 	}
-	return text
+	return text + cluster.Annotations[etcdv1.SnapshotsAnnotation] + cluster.Annotations[etcdv1.UpgradeWithoutSnapshotAnnotation]
 }
 
 func controlPlaneOfCluster(_ context.Context, _ engine.Reader, object client.Object) []engine.Key {

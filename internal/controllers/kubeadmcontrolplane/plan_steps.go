@@ -40,6 +40,7 @@ var machineSteps = []step{
 	{decide: createFirstMachine, final: true},
 
 	// Roll out, scale and join.
+	{decide: waitForSnapshot, final: true},
 	{decide: deleteOutdatedBeforeJoin},
 	{decide: scaleUp},
 	{decide: scaleDown},

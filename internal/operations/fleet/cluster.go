@@ -22,6 +22,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/snapshots"
 	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
@@ -43,6 +44,8 @@ type Cluster struct {
 	Events  []Event          `json:"events,omitempty"`
 	Groups  []changes.Group  `json:"groups,omitempty"`
 	Fields  []creation.Field `json:"fields,omitempty"`
+	// LastSnapshot is the time of the last verified snapshot of etcd.
+	LastSnapshot time.Time `json:"lastSnapshot,omitzero"`
 }
 
 // Row is an object in the tree, or a heading without a kind.
@@ -119,6 +122,8 @@ func (f *Fleet) describe(ctx context.Context, key client.ObjectKey, described *r
 	if class := typed[clusterv1.ClusterClass](stored); class != nil {
 		c.Fields = creation.Fields(class, tree.Cluster.Spec.Topology.Variables)
 	}
+	saved, _ := snapshots.RecordOf(tree.Cluster)
+	c.LastSnapshot = saved.Saved.Time
 	asking, done := context.WithTimeout(ctx, time.Second)
 	defer done()
 	advisor := remedy.Advisor{Tree: tree, ManagementID: f.ManagementID, ReadTemplate: clustertree.NewTemplateReader(asking, f.Client, key.Namespace)}

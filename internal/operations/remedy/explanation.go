@@ -9,6 +9,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
@@ -44,6 +46,9 @@ type explainedCause struct {
 // ExplainWithWarnings also reports what will stop the object later.
 func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 	e := a.Explain(start)
+	if saved := conditions.Find(start.Conditions, etcdv1.EtcdSnapshotCurrentCondition); saved != nil && saved.Status != metav1.ConditionFalse {
+		e.Notes = append(e.Notes, saved.Message)
+	}
 	for _, warning := range diagnosis.Warnings(a.Tree, start) {
 		e.Warnings = append(e.Warnings, explainedCause{Object: warning.String(), Condition: warning.Condition})
 	}

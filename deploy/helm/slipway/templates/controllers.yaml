@@ -16,9 +16,7 @@ spec:
     metadata:
       labels:
         app: slipway-controllers
-      {{- with .Values.podAnnotations }}
-      annotations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      annotations: {{- merge (dict) (default (dict) .Values.podAnnotations) (dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp") | toYaml | nindent 8 }}
     spec:
       serviceAccountName: slipway-controllers
       {{- with .Values.imagePullSecrets }}
@@ -130,7 +128,6 @@ spec:
           capabilities:
             drop:
             - ALL
-        {{- if or .Values.docker.socket .Values.docker.tlsSecret }}
         volumeMounts:
         {{- if .Values.docker.socket }}
         - name: docker-socket
@@ -141,8 +138,8 @@ spec:
           mountPath: /etc/docker-tls
           readOnly: true
         {{- end }}
-        {{- end }}
-      {{- if or .Values.docker.socket .Values.docker.tlsSecret }}
+        - name: tmp
+          mountPath: /tmp
       volumes:
       {{- if .Values.docker.socket }}
       - name: docker-socket
@@ -156,7 +153,8 @@ spec:
           secretName: {{ .Values.docker.tlsSecret }}
           defaultMode: 0440
       {{- end }}
-      {{- end }}
+      - name: tmp
+        emptyDir: {}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/etcddata/store"
+	"github.com/slipway-project/slipway/internal/management/backup"
+	"github.com/slipway-project/slipway/internal/model/snapshots"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/snapshotting"
+)
+
+func (t *tool) snapshotCommand() *cobra.Command {
+	return commandGroup("snapshot", "Work with snapshots of a cluster's etcd", "  slipway snapshot create demo\n  slipway snapshot list demo",
+		t.snapshotCreateCommand(), t.snapshotListCommand(), t.snapshotVerifyCommand())
+}
+
+func (t *tool) snapshotCreateCommand() *cobra.Command {
+	var target targetFlags
+	var limit time.Duration
+	command := &cobra.Command{
+		Use:   "create CLUSTER",
+		Short: "Save a snapshot of a cluster's etcd now",
+		Long: `Ask the controllers for a snapshot, wait until it is stored and verified, and print its name. An
+EtcdSnapshotPolicy must select the Cluster: it states the store, the keys and the retention.`,
+		Example: "  slipway snapshot create demo",
+		Args:    oneName("cluster"),
+		RunE: func(command *cobra.Command, arguments []string) error {
+			return t.createSnapshot(command.Context(), target, arguments[0], limit)
+		},
+		ValidArgsFunction: t.completeClusters(&target),
+	}
+	target.addFlags(command)
+	const defaultWait = 30 * time.Minute
+	command.Flags().DurationVar(&limit, "wait", defaultWait, "wait at most for this time; --wait=0 only requests the snapshot")
+	command.Flags().Lookup("wait").NoOptDefVal = defaultWait.String()
+	return command
+}
+
+func (t *tool) createSnapshot(ctx context.Context, target targetFlags, name string, limit time.Duration) error {
+	if limit < 0 {
+		return operations.UsageErrorf("--wait must not be negative: %s", limit)
+	}
+	m, cluster, err := t.findCluster(ctx, target, name, harmlessUse)
+	if err != nil {
+		return err
+	}
+	if err := snapshotting.Request(ctx, m.client, cluster, t.now()); err != nil {
+		return err
+	}
+	key := client.ObjectKeyFromObject(cluster)
+	fmt.Fprintf(t.err, "Requested a snapshot of Cluster %s.\n", key)
+	if limit == 0 {
+		return nil
+	}
+	saved, err := snapshotting.Await(ctx, m.client, key, limit)
+	if err != nil {
+		return err
+	}
+	if saved.Problem != "" {
+		fmt.Fprintf(t.err, "The snapshot is saved, but %s.\n", saved.Problem)
+	}
+	_, err = fmt.Fprintln(t.out, saved.Name)
+	return err
+}
+
+const snapshotStoreHelp = `The store is that of the Cluster's policy. With --store, the command needs neither the Cluster nor a management
+cluster; for a bucket, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and if necessary AWS_SESSION_TOKEN,
+AWS_REGION and AWS_CA_BUNDLE.`
+
+type snapshotStoreFlags struct {
+	target targetFlags
+	place  string
+}
+
+func (f *snapshotStoreFlags) addFlags(command *cobra.Command) {
+	f.target.addFlags(command)
+	command.Flags().StringVar(&f.place, "store", "", "a folder, or a bucket like https://s3.example.com/BUCKET/PREFIX (default: the store of the policy)")
+}
+
+// openSnapshotStore also reads the key of the policy into policyKey, unless that is nil.
+func (t *tool) openSnapshotStore(ctx context.Context, flags snapshotStoreFlags, name string, policyKey *backup.Key) (*store.Store, client.ObjectKey, error) {
+	if flags.place != "" {
+		opened, err := snapshotting.OpenStore(flags.place, os.Getenv)
+		return opened, client.ObjectKey{Namespace: flags.target.offlineNamespace(), Name: name}, err
+	}
+	m, cluster, err := t.findCluster(ctx, flags.target, name, harmlessUse)
+	if err != nil {
+		fmt.Fprintln(t.err, "With --store, this command works without the Cluster and its management cluster.")
+		return nil, client.ObjectKey{}, err
+	}
+	policy, err := snapshotting.Policy(ctx, m.client, cluster)
+	if err == nil && policyKey != nil {
+		*policyKey, err = store.PolicyKey(ctx, m.client, policy)
+	}
+	if err != nil {
+		return nil, client.ObjectKey{}, err
+	}
+	opened, err := store.Open(ctx, m.client, policy)
+	return opened, client.ObjectKeyFromObject(cluster), err
+}
+
+func (t *tool) snapshotListCommand() *cobra.Command {
+	var flags snapshotStoreFlags
+	var output format
+	command := &cobra.Command{
+		Use:     "list CLUSTER",
+		Short:   "List the snapshots of a cluster's etcd",
+		Long:    "List the snapshots of a cluster, newest first. This needs no key.\n\n" + snapshotStoreHelp,
+		Example: "  slipway snapshot list demo\n  slipway snapshot list demo --store /mnt/snapshots",
+		Args:    oneName("cluster"),
+		RunE: func(command *cobra.Command, arguments []string) error {
+			return t.listSnapshots(command.Context(), flags, arguments[0], output)
+		},
+		ValidArgsFunction: t.completeClusters(&flags.target),
+	}
+	flags.addFlags(command)
+	output.addFlag(command)
+	return command
+}
+
+func (t *tool) listSnapshots(ctx context.Context, flags snapshotStoreFlags, name string, output format) error {
+	from, cluster, err := t.openSnapshotStore(ctx, flags, name, nil)
+	if err != nil {
+		return err
+	}
+	list, damaged, err := from.Survey(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	for _, problem := range damaged {
+		fmt.Fprintf(t.err, "Warning: %v.\n", problem)
+	}
+	if output != formatTable {
+		return output.print(t.out, append([]snapshots.Info{}, list...))
+	}
+	if len(list) == 0 {
+		fmt.Fprintf(t.err, "No snapshots of cluster %s in %s.\n", cluster, from)
+		return nil
+	}
+	rows := [][]string{{"NAME", "AGE", "REASON", "KUBERNETES", "ETCD", "REVISION", "NODES", "SIZE"}}
+	for _, info := range list {
+		rows = append(rows, []string{
+			info.Name, age(t.now(), info.Time), info.Reason, info.KubernetesVersion, info.EtcdVersion,
+			fmt.Sprint(info.Revision), fmt.Sprint(len(info.Nodes)), formatSize(info.Size),
+		})
+	}
+	return writeTable(t.out, rows)
+}
+
+type snapshotVerifyFlags struct {
+	snapshotStoreFlags
+	from, key, outputFile string
+}
+
+func (t *tool) snapshotVerifyCommand() *cobra.Command {
+	var flags snapshotVerifyFlags
+	command := &cobra.Command{
+		Use:   "verify CLUSTER",
+		Short: "Check that the snapshots of a cluster are intact",
+		Long: `Read snapshots completely, and compare them with their checksums. With --key, or with the keySecret of the policy,
+also decrypt them, which proves that the key fits. The command fails if a snapshot is damaged or there is none.
+
+` + snapshotStoreHelp,
+		Example: `  slipway snapshot verify demo --key snapshots.key
+
+  # write one snapshot for etcdutl; the file contains all Secrets of the cluster
+  slipway snapshot verify demo --from 20261229-031500-k3xq --key snapshots.key --output-file demo.db`,
+		Args: oneName("cluster"),
+		RunE: func(command *cobra.Command, arguments []string) error {
+			return t.verifySnapshots(command.Context(), flags, arguments[0])
+		},
+		ValidArgsFunction: t.completeClusters(&flags.target),
+	}
+	flags.addFlags(command)
+	f := command.Flags()
+	f.StringVar(&flags.from, "from", "", "name of one snapshot (default: all)")
+	f.StringVar(&flags.key, "key", "", "file with the private key of a recipient; - for standard input")
+	f.StringVar(&flags.outputFile, "output-file", "", "also write the decrypted snapshot of --from to this new file")
+	return command
+}
+
+func (t *tool) verifySnapshots(ctx context.Context, flags snapshotVerifyFlags, name string) (err error) {
+	if flags.outputFile != "" && flags.from == "" {
+		return operations.UsageErrorf("--output-file holds one snapshot; name it with --from")
+	}
+	var key backup.Key
+	policyKey := &key
+	if flags.key != "" {
+		if key, err = readKey(flags.key); err != nil {
+			return err
+		}
+		policyKey = nil
+	}
+	from, cluster, err := t.openSnapshotStore(ctx, flags.snapshotStoreFlags, name, policyKey)
+	if err != nil {
+		return err
+	}
+	if flags.outputFile != "" {
+		if err = snapshotting.Export(ctx, from, cluster, flags.from, key, flags.outputFile); err == nil {
+			fmt.Fprintf(t.out, "%s is intact. Wrote %s, which contains all Secrets of the cluster.\n", flags.from, flags.outputFile)
+		}
+		return err
+	}
+	result := "is intact, and the key opens it"
+	if key == nil {
+		result = "is intact; no key was tried"
+	}
+	return snapshotting.Verify(ctx, from, cluster, flags.from, key, func(name string) { fmt.Fprintf(t.out, "%s %s.\n", name, result) })
+}

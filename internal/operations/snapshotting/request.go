@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package snapshotting has the decisions of slipway snapshot create, list and verify.
+package snapshotting
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	"github.com/slipway-project/slipway/internal/etcddata/store"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/snapshots"
+)
+
+// Policy returns the policy of a Cluster, or an error with the next step.
+func Policy(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluster) (*etcdv1.EtcdSnapshotPolicy, error) {
+	policy, err := store.PolicyFor(ctx, reader, cluster)
+	if policy == nil && err == nil {
+		err = fmt.Errorf("no EtcdSnapshotPolicy that you may read selects Cluster %s; create one as in docs/snapshots.md", client.ObjectKeyFromObject(cluster))
+	}
+	return policy, err
+}
+
+// Request asks the controllers for a snapshot.
+func Request(ctx context.Context, c client.Client, cluster *clusterv1.Cluster, now time.Time) error {
+	if _, err := Policy(ctx, c, cluster); err != nil {
+		return err
+	}
+	if err := obstacle(cluster); err != nil {
+		return err
+	}
+	patch := client.MergeFrom(cluster.DeepCopy())
+	if cluster.Annotations == nil {
+		cluster.Annotations = map[string]string{}
+	}
+	cluster.Annotations[etcdv1.SnapshotRequestAnnotation] = now.UTC().Format(time.RFC3339Nano)
+	return c.Patch(ctx, cluster, patch)
+}
+
+func obstacle(cluster *clusterv1.Cluster) error {
+	if cause := snapshots.Suspended(cluster); cause != "" {
+		return fmt.Errorf("no snapshot is saved while %s", cause)
+	}
+	_, recorded := snapshots.RecordOf(cluster)
+	reported := conditions.Find(cluster.Status.Conditions, etcdv1.EtcdSnapshotCurrentCondition)
+	if !recorded && reported != nil && reported.Reason == etcdv1.SnapshotsNotSupportedReason {
+		return errors.New(reported.Message)
+	}
+	return nil
+}
+
+// Await returns the snapshot for the latest request, which also serves the earlier requests that it has replaced.
+func Await(ctx context.Context, reader client.Reader, key client.ObjectKey, limit time.Duration) (saved snapshots.Attempt, err error) {
+	err = wait.PollUntilContextTimeout(ctx, 300*time.Millisecond, limit, true, func(ctx context.Context) (bool, error) {
+		cluster := &clusterv1.Cluster{}
+		if err := reader.Get(ctx, key, cluster); err != nil {
+			return false, err
+		}
+		record, _ := snapshots.RecordOf(cluster)
+		switch request := snapshots.RequestOf(cluster); {
+		case request == "":
+			return false, fmt.Errorf("the annotation %s was removed from the Cluster; request the snapshot again", etcdv1.SnapshotRequestAnnotation)
+		case record.Saved.Request == request:
+			saved = record.Saved
+			return true, nil
+		case record.Failed.Request == request:
+			return false, fmt.Errorf("no snapshot of Cluster %s was saved: %s", key, record.Failed.Problem)
+		}
+		return false, obstacle(cluster)
+	})
+	if wait.Interrupted(err) && ctx.Err() == nil {
+		err = fmt.Errorf("the snapshot is not finished after %s, and stays requested; check that the controllers run, and see: slipway snapshot list", limit)
+	}
+	return saved, err
+}
