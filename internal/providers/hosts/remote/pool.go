@@ -23,8 +23,9 @@ type Pool struct {
 	connections map[Target]*connection
 }
 
-// connection is open or being opened. client and err are set when ready is closed.
+// connection is open or being opened. alive, client and err are set when ready is closed.
 type connection struct {
+	alive  context.Context
 	ready  chan struct{}
 	client *ssh.Client
 	err    error
@@ -97,13 +98,13 @@ func (p *Pool) dialerFor(ctx context.Context, target Target) (dial dialer, done 
 		return nil, nil, err
 	}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		channel, err := jump.client.DialContext(ctx, network, address)
+		channel, err := jump.forward(ctx, network, address)
 		if ctx.Err() == nil && p.dropIfStale(via, jump, err) {
 			var next *connection
 			if next, err = p.acquire(ctx, via); err == nil {
 				p.release(jump)
 				jump = next
-				channel, err = jump.client.DialContext(ctx, network, address)
+				channel, err = jump.forward(ctx, network, address)
 			}
 		}
 		if err != nil {
@@ -111,6 +112,18 @@ func (p *Pool) dialerFor(ctx context.Context, target Target) (dial dialer, done 
 		}
 		return detached(channel), nil
 	}, func() { p.release(jump) }, nil
+}
+
+// forward also ends with the connection. The library never answers for a channel that is opened while the connection breaks.
+func (c *connection) forward(ctx context.Context, network, address string) (net.Conn, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(c.alive, cancel)()
+	channel, err := c.client.DialContext(ctx, network, address)
+	if err != nil && c.alive.Err() != nil {
+		return nil, io.EOF
+	}
+	return channel, err
 }
 
 // dropIfStale closes a connection on which the server has not even refused a new channel, as after its reboot.
@@ -148,9 +161,10 @@ func (p *Pool) maintain(target Target, c *connection) {
 		close(c.ready)
 		return
 	}
-	close(c.ready)
 	alive, lost := context.WithCancel(p.ctx)
 	defer lost()
+	c.alive = alive
+	close(c.ready)
 	context.AfterFunc(alive, func() {
 		p.forget(target, c, false)
 		_ = c.client.Close()
