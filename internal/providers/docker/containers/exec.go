@@ -43,6 +43,16 @@ func (n Node) Exec(ctx context.Context, argv []string, stdin io.Reader) (stdout,
 	return result.Stdout, result.Stderr, result.ExitCode, err
 }
 
+// Stream is Exec for output of any size.
+func (n Node) Stream(ctx context.Context, argv []string, stdin io.Reader, stdout io.Writer) (stderr []byte, exitCode int, err error) {
+	id, err := n.client.bootedContainer(ctx, n.key)
+	if err != nil {
+		return nil, 0, err
+	}
+	result, err := n.client.streamContainer(ctx, id, argv, stdin, stdout)
+	return result.Stderr, result.ExitCode, err
+}
+
 // Exec runs a command in a machine; see Node.Exec.
 func (c *Client) Exec(ctx context.Context, machine Key, argv []string, stdin io.Reader) (ExecResult, error) {
 	id, err := c.bootedContainer(ctx, machine)
@@ -71,6 +81,13 @@ func (c *Client) runningContainer(ctx context.Context, machine Key) (Container, 
 
 // execContainer runs a command in a container given by ID.
 func (c *Client) execContainer(ctx context.Context, id string, argv []string, stdin io.Reader) (ExecResult, error) {
+	var stdout bytes.Buffer
+	result, err := c.streamContainer(ctx, id, argv, stdin, &limitedWriter{to: &stdout})
+	result.Stdout = stdout.Bytes()
+	return result, err
+}
+
+func (c *Client) streamContainer(ctx context.Context, id string, argv []string, stdin io.Reader, stdout io.Writer) (ExecResult, error) {
 	created, err := c.api.ExecCreate(ctx, id, client.ExecCreateOptions{
 		Cmd: argv, AttachStdin: stdin != nil, AttachStdout: true, AttachStderr: true,
 	})
@@ -95,15 +112,15 @@ func (c *Client) execContainer(ctx context.Context, id string, argv []string, st
 		_, err := io.Copy(attached.Conn, stdin)
 		sent <- errors.Join(err, attached.CloseWrite())
 	}()
-	var stdout, stderr bytes.Buffer
-	_, err = stdcopy.StdCopy(&limitedWriter{to: &stdout}, &limitedWriter{to: &stderr}, attached.Reader)
+	var stderr bytes.Buffer
+	_, err = stdcopy.StdCopy(stdout, &limitedWriter{to: &stderr}, attached.Reader)
 	if ctx.Err() != nil {
 		return ExecResult{}, ctx.Err()
 	}
 	if err != nil {
 		return ExecResult{}, fmt.Errorf("read output: %w", err)
 	}
-	result := ExecResult{Stdout: stdout.Bytes(), Stderr: stderr.Bytes()}
+	result := ExecResult{Stderr: stderr.Bytes()}
 	result.ExitCode, err = c.exitCode(ctx, created.ID)
 	if err != nil {
 		return result, err

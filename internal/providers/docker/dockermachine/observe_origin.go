@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
@@ -16,7 +17,7 @@ import (
 )
 
 // readDockerCluster returns nil if the machine's cluster has no infrastructure cluster of these kinds.
-func readDockerCluster(ctx context.Context, reader engine.Reader, snapshot *Snapshot) (*infrav1.DockerCluster, error) {
+func readDockerCluster(ctx context.Context, reader client.Reader, snapshot *Snapshot) (*infrav1.DockerCluster, error) {
 	kind := snapshot.Kinds.ClusterGVK()
 	if snapshot.Cluster == nil || snapshot.Cluster.Spec.InfrastructureRef.Kind != kind.Kind {
 		return nil, nil

@@ -28,14 +28,15 @@ const readTimeout = 40 * time.Second
 // Client is the Reader and the operator for real hosts.
 type Client struct {
 	secrets client.Reader
+	pool    *remote.Pool
 	connect func(remote.Target) cloudconfig.Node
 	// slice is how long one Upload sends.
 	slice time.Duration
 }
 
-// NewClient returns a Client. secrets reads Secrets of the management cluster without a cache.
+// NewClient returns a Client. secrets reads Secrets and Hosts of the management cluster without a cache.
 func NewClient(pool *remote.Pool, secrets client.Reader) *Client {
-	return &Client{secrets: secrets, connect: func(target remote.Target) cloudconfig.Node { return pool.Node(target) }, slice: 15 * time.Second}
+	return &Client{secrets: secrets, pool: pool, connect: func(target remote.Target) cloudconfig.Node { return pool.Node(target) }, slice: 15 * time.Second}
 }
 
 // Bundle implements Reader.
@@ -94,15 +95,18 @@ func (c *Client) nodeOf(ctx context.Context, host *hostsv1.Host) (cloudconfig.No
 }
 
 func (c *Client) node(ctx context.Context, namespace string, on On) (cloudconfig.Node, error) {
-	var target remote.Target
-	var err error
-	if target.Server, err = c.server(ctx, namespace, on.Server); err == nil && on.Jump != nil {
-		target.Jump, err = c.server(ctx, namespace, *on.Jump)
-	}
+	target, err := c.target(ctx, namespace, on)
 	if err != nil {
 		return nil, err
 	}
 	return c.connect(target), nil
+}
+
+func (c *Client) target(ctx context.Context, namespace string, on On) (target remote.Target, err error) {
+	if target.Server, err = c.server(ctx, namespace, on.Server); err == nil && on.Jump != nil {
+		target.Jump, err = c.server(ctx, namespace, *on.Jump)
+	}
+	return target, err
 }
 
 func (c *Client) server(ctx context.Context, namespace string, spec hostsv1.SSHServer) (remote.Server, error) {

@@ -42,14 +42,24 @@ func (p *Pool) Node(target Target) Node { return Node{p, target} }
 
 // Exec runs a program as root. A non-zero exit code is not an error. The program may continue after an error.
 func (n Node) Exec(ctx context.Context, argv []string, stdin io.Reader) (stdout, stderr []byte, exitCode int, err error) {
+	var output limitedBuffer
+	if stderr, exitCode, err = n.Stream(ctx, argv, stdin, &output); err != nil {
+		return nil, nil, 0, err
+	}
+	return output.data, stderr, exitCode, nil
+}
+
+// Stream is Exec for output of any size. After an error, stdout may still be written.
+func (n Node) Stream(ctx context.Context, argv []string, stdin io.Reader, stdout io.Writer) (stderr []byte, exitCode int, err error) {
 	type result struct {
-		stdout, stderr limitedBuffer
-		err            error
+		stdout commandOutput
+		stderr limitedBuffer
+		err    error
 	}
 	// The library cannot cancel its calls, but they end with the connection.
 	done := make(chan *result, 1)
 	go func() {
-		r := &result{}
+		r := &result{stdout: commandOutput{to: stdout}}
 		r.err = n.run(ctx, argv, stdin, &r.stdout, &r.stderr)
 		done <- r
 	}()
@@ -64,21 +74,40 @@ func (n Node) Exec(ctx context.Context, argv []string, stdin io.Reader) (stdout,
 	)
 	switch {
 	case errors.Is(ctx.Err(), context.Canceled):
-		return nil, nil, 0, ctx.Err()
+		return nil, 0, ctx.Err()
 	case ctx.Err() != nil:
-		return nil, nil, 0, unreachable(n.target.Server, ctx.Err())
+		return nil, 0, unreachable(n.target.Server, ctx.Err())
 	case errors.As(r.err, &problem):
-		return nil, nil, 0, problem
+		return nil, 0, problem
 	case errors.As(r.err, &exit) && exit.Signal() == "":
 		exitCode = exit.ExitStatus()
 	case r.err != nil:
-		return nil, nil, 0, unreachable(n.target.Server, r.err)
+		return nil, 0, unreachable(n.target.Server, r.err)
 	}
-	_, stdout, begun := bytes.Cut(r.stdout.data, []byte(begin+"\n"))
-	if !begun {
-		return nil, nil, 0, n.notLaunched(string(r.stderr.data) + string(r.stdout.data))
+	if !r.stdout.begun {
+		return nil, 0, n.notLaunched(string(r.stderr.data) + string(r.stdout.login.data))
 	}
-	return stdout, r.stderr.data, exitCode, nil
+	return r.stderr.data, exitCode, r.stdout.err
+}
+
+// commandOutput passes on the output after the line begin. It drops the rest after an error, because the command would block otherwise.
+type commandOutput struct {
+	login limitedBuffer
+	begun bool
+	to    io.Writer
+	err   error
+}
+
+func (o *commandOutput) Write(data []byte) (int, error) {
+	rest := data
+	if !o.begun {
+		_, _ = o.login.Write(data)
+		_, rest, o.begun = bytes.Cut(o.login.data, []byte(begin+"\n"))
+	}
+	if o.err == nil && len(rest) > 0 {
+		_, o.err = o.to.Write(rest)
+	}
+	return len(data), nil
 }
 
 func (n Node) run(ctx context.Context, argv []string, stdin io.Reader, stdout, stderr io.Writer) error {

@@ -125,7 +125,7 @@ func TestInputOutputAndExitCode(t *testing.T) {
 func TestOutputIsLimited(t *testing.T) {
 	_, node := start(t, sshtest.Options{})
 	stdout, stderr, code, err := node.Exec(t.Context(), []string{"sh", "-c", "head -c 3000000 /dev/zero; head -c 3000000 /dev/zero >&2"}, nil)
-	if err != nil || code != 0 || len(stdout) != maxOutput-len(begin+"\n") || len(stderr) != maxOutput {
+	if err != nil || code != 0 || len(stdout) != maxOutput || len(stderr) != maxOutput {
 		t.Errorf("got %d and %d bytes, exit code %d, %v", len(stdout), len(stderr), code, err)
 	}
 }

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package operations
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/access"
+)
+
+// installedScript runs its other arguments. Before the installation has recorded the host's state, a release would not undo their changes.
+const installedScript = `hold "$1"; [ -e "$dir/done/install" ] || fail "the installation has not ended"; shift; "$@" 8<&-`
+
+// Connect implements access.Provider. It never proves that a machine is gone: a host that does not answer may run.
+func (c *Client) Connect(ctx context.Context, machine *clusterv1.Machine) (access.Node, error) {
+	ref, object, host := machine.Spec.InfrastructureRef, &hostsv1.HostMachine{}, &hostsv1.Host{}
+	if ref.APIGroup != hostsv1.GroupVersion.Group || ref.Kind != hostsv1.HostMachineKind {
+		return access.Node{}, access.ErrUnsupported
+	}
+	err := c.secrets.Get(ctx, client.ObjectKey{Namespace: machine.Namespace, Name: ref.Name}, object)
+	if err == nil && object.Spec.Claim != nil {
+		err = c.secrets.Get(ctx, client.ObjectKey{Namespace: machine.Namespace, Name: object.Spec.Claim.Host}, host)
+	}
+	if err != nil {
+		return access.Node{}, err
+	}
+	if !machines.Owns(machine, object) || !hosts.Holds(object, host) {
+		return access.Node{}, fmt.Errorf("HostMachine %s has no Host for it", ref.Name)
+	}
+	target, err := c.target(ctx, host.Namespace, OnHost(plan.Ref{}, host))
+	if err != nil {
+		return access.Node{}, err
+	}
+	return access.Node{
+		Name: host.Status.System.Hostname, Address: hosts.NodeAddress(host.Status.System).Addr().String(),
+		Stream: func(ctx context.Context, argv []string, stdin io.Reader, stdout io.Writer) ([]byte, int, error) {
+			held := []string{"/bin/sh", "-c", prologue + installedScript, "sh", object.Spec.Claim.ID}
+			return c.pool.Node(target).Stream(ctx, append(held, argv...), stdin, stdout)
+		},
+	}, nil
+}
