@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -52,6 +53,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/workload"
 	"github.com/slipway-project/slipway/internal/etcddata/saver"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
 	"github.com/slipway-project/slipway/internal/providers/capacity"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -171,7 +173,7 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, ma
 // declarations returns the declarations of all controllers, for RBAC and the dependency graph.
 func declarations() []engine.Declaration {
 	all := enabledControllers(nil, nil, nil, cli.ControllerOptions{InMemory: true, DefaultNetwork: true})
-	all = append(all, snapshotControllers(nil, cli.ControllerOptions{})...)
+	all = slices.Concat(all, snapshotControllers(nil, cli.ControllerOptions{}), restoreControllers(nil, cli.ControllerOptions{}))
 	declared := make([]engine.Declaration, len(all))
 	for i, registered := range all {
 		declared[i] = registered.declaration
@@ -217,8 +219,9 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	pool := remote.NewPool()
 	defer pool.Close()
 	machines := hosts.NewClient(pool, mgr.GetAPIReader())
-	saving := saver.New(ctx, mgr.GetAPIReader(), connections)
+	saving, restoring := saver.New(ctx, mgr.GetAPIReader(), connections), newRecovery(mgr.GetAPIReader(), docker, machines, options)
 	operators := map[string]engine.Operator{
+		restore.System:    restoring,
 		snapshots.System:  saving,
 		hosts.System:      machines,
 		memory.System:     memory.NewOperator(fleet, mgr.GetAPIReader()),
@@ -234,7 +237,8 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	e := engine.New(mgr, engine.Options{
 		Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers, Crashes: crashes,
 	})
-	for _, registration := range append(enabledControllers(docker, fleet, machines, options), snapshotControllers(saving, options)...) {
+	enabled := slices.Concat(enabledControllers(docker, fleet, machines, options), snapshotControllers(saving, options), restoreControllers(restoring, options))
+	for _, registration := range enabled {
 		if err := registration.add(e); err != nil {
 			return err
 		}

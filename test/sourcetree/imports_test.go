@@ -25,7 +25,7 @@ var imports = map[string][]string{
 	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/indexes", "nodeimage/bundles"},
 	"simulate":    {"api/...", "model/...", "inmemory/...", "engine"},
 	"management":  {"api/...", "model/...", "system/...", "inmemory/apistore/rules"},
-	"etcddata":    {"api/...", "model/...", "system/...", "engine", "management/backup"},
+	"etcddata":    {"api/...", "model/...", "system/...", "engine", "management/backup", "providers/access"},
 	"operations":  {"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/...", "inmemory/apistore", "etcddata/..."},
 	"page":        {"api/...", "model/...", "simulate", "operations/..."},
 	"cli": {

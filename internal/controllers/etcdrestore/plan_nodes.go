@@ -83,9 +83,13 @@ func awaitNodes(s state) plan.Decision {
 		return act("", mark)
 	}
 	var missing []string
+	restart := restore.RestartKubelets{Cluster: plan.RefTo(kind, s.Cluster), ID: s.running.ID}
 	for _, machine := range nodeMachines(s) {
 		if node := nodes[machine.Spec.ProviderID]; node == nil || !isReady(node) || !slices.Contains(s.Workload.Value.ReadyInCache, node.Name) {
 			missing = append(missing, machine.Name)
+		}
+		if nodes[machine.Spec.ProviderID] == nil {
+			restart.Machines = append(restart.Machines, plan.RefTo(machineKind, machine))
 		}
 	}
 	deadline := s.running.Since.Add(registrationTimeout)
@@ -93,7 +97,11 @@ func awaitNodes(s state) plan.Decision {
 		deadline = s.running.Since.Add(manualRegistrationTimeout)
 	}
 	if len(missing) > 0 && s.Now.Before(deadline) {
-		return wait(s, fmt.Sprintf("waiting until %s for the Nodes of %s", deadline.UTC().Format(time.RFC3339), plan.JoinFirst(missing, 5, ", ")))
+		message := fmt.Sprintf("waiting until %s for the Nodes of %s", deadline.UTC().Format(time.RFC3339), plan.JoinFirst(missing, 5, ", "))
+		if len(restart.Machines) > 0 && !s.running.Manual && s.Now.Sub(s.running.Since) > recheckLater {
+			return act(message, plan.Operate{System: restore.System, Operation: restart, Reason: "a machine may have missed the command", NoEvent: true})
+		}
+		return wait(s, message)
 	}
 	return act("", append(forgetKeys(s), advance(s, restore.Done, "etcd is restored"))...)
 }

@@ -62,7 +62,9 @@ func begin(s state, proposal restore.Proposal, request string) plan.Decision {
 	var actions []plan.Action
 	if source := proposal.Snapshot; source != nil {
 		record.Snapshot = &restore.Snapshot{Name: source.Name, Time: source.Time}
-		actions = append(actions, operate(restore.Verify{Cluster: plan.RefTo(kind, s.Cluster), Snapshot: source.Name}, "nothing stops for a damaged snapshot"))
+		if verify := (restore.Verify{Cluster: plan.RefTo(kind, s.Cluster), Snapshot: source.Name}); !proposal.Manual {
+			actions = append(actions, operate(verify, "nothing stops for a damaged snapshot"))
+		}
 	}
 	reason := "a user has approved the restore"
 	if request == "" {

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
@@ -108,6 +109,10 @@ func obstacle(s Snapshot) string {
 		return "the Cluster or its control plane is being deleted"
 	case len(s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration.Etcd.External.Endpoints) > 0:
 		return "its etcd is external; restore it with etcdutl"
+	case slices.ContainsFunc(s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration.Etcd.Local.ExtraArgs, func(arg bootstrapv1.Arg) bool {
+		return arg.Name == "wal-dir" || arg.Name == "data-dir"
+	}):
+		return "its etcd has the extra argument wal-dir or data-dir, so it would not find the restored files; restore it with etcdutl"
 	case !isInitialized(s.Cluster):
 		return "the control plane is not initialized yet"
 	case s.OwnCluster:

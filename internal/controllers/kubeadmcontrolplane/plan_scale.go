@@ -62,7 +62,9 @@ func checkDataLost(s *state) *plan.Decision {
 		return nil
 	}
 	return new(plan.Block("ControlPlaneLost", fmt.Sprintf("the control plane was initialized, and all its Machines and the data of Cluster %s are gone; "+
-		"restore the Machines if their hosts exist, or delete the Cluster and create it again, with a KubeadmControlPlane without the annotation %s", s.Cluster.Name, controlplanev1.InitializedAnnotation)))
+		"restore the Machines if their hosts exist, run slipway recover cluster if it has a snapshot, "+
+		"or delete the Cluster and create it again, with a KubeadmControlPlane without the annotation %s",
+		s.Cluster.Name, controlplanev1.InitializedAnnotation)))
 }
 
 // checkMaximum blocks a control plane with more than the maximum of replicas. The API refuses such a number, but an earlier

@@ -15,10 +15,8 @@ import (
 // Folder has the files of restores on a machine. The release of a Host removes it.
 const Folder = "/var/lib/slipway/host/restore"
 
-// DataDir returns the data directory of etcd.
-func DataDir(spec bootstrapv1.KubeadmConfigSpec) string {
-	return cmp.Or(spec.ClusterConfiguration.Etcd.Local.DataDir, "/var/lib/etcd")
-}
+// DefaultDataDir is kubeadm's data directory for etcd.
+const DefaultDataDir = "/var/lib/etcd"
 
 // InitSpec returns the configuration of a machine that runs kubeadm init on restored data.
 //
@@ -26,12 +24,13 @@ func DataDir(spec bootstrapv1.KubeadmConfigSpec) string {
 // find an empty cluster, and stop all Pods.
 func InitSpec(spec bootstrapv1.KubeadmConfigSpec) bootstrapv1.KubeadmConfigSpec {
 	spec = *spec.DeepCopy()
+	dataDir := cmp.Or(spec.ClusterConfiguration.Etcd.Local.DataDir, DefaultDataDir)
 	spec.PreKubeadmCommands = append(spec.PreKubeadmCommands, fmt.Sprintf(
 		"until [ -e %[1]s/installed ]; do sleep 1; done; mkdir -p -m 0700 %[2]s && mv -T %[1]s/data/member %[2]s/member || exit 1",
-		Folder, shell.Quote(DataDir(spec))))
+		Folder, shell.Quote(dataDir)))
 	ignored := &spec.InitConfiguration.NodeRegistration.IgnorePreflightErrors
 	if !slices.Contains(*ignored, "all") {
-		*ignored = append(*ignored, "DirAvailable-"+strings.ReplaceAll(DataDir(spec), "/", "-"))
+		*ignored = append(*ignored, "DirAvailable-"+strings.ReplaceAll(dataDir, "/", "-"))
 	}
 	// The data has the add-ons, with the user's changes.
 	spec.InitConfiguration.SkipPhases = append(spec.InitConfiguration.SkipPhases, "addon")

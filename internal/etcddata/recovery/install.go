@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/providers/access"
+	"github.com/slipway-project/slipway/internal/system/etcdfiles"
+)
+
+// maxDatabaseBytes is twice the size that etcd's authors advise.
+const maxDatabaseBytes = 16 << 30
+
+func (o Operator) install(ctx context.Context, install restore.Install) error {
+	node, err := o.connect(ctx, install.Machine)
+	if err != nil {
+		return err
+	}
+	facts, err := readFacts(ctx, node)
+	if err != nil {
+		return err
+	}
+	id, mode := fmt.Sprint(install.ID), "fenced"
+	if install.New {
+		mode = "new"
+	}
+	if facts["installed"] != id {
+		peer, _, _ := strings.Cut(facts["peer"], ",")
+		member := etcdfiles.Member{
+			Name: cmp.Or(facts["name"], node.Name), PeerURL: cmp.Or(peer, "https://"+net.JoinHostPort(node.Address, "2380")),
+			Token: "slipway-" + install.Machine.Name + "-" + id,
+		}
+		err := inTemporaryFolder(install.Cluster, func(folder string) error {
+			if err := o.build(ctx, install, member, folder); err != nil {
+				return err
+			}
+			return upload(ctx, node, filepath.Join(folder, "data", "member"), id, mode)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return node.Run(ctx, prologue+installScript, nil, io.Discard, id, mode)
+}
+
+// inTemporaryFolder also removes the folders of killed attempts, which contain the cluster's Secrets.
+func inTemporaryFolder(cluster plan.Ref, work func(folder string) error) error {
+	pattern := "slipway-restore-" + string(cluster.UID) + "-*"
+	earlier, _ := filepath.Glob(filepath.Join(os.TempDir(), pattern))
+	for _, folder := range earlier {
+		_ = os.RemoveAll(folder)
+	}
+	folder, err := os.MkdirTemp("", pattern)
+	if err == nil {
+		err = errors.Join(work(folder), os.RemoveAll(folder))
+	}
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EROFS) {
+		return fmt.Errorf("the controllers need room for two copies of the database in %s; free some space, or set TMPDIR", os.TempDir())
+	}
+	return err
+}
+
+// build creates the data directory "data" in a folder.
+func (o Operator) build(ctx context.Context, install restore.Install, member etcdfiles.Member, folder string) (err error) {
+	database := filepath.Join(folder, "db")
+	if install.Snapshot != "" {
+		err = o.fetchSnapshot(ctx, install.Cluster, install.Snapshot, database)
+	} else {
+		err = o.fetchBestSurvivor(ctx, install, database)
+	}
+	if err != nil {
+		return err
+	}
+	if err := etcdfiles.Restore(database, install.Snapshot != "", filepath.Join(folder, "data"), member, time.Now()); err != nil {
+		return err
+	}
+	return etcdfiles.Edit(filepath.Join(folder, "data", "member", "snap", "db"), func(data etcdfiles.Editor) error {
+		return errors.Join(data.ClearAlarms(), removeOwnControllers(data, install.Cluster))
+	})
+}
+
+// ownControllers matches the Pods of slipway pivot and their owners. Without a Pod its token is not valid.
+var ownControllers = regexp.MustCompile(`^/registry/(deployments|replicasets|pods)/kube-system/slipway-controllers(-|$)`)
+
+// removeOwnControllers keeps a cluster that has managed itself from doing so again, with old objects and beside its present manager.
+func removeOwnControllers(data etcdfiles.Editor, cluster plan.Ref) error {
+	if own, err := data.Has("/registry/cluster.x-k8s.io/clusters/" + cluster.Namespace + "/" + cluster.Name); !own {
+		return err
+	}
+	return data.Remove(ownControllers.MatchString)
+}
+
+// fetchBestSurvivor compares revisions: a database has only committed writes, so a higher one includes all others. It skips damaged
+// databases, but no machine that fails to send its own, which may be the best.
+func (o Operator) fetchBestSurvivor(ctx context.Context, install restore.Install, path string) error {
+	var damaged []string
+	best, candidate := int64(-1), path+".candidate"
+	for _, machine := range install.Survivors {
+		node, err := o.connect(ctx, machine)
+		if err == nil {
+			err = writeFile(candidate, func(file io.Writer) error {
+				return node.Run(ctx, prologue+downloadScript, nil, &limitedWriter{file, maxDatabaseBytes}, fmt.Sprint(install.ID))
+			})
+		}
+		if err != nil {
+			return fmt.Errorf("read the database of Machine %s: %w", machine.Name, err)
+		}
+		status, err := etcdfiles.Status(candidate)
+		if err != nil {
+			damaged = append(damaged, fmt.Sprintf("Machine %s: %.200s", machine.Name, err))
+		}
+		if err == nil && status.Revision > max(best, 1) {
+			best, err = status.Revision, os.Rename(candidate, path)
+		} else {
+			err = os.Remove(candidate)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if best < 0 {
+		return fmt.Errorf("no surviving database is usable (%s); run slipway snapshot restore %s --again --from SNAPSHOT",
+			cmp.Or(strings.Join(damaged, "; "), "all are empty"), install.Cluster.Name)
+	}
+	return nil
+}
+
+func writeFile(path string, write func(io.Writer) error) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	return errors.Join(write(file), file.Close())
+}
+
+func upload(ctx context.Context, node access.Node, member, id, mode string) error {
+	return fs.WalkDir(os.DirFS(member), ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		file, err := os.Open(filepath.Join(member, path))
+		if err != nil {
+			return err
+		}
+		defer func() { _ = file.Close() }()
+		sum := sha256.New()
+		size, err := io.Copy(sum, file)
+		if err != nil {
+			return err
+		}
+		return node.Run(ctx, prologue+uploadScript, io.NewSectionReader(file, 0, size), io.Discard, id, mode, path, fmt.Sprintf("%x", sum.Sum(nil)))
+	})
+}
