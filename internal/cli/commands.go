@@ -33,7 +33,7 @@ objects, and controllers create workload clusters from them.`,
 	for id, commands := range map[string][]*cobra.Command{
 		clusters: {
 			t.createCommand(), t.getCommand(), t.describeCommand(), t.whyCommand(), t.planCommand(), t.upgradeCommand(), t.rolloutCommand(), t.rotateCommand(), t.classCommand(), t.deleteCommand(),
-			t.hostCommand(), t.moveCommand(), t.uiCommand(), t.snapshotCommand(),
+			t.hostCommand(), t.recoverCommand(), t.moveCommand(), t.uiCommand(), t.snapshotCommand(),
 		},
 		management: {
 			t.upCommand(), t.downCommand(), t.statusCommand(), t.accessCommand(), t.auditCommand(), t.backupCommand(), t.restoreCommand(),

@@ -33,7 +33,7 @@ var negativePolarityConditions = map[string]bool{
 	controlplanev1.EtcdSpaceLowCondition: true,
 	clusterv1.RemediatingCondition:       true, clusterv1.UpdatingCondition: true, clusterv1.DeletingCondition: true, clusterv1.PausedCondition: true,
 	clusterv1.CertificatesExpiringCondition: true, clusterv1.RotatingAuthoritiesCondition: true, clusterv1.FieldsIgnoredCondition: true,
-	clusterv1.SetAsideCondition: true,
+	clusterv1.SetAsideCondition: true, clusterv1.EtcdQuorumLostCondition: true, clusterv1.RestoringEtcdCondition: true,
 }
 
 // IsAbnormal reports whether a condition differs from that of a settled, healthy object.
@@ -56,7 +56,7 @@ var readinessConditions = []string{
 
 // notReadyRules return the condition by which an object is not ready. The first result decides.
 var notReadyRules = []func(clustertree.Object) *metav1.Condition{
-	setAside, paused, deleting, abnormal, poolObjectNotReady, RolloutPaused, notReported, notObserved,
+	setAside, paused, deleting, withoutEtcd, abnormal, poolObjectNotReady, RolloutPaused, notReported, notObserved,
 }
 
 // NotReady returns the condition by which an object is not ready; nil if it is ready.
@@ -75,6 +75,12 @@ func setAside(object clustertree.Object) *metav1.Condition {
 
 func paused(object clustertree.Object) *metav1.Condition {
 	return withStatus(object, clusterv1.PausedCondition, metav1.ConditionTrue)
+}
+
+// withoutEtcd explains all problems of a cluster's Machines. The usual remedy for these, their deletion, would lose data.
+func withoutEtcd(object clustertree.Object) *metav1.Condition {
+	return cmp.Or(withStatus(object, clusterv1.RestoringEtcdCondition, metav1.ConditionTrue),
+		withStatus(object, clusterv1.EtcdQuorumLostCondition, metav1.ConditionTrue))
 }
 
 func withStatus(object clustertree.Object, conditionType string, status metav1.ConditionStatus) *metav1.Condition {

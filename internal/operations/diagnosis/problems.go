@@ -46,6 +46,8 @@ var conditionsNeedingAction = []metav1.Condition{
 	{Type: clusterv1.SetAsideCondition, Status: metav1.ConditionTrue},
 	{Type: clusterv1.TopologyReconciledCondition, Status: metav1.ConditionFalse, Reason: clusterv1.ReconcileFailedReason},
 	{Type: clusterv1.RotatingAuthoritiesCondition, Status: metav1.ConditionTrue, Reason: clusterv1.RotationBlockedReason},
+	{Type: clusterv1.EtcdQuorumLostCondition, Status: metav1.ConditionTrue},
+	{Type: clusterv1.RestoringEtcdCondition, Status: metav1.ConditionTrue, Reason: clusterv1.RestoreBlockedReason},
 	{Type: infrav1.BootstrapCompletedCondition, Status: metav1.ConditionFalse, Reason: infrav1.FailedReason},
 	{Type: addonsv1.ResourcesAppliedCondition, Status: metav1.ConditionFalse, Reason: addonsv1.WrongSecretTypeReason},
 }

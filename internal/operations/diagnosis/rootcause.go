@@ -67,8 +67,11 @@ func names(objects []clustertree.Object) []string {
 
 // nextCause returns the object that another one waits for, and the other candidates. It returns nil for a root cause.
 func (a analysis) nextCause(object clustertree.Object, condition metav1.Condition, visited map[string]bool) (next *clustertree.Object, others []clustertree.Object) {
-	if setAside(object) != nil {
+	if setAside(object) != nil || withoutEtcd(object) != nil {
 		return nil, nil
+	}
+	if a.Cluster != nil && conditions.HasStatus(a.Cluster.Status.Conditions, clusterv1.EtcdQuorumLostCondition, metav1.ConditionTrue) {
+		return new(clustertree.OfCluster(a.Cluster)), nil
 	}
 	if owner := a.ControllerOf(object); owner != nil && !visited[owner.String()] && lacksObject(object) && failedWrite(a, *owner, condition) != nil && !isReady(*owner) {
 		return owner, nil
@@ -168,7 +171,11 @@ var evidenceRules = []func(a analysis, object clustertree.Object, given metav1.C
 	func(_ analysis, object clustertree.Object, given metav1.Condition) *metav1.Condition {
 		return cmp.Or(setAside(object), hookOwners(object, given))
 	},
-	pauseOrDeletion, failedTopology, failedWrite, missingReference, failedHealthCheck, specificProblem, specificUnknown,
+	pauseOrDeletion,
+	func(_ analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
+		return withoutEtcd(object)
+	},
+	failedTopology, failedWrite, missingReference, failedHealthCheck, specificProblem, specificUnknown,
 }
 
 func (a analysis) evidence(object clustertree.Object, given metav1.Condition) metav1.Condition {
