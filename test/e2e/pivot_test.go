@@ -169,7 +169,7 @@ func (p *pivotTest) loseMachine(end func(machine, node string)) {
 	p.own.waitForControllers()
 }
 
-// TestPivot follows a cluster of containers that manages itself, until it is lost and a backup brings its other cluster back.
+// TestPivot follows a cluster of containers that manages itself, until it loses its quorum and a backup brings both its clusters back.
 func TestPivot(t *testing.T) {
 	skipUnlessPivotsEnabled(t)
 	t.Cleanup(func() { removeControllersImages(t) })
@@ -190,7 +190,7 @@ func TestPivot(t *testing.T) {
 	key, file := filepath.Join(t.TempDir(), "key"), filepath.Join(t.TempDir(), "backup.age")
 	last.mustSlipway("backup", "key", key)
 	last.mustSlipway("backup", file, "--kubeconfig", p.kubeconfig())
-	for _, node := range p.home.nodes(t) {
+	for _, node := range p.home.nodes(t)[:2] {
 		if _, err := last.engine.ContainerRemove(t.Context(), node.Name, dockerclient.ContainerRemoveOptions{Force: true}); err != nil {
 			t.Fatal(err)
 		}
@@ -207,8 +207,13 @@ func TestPivot(t *testing.T) {
 	if after := last.waitForCluster(keyOf("other"), 1, 1).nodes(t)[0].UID; after != before {
 		t.Errorf("the control plane's Node %s has become %s", before, after)
 	}
-	last.mustKubectl("", "delete", "cluster", "home", "--wait=false")
+	last.mustSlipway("delete", "cluster", "other", "--wait")
 	last.mustKubectl("", "patch", "cluster", "home", "--type=merge", "-p", `{"spec":{"paused":false}}`)
+	t.Log(last.mustSlipway("recover", "cluster", "home", "--yes", "--wait=7m"))
+	got := last.connectWorkload(keyOf("home")).kubectl("", "get", "deployments,pods", "-n", "kube-system", "-o", "name")
+	if !strings.Contains(got.stdout, "coredns") || strings.Contains(got.stdout, "slipway-controllers") {
+		t.Errorf("the recovered cluster must have its data, without the controllers: %s", got)
+	}
 	last.mustKubectl("", "delete", "clusters", "--all", "--timeout=5m")
 }
 
