@@ -41,7 +41,11 @@ func Start(t *testing.T) Server {
 		"-master.peers=none", "-master.volumeSizeLimitMB=1024", "-volume.max=100", "-volume.minFreeSpace=100MiB", "-filer.localSocket=filer.sock",
 		"-s3", "-s3.ip.bind=127.0.0.1", "-s3.config=s3.json", "-s3.localSocket=s3.sock", "-s3.port.iceberg=0", fmt.Sprint("-s3.port=", port))
 	for _, flag := range []string{"master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc", "s3.port.grpc"} {
-		command.Args = append(command.Args, fmt.Sprintf("-%s=%d", flag, workloadtest.FreePort(t)))
+		port := workloadtest.FreePort(t)
+		command.Args = append(command.Args, fmt.Sprintf("-%s=%d", flag, port))
+		if part, ok := strings.CutSuffix(flag, ".port.grpc"); ok {
+			t.Cleanup(func() { _ = os.Remove(fmt.Sprintf("/tmp/seaweedfs-%s-grpc-%d.sock", part, port)) }) // no flag moves it
+		}
 	}
 	var output strings.Builder
 	// The server would use credentials and proxies of the environment.

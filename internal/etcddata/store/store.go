@@ -145,7 +145,7 @@ func (s *Store) readInfo(ctx context.Context, dir, name string) (info snapshots.
 	}
 	// An editor may have added a byte order mark.
 	if json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &info) != nil || info.Name != name || info.Size <= 0 || info.Size > maxSize {
-		return info, 0, s.damaged(name, name+infoSuffix+" is not its description")
+		return info, 0, s.damaged(name, name+infoSuffix+" is not its description (age -d may still open "+name+dataSuffix+")")
 	}
 	return info, len(text) + 16*bytes.Count(text, []byte(",")), nil
 }
@@ -183,13 +183,18 @@ func (s *Store) read(ctx context.Context, cluster types.NamespacedName, name str
 }
 
 func (s *Store) readData(ctx context.Context, dir string, info snapshots.Info, to io.Writer, keys []age.Identity) error {
-	if _, err := age.DecryptHeader(info.Header, keys...); len(keys) > 0 && err != nil {
-		return fmt.Errorf("the key does not open snapshot %s; use the private key of a recipient that the policy had at that time", info.Name)
-	}
 	file, sum := s.open(ctx, dir+info.Name+dataSuffix), sha256.New()
 	defer file.Close()
 	// age adds its header, and 16 bytes to each 64 KiB.
 	from := io.TeeReader(io.LimitReader(file, info.Size+info.Size/1024+maxInfoBytes), sum)
+	header := make([]byte, len(info.Header))
+	if _, err := io.ReadFull(from, header); err != nil || len(header) == 0 || !bytes.Equal(header, info.Header) {
+		return cmp.Or(file.err, s.damaged(info.Name, "its header differs from its description"))
+	}
+	if _, err := age.DecryptHeader(info.Header, keys...); len(keys) > 0 && err != nil {
+		return fmt.Errorf("the key does not open snapshot %s; use the private key of a recipient that the policy had at that time", info.Name)
+	}
+	from = io.MultiReader(bytes.NewReader(header), from)
 	var err, writeErr error
 	if len(keys) > 0 {
 		from, err = age.Decrypt(from, keys...)

@@ -233,6 +233,16 @@ func TestDamagedFiles(t *testing.T) {
 	}
 }
 
+// A restore gets its key from the header in the description.
+func TestDamagedHeaderInDescription(t *testing.T) {
+	s := Folder(t.TempDir())
+	info := save(t, s, 1)
+	info.Header[50]++
+	must(t, s.putInfo(t.Context(), "team/demo/", info))
+	wantError(t, s.Verify(t.Context(), demo, info.Name), "its header differs")
+	wantError(t, s.Verify(t.Context(), demo, info.Name, testKey), "its header differs")
+}
+
 func TestPolicyIsConfined(t *testing.T) {
 	dir := t.TempDir()
 	name := save(t, Folder(dir), 1).Name

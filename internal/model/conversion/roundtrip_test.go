@@ -190,8 +190,10 @@ func TestEachKindHasV1Beta1(t *testing.T) {
 			without = append(without, crd.Spec.Names.Kind)
 		}
 	}
-	// Cluster API introduced the first two in v1beta2, and the others are Slipway's own.
-	want := []string{"DevMachinePool", "DevMachinePoolTemplate", "HostCluster", "HostClusterTemplate", "HostMachine", "HostMachineTemplate", "Host"}
+	// Cluster API introduced the pools in v1beta2, and the others are Slipway's own.
+	want := []string{
+		"EtcdSnapshotPolicy", "DevMachinePool", "DevMachinePoolTemplate", "HostCluster", "HostClusterTemplate", "HostMachine", "HostMachineTemplate", "Host",
+	}
 	if diff := cmp.Diff(want, without); diff != "" || len(forms) != len(crds)-len(without) {
 		t.Errorf("%d forms for %d CRDs; kinds without one: %s", len(forms), len(crds), diff)
 	}
