@@ -43,6 +43,7 @@ func (sim *simulation) unmetGoals() []string {
 		problems = append(problems, sim.unmetClassGoals(cluster, deployment)...)
 	}
 	problems = append(problems, sim.unmetRotationGoals(cluster)...)
+	problems = append(problems, sim.recovery.unmetGoals(cluster)...)
 	expected := int64(0)
 	for _, set := range []struct {
 		owner    *unstructured.Unstructured

@@ -17,6 +17,9 @@
 // The runs of Runner.ForMoves (files move_*.go) have a second management cluster for the same instances and workload
 // cluster. Package move takes the clusters from one to the other, and other events run between its requests.
 //
+// The runs of Runner.ForRestores (files restore_*.go) add the controller etcdrestore, the data on the machines, a store of
+// snapshots, and a user who requests recoveries. Only in them does etcd lose its quorum permanently, or need defragmentation.
+//
 // Package apistore is the Kubernetes API, and package etcdmodel the membership of etcd. This package holds
 // no logic of any controller.
 package simulation

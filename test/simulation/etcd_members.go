@@ -114,6 +114,9 @@ func (c *workloadCluster) etcdView(nodes []string) etcd.View {
 		view.Statuses[node] = etcd.MemberStatus{Err: "no member answers on Node " + node}
 		if m, _ := c.etcd.FindByName(node); m.Running {
 			view.Statuses[node] = etcd.MemberStatus{ID: m.ID, Leader: c.etcd.Leader, Learner: m.Learner, Version: "3.6.0", RaftIndex: 1, RaftAppliedIndex: 1}
+			if r := c.sim.recovery; r != nil {
+				view.Statuses[node] = r.withSize(view.Statuses[node])
+			}
 		}
 	}
 	return view

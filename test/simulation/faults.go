@@ -112,7 +112,7 @@ func (sim *simulation) disconnectWorkload(step Step) {
 }
 
 // stopInstance stops an instance, permanently or for the duration of the step. It never causes a
-// permanent loss of the etcd quorum, which no controller can repair.
+// permanent loss of the etcd quorum, which is left to restoreSteps.
 func (sim *simulation) stopInstance(step Step, controlPlane, forGood bool) {
 	candidates := sim.cloud.runningInstances(func(i *instance) bool { return i.controlPlane == controlPlane && i.registered })
 	if len(candidates) == 0 {

@@ -75,6 +75,11 @@ const (
 	invariantOneSideComplete          = "each cluster ends complete on one side"
 	invariantStaysPaused              = "a paused cluster stays paused"
 	invariantMoveEnds                 = "a move without faults ends"
+	invariantOneWritableEtcd          = "one writable etcd cluster"
+	invariantFenced                   = "no restore without a fence"
+	invariantJustifiedRestore         = "no restore begins in vain"
+	invariantWorkersKept              = "a restore replaces no healthy worker"
+	invariantDefragmentation          = "defragmentation waits for its turn"
 )
 
 // maxReconciles limits the reconciles of all controllers in one run.
@@ -249,7 +254,7 @@ func (inv *invariants) checkDeleted(object *unstructured.Unstructured) {
 	inv.checkDeletedUID(object, findSame(actor.process.cache, object))
 	owned := slices.ContainsFunc(object.GetOwnerReferences(), func(r metav1.OwnerReference) bool { return r.Name == actor.key.Name })
 	orphaned := object.GetKind() == machineKind.Kind || object.GetKind() == clusterv1.MachineSetKind
-	if !owned && object.GetKind() != actor.kind && orphaned && !inv.rotatesPoolMachine(object) {
+	if !owned && object.GetKind() != actor.kind && orphaned && !inv.rotatesPoolMachine(object) && !sim.recovery.removesControlPlane(object) {
 		sim.reportViolation(invariantForeignObjects, "%s deletes %s, which it does not own", actor, kindAndName(object))
 	}
 	machine, ok := sim.store.Typed(object).(*clusterv1.Machine)

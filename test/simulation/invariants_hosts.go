@@ -22,7 +22,7 @@ func (inv *invariants) checkInstanceCreated(object, machine *unstructured.Unstru
 // checkInstanceTerminated checks a host before its provider terminates it.
 func (inv *invariants) checkInstanceTerminated(i *instance) {
 	sim := inv.sim
-	if inv.clusterDeleting() || !i.registered {
+	if inv.clusterDeleting() || !i.registered || i.controlPlane && sim.recovery.inProgress() {
 		return
 	}
 	if i.controlPlane {
@@ -89,6 +89,9 @@ func (inv *invariants) checkWorkloadWrite(before, after *unstructured.Unstructur
 	if actor.process == nil {
 		return
 	}
+	if after == nil && before.GetKind() == nodeKind.Kind && inv.sim.recovery.acts() {
+		inv.sim.recovery.checkWorkerKept(before.GetName(), "deletes the Node of")
+	}
 	if after == nil && before.GetKind() == podKind.Kind && inv.sim.workload.budgetExhausted && isAppPod(before) {
 		inv.sim.reportViolation(invariantEviction, "%s deletes %s in spite of its disruption budget", actor, kindAndName(before))
 	}
@@ -118,6 +121,9 @@ func minorVersion(text string) int {
 // requested the remediation.
 func (inv *invariants) checkRemediation(machine *unstructured.Unstructured) {
 	sim := inv.sim
+	if sim.recovery != nil {
+		sim.recovery.checkWorkerKept(machine.GetName(), "requests the remediation of")
+	}
 	_, requested := machine.GetAnnotations()[clusterv1.RemediateMachineAnnotation]
 	if !requested && !sim.workload.connected && !sim.workload.connectedUntil.IsZero() && sim.actor.startedAt.After(sim.workload.connectedUntil) {
 		sim.reportViolation(invariantNoRemediationUnreachable, "%s is marked for remediation while the workload cluster is unreachable", kindAndName(machine))

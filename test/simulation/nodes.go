@@ -19,9 +19,14 @@ func (c *workloadCluster) registerNode(i *instance) {
 	sim := c.sim
 	i.registered, i.registeredAt = true, sim.now
 	sim.invariants.checkVersionSkew(i)
+	c.createNode(i, i.controlPlane)
+	sim.after(sim.randomDuration(time.Second, 5*time.Second), func() { c.startKubelet(i) })
+}
+
+func (c *workloadCluster) createNode(i *instance, markControlPlane bool) {
 	labels := map[string]any{corev1.LabelHostname: i.name}
 	taints := []any{map[string]any{"key": clusterv1.NodeUninitializedTaint.Key, "effect": string(clusterv1.NodeUninitializedTaint.Effect)}}
-	if i.controlPlane {
+	if markControlPlane {
 		labels["node-role.kubernetes.io/control-plane"] = ""
 		taints = append(taints, map[string]any{"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"})
 	}
@@ -30,7 +35,6 @@ func (c *workloadCluster) registerNode(i *instance) {
 		"spec": map[string]any{"providerID": i.providerID, "taints": taints},
 	}})
 	c.setNodeStatus(i, "False")
-	sim.after(sim.randomDuration(time.Second, 5*time.Second), func() { c.startKubelet(i) })
 }
 
 // startKubelet starts the static Pods of a host and marks its Node as ready.
@@ -42,6 +46,9 @@ func (c *workloadCluster) startKubelet(i *instance) {
 	if !c.apiAvailable() {
 		sim.after(5*time.Second, func() { c.startKubelet(i) })
 		return
+	}
+	if sim.recovery != nil {
+		sim.recovery.registerAgain(i)
 	}
 	if c.node(i) == nil {
 		return

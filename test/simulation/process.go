@@ -5,15 +5,18 @@ package simulation
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/slipway-project/slipway/internal/controllers/etcdrestore"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
@@ -77,6 +80,9 @@ func (sim *simulation) startProcess() *process {
 	if sim.site != nil {
 		bench.Operators[operations.System], p.name = sim.site, sim.site.name+"/"+p.name
 	}
+	if sim.recovery != nil {
+		bench.Operators[restore.System] = restoreOperator{p}
+	}
 	if sim.pair != nil {
 		p.name = sim.side + "/" + p.name
 	}
@@ -108,6 +114,10 @@ func (sim *simulation) controllers(next bool) []simulate.Controller {
 	}
 	if sim.withPool {
 		controllers = append(controllers, poolControllers(next)...)
+	}
+	if sim.recovery != nil {
+		// It is not last, because the wakeup check counts later reads of all controllers as reads of the last one.
+		controllers = slices.Insert(controllers, 0, adapt(next, etcdrestore.Controller(sim.recovery, engine.Key{})))
 	}
 	return controllers
 }

@@ -41,6 +41,8 @@ type Runner struct {
 	hostRules *rules.Rules
 	// moves is true if the seeds are runs with two management clusters.
 	moves bool
+	// restores is true if the seeds are runs in which etcd is restored.
+	restores bool
 }
 
 // NewRunner parses the CRD schemas once for all runs.
@@ -69,6 +71,9 @@ func (r *Runner) draw(seed uint64) (initialCluster, []Step) {
 	if r.moves {
 		return drawMoveScenario(seed)
 	}
+	if r.restores {
+		return drawRestoreScenario(seed)
+	}
 	return drawScenario(seed)
 }
 
@@ -93,6 +98,8 @@ func (r *Runner) run(seed uint64, start initialCluster, steps []Step, withLog bo
 		}
 		if r.moves {
 			newPair(sim, start).run(seed, steps)
+		} else if r.restores {
+			sim.runWithRestores(seed, steps)
 		} else {
 			sim.run(seed, start, steps)
 		}

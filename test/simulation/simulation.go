@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/inmemory/etcdmodel"
 )
@@ -44,6 +45,8 @@ type simulation struct {
 	// pair is nil unless the run has a second management cluster to move to. side is the name of this one.
 	pair *pair
 	side string
+	// recovery is nil unless etcd may be restored in the run.
+	recovery *recovery
 	// fenced are the Clusters that only a move may create; nil until a move installs the fence.
 	fenced map[types.NamespacedName]bool
 	// clusterDeleted is true after the user deleted the cluster.
@@ -206,6 +209,10 @@ func (sim *simulation) onChange(before, after *unstructured.Unstructured) {
 	sim.onClassChange(before, after)
 	if sim.pair != nil {
 		sim.pair.checkWrite(sim, before, after)
+	}
+	const record = clusterv1.EtcdRestoreAnnotation
+	if sim.recovery != nil && before != nil && object.GetAnnotations()[record] != before.GetAnnotations()[record] {
+		sim.recovery.onRecord()
 	}
 	sim.invariants.checkWrite(before, after)
 }

@@ -45,7 +45,7 @@ var stepTypes map[string]stepType
 
 func init() {
 	stepTypes = map[string]stepType{}
-	for _, group := range []map[string]stepType{userActions, classActions, poolActions, faults, hostSteps(), moveSteps} {
+	for _, group := range []map[string]stepType{userActions, classActions, poolActions, faults, hostSteps(), moveSteps, restoreSteps} {
 		maps.Copy(stepTypes, group)
 	}
 }
@@ -69,7 +69,8 @@ func StepNames() []string { return slices.Sorted(maps.Keys(stepTypes)) }
 
 // ScenarioNames returns the names of all scenarios.
 func ScenarioNames() []string {
-	return slices.Concat(slices.Sorted(maps.Keys(scenarios)), slices.Sorted(maps.Keys(hostScenarios)), slices.Sorted(maps.Keys(moveScenarios)))
+	return slices.Concat(slices.Sorted(maps.Keys(scenarios)), slices.Sorted(maps.Keys(hostScenarios)), slices.Sorted(maps.Keys(moveScenarios)),
+		slices.Sorted(maps.Keys(restoreScenarios)))
 }
 
 // ScenarioOfSeed returns the name of the scenario that a seed runs: every fourth seed has one. It is
@@ -80,6 +81,9 @@ func (r *Runner) ScenarioOfSeed(seed uint64) string {
 	}
 	if r.moves {
 		return pickScenario(seed, moveScenarios)
+	}
+	if r.restores {
+		return pickScenario(seed, restoreScenarios)
 	}
 	return pickScenario(seed, scenarios)
 }

@@ -280,6 +280,9 @@ func (c *wakeupChecker) workloadWokenKeys(stepper *engine.Stepper, before, after
 // Its plans must request a recheck, as for all objects that are read from the API server.
 var unwatchedReads = map[[2]string]string{
 	{"kubeadmcontrolplane", "Node"}: "it reads the Nodes when it asks the Pods and etcd members on them, at its own interval; otherwise each heartbeat would cause requests to all of them",
+
+	{"etcdrestore", "Machine"}: "it polls etcd on the machines anyway, and reads them only while a cluster is unreachable or restored",
+	{"etcdrestore", "Node"}:    "it polls them in the last steps of a restore, because their cache may be from before it",
 }
 
 // requeues reports whether a plan is followed by another one without an event. A plan with actions

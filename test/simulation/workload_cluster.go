@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/inmemory/etcdmodel"
+	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 
@@ -71,6 +72,10 @@ func (c *workloadCluster) bootInstance(i *instance) {
 	}
 	if !strings.Contains(i.bootstrapData, "kubeadm init") {
 		c.joinInstance(i, sim.now.Add(joinTimeout))
+		return
+	}
+	if sim.recovery != nil && strings.Contains(i.bootstrapData, restore.Folder) {
+		sim.recovery.bootRestored(i)
 		return
 	}
 	if c.initInstance != nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -145,6 +146,8 @@ func (o etcdOperator) Operate(_ context.Context, operation plan.Operation) error
 			c.leaderSince = sim.now
 		}
 		sim.logf("%s %s: %s", p.name, sim.actor, operation)
+	case etcdcare.Defragment:
+		return sim.recovery.defragment(operation)
 	case etcd.RemoveMember:
 		return o.removeMember(operation)
 	default:

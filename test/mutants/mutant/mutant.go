@@ -36,6 +36,11 @@ func (m Mutant) OfHosts() bool { return strings.Contains(m.File, "/hosts/") }
 // OfMoves reports whether the mutant needs the runs with two management clusters.
 func (m Mutant) OfMoves() bool { return strings.HasPrefix(m.Name, "move-") }
 
+// OfRestores reports whether the mutant needs the runs in which etcd is restored or defragmented.
+func (m Mutant) OfRestores() bool {
+	return strings.HasPrefix(m.Name, "restore-") || strings.HasPrefix(m.Name, "defragment-")
+}
+
 // Named returns the mutants with the given comma-separated names, or all if there are none.
 func Named(names string) ([]Mutant, error) {
 	all := All()
@@ -58,7 +63,7 @@ func All() []Mutant {
 	var mutants []Mutant
 	for _, group := range [][]Mutant{
 		engineMutants, controlPlaneMutants, workerMutants, poolMutants, machineMutants, clusterMutants, classMutants, authorityMutants, hostMutants,
-		moveMutants,
+		moveMutants, restoreMutants,
 	} {
 		mutants = append(mutants, group...)
 	}

@@ -60,7 +60,7 @@ func run() error {
 	newSearch := func(runner *simulation.Runner) *search {
 		return &search{runner: runner, highestSeed: *seeds, maxSeeds: *tries, passesUnmodified: map[uint64]bool{}}
 	}
-	inCloud, onHosts, withMoves := newSearch(runner), newSearch(forHosts), newSearch(runner.ForMoves())
+	inCloud, onHosts, withMoves, withRestores := newSearch(runner), newSearch(forHosts), newSearch(runner.ForMoves()), newSearch(runner.ForRestores())
 	survived := 0
 	for _, m := range wanted {
 		s := inCloud
@@ -68,6 +68,8 @@ func run() error {
 			s = onHosts
 		} else if m.OfMoves() {
 			s = withMoves
+		} else if m.OfRestores() {
+			s = withRestores
 		}
 		if *story {
 			if err := s.printLog(m); err != nil {

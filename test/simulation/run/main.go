@@ -9,6 +9,7 @@
 //	go run ./test/simulation/run -seeds 300 -first # stops at the first violation
 //	go run ./test/simulation/run -hosts -seed 42  # the same for the provider for hosts
 //	go run ./test/simulation/run -moves -seed 42  # the same for moves between two management clusters
+//	go run ./test/simulation/run -restores -seed 42 # the same for lost quorums and restores of etcd
 package main
 
 import (
@@ -45,6 +46,7 @@ type options struct {
 	shrink      bool
 	hosts       bool
 	moves       bool
+	restores    bool
 	profile     string
 }
 
@@ -55,6 +57,8 @@ func (o options) names() (name, variable string) {
 		return "simulation of hosts", "HOST_SEED"
 	case o.moves:
 		return "simulation of moves", "MOVE_SEED"
+	case o.restores:
+		return "simulation of restores", "RESTORE_SEED"
 	}
 	return "simulation", "SEED"
 }
@@ -69,6 +73,7 @@ func run() error {
 	flag.BoolVar(&o.shrink, "shrink", false, "with -seed: remove steps as long as the run violates the same invariant")
 	flag.BoolVar(&o.hosts, "hosts", false, "run the controllers of the provider for hosts")
 	flag.BoolVar(&o.moves, "moves", false, "move clusters between two management clusters")
+	flag.BoolVar(&o.restores, "restores", false, "lose the quorum of etcd, and restore it")
 	flag.StringVar(&o.profile, "profile", "", "write a CPU profile to this file, and a profile of allocations to FILE.allocs")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -106,6 +111,8 @@ func newRunner(ctx context.Context, o options) (*simulation.Runner, error) {
 		return runner.ForHosts()
 	case o.moves:
 		return runner.ForMoves(), nil
+	case o.restores:
+		return runner.ForRestores(), nil
 	}
 	return runner, nil
 }

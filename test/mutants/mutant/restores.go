@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package mutant
+
+// restoreMutants are defects of restores and of the care of etcd. Their names begin with "restore-" or "defragment-".
+var restoreMutants = []Mutant{
+	{
+		Name: "restore-without-fence", Invariant: "one writable etcd cluster",
+		Scenario:    "restore after all machines were replaced",
+		Description: "a restore leaves the surviving members running",
+		File:        "internal/controllers/etcdrestore/plan_restore.go",
+		Old:         "if len(fences) > 0 {",
+		New:         "if false {",
+	},
+	{
+		Name: "restore-silent-is-dead", Invariant: "one writable etcd cluster",
+		Scenario:    "the living majority is cut off",
+		Description: "a machine that does not answer counts as fenced",
+		File:        "internal/controllers/etcdrestore/plan_proposal.go",
+		Old:         "mayRunEtcd(machine, member) && !confirmed",
+		New:         "member.HasData() && !confirmed",
+	},
+	{
+		Name: "restore-keeps-lost-machines", Invariant: "no restore without a fence",
+		Scenario:    "old members return during a recovery",
+		Description: "the data is restored before the lost machines are deleted",
+		File:        "internal/controllers/etcdrestore/plan_restore.go",
+		Old:         "remove(s, lostMachines(s),",
+		New:         "remove(s, nil,",
+	},
+	{
+		Name: "restore-without-proof", Invariant: "no restore begins in vain",
+		Scenario:    "the living majority is cut off",
+		Description: "a policy starts a recovery although the other members may live",
+		File:        "internal/controllers/etcdrestore/plan_quorum.go",
+		Old:         "len(left) < etcd.Quorum(len(all)) && len(roles.Unfenced) == 0",
+		New:         "len(left) > 0",
+	},
+	{
+		Name: "restore-without-policy", Invariant: "no restore begins in vain",
+		Scenario:    "unattended recovery with dying processes",
+		Description: "a recovery starts unattended without a policy",
+		File:        "internal/controllers/etcdrestore/observe.go",
+		Old:         " && o.systems.Unattended(ctx, s.Cluster)",
+		New:         "",
+	},
+	{
+		Name: "restore-unverified", Invariant: "no restore begins in vain",
+		Scenario:    "total loss with a damaged snapshot",
+		Description: "a restore begins before its snapshot was read",
+		File:        "internal/controllers/etcdrestore/plan_request.go",
+		Old:         "source := proposal.Snapshot; source != nil",
+		New:         "source := proposal.Snapshot; false",
+	},
+	{
+		Name: "restore-starts-empty-etcd", Invariant: "kubeadm init runs once",
+		Scenario:    "total loss with a damaged snapshot",
+		Description: "the new machine runs kubeadm init without the data",
+		File:        "internal/controllers/kubeadmconfig/plan_data.go",
+		Old:         "in.Spec = restore.InitSpec(in.Spec)",
+		New:         "",
+	},
+	{
+		Name: "restore-health-checks-run", Invariant: "a restore replaces no healthy worker",
+		Scenario:    "a young worker misses the restart of its kubelet",
+		Description: "health checks continue during a restore",
+		File:        "internal/controllers/machinehealthcheck/plan_precondition.go",
+		Old:         "case restore.InProgress(s.Cluster):",
+		New:         "case false:",
+	},
+	{
+		Name: "restore-nodes-not-awaited", Invariant: "a restore replaces no healthy worker",
+		Scenario:    "a young worker misses the restart of its kubelet",
+		Description: "a restore ends before younger workers have their Nodes again",
+		File:        "internal/controllers/etcdrestore/plan_nodes.go",
+		Old:         "len(missing) > 0 && s.Now.Before(deadline)",
+		New:         "false",
+	},
+	{
+		Name: "restore-keeps-old-nodes", Invariant: "the clusters converge",
+		Scenario:    "restore after all machines were replaced",
+		Description: "Nodes of deleted machines return with the snapshot and stay",
+		File:        "internal/controllers/etcdrestore/plan_nodes.go",
+		Old:         "range staleNodes(s, s.Workload.Value.Nodes)",
+		New:         "range staleNodes(s, nil)",
+	},
+	{
+		Name: "defragment-leader-first", Invariant: "defragmentation waits for its turn",
+		Scenario:    "fragmented databases during and after a rollout",
+		Description: "the leader is defragmented before its followers",
+		File:        "internal/model/etcdcare/next.go",
+		Old:         "return member.ID == leader.ID }",
+		New:         "return member.ID != leader.ID }",
+	},
+	{
+		Name: "defragment-during-rollout", Invariant: "plans follow the plan rules",
+		Scenario:    "fragmented databases during and after a rollout",
+		Description: "members are defragmented during a rollout",
+		File:        "internal/controllers/kubeadmcontrolplane/plan_care.go",
+		Old:         " || !full && (forMachines.Outcome.Kind != plan.Converged || !settledForCare(s))",
+		New:         "",
+	},
+}
