@@ -14,6 +14,10 @@ var restoreScenarios = map[string]scenario{
 	"the living majority is cut off": {drawSeed: 0xb7420e9dc5613fa8, start: large, steps: []Step{
 		at(0, policyStep, 0, 0), at(10, cutOffMostStep, 8*time.Minute, 0), at(180, recoverStep, 0, 0),
 	}},
+	// Two of three members run, so the lost quorum is not reported.
+	"a learner hides the lost quorum": {drawSeed: 0x97e04d6c31fa58b2, start: small, steps: []Step{
+		at(0, "the user scales the control plane", 0, 1), at(0, voterDiesStep, 3*time.Minute, 0), at(0, recoverStep, 0, 0),
+	}},
 	// The data is restored before the provider has deleted them.
 	"old members return during a recovery": {drawSeed: 0x1e95c7a4d0f8362b, start: large, steps: []Step{
 		at(0, returnStep, 0, 0), at(0, recoverStep, 0, 0), at(10, switchOffStep, 5*time.Minute, 0),

@@ -14,6 +14,7 @@ import (
 const (
 	destroyMostStep   = "most control planes are destroyed"
 	destroyAllStep    = "all control planes are destroyed"
+	voterDiesStep     = "one of two voters will die while the third member is a learner"
 	cutOffMostStep    = "most control planes are cut off"
 	cutOffAllStep     = "all control planes are cut off"
 	switchOffStep     = "most control planes are off"
@@ -37,6 +38,7 @@ const (
 var restoreSteps = map[string]stepType{
 	destroyMostStep: {do: hitControlPlanes(false, func(r *recovery, i *instance, _ time.Duration) { r.destroy(i) })},
 	destroyAllStep:  {do: hitControlPlanes(true, func(r *recovery, i *instance, _ time.Duration) { r.destroy(i) })},
+	voterDiesStep:   {maxDuration: 10 * time.Minute, do: func(sim *simulation, step Step) { sim.recovery.destroyBesideLearner(sim.now.Add(step.Duration)) }},
 	cutOffMostStep:  {maxDuration: 12 * time.Minute, do: hitControlPlanes(false, (*recovery).cutOff)},
 	cutOffAllStep:   {maxDuration: 12 * time.Minute, do: hitControlPlanes(true, (*recovery).cutOff)},
 	switchOffStep:   {maxDuration: 12 * time.Minute, do: hitControlPlanes(false, (*recovery).switchOff)},
@@ -108,6 +110,14 @@ func duringRestore(fault func(*recovery)) func(*simulation, Step) {
 			sim.logf("* now: %s", step.Name)
 			fault(sim.recovery)
 		})
+	}
+}
+
+func (r *recovery) destroyBesideLearner(until time.Time) {
+	if members := r.sim.workload.members(); len(members) == 3 && members[2].Learner && members[2].Running {
+		r.destroy(members[0].instance)
+	} else if r.sim.now.Before(until) {
+		r.sim.after(time.Second, func() { r.destroyBesideLearner(until) })
 	}
 }
 

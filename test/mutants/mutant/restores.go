@@ -90,7 +90,7 @@ var restoreMutants = []Mutant{
 		Description: "the leader is defragmented before its followers",
 		File:        "internal/model/etcdcare/next.go",
 		Old:         "return member.ID == leader.ID }",
-		New:         "return member.ID != leader.ID }",
+		New:         "return member.ID != leader.ID && needs(leader) }",
 	},
 	{
 		Name: "defragment-during-rollout", Invariant: "plans follow the plan rules",
