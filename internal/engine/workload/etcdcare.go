@@ -20,7 +20,13 @@ import (
 // etcdCareTimeout limits the wait for a compaction or a defragmentation. The member continues after it.
 const etcdCareTimeout = 2 * time.Minute
 
+// snapshotWait is shorter than the pause between two members, which counts from the plan.
+const snapshotWait = 20 * time.Second
+
 func (o EtcdOperator) defragment(ctx context.Context, operation etcdcare.Defragment) error {
+	if err := o.awaitSnapshots(ctx, operation.Cluster); err != nil {
+		return err
+	}
 	view, err := o.view(ctx, operation.Cluster, operation.Nodes)
 	if err != nil {
 		return err
@@ -33,6 +39,20 @@ func (o EtcdOperator) defragment(ctx context.Context, operation etcdcare.Defragm
 		return err
 	})
 	return operationError(err, "finish its defragmentation", operation.Member, operation.Cluster)
+}
+
+// awaitSnapshots keeps a slow store from stopping a member: a defragmentation blocks all requests while it waits for open reads.
+func (o EtcdOperator) awaitSnapshots(ctx context.Context, cluster engine.Key) error {
+	link, err := o.connections.connection(cluster).currentLink()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, snapshotWait)
+	defer cancel()
+	if !waitFor(ctx, func() bool { return link.etcd.snapshots.Load() == 0 }) {
+		return errorWithReason{etcdRefusedReason, fmt.Errorf("etcd of cluster %s is defragmented later, because a snapshot is being read", cluster)}
+	}
+	return nil
 }
 
 func (o EtcdOperator) compact(ctx context.Context, operation etcdcare.Compact) error {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"regexp"
 	"strings"
 	"testing"
@@ -123,8 +124,14 @@ func TestEtcdCare(t *testing.T) {
 		}
 	}
 	refused(etcdcare.Defragment{Scope: c.scope, Member: leader}, "has become the leader")
-	c.raise(etcdserverpb.AlarmType_CORRUPT, leader.ID)
 	last := etcdcare.Defragment{Scope: c.scope, Member: leader, Leads: true}
+	err := c.operator.connections.EtcdSnapshot(t.Context(), demo, leader.Name, func(io.Reader, string) error {
+		return c.operator.Operate(contextWithTimeout(t, 100*time.Millisecond), last)
+	})
+	if err == nil || !strings.Contains(err.Error(), "a snapshot is being read") {
+		t.Errorf("during a snapshot: %v", err)
+	}
+	c.raise(etcdserverpb.AlarmType_CORRUPT, leader.ID)
 	refused(last, "CORRUPT")
 	refused(etcdcare.ClearNoSpace{Scope: c.scope}, "CORRUPT")
 	follower := map[string]string{"a": "b", "b": "c", "c": "a"}[leader.Name]

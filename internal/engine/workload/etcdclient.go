@@ -44,6 +44,8 @@ type etcdClients struct {
 	timing  timing
 	// openClients counts the connections to members of all clusters.
 	openClients *atomic.Int64
+	// snapshots counts the snapshots that are being read from this cluster.
+	snapshots atomic.Int32
 
 	ctx    context.Context
 	cancel context.CancelFunc

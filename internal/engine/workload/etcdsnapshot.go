@@ -27,6 +27,8 @@ func (c *Connections) EtcdSnapshot(ctx context.Context, cluster engine.Key, node
 	if err != nil {
 		return err
 	}
+	link.etcd.snapshots.Add(1)
+	defer link.etcd.snapshots.Add(-1)
 	dialing, cancel := context.WithTimeout(ctx, link.etcd.timing.etcdDialTimeout)
 	defer cancel()
 	member, err := link.etcd.dial(dialing, node)
