@@ -104,7 +104,7 @@ func decide(s Snapshot) plan.Decision {
 			fmt.Sprintf("the infrastructure of Cluster %s is not provisioned yet", s.Cluster.Name))
 	case dataSecretCreated(s) && hasHost(s.Machine) && (s.DataSecret == nil || !ownsSecret(s, s.DataSecret)):
 		// The host has already read its data, so neither new data nor another owner's Secret has an effect.
-		return plan.Converge("DataSecretAvailable")
+		return plan.Converge("DataSecretAvailable").RecheckAt(s.Now.Add(recheckSecrets))
 	case s.DataSecret != nil:
 		return maintainDataSecret(s)
 	case dataSecretCreated(s) && nodeStateUnknown(s.Machine):
