@@ -3,6 +3,7 @@
 package etcdrestore
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -49,9 +50,13 @@ var memberProblems = map[restore.State]string{
 	restore.Stopped: "does not run etcd", restore.Empty: "has lost etcd's data", restore.Gone: "is gone", restore.Silent: "does not answer",
 }
 
-// quorumProblem is empty while most members may run.
+// quorumProblem is empty while most members may run. A Machine that has not completed its join may be a voter or a learner.
 func quorumProblem(s state) string {
-	all := voters(s)
+	joined := slices.DeleteFunc(voters(s), func(machine *clusterv1.Machine) bool { return !machine.Status.NodeRef.IsDefined() || !isProvisioned(machine) })
+	return cmp.Or(quorumProblemOf(s, voters(s)), quorumProblemOf(s, joined))
+}
+
+func quorumProblemOf(s state, all []*clusterv1.Machine) string {
 	var down []string
 	for _, machine := range all {
 		problem := memberProblems[s.Members[machine.Name].State]
