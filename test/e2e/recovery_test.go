@@ -115,7 +115,7 @@ func (r *recoveryTest) expectReturn(value string, event func()) {
 	if after := r.workerState(); !slices.Equal(before, after) {
 		r.t.Errorf("workers and Pods were %q, and are %q", before, after)
 	}
-	if got := r.kubectl("", "get", "secret", "demo-etcd-restore", "--ignore-not-found", "-o", "jsonpath={.data}"); got.stdout != "" {
+	if got := r.kubectl("", "get", "secret", "demo-etcd-restore", "--ignore-not-found", "-o", "jsonpath={.data}"); got.stdout != "" || got.exitCode != 0 {
 		r.t.Error("the key of the snapshot remains in the management cluster")
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -39,6 +40,8 @@ type Snapshot struct {
 	TargetConfig *bootstrapv1.KubeadmConfig
 	// Source is the snapshot for a proposal.
 	Source plan.Known[restore.Snapshot]
+	// NeedsNewMachine is true if the Source does not match the best survivor.
+	NeedsNewMachine bool
 	// Unattended is true if a policy allows the recovery, and the provider proves the loss.
 	Unattended bool
 	Workload   plan.Known[Workload]
@@ -165,6 +168,7 @@ func (o observer) observeProposal(ctx context.Context, reader engine.Reader, s *
 	}
 	s.Members = o.systems.Inspect(ctx, newState(*s).controlPlanes)
 	s.Workload = plan.Observed(Workload{}, readThroughQuorum(ctx, reader, s.Cluster), s.Now)
+	s.OwnCluster = s.Workload.OK() && storesItself(ctx, reader, s.Cluster)
 	current := newState(*s)
 	proposal := assignRoles(current, request)
 	if !needsSnapshot(proposal, request) {
@@ -181,8 +185,18 @@ func (o observer) observeProposal(ctx context.Context, reader engine.Reader, s *
 		spec = s.TargetConfig.Spec
 	}
 	source, err := o.systems.FindSnapshot(ctx, s.Cluster, request.Snapshot, version, spec)
+	if wanted := s.ControlPlane.Spec; err != nil && (version != wanted.Version || s.TargetConfig != nil && isOutdated(spec, wanted.KubeadmConfigSpec)) {
+		// The user may have corrected the spec, which no rollout can apply without a quorum.
+		source, err = o.systems.FindSnapshot(ctx, s.Cluster, request.Snapshot, wanted.Version, wanted.KubeadmConfigSpec)
+		s.NeedsNewMachine = true
+	}
 	s.Source = plan.Observed(source, err, s.Now)
 	return nil
+}
+
+// isOutdated compares the settings that a snapshot has to match.
+func isOutdated(made, wanted bootstrapv1.KubeadmConfigSpec) bool {
+	return !reflect.DeepEqual(made.ClusterConfiguration, wanted.ClusterConfiguration) || !reflect.DeepEqual(made.Files, wanted.Files)
 }
 
 func (o observer) observeRestore(ctx context.Context, reader engine.Reader, s *Snapshot, record restore.Record) error {

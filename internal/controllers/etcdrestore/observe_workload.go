@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"slices"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -19,6 +21,10 @@ import (
 
 // Workload is the content of a restored cluster.
 type Workload struct {
+	// Old is true if the answer is from the cluster before the restore.
+	Old bool
+	// Alive are the Nodes without a Machine whose kubelets have reached the restored cluster.
+	Alive []string
 	// Nodes are from the API server.
 	Nodes []corev1.Node
 	// ReadyInCache are the Nodes that health checks see as Ready.
@@ -44,6 +50,14 @@ func readThroughQuorum(ctx context.Context, reader engine.Reader, cluster *clust
 	return client.IgnoreNotFound(live.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceSystem, Name: "kubeadm-config"}, &corev1.ConfigMap{}))
 }
 
+// storesItself recognizes a cluster that manages itself, however its controllers were installed.
+func storesItself(ctx context.Context, reader engine.Reader, cluster *clusterv1.Cluster) bool {
+	stored := &unstructured.Unstructured{}
+	stored.SetGroupVersionKind(kind)
+	live, err := liveReader(ctx, reader, cluster)
+	return err == nil && live.Get(ctx, client.ObjectKeyFromObject(cluster), stored) == nil && stored.GetUID() == cluster.UID
+}
+
 func observeWorkload(ctx context.Context, reader engine.Reader, s state) (Workload, error) {
 	live, err := liveReader(ctx, reader, s.Cluster)
 	if err != nil {
@@ -57,20 +71,29 @@ func observeWorkload(ctx context.Context, reader engine.Reader, s state) (Worklo
 	if err := cmp.Or(live.List(ctx, nodes), cache.List(ctx, cached)); err != nil {
 		return Workload{}, fmt.Errorf("list Nodes: %w", err)
 	}
-	workload := Workload{Nodes: nodes.Items}
+	workload := Workload{Nodes: nodes.Items, Old: !s.running.HasWritten(nodes.ResourceVersion)}
 	for i := range cached.Items {
 		if isReady(&cached.Items[i]) {
 			workload.ReadyInCache = append(workload.ReadyInCache, cached.Items[i].Name)
 		}
 	}
-	workload.StalePods, err = observeStalePods(ctx, live, s, nodes.Items)
+	for _, node := range staleNodes(s, workload) {
+		lease := &coordinationv1.Lease{}
+		if err := live.Get(ctx, client.ObjectKey{Namespace: corev1.NamespaceNodeLease, Name: node.Name}, lease); client.IgnoreNotFound(err) != nil {
+			return workload, fmt.Errorf("read the Lease of Node %s: %w", node.Name, err)
+		}
+		if s.running.HasWritten(lease.ResourceVersion) {
+			workload.Alive = append(workload.Alive, node.Name)
+		}
+	}
+	workload.StalePods, err = observeStalePods(ctx, live, s, workload)
 	return workload, err
 }
 
 // observeStalePods also covers Nodes that the Machine controller has deleted already. kubeadm finds the members of etcd by their Pods.
-func observeStalePods(ctx context.Context, live client.Reader, s state, nodes []corev1.Node) ([]plan.Ref, error) {
+func observeStalePods(ctx context.Context, live client.Reader, s state, workload Workload) ([]plan.Ref, error) {
 	var names []string
-	for _, node := range staleNodes(s, nodes) {
+	for _, node := range staleNodes(s, workload) {
 		names = append(names, node.Name)
 	}
 	static := &corev1.PodList{}
@@ -78,7 +101,7 @@ func observeStalePods(ctx context.Context, live client.Reader, s state, nodes []
 		return nil, fmt.Errorf("list Pods of the control plane: %w", err)
 	}
 	for _, pod := range static.Items {
-		if name := pod.Spec.NodeName; name != "" && !slices.ContainsFunc(nodes, func(node corev1.Node) bool { return node.Name == name }) {
+		if name := pod.Spec.NodeName; name != "" && !slices.ContainsFunc(workload.Nodes, func(node corev1.Node) bool { return node.Name == name }) {
 			names = append(names, name)
 		}
 	}

@@ -21,6 +21,9 @@ const (
 	// controlPlaneRole is the label and the default taint that kubeadm sets.
 	controlPlaneRole = "node-role.kubernetes.io/control-plane"
 
+	// heartbeatTimeout includes the 45 seconds in which a kubelet notices that its connection is dead.
+	heartbeatTimeout = time.Minute
+
 	// registrationTimeout is how long health checks wait for Nodes. A person needs longer to restart the kubelets.
 	registrationTimeout       = 5 * time.Minute
 	manualRegistrationTimeout = time.Hour
@@ -31,16 +34,7 @@ func removeOldNodes(s state) plan.Decision {
 	if removal := remove(s, otherMachines(s), "its etcd member belongs to the old cluster"); removal != nil {
 		return *removal
 	}
-	if !isProvisioned(s.target) {
-		return wait(s, "waiting for the bootstrap of Machine "+s.target.Name)
-	}
-	var actions []plan.Action
-	for _, node := range staleNodes(s, s.Workload.Value.Nodes) {
-		actions = append(actions, plan.Delete{Ref: s.inWorkload(nodeKind, &node), Reason: "its machine is gone"})
-	}
-	for _, pod := range s.Workload.Value.StalePods {
-		actions = append(actions, plan.Delete{Ref: pod, Immediately: true, Reason: "its machine is gone", NoEvent: true})
-	}
+	actions := deleteStale(s)
 	if !s.running.Manual {
 		restart := restore.RestartKubelets{Cluster: plan.RefTo(kind, s.Cluster), ID: s.running.ID}
 		for _, machine := range nodeMachines(s) {
@@ -51,6 +45,17 @@ func removeOldNodes(s state) plan.Decision {
 	return act("removing old Nodes and restarting the kubelets", append(actions, advance(s, restore.Registering, "the old Nodes are removed"))...)
 }
 
+func deleteStale(s state) []plan.Action {
+	var actions []plan.Action
+	for _, node := range staleNodes(s, s.Workload.Value) {
+		actions = append(actions, plan.Delete{Ref: s.inWorkload(nodeKind, &node), Reason: "its machine is gone"})
+	}
+	for _, pod := range s.Workload.Value.StalePods {
+		actions = append(actions, plan.Delete{Ref: pod, Immediately: true, Reason: "its machine is gone", NoEvent: true})
+	}
+	return actions
+}
+
 // nodeMachines returns the Machines that should have a Node.
 func nodeMachines(s state) []*clusterv1.Machine {
 	return slices.DeleteFunc(slices.Clone(s.Machines), func(machine *clusterv1.Machine) bool {
@@ -59,16 +64,18 @@ func nodeMachines(s state) []*clusterv1.Machine {
 }
 
 // staleNodes returns the Nodes of earlier machines, also if a present one has the same name. Workers that never had a Machine stay.
-func staleNodes(s state, nodes []corev1.Node) []corev1.Node {
+// Other workers count only in the last step and without a heartbeat: the management cluster may be from a backup that lacks their Machines.
+func staleNodes(s state, workload Workload) []corev1.Node {
 	present, names := map[string]bool{}, map[string]bool{}
 	for _, machine := range s.Machines {
 		if !isHostDeleted(machine) {
 			present[machine.Spec.ProviderID], names[machine.Status.NodeRef.Name] = true, true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(nodes), func(node corev1.Node) bool {
+	return slices.DeleteFunc(slices.Clone(workload.Nodes), func(node corev1.Node) bool {
 		_, controlPlane := node.Labels[controlPlaneRole]
-		ours := controlPlane || node.Annotations[clusterv1.MachineAnnotation] != "" || names[node.Name]
+		silent := s.running.Step == restore.Registering && !slices.Contains(workload.Alive, node.Name)
+		ours := controlPlane || names[node.Name] || silent && node.Annotations[clusterv1.MachineAnnotation] != ""
 		// A cloud's controller sets the provider ID some time after the registration.
 		return !ours || node.Spec.ProviderID == "" || present[node.Spec.ProviderID]
 	})
@@ -103,7 +110,10 @@ func awaitNodes(s state) plan.Decision {
 		}
 		return wait(s, message)
 	}
-	return act("", append(forgetKeys(s), advance(s, restore.Done, "etcd is restored"))...)
+	if len(staleNodes(s, s.Workload.Value)) > 0 && s.Now.Sub(s.running.Since) < heartbeatTimeout {
+		return wait(s, "waiting a minute for heartbeats of Nodes without a Machine")
+	}
+	return act("", append(slices.Concat(deleteStale(s), forgetKeys(s)), advance(s, restore.Done, "etcd is restored"))...)
 }
 
 // markControlPlane repeats the last step of kubeadm for a Node that has registered again. It returns nil if there is nothing to do.

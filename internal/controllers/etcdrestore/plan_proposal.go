@@ -25,8 +25,16 @@ func propose(s state, request restore.Request) (proposal restore.Proposal, refus
 		}
 	}
 	proposal = assignRoles(s, request)
+	for _, machine := range s.controlPlanes {
+		if hooks := foreignHooks(machine); hooks != "" && machine.Name != proposal.Target {
+			proposal.Notes = append(proposal.Notes, hooks)
+		}
+	}
+	if undo := machineToUndo(s); request.Snapshot == "" && slices.Contains(proposal.Survivors, undo) {
+		proposal.Undo, proposal.Notes = undo, append(proposal.Notes, "The unfinished restore of a snapshot is undone: the data is that from before it.")
+	}
 	switch {
-	case s.Workload.OK() && request.Snapshot == "":
+	case s.Workload.OK() && request.Snapshot == "" && s.running == nil:
 		return proposal, "its API answers, so etcd has a quorum; to return to an earlier state, use slipway snapshot restore"
 	case s.Workload.OK() && len(proposal.Survivors)+len(proposal.Unfenced) == 0:
 		return proposal, "its API answers, so a member of etcd still runs; stop all of them first"
@@ -44,6 +52,20 @@ func propose(s state, request restore.Request) (proposal restore.Proposal, refus
 	return proposal, ""
 }
 
+// machineToUndo returns the survivor with a snapshot that has not come into use. Its raised revision would beat the newer data of all.
+func machineToUndo(s state) string {
+	switch r := s.running; {
+	case r == nil || s.Workload.OK():
+		return ""
+	case r.Snapshot != nil && r.Step != restore.Registering && slices.Contains(r.Survivors, r.Target) && s.Members[r.Target].InstalledBy == r.ID:
+		return r.Target
+	case r.Step == restore.Fencing:
+		return r.Undo
+	default:
+		return ""
+	}
+}
+
 func needsSnapshot(proposal restore.Proposal, request restore.Request) bool {
 	return request.Snapshot != "" || len(proposal.Survivors) == 0 && !proposal.Manual
 }
@@ -57,7 +79,7 @@ func assignRoles(s state, request restore.Request) restore.Proposal {
 		member := s.Members[machine.Name]
 		if member.HasData() && !proposal.Manual {
 			proposal.Survivors = append(proposal.Survivors, machine.Name)
-			if isBetterTarget(machine, target) {
+			if isBetterTarget(machine, target) && !s.NeedsNewMachine {
 				target, proposal.Target = machine, machine.Name
 			}
 			continue

@@ -49,6 +49,13 @@ func continueRestore(s state) plan.Decision {
 		return startAgain(s, fmt.Sprintf("the API on Machine %s does not answer (%s)", s.target.Name, s.Workload.Err))
 	case !s.Workload.OK():
 		return wait(s, fmt.Sprintf("waiting for the API on Machine %s", s.target.Name))
+	case s.Workload.Value.Old:
+		return plan.Block(clusterv1.RestoreBlockedReason, "the old cluster answers at the endpoint; switch off the machines of "+
+			plan.JoinFirst(s.running.Lost, 5, ", ")).RecheckAt(s.Now.Add(recheckSoon))
+	case !isProvisioned(s.target) && !s.running.Manual && s.Now.Sub(s.running.Since) > startTimeout:
+		return startAgain(s, fmt.Sprintf("the bootstrap of Machine %s does not end", s.target.Name))
+	case !isProvisioned(s.target):
+		return wait(s, "waiting for the bootstrap of Machine "+s.target.Name)
 	case s.running.Step == restore.Starting:
 		return removeOldNodes(s)
 	default:
@@ -83,13 +90,23 @@ func fence(s state) plan.Decision {
 	if len(fences) > 0 {
 		return act("stopping the old members", fences...)
 	}
-	if removal := remove(s, lostMachines(s), "it is lost, and its etcd member must not return"); removal != nil {
-		return *removal
+	source := restore.Install{Cluster: plan.RefTo(kind, s.Cluster), ID: s.running.ID, Snapshot: s.running.SnapshotName(), Survivors: fenced, Undo: s.running.Undo}
+	fromSurvivors := source.Snapshot == "" && !s.running.Manual
+	if fromSurvivors && len(fenced) == 0 {
+		return startAgain(s, "the Machines with etcd's data are gone")
 	}
-	return install(s, fenced)
+	removal := remove(s, lostMachines(s), "it is lost, and its etcd member must not return")
+	if removal == nil {
+		return install(s, source)
+	}
+	if fromSurvivors && slices.ContainsFunc(removal.Actions, func(action plan.Action) bool { return action.Verb() == "delete" }) {
+		removal.Outcome.Message = "checking the surviving data"
+		removal.Actions = slices.Insert(removal.Actions, 0, operate(restore.Verify(source), "the lost machines may have the only intact copy"))
+	}
+	return *removal
 }
 
-func install(s state, fenced []plan.Ref) plan.Decision {
+func install(s state, operation restore.Install) plan.Decision {
 	if s.target == nil {
 		return wait(s, fmt.Sprintf("waiting for KubeadmControlPlane %s to create a Machine", s.ControlPlane.Name))
 	}
@@ -97,8 +114,6 @@ func install(s state, fenced []plan.Ref) plan.Decision {
 	switch member := s.Members[s.target.Name]; {
 	case s.running.Manual:
 		return act("", next)
-	case s.running.Snapshot == nil && len(fenced) == 0:
-		return startAgain(s, "the Machines with etcd's data are gone")
 	case member.State == restore.Unsupported:
 		return startAgain(s, fmt.Sprintf("the provider of Machine %s needs the manual steps", s.target.Name))
 	case member.State == restore.Gone:
@@ -106,10 +121,8 @@ func install(s state, fenced []plan.Ref) plan.Decision {
 	case member.State == restore.Silent:
 		return wait(s, fmt.Sprintf("waiting for the new Machine %s to boot", s.target.Name))
 	}
-	return act("restoring the data on Machine "+s.target.Name, operate(restore.Install{
-		Cluster: plan.RefTo(kind, s.Cluster), Machine: plan.RefTo(machineKind, s.target), ID: s.running.ID, New: s.running.Target == "",
-		Snapshot: s.running.SnapshotName(), Survivors: fenced,
-	}, "all old members are fenced"), next)
+	operation.Machine, operation.New = plan.RefTo(machineKind, s.target), s.running.Target == ""
+	return act("restoring the data on Machine "+s.target.Name, operate(operation, "all old members are fenced"), next)
 }
 
 func advance(s state, step restore.Step, reason string) plan.Action {
@@ -163,7 +176,23 @@ func remove(s state, list []*clusterv1.Machine, reason string) *plan.Decision {
 	if len(actions) > 0 {
 		return new(act(message, actions...))
 	}
+	for _, machine := range list {
+		if hooks := foreignHooks(machine); hooks != "" && s.Now.Sub(machine.DeletionTimestamp.Time) > time.Minute {
+			return new(plan.Block(clusterv1.RestoreBlockedReason, hooks).RecheckAt(s.Now.Add(recheckSoon)))
+		}
+	}
 	return new(wait(s, message))
+}
+
+// foreignHooks describes the hooks of other controllers on a Machine; empty for none.
+func foreignHooks(machine *clusterv1.Machine) string {
+	_, drain := machines.DeletionHooks(machine, clusterv1.PreDrainDeleteHookAnnotationPrefix)
+	_, terminate := machines.DeletionHooks(machine, clusterv1.PreTerminateDeleteHookAnnotationPrefix)
+	if len(drain)+len(terminate) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Machine %s has deletion hooks; if their controllers need the cluster's API, remove these annotations: %s",
+		machine.Name, plan.JoinFirst(append(drain, terminate...), 5, ", "))
 }
 
 func isProvisioned(machine *clusterv1.Machine) bool {

@@ -39,6 +39,8 @@ func (o Operator) install(ctx context.Context, install restore.Install) error {
 	id, mode := fmt.Sprint(install.ID), "fenced"
 	if install.New {
 		mode = "new"
+	} else if install.Undo == install.Machine.Name {
+		mode = "undo"
 	}
 	if facts["installed"] != id {
 		peer, _, _ := strings.Cut(facts["peer"], ",")
@@ -87,7 +89,9 @@ func (o Operator) build(ctx context.Context, install restore.Install, member etc
 	if err != nil {
 		return err
 	}
-	if err := etcdfiles.Restore(database, install.Snapshot != "", filepath.Join(folder, "data"), member, time.Now()); err != nil {
+	// The controller recognizes the restored cluster by its revision, also if this clock is behind.
+	now := time.Unix(max(time.Now().Unix(), install.ID)+1, 0)
+	if err := etcdfiles.Restore(database, install.Snapshot != "", filepath.Join(folder, "data"), member, now); err != nil {
 		return err
 	}
 	return etcdfiles.Edit(filepath.Join(folder, "data", "member", "snap", "db"), func(data etcdfiles.Editor) error {
@@ -112,10 +116,14 @@ func (o Operator) fetchBestSurvivor(ctx context.Context, install restore.Install
 	var damaged []string
 	best, candidate := int64(-1), path+".candidate"
 	for _, machine := range install.Survivors {
+		source := "snap/db"
+		if machine.Name == install.Undo {
+			source = "db.before-restore"
+		}
 		node, err := o.connect(ctx, machine)
 		if err == nil {
 			err = writeFile(candidate, func(file io.Writer) error {
-				return node.Run(ctx, prologue+downloadScript, nil, &limitedWriter{file, maxDatabaseBytes}, fmt.Sprint(install.ID))
+				return node.Run(ctx, prologue+downloadScript, nil, &limitedWriter{file, maxDatabaseBytes}, fmt.Sprint(install.ID), source)
 			})
 		}
 		if err != nil {
@@ -125,7 +133,7 @@ func (o Operator) fetchBestSurvivor(ctx context.Context, install restore.Install
 		if err != nil {
 			damaged = append(damaged, fmt.Sprintf("Machine %s: %.200s", machine.Name, err))
 		}
-		if err == nil && status.Revision > max(best, 1) {
+		if err == nil && status.Revision > best {
 			best, err = status.Revision, os.Rename(candidate, path)
 		} else {
 			err = os.Remove(candidate)
@@ -136,9 +144,9 @@ func (o Operator) fetchBestSurvivor(ctx context.Context, install restore.Install
 	}
 	if best < 0 {
 		return fmt.Errorf("no surviving database is usable (%s); run slipway snapshot restore %s --again --from SNAPSHOT",
-			cmp.Or(strings.Join(damaged, "; "), "all are empty"), install.Cluster.Name)
+			strings.Join(damaged, "; "), install.Cluster.Name)
 	}
-	return nil
+	return o.refuseOutdated(ctx, install.Cluster, best)
 }
 
 func writeFile(path string, write func(io.Writer) error) error {

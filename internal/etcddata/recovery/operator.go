@@ -113,6 +113,7 @@ func (o Operator) inspect(ctx context.Context, machine *clusterv1.Machine) resto
 		facts, err = readFacts(ctx, node)
 	}
 	fencedBy, _ := strconv.ParseInt(facts["fenced"], 10, 64)
+	installedBy, _ := strconv.ParseInt(facts["installed"], 10, 64)
 	switch {
 	case errors.Is(err, access.ErrUnsupported):
 		return restore.Member{State: restore.Unsupported}
@@ -120,12 +121,14 @@ func (o Operator) inspect(ctx context.Context, machine *clusterv1.Machine) resto
 		return restore.Member{State: restore.Gone}
 	case err != nil:
 		return restore.Member{State: restore.Silent, Problem: err.Error()}
+	case facts["data"] == "" && facts["running"] == "true":
+		return restore.Member{State: restore.Silent, Problem: "etcd runs there, but its database is not in its data directory on the machine"}
 	case facts["data"] == "":
-		return restore.Member{State: restore.Empty, FencedBy: fencedBy}
+		return restore.Member{State: restore.Empty, FencedBy: fencedBy, InstalledBy: installedBy}
 	case facts["running"] == "":
-		return restore.Member{State: restore.Stopped, FencedBy: fencedBy}
+		return restore.Member{State: restore.Stopped, FencedBy: fencedBy, InstalledBy: installedBy}
 	default:
-		return restore.Member{State: restore.Running, FencedBy: fencedBy}
+		return restore.Member{State: restore.Running, FencedBy: fencedBy, InstalledBy: installedBy}
 	}
 }
 

@@ -63,6 +63,8 @@ func (folders) Get(_ context.Context, key client.ObjectKey, object client.Object
 	return nil
 }
 
+func (folders) List(context.Context, client.ObjectList, ...client.ListOption) error { return nil }
+
 func (f folders) Connect(_ context.Context, machine *clusterv1.Machine) (access.Node, error) {
 	stream := func(ctx context.Context, argv []string, stdin io.Reader, stdout io.Writer) ([]byte, int, error) {
 		command, stderr := exec.CommandContext(ctx, argv[0], argv[1:]...), &bytes.Buffer{}
@@ -158,6 +160,10 @@ func TestInstallFromSurvivors(t *testing.T) {
 		t.Errorf("these members would start: %v", manifests)
 	}
 	f.withEtcd("behind", func(ctx context.Context, c *clientv3.Client) { expectKeys(ctx, t, c, "a", "b", "new") })
+
+	must(t, o.Operate(t.Context(), restore.Fence{Machine: behind, ID: 6}))
+	must(t, o.Operate(t.Context(), restore.Install{Machine: behind, ID: 6, Survivors: []plan.Ref{behind}, Undo: "behind"}))
+	f.withEtcd("behind", func(ctx context.Context, c *clientv3.Client) { expectKeys(ctx, t, c, "a") })
 }
 
 func TestOnlyOwnControllersAreRemoved(t *testing.T) {

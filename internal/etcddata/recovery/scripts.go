@@ -36,7 +36,7 @@ member=$root${data:-/var/lib/etcd}/member
 
 // inspectScript prints one "key=value" in each line. Without containerd's answer, etcd may run.
 const inspectScript = `[ ! -s "$member/snap/db" ] || echo data=true
-found=$(tasks etcd 2>/dev/null) && [ -z "$found" ] || echo running=true
+if found=$(tasks etcd 2>/dev/null); then [ -z "$found" ] || echo running=true; else echo running=unknown; fi
 if [ ! -e "$manifests/etcd.yaml" ] || [ "$(marker fenced)" = "$(marker installed)" ]; then echo "fenced=$(marker fenced)"; fi
 echo "installed=$(marker installed)"
 echo "name=$(flag name)"
@@ -59,10 +59,10 @@ for name in $components; do
 done
 mark fenced`
 
-// downloadScript prints the database.
+// downloadScript prints a database, whose path is the second argument.
 const downloadScript = `begin
 has fenced && ! has installed || fail "the machine is not fenced"
-cat "$member/snap/db"`
+cat "$member/$2"`
 
 // staging selects the folder for the new data by the second argument. A fenced machine has it in the file system of etcd.
 const staging = `if [ "$2" = new ]; then stage=$dir/data/member; else stage=$member/restore; has fenced || fail "the machine is not fenced"; fi
@@ -83,7 +83,7 @@ if ! has installed; then
   [ -s "$stage/snap/db" ] || fail "the uploaded data is gone, and is sent again"
   if [ "$2" != new ]; then
     mkdir -p "$member/snap" || exit
-    if ! has saved; then
+    if [ "$2" != undo ] && ! has saved; then
       [ ! -e "$member/snap/db" ] || ln -f "$member/snap/db" "$member/db.before-restore" || exit
       mark saved
     fi

@@ -16,6 +16,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/etcddata/store"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
@@ -94,10 +95,31 @@ func (o Operator) fetchSnapshot(ctx context.Context, ref plan.Ref, name, path st
 	return writeFile(path, func(file io.Writer) error { return from.Read(ctx, key, name, file, keys...) })
 }
 
+// refuseOutdated detects a survivor whose member had stopped long before the others. A store that fails must not stop a recovery.
+func (o Operator) refuseOutdated(ctx context.Context, ref plan.Ref, revision int64) error {
+	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
+	defer cancel()
+	key, cluster := client.ObjectKey{Namespace: ref.Namespace, Name: ref.Name}, &clusterv1.Cluster{}
+	if err := o.Objects.Get(ctx, key, cluster); err != nil {
+		return err
+	}
+	var all []snapshots.Info
+	if from, _, err := o.open(ctx, cluster); err == nil {
+		all, _ = from.List(ctx, key)
+	}
+	for _, info := range all {
+		if info.ClusterUID == lifecycle.FirstUID(cluster) && info.Revision > revision {
+			return fmt.Errorf("a snapshot is newer than all surviving databases; run slipway snapshot restore %s --again --from %s, "+
+				"or take the Cluster out of its policy to accept the older data", ref.Name, info.Name)
+		}
+	}
+	return nil
+}
+
 // verify builds a data directory and drops it, which also shows that the controllers have room for that.
 func (o Operator) verify(ctx context.Context, verify restore.Verify) error {
 	return inTemporaryFolder(verify.Cluster, func(folder string) error {
 		member := etcdfiles.Member{Name: "check", PeerURL: "https://127.0.0.1:2380"}
-		return o.build(ctx, restore.Install{Cluster: verify.Cluster, Snapshot: verify.Snapshot}, member, folder)
+		return o.build(ctx, restore.Install(verify), member, folder)
 	})
 }

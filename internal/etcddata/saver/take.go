@@ -191,12 +191,15 @@ func (s *Saver) checkKey(ctx context.Context, policy *etcdv1.EtcdSnapshotPolicy,
 
 // prune reads the Cluster before each removal, because a restore may have started that needs the snapshot.
 func (s *Saver) prune(ctx context.Context, take snapshots.Take, place *store.Store, verified snapshots.Info, retention etcdv1.Retention) error {
+	if take.Reason == snapshots.OnRequest {
+		return nil // users request one before they restore an old one
+	}
 	list, err := place.List(ctx, clusterKey(take))
 	if err != nil {
 		return err
 	}
 	for _, name := range snapshots.Expired(list, verified, retention) {
-		if _, err := s.activeCluster(ctx, take); err != nil {
+		if cluster, err := s.activeCluster(ctx, take); err != nil || cluster.Annotations[clusterv1.EtcdRestoreRequestAnnotation] != "" {
 			return nil // the next snapshot continues
 		}
 		if err := place.Remove(ctx, clusterKey(take), name); err != nil {

@@ -6,13 +6,15 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
-	"io"
 	"path/filepath"
 	"slices"
 	"testing"
 
+	"github.com/slipway-project/slipway/internal/system/etcdfiles"
 	"go.etcd.io/bbolt"
 )
+
+const minPageSize, pageHeader = 1024, 16
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -48,7 +50,7 @@ func withChecksum(database []byte) []byte {
 }
 
 func check(snapshot []byte) (int64, error) {
-	return checkSnapshot(bytes.NewReader(snapshot), int64(len(snapshot)))
+	return etcdfiles.CheckSnapshot(bytes.NewReader(snapshot), int64(len(snapshot)))
 }
 
 func TestRevisionIsRead(t *testing.T) {
@@ -78,7 +80,7 @@ func FuzzDatabase(f *testing.F) {
 	f.Add(newDatabase(f, 1, 0))
 	f.Add(newDatabase(f, 40, 0))
 	f.Fuzz(func(t *testing.T, content []byte) {
-		if revision, err := checkDatabase(io.NewSectionReader(bytes.NewReader(content), 0, int64(len(content)))); err == nil && revision <= 0 {
+		if revision, err := check(withChecksum(content)); err == nil && revision <= 0 {
 			t.Errorf("revision %d is accepted", revision)
 		}
 	})

@@ -23,6 +23,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
+	"github.com/slipway-project/slipway/internal/system/etcdfiles"
 )
 
 // SaveTimeout limits Save. An older file without a description is therefore left over from a killed process.
@@ -41,7 +42,7 @@ func (s *Store) Save(ctx context.Context, cluster types.NamespacedName, info sna
 		return info, err
 	}
 	defer plain.Close()
-	if info.Revision, err = checkSnapshot(plain, size); err != nil {
+	if info.Revision, err = etcdfiles.CheckSnapshot(plain, size); err != nil {
 		return info, fmt.Errorf("the snapshot that etcd sent is %w: %w; if this repeats, replace the Machine of that member", ErrDamaged, err)
 	}
 	info.Name, info.Size = info.Time.UTC().Format(nameTime)+"-"+strings.ToLower(rand.Text()[:4]), size

@@ -33,22 +33,24 @@ type Member struct {
 	State State
 	// Problem explains Silent.
 	Problem string
-	// FencedBy is the ID of the restore that has stopped the old member; 0 for none.
-	FencedBy int64
+	// FencedBy is the ID of the restore that has stopped the old member, and InstalledBy that of the last Install; 0 for none.
+	FencedBy, InstalledBy int64
 }
 
 // HasData reports whether the machine's database can be read.
 func (m Member) HasData() bool { return m.State == Running || m.State == Stopped }
 
-// Verify reads a whole snapshot, and changes nothing.
-type Verify struct {
-	Cluster  plan.Ref
-	Snapshot string
-}
+// Verify reads the whole source of an Install, and changes nothing.
+type Verify Install
 
 // Target returns the Cluster.
 func (o Verify) Target() plan.Ref { return o.Cluster }
-func (o Verify) String() string   { return "verify snapshot " + o.Snapshot }
+func (o Verify) String() string {
+	if o.Snapshot == "" {
+		return "verify the surviving databases"
+	}
+	return "verify snapshot " + o.Snapshot
+}
 
 // Fence stops the kubelet and the control plane of a machine. The control plane stays off after a reboot, and the data stays. It does nothing
 // after the Install of the same restore, and fails after an operation of a later one.
@@ -70,6 +72,8 @@ type Install struct {
 	// Snapshot is the source. Without one it is the intact database with the highest revision among the Survivors.
 	Snapshot  string
 	Survivors []plan.Ref
+	// Undo is that of the Proposal.
+	Undo string
 }
 
 // Target returns the Machine.

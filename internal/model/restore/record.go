@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -46,6 +47,8 @@ type Proposal struct {
 	Lost []string `json:"lost,omitempty"`
 	// Target is the Survivor that runs the restored member; empty for a new Machine.
 	Target string `json:"target,omitempty"`
+	// Undo is a Survivor on which an unfinished restore has installed a snapshot. Its database from before that counts.
+	Undo   string `json:"undo,omitempty"`
 	Manual bool   `json:"manual,omitempty"`
 	// Unfenced are lost Machines that may still run etcd. A Proposal that has any cannot begin.
 	Unfenced []string `json:"unfenced,omitempty"`
@@ -55,7 +58,7 @@ type Proposal struct {
 
 // SameEffect reports whether two proposals treat all Machines and the data alike.
 func (p Proposal) SameEffect(other Proposal) bool {
-	return p.SnapshotName() == other.SnapshotName() && p.Target == other.Target && p.Manual == other.Manual &&
+	return p.SnapshotName() == other.SnapshotName() && p.Target == other.Target && p.Manual == other.Manual && p.Undo == other.Undo &&
 		slices.Equal(p.Survivors, other.Survivors) && slices.Equal(p.Lost, other.Lost)
 }
 
@@ -111,6 +114,15 @@ type Record struct {
 // IsTarget reports whether a Machine runs the restored member.
 func (r Record) IsTarget(machine *clusterv1.Machine) bool {
 	return machine.Name == r.Target || r.Target == "" && machine.Annotations[clusterv1.RestoredEtcdAnnotation] == fmt.Sprint(r.ID)
+}
+
+// HasWritten reports whether a resource version is from the restored cluster, whose revisions begin at the time of the ID in microseconds.
+func (r Record) HasWritten(resourceVersion string) bool {
+	revision, _ := strconv.ParseInt(resourceVersion, 10, 64)
+	if r.Manual {
+		revision += time.Minute.Microseconds() // the machine's clock has raised it
+	}
+	return revision >= time.Unix(r.ID, 0).UnixMicro()
 }
 
 // RequestOf returns nil if a Cluster has no request.

@@ -44,10 +44,11 @@ func ManualSteps(tree clustertree.Tree, proposal restore.Proposal) []string {
 	}, data, []string{
 		"3. Let Slipway delete these machines with their disks, and create a new one, whose bootstrap waits for the data:", start,
 		"4. Copy etcd.db to the new machine, and run there, with its own ADDRESS:",
-		"     peer=https://ADDRESS:2380 name=$(hostname) now=$(date +%s)",
+		"     peer=https://ADDRESS:2380 name=$(hostname) now=$(date +%s) revision=$(etcdutl snapshot status etcd.db | cut -d , -f 2)",
 		"     etcdutl snapshot restore etcd.db --skip-hash-check --data-dir " + restore.Folder + "/data --name $name --initial-cluster $name=$peer \\",
-		"       --initial-advertise-peer-urls $peer --initial-cluster-token restore-$now --bump-revision ${now}000000 --mark-compacted &&",
+		"       --initial-advertise-peer-urls $peer --initial-cluster-token restore-$now --bump-revision $((now * 1000000 - revision)) --mark-compacted &&",
 		"       touch " + restore.Folder + "/installed",
+		"   If etcd had an alarm, clear it with etcdctl alarm disarm as soon as etcd runs.",
 		"5. When the API answers, restart the kubelet within an hour on: " + describe(tree.WorkerMachines()),
 		"     systemctl restart kubelet",
 	})

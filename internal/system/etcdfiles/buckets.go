@@ -5,42 +5,12 @@ package etcdfiles
 import (
 	"bytes"
 	"errors"
-	"os"
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"google.golang.org/protobuf/proto"
 )
-
-// walk visits each page in the caller's goroutine. The library's own check runs in another one, where a page behind the end of the file
-// would end the process.
-func walk(path string) error {
-	file, err := os.Stat(path)
-	if err != nil {
-		return err
-	}
-	db, err := bolt.Open(path, 0o400, &bolt.Options{ReadOnly: true})
-	if err != nil {
-		return err
-	}
-	defer func() { _ = db.Close() }()
-	return db.View(func(tx *bolt.Tx) error {
-		if tx.Size() > file.Size() {
-			return errors.New("the end of the file is missing")
-		}
-		return tx.ForEach(func(_ []byte, bucket *bolt.Bucket) error {
-			var last []byte
-			return bucket.ForEach(func(key, _ []byte) error {
-				if last != nil && bytes.Compare(last, key) >= 0 {
-					return errors.New("its keys are out of order")
-				}
-				last = key
-				return nil
-			})
-		})
-	})
-}
 
 // Editor changes a database that no etcd uses.
 type Editor struct{ tx *bolt.Tx }

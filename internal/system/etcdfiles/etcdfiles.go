@@ -30,7 +30,7 @@ func guarded(work func() error) (err error) {
 // Status reads all pages and keys of a database, because the checksum of a snapshot does not detect damage in the original.
 func Status(path string) (status snapshot.Status, err error) {
 	err = guarded(func() (err error) {
-		if err = walk(path); err == nil {
+		if err = checkFile(path); err == nil {
 			status, err = snapshot.NewV3(zap.NewNop()).Status(path)
 		}
 		if err != nil {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package etcdfiles
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
+	"os"
 )
 
 // The file format of bbolt, version 2. Its library maps the whole file into memory, and some damage ends the process in a way that
@@ -27,9 +28,9 @@ const (
 
 var little = binary.LittleEndian
 
-// checkSnapshot verifies the checksum at the end of a snapshot, and returns its revision. It also visits all pages and keys, because
+// CheckSnapshot verifies the checksum at the end of a snapshot, and returns its revision. It also visits all pages and keys, because
 // etcd computes the checksum while it sends, over a damaged database too.
-func checkSnapshot(file io.ReaderAt, size int64) (revision int64, err error) {
+func CheckSnapshot(file io.ReaderAt, size int64) (revision int64, err error) {
 	size -= sha256.Size
 	stated, sum := make([]byte, sha256.Size), sha256.New()
 	if _, err := file.ReadAt(stated, size); err != nil {
@@ -59,18 +60,47 @@ type bucket struct {
 	lastKey []byte
 }
 
-// checkDatabase starts at the first of the two meta pages, which is the current one in a snapshot.
-func checkDatabase(file *io.SectionReader) (revision int64, err error) {
-	d := database{file: file, unread: 2 * file.Size()}
-	meta, err := d.read(file, pageHeader, 64)
+// checkFile checks a snapshot or the database of a member, before the libraries read it.
+func checkFile(path string) error {
+	file, err := os.Open(path)
 	if err != nil {
-		return 0, err
+		return err
+	}
+	defer func() { _ = file.Close() }()
+	size, err := file.Seek(0, io.SeekEnd)
+	if err == nil {
+		_, err = checkDatabase(io.NewSectionReader(file, 0, size))
+	}
+	return err
+}
+
+// readMeta returns nil if there is no valid meta page at the offset.
+func (d *database) readMeta(offset int64) []byte {
+	meta, err := d.read(d.file, offset+pageHeader, 64)
+	if err != nil {
+		return nil
 	}
 	sum := fnv.New64a()
 	sum.Write(meta[:56])
-	d.pageSize = int64(little.Uint32(meta[8:]))
-	if little.Uint32(meta) != boltMagic || little.Uint32(meta[4:]) != boltVersion || little.Uint64(meta[56:]) != sum.Sum64() || d.pageSize < minPageSize {
+	if little.Uint32(meta) != boltMagic || little.Uint32(meta[4:]) != boltVersion || little.Uint64(meta[56:]) != sum.Sum64() {
+		return nil
+	}
+	return meta
+}
+
+// checkDatabase starts at the meta page with the later transaction.
+func checkDatabase(file *io.SectionReader) (revision int64, err error) {
+	d := database{file: file, unread: 2 * file.Size()}
+	meta := d.readMeta(0)
+	if meta == nil || little.Uint32(meta[8:]) < minPageSize {
 		return 0, errors.New("it has no valid header")
+	}
+	d.pageSize = int64(little.Uint32(meta[8:]))
+	if second := d.readMeta(d.pageSize); second != nil && little.Uint64(second[48:]) > little.Uint64(meta[48:]) {
+		meta = second
+	}
+	if little.Uint64(meta[40:]) > uint64(file.Size()/d.pageSize) {
+		return 0, errors.New("it is incomplete")
 	}
 	d.visited = make([]bool, file.Size()/d.pageSize)
 	if err := d.visitPage(little.Uint64(meta[16:]), &bucket{}, 0); err != nil {
