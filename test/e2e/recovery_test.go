@@ -189,11 +189,15 @@ func TestLostQuorum(t *testing.T) {
 			r.recoverCluster()
 		})
 	})
-	r.stage("all destroyed", func(*testing.T) {
+	r.stage("all destroyed", func(t *testing.T) {
 		r.snapshot()
 		r.expectReturn("saved", func() {
+			old := r.w.machineNames(t, true)
 			r.destroy(3)
 			r.recoverCluster("--key", r.keyFile)
+			if names := r.w.machineNames(t, true); slices.ContainsFunc(names, func(name string) bool { return slices.Contains(old, name) }) {
+				t.Errorf("the Machines %v reuse names of %v", names, old)
+			}
 		})
 	})
 	r.w.testPods(t, 1)

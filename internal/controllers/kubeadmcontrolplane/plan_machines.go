@@ -168,7 +168,7 @@ func nameGenerator(s Snapshot) machines.NameGenerator {
 		template = "{{ .kubeadmControlPlane.name }}-{{ .random }}"
 	}
 	return machines.NameGenerator{
-		Template: template, Owner: s.ControlPlane, Existing: machines.Names(s.Machines),
+		Template: template, Owner: s.ControlPlane, Existing: append(machines.Names(s.Machines), namesBeforeRestore(s)...),
 		Values: map[string]any{
 			"kubeadmControlPlane": map[string]any{"name": s.ControlPlane.Name},
 			"cluster":             map[string]any{"name": s.Cluster.Name},

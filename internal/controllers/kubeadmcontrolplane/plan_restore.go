@@ -12,6 +12,14 @@ import (
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
+// namesBeforeRestore must not be used again. A restore removes the hooks itself, so these Machines may be gone before their ordinal is recorded.
+func namesBeforeRestore(s Snapshot) []string {
+	if record, _ := restore.RecordOf(s.Cluster); record != nil {
+		return slices.Concat(record.Survivors, record.Lost)
+	}
+	return nil
+}
+
 // holdForRestore changes no Machine while etcd is restored. It only creates one for the data, if none has survived.
 func holdForRestore(s *state) *plan.Decision {
 	if !restore.InProgress(s.Cluster) {

@@ -83,7 +83,7 @@ func Steps(tree clustertree.Tree, id int64) []diagnosis.Step {
 	return []diagnosis.Step{
 		{Title: "Old members are fenced", Done: step.After(restore.Fencing), Detail: detail},
 		{Title: "API answers with the restored data", Done: step.After(restore.Starting), Detail: detail},
-		{Title: "Nodes have reported", Done: step == restore.Done, Detail: detail},
+		{Title: "Nodes are registered", Done: step == restore.Done, Detail: detail},
 		whole,
 	}
 }
