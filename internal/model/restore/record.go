@@ -50,7 +50,7 @@ type Proposal struct {
 	// Undo is a Survivor on which an unfinished restore has installed a snapshot. Its database from before that counts.
 	Undo   string `json:"undo,omitempty"`
 	Manual bool   `json:"manual,omitempty"`
-	// Unfenced are lost Machines that may still run etcd. A Proposal that has any cannot begin.
+	// Unfenced are lost Machines that may still run etcd. They keep a restore from beginning.
 	Unfenced []string `json:"unfenced,omitempty"`
 	// Notes are for the user.
 	Notes []string `json:"notes,omitempty"`
