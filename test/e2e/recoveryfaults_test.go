@@ -29,8 +29,7 @@ func TestSnapshotRestore(t *testing.T) {
 	r.workers = 2
 	m.waitForCluster(r.w.key, 1, 2)
 	snapshots := m.mustSlipway("snapshot", "list", "demo")
-	m.mustKubectl("", "patch", "kubeadmcontrolplane", r.w.controlPlane(t).Name, "--type=merge", "-p", fmt.Sprintf(`{"spec":{"version":%q}}`, talkTo))
-	r.w.waitForRollout(t, talkTo, func([]string) string { return "" })
+	m.mustSlipway("upgrade", "cluster", "demo", "--to", talkTo, "--control-plane-only", "--wait=6m")
 	m.waitForCluster(r.w.key, 1, 2)
 	if after := m.mustSlipway("snapshot", "list", "demo"); strings.Count(after, talkFrom) <= strings.Count(snapshots, talkFrom) {
 		t.Errorf("the upgrade has saved no snapshot:\n%s", after)

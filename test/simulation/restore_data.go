@@ -100,6 +100,7 @@ func (r *recovery) replaceEtcd(i *instance, data *database) {
 	c.memberInstances[c.etcd.Members[0].ID] = i
 	r.replaceObjects(data.objects)
 	h := r.host(i.providerID)
+	c.store.RaiseResourceVersion(uint64(time.Unix(h.installedBy, 0).UnixMicro()))
 	h.data, h.fragmented = r.currentDatabase(), false
 }
 

@@ -34,7 +34,7 @@ func (o restoreOperator) Operate(_ context.Context, operation plan.Operation) er
 func (r *recovery) operate(operation plan.Operation) error {
 	switch operation := operation.(type) {
 	case restore.Verify:
-		_, err := r.readSnapshot(operation.Snapshot)
+		_, err := r.source(restore.Install(operation))
 		return err
 	case restore.Fence:
 		h, i, err := r.enter(operation.Machine, operation.ID)

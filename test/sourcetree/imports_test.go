@@ -26,8 +26,10 @@ var imports = map[string][]string{
 	"simulate":    {"api/...", "model/...", "inmemory/...", "engine"},
 	"management":  {"api/...", "model/...", "system/...", "inmemory/apistore/rules"},
 	"etcddata":    {"api/...", "model/...", "system/...", "engine", "management/backup", "providers/access"},
-	"operations":  {"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/...", "inmemory/apistore", "etcddata/..."},
-	"page":        {"api/...", "model/...", "simulate", "operations/..."},
+	"operations": {
+		"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/...", "inmemory/apistore", "etcddata/...",
+	},
+	"page": {"api/...", "model/...", "simulate", "operations/..."},
 	"cli": {
 		"api/...", "model/...", "system/...", "page", "deploy/...", "engine", "engine/rotation", "simulate", "management/...",
 		"operations/...", "nodeimage/...", "providers/...", "etcddata/...",

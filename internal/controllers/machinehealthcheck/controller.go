@@ -112,7 +112,8 @@ func watchedClusterFields(object client.Object) string {
 		return ""
 	}
 	s := Snapshot{Cluster: cluster}
-	fields := []any{cluster.Generation, cluster.DeletionTimestamp != nil, infrastructureProvisioned(s).ok, controlPlaneInitialized(s).ok, restore.InProgress(cluster)}
+	fields := []any{cluster.Generation, cluster.DeletionTimestamp != nil, infrastructureProvisioned(s).ok, controlPlaneInitialized(s).ok}
+	fields = append(fields, restore.InProgress(cluster))
 	for _, conditionType := range machines.NodeStartupConditions {
 		if condition := conditions.Find(cluster.Status.Conditions, conditionType); condition != nil {
 			fields = append(fields, condition.Status, condition.LastTransitionTime.Unix())

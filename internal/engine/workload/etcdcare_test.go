@@ -151,7 +151,8 @@ func TestRealServerUnderNoSpace(t *testing.T) {
 	}
 	connect()
 	writes := directClient(t, server)
-	createPods(t, writes, startFakeKubelet(t, map[string]string{"etcd-a:2379": fmt.Sprint("127.0.0.1:", m.byName["a"].clientPort)}), map[string][]string{"etcd-a": nil})
+	kubelet := startFakeKubelet(t, map[string]string{"etcd-a:2379": fmt.Sprint("127.0.0.1:", m.byName["a"].clientPort)})
+	createPods(t, writes, kubelet, map[string][]string{"etcd-a": nil})
 	ballast := func(i int) *corev1.ConfigMap {
 		meta := metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: fmt.Sprint("ballast-", i)}
 		return &corev1.ConfigMap{ObjectMeta: meta, Data: map[string]string{"a": strings.Repeat("x", 900<<10)}}

@@ -247,5 +247,8 @@ func (s *Store) Find(kind schema.GroupKind, key client.ObjectKey) *unstructured.
 	return s.objects[kind][key]
 }
 
+// RaiseResourceVersion skips the versions up to one, as a restore of etcd does.
+func (s *Store) RaiseResourceVersion(to uint64) { s.resourceVersion = max(s.resourceVersion, to) }
+
 // ResourceVersion returns the latest resource version. It increases with each change.
 func (s *Store) ResourceVersion() uint64 { return s.resourceVersion }

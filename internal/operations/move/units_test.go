@@ -18,7 +18,9 @@ import (
 func graphOf(t *testing.T, lines string) *graph {
 	t.Helper()
 	kinds := map[string]schema.GroupVersionKind{}
-	for _, kind := range []schema.GroupVersionKind{clusterKind, classKind, drainRuleKind, snapshotPolicyKind, resourceSetKind, hostKind, secretKind, configMapKind} {
+	for _, kind := range []schema.GroupVersionKind{
+		clusterKind, classKind, drainRuleKind, snapshotPolicyKind, resourceSetKind, hostKind, secretKind, configMapKind,
+	} {
 		kinds[kind.Kind] = kind
 	}
 	var objects []*object

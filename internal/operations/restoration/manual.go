@@ -23,7 +23,8 @@ func ManualSteps(tree clustertree.Tree, proposal restore.Proposal) []string {
 	if tree.ControlPlane != nil {
 		dataDir, _, _ = unstructured.NestedString(tree.ControlPlane.Object, "spec", "kubeadmConfigSpec", "clusterConfiguration", "etcd", "local", "dataDir")
 	}
-	fetch := shell.Command("     slipway snapshot verify %s%s --from %s --key KEY --output-file etcd.db", name, namespace, cmp.Or(proposal.SnapshotName(), "SNAPSHOT"))
+	fetch := shell.Command("     slipway snapshot verify %s%s --from %s --key KEY --output-file etcd.db",
+		name, namespace, cmp.Or(proposal.SnapshotName(), "SNAPSHOT"))
 	start := shell.Command("     slipway snapshot restore %s%s --from %s --manual", name, namespace, proposal.SnapshotName())
 	data := []string{"2. Decrypt and check the snapshot:", fetch}
 	if proposal.Snapshot == nil {

@@ -81,8 +81,8 @@ var restoreMutants = []Mutant{
 		Scenario:    "restore after all machines were replaced",
 		Description: "Nodes of deleted machines return with the snapshot and stay",
 		File:        "internal/controllers/etcdrestore/plan_nodes.go",
-		Old:         "range staleNodes(s, s.Workload.Value.Nodes)",
-		New:         "range staleNodes(s, nil)",
+		Old:         "range staleNodes(s, s.Workload.Value)",
+		New:         "range staleNodes(s, Workload{})",
 	},
 	{
 		Name: "defragment-leader-first", Invariant: "defragmentation waits for its turn",
