@@ -3,6 +3,7 @@
 package etcdrestore
 
 import (
+	"slices"
 	"time"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -58,6 +59,10 @@ func begin(s state, proposal restore.Proposal, request string) plan.Decision {
 	record := restore.Record{Proposal: proposal, ID: s.Now.Unix(), Request: request, Step: restore.Fencing, Since: s.Now.UTC().Truncate(time.Second)}
 	if record.Notes = nil; s.last != nil {
 		record.ID = max(record.ID, s.last.ID+1)
+	}
+	if s.running != nil { // the machines that it has deleted may still return
+		deleted := slices.DeleteFunc(slices.Clone(s.running.Lost), func(name string) bool { return s.machine(name) != nil })
+		record.Lost = slices.Concat(record.Lost, deleted)
 	}
 	var actions []plan.Action
 	if source := proposal.Snapshot; source != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // blockOnTemplate blocks while the infrastructure template cannot be read. It rechecks, because a provider may be installed
@@ -178,11 +179,11 @@ func nameGenerator(s Snapshot) machines.NameGenerator {
 
 // recordOrdinal records the next ordinal of Machine names before a Machine is gone, so that its name is not used again.
 func recordOrdinal(s *state) []plan.Action {
-	if len(s.active) == len(s.all) {
+	if len(s.active) == len(s.all) && !restore.InProgress(s.Cluster) {
 		return nil
 	}
 	deleting := slices.DeleteFunc(slices.Clone(s.Machines), func(m *clusterv1.Machine) bool { return !machines.Deleting(m) })
-	value, needed := nameGenerator(s.Snapshot).OrdinalToRecord(machines.Names(deleting))
+	value, needed := nameGenerator(s.Snapshot).OrdinalToRecord(append(machines.Names(deleting), namesBeforeRestore(s.Snapshot)...))
 	if !needed {
 		return nil
 	}
