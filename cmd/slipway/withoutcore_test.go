@@ -15,7 +15,7 @@ import (
 // With --disable=core, the kinds of Cluster API's managers get neither a controller nor a CRD.
 func TestWithoutCoreLeavesClusterAPIAlone(t *testing.T) {
 	options := cli.ControllerOptions{Disabled: cli.Disabled{cli.PartCore}, InMemory: true, DefaultNetwork: true}
-	all := len(declarations()) - len(snapshotControllers(nil, cli.ControllerOptions{}))
+	all := len(declarations()) - len(snapshotControllers(nil, cli.ControllerOptions{})) - len(restoreControllers(nil, cli.ControllerOptions{}))
 	if got, want := len(enabledControllers(nil, nil, nil, options)), all-len(coreControllers())-1; got != want {
 		t.Errorf("%d of %d controllers, want %d: all except the core controllers and the default network", got, all, want)
 	}

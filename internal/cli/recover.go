@@ -135,6 +135,7 @@ func (t *tool) beginRestore(ctx context.Context, m *managementCluster, cluster *
 	}
 	request := restoration.NewRequest(m.client, cluster, flags.request)
 	defer request.Withdraw(ctx)
+	fmt.Fprintln(t.err, "Checking the machines of the control plane ...")
 	proposal, err := request.Propose(ctx)
 	if err == nil {
 		err = t.showProposal(ctx, m, cluster, proposal)
@@ -155,6 +156,7 @@ func (t *tool) beginRestore(ctx context.Context, m *managementCluster, cluster *
 			return nil, errors.Join(err, errors.New("it was not confirmed"))
 		}
 	}
+	fmt.Fprintln(t.err, "Checking them again, and the snapshot if there is one ...")
 	return request.Approve(ctx, fileKey)
 }
 
