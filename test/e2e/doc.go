@@ -15,7 +15,7 @@
 //	SLIPWAY_E2E_KILLS         number of kills in TestKill (default 20)
 //	SLIPWAY_E2E_SEED          seed of TestKill, TestMoveFaults and the pivots (default: a new one, which the test logs)
 //	SLIPWAY_E2E_UPGRADE       if set, run the long tests too: upgrades to the next minor version, faults during rollouts and moves, five
-//	                          control planes, clusterctl, the Dev kinds, a node image like kind's, and a cluster that cloud-init bootstraps;
+//	                          control planes, lost quorum, clusterctl, the Dev kinds, a node image like kind's, and a cluster that cloud-init bootstraps;
 //	                          "make e2e-long" sets it, and builds the images of both versions first
 //	SLIPWAY_E2E_HOSTS         if set, run the long tests on hosts too; "make e2e-hosts" sets it. Package testhosts describes the hosts
 //	SLIPWAY_E2E_PIVOT         if set, run the pivots on containers and on hosts too; "make e2e-pivot" sets it

@@ -49,7 +49,7 @@ func (r *recovery) checkDefragmentation(chosen etcd.Member) {
 		version, _, _ = unstructured.NestedString(seen.Object, "spec", "version")
 	}
 	for _, m := range sim.workload.members() {
-		problem := ""
+		var problem string
 		switch h := r.host(m.instance.providerID); {
 		case h.defragmenting || !m.Running:
 			problem = "does not serve"

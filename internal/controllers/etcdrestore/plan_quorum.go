@@ -52,7 +52,9 @@ var memberProblems = map[restore.State]string{
 
 // quorumProblem is empty while most members may run. A Machine that has not completed its join may be a voter or a learner.
 func quorumProblem(s state) string {
-	joined := slices.DeleteFunc(voters(s), func(machine *clusterv1.Machine) bool { return !machine.Status.NodeRef.IsDefined() || !isProvisioned(machine) })
+	joined := slices.DeleteFunc(voters(s), func(machine *clusterv1.Machine) bool {
+		return !machine.Status.NodeRef.IsDefined() || !isProvisioned(machine)
+	})
 	return cmp.Or(quorumProblemOf(s, voters(s)), quorumProblemOf(s, joined))
 }
 

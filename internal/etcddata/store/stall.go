@@ -68,7 +68,7 @@ func (s *stream) Read(into []byte) (int, error) {
 	timer := time.AfterFunc(s.patience, func() { s.cancel(stalled(s.source, s.patience)) })
 	defer timer.Stop()
 	n, err := s.pipe.Read(into)
-	if err != nil && err != io.EOF { // a wrapped EOF is a broken connection
+	if err != nil && err != io.EOF { //nolint:errorlint // a wrapped EOF is a broken connection
 		s.err = err
 	}
 	return n, err
