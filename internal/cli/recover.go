@@ -100,7 +100,7 @@ func (t *tool) restoreEtcd(ctx context.Context, flags recoverFlags, name string)
 	record, err := restoration.Running(cluster, flags.request, flags.again)
 	if record != nil {
 		p.println("A restore of Cluster %s is already in progress; --again would replace it.", key)
-		err = t.showProposal(ctx, m, cluster, record.Proposal)
+		err = t.showProposal(ctx, m, cluster, record.Proposal, true)
 	} else if err == nil {
 		record, err = t.beginRestore(ctx, m, cluster, flags)
 	}
@@ -138,7 +138,7 @@ func (t *tool) beginRestore(ctx context.Context, m *managementCluster, cluster *
 	fmt.Fprintln(t.err, "Checking the machines of the control plane ...")
 	proposal, err := request.Propose(ctx)
 	if err == nil {
-		err = t.showProposal(ctx, m, cluster, proposal)
+		err = t.showProposal(ctx, m, cluster, proposal, false)
 	}
 	if err != nil {
 		return nil, err
@@ -160,14 +160,14 @@ func (t *tool) beginRestore(ctx context.Context, m *managementCluster, cluster *
 	return request.Approve(ctx, fileKey)
 }
 
-func (t *tool) showProposal(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster, proposal restore.Proposal) error {
+func (t *tool) showProposal(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster, proposal restore.Proposal, begun bool) error {
 	lines := append([]string{""}, restoration.Consequences(proposal, t.now())...)
 	if proposal.Manual {
 		tree, err := m.readClusterTree(ctx, cluster)
 		if err != nil {
 			return err
 		}
-		lines = append(append(lines, ""), restoration.ManualSteps(tree, proposal)...)
+		lines = append(append(lines, ""), restoration.ManualSteps(tree, proposal, begun)...)
 	}
 	err := writeTable(t.out, restoration.Rows(proposal))
 	for _, line := range lines {

@@ -163,6 +163,12 @@ func TestRecover(t *testing.T) {
 	m.expectRefusal(m.slipway("snapshot", "restore", "demo", "--from", "none", "--yes"), `no snapshot "none"`)
 	r.expectReturn("saved", func() {
 		r.destroy(1)
+		eventually(t, reportTimeout, "why proposes the recovery at once", func() string {
+			if got := m.slipway("why", "cluster/demo"); !containsAll(got.stdout, []string{"delete no Machine", "slipway recover cluster demo"}) {
+				return got.String()
+			}
+			return ""
+		})
 		m.expectRefusal(m.slipway("recover", "cluster", "demo", "--yes"), "--key")
 		r.recoverCluster("--key", r.keyFile)
 	})

@@ -42,7 +42,7 @@ func removeOldNodes(s state) plan.Decision {
 		}
 		actions = append(actions, operate(restart, "a kubelet registers its Node only at its start"))
 	}
-	return act("removing old Nodes and restarting the kubelets", append(actions, advance(s, restore.Registering, "the old Nodes are removed"))...)
+	return act("removing old Nodes", append(actions, advance(s, restore.Registering, "the old Nodes are removed"))...)
 }
 
 func deleteStale(s state) []plan.Action {
@@ -104,7 +104,7 @@ func awaitNodes(s state) plan.Decision {
 		deadline = s.running.Since.Add(manualRegistrationTimeout)
 	}
 	if len(missing) > 0 && s.Now.Before(deadline) {
-		message := fmt.Sprintf("waiting until %s for the Nodes of %s", deadline.UTC().Format(time.RFC3339), plan.JoinFirst(missing, 5, ", "))
+		message := fmt.Sprintf("waiting for the Nodes of %s, until %s", plan.JoinFirst(missing, 5, ", "), deadline.UTC().Format(time.RFC3339))
 		if len(restart.Machines) > 0 && !s.running.Manual && s.Now.Sub(s.running.Since) > recheckLater {
 			return act(message, plan.Operate{System: restore.System, Operation: restart, Reason: "a machine may have missed the command", NoEvent: true})
 		}

@@ -22,7 +22,7 @@ func watchQuorum(s state) plan.Decision {
 	if !isUnreachable(s.Cluster) || obstacle(s.Snapshot) != "" || quorumProblem(s) == "" {
 		return plan.Converge("NoRestoreNeeded")
 	}
-	message := quorumProblem(s) + "; start the machines again, or run slipway recover cluster " + s.Cluster.Name
+	message := quorumProblem(s) + "; unless enough of them can return, run slipway recover cluster " + s.Cluster.Name
 	if !s.Unattended || !isLossProven(s) {
 		return plan.Block(clusterv1.QuorumLostReason, message)
 	}

@@ -45,7 +45,9 @@ func continueRestore(s state) plan.Decision {
 	switch {
 	case s.target == nil:
 		return startAgain(s, "the record names no Machine")
-	case !s.Workload.OK() && !s.running.Manual && s.Now.Sub(s.running.Since) > startTimeout:
+	case !s.Workload.OK() && s.running.Manual:
+		return wait(s, fmt.Sprintf("waiting for your step 4 on %s, and then for its API", restore.WithAddress(s.target)))
+	case !s.Workload.OK() && s.Now.Sub(s.running.Since) > startTimeout:
 		return startAgain(s, fmt.Sprintf("the API on Machine %s does not answer (%s)", s.target.Name, s.Workload.Err))
 	case !s.Workload.OK():
 		return wait(s, fmt.Sprintf("waiting for the API on Machine %s", s.target.Name))

@@ -3,6 +3,7 @@
 package etcdrestore
 
 import (
+	"cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"strings"
 
@@ -28,7 +29,7 @@ func status(s state, outcome plan.Outcome) Status {
 	var condition metav1.Condition
 	switch {
 	case restore.InProgress(s.Cluster):
-		condition = conditions.True(clusterv1.RestoringEtcdCondition, clusterv1.RestoringEtcdReason, message)
+		condition = conditions.True(clusterv1.RestoringEtcdCondition, clusterv1.RestoringEtcdReason, cmp.Or(message, "etcd is being restored"))
 		if outcome.Kind == plan.Blocked || outcome.Kind == plan.Acting && s.LastFailure != nil && s.LastFailure.Count >= failuresUntilBlocked {
 			condition.Reason = clusterv1.RestoreBlockedReason
 		}

@@ -132,7 +132,7 @@ func (s *Store) names(ctx context.Context, cluster types.NamespacedName) (string
 }
 
 func (s *Store) damaged(name, how string) error {
-	return fmt.Errorf("snapshot %s in %s is %w: %s; check the store, and use another snapshot", name, s, ErrDamaged, how)
+	return fmt.Errorf("snapshot %s in %s is %w: %s; check the store, and use another snapshot of slipway snapshot list", name, s, ErrDamaged, how)
 }
 
 // readInfo also returns an estimate of the description's memory.

@@ -171,6 +171,16 @@ func Hold(cluster *clusterv1.Cluster) plan.Decision {
 	return plan.Wait(clusterv1.RestoringEtcdReason, fmt.Sprintf("etcd of Cluster %s is being restored; scaling, rollouts and repairs wait", cluster.Name))
 }
 
+// WithAddress names a Machine to a user that has to log in there.
+func WithAddress(machine *clusterv1.Machine) string {
+	for _, address := range machine.Status.Addresses {
+		if address.Type == clusterv1.MachineInternalIP {
+			return fmt.Sprintf("%s (%s)", machine.Name, address.Address)
+		}
+	}
+	return machine.Name
+}
+
 // KeySecretType is the type of the Secret in which a user passes the keys of single snapshots, by their names.
 const KeySecretType = "slipway.dev/etcd-restore"
 

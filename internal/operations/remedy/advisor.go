@@ -99,11 +99,8 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	if cause.Condition.Type == clusterv1.SetAsideCondition {
 		return []Suggestion{advice("a crash is a defect in Slipway: please report it, with the object and the end of the log before the crash"), a.edit(cause.Object)}
 	}
-	switch cause.Condition.Type {
-	case clusterv1.EtcdQuorumLostCondition:
-		return a.forLostQuorum(cause)
-	case clusterv1.RestoringEtcdCondition:
-		return a.forRestore(cause)
+	if steps := a.forEtcd(cause); steps != nil {
+		return steps
 	}
 	if missing := a.missingReference(cause.Object); missing != nil && cause.Condition.Type != clusterv1.PausedCondition {
 		return append(suggestCreation(*missing), a.edit(cause.Object))

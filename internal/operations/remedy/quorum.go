@@ -3,20 +3,42 @@
 package remedy
 
 import (
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 )
 
-func (Advisor) forLostQuorum(cause diagnosis.Problem) []Suggestion {
-	return []Suggestion{
-		advice("if the machines can return, start them, and nothing is lost. Otherwise recover from a survivor or a snapshot; recent writes may be lost:"),
-		run("slipway recover cluster %s%s", cause.GetName(), operations.NamespaceFlag(cause.GetNamespace())),
+// forEtcd returns nil unless a restore is the next step.
+func (a Advisor) forEtcd(cause diagnosis.Problem) []Suggestion {
+	var text string
+	switch {
+	case a.Tree.Cluster == nil:
+		return nil
+	case cause.Condition.Type == clusterv1.RestoringEtcdCondition && cause.NeedsAction:
+		text = "follow the restore; if it cannot finish, add --again to start over:"
+	case cause.Condition.Type == clusterv1.RestoringEtcdCondition:
+		text = "follow the restore:"
+	case cause.Condition.Type == clusterv1.EtcdQuorumLostCondition:
+		text = "if the machines can return, start them, and nothing is lost. Otherwise recover from a survivor or a snapshot; recent writes may be lost:"
+	case cause.Condition.Reason == "ContainerDeleted" && a.lacksMajority():
+		// The Cluster reports it only after a minute, and the usual advice is to delete the Machine.
+		text = "delete no Machine: etcd has lost most of its members. Recover from a survivor or a snapshot; recent writes may be lost:"
+	default:
+		return nil
 	}
+	return []Suggestion{advice(text), run("slipway recover cluster %s%s", a.Tree.Cluster.Name, operations.NamespaceFlag(a.Tree.Cluster.Namespace))}
 }
 
-func (Advisor) forRestore(cause diagnosis.Problem) []Suggestion {
-	return []Suggestion{
-		advice("follow the restore; if it cannot finish, add --again to start over:"),
-		run("slipway recover cluster %s%s", cause.GetName(), operations.NamespaceFlag(cause.GetNamespace())),
-	}
+func (a Advisor) lacksMajority() bool {
+	joined := slices.DeleteFunc(a.Tree.ControlPlaneMachines(), func(m clusterv1.Machine) bool { return !m.Status.NodeRef.IsDefined() })
+	running := slices.DeleteFunc(slices.Clone(joined), func(m clusterv1.Machine) bool {
+		return conditions.HasStatus(m.Status.Conditions, clusterv1.InfrastructureReadyCondition, metav1.ConditionFalse)
+	})
+	return len(joined) > 0 && len(running) < etcd.Quorum(len(joined))
 }

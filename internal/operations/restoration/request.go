@@ -101,7 +101,7 @@ func FileKey(proposal restore.Proposal, keys []age.Identity) ([]byte, error) {
 	default:
 		key, err := age.DecryptHeader(source.Header, keys...)
 		if err != nil {
-			return nil, fmt.Errorf("--key does not decrypt snapshot %s; pass the key of a recipient that its policy had then", source.Name)
+			return nil, fmt.Errorf("--key does not decrypt snapshot %s; pass the key for which it was saved. Nothing was stopped", source.Name)
 		}
 		return key, nil
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -56,6 +58,9 @@ func CheckFence(proposal restore.Proposal, confirmed []string) error {
 	if len(proposal.Unfenced) == 0 {
 		return nil
 	}
+	if proposal.Manual {
+		return fmt.Errorf("the steps above come first: etcd may still run on %s", strings.Join(proposal.Unfenced, ", "))
+	}
 	return fmt.Errorf("etcd may still run on %s, and two clusters would accept writes. Switch these machines off and keep them off, "+
 		"then repeat the command with --fenced %s", strings.Join(proposal.Unfenced, ", "), fencedFlag(proposal, confirmed))
 }
@@ -77,7 +82,7 @@ func Steps(tree clustertree.Tree, id int64) []diagnosis.Step {
 	if status := tree.Cluster.Status.ControlPlane; status != nil && status.DesiredReplicas != nil {
 		// The Cluster's own counts may be from before the restore.
 		ready := slices.DeleteFunc(tree.ControlPlaneMachines(), func(m clusterv1.Machine) bool { return machines.Deleting(&m) || !machines.Available(&m) })
-		whole.Done = step == restore.Done && len(ready) >= int(*status.DesiredReplicas)
+		whole.Done = step == restore.Done && min(int32(len(ready)), ptr.Deref(status.AvailableReplicas, 0)) >= *status.DesiredReplicas
 		whole.Detail = fmt.Sprintf("%d of %d Machines are available", len(ready), *status.DesiredReplicas)
 	}
 	return []diagnosis.Step{
