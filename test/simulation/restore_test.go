@@ -25,6 +25,13 @@ func TestRestoreScenarios(t *testing.T) {
 	}
 }
 
+// The user scales the workers down during the restore.
+func TestDeploymentsActFirstAfterRestore(t *testing.T) {
+	if result, err := testRunner(t).ForRestores().Run(27, true); err != nil || result.Violation != nil {
+		t.Errorf("%v\n%s", err, result)
+	}
+}
+
 func TestRestoreRunsAreDeterministic(t *testing.T) {
 	r := testRunner(t).ForRestores()
 	var logs [2]string

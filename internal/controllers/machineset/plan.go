@@ -38,6 +38,9 @@ var (
 	machineKind = clusterv1.GroupVersion.WithKind("Machine")
 )
 
+// deploymentHeadStart is how long MachineSets wait for their MachineDeployment after a restore of etcd.
+const deploymentHeadStart = 5 * time.Second
+
 // Plan decides the next actions for a MachineSet.
 func Plan(snapshot Snapshot) plan.Plan[clusterv1.MachineSetStatus] {
 	s := newState(snapshot)
@@ -80,6 +83,10 @@ func decide(s state) plan.Decision {
 	}
 	if restore.InProgress(s.Cluster) {
 		return restore.Hold(s.Cluster)
+	}
+	// The MachineDeployment has waited too, so spec.replicas may be from before a scale-down.
+	if last, _ := restore.RecordOf(s.Cluster); last != nil && s.Deployment != nil && s.Now.Sub(last.Since).Abs() < deploymentHeadStart {
+		return restore.Hold(s.Cluster).RecheckAt(last.Since.Add(deploymentHeadStart))
 	}
 	// Scaling comes first, so that it works even if the server rejects the in-place updates, for example because of an
 	// invalid label in the template.
