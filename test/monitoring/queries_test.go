@@ -27,6 +27,8 @@ var expected = map[string]string{
 	"SlipwayRolloutSlow":               `stuck=1`,
 	"SlipwayDeletionSlow":              `leaving=1`,
 	"SlipwayClusterPaused":             `paused=1`,
+	"SlipwayEtcdSnapshotOverdue":       ``, // clusters in memory have no snapshots; alerts_test.yaml makes both fire
+	"SlipwayEtcdSnapshotsFailing":      ``,
 	"SlipwayEtcdNearQuota":             ``,
 	"SlipwayEtcdAlarm":                 ``,
 	"SlipwayCertificateExpiring":       `ca,stuck=17\S+ etcd,stuck=17\S+ proxy,stuck=17\S+`,
