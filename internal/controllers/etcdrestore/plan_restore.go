@@ -101,7 +101,8 @@ func fence(s state) plan.Decision {
 	if removal == nil {
 		return install(s, source)
 	}
-	if fromSurvivors && slices.ContainsFunc(removal.Actions, func(action plan.Action) bool { return action.Verb() == "delete" }) {
+	// Also before the removal of hooks, because a user may have deleted the Machines already.
+	if fromSurvivors && len(removal.Actions) > 0 {
 		removal.Outcome.Message = "checking the surviving data"
 		removal.Actions = slices.Insert(removal.Actions, 0, operate(restore.Verify(source), "the lost machines may have the only intact copy"))
 	}
