@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package inplace
+
+import (
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// StrategyAnnotation on a KubeadmControlPlane or MachineDeployment holds its Strategy.
+const StrategyAnnotation = "slipway.dev/update-strategy"
+
+// Strategy is the way in which a changed spec reaches existing Machines.
+type Strategy string
+
+// Replace is the default.
+const (
+	Replace    Strategy = "Replace"
+	IfPossible Strategy = "InPlaceIfPossible"
+	Only       Strategy = "InPlaceOnly"
+)
+
+// StrategyOf returns Only with the error for an unknown value: a misspelling must not cost the data on a machine.
+func StrategyOf(owner metav1.Object) (Strategy, error) {
+	switch strategy := Strategy(owner.GetAnnotations()[StrategyAnnotation]); strategy {
+	case "":
+		return Replace, nil
+	case Replace, IfPossible, Only:
+		return strategy, nil
+	default:
+		return Only, fmt.Errorf("the annotation %s is %.40q; set it to %s, %s or %s", StrategyAnnotation, strategy, Replace, IfPossible, Only)
+	}
+}
+
+// NotPossibleReason is the reason of an owner that is blocked by the strategy Only.
+const NotPossibleReason = "InPlaceUpdateNotPossible"
+
+// NotPossibleMessage adds the next step to the cause of NotPossibleReason.
+func NotPossibleMessage(cause string) string {
+	return fmt.Sprintf("%s; undo the change, or allow new Machines with the annotation %s=%s", cause, StrategyAnnotation, IfPossible)
+}
