@@ -31,6 +31,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	ipamv1 "github.com/slipway-project/slipway/api/ipam/v1beta2"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 )
 
 func scheme(t *testing.T) *runtime.Scheme {
@@ -38,7 +39,7 @@ func scheme(t *testing.T) *runtime.Scheme {
 	s := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme, ipamv1.AddToScheme,
-		hostsv1.AddToScheme, etcdv1.AddToScheme,
+		hostsv1.AddToScheme, etcdv1.AddToScheme, runtimev1.AddToScheme,
 	} {
 		if err := add(s); err != nil {
 			t.Fatal(err)

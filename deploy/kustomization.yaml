@@ -38,6 +38,7 @@ resources:
 - crds/infrastructure.slipway.dev_hosts.yaml
 - crds/ipam.cluster.x-k8s.io_ipaddressclaims.yaml
 - crds/ipam.cluster.x-k8s.io_ipaddresses.yaml
+- crds/runtime.cluster.x-k8s.io_extensionconfigs.yaml
 - inventory/protection.yaml
 - inventory/providers.yaml
 - rbac/slipway-controllers-namespaces.yaml

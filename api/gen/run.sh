@@ -10,7 +10,7 @@ cd "$here"
 export GOWORK=off # go.work lists the root module and api/ only
 CGO_ENABLED=0 go build -trimpath -o "$tool/controller-gen" sigs.k8s.io/controller-tools/cmd/controller-gen
 CGO_ENABLED=0 go build -trimpath -o "$tool/bounds" ./bounds
-packages='./core/...;./bootstrap/...;./controlplane/...;./addons/...;./ipam/...;./infrastructure/...;./hosts/...;./etcd/...'
+packages='./core/...;./bootstrap/...;./controlplane/...;./addons/...;./ipam/...;./infrastructure/...;./hosts/...;./etcd/...;./runtime/...'
 header="$tool/header.txt"
 echo '// SPDX-License-Identifier: Apache-2.0' >"$header"
 cd "$here/.."

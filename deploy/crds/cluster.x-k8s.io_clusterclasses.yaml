@@ -691,9 +691,8 @@ spec:
                       minLength: 1
                       type: string
                     external:
-                      description: |-
-                        external configures a runtime extension that makes the changes. Runtime extensions are not supported: the
-                        Clusters of the class report it in TopologyReconciled. Use definitions.
+                      description: external configures a runtime extension that makes
+                        the changes. An ExtensionConfig must register it.
                       properties:
                         discoverVariablesExtension:
                           description: discoverVariablesExtension is the name of the
@@ -736,9 +735,9 @@ spec:
                 minProperties: 1
                 properties:
                   external:
-                    description: |-
-                      external configures upgrades by a runtime extension. Runtime extensions are not supported: with it, a Cluster keeps
-                      its version and reports this in TopologyReconciled. Use kubernetesVersions.
+                    description: external configures upgrades by a runtime extension.
+                      It chooses the versions between the current and the desired
+                      one.
                     minProperties: 1
                     properties:
                       generateUpgradePlanExtension:

@@ -21,9 +21,9 @@ var imports = map[string][]string{
 	"model":       {"api/...", "deploy", "system/shell"},
 	"nodeimage":   {"system/..."},
 	"engine":      {"api/...", "model/...", "system/..."},
-	"controllers": {"api/...", "model/...", "deploy/...", "engine", "engine/indexes", "engine/rotation"},
+	"controllers": {"api/...", "model/...", "deploy/...", "engine", "engine/extensions", "engine/indexes", "engine/rotation"},
 	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/indexes", "nodeimage/bundles"},
-	"simulate":    {"api/...", "model/...", "inmemory/...", "engine"},
+	"simulate":    {"api/...", "model/...", "inmemory/...", "engine", "engine/extensions"},
 	"management":  {"api/...", "model/...", "system/...", "inmemory/apistore/rules"},
 	"etcddata":    {"api/...", "model/...", "system/...", "engine", "management/backup", "providers/access"},
 	"operations": {

@@ -206,6 +206,8 @@
 - {crds: [machinehealthchecks], path: "spec.checks.unhealthyNodeConditions", kind: rule, what: self.exists_one, reason: "Of two time limits for one condition only the shorter would count."}
 - {crds: [machinehealthchecks], path: "spec.checks.unhealthyMachineConditions", kind: rule, what: self.exists_one, reason: "As above."}
 - {crds: [machinehealthchecks], path: spec.remediation.triggerIf.unhealthyInRange, kind: rule, what: self.indexOf, reason: "No number lies in a range that goes backwards."}
+- {crds: [extensionconfigs], path: spec.clientConfig, kind: rule, what: self.service, reason: "Upstream's webhook requires exactly one address."}
+- {crds: [extensionconfigs], path: spec.clientConfig.url, kind: rule, what: https, reason: "Upstream's webhook requires it."}
 
 # Server-side apply
 

@@ -29,6 +29,7 @@ var kinds = []struct{ file, module, folder string }{
 	{"cluster.x-k8s.io_clusterclasses.yaml", "sigs.k8s.io/cluster-api", "core/config/crd/bases"},
 	{"addons.cluster.x-k8s.io_clusterresourcesets.yaml", "sigs.k8s.io/cluster-api", "core/config/crd/bases"},
 	{"addons.cluster.x-k8s.io_clusterresourcesetbindings.yaml", "sigs.k8s.io/cluster-api", "core/config/crd/bases"},
+	{"runtime.cluster.x-k8s.io_extensionconfigs.yaml", "sigs.k8s.io/cluster-api", "core/config/crd/bases"},
 	{"ipam.cluster.x-k8s.io_ipaddresses.yaml", "sigs.k8s.io/cluster-api", "core/config/crd/bases"},
 	{"ipam.cluster.x-k8s.io_ipaddressclaims.yaml", "sigs.k8s.io/cluster-api", "core/config/crd/bases"},
 	{"bootstrap.cluster.x-k8s.io_kubeadmconfigs.yaml", "sigs.k8s.io/cluster-api", "bootstrap/kubeadm/config/crd/bases"},

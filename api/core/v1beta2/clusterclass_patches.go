@@ -28,8 +28,7 @@ type ClusterClassPatch struct {
 	// +kubebuilder:validation:MaxItems=100
 	Definitions []PatchDefinition `json:"definitions,omitempty"`
 
-	// external configures a runtime extension that makes the changes. Runtime extensions are not supported: the
-	// Clusters of the class report it in TopologyReconciled. Use definitions.
+	// external configures a runtime extension that makes the changes. An ExtensionConfig must register it.
 	// +optional
 	External *ExternalPatchDefinition `json:"external,omitempty"`
 }

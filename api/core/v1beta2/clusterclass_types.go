@@ -413,8 +413,7 @@ type MachinePoolClassInfrastructureTemplate struct {
 //
 // +kubebuilder:validation:MinProperties=1
 type ClusterClassUpgrade struct {
-	// external configures upgrades by a runtime extension. Runtime extensions are not supported: with it, a Cluster keeps
-	// its version and reports this in TopologyReconciled. Use kubernetesVersions.
+	// external configures upgrades by a runtime extension. It chooses the versions between the current and the desired one.
 	// +optional
 	External ClusterClassUpgradeExternal `json:"external,omitempty,omitzero"`
 }

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package extensions
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// Succeeded is a response that allows a step.
+const Succeeded = `{"status":"Success"}`
+
+// Ask implements engine.Extensions. While a question is repeated, it returns the earlier answer.
+func (c *Client) Ask(caller engine.Caller, handler hooks.Handler, request any) (answer hooks.Answer[json.RawMessage]) {
+	body, err := handler.Encode(request)
+	if handler.Hook.HasEffects() {
+		err = errors.New("only an action may call it; this is a defect in Slipway")
+	}
+	if err != nil {
+		answer.Err = fmt.Sprintf("%s: %v", handler, err)
+		return answer
+	}
+	key, due := fmt.Sprintf("%s %x", identify(handler), sha256.Sum256(body)), false
+	c.update(key, func(e *entry, now time.Time) {
+		if due = !e.running && !now.Before(e.answer.RecheckAt); due {
+			e.running, e.answer.RecheckAt = true, time.Time{}
+		}
+	})
+	if due {
+		c.options.Start(func() { c.answer(key, handler, body) })
+	}
+	c.update(key, func(e *entry, _ time.Time) { e.callers[caller], answer = true, e.answer })
+	return answer
+}
+
+func (c *Client) answer(key string, handler hooks.Handler, request []byte) {
+	body, _, problem := c.send(handler, request)
+	lifetime := answerLifetime
+	if handler.Hook == hooks.Discovery {
+		lifetime = discoveryLifetime
+	}
+	c.finish(key, problem != "", lifetime, func(e *entry, next time.Time) {
+		e.answer = hooks.Answer[json.RawMessage]{Value: body, Err: problem, RecheckAt: next}
+	})
+}
+
+// Progress implements engine.Extensions.
+func (c *Client) Progress(ctx context.Context, caller engine.Caller, hook hooks.Hook, object plan.Object) (progress hooks.Progress) {
+	var err error
+	if progress.Handlers, err = c.Handlers(ctx, hook, object.GetNamespace()); err != nil {
+		progress.Err = err.Error()
+	}
+	if !progress.IsUsed() {
+		return progress
+	}
+	c.update(roundKey(hook, object.GetUID()), func(e *entry, _ time.Time) {
+		e.callers[caller], progress.Running = true, e.running
+		if e.handlers == identify(progress.Handlers...) {
+			progress.Last = e.round
+		}
+	})
+	return progress
+}
+
+// Operate implements engine.Operator. An object has one round of a hook at a time.
+func (c *Client) Operate(_ context.Context, operation plan.Operation) error {
+	call, ok := operation.(hooks.Call)
+	if !ok {
+		return fmt.Errorf("%s is not a call of a hook", operation)
+	}
+	requests := make([][]byte, len(call.Handlers))
+	for i, handler := range call.Handlers {
+		var err error
+		if requests[i], err = handler.Encode(call.Request); err != nil {
+			return fmt.Errorf("%s: %w", handler, err)
+		}
+	}
+	key, due := roundKey(call.Hook, call.Object.UID), false
+	c.update(key, func(e *entry, _ time.Time) { due, e.running = !e.running, true })
+	if due {
+		c.options.Start(func() {
+			round, lifetime := c.runRound(call, requests)
+			c.finish(key, round.Failed, lifetime, func(e *entry, next time.Time) {
+				round.Occasion, round.ValidUntil = call.Occasion, next
+				e.round, e.handlers = round, identify(call.Handlers...)
+			})
+		})
+	}
+	return nil
+}
+
+// runRound ends at the first failure. The shortest time to retry counts.
+func (c *Client) runRound(call hooks.Call, requests [][]byte) (hooks.Round, time.Duration) {
+	var blocking []string
+	retry := maxRetry
+	for i, handler := range call.Handlers {
+		_, response, problem := c.send(handler, requests[i])
+		if problem != "" {
+			return hooks.Round{Failed: true, Message: problem}, 0
+		}
+		if response.RetryAfterSeconds != 0 && call.Hook != hooks.AfterControlPlaneInitialized {
+			retry = min(retry, time.Duration(max(response.RetryAfterSeconds, 1))*time.Second)
+			blocking = append(blocking, strings.TrimSuffix(fmt.Sprintf("waiting for %s: %s", handler, hooks.Text(response.Message)), ": "))
+		}
+	}
+	if len(blocking) == 0 {
+		return hooks.Round{Done: true}, successLifetime
+	}
+	const mostMessages = 3
+	return hooks.Round{Message: plan.JoinFirst(blocking, mostMessages, "; ")}, retry
+}
+
+// send makes one call. As in Cluster API, the failure policy does not cover a handler that reports a failure.
+func (c *Client) send(handler hooks.Handler, request []byte) (body []byte, response hooks.Response, problem string) {
+	body, err := c.options.Transport(c.ctx, handler, request)
+	if err == nil && json.Unmarshal(body, &response) != nil {
+		err = errors.New("the response is not the JSON object of a hook")
+	}
+	switch {
+	case err != nil && handler.Optional && !errors.Is(err, ErrNotSent) && c.ctx.Err() == nil:
+		return []byte(Succeeded), hooks.Response{Status: hooks.Success}, ""
+	case err != nil:
+		return nil, response, fmt.Sprintf("%s has failed: %s; check the extension and ExtensionConfig %s", handler, hooks.Text(err.Error()), handler.Config)
+	case response.Status == hooks.Failure:
+		return nil, response, fmt.Sprintf("%s reports a failure: %s", handler, cmp.Or(hooks.Text(response.Message), "see its log"))
+	case response.Status != hooks.Success:
+		return nil, response, fmt.Sprintf("%s reports neither Success nor Failure: see its log", handler)
+	}
+	return body, response, ""
+}
+
+func roundKey(hook hooks.Hook, object types.UID) string { return string(hook) + " " + string(object) }
+
+func identify(handlers ...hooks.Handler) string {
+	var out strings.Builder
+	for _, handler := range handlers {
+		fmt.Fprintln(&out, handler.Name, handler.Revision, handler.Optional)
+	}
+	return out.String()
+}

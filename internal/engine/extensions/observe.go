@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package extensions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+func clientOf(reader engine.Reader) (engine.Extensions, engine.Caller) {
+	if with, ok := reader.(interface {
+		Extensions() (engine.Extensions, engine.Caller)
+	}); ok {
+		return with.Extensions()
+	}
+	return nil, engine.Caller{}
+}
+
+// Input reconciles an object when one of its calls ends, or an ExtensionConfig changes while it uses an extension.
+func Input() engine.Input {
+	return engine.WatchesSystem(hooks.System, func(ctx context.Context, reader engine.Reader, enqueue func(engine.Key)) error {
+		if c, caller := clientOf(reader); c != nil {
+			c.Subscribe(caller.Controller, enqueue)
+		}
+		<-ctx.Done()
+		return nil
+	})
+}
+
+// Output allows the actions of hooks.Step.
+func Output() engine.Output { return engine.Operates(hooks.System) }
+
+// Handlers returns the handlers of a hook for a namespace, sorted by name. An error is expected and belongs in the snapshot: it
+// means that there may be more handlers. A plan that waits for handlers rechecks after hooks.HandlersRecheck.
+func Handlers(ctx context.Context, reader engine.Reader, hook hooks.Hook, namespace string) ([]hooks.Handler, error) {
+	if c, _ := clientOf(reader); c != nil {
+		return c.Handlers(ctx, hook, namespace)
+	}
+	return nil, nil
+}
+
+// Ask returns the answer of a hook without effects, and does not wait for it. Equal requests share an answer, so the request
+// must be the same in the next reconcile.
+func Ask[Response any](reader engine.Reader, handler hooks.Handler, request any) hooks.Answer[Response] {
+	c, caller := clientOf(reader)
+	if c == nil {
+		return hooks.Answer[Response]{Err: errOff.Error()}
+	}
+	return hooks.Decode[Response](handler.Name, c.Ask(caller, handler, request))
+}
+
+var errOff = errors.New("runtime extensions are off: install this version's kinds and rights, and start the controllers again")
+
+// AskNamed is Ask for a handler that a ClusterClass names.
+func AskNamed[Response any](ctx context.Context, reader engine.Reader, hook hooks.Hook, name, namespace string, request any) hooks.Answer[Response] {
+	handlers, err := Handlers(ctx, reader, hook, namespace)
+	if index := slices.IndexFunc(handlers, func(h hooks.Handler) bool { return h.Name == name }); index >= 0 {
+		return Ask[Response](reader, handlers[index], request)
+	}
+	if c, _ := clientOf(reader); c == nil {
+		err = errOff
+	}
+	if err == nil {
+		err = fmt.Errorf("no ExtensionConfig has this handler for namespace %s: see kubectl get extensionconfigs -o yaml", namespace)
+	}
+	return hooks.Answer[Response]{
+		Err: fmt.Sprintf("%s cannot be called: %v", hooks.Handler{Name: name, Hook: hook}, err), RecheckAt: reader.Now().Add(hooks.HandlersRecheck),
+	}
+}
+
+// Progress returns the state of a hook with effects for an object, and calls nothing.
+func Progress(ctx context.Context, reader engine.Reader, hook hooks.Hook, object plan.Object) hooks.Progress {
+	if c, caller := clientOf(reader); c != nil {
+		return c.Progress(ctx, caller, hook, object)
+	}
+	return hooks.Progress{}
+}
