@@ -10,6 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
 
@@ -79,7 +80,7 @@ func deletionPriority(machine *clusterv1.Machine) int {
 		return 30
 	case !hasNode, conditions.HasStatus(machine.Status.Conditions, clusterv1.NodeHealthyCondition, metav1.ConditionFalse):
 		return 50
-	case !conditions.HasStatus(machine.Status.Conditions, clusterv1.AvailableCondition, metav1.ConditionTrue):
+	case !conditions.HasStatus(machine.Status.Conditions, clusterv1.AvailableCondition, metav1.ConditionTrue), inplace.RecordOf(machine).OutOfService():
 		return 40
 	default:
 		return 0

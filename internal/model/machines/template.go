@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -30,6 +31,9 @@ func OutdatedReasons(set *clusterv1.MachineSet, deployment *clusterv1.MachineDep
 	}
 	if HasOutdatedAuthorities(set) {
 		reasons = append(reasons, OutdatedAuthoritiesMessage)
+	}
+	if rollout := inplace.RolloutOf(set); rollout.Mixed && !rollout.Delegated {
+		reasons = append(reasons, "the update in place of its MachineSet was not completed")
 	}
 	return reasons
 }

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package route
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/json"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+const targetKey = "target"
+
+// SecretName names the Secret with the Target of a Record. The spec of the owner can change while a node works.
+func SecretName(machine *clusterv1.Machine, record inplace.Record) string {
+	return machine.Name + "-update-" + record.Change
+}
+
+// TargetIn reads the Secret of a Machine's update.
+func TargetIn(secret *corev1.Secret, machine *clusterv1.Machine) (Target, error) {
+	var target Target
+	if json.Unmarshal(secret.Data[targetKey], &target) != nil || target.ID() != inplace.RecordOf(machine).Change {
+		return Target{}, fmt.Errorf("Secret %s does not contain the approved change", secret.Name)
+	}
+	return target, nil
+}
+
+// Begin starts the update.
+func (r Route) Begin(now time.Time) plan.Decision {
+	last, fields := inplace.RecordOf(r.Machine), r.Fields()
+	record := inplace.Record{
+		ID: digest(r.Machine.UID, r.Machine.ResourceVersion), Change: r.To.ID(), Version: r.To.Version, Fields: cmp.Or(fields, "its configuration"),
+		Extension: r.Extension, Drain: OtherMinor(r.From.Version, r.To.Version), Damaged: last.Damaged, Irreversible: last.Damaged && last.Irreversible,
+	}.At(inplace.Preparing, now)
+	if last.Damaged {
+		// A broken kubelet ends no Pods, and a broken API server evicts none.
+		record.Drain = false
+	} else if fields == "" {
+		record.Step = inplace.Recording
+	}
+	raw, _ := json.Marshal(r.To) // decoded from JSON
+	secret := &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: r.Machine.Namespace, Name: SecretName(r.Machine, record), Labels: map[string]string{clusterv1.ClusterNameLabel: r.Machine.Spec.ClusterName},
+			OwnerReferences: []metav1.OwnerReference{*plan.OwnerReference(clusterv1.GroupVersion.WithKind(clusterv1.MachineKind), r.Machine, true)},
+		},
+		Type: clusterv1.ClusterSecretType, Data: map[string][]byte{targetKey: raw},
+	}
+	return plan.Act(clusterv1.InPlaceUpdatingReason, "Machine "+r.Machine.Name+": "+r.Way(),
+		plan.Create{Object: plan.Intent(corev1.SchemeGroupVersion.WithKind("Secret"), secret), Reason: "it holds the approved change"},
+		inplace.Write(r.Machine, record, r.Way()))
+}
+
+// HasFailed reports whether the Change had its one attempt.
+func (c Change) HasFailed() bool {
+	last := inplace.RecordOf(c.Machine)
+	return last.Ended() && (last.Change == "" || last.Change == c.To.ID()) && c.Machine.Annotations[inplace.RetryAnnotation] != last.ID
+}
+
+// Cancel ends an update that is Cancelable.
+func Cancel(machine *clusterv1.Machine, now time.Time) plan.Decision {
+	const reason = "the spec has changed again"
+	record := inplace.RecordOf(machine).At(inplace.CleaningUp, now)
+	if record.Damaged {
+		record.Problem = reason
+	}
+	return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(machine, record, reason))
+}
+
+// Forget removes the Record of a Machine that was rolled back to a state which is wanted again.
+func Forget(machine *clusterv1.Machine) plan.Decision {
+	return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(machine, inplace.Record{}, "the change that failed was undone"))
+}
+
+// Report is the decision of an owner whose Machine has a Record.
+func Report(machine *clusterv1.Machine) plan.Decision {
+	record := inplace.RecordOf(machine)
+	message := "Machine " + machine.Name + ": " + record.Message(machine)
+	if record.Ended() {
+		return plan.Block(clusterv1.InPlaceUpdateFailedReason, message)
+	}
+	return plan.Wait(clusterv1.InPlaceUpdatingReason, message)
+}
+
+// Write gives an object the spec and the origin of the Part. It returns nothing if the object has them.
+func (p Part) Write(object *contract.Object) []plan.Action {
+	if object == nil {
+		return nil
+	}
+	current, annotations := PartOf(object), map[string]string{}
+	if p.Template != "" && p.Template == current.Template {
+		return nil
+	}
+	maps.Copy(annotations, object.GetAnnotations())
+	if p.Template != "" {
+		annotations[clusterv1.TemplateClonedFromNameAnnotation], annotations[contract.TemplateRevisionAnnotation] = p.Template, p.Revision
+	}
+	if delete(annotations, inplace.ImageAnnotation); p.Image() != current.Image() {
+		annotations[inplace.ImageAnnotation] = p.Image()
+	}
+	spec := copySpec(p.withImage(current.Image()).Spec)
+	maps.Copy(spec, Added(object, p))
+	if p.Template == "" && equality.Semantic.DeepEqual(spec, current.Spec) {
+		return nil
+	}
+	return []plan.Action{plan.Patch{Ref: plan.RefTo(object.GroupVersionKind(), object), Reason: "its Machine is updated in place", Operations: []plan.PatchOperation{
+		{Op: "test", Path: "/metadata/uid", Value: string(object.GetUID())},
+		{Op: "test", Path: "/metadata/resourceVersion", Value: object.GetResourceVersion()},
+		{Op: "add", Path: "/metadata/annotations", Value: annotations},
+		{Op: "add", Path: "/spec", Value: spec, Secret: true},
+	}}}
+}
