@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 )
@@ -128,7 +129,7 @@ func deletingMachinesOfControlPlane(ctx context.Context, reader engine.Reader, c
 
 // deletingMachinesOfDrainRule returns the Machines whose Nodes may be draining.
 func deletingMachinesOfDrainRule(ctx context.Context, reader engine.Reader, rule client.Object) []engine.Key {
-	return listMachineKeys(ctx, reader, rule.GetNamespace(), machines.Deleting)
+	return listMachineKeys(ctx, reader, rule.GetNamespace(), func(m *clusterv1.Machine) bool { return machines.Deleting(m) || drainsForUpdate(m) })
 }
 
 func machinesOfMachineSet(ctx context.Context, reader engine.Reader, set client.Object) []engine.Key {
@@ -150,7 +151,7 @@ func watchedOwnerFields(object client.Object) string {
 		controller = *owner
 	}
 	return fmt.Sprint(object.GetGeneration(), " ", annotations[clusterv1.RevisionAnnotation], " ", annotations[machines.RolloutAfterAnnotation],
-		" ", machines.HasOutdatedAuthorities(object), " ", controller.Kind, " ", controller.Name, " ", controller.UID)
+		" ", machines.HasOutdatedAuthorities(object), " ", controller.Kind, " ", controller.Name, " ", controller.UID, annotations[inplace.RolloutAnnotation])
 }
 
 // watchedClusterFields returns the fields of a Cluster that its Machines depend on. Most of its status only

@@ -139,14 +139,18 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		observeDrain(ctx, reader, &snapshot)
 		observeDaemonPods(ctx, reader, &snapshot)
 	}
+	if drainsForUpdate(machine) {
+		observeDrain(ctx, reader, &snapshot)
+	}
 	if !machines.Deleting(machine) {
-		snapshot.Revisions, snapshot.Rollout, err = observeOwners(ctx, reader, machine)
+		snapshot.Revisions, snapshot.Rollout, err = observeOwners(ctx, reader, &snapshot)
 	}
 	return snapshot, err
 }
 
 // observeOwners follows the owner references of a Machine up to its MachineDeployment.
-func observeOwners(ctx context.Context, reader engine.Reader, machine *clusterv1.Machine) (Revisions, *Rollout, error) {
+func observeOwners(ctx context.Context, reader engine.Reader, s *Snapshot) (Revisions, *Rollout, error) {
+	machine := s.Machine
 	var observed Revisions
 	owner := metav1.GetControllerOf(machine)
 	if owner == nil || owner.Kind != clusterv1.MachineSetKind {
@@ -166,7 +170,7 @@ func observeOwners(ctx context.Context, reader engine.Reader, machine *clusterv1
 		return observed, nil, client.IgnoreNotFound(err)
 	}
 	observed.MachineDeployment = deployment.Annotations[clusterv1.RevisionAnnotation]
-	rollout := &Rollout{Differences: machines.OutdatedReasons(set, deployment, reader.Now())}
+	rollout := &Rollout{Differences: rolloutDifferences(s, set, deployment)}
 	if after, due := machines.RolloutDue(deployment, reader.Now()); !due {
 		rollout.After = after
 	}

@@ -231,7 +231,7 @@ func TestObserveOwners(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			machine := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "m", OwnerReferences: test.owners}}
-			got, rollout, err := observeOwners(t.Context(), newFakeReader(t, test.objects...), machine)
+			got, rollout, err := observeOwners(t.Context(), newFakeReader(t, test.objects...), &Snapshot{Machine: machine})
 			if err != nil || got != test.want || (rollout != nil) != (test.want.MachineDeployment != "") {
 				t.Errorf("revisions = %+v, rollout = %+v, error %v; want revisions %+v", got, rollout, err, test.want)
 			}

@@ -66,8 +66,11 @@ func decide(s state, shown clusterv1.MachineStatus) plan.Decision {
 		// The Node does not depend on these objects, so update it at the same time.
 		return plan.Act("Adopting", "", slices.Concat(adoptions, nodeActions(s))...)
 	}
-	if actions := nodeActions(s); len(actions) > 0 {
+	if actions := append(nodeActions(s), liftCordon(s)...); len(actions) > 0 {
 		return plan.Act("SyncingNode", "", actions...)
+	}
+	if drainsForUpdate(s.Machine) {
+		return drainForUpdate(s)
 	}
 	if decided, ok := checkReferences(s); !ok {
 		return decided
@@ -232,6 +235,10 @@ func progress(s state, shown clusterv1.MachineStatus) plan.Decision {
 		return conditions.HasStatus(shown.Conditions, conditionType, metav1.ConditionTrue)
 	}
 	switch {
+	case s.update.Ended():
+		return plan.Block(clusterv1.InPlaceUpdateFailedReason, s.update.Message(s.Machine))
+	case s.update.Active():
+		return plan.Wait(clusterv1.InPlaceUpdatingReason, s.update.Message(s.Machine))
 	case !s.Node.OK() && s.Connection.Connected:
 		// The cluster answers, but its response is unusable or this request failed. No event announces a
 		// change.

@@ -56,6 +56,9 @@ func drainNode(s state) (decided plan.Decision, done bool) {
 }
 
 func cordon(s state, node *corev1.Node) plan.Patch {
+	if !s.deleting {
+		return cordonForUpdate(s, node)
+	}
 	return plan.Patch{Ref: nodeRef(s, node), Reason: machineDeleted, Operations: []plan.PatchOperation{
 		{Op: "test", Path: "/metadata/uid", Value: string(node.UID)},
 		{Op: "add", Path: "/spec/unschedulable", Value: true},

@@ -60,7 +60,7 @@ func classifyPods(s state) (classifiedPods, error) {
 	for _, pod := range pods {
 		behavior, order := drainBehavior(pod, rules, s.Drain.Value.Namespaces)
 		switch {
-		case behavior == clusterv1.MachineDrainRuleDrainBehaviorSkip:
+		case behavior == clusterv1.MachineDrainRuleDrainBehaviorSkip, runsUpdate(s, pod):
 			all.skipped = append(all.skipped, pod)
 		case !presumedTerminated(s, pod):
 			remaining = append(remaining, candidate{pod, order, behavior == clusterv1.MachineDrainRuleDrainBehaviorDrain})

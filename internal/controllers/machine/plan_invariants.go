@@ -43,6 +43,9 @@ func invariants(snapshot Snapshot, decided plan.Plan[clusterv1.MachineStatus]) [
 }
 
 func mayEvict(s state) bool {
+	if drainsForUpdate(s.Machine) {
+		return !s.drain.over && s.Node.Value.Spec.Unschedulable
+	}
 	_, successorServes := waitForSuccessor(s)
 	_, hooksDone := waitForPreDrainHooks(s)
 	return s.deleting && s.needsNodeCleanup && !s.drain.over && successorServes && hooksDone && s.Node.Value.Spec.Unschedulable

@@ -10,6 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -35,6 +36,8 @@ type state struct {
 	needsNodeCleanup bool
 	// drain and detach are the steps of the deletion that users may limit or skip.
 	drain, detach timedStep
+	// update is the Machine's update in place, which shares the drain with the deletion.
+	update inplace.Record
 }
 
 func newState(snapshot Snapshot) state {
@@ -57,11 +60,14 @@ func newState(snapshot Snapshot) state {
 	if machine.Status.Deletion != nil {
 		started = *machine.Status.Deletion
 	}
+	if s.update = inplace.RecordOf(machine); drainsForUpdate(machine) {
+		s.needsNodeCleanup, started.NodeDrainStartTime = true, metav1.NewTime(s.update.Since)
+	}
 	// Draining and the wait for volumes are over once the host is being deleted or the wait for pre-terminate hooks has begun.
 	over := !s.hostMayExist || s.infrastructure != nil && s.infrastructure.GetDeletionTimestamp() != nil || !started.WaitForPreTerminateHookStartTime.IsZero()
 	s.drain = newTimedStep(s, clusterv1.DrainingNodeReason, clusterv1.ExcludeNodeDrainingAnnotation, started.NodeDrainStartTime, machine.Spec.Deletion.NodeDrainTimeoutSeconds, over)
 	s.detach = newTimedStep(s, clusterv1.WaitingForVolumeDetachReason, clusterv1.ExcludeWaitForNodeVolumeDetachAnnotation,
-		started.WaitForNodeVolumeDetachStartTime, machine.Spec.Deletion.NodeVolumeDetachTimeoutSeconds, over)
+		started.WaitForNodeVolumeDetachStartTime, machine.Spec.Deletion.NodeVolumeDetachTimeoutSeconds, over || !s.deleting)
 	return s
 }
 

@@ -24,7 +24,7 @@ func allConditions(s state, outcome plan.Outcome) []metav1.Condition {
 	nodeReady, nodeHealthy := nodeConditions(s)
 	parts := []metav1.Condition{
 		bootstrapReadyCondition(s), infrastructureReadyCondition(s), nodeReady, nodeHealthy,
-		conditions.False(clusterv1.UpdatingCondition, clusterv1.NotUpdatingReason, ""),
+		updatingCondition(s),
 		deletingCondition(s, outcome),
 		lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, s.Machine)),
 	}

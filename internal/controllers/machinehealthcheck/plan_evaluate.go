@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 )
 
@@ -52,6 +53,11 @@ func evaluate(s Snapshot, machine *clusterv1.Machine, node *Node) target {
 	t := target{machine: machine, evaluated: true}
 	if _, requested := machine.Annotations[clusterv1.RemediateMachineAnnotation]; requested {
 		return t.unhealthyBecause(clusterv1.HasRemediateAnnotationReason, "it has the annotation "+clusterv1.RemediateMachineAnnotation)
+	}
+	// Until the node restarts its components, the update is not the cause of a problem. After a failure the owner decides.
+	if update := inplace.RecordOf(machine); update.Damaged || update.Active() && !update.Cancelable() {
+		t.message = "it is being updated in place"
+		return t
 	}
 	if !canEvaluate(s, machine) || s.Cluster.DeletionTimestamp != nil {
 		return lastResult(machine)

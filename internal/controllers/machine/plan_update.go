@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machine
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// drainsForUpdate reports whether an update in place waits for the drain. Controller machineupdate has the other steps, and the deadline.
+func drainsForUpdate(machine *clusterv1.Machine) bool {
+	return machine.DeletionTimestamp == nil && inplace.RecordOf(machine).Step == inplace.Draining
+}
+
+func drainForUpdate(s state) plan.Decision {
+	decided, done := drainNode(s)
+	if done {
+		return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(s.Machine, s.update.AfterDrain(s.Machine, s.Now), "its Node is drained"))
+	}
+	if record := s.update; len(decided.Actions) == 0 && record.Detail != decided.Outcome.Message {
+		record.Detail = decided.Outcome.Message
+		return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(s.Machine, record, "the drain waits"))
+	}
+	return decided
+}
+
+// cordonForUpdate tests the resource version, so that it never claims the cordon of a user.
+func cordonForUpdate(s state, node *corev1.Node) plan.Patch {
+	return plan.Patch{Ref: nodeRef(s, node), Reason: "its Machine is updated in place", Operations: []plan.PatchOperation{
+		{Op: "test", Path: "/metadata/resourceVersion", Value: node.ResourceVersion},
+		inplace.SetAnnotation(node, inplace.CordonAnnotation, s.update.ID),
+		{Op: "add", Path: "/spec/unschedulable", Value: true},
+	}}
+}
+
+func hasUpdateCordon(s state) bool {
+	return s.Node.Value != nil && s.Node.Value.Annotations[inplace.CordonAnnotation] != ""
+}
+
+// liftCordon depends on the Node alone, so it also works after a restore of either cluster.
+func liftCordon(s state) []plan.Action {
+	if !hasUpdateCordon(s) || s.update.OutOfService() {
+		return nil
+	}
+	patch := plan.RemoveAnnotation(nodeKind, s.Node.Value, inplace.CordonAnnotation, "the update of its Machine has ended")
+	patch.Ref = nodeRef(s, s.Node.Value)
+	patch.Operations = append(patch.Operations, plan.PatchOperation{Op: "add", Path: "/spec/unschedulable", Value: false})
+	return []plan.Action{patch}
+}
+
+// runsUpdate reports whether a Pod may be this program. In a cluster that manages itself it may have no other Node.
+func runsUpdate(s state, pod *corev1.Pod) bool {
+	return !s.deleting && pod.Labels["app"] == "slipway-controllers"
+}
+
+// rolloutDifferences compares a Machine with its MachineDeployment, and adds its way if a MachineSet has chosen one.
+func rolloutDifferences(s *Snapshot, set *clusterv1.MachineSet, deployment *clusterv1.MachineDeployment) []string {
+	differences, rollout := machines.OutdatedReasons(set, deployment, s.Now), inplace.RolloutOf(set)
+	switch {
+	case len(differences) > 0 && rollout.Cause != "":
+		return append(differences, route.Route{Obstacle: rollout.Cause}.Way())
+	case len(differences) > 0 || !rollout.Mixed:
+		return differences
+	}
+	differences = machines.MachineDifferences(s.Machine, route.PartOf(s.Bootstrap.Object).Template, route.PartOf(s.Infrastructure.Object).Template, set.Spec.Template)
+	if len(differences) > 0 || inplace.RecordOf(s.Machine).OutOfService() {
+		differences = append(differences, route.Route{}.Way())
+	}
+	return differences
+}
+
+func updatingCondition(s state) metav1.Condition {
+	switch {
+	case s.deleting:
+	case s.update.Step == inplace.Failed:
+		return conditions.True(clusterv1.UpdatingCondition, clusterv1.InPlaceUpdateFailedReason, s.update.Message(s.Machine))
+	case s.update.Active():
+		return conditions.True(clusterv1.UpdatingCondition, clusterv1.InPlaceUpdatingReason, s.update.Message(s.Machine))
+	case hasUpdateCordon(s):
+		return conditions.True(clusterv1.UpdatingCondition, clusterv1.InPlaceUpdatingReason, "lifting the cordon of its Node")
+	case s.update.Step == inplace.RolledBack:
+		return conditions.False(clusterv1.UpdatingCondition, clusterv1.InPlaceUpdateFailedReason, s.update.Message(s.Machine))
+	}
+	return conditions.False(clusterv1.UpdatingCondition, clusterv1.NotUpdatingReason, "")
+}

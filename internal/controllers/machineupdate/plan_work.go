@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machineupdate
+
+import (
+	"cmp"
+
+	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+func operate(operation plan.Operation, reason string) plan.Action {
+	return plan.Operate{System: inplace.System, Operation: operation, Reason: reason}
+}
+
+func prepare(s state) plan.Decision {
+	switch {
+	case !s.Progress.OK():
+		return s.stay(s.Progress.Err)
+	case !s.record.Extension && s.Progress.Value.State == inplace.NodeUnprepared:
+		return sendFiles(s)
+	case s.record.Drain:
+		return s.advance(inplace.Draining, "a kubelet of another minor version can restart all containers")
+	default:
+		return s.write(s.record.AfterDrain(s.Machine, s.Now), "it is prepared, and needs no drain")
+	}
+}
+
+func sendFiles(s state) plan.Decision {
+	target := s.Objects.Value.Target
+	before, errBefore := route.PartOf(s.Objects.Value.Bootstrap).Config()
+	after, errAfter := target.Bootstrap.Config()
+	if errBefore != nil || errAfter != nil {
+		return s.fail("its KubeadmConfig cannot be read", s.record.Damaged)
+	}
+	files := inplace.Prepare{Attempt: s.attempt, From: s.Machine.Spec.Version, To: target.Version, Image: target.Infrastructure.Image(), Old: before, New: after}
+	return tryUnchanged(s, operate(files, "to update "+s.record.Fields))
+}
+
+// tryUnchanged repeats an action whose failure leaves the machine as it is.
+func tryUnchanged(s state, action plan.Action) plan.Decision {
+	if s.keepsFailing(action) {
+		return s.fail(s.LastFailure.Message, s.record.Damaged)
+	}
+	return s.stay("", action)
+}
+
+// followNode is for the steps Updating and RollingBack of the built-in updater.
+func followNode(s state) plan.Decision {
+	progress, back := s.Progress.Value, s.record.Step == inplace.RollingBack
+	problem := cmp.Or(s.record.Problem, progress.Problem, "the node reports no cause")
+	switch {
+	case !s.Progress.OK() && s.expired() && s.Workload.OK() && !isReady(s.Workload.Value.Node):
+		return s.fail(s.timedOut(s.Progress.Err), true)
+	case !s.Progress.OK():
+		return withoutEvidence(s, s.Progress.Err)
+	case progress.State == inplace.NodeRolledBack:
+		return s.fail(problem, false)
+	case progress.State == inplace.NodeFailed:
+		return s.fail(problem, true)
+	case progress.State == inplace.NodeSucceeded && !back:
+		return s.advance(inplace.Verifying, "the node reports success")
+	case s.expired():
+		return s.fail(s.timedOut(s.record.Detail), s.record.Damaged || progress.State != inplace.NodePrepared)
+	case progress.State == inplace.NodeRollingBack:
+		return s.stay("rolling back: " + cmp.Or(progress.Problem, progress.Detail))
+	case back:
+		return s.stay("", operate(inplace.RollBack{Attempt: s.attempt}, problem))
+	case progress.State == inplace.NodeUnprepared: // for example after a restore of the management cluster
+		return sendFiles(s)
+	case progress.State == inplace.NodePrepared:
+		return tryUnchanged(s, operate(inplace.Start{Attempt: s.attempt, Irreversible: s.record.Irreversible}, "to update "+s.record.Fields))
+	default:
+		return s.stay(progress.Detail)
+	}
+}
+
+// callExtension writes the objects first, as Cluster API does: an updater may leave a part of the work to their providers.
+func callExtension(s state) plan.Decision {
+	objects := s.Objects.Value
+	if writes := objects.Target.Infrastructure.Write(objects.Infrastructure); len(writes) > 0 {
+		return tryUnchanged(s, writes[0]) // many providers refuse changes
+	}
+	if writes := writeObjects(s); len(writes) > 0 && !s.expired() {
+		return s.stay("", writes...)
+	} else if len(writes) > 0 {
+		return s.fail(s.timedOut(s.record.Detail), true)
+	}
+	request := objects.Target.UpdateRequest(s.Machine, objects.Bootstrap, objects.Infrastructure)
+	switch step := s.Hook.Next(s.Now, hooks.UpdateMachine, s.attempt.Machine, s.record.ID, request); {
+	case step.Done:
+		return s.advance(inplace.Verifying, "the extension reports success")
+	case s.expired() && len(step.Actions) == 0 && !s.Hook.Running: // only a current answer counts
+		return s.fail(s.timedOut(step.Message), true)
+	default:
+		return s.stay(step.Message, step.Actions...).RecheckAt(step.RecheckAt)
+	}
+}
