@@ -21,6 +21,7 @@ func reconcileSets(s state) plan.Decision {
 		return updateSetsInPlace(s, *blocked)
 	}
 	switch {
+	case s.halfReplaced:
 	case s.newSet == nil && !s.rolloutPaused:
 		return createSet(s)
 	case s.newSet == nil && len(s.activeSets()) == 0:
@@ -39,6 +40,9 @@ func reconcileSets(s state) plan.Decision {
 		return plan.Block("SelectorChanged", fmt.Sprintf(
 			"spec.selector differs from the selector of MachineSet %s, which is immutable; restore spec.selector and the matching labels in spec.template, "+
 				"or create another MachineDeployment and delete this one", s.newSet.Name))
+	}
+	if decided := delegate(s); decided != nil {
+		return *decided
 	}
 	return waitForProgress(s, step)
 }

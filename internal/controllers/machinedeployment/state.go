@@ -33,6 +33,10 @@ type state struct {
 	outdated []*clusterv1.Machine
 	// unreachable counts the Machines whose state is unknown because the workload cluster is unreachable.
 	unreachable int
+	// inPlace is true if newSet keeps its Machines and takes the template.
+	inPlace bool
+	// halfReplaced is true if a rollout has begun to replace Machines, and the strategy forbids that now.
+	halfReplaced bool
 }
 
 type machineSet struct {
@@ -69,6 +73,7 @@ func newState(snapshot Snapshot) state {
 			}
 		}
 	}
+	s.chooseInPlace()
 	for _, machine := range snapshot.Machines {
 		if !machines.Deleting(machine) && machines.Unreachable(machine) {
 			s.unreachable++

@@ -60,6 +60,9 @@ func phase(s state) clusterv1.MachineDeploymentPhase {
 
 func availableCondition(s state, available int) metav1.Condition {
 	required := s.rollout.MinAvailable()
+	if s.inPlace {
+		required = min(required, s.replicas-1) // there is no spare Machine
+	}
 	switch {
 	case s.Deployment.DeletionTimestamp != nil:
 		return conditions.False(clusterv1.AvailableCondition, clusterv1.NotAvailableReason, "Deletion in progress")
@@ -132,10 +135,13 @@ func upToDateMembers(s state, reporting []*clusterv1.Machine) []conditions.Membe
 
 // rollingOutCondition lists the differences between the Machines and the template, and the reason why the rollout waits.
 func rollingOutCondition(s state, outcome plan.Outcome) metav1.Condition {
-	if len(s.outdated) == 0 || s.Deployment.DeletionTimestamp != nil {
+	if len(s.outdated) == 0 && !s.inPlace || s.Deployment.DeletionTimestamp != nil {
 		return conditions.False(clusterv1.RollingOutCondition, clusterv1.NotRollingOutReason, "")
 	}
 	lines := []string{plan.Pluralize(len(s.outdated), "not up-to-date replica", "not up-to-date replicas")}
+	if len(s.outdated) == 0 {
+		lines = []string{"in place"}
+	}
 	for _, set := range s.sets {
 		for _, reason := range set.outdated {
 			if line := "* " + reason; len(set.machines) > 0 && !slices.Contains(lines, line) {

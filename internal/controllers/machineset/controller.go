@@ -6,12 +6,14 @@ import (
 	"context"
 	"fmt"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/contract"
 )
@@ -31,10 +33,12 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachineSetStatus] {
 			engine.WatchesContract("ControlPlane", setsOfControlPlane).WhenChanged(watchedControlPlaneFields),
 			engine.WatchesContract("BootstrapConfig", setsOfMachineObject),
 			engine.WatchesContract("InfraMachine", setsOfMachineObject),
+			extensions.Input(),
 		},
 		Outputs: []engine.Output{
 			engine.Writes(kind, "patch", "patch status"),
 			engine.Writes(machineKind, "create", "delete", "patch", "patch status"),
+			engine.Writes(corev1.SchemeGroupVersion.WithKind("Secret"), "create"),
 			engine.WritesContract("BootstrapConfig", "create", "patch"),
 			engine.WritesContract("InfraMachine", "create", "patch"),
 		},

@@ -45,7 +45,9 @@ type Snapshot struct {
 	ControlPlaneVersions []string
 	// The templates are nil without an error if the MachineSet does not refer to any.
 	BootstrapTemplate, InfrastructureTemplate plan.Known[*contract.Object]
-	LastFailure                               *plan.Failure
+	// Update is nil unless the MachineDeployment has delegated a rollout.
+	Update      *Update
+	LastFailure *plan.Failure
 }
 
 // MissingObjects are the objects of a Machine that do not exist.
@@ -97,6 +99,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	spec := machineSet.Spec.Template.Spec
 	snapshot.BootstrapTemplate = observeTemplate(ctx, reader, "BootstrapConfigTemplate", spec.Bootstrap.ConfigRef, key.Namespace)
 	snapshot.InfrastructureTemplate = observeTemplate(ctx, reader, "InfraMachineTemplate", spec.InfrastructureRef, key.Namespace)
+	observeUpdate(ctx, reader, &snapshot)
 	return snapshot, nil
 }
 

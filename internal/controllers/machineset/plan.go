@@ -97,6 +97,14 @@ func decide(s state) plan.Decision {
 	if updated := append(updateInPlace(s), updateObjectsInPlace(s)...); len(updated) > 0 {
 		return plan.Act(updatingInPlaceReason, "", updated...)
 	}
+	if forgotten := forgetFailures(s); forgotten != nil {
+		return *forgotten
+	}
+	if s.Update != nil {
+		if rollout := rollOutInPlace(s); rollout.Outcome.Kind != plan.Waiting || decided.Outcome.Kind != plan.Blocked {
+			return rollout
+		}
+	}
 	return decided
 }
 

@@ -11,6 +11,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -98,11 +99,20 @@ func updateInPlace(s state) []plan.Action {
 	fields := append([]string{"/metadata/labels", "/metadata/annotations"}, machines.InPlaceFields("/spec")...)
 	var updates []plan.Action
 	for _, machine := range s.owned {
-		if patch, needed := plan.SyncFields(machineKind, machine, wanted, name, "the template of its MachineSet requires it", fields...); needed {
+		if patch, needed := plan.SyncFields(machineKind, machine, keepRecord(wanted, machine), name, "the template of its MachineSet requires it", fields...); needed {
 			updates = append(updates, patch)
 		}
 	}
 	return updates
+}
+
+// keepRecord adds the record of an update, which this controller writes too and would otherwise remove.
+func keepRecord(wanted *unstructured.Unstructured, machine *clusterv1.Machine) *unstructured.Unstructured {
+	if record, found := machine.Annotations[inplace.RecordAnnotation]; found {
+		wanted = wanted.DeepCopy()
+		_ = unstructured.SetNestedField(wanted.Object, record, "metadata", "annotations", inplace.RecordAnnotation) // its parents are maps
+	}
+	return wanted
 }
 
 // updateObjectsInPlace updates the labels and annotations of the objects of Machines. It skips objects of other templates.

@@ -102,6 +102,9 @@ func machinesReportingUpToDate(s state) (reporting []*clusterv1.Machine, recheck
 }
 
 func machinesUpToDateCondition(s state, outcome plan.Outcome) metav1.Condition {
+	if updating := updateCondition(s, outcome); updating != nil {
+		return *updating
+	}
 	if s.LastFailure != nil && outcome.Reason == updatingInPlaceReason {
 		return conditions.False(clusterv1.MachinesUpToDateCondition, clusterv1.NotUpToDateReason,
 			"the Machines cannot be updated to spec.template: "+s.LastFailure.Message)

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machinedeployment
+
+import (
+	"slices"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// chooseInPlace makes the MachineSet with the nodes the new one, unless it has refused to update them. The usual rollout then scales it,
+// and removes other MachineSets, whose Machines have not joined.
+func (s *state) chooseInPlace() {
+	strategy, _ := inplace.StrategyOf(s.Deployment) // the MachineSet reports the error
+	at := slices.IndexFunc(s.sets, func(set *machineSet) bool { return set.DeletionTimestamp == nil && inplace.RolloutOf(set).Delegated })
+	if at < 0 {
+		if strategy == inplace.Replace || s.rollout.OnDelete {
+			return
+		}
+		withNodes := slices.DeleteFunc(s.activeSets(), func(set *machineSet) bool {
+			return !slices.ContainsFunc(set.machines, func(machine *clusterv1.Machine) bool {
+				return !machines.Deleting(machine) && machines.HasJoined(machine)
+			})
+		})
+		if len(withNodes) > 1 && strategy == inplace.Only {
+			s.halfReplaced, s.rollout.New = true, -1
+		}
+		if len(withNodes) != 1 || len(withNodes[0].outdated) == 0 || inplace.RolloutOf(withNodes[0]).Refused == machines.RolloutKey(s.Deployment, s.Now) {
+			return
+		}
+		at = slices.Index(s.sets, withNodes[0])
+	}
+	s.inPlace, s.newSet = true, s.sets[at]
+	if !s.rolloutPaused {
+		s.rollout.New = at
+	}
+}
+
+// delegate leaves the rollout to the MachineSet, and repeats its report. It returns nil for other rollouts.
+func delegate(s state) *plan.Decision {
+	if s.halfReplaced {
+		return new(plan.Block(inplace.NotPossibleReason, inplace.NotPossibleMessage("the strategy was set after a rollout had replaced some Machines")))
+	}
+	if s.newSet == nil {
+		return nil
+	}
+	rollout := inplace.RolloutOf(s.newSet)
+	switch {
+	case !s.inPlace && rollout.Refused != "":
+		return new(plan.Act("UpdatingMetadata", "", inplace.WriteRollout(s.newSet, inplace.Rollout{}, "the change that it refused was undone")))
+	case !s.inPlace, !rollout.Delegated && (len(s.sets) > 1 || s.rolloutPaused):
+		return nil
+	case !rollout.Delegated:
+		return new(plan.Act(clusterv1.InPlaceUpdatingReason, "",
+			inplace.WriteRollout(s.newSet, inplace.Rollout{Delegated: true, Mixed: rollout.Mixed}, "it updates its Machines in place if it can")))
+	}
+	if reported := conditions.Find(s.newSet.Status.Conditions, clusterv1.MachinesUpToDateCondition); reported != nil {
+		switch reported.Reason {
+		case inplace.NotPossibleReason, clusterv1.InPlaceUpdateFailedReason:
+			return new(plan.Block(reported.Reason, reported.Message))
+		case clusterv1.InPlaceUpdatingReason:
+			return new(plan.Wait(reported.Reason, reported.Message))
+		}
+	}
+	return new(plan.Wait(clusterv1.InPlaceUpdatingReason, "waiting for MachineSet "+s.newSet.Name))
+}

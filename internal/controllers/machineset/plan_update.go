@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machineset
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// rollOutInPlace brings the template of the MachineDeployment to one Machine after the other. The MachineSet takes the template first, so
+// that Machines which it creates meanwhile need no update.
+func rollOutInPlace(s state) plan.Decision {
+	strategy, invalid := inplace.StrategyOf(s.Deployment)
+	if machine := updatingMachine(s); machine != nil {
+		if record := inplace.RecordOf(machine); record.Cancelable() && (strategy == inplace.Replace || isObsolete(s, machine, record)) {
+			return route.Cancel(machine, s.Now)
+		}
+		return route.Report(machine)
+	}
+	switch {
+	case invalid != nil:
+		return plan.Block(inplace.NotPossibleReason, templateOwner(s.Snapshot)+": "+invalid.Error())
+	case s.Deployment.Spec.Paused != nil && *s.Deployment.Spec.Paused:
+		return plan.Wait(clusterv1.InPlaceUpdatingReason, "no Machine is updated while spec.paused of its MachineDeployment is true")
+	case s.Update.problem() != "":
+		return plan.Block(inplace.NotPossibleReason, s.Update.problem()+"; create it, or correct spec.template of "+templateOwner(s.Snapshot)).
+			RecheckAt(s.Now.Add(unreadableRecheck))
+	}
+	routes, obstacle, pending := chooseRoutes(s)
+	mixed := slices.ContainsFunc(s.active, func(machine *clusterv1.Machine) bool { return differs(s, machine, s.MachineSet.Spec.Template) })
+	switch {
+	case obstacle != "" && strategy == inplace.Only && !s.onDelete:
+		return plan.Block(inplace.NotPossibleReason, inplace.NotPossibleMessage("the change needs new Machines: "+obstacle)).RecheckAt(s.Now.Add(unreadableRecheck))
+	case obstacle != "" || strategy == inplace.Replace || s.onDelete:
+		refusal := inplace.Rollout{Mixed: mixed, Refused: machines.RolloutKey(s.Deployment, s.Now), Cause: obstacle}
+		return plan.Act(clusterv1.RollingOutReason, "", inplace.WriteRollout(s.MachineSet, refusal, "its Machines are replaced: "+cmp.Or(obstacle, "the strategy has changed")))
+	case pending != "":
+		return plan.Wait(clusterv1.InPlaceUpdatingReason, pending).RecheckAt(s.Now.Add(hooks.HandlersRecheck))
+	case !machines.EqualTemplates(s.MachineSet.Spec.Template, s.Deployment.Spec.Template):
+		return plan.Act(clusterv1.InPlaceUpdatingReason, "", takeTemplate(s))
+	case !mixed:
+		return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.WriteRollout(s.MachineSet, inplace.Rollout{}, "all its Machines are up to date"))
+	}
+	return updateNext(s, routes)
+}
+
+func updatingMachine(s state) *clusterv1.Machine {
+	if at := slices.IndexFunc(s.active, func(machine *clusterv1.Machine) bool { return inplace.RecordOf(machine).Active() }); at >= 0 {
+		return s.active[at]
+	}
+	return nil
+}
+
+func differs(s state, machine *clusterv1.Machine, template clusterv1.MachineTemplateSpec) bool {
+	objects := s.Objects[machine.Name]
+	return inplace.RecordOf(machine).Damaged ||
+		len(machines.MachineDifferences(machine, route.PartOf(objects.Bootstrap).Template, route.PartOf(objects.Infrastructure).Template, template)) > 0
+}
+
+// isObsolete also covers an update that began because the cache did not show the result of the last one.
+func isObsolete(s state, machine *clusterv1.Machine, record inplace.Record) bool {
+	return !differs(s, machine, s.Deployment.Spec.Template) || s.Update.problem() == "" && changeOf(s, machine).To.ID() != record.Change
+}
+
+// forgetFailures removes the records of changes that were undone.
+func forgetFailures(s state) *plan.Decision {
+	for _, machine := range s.active {
+		if inplace.RecordOf(machine).Step == inplace.RolledBack && !differs(s, machine, s.MachineSet.Spec.Template) {
+			return new(route.Forget(machine))
+		}
+	}
+	return nil
+}
+
+func changeOf(s state, machine *clusterv1.Machine) route.Change {
+	wanted, objects := s.Deployment.Spec.Template.Spec, s.Objects[machine.Name]
+	change := route.Change{
+		Machine: machine, From: route.Target{Version: machine.Spec.Version, FailureDomain: machine.Spec.FailureDomain},
+		To: route.Target{Version: wanted.Version, FailureDomain: cmp.Or(wanted.FailureDomain, machine.Spec.FailureDomain)},
+	}
+	if template := s.Update.Bootstrap.Value; template != nil {
+		change.From.Bootstrap, change.To.Bootstrap = route.Parts(objects.Bootstrap, template, templateRevision(template))
+	}
+	if template := s.Update.Infrastructure.Value; template != nil {
+		change.From.Infrastructure, change.To.Infrastructure = route.Parts(objects.Infrastructure, template, templateRevision(template))
+	}
+	return change
+}
+
+// changes are for the Machines that have joined. The others have nothing to keep.
+func changes(s state) []route.Change {
+	var list []route.Change
+	for _, machine := range s.active {
+		if machines.HasJoined(machine) && differs(s, machine, s.Deployment.Spec.Template) {
+			list = append(list, changeOf(s, machine))
+		}
+	}
+	return list
+}
+
+// chooseRoutes ends with the first obstacle, because a MachineSet is replaced as a whole.
+func chooseRoutes(s state) (routes []route.Route, obstacle, pending string) {
+	updated := *s.MachineSet
+	updated.Spec.Template.Spec = updatedSpec(s)
+	if reasons := machines.OutdatedReasons(&updated, s.Deployment, s.Now); len(reasons) > 0 {
+		return nil, reasons[0], ""
+	}
+	for _, change := range changes(s) {
+		way := change.Route(s.Update.Answers[change.Machine.Name])
+		if way.Obstacle != "" {
+			return nil, way.Obstacle, ""
+		}
+		routes, pending = append(routes, way), cmp.Or(pending, way.Pending)
+	}
+	return routes, "", pending
+}
+
+// updatedSpec returns the template with the fields of the MachineDeployment that an update can change.
+func updatedSpec(s state) clusterv1.MachineSpec {
+	spec, wanted := s.MachineSet.Spec.Template.Spec, s.Deployment.Spec.Template.Spec
+	spec.Version, spec.FailureDomain = wanted.Version, wanted.FailureDomain
+	spec.Bootstrap.ConfigRef.Name, spec.InfrastructureRef.Name = wanted.Bootstrap.ConfigRef.Name, wanted.InfrastructureRef.Name
+	return spec
+}
+
+func takeTemplate(s state) plan.Patch {
+	patch := inplace.WriteRollout(s.MachineSet, inplace.Rollout{Delegated: true, Mixed: true}, "its Machines are updated in place")
+	patch.Operations = append(patch.Operations,
+		plan.PatchOperation{Op: "test", Path: "/metadata/generation", Value: s.MachineSet.Generation},
+		plan.PatchOperation{Op: "replace", Path: "/spec/template/spec", Value: updatedSpec(s)})
+	return patch
+}
+
+// givesUp explains why an outdated Machine is deleted in a rollout in place; empty if it is not.
+func givesUp(s state, machine *clusterv1.Machine) string {
+	if s.Update == nil || !differs(s, machine, s.Deployment.Spec.Template) {
+		return ""
+	}
+	strategy, _ := inplace.StrategyOf(s.Deployment)
+	switch record := inplace.RecordOf(machine); {
+	case !machines.HasJoined(machine):
+		return "it has not joined, and the template has changed"
+	case record.Damaged && strategy == inplace.IfPossible && changeOf(s, machine).HasFailed():
+		return "its update in place failed: " + record.Problem
+	}
+	return ""
+}
+
+func updateNext(s state, routes []route.Route) plan.Decision {
+	// A Machine that has failed comes first. Its return to its own version needs no preflight checks.
+	last := slices.IndexFunc(routes, func(way route.Route) bool { return inplace.RecordOf(way.Machine).Ended() })
+	if last >= 0 {
+		routes = routes[last : last+1]
+		if way := routes[0]; way.HasFailed() && givesUp(s, way.Machine) == "" {
+			return route.Report(way.Machine)
+		}
+	}
+	problem := preflight(s.Snapshot)
+	for _, machine := range s.active {
+		if reason := givesUp(s, machine); reason != "" && problem == nil {
+			deletion := []plan.Action{plan.Delete{Ref: plan.RefTo(machineKind, machine), ResourceVersion: machine.ResourceVersion, Reason: reason}}
+			return plan.Act(clusterv1.InPlaceUpdatingReason, "", append(recordOrdinal(s, deletion), deletion...)...)
+		}
+	}
+	repairs := last >= 0 && !routes[0].HasFailed() && routes[0].From.Version == routes[0].To.Version
+	if problem != nil && !repairs {
+		if problem.Outcome.Reason = clusterv1.InPlaceUpdatingReason; problem.Outcome.Kind == plan.Blocked {
+			problem.Outcome.Reason = inplace.NotPossibleReason
+		}
+		return *problem
+	}
+	return withinBudget(s, routes)
+}
+
+// withinBudget allows one unavailable Machine even with maxUnavailable 0, because there is no spare one. An unhealthy Machine costs no
+// availability, and the update may be its cure.
+func withinBudget(s state, routes []route.Route) plan.Decision {
+	_, maxUnavailable, _ := machines.RolloutLimits(s.Deployment.Spec.Rollout.Strategy, s.replicas)
+	available := len(slices.DeleteFunc(slices.Clone(s.active), func(machine *clusterv1.Machine) bool { return !machines.Available(machine) }))
+	required := s.replicas - max(maxUnavailable, 1)
+	for _, way := range routes {
+		if available > required && machines.Available(way.Machine) {
+			return way.Begin(s.Now)
+		}
+	}
+	for _, way := range routes {
+		machine := way.Machine
+		unhealthy := conditions.HasStatus(machine.Status.Conditions, clusterv1.ReadyCondition, metav1.ConditionFalse) && !machines.Unreachable(machine) &&
+			!conditions.HasStatus(machine.Status.Conditions, clusterv1.UpdatingCondition, metav1.ConditionTrue)
+		if inplace.RecordOf(machine).Damaged || unhealthy && machine.Status.NodeRef.IsDefined() && !machines.RemediationRequested(machine) {
+			return way.Begin(s.Now)
+		}
+	}
+	return plan.Wait(clusterv1.InPlaceUpdatingReason,
+		fmt.Sprintf("the next Machine is updated when it and %d others are available; %d of %d are", max(required, 0), available, s.replicas))
+}
+
+// updateCondition passes the state of a rollout in place to the MachineDeployment; nil if there is nothing to report.
+func updateCondition(s state, outcome plan.Outcome) *metav1.Condition {
+	if !slices.Contains([]string{clusterv1.InPlaceUpdatingReason, clusterv1.InPlaceUpdateFailedReason, inplace.NotPossibleReason}, outcome.Reason) {
+		return nil
+	}
+	message := cmp.Or(outcome.Message, "updating Machines in place")
+	if s.LastFailure != nil {
+		message += ": " + s.LastFailure.Message
+	}
+	return new(conditions.False(clusterv1.MachinesUpToDateCondition, outcome.Reason, message))
+}
