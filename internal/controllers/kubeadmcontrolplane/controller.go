@@ -16,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -35,6 +36,7 @@ func Controller() engine.Controller[Snapshot, controlplanev1.KubeadmControlPlane
 			engine.WatchesContract("InfraMachine", controlPlaneOfMachineObject),
 			engine.ReadsUncached(&corev1.Secret{}),
 			engine.WatchesWorkloadNodes(controlPlaneOfWorkload),
+			extensions.Input(),
 		},
 		Outputs: []engine.Output{
 			engine.Writes(kind, "patch", "patch status"),

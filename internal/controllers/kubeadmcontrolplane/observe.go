@@ -24,6 +24,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -51,6 +53,8 @@ type Snapshot struct {
 	// Objects are the objects that each Machine refers to, by name of the Machine.
 	Objects  map[string]MachineObjects
 	Template plan.Known[*contract.Object]
+	// Answers of an extension about updates in place, by name of the Machine.
+	Answers map[string]*route.Answer
 	// Certificates are the cluster's key pairs.
 	Certificates map[credentials.Purpose]Certificate
 	// FreshPairs are generated key pairs for missing certificates.
@@ -87,6 +91,8 @@ type Infrastructure struct {
 	ClonedFromName, ClonedFromGroupKind string
 	// Metadata is the metadata of the object, with the managed fields of this controller.
 	Metadata *metav1.PartialObjectMetadata
+	// Object is set when the control plane may update Machines in place.
+	Object *contract.Object
 	// Deleting is true when the provider is removing the host.
 	Deleting bool
 	// ReadError explains why the object could not be read. It may exist.
@@ -158,6 +164,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return s, err
 	}
 	observeWorkload(ctx, reader, &s)
+	observeAnswers(ctx, reader, &s)
 	return s, nil
 }
 
@@ -243,6 +250,9 @@ func observeObjects(ctx context.Context, reader engine.Reader, s *Snapshot) erro
 		switch {
 		case err == nil:
 			objects.Infrastructure = newInfrastructureFacts(infrastructure)
+			if s.ControlPlane.Annotations[inplace.StrategyAnnotation] != "" {
+				objects.Infrastructure.Object = infrastructure
+			}
 			objects.Infrastructure.BootstrapEnded, objects.Infrastructure.BootstrapFailure = bootstrapResult(infrastructure, machines.Deleting(machine))
 		case errors.Is(err, engine.ErrNoProvider), errors.Is(err, engine.ErrNotListed):
 			// The object may exist, so it does not count as missing.

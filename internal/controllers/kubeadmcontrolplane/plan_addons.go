@@ -125,17 +125,18 @@ func unsupportedVersionChange(s *state) *plan.Decision {
 		return nil // specProblem reports it
 	}
 	for _, machine := range s.all {
-		current, err := version.ParseSemantic(machine.Spec.Version)
+		runs := dataVersion(machine)
+		current, err := version.ParseSemantic(runs)
 		if err != nil || !machine.Status.NodeRef.IsDefined() {
 			continue
 		}
 		switch versions.StepBetween(current, wanted) {
 		case versions.Downgrade:
 			return new(plan.Block("VersionDowngrade", fmt.Sprintf("spec.version is %s and Machine %s runs %s; a control plane cannot be downgraded: set spec.version to %s or later",
-				s.ControlPlane.Spec.Version, machine.Name, machine.Spec.Version, machine.Spec.Version)))
+				s.ControlPlane.Spec.Version, machine.Name, runs, runs)))
 		case versions.OtherMajor, versions.SkipsMinor:
 			return new(plan.Block("VersionSkipped", fmt.Sprintf("spec.version is %s and Machine %s runs %s; a control plane is upgraded one minor version at a time: set spec.version to a %s version first",
-				s.ControlPlane.Spec.Version, machine.Name, machine.Spec.Version, versions.NextMinor(current))))
+				s.ControlPlane.Spec.Version, machine.Name, runs, versions.NextMinor(current))))
 		}
 	}
 	return nil

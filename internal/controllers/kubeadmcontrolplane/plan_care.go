@@ -4,6 +4,7 @@ package kubeadmcontrolplane
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,7 +24,7 @@ const etcdFull = "etcd is full and refuses writes (alarm NOSPACE); "
 // withEtcdCare chooses between the decision about the Machines and the care of etcd. Care waits until the cluster has settled, except
 // under NOSPACE: no Node can join or be drained then, so a rollout would wait for the care, and the care for the rollout.
 func withEtcdCare(s *state, forMachines plan.Decision) plan.Decision {
-	if !s.stackedEtcd || !s.Etcd.OK() || skipsEtcdCare(s) || restore.InProgress(s.Cluster) {
+	if !s.stackedEtcd || !s.Etcd.OK() || skipsEtcdCare(s) || restore.InProgress(s.Cluster) || slices.ContainsFunc(s.staying, isRestarting) {
 		return forMachines
 	}
 	if member, busy := careState(s).Busy(); busy {

@@ -163,8 +163,12 @@ func moveLeader(s *state, machine *machineState) *plan.Decision {
 	if !found {
 		return nil
 	}
+	cause := "deleted"
+	if machine.update.Active() && !machine.deleting {
+		cause = "updated"
+	}
 	return new(plan.Act("MovingLeader", "", plan.Operate{
-		System: etcd.System, Reason: fmt.Sprintf("Machine %s is being deleted, and etcd would stop until the election of another leader", machine.Name),
+		System: etcd.System, Reason: fmt.Sprintf("Machine %s is being %s, and etcd would stop until the election of another leader", machine.Name, cause),
 		Operation: etcd.MoveLeader{Ref: plan.RefTo(machineKind, machine), Cluster: clusterKey(s.Snapshot), Nodes: reachableEtcdNodes(view), From: member, To: next},
 	}))
 }

@@ -126,7 +126,8 @@ func waitForMachines(s *state) *plan.Decision {
 
 // rolloutPending reports whether Machines are missing, outdated or waiting to join, or cannot be observed.
 func rolloutPending(s *state) bool {
-	return len(s.all) != s.replicas || len(s.outdated) > 0 || s.unreachable != "" || slices.ContainsFunc(s.all, func(machine *machineState) bool { return machine.joinHeld })
+	return len(s.all) != s.replicas || len(s.outdated)+len(s.staying) > 0 || s.unreachable != "" ||
+		slices.ContainsFunc(s.all, func(machine *machineState) bool { return machine.joinHeld })
 }
 
 // joinFailure returns the provider's message about the failed join of a host.

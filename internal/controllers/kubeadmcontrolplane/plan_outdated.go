@@ -22,13 +22,27 @@ import (
 // firstReasons shortens a list of reasons, so that the text that follows still fits into an event.
 func firstReasons(reasons []string) string { return plan.JoinFirst(reasons, 2, "; ") }
 
-// outdatedReasons returns the differences between a Machine and the spec that only a new Machine can resolve.
+// outdatedReasons returns the differences between a Machine and the spec that need a rollout.
 func outdatedReasons(s *state, machine *machineState) []string {
 	var reasons []string
 	spec := s.ControlPlane.Spec
 	if machine.Spec.Version != spec.Version {
 		reasons = append(reasons, fmt.Sprintf("its version is %s and spec.version is %s", machine.Spec.Version, spec.Version))
 	}
+	reasons = append(reasons, renewalReasons(s, machine)...)
+	if infrastructure := machine.Infrastructure; infrastructure != nil && infrastructure.ClonedFromName != "" && !isFromTemplate(s.ControlPlane, infrastructure) {
+		reasons = append(reasons, fmt.Sprintf("it was created from %s %s", infrastructure.ClonedFromGroupKind, infrastructure.ClonedFromName))
+	}
+	if config := machine.Config; config != nil && !isSameNodeConfig(config.Spec, configSpec(s.ControlPlane, joinsAsControlPlane(config))) {
+		reasons = append(reasons, "spec.kubeadmConfigSpec has changed")
+	}
+	return reasons
+}
+
+// renewalReasons returns the reasons for a new Machine with the same spec.
+func renewalReasons(s *state, machine *machineState) []string {
+	var reasons []string
+	spec := s.ControlPlane.Spec
 	if after := spec.Rollout.After; !after.IsZero() && !after.After(s.Now) && lifecycle.Created(machine).Time.Before(after.Time) {
 		reasons = append(reasons, "it was created before spec.rollout.after")
 	}
@@ -45,12 +59,6 @@ func outdatedReasons(s *state, machine *machineState) []string {
 			reasons = append(reasons, fmt.Sprintf("the certificate of its API server expires at %s, within the %d days of spec.rollout.before.certificatesExpiryDays", expires.UTC().Format(time.RFC3339), days))
 		}
 	}
-	if infrastructure := machine.Infrastructure; infrastructure != nil && infrastructure.ClonedFromName != "" && !isFromTemplate(s.ControlPlane, infrastructure) {
-		reasons = append(reasons, fmt.Sprintf("it was created from %s %s", infrastructure.ClonedFromGroupKind, infrastructure.ClonedFromName))
-	}
-	if config := machine.Config; config != nil && !isSameNodeConfig(config.Spec, configSpec(s.ControlPlane, joinsAsControlPlane(config))) {
-		reasons = append(reasons, "spec.kubeadmConfigSpec has changed")
-	}
 	return reasons
 }
 
@@ -64,6 +72,10 @@ func hasUserCertificates(s *state, machine *machineState, due time.Time) bool {
 // isSameNodeConfig reports whether two configurations make the same node. Discovery does not count, because a
 // bootstrap provider may have filled it in, and neither does DNS, which is updated in the workload cluster.
 func isSameNodeConfig(made, wanted bootstrapv1.KubeadmConfigSpec) bool {
+	return bootstrap.SameEffect(withoutAdditions(made, wanted), wanted)
+}
+
+func withoutAdditions(made, wanted bootstrapv1.KubeadmConfigSpec) bootstrapv1.KubeadmConfigSpec {
 	made.ClusterConfiguration.DNS = wanted.ClusterConfiguration.DNS
 	// Cluster API's controllers store two defaults, which ours add only to the bootstrap data.
 	if wanted.ClusterConfiguration.ControlPlaneEndpoint == "" {
@@ -77,5 +89,5 @@ func isSameNodeConfig(made, wanted bootstrapv1.KubeadmConfigSpec) bool {
 	if equality.Semantic.DeepEqual(wanted.JoinConfiguration.Discovery, bootstrapv1.Discovery{}) {
 		made.JoinConfiguration.Discovery = wanted.JoinConfiguration.Discovery
 	}
-	return bootstrap.SameEffect(made, wanted)
+	return made
 }

@@ -232,6 +232,9 @@ func explainRefusal(s *state, decided remediationDecision) plan.Decision {
 }
 
 func healthCheckMessage(machine *machineState) string {
+	if machine.givenUp {
+		return "its update in place failed: " + machine.update.Problem
+	}
 	condition := conditions.Find(machine.Status.Conditions, clusterv1.HealthCheckSucceededCondition)
 	return cmp.Or(condition.Message, condition.Reason)
 }

@@ -240,6 +240,9 @@ func scaleDown(s *state) *plan.Decision {
 		return waitFor(s, "failed Machines are replaced before another one is deleted")
 	}
 	machine := machineToDelete(s, candidates)
+	if at := slices.IndexFunc(candidates, func(other *machineState) bool { return !hasHost(other.Machine) }); at >= 0 && len(s.staying) > 0 {
+		machine = candidates[at] // a successor from before the strategy changed, which may never get a host
+	}
 	if !machine.joinHeld {
 		if problems := removalBlockers(s, machine); len(problems) > 0 {
 			return waitFor(s, "Machine %s is deleted when all others are healthy: %s", machine.Name, firstReasons(problems))

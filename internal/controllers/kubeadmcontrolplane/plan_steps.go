@@ -26,6 +26,7 @@ var machineSteps = []step{
 
 	// Repair the existing Machines, whatever else is wrong.
 	{decide: addMissingHooks},
+	{decide: followUpdate, final: true},
 	{decide: removeStrayMember},
 	{decide: releaseDeletingMachines},
 	{decide: checkMaximum, final: true},
@@ -45,6 +46,8 @@ var machineSteps = []step{
 	{decide: scaleUp},
 	{decide: scaleDown},
 	{decide: releaseNextJoin},
+	{decide: forgetFailure},
+	{decide: updateNext},
 	{decide: waitForMachines, final: true},
 	{stopIf: rolloutPending, decide: updateAddons},
 }

@@ -16,6 +16,8 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -43,6 +45,8 @@ type state struct {
 	all, orphans []*machineState
 	// active are the Machines that are not being deleted, and outdated the ones that a rollout replaces.
 	active, outdated []*machineState
+	// staying are the active Machines that differ from the spec and are not replaced, because of the strategy for updates.
+	staying []*machineState
 	// joining are the active Machines that are about to become members of the control plane.
 	joining []*machineState
 	// remediations are the decisions about the Machines that failed their health check.
@@ -80,8 +84,15 @@ type machineState struct {
 	unhealthy  []string
 	// healthy is true when the workload cluster could be read and every component runs.
 	healthy bool
-	// outdated are the differences from the spec that only a new Machine can resolve.
+	// outdated are the differences from the spec that need a rollout.
 	outdated []string
+	// update is its update in place, and route its way to the spec; nil when the strategy leaves no choice.
+	update inplace.Record
+	route  *route.Route
+	// differs is true when it needs an update or a successor, and stays when it gets no successor.
+	differs, stays bool
+	// givenUp is true when it is replaced like an unhealthy Machine, because its update failed.
+	givenUp bool
 	// conditions are all conditions that the control plane writes to the Machine.
 	conditions []metav1.Condition
 }
@@ -108,11 +119,14 @@ func newState(snapshot Snapshot) *state {
 	for _, machine := range s.all {
 		s.deriveHealth(machine)
 		machine.outdated = outdatedReasons(s, machine)
+		s.deriveUpdate(machine)
 		if machine.deleting {
 			continue
 		}
 		s.active = append(s.active, machine)
-		if len(machine.outdated) > 0 {
+		if machine.stays {
+			s.staying = append(s.staying, machine)
+		} else if len(machine.outdated) > 0 {
 			s.outdated = append(s.outdated, machine)
 		}
 		if s.isJoining(machine) {
@@ -167,7 +181,9 @@ func (s *state) deriveMember(machine *machineState) {
 	machine.failedToJoin = s.stackedEtcd && s.initialized && !machine.joinHeld && machine.noMember
 }
 
-func (m *machineState) remediationRequested() bool { return machines.RemediationRequested(m.Machine) }
+func (m *machineState) remediationRequested() bool {
+	return m.givenUp || machines.RemediationRequested(m.Machine)
+}
 
 func (s *state) deriveHealth(machine *machineState) {
 	machine.components = componentConditions(s, machine)

@@ -233,11 +233,11 @@ func rollingOutCondition(s *state, outcome plan.Outcome) metav1.Condition {
 		return notRollingOut
 	case !s.observed:
 		return lastCondition(s, notRollingOut)
-	case len(s.outdated) == 0:
+	case len(s.outdated)+len(s.staying) == 0:
 		return notRollingOut
 	}
 	var reasons []string
-	for _, machine := range s.outdated {
+	for _, machine := range slices.Concat(s.outdated, s.staying) {
 		reasons = append(reasons, fmt.Sprintf("Machine %s: %s", machine.Name, strings.Join(machine.outdated, ", ")))
 	}
 	return conditions.True(clusterv1.RollingOutCondition, clusterv1.RollingOutReason,

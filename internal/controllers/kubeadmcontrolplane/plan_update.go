@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubeadmcontrolplane
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/bootstrap"
+	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// followUpdate keeps the membership of etcd while a Machine restarts: its vote can disappear at any moment. Before that, it cancels an
+// update that is not wanted any more.
+func followUpdate(s *state) *plan.Decision {
+	for _, machine := range s.staying {
+		way := machine.route
+		switch {
+		case !machine.update.Active():
+		case !machine.update.Cancelable():
+			return new(route.Report(machine.Machine))
+		case !machine.differs || way == nil || way.Pending == "" && way.To.ID() != machine.update.Change:
+			return new(route.Cancel(machine.Machine, s.Now))
+		}
+	}
+	return nil
+}
+
+func isRestarting(machine *machineState) bool { return machine.update.Restarts() }
+
+// forgetFailure follows a change that was undone. New workers read the version from the configuration of kubeadm.
+func forgetFailure(s *state) *plan.Decision {
+	for _, machine := range s.active {
+		if machine.update.Step == inplace.RolledBack && !machine.differs && s.unreachable == "" {
+			return cmp.Or(updateClusterConfiguration(s), new(route.Forget(machine.Machine)))
+		}
+	}
+	return nil
+}
+
+// updateNext starts the update of one Machine, and allows its restart when it is prepared and drained.
+func updateNext(s *state) *plan.Decision {
+	if len(s.staying) == 0 {
+		return nil
+	}
+	machine := slices.MinFunc(sortedByAge(s.staying), func(a, b *machineState) int { return cmp.Compare(updatePriority(s, a), updatePriority(s, b)) })
+	if decision := refuseUpdate(s, machine); decision != nil {
+		return decision
+	}
+	if problems := restartBlockers(s, machine); len(problems) > 0 {
+		return new(plan.Wait(clusterv1.InPlaceUpdatingReason, fmt.Sprintf("Machine %s is updated next, but has to wait: %s", machine.Name, firstReasons(problems))))
+	}
+	if decision := updateClusterConfiguration(s); decision != nil {
+		return decision
+	}
+	if !machine.update.Active() {
+		return new(machine.route.Begin(s.Now))
+	}
+	if decision := moveLeader(s, machine); decision != nil {
+		return decision
+	}
+	record, reason := machine.update.At(inplace.Updating, s.Now), "the control plane can spare it"
+	isBehind := func(other *machineState) bool { return route.OtherMinor(other.Spec.Version, record.Version) }
+	if isBehind(machine) && !slices.ContainsFunc(s.all, func(other *machineState) bool { return other != machine && isBehind(other) }) {
+		record.Irreversible, reason = true, "it is the last one with the old minor version; this is the point of no return"
+	}
+	return new(plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(machine.Machine, record, reason)))
+}
+
+// updatePriority is lower for a Machine that is updated earlier. The leader comes last, so that the leadership moves once.
+func updatePriority(s *state, machine *machineState) int {
+	leader, _ := s.Etcd.Value.Leader()
+	return slices.Index([]bool{
+		machine.update.Active(),
+		machine.update.Ended(),
+		machine.route != nil && machine.route.Obstacle != "", // a rollout that cannot end does not begin
+		s.stackedEtcd && !machine.hasVote,
+		!machine.healthy,
+		machine.member == nil || machine.member.ID != leader.ID,
+		true,
+	}, true)
+}
+
+func refuseUpdate(s *state, machine *machineState) *plan.Decision {
+	_, invalid := inplace.StrategyOf(s.ControlPlane)
+	switch way := machine.route; {
+	case machine.update.Step == inplace.HandingOver:
+		return nil
+	case machine.update.Active():
+		return new(route.Report(machine.Machine))
+	case invalid != nil:
+		return new(plan.Block(inplace.NotPossibleReason, invalid.Error()))
+	case way.Pending != "":
+		return new(plan.Wait(clusterv1.InPlaceUpdatingReason, "Machine "+machine.Name+": "+way.Pending).RecheckAt(s.Now.Add(hooks.HandlersRecheck)))
+	case way.Obstacle != "":
+		return new(plan.Block(inplace.NotPossibleReason, inplace.NotPossibleMessage("Machine "+machine.Name+" would have to be replaced: "+way.Obstacle)))
+	case machine.givenUp:
+		return waitFor(s, "Machine %s is replaced, because its update failed", machine.Name)
+	case way.HasFailed():
+		return new(route.Report(machine.Machine))
+	}
+	if problem := settingsProblem(s, bootstrap.JoinControlPlane); problem != nil {
+		return new(plan.Block("InvalidSpec", problem.Error()))
+	}
+	return nil
+}
+
+// restartBlockers returns the reasons why the components of a Machine must not stop now. Outdated Machines need not be healthy, because
+// the update may be their cure.
+func restartBlockers(s *state, machine *machineState) []string {
+	switch {
+	case machine.update.Damaged && len(s.all) == 1:
+		return nil
+	case s.unreachable != "":
+		return []string{s.unreachable}
+	case !machine.Status.NodeRef.IsDefined() || machine.mayStillJoin:
+		return []string{"it has not joined yet"}
+	case machine.update.Damaged:
+		return quorumBlockers(s, machine)
+	case s.remediating || len(s.outdated) > 0 || len(s.active) != s.replicas:
+		return []string{"other Machines are created, replaced or deleted first"}
+	}
+	var problems []string
+	for _, other := range s.all {
+		switch {
+		case other == machine:
+		case other.deleting:
+			problems = append(problems, fmt.Sprintf("Machine %s is being deleted", other.Name))
+		case other.joinHeld || other.mayStillJoin:
+			problems = append(problems, fmt.Sprintf("Machine %s has not joined yet", other.Name))
+		case !other.differs && (!other.healthy || !machines.Available(other.Machine)):
+			problems = append(problems, fmt.Sprintf("Machine %s has the new spec and is not available", other.Name))
+		}
+	}
+	return append(problems, quorumBlockers(s, machine)...)
+}
+
+// quorumBlockers accepts the outage of a single control plane.
+func quorumBlockers(s *state, machine *machineState) []string {
+	if len(s.all) == 1 {
+		return nil
+	}
+	if now := s.Etcd.Value.Without(); machine.hasVote && now.Healthy-1 < etcd.Quorum(now.Voters) {
+		return []string{fmt.Sprintf("etcd would lose its quorum meanwhile: there are %s", now)}
+	}
+	if !slices.ContainsFunc(s.active, func(other *machineState) bool {
+		return other != machine && !slices.Contains(other.unhealthy, apiServer.condition)
+	}) {
+		return []string{"no other API server is healthy"}
+	}
+	return nil
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubeadmcontrolplane
+
+import (
+	"cmp"
+
+	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace/route"
+)
+
+// deriveUpdate chooses between an update in place and a new Machine.
+func (s *state) deriveUpdate(machine *machineState) {
+	machine.update = inplace.RecordOf(machine)
+	machine.differs = len(machine.outdated) > 0 || machine.update.Damaged
+	if machine.update.OutOfService() && len(machine.outdated) == 0 {
+		machine.outdated = []string{"its update is not complete"}
+	}
+	if len(machine.outdated) == 0 {
+		return
+	}
+	strategy, _ := inplace.StrategyOf(s.ControlPlane)
+	outside := machine.update.Step == "" && (s.holdsNoData || machine.joinHeld || machine.awaitsData || machine.failedToJoin)
+	if strategy != inplace.Replace && !outside && s.observed {
+		machine.route = new(routeOf(s, machine))
+		machine.outdated = append(machine.outdated, machine.route.Way())
+	}
+	possible := machine.route != nil && machine.route.Obstacle == ""
+	machine.stays = machine.update.Active() || possible || strategy == inplace.Only && !outside
+	machine.givenUp = machine.update.Step == inplace.Failed && strategy != inplace.Only && len(s.all) > 1 &&
+		(!possible || machine.route.Pending == "" && machine.route.HasFailed())
+}
+
+func routeOf(s *state, machine *machineState) route.Route {
+	change := route.Change{Machine: machine.Machine}
+	if reasons := renewalReasons(s, machine); len(reasons) > 0 {
+		return route.Route{Change: change, Obstacle: reasons[0]}
+	}
+	if !s.Template.OK() || machine.Config == nil || machine.Infrastructure == nil || machine.Infrastructure.Object == nil {
+		return route.Route{Change: change, Pending: cmp.Or(s.Template.Err, "its objects cannot be read")}
+	}
+	wanted := configSpec(s.ControlPlane, joinsAsControlPlane(machine.Config))
+	change.From = route.Target{
+		Version: machine.Spec.Version, FailureDomain: machine.Spec.FailureDomain, Bootstrap: route.ConfigPart(withoutAdditions(machine.Config.Spec, wanted)),
+	}
+	change.To = route.Target{Version: s.ControlPlane.Spec.Version, FailureDomain: machine.Spec.FailureDomain, Bootstrap: route.ConfigPart(wanted)}
+	change.From.Infrastructure, change.To.Infrastructure = route.Parts(machine.Infrastructure.Object, s.Template.Value, contract.TemplateRevision(s.Template.Value))
+	return change.Route(s.Answers[machine.Name])
+}
+
+// dataVersion returns the version that may have written to the etcd of a Machine.
+func dataVersion(machine *machineState) string {
+	if machine.update.Damaged && machine.update.Irreversible {
+		return machine.update.Version
+	}
+	return machine.Spec.Version
+}
