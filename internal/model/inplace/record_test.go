@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package inplace
+
+import (
+	"regexp"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// The ID reaches scripts on nodes, and the change the name of a Secret.
+func FuzzRecordOf(f *testing.F) {
+	for _, seed := range []string{`{"id":"a1","change":"b2","step":"Updating"}`, `{"id":"a/../b","change":"b","step":"Updating"}`, `{"step":"Later"}`, `null`, `{`} {
+		f.Add(seed)
+	}
+	tokens := regexp.MustCompile(`^[a-z0-9]+ [a-z0-9]+$`)
+	f.Fuzz(func(t *testing.T, text string) {
+		record := RecordOf(&metav1.ObjectMeta{Annotations: map[string]string{RecordAnnotation: text}})
+		if (record.Step == "") != (text == "") || record.OutOfService() && !tokens.MatchString(record.ID+" "+record.Change) {
+			t.Errorf("%q is read as %+v", text, record)
+		}
+	})
+}
