@@ -42,6 +42,7 @@ func (t *tool) prepareUpgradeOnHosts(ctx context.Context, m *managementCluster, 
 	r := flags.request
 	architectures, err := inventory.CheckRollout(ctx, m.client, tree, clustertree.NewTemplateReader(ctx, m.client, u.Key.Namespace), inventory.Rollout{
 		Version: r.Version, ControlPlaneTemplate: r.ControlPlaneTemplate, WorkersTemplate: r.WorkersTemplate, ControlPlaneOnly: r.ControlPlaneOnly,
+		Strategy: r.Strategy,
 	})
 	if err != nil {
 		return withHint(err, "Nothing was written to the management cluster")

@@ -24,6 +24,7 @@ type upgradeFlags struct {
 	target  targetFlags
 	request upgrade.Request
 	wait    time.Duration
+	inPlace string
 	dryRun  bool
 	output  format
 	from    buildFlags
@@ -40,20 +41,27 @@ func (t *tool) upgradeClusterCommand() *cobra.Command {
 		Short: "Upgrade a cluster to another version of Kubernetes",
 		Long: `Upgrade a cluster: first its control plane, then its MachineDeployments. For each, create a machine template
 with the new image, and set the version and the template in one write; the controllers then replace the
-machines. MachinePools get the new version and image in place. Other workers are listed and not upgraded.
+machines. MachinePools get the new version and image directly. Other workers are listed and not upgraded.
 
 The command returns when the control plane is upgraded, with --wait when the workers are too. Run it again to
 resume an interrupted upgrade, or with another --image to replace machines with a wrong one. It validates the
 version, the images and the health of the control plane before it writes anything. A missing node image is
 built first, which takes minutes.
 
-On Hosts, each group needs a spare Host, or a strategy that deletes old machines first (maxSurge 0). The
-command checks that before it starts, and builds the missing bundles.
+With --in-place the machines stay, with the data on their disks, and are updated one after the other. The flag
+sets the update strategy, which also applies to later changes: only (stop if a change needs new machines),
+if-possible (replace them then) or never. The machines of MachinePools are always replaced.
+
+On Hosts, each group needs --in-place, a spare Host, or a strategy that deletes old machines first (maxSurge 0).
+The command checks that before it starts, and builds the missing bundles.
 
 Kubernetes upgrades control planes one minor version at a time. For a later version, the command upgrades the
 control plane step by step, with the newest patch release of each minor version in between, and then the workers
 directly to the last version.`,
 		Example: `  slipway upgrade cluster demo --to ` + operations.DefaultVersion + ` --wait
+
+  # keep the machines
+  slipway upgrade cluster demo --to ` + operations.DefaultVersion + ` --in-place --wait
 
   # only print the changes, to apply them yourself
   slipway upgrade cluster demo --to ` + operations.DefaultVersion + ` --dry-run -o yaml`,
@@ -72,6 +80,9 @@ directly to the last version.`,
 	f.StringVar(&flags.request.ControlPlaneTemplate, "control-plane-template", "", "your own machine template for the control plane")
 	f.StringVar(&flags.request.WorkersTemplate, "workers-template", "", "your own machine template for the workers")
 	f.BoolVar(&flags.request.ControlPlaneOnly, "control-plane-only", false, "do not upgrade the workers")
+	f.StringVar(&flags.inPlace, "in-place", "", "update the machines instead of replacing them, now and later: only, if-possible or never")
+	f.Lookup("in-place").NoOptDefVal = "only"
+	_ = command.RegisterFlagCompletionFunc("in-place", cobra.FixedCompletions([]string{"only", "if-possible", "never"}, cobra.ShellCompDirectiveNoFileComp))
 	f.BoolVar(&flags.dryRun, "dry-run", false, "print the changes without writing them")
 	f.DurationVar(&flags.wait, "wait", 0, "also wait for the workers, at most for this time in total, such as --wait=30m")
 	f.Lookup("wait").NoOptDefVal = upgrade.DefaultWait.String()
@@ -91,6 +102,9 @@ func (flags *upgradeFlags) validate(printed bool) error {
 		return err
 	}
 	flags.request.Version = version
+	if flags.request.Strategy, err = upgrade.ParseStrategy(flags.inPlace); err != nil {
+		return err
+	}
 	switch {
 	case flags.wait < 0:
 		return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)

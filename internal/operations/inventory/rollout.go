@@ -17,6 +17,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -30,6 +31,8 @@ type Rollout struct {
 	Version                               string
 	ControlPlaneTemplate, WorkersTemplate string
 	ControlPlaneOnly                      bool
+	// Strategy overrides the update strategies of the groups, unless it is empty.
+	Strategy inplace.Strategy
 	// Restart is the control plane or MachineDeployment that replaces all its machines instead; nil for an upgrade.
 	Restart metav1.Object
 }
@@ -64,7 +67,7 @@ func CheckRollout(ctx context.Context, c client.Reader, tree clustertree.Tree, r
 	}
 	if groups[0].Need.ControlPlane {
 		if stuck := roll(pool, groups[:1]); stuck != nil {
-			return nil, stuck.refusal(pool)
+			return nil, r.advise(stuck, stuck.refusal(pool))
 		}
 		groups = groups[1:]
 	}
@@ -72,7 +75,7 @@ func CheckRollout(ctx context.Context, c client.Reader, tree clustertree.Tree, r
 	for first := range groups {
 		shared := slices.Clone(pool)
 		if stuck := roll(shared, slices.Concat(groups[first:], groups[:first])); stuck != nil {
-			return nil, stuck.refusal(shared)
+			return nil, r.advise(stuck, stuck.refusal(shared))
 		}
 	}
 	return layout.Architectures(all), nil
@@ -102,8 +105,9 @@ func (r Rollout) groups(tree clustertree.Tree, read clustertree.TemplateReader) 
 		}
 		if err = layout.addGroup(owner, template); err == nil {
 			all := r.Restart != nil || named != "" && named != name
+			stays := r.inPlace(owner, all)
 			groups = append(groups, newRolling(layout.Groups[len(layout.Groups)-1], owner, tree, members, func(machine clusterv1.Machine) bool {
-				return all || !versions.Same(machine.Spec.Version, r.Version)
+				return !stays && (all || !versions.Same(machine.Spec.Version, r.Version))
 			}))
 		}
 	}
@@ -116,6 +120,20 @@ func (r Rollout) groups(tree clustertree.Tree, read clustertree.TemplateReader) 
 		}
 	}
 	return layout, groups, err
+}
+
+// inPlace reports whether the machines of a group keep their Hosts. Another template usually selects other Hosts.
+func (r Rollout) inPlace(owner metav1.Object, otherTemplate bool) bool {
+	strategy, _ := inplace.StrategyOf(owner)
+	strategy = cmp.Or(r.Strategy, strategy)
+	return r.Restart == nil && (strategy == inplace.Only || strategy == inplace.IfPossible && !otherTemplate)
+}
+
+func (r Rollout) advise(stuck *rolling, refusal error) error {
+	if r.Restart != nil || r.inPlace(stuck.object, false) {
+		return refusal
+	}
+	return fmt.Errorf("%w\nAn upgrade with --in-place keeps the machines, and needs no spare Host", refusal)
 }
 
 func newRolling(group Group, owner *unstructured.Unstructured, tree clustertree.Tree, members []clusterv1.Machine,

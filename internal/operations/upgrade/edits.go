@@ -3,6 +3,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -27,6 +29,8 @@ type Request struct {
 	// ControlPlaneTemplate and WorkersTemplate are names of the user's own templates.
 	ControlPlaneTemplate, WorkersTemplate string
 	ControlPlaneOnly                      bool
+	// Strategy is written with the version; if empty, each object keeps its own.
+	Strategy inplace.Strategy
 }
 
 // Plan lists the edits of an upgrade.
@@ -57,28 +61,31 @@ type Edit struct {
 	Image string
 	// AppliedClientSide is true if kubectl apply without --server-side wrote the object.
 	AppliedClientSide bool
+	// Strategy is the one after the edit; empty for objects that have none.
+	Strategy inplace.Strategy
 
+	setsStrategy         bool
 	versionPath, refPath []string
 }
 
 // Needed reports whether the edit changes the object.
 func (e Edit) Needed() bool {
-	return e.From != e.To || e.OldTemplate != e.NewTemplate || e.PoolImage != nil
+	return e.From != e.To || e.OldTemplate != e.NewTemplate || e.PoolImage != nil || e.setsStrategy
 }
 
 func (e Edit) ObjectName() string {
 	return fmt.Sprintf("%s %s/%s", e.Kind.Kind, e.Namespace, e.Name)
 }
 
-// Summary describes the edit in one sentence.
+// Summary describes the edit.
 func (e Edit) Summary() string {
 	if e.From == e.To && e.PoolImage != nil {
 		return fmt.Sprintf("%s stays at %s and uses image %s.", e.ObjectName(), e.To, e.Image)
 	}
 	if e.From == e.To {
-		return fmt.Sprintf("%s stays at %s and uses template %s.", e.ObjectName(), e.To, e.NewTemplate)
+		return fmt.Sprintf("%s stays at %s and uses template %s.", e.ObjectName(), e.To, e.NewTemplate) + e.strategyText()
 	}
-	return fmt.Sprintf("%s: upgrading from %s to %s.", e.ObjectName(), e.From, e.To)
+	return fmt.Sprintf("%s: upgrading from %s to %s.", e.ObjectName(), e.From, e.To) + e.strategyText()
 }
 
 // Patch returns the edit as a merge patch.
@@ -87,6 +94,9 @@ func (e Edit) Patch() map[string]any {
 	_ = unstructured.SetNestedField(body, e.To, e.versionPath...) // cannot fail in an empty map
 	if e.OldTemplate != e.NewTemplate {
 		_ = unstructured.SetNestedField(body, e.NewTemplate, append(slices.Clone(e.refPath), "name")...)
+	}
+	if e.setsStrategy {
+		_ = unstructured.SetNestedField(body, string(e.Strategy), "metadata", "annotations", inplace.StrategyAnnotation)
 	}
 	return body
 }
@@ -120,6 +130,9 @@ func (r Request) PlanEdits(tree clustertree.Tree, read clustertree.TemplateReade
 	if err == nil {
 		err = edit.validateImage()
 	}
+	if err == nil && !hasHostedControlPlane(tree) {
+		err = r.chooseStrategy(&u, &edit, tree.ControlPlane, controlPlaneObstacle(tree))
+	}
 	if err != nil {
 		return u, err
 	}
@@ -144,7 +157,7 @@ func (r Request) PlanEdits(tree clustertree.Tree, read clustertree.TemplateReade
 		}
 		note, err := r.chooseTemplate(&edit, tree.Cluster, r.WorkersTemplate, "--workers-template", planned.get)
 		if err == nil {
-			err = edit.validateImage()
+			err = cmp.Or(edit.validateImage(), r.chooseStrategy(&u, &edit, &deployment, deploymentObstacle(deployment)))
 		}
 		if err != nil {
 			return u, err

@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -35,7 +36,7 @@ func (r Request) addPoolEdits(u *Plan, tree clustertree.Tree) error {
 			u.skipWorkers(edit.Kind.Kind, pool.Name, edit.From, "the object in its spec.template.spec.infrastructureRef does not exist, or you may not list its kind")
 		default:
 			note, err := r.choosePoolImage(&edit, infrastructure.Unstructured)
-			if err := cmp.Or(r.validateWorkers(&pool, edit), err, edit.validateImage()); err != nil {
+			if err := cmp.Or(r.validateWorkers(&pool, edit), err, edit.validateImage(), r.chooseStrategy(u, &edit, &pool, poolObstacle)); err != nil {
 				return err
 			}
 			u.Workers = append(u.Workers, edit)
@@ -82,7 +83,7 @@ func poolUpgradeStep(tree clustertree.Tree, pool clusterv1.MachinePool, to strin
 		settled = settled && diagnosis.NotReady(clustertree.Of(infrastructure)) == nil
 	}
 	if list := tree.MachinesOfSet(&pool); len(list) > 0 {
-		return rolloutStep(title, list, int(desired), settled, to, diagnosis.MachinePoolProblems(tree, pool))
+		return rolloutStep(title, inplace.Replace, list, int(desired), settled, to, diagnosis.MachinePoolProblems(tree, pool))
 	}
 	if settled && available >= desired {
 		return diagnosis.Step{Title: title, Done: true}

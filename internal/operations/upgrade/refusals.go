@@ -58,6 +58,9 @@ func (r Request) validateCluster(tree clustertree.Tree) error {
 	if from == "" || from == r.Version {
 		return nil
 	}
+	if correctsFailure(tree, r.Version) {
+		return r.validateKubeletSkew(tree, from)
+	}
 	if err := validateVersionStep(controlPlaneName(tree), from, r.Version); err != nil {
 		return err
 	}

@@ -46,12 +46,18 @@ func (u Upgrader) Stages(ctx context.Context, request Request, known []string, d
 		return nil, operations.UsageErrorf("--image and --control-plane-template are for one version, and a control plane reaches %s through %s; run the command with --to %s first",
 			request.Version, strings.Join(path[:len(path)-1], " and "), path[0])
 	}
-	if from != request.Version && !dryRun && isRollingOut(tree, from) {
+	if from != request.Version && !dryRun && isRollingOut(tree, from) && !correctsFailure(tree, request.Version) {
 		path = append([]string{from}, path...)
+	}
+	if len(path) > 1 && !request.ControlPlaneOnly {
+		// The last stage would find it only after the others have run.
+		if err := request.validateWorkerStrategies(tree); err != nil {
+			return nil, err
+		}
 	}
 	var stages []Stage
 	for i, to := range path[:len(path)-1] {
-		stages = append(stages, Stage{Request: Request{Version: to, ControlPlaneOnly: true}, Later: path[i+1:]})
+		stages = append(stages, Stage{Request: Request{Version: to, ControlPlaneOnly: true, Strategy: request.Strategy}, Later: path[i+1:]})
 	}
 	return append(stages, Stage{Request: request}), nil
 }

@@ -13,6 +13,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
@@ -35,12 +36,17 @@ func Steps(tree clustertree.Tree, to string) []diagnosis.Step {
 	return list
 }
 
-// rolloutStep returns the step that replaces machines.
-func rolloutStep(title string, list []clusterv1.Machine, desired int, settled bool, to string, problems []diagnosis.Problem) diagnosis.Step {
+// rolloutStep returns the step that replaces or updates machines.
+func rolloutStep(title string, strategy inplace.Strategy, list []clusterv1.Machine, desired int, settled bool, to string,
+	problems []diagnosis.Problem) diagnosis.Step {
 	s := diagnosis.Step{Title: title}
-	upgraded, old := 0, 0
+	upgraded, old, updating := 0, 0, ""
 	for _, machine := range list {
-		switch {
+		switch record := inplace.RecordOf(&machine); {
+		case record.Active():
+			old, updating = old+1, "Machine "+machine.Name+": "+phrase.OneLine(record.Message(&machine))
+		case record.Ended() || conditions.HasStatus(machine.Status.Conditions, clusterv1.UpdatingCondition, metav1.ConditionTrue):
+			old++
 		case machine.DeletionTimestamp != nil || machine.Spec.Version != to || conditions.HasStatus(machine.Status.Conditions, clusterv1.UpToDateCondition, metav1.ConditionFalse):
 			old++
 		case conditions.HasStatus(machine.Status.Conditions, clusterv1.AvailableCondition, metav1.ConditionTrue):
@@ -52,10 +58,14 @@ func rolloutStep(title string, list []clusterv1.Machine, desired int, settled bo
 		return s
 	}
 	details := []string{fmt.Sprintf("%d of %s at %s and available", upgraded, phrase.Plural(desired, "machine"), to)}
-	if old > 0 {
+	if old > 0 && strategy != inplace.Replace {
+		details = append(details, fmt.Sprintf("%d to update", old))
+	} else if old > 0 {
 		details = append(details, fmt.Sprintf("%d to replace", old))
 	}
-	if len(problems) > 0 {
+	if updating != "" {
+		details = append(details, updating)
+	} else if len(problems) > 0 {
 		details = append(details, diagnosis.ProblemSummary(problems[0]))
 	}
 	s.Detail = strings.Join(details, "; ")
@@ -81,7 +91,8 @@ func ControlPlaneStep(tree clustertree.Tree, to string) diagnosis.Step {
 	desired := int(ptr.Deref(counters.Desired, int32(len(list))))
 	settled = settled && int(ptr.Deref(counters.Current, int32(desired))) == desired && int(ptr.Deref(counters.UpToDate, int32(desired))) == desired &&
 		!conditions.HasStatus(clustertree.Of(tree.ControlPlane).Conditions, clusterv1.RollingOutCondition, metav1.ConditionTrue)
-	return rolloutStep(title, list, desired, settled, to, diagnosis.ControlPlaneProblems(WithoutReplacedMachines(tree)))
+	strategy, _ := inplace.StrategyOf(tree.ControlPlane)
+	return rolloutStep(title, strategy, list, desired, settled, to, diagnosis.ControlPlaneProblems(WithoutReplacedMachines(tree)))
 }
 
 // WithoutReplacedMachines returns the tree without machines that the upgrade replaces, because they are being deleted
@@ -101,6 +112,9 @@ func WithoutReplacedMachines(tree clustertree.Tree) clustertree.Tree {
 		}
 	}
 	tree.Machines = slices.DeleteFunc(slices.Clone(tree.Machines), func(machine clusterv1.Machine) bool {
+		if machine.DeletionTimestamp == nil && inplace.RecordOf(&machine).Step != "" {
+			return false
+		}
 		host := tree.InfraMachines[machine.Name]
 		if host != nil && host.GetAnnotations()[clusterv1.PoolMachineOutdatedAnnotation] != "" {
 			return true
@@ -151,7 +165,12 @@ func workersUpgradeStep(tree clustertree.Tree, deployment clusterv1.MachineDeplo
 	desired := ptr.Deref(deployment.Spec.Replicas, 1)
 	status := deployment.Status
 	settled := status.ObservedGeneration >= deployment.Generation && ptr.Deref(status.Replicas, 0) == desired && ptr.Deref(status.UpToDateReplicas, 0) == desired
-	return rolloutStep("Workers "+deployment.Name, tree.MachinesOfDeployment(&deployment), int(desired), settled, to, diagnosis.MachineDeploymentProblems(tree, deployment))
+	for _, set := range tree.MachineSetsOf(&deployment) {
+		settled = settled && !inplace.RolloutOf(&set).Delegated
+	}
+	strategy, _ := inplace.StrategyOf(&deployment)
+	return rolloutStep("Workers "+deployment.Name, strategy, tree.MachinesOfDeployment(&deployment), int(desired), settled, to,
+		diagnosis.MachineDeploymentProblems(tree, deployment))
 }
 
 // settledStep is done when a control plane with a new version can be upgraded to the next one.
