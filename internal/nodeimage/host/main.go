@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-project/slipway/nodeimage/host/jobs"
 )
 
-const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | endpoint"
+const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | stage | endpoint"
 
 func main() {
 	log.SetFlags(0) // the journal adds the time
@@ -46,6 +46,8 @@ func run(args []string) error {
 		return host.Clean()
 	case "record":
 		return host.Record(os.Stdin, os.Stdout)
+	case "stage":
+		return host.Stage(os.Stdin)
 	case "endpoint":
 		ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 		defer cancel()

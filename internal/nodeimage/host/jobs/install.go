@@ -100,11 +100,31 @@ func (h *Host) removeUnpacked() error {
 
 // configure writes the configuration, links the programs, and enables the units.
 func (h *Host) configure(r *record, s settings) error {
+	files, links, err := h.installedFiles(s)
+	if err != nil {
+		return err
+	}
+	paths := slices.Concat(slices.Sorted(maps.Keys(files)), slices.Sorted(maps.Keys(links)))
+	if err := r.Files.Add(h.tree, undo.Replaced, paths...); err != nil {
+		return err
+	}
+	if err := h.saveRecord(r); err != nil {
+		return err
+	}
+	if err := h.writeAll(paths, files, links); err != nil {
+		return err
+	}
+	// The kubelet of a worker logs an error every second without this folder.
+	return os.MkdirAll(h.tree.At(filepath.Dir(apiServerManifest)), 0o755)
+}
+
+// installedFiles returns the content of files and the targets of links for the unpacked archive.
+func (h *Host) installedFiles(s settings) (files, links map[string]string, err error) {
 	pauseImage := strings.TrimSpace(h.tree.Text(programFolder + "/pause-image"))
 	if pauseImage == "" {
-		return advice{errors.New("the node archive names no pause image"), `Run "slipway image build --hosts" again.`}
+		return nil, nil, advice{errors.New("the node archive names no pause image"), `Run "slipway image build --hosts" again.`}
 	}
-	files, links := configuration(s, pauseImage), map[string]string{}
+	files, links = configuration(s, pauseImage), map[string]string{}
 	for from, to := range map[string]string{binFolder: "/usr/local/bin", programFolder + "/cni": "/opt/cni/bin"} {
 		for _, program := range h.tree.Glob(from + "/*") {
 			links[to+"/"+filepath.Base(program)] = program
@@ -115,13 +135,10 @@ func (h *Host) configure(r *record, s settings) error {
 			links[wantsFolder+"/"+filepath.Base(path)] = path
 		}
 	}
-	paths := slices.Concat(slices.Sorted(maps.Keys(files)), slices.Sorted(maps.Keys(links)))
-	if err := r.Files.Add(h.tree, undo.Replaced, paths...); err != nil {
-		return err
-	}
-	if err := h.saveRecord(r); err != nil {
-		return err
-	}
+	return files, links, nil
+}
+
+func (h *Host) writeAll(paths []string, files, links map[string]string) error {
 	for _, path := range paths {
 		var err error
 		if target, isLink := links[path]; isLink {
@@ -133,8 +150,7 @@ func (h *Host) configure(r *record, s settings) error {
 			return err
 		}
 	}
-	// The kubelet of a worker logs an error every second without this folder.
-	return os.MkdirAll(h.tree.At(filepath.Dir(apiServerManifest)), 0o755)
+	return nil
 }
 
 func (h *Host) relabelInstalled(r *record) error {

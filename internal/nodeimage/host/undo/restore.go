@@ -143,3 +143,17 @@ func (r *Record) Names(t Tree, folders bool) []string {
 	}
 	return names
 }
+
+// CopyOriginal writes the recorded file of a path to another tree. It does nothing if the path was no file.
+func (r *Record) CopyOriginal(t Tree, path string, to Tree) error {
+	resolved := t.Resolve(path)
+	at := slices.IndexFunc(r.Paths, func(e entry) bool { return e.Path == resolved && e.Kind == file })
+	if at < 0 {
+		return nil
+	}
+	content, err := os.ReadFile(t.At(r.copyOf(resolved)))
+	if err != nil {
+		return err
+	}
+	return errors.Join(to.Commit(path, bytes.NewReader(content)), r.Paths[at].setAttributes(to.At(path)))
+}

@@ -20,7 +20,7 @@ const nextSuffix = ".slipway-next"
 
 // Tree is a host's file system. The paths of its methods are absolute paths on that host.
 type Tree struct {
-	// Root is empty, except in tests.
+	// Root is empty, except in tests and for the files that an update prepares.
 	Root string
 	// BeforeChange, if set, runs before each change. Tests interrupt the work there.
 	BeforeChange func()
