@@ -16,7 +16,7 @@ import (
 func resultsOf(seconds float64, failures ...string) stageResults {
 	r := newStageResults()
 	duration := time.Duration(seconds * float64(time.Second))
-	for i, phases := range [][]phase{scaleUpPhases, upgradePhases, repairPhases, repairPhases} {
+	for i, phases := range [][]phase{scaleUpPhases, upgradePhases, upgradePhases, repairPhases, repairPhases} {
 		stage := stages[i].name
 		r.times[stage] = phaseTimes{}
 		for _, phase := range phases {
@@ -25,6 +25,7 @@ func resultsOf(seconds float64, failures ...string) stageResults {
 		r.availability[stage] = []clients.Result{{Requests: 100, LongestGap: 200 * time.Millisecond}, {Requests: 100, Failures: failures, LongestGap: duration}}
 		r.usage[stage] = map[string]processUsage{"slipway": {cpuTime: duration, peakResident: int64(seconds) << 20}, "etcd": {}}
 	}
+	r.times[stageInPlace][phaseUpgraded] = duration * 2 / 5
 	return r
 }
 
@@ -39,7 +40,8 @@ func TestUpgradeTables(t *testing.T) {
 		"Slipway takes 1.50 times as long as the baseline (aim: at most 0.8, **missed**). " +
 			"All runs, in seconds until the upgrade was complete: Slipway 12.0, 15.0, 90.0; baseline 10.0, 10.0, 11.0.\n",
 		"| **it is replaced and the cluster is complete** | 15.0 | 15.0 |\n",
-		"| etcd | 0.0 s, 0 MiB | 0.0 s, 0 MiB | 0.0 s, 0 MiB | 0.0 s, 0 MiB |\n| slipway | 15.0 s, 90 MiB |",
+		"In place takes 0.40 times as long as replacement (aim: at most 0.5).",
+		"| etcd | 0.0 s, 0 MiB | 0.0 s, 0 MiB | 0.0 s, 0 MiB | 0.0 s, 0 MiB | 0.0 s, 0 MiB |\n| slipway | 15.0 s, 90 MiB |",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the tables lack %q:\n%s", want, text)

@@ -35,6 +35,8 @@ const (
 	stageUpgrade  = "upgrade"
 	stageFollower = "follower killed"
 	stageLeader   = "leader killed"
+	// stageInPlace has a cluster of its own.
+	stageInPlace = "upgrade in place"
 )
 
 const (
@@ -94,6 +96,9 @@ func (b *benchmark) measureUpgrade(ctx context.Context, networkManifest string) 
 		if results, err = b.measureStages(ctx); err != nil {
 			return "", err
 		}
+		if err := b.measureInPlace(ctx, results); err != nil {
+			return "", err
+		}
 		slipway = append(slipway, results)
 	}
 	return b.upgradeTables(slipway, baseline), nil
@@ -151,7 +156,7 @@ func (b *benchmark) measureStages(ctx context.Context) (stageResults, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	c := clusterUnderTest{benchmark: b, stageResults: newStageResults(), workloadKubeconfig: filepath.Join(b.home, "workload.kubeconfig")}
-	if err := c.create(ctx); err != nil {
+	if err := c.create(ctx, 1); err != nil {
 		return c.stageResults, err
 	}
 	scaleUp := func(ctx context.Context) error {
@@ -184,6 +189,25 @@ func (b *benchmark) measureStages(ctx context.Context) (stageResults, error) {
 	return c.stageResults, err
 }
 
+// measureInPlace adds stageInPlace to the results.
+func (b *benchmark) measureInPlace(ctx context.Context, results stageResults) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	c := clusterUnderTest{benchmark: b, stageResults: results, workloadKubeconfig: filepath.Join(b.home, "workload.kubeconfig")}
+	if err := c.create(ctx, controlPlanes); err != nil {
+		return err
+	}
+	upgrade := func(ctx context.Context) error {
+		_, err := b.slipway(ctx, "upgrade", "cluster", clusterName, "--to", b.version, "--in-place", "--wait="+stageTimeout.String())
+		return err
+	}
+	if err := c.measureStage(ctx, stageInPlace, phaseUpgraded, upgrade, func(s clusterSnapshot) []string { return s.completedUpgrade(b.version) }); err != nil {
+		return err
+	}
+	_, err := b.slipway(ctx, "delete", "cluster", clusterName, "--wait=2m")
+	return err
+}
+
 func createHealthCheck(ctx context.Context, management client.Client, label string) error {
 	check := &unstructured.Unstructured{}
 	if err := yaml.Unmarshal(fmt.Appendf(nil, healthCheck, label), check); err != nil {
@@ -195,10 +219,10 @@ func createHealthCheck(ctx context.Context, management client.Client, label stri
 	return nil
 }
 
-// create creates a cluster of one control plane and one worker.
-func (c *clusterUnderTest) create(ctx context.Context) error {
+// create creates a cluster with one worker.
+func (c *clusterUnderTest) create(ctx context.Context, controlPlanes int) error {
 	_, err := c.slipway(ctx, "create", "cluster", clusterName, "--kubernetes-version", c.fromVersion,
-		"--control-plane-machine-count", "1", "--worker-machine-count", fmt.Sprint(upgradeWorkers), "--wait=10m")
+		"--control-plane-machine-count", fmt.Sprint(controlPlanes), "--worker-machine-count", fmt.Sprint(upgradeWorkers), "--wait=10m")
 	if err != nil {
 		return err
 	}
@@ -258,7 +282,7 @@ func (c *clusterUnderTest) measureStage(ctx context.Context, stage, lastPhase st
 		if err != nil {
 			return fmt.Errorf("%s: read the cluster: %w", stage, err)
 		}
-		if stage == stageUpgrade {
+		if stage == stageUpgrade || stage == stageInPlace {
 			c.readAddons(ctx, &snapshot)
 		}
 		times.record(completed(snapshot), time.Since(start))

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,6 +18,7 @@ var stages = []struct {
 }{
 	{stageScaleUp, "two control planes are added", true},
 	{stageUpgrade, "an upgrade replaces all machines", true},
+	{stageInPlace, "an upgrade updates all machines in place", false},
 	{stageFollower, "a control plane with an etcd follower is killed and replaced", false},
 	{stageLeader, "the control plane with the etcd leader is killed and replaced", false},
 }
@@ -29,6 +31,7 @@ func (b *benchmark) upgradeTables(slipway, baseline []stageResults) string {
 		timesOf(slipway, stageScaleUp), timesOf(baseline, stageScaleUp))
 	text.compare("Seconds since the start of the upgrade, until", upgradePhases, "the upgrade was complete", 0.8,
 		timesOf(slipway, stageUpgrade), timesOf(baseline, stageUpgrade))
+	text.inPlaceTable(timesOf(slipway, stageInPlace), timesOf(slipway, stageUpgrade))
 	text.repairTable(slipway)
 	text.usageTable(slipway)
 	return text.String()
@@ -68,6 +71,18 @@ func sumResults(runs []stageResults, stage string, connectionKind int) clients.R
 	return sum
 }
 
+func (w *tableWriter) inPlaceTable(inPlace, replaced []phaseTimes) {
+	labels := map[string]string{phaseFirstReplaced: "the first control plane has the new version", phaseWorkersReplaced: "the worker"}
+	w.line("| Seconds since the start of the upgrade, until | in place | by replacement |")
+	w.line("|---|---:|---:|")
+	for _, phase := range upgradePhases {
+		w.line("| %s | %s | %s |", cmp.Or(labels[phase.name], phase.label), formatSeconds(median(inPlace, phase.name)), formatSeconds(median(replaced, phase.name)))
+	}
+	ratio := median(inPlace, phaseUpgraded).Seconds() / median(replaced, phaseUpgraded).Seconds()
+	w.line("\nIn place takes %.2f times as long as replacement (aim: %s). All runs in place, in seconds: %s.\n",
+		ratio, markMissed("at most 0.5", ratio <= 0.5), listTimes(inPlace, phaseUpgraded))
+}
+
 func (w *tableWriter) repairTable(slipway []stageResults) {
 	w.line("| Seconds since the container of a control plane was removed, until | etcd follower | etcd leader |")
 	w.line("|---|---:|---:|")
@@ -79,8 +94,8 @@ func (w *tableWriter) repairTable(slipway []stageResults) {
 
 // usageTable shows the median CPU time and the highest memory of all runs.
 func (w *tableWriter) usageTable(slipway []stageResults) {
-	w.line("| CPU time and highest resident memory | %s | %s | %s | %s |", stageScaleUp, stageUpgrade, stageFollower, stageLeader)
-	w.line("|---|---:|---:|---:|---:|")
+	w.line("| CPU time and highest resident memory | %s | %s | %s | %s | %s |", stageScaleUp, stageUpgrade, stageInPlace, stageFollower, stageLeader)
+	w.line("|---|---:|---:|---:|---:|---:|")
 	for _, name := range slices.Sorted(maps.Keys(slipway[0].usage[stageScaleUp])) {
 		row := "| " + name
 		for _, stage := range stages {
