@@ -53,6 +53,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/workload"
 	"github.com/slipway-project/slipway/internal/etcddata/saver"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
 	"github.com/slipway-project/slipway/internal/providers/capacity"
@@ -66,6 +67,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/memory/devcluster"
 	"github.com/slipway-project/slipway/internal/providers/memory/devmachine"
 	memory "github.com/slipway-project/slipway/internal/providers/memory/operations"
+	"github.com/slipway-project/slipway/internal/providers/nodeupdate"
 	"github.com/slipway-project/slipway/internal/providers/pools"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
@@ -174,6 +176,7 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, ma
 func declarations() []engine.Declaration {
 	all := enabledControllers(nil, nil, nil, cli.ControllerOptions{InMemory: true, DefaultNetwork: true})
 	all = slices.Concat(all, snapshotControllers(nil, cli.ControllerOptions{}), restoreControllers(nil, cli.ControllerOptions{}))
+	all = append(all, updateControllers(nil, cli.ControllerOptions{})...)
 	declared := make([]engine.Declaration, len(all))
 	for i, registered := range all {
 		declared[i] = registered.declaration
@@ -220,7 +223,9 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	defer pool.Close()
 	machines := hosts.NewClient(pool, mgr.GetAPIReader())
 	saving, restoring := saver.New(ctx, mgr.GetAPIReader(), connections), newRecovery(mgr.GetAPIReader(), docker, machines, options)
+	updating := nodeupdate.Operator{Objects: restoring.Objects, Machines: restoring.Machines}
 	operators := map[string]engine.Operator{
+		inplace.System:    updating,
 		restore.System:    restoring,
 		snapshots.System:  saving,
 		hosts.System:      machines,
@@ -238,7 +243,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 		Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers, Crashes: crashes,
 	})
 	enabled := slices.Concat(enabledControllers(docker, fleet, machines, options), snapshotControllers(saving, options), restoreControllers(restoring, options))
-	for _, registration := range enabled {
+	for _, registration := range append(enabled, updateControllers(updating, options)...) {
 		if err := registration.add(e); err != nil {
 			return err
 		}

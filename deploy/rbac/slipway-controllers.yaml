@@ -697,6 +697,7 @@ rules:
   - hosts.infrastructure.slipway.dev
   - ipaddressclaims.ipam.cluster.x-k8s.io
   - ipaddresses.ipam.cluster.x-k8s.io
+  - extensionconfigs.runtime.cluster.x-k8s.io
   resources:
   - customresourcedefinitions
   verbs:

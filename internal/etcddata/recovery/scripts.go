@@ -2,7 +2,10 @@
 
 package recovery
 
-import "github.com/slipway-project/slipway/internal/model/restore"
+import (
+	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/providers/access"
+)
 
 // prologue precedes each script. The first argument is the ID of the restore. Tests set SLIPWAY_ROOT.
 //
@@ -46,6 +49,8 @@ echo "peer=$(flag initial-advertise-peer-urls)"`
 // confirmed writes when it is killed after the API server. It would not end gracefully without a quorum.
 const fenceScript = `begin
 ! has installed || exit 0
+update=$root` + access.UpdateScript + `
+[ ! -e "$update" ] || sh "$update" abort any || exit
 systemctl stop kubelet.service && systemctl start containerd.service && mkdir -p "$parked" || exit
 for name in $components; do [ ! -e "$manifests/$name.yaml" ] || mv -f "$manifests/$name.yaml" "$parked/" || exit; done
 sync "$manifests" "$parked" || exit

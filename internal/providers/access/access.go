@@ -44,6 +44,8 @@ type Node struct {
 	Name, Address string
 	// Stream runs a program as root. stdin may be nil. The program may continue after an error.
 	Stream func(ctx context.Context, argv []string, stdin io.Reader, stdout io.Writer) (stderr []byte, exitCode int, err error)
+	// Updater serves updates in place.
+	Updater Updater
 }
 
 // Run runs a script for sh. If it fails, the error has the end of its messages.

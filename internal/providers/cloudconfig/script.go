@@ -124,6 +124,19 @@ func Script(steps []Step) string {
 	return out.String()
 }
 
+// PlainScript returns the steps for "sh -e", each in a shell of its own. It records nothing, and contains their secrets.
+func PlainScript(steps []Step) string {
+	var out strings.Builder
+	for _, step := range steps {
+		if command, ok := step.(Command); ok {
+			fmt.Fprintf(&out, "(\n%s\n)\n", commandText(command))
+		} else {
+			fmt.Fprintf(&out, "(\n%s\n)\n", stepScript(step))
+		}
+	}
+	return out.String()
+}
+
 // commandGroupSize returns how many of the first steps share a shell: the commands of one section, or one other step.
 func commandGroupSize(steps []Step) int {
 	count := 1

@@ -30,7 +30,7 @@ ctr() { command ctr --namespace=k8s.io "$@"; }
 mounted=$(mktemp -d -p /var/tmp)
 trap 'ctr images unmount --rm "$mounted" >/dev/null 2>&1 || true; rmdir "$mounted"' EXIT
 ctr images mount "$1" "$mounted" >/dev/null
-tar -C "$mounted" -cf "$folder/layer.tar" .
+tar -C "$mounted" -cf "$folder/layer.tar" . || [ $? = 1 ] # the end of an update removes links to the files, which tar reports as a change
 layer=$(sha256sum <"$folder/layer.tar" | cut -d' ' -f1)
 config=$(ctr images inspect --content "$1" | grep -o 'image\.config\.v1+json @sha256:[0-9a-f]*' | cut -d@ -f2)
 ctr content get "$config" | jq -c --arg layer "sha256:$layer" '.rootfs.diff_ids = [$layer] | del(.history)' >"$folder/config.json"

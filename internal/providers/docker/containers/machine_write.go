@@ -256,7 +256,11 @@ func (c *Client) DeleteMachine(ctx context.Context, key Key, uid string) error {
 	if !found.VolumeExists || found.VolumeOwnerUID != uid {
 		return nil
 	}
-	if err := c.callEngine(ctx, c.timeouts.write, func(ctx context.Context) error { return c.removeVolume(ctx, VolumeName(c.managementID, key)) }); err != nil {
+	remove := func(ctx context.Context) error { return c.removeVolume(ctx, VolumeName(c.managementID, key)) }
+	if err = c.callEngine(ctx, c.timeouts.write, remove); isConflict(err) && c.removeStager(ctx, key) == nil {
+		err = c.callEngine(ctx, c.timeouts.write, remove)
+	}
+	if err != nil {
 		return fmt.Errorf("delete volume of DockerMachine %s: %w", key, err)
 	}
 	return nil

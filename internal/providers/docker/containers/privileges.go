@@ -25,6 +25,7 @@ mount -o remount,rw /sys
 awk '$5 == "/sys/fs/cgroup" || index($5, "/sys/fs/cgroup/") == 1 { print $5 }' /proc/self/mountinfo |
 while read -r point; do mount -o remount,bind,rw "$point"; done
 mount --make-rshared /
+! grep -qs 'restrict_oom_score_adj = false' /etc/containerd/config.toml ||
 sed -i 's/restrict_oom_score_adj = false/restrict_oom_score_adj = true/' /etc/containerd/config.toml 2>/dev/null
 exec "$@"`
 

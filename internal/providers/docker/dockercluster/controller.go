@@ -13,6 +13,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -53,8 +54,8 @@ func controller[Status any](docker *containers.Connector, kinds conversion.Kinds
 			}),
 			engine.Watches(&clusterv1.Machine{}, func(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
 				machine := object.(*clusterv1.Machine)
-				if !machines.IsControlPlane(machine) || machine.DeletionTimestamp == nil {
-					return nil // only terminating control planes matter
+				if !machines.IsControlPlane(machine) || machine.DeletionTimestamp == nil && inplace.RecordOf(machine).Step == "" {
+					return nil // only control planes that terminate or are updated matter
 				}
 				return ofCluster(ctx, reader, engine.Key{Namespace: machine.Namespace, Name: machine.Spec.ClusterName})
 			}),

@@ -18,6 +18,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -49,9 +50,8 @@ type Snapshot struct {
 	Containers plan.Known[[]containers.Machine]
 	// Machines are the cluster's DockerMachines.
 	Machines []*infrav1.DockerMachine
-	// DeletingMachines are the sorted names of DockerMachines whose Machine is terminating. They are deleted later,
-	// when their nodes are drained.
-	DeletingMachines []string
+	// LeavingMachines are the sorted names of DockerMachines whose Machine is terminating, or restarts in an update.
+	LeavingMachines []string
 	// Template is the user's HAProxy template; empty without error if there is none.
 	Template    plan.Known[string]
 	LastFailure *plan.Failure
@@ -89,7 +89,7 @@ func observe(connector *containers.Connector, kinds conversion.Kinds) func(conte
 				return snapshot, err
 			}
 		}
-		if snapshot.DeletingMachines, err = deletingMachines(ctx, reader, cluster); err != nil {
+		if snapshot.LeavingMachines, err = leavingMachines(ctx, reader, cluster); err != nil {
 			return snapshot, err
 		}
 		snapshot.Template = observeTemplate(ctx, reader, object)
@@ -192,8 +192,14 @@ func listDockerMachines(ctx context.Context, reader engine.Reader, cluster engin
 	return machines, nil
 }
 
-// deletingMachines returns the names of DockerMachines whose Machine is terminating.
-func deletingMachines(ctx context.Context, reader engine.Reader, cluster engine.Key) ([]string, error) {
+// isLeaving reports whether the API server of a Machine should get no new clients.
+func isLeaving(machine *clusterv1.Machine) bool {
+	record := inplace.RecordOf(machine)
+	return machine.DeletionTimestamp != nil || record.Restarts() || record.Damaged
+}
+
+// leavingMachines returns the names of the DockerMachines of such Machines.
+func leavingMachines(ctx context.Context, reader engine.Reader, cluster engine.Key) ([]string, error) {
 	if cluster.Name == "" {
 		return nil, nil
 	}
@@ -203,7 +209,7 @@ func deletingMachines(ctx context.Context, reader engine.Reader, cluster engine.
 	}
 	var names []string
 	for i := range list.Items {
-		if machine := &list.Items[i]; machine.DeletionTimestamp != nil {
+		if machine := &list.Items[i]; isLeaving(machine) {
 			names = append(names, machine.Spec.InfrastructureRef.Name)
 		}
 	}

@@ -20,6 +20,7 @@ import (
 // Machines serve once they have joined: HAProxy would consider a new one up until its first failed check. Stopped and
 // paused machines stay, because HAProxy detects them and closes their connections, which it does not do for connections
 // opened before a reload. Terminating machines become backups, which serve only while no other machine is up.
+// A machine that restarts in an update counts as terminating.
 //
 // If all joined machines are terminating, they serve normally. If no machine has joined, as during the creation of the
 // first one, the others serve: active ones if there are any, else terminating ones.
@@ -31,7 +32,7 @@ func desiredBackends(s state) []containers.Backend {
 		if container.Role != containers.RoleControlPlane || !container.Exists || !container.Address.IsValid() || !joined && !container.Running() {
 			continue
 		}
-		active := machine != nil && machine.DeletionTimestamp == nil && !slices.Contains(s.DeletingMachines, machine.Name)
+		active := machine != nil && machine.DeletionTimestamp == nil && !slices.Contains(s.LeavingMachines, machine.Name)
 		backend := containers.Backend{
 			Name: container.Key.Name, Address: container.Address.String(), Weight: desiredWeight(machine),
 			Port: int(cmp.Or(s.Cluster.Spec.ClusterNetwork.APIServerPort, containers.APIServerPort)),

@@ -48,7 +48,8 @@ func (a Access) Connect(ctx context.Context, machine *clusterv1.Machine) (access
 		return access.Node{}, access.ErrGone
 	}
 	node := docker.Node(container.Key)
-	return access.Node{Name: node.Name(), Address: container.Address.String(), Stream: node.Stream}, nil
+	snapshot.Machine = machine
+	return access.Node{Name: node.Name(), Address: container.Address.String(), Stream: node.Stream, Updater: updater{snapshot, docker, container}}, nil
 }
 
 func (a Access) read(ctx context.Context, machine *clusterv1.Machine) (Snapshot, error) {

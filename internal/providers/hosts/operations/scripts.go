@@ -2,7 +2,10 @@
 
 package operations
 
-import "github.com/slipway-project/slipway/internal/providers/cloudconfig"
+import (
+	"github.com/slipway-project/slipway/internal/providers/access"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
+)
 
 // exitNotOurs is the exit code of a script that finds another claim, or none.
 const exitNotOurs = 70
@@ -94,6 +97,7 @@ if ! releasing; then
 fi
 flock -w 500 8 || fail "a command of the machine does not end; reboot the host"
 claimed "$1" || exit 0
+[ ! -e "$dir/update" ] || systemctl stop ` + access.UpdateUnit + ` 2>/dev/null
 if [ -e "$dir/settings.json" ]; then
   [ -x "$agent" ] || [ -e "$dir/done/$2" ] || fail "$agent is missing, which has to undo the installation; install the host's system again"
   rm -f "$dir"/incoming/*

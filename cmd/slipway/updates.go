@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/controllers/machineupdate"
+)
+
+// updateControllers are not among the core controllers, because they need the nodes of the providers.
+func updateControllers(nodes machineupdate.Nodes, options cli.ControllerOptions) []registeredController {
+	if options.Disabled.Has(cli.PartCore) {
+		return nil
+	}
+	return []registeredController{register(machineupdate.Controller(nodes))}
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nodeupdate
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/bootstrap"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/versions"
+	"github.com/slipway-project/slipway/internal/providers/access"
+)
+
+// The free space in MiB with which a preparation begins.
+const (
+	spaceForFiles    = "128"
+	spaceForPrograms = "1536"
+)
+
+func (o Operator) prepare(ctx context.Context, on target, prepare inplace.Prepare) error {
+	if inplace.RecordOf(on.machine).ID != prepare.ID {
+		return nil // from a stale cache; it would remove the present attempt
+	}
+	in, err := o.readInput(ctx, on.machine, prepare)
+	if err != nil {
+		return err
+	}
+	staging, space := access.Staging{Version: prepare.To, Image: prepare.Image}, spaceForFiles
+	if staging.Programs = !on.node.Updater.HasPrograms(prepare.To, prepare.Image); staging.Programs {
+		space = spaceForPrograms
+	}
+	base, _ := json.Marshal([]any{prepare.From, prepare.Old}) // plain structures
+	output, err := run(ctx, on.node, nil, "begin", prepare.ID, space, fmt.Sprintf("%x", sha256.Sum256(base)))
+	facts := parseFacts(output)
+	if err != nil || facts["state"] != "" {
+		return err
+	}
+	work, err := render(on, prepare, in, facts)
+	if err != nil {
+		return err
+	}
+	staging.Written, staging.Removed = slices.Concat(work.written, unitPaths), work.removed
+	if done, err := on.node.Updater.Stage(ctx, staging); !done {
+		return err
+	}
+	if staging.Programs {
+		if output, err = run(ctx, on.node, nil, "layers", prepare.ID); err != nil {
+			return err
+		}
+		if work.files["images.tar"], err = imageArchive(output); err != nil {
+			return err
+		}
+	}
+	var input strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(work.files)) {
+		fmt.Fprintln(&input, name, base64.StdEncoding.EncodeToString([]byte(work.files[name])))
+	}
+	_, err = run(ctx, on.node, strings.NewReader(input.String()), "finish", prepare.ID, fmt.Sprintf("%x", sha256.Sum256([]byte(input.String()))))
+	return err
+}
+
+// readInput reads the objects that the bootstrap data of a new machine would depend on.
+func (o Operator) readInput(ctx context.Context, machine *clusterv1.Machine, prepare inplace.Prepare) (bootstrap.Input, error) {
+	cluster := &clusterv1.Cluster{}
+	if err := o.Objects.Get(ctx, client.ObjectKey{Namespace: machine.Namespace, Name: machine.Spec.ClusterName}, cluster); err != nil {
+		return bootstrap.Input{}, err
+	}
+	endpoint, network := cluster.Spec.ControlPlaneEndpoint, cluster.Spec.ClusterNetwork
+	in := bootstrap.Input{
+		Spec: prepare.New, Step: bootstrap.JoinWorker, ClusterName: cluster.Name, KubernetesVersion: prepare.To,
+		ControlPlaneEndpoint: bootstrap.Endpoint(endpoint.Host, endpoint.Port), Secrets: map[bootstrap.SecretKey][]byte{},
+		Network: bootstrap.Network{PodCIDRs: network.Pods.CIDRBlocks, ServiceCIDRs: network.Services.CIDRBlocks, ServiceDomain: network.ServiceDomain},
+	}
+	if machines.IsControlPlane(machine) {
+		in.Step = bootstrap.JoinControlPlane
+	}
+	for _, key := range bootstrap.SecretKeys(prepare.New) {
+		secret := &corev1.Secret{}
+		if err := o.Objects.Get(ctx, client.ObjectKey{Namespace: machine.Namespace, Name: key.Name}, secret); client.IgnoreNotFound(err) != nil {
+			return in, err
+		}
+		if content, found := secret.Data[key.Key]; found {
+			in.Secrets[key] = content
+		}
+	}
+	all, err := o.controlPlanes(ctx, machine)
+	for i := range all {
+		if version := all[i].Spec.Version; in.ControlPlaneVersion == "" || versions.IsOlder(version, in.ControlPlaneVersion) {
+			in.ControlPlaneVersion = version
+		}
+	}
+	return in, err
+}

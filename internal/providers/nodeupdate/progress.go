@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nodeupdate
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"regexp"
+	"strings"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
+)
+
+// Progress returns the state of an attempt on its node. The error is access.ErrGone if the machine does not exist.
+func (o Operator) Progress(ctx context.Context, machine *clusterv1.Machine, id string) (inplace.Progress, error) {
+	ctx, cancel := context.WithTimeout(ctx, progressTimeout)
+	defer cancel()
+	node, err := o.Machines.Connect(ctx, machine)
+	if err != nil {
+		return inplace.Progress{}, err
+	}
+	output, err := run(ctx, node, nil, "progress", id)
+	if err != nil {
+		return inplace.Progress{}, err
+	}
+	facts := parseFacts(output)
+	progress := inplace.Progress{State: inplace.NodeState(facts["state"]), Problem: describeFailure(decode(facts["forward"]))}
+	switch progress.State {
+	case inplace.NodeRunning, inplace.NodeRollingBack:
+		progress.Detail = shorten(facts["detail"], 100)
+	case inplace.NodeFailed:
+		if cause := describeFailure(decode(facts["backward"])); cause != "" {
+			progress.Problem = strings.TrimPrefix(progress.Problem+"; no rollback: "+cause, "; ")
+		}
+	case inplace.NodeUnprepared, inplace.NodePrepared, inplace.NodeSucceeded, inplace.NodeRolledBack:
+	default:
+		return inplace.Progress{}, fmt.Errorf("the machine reports the unknown state %.40q", progress.State)
+	}
+	return progress, nil
+}
+
+func decode(text string) string {
+	data, _ := base64.StdEncoding.DecodeString(text) // a part serves too
+	return string(data)
+}
+
+var (
+	// errorLine matches the errors of klog, zap, logrus, command lines and Go, without time and process.
+	errorLine = regexp.MustCompile(`^[EF]\d{4} [^\]]*\] (.*)|^\{.*?("msg":.*"err(?:or)?":".*?")[,}]|level=(?:error|fatal) (.*)|` +
+		`^((?:[Ee]rror|panic|fatal error|containerd|flag provided but not defined|invalid (?:boolean )?value)[: ].*)`)
+	// refusedValue matches the refusal of a flag's value, which may be a secret.
+	refusedValue = regexp.MustCompile(`invalid (?:argument|(?:boolean )?value) .* for (?:flag |\\?"(?:-\w, )?)?(--?[\w-]+).*`)
+)
+
+// describeFailure reads a problem, followed by the lines of a log. It adds the last error in those, or else the last line.
+func describeFailure(report string) string {
+	problem, log, _ := strings.Cut(strings.TrimSpace(report), "\n")
+	cause := log[strings.LastIndex(log, "\n")+1:]
+	for line := range strings.Lines(log) {
+		if found := errorLine.FindStringSubmatch(line); found != nil {
+			cause = strings.Join(found[1:], "")
+		}
+	}
+	if cause != "" {
+		problem += ": " + refusedValue.ReplaceAllString(cause, "invalid value for $1")
+	}
+	return shorten(problem, 400)
+}
+
+func shorten(text string, longest int) string {
+	runes := []rune(strings.Join(strings.Fields(cloudconfig.Redact(text)), " "))
+	if len(runes) > longest {
+		return string(runes[:longest]) + " ..."
+	}
+	return string(runes)
+}
