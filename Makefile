@@ -8,7 +8,7 @@ SHELL := bash
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
 .PHONY: help build controllers-image prerequisites quickstart binaries images gotest test test-servers test-race guard check pins gen e2e e2e-long e2e-hosts e2e-pivot e2e-aws e2e-adopt e2e-vm from-images test-containers test-e2e test-engines test-sharing sim sim-mutants compare-classes dist test-dist test-install bench-quickstart bench-hosts bench-upgrade bench-distance bench-scale bench-move clean clean-images
-.PHONY: page check-page test-page screenshots bench-page bench-growth test-monitoring
+.PHONY: page check-page test-page screenshots bench-page bench-growth test-monitoring s3-server
 
 # All builds use the flags of internal/nodeimage/toolchain.go, so that they share Go's build cache with that of Kubernetes. Git refuses
 # to run in a checkout of another user; go build would then fail without -buildvcs=false.
@@ -213,7 +213,7 @@ e2e: images test-containers test-e2e ## run the tests on containers (20 minutes)
 
 # FROM is the version that the tests upgrade to VERSION; both are those of examples/talk.
 e2e-long: export SLIPWAY_E2E_UPGRADE := 1
-e2e-long: images from-images test-containers test-e2e test-engines e2e-hosts e2e-pivot e2e-aws e2e-adopt ## add upgrades, faults, clusterctl, hosts, pivots, AWS and adopt
+e2e-long: s3-server images from-images test-containers test-e2e test-engines e2e-hosts e2e-pivot e2e-aws e2e-adopt ## add upgrades, faults, clusterctl, hosts, pivots, AWS and adopt
 
 e2e-hosts: prerequisites build gotest ## create, upgrade, repair and delete a cluster on six empty hosts, give a host faults, and lose a quorum (30 minutes)
 	@hack/prerequisites tests
@@ -238,6 +238,9 @@ e2e-vm: build $(if $(filter TestHost,$(RUN)),,dist images) ## run clusters in an
 	export SLIPWAY_TEST_VM_PROGRAM=$$PWD/bin/slipway SLIPWAY_TEST_VM_VERSION=$(VERSION)
 	SLIPWAY_TEST_VM_BINARIES=$$(SLIPWAY_SOURCE=$$PWD bin/slipway image binaries --kubernetes-version $(VERSION)) \
 		SLIPWAY_TEST_VM=$$(echo $$PWD/bin/dist/*_amd64.deb) go test -count=1 -timeout 4h -v $(if $(RUN),-run '$(RUN)') ./test/vm
+
+s3-server:
+	@if command -v micromamba >/dev/null; then hack/prerequisites s3; fi
 
 from-images: prerequisites build
 	@SLIPWAY_SOURCE=$$PWD bin/slipway image build --kubernetes-version $(FROM)

@@ -66,10 +66,10 @@ func newHostPool(t *testing.T, hosts ...*testhosts.Host) *hostPool {
 	return p
 }
 
-func (p *hostPool) must(err error) {
-	p.t.Helper()
+func (m *managementCluster) must(err error) {
+	m.t.Helper()
 	if err != nil {
-		p.t.Fatal(err)
+		m.t.Fatal(err)
 	}
 }
 
@@ -150,26 +150,31 @@ func (p *hostPool) clusterFlags(controlPlanes, workers int) []string {
 func (p *hostPool) applyCluster(name string, workers int, bootstrap string) {
 	p.t.Helper()
 	p.mustSlipway("image", "build", "--hosts", "--kubernetes-version", version)
+	p.applyWithBootstrap(p.manifests(name, p.clusterFlags(1, workers)...), bootstrap)
+}
+
+func (m *managementCluster) applyWithBootstrap(manifests, bootstrap string) {
+	m.t.Helper()
 	var fields map[string]any
-	p.must(yaml.Unmarshal([]byte(bootstrap), &fields))
+	m.must(yaml.Unmarshal([]byte(bootstrap), &fields))
 	paths := map[string][]string{"KubeadmControlPlane": {"spec", "kubeadmConfigSpec"}, "KubeadmConfigTemplate": {"spec", "template", "spec"}}
 	var documents []string
-	for document := range strings.SplitSeq(p.manifests(name, p.clusterFlags(1, workers)...), "\n---\n") {
+	for document := range strings.SplitSeq(manifests, "\n---\n") {
 		object := &unstructured.Unstructured{}
-		p.must(yaml.Unmarshal([]byte(document), &object.Object))
+		m.must(yaml.Unmarshal([]byte(document), &object.Object))
 		if object.GetKind() == "MachineHealthCheck" {
 			continue
 		}
 		if path := paths[object.GetKind()]; path != nil {
 			for field, value := range fields {
-				p.must(unstructured.SetNestedField(object.Object, value, append(slices.Clone(path), field)...))
+				m.must(unstructured.SetNestedField(object.Object, value, append(slices.Clone(path), field)...))
 			}
 		}
 		text, err := yaml.Marshal(object.Object)
-		p.must(err)
+		m.must(err)
 		documents = append(documents, string(text))
 	}
-	p.mustKubectl(strings.Join(documents, "---\n"), "apply", "--server-side", "-f", "-")
+	m.mustKubectl(strings.Join(documents, "---\n"), "apply", "--server-side", "-f", "-")
 }
 
 // deleteAndCompare deletes a cluster, and expects all hosts to be as they were.

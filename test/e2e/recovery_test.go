@@ -154,7 +154,7 @@ func (r *recoveryTest) deleteCluster() {
 	r.mustSlipway("delete", "cluster", "demo", "--wait")
 }
 
-// TestRecover brings back a cluster whose only control plane is destroyed.
+// TestRecover brings back a cluster whose only control plane is destroyed, and then updates it in place.
 func TestRecover(t *testing.T) {
 	m := startManagementCluster(t)
 	r := newRecoveryTest(m, m.folderStore(), 1)
@@ -172,6 +172,7 @@ func TestRecover(t *testing.T) {
 		m.expectRefusal(m.slipway("recover", "cluster", "demo", "--yes"), "--key")
 		r.recoverCluster("--key", r.keyFile)
 	})
+	m.step("update in place", r.testInPlace)
 	r.deleteCluster()
 }
 

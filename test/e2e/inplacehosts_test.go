@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"testing"
+	"time"
+
+	"github.com/slipway-project/slipway/test/testhosts"
+)
+
+// newFullPool creates the cluster "home" with three control planes and two workers on five hosts.
+func newFullPool(t *testing.T) (*hostPool, *workloadCluster) {
+	hosts := []*testhosts.Host{{Name: "a"}, {Name: "b", Bare: true}, {Name: "c", Bare: true}, {Name: "d", Bare: true}, {Name: "e"}}
+	pool := newHostPool(t, hosts...)
+	pool.add(nil, hosts...)
+	for _, each := range []string{talkFrom, talkTo} {
+		pool.mustSlipway("image", "build", "--hosts", "--kubernetes-version", each)
+	}
+	pool.mustSlipway(append([]string{"create", "cluster", "home", "--kubernetes-version", talkFrom, "--wait=9m"}, pool.clusterFlags(3, 2)...)...)
+	return pool, pool.waitForCluster(keyOf("home"), 3, 2)
+}
+
+func (w *workloadCluster) upgradeFullPool(t *testing.T) {
+	expectSame := w.markMachines(t)
+	probes := []*probe{w.probeAPI(t), w.probeAPIConnection(t)}
+	w.management.mustSlipway("upgrade", "cluster", w.key.Name, "--to", talkTo, "--in-place", "--wait=15m")
+	w.awaitUpdated(t, hasKubelet(talkTo))
+	w.expectAddons(t, talkTo)
+	for _, probe := range probes {
+		if got := probe.stopAndLog(); got.Requests == 0 || len(got.Failures) > 0 || got.LongestGap > time.Second {
+			t.Errorf("%s: want no failed request, and no gap over a second", probe.name)
+		}
+	}
+	w.management.waitForCluster(w.key, 3, 2)
+	w.expectVersions(t, true, talkTo, talkTo, talkTo)
+	w.expectVersions(t, false, talkTo, talkTo)
+	w.expectVoters(t, 3)
+	expectSame(t)
+	for _, node := range w.nodes(t)[:3] {
+		w.mustExec(t, node.Name, "systemctl is-active slipway-endpoint && test -s "+etcdCopy)
+	}
+}
+
+// TestHostsInPlace upgrades a cluster without a spare host, changes its files, and returns the hosts as they were.
+func TestHostsInPlace(t *testing.T) {
+	skipUnlessHostsEnabled(t)
+	pool, w := newFullPool(t)
+	pool.step("upgrade", w.upgradeFullPool)
+	pool.step("pods", func(t *testing.T) { w.testPods(t, 2) })
+	pool.step("files", func(t *testing.T) {
+		w.configureWorkers(t, "added", nodeSettings)
+		w.awaitUpdated(t, onlyWorkers+hasNodeSettings)
+		w.configureWorkers(t, "removed", "files: [{path: /etc/motd, content: other}]")
+		w.awaitUpdated(t, onlyWorkers+"test ! -e /etc/demo/name; grep Debian /etc/issue; grep -x other /etc/motd")
+	})
+	pool.deleteAndCompare("home")
+}
+
+// TestPivotInPlace is that upgrade in a cluster that manages itself.
+func TestPivotInPlace(t *testing.T) {
+	skipUnlessPivotsEnabled(t)
+	pool, w := newFullPool(t)
+	p := pivotTest{own: newManagementCluster(t)}
+	p.own.hosts = pool.hosts
+	pool.mustSlipway(p.arguments()...)
+	pool.mustSlipway("down")
+	p.own.connectTo(p.kubeconfig(), "")
+	p.own.waitForControllers()
+	p.own.waitForCluster(w.key, 3, 2).upgradeFullPool(t)
+	p.own.waitForControllers()
+}

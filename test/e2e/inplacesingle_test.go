@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+)
+
+const etcdCopy = "/var/lib/slipway/host/update/etcd-before-upgrade.db"
+
+// relabel makes a node pass for an earlier patch release, whose build would take ten minutes. Its kubelet and containerd become other files.
+const relabel = `for name in apiserver controller-manager scheduler proxy; do
+ctr -n k8s.io images tag registry.k8s.io/kube-$name:%[1]s registry.k8s.io/kube-$name:%[2]s; done
+LC_ALL=C sed -i --follow-symlinks 's/%[3]s/%[2]s/g' /usr/bin/kubelet
+LC_ALL=C sed -i '$a older' /usr/local/bin/containerd`
+
+// TestInPlaceSingle follows a single control plane through a patch version, a rollback, and a failure after the point of no return.
+func TestInPlaceSingle(t *testing.T) {
+	skipUnlessLongEnabled(t)
+	m := startManagementCluster(t)
+	earlier := talkFrom[:len(talkFrom)-1] + "0"
+	commands := fmt.Sprintf("preKubeadmCommands: [%q]", fmt.Sprintf(relabel, talkFrom, earlier, regexp.QuoteMeta(talkFrom)))
+	manifests := m.mustSlipway("create", "cluster", "demo", "--kubernetes-version", talkFrom, "--worker-machine-count", "1", "--dry-run", "-o", "yaml")
+	m.applyWithBootstrap(strings.ReplaceAll(manifests, "version: "+talkFrom, "version: "+earlier), commands)
+	w := m.waitForCluster(keyOf("demo"), 1, 1)
+	w.expectVersions(t, false, earlier)
+	w.startPods(t, 1)
+	w.chooseInPlace()
+	r, expectSame, node := &recoveryTest{managementCluster: m, w: w, controlPlanes: 1, workers: 1}, w.markMachines(t), w.nodes(t)[0].Name
+	r.write("before")
+	r.stage("a patch version restarts no Pod", func(t *testing.T) {
+		r.expectReturn("before", func() {
+			m.mustKubectl("", "patch", "kubeadmcontrolplane", "demo-control-plane", "--type=merge", "-p", fmt.Sprintf(`{"spec":{"version":%q}}`, talkFrom))
+			m.mustKubectl("", "patch", "machinedeployment", "demo-workers", "--type=merge", "-p", fmt.Sprintf(`{"spec":{"template":{"spec":{"version":%q}}}}`, talkFrom))
+			w.awaitUpdated(t, hasKubelet(talkFrom)+`; test "$(tail -c 6 /proc/$(systemctl show -P MainPID containerd)/exe)" != older`)
+		})
+	})
+	r.stage("the new kubelet does not start", func(t *testing.T) {
+		w.upgradeControlPlane(t, badKubeletFlag)
+		w.awaitStep(t, inplace.RolledBack, "kubelet", "--max-pods")
+		w.mustExec(t, node, hasKubelet(talkFrom))
+		m.waitForCluster(w.key, 1, 1)
+	})
+	r.stage("the new API server does not start", func(t *testing.T) {
+		w.configureControlPlane(t, nodeSettings+"clusterConfiguration: {apiServer: {extraArgs: [{name: misspelled, value: hunter2}]}}")
+		w.awaitStep(t, inplace.Failed, "kube-apiserver", "--misspelled", "the new etcd has started")
+		w.configureControlPlane(t, "{files: null, clusterConfiguration: {apiServer: null}}")
+		w.awaitUpdated(t, "test ! -e /etc/demo/name; grep Debian /etc/issue")
+		w.expectVersions(t, true, talkTo)
+	})
+	r.stage("back to the copy of etcd", func(t *testing.T) {
+		r.write("after")
+		r.expectReturn("before", func() {
+			w.mustExec(t, node, "systemctl stop kubelet; pkill -KILL -x etcd; cp --remove-destination "+etcdCopy+" /var/lib/etcd/member/snap/db")
+			r.recoverCluster()
+		})
+	})
+	expectSame(t)
+	r.deleteCluster()
+}
+
+// upgradeControlPlane changes version, image and settings at once.
+func (w *workloadCluster) upgradeControlPlane(t *testing.T, settings string) {
+	const template = `{"apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2", "kind": "DockerMachineTemplate", "metadata": {"name": "next"},
+		"spec": {"template": {"spec": {"customImage": %q}}}}`
+	const patch = `{"spec": {"version": %q, "machineTemplate": {"spec": {"infrastructureRef": {"name": "next"}}}, "kubeadmConfigSpec": %s}}`
+	w.management.mustKubectl(fmt.Sprintf(template, containers.NodeImage(talkTo)), "create", "-f", "-")
+	w.management.mustKubectl("", "patch", "kubeadmcontrolplane", w.controlPlane(t).Name, "--type=merge", "-p", fmt.Sprintf(patch, talkTo, asJSON(t, settings)))
+}
