@@ -26,7 +26,7 @@ func drainForUpdate(s state) plan.Decision {
 	}
 	if record := s.update; len(decided.Actions) == 0 && record.Detail != decided.Outcome.Message {
 		record.Detail = decided.Outcome.Message
-		return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(s.Machine, record, "the drain waits"))
+		return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(s.Machine, record, inplace.DetailReason))
 	}
 	return decided
 }

@@ -96,7 +96,7 @@ func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.
 		progress, err := o.nodes.Progress(ctx, machine, record.ID)
 		s.Progress = plan.Observed(progress, err, s.Now)
 	}
-	if record.Restarts() {
+	if record.Restarts() || awaitsRecovery(record) {
 		workload, err := readWorkload(ctx, reader, clusterKey, machine, record.Step == inplace.Verifying)
 		s.Workload = plan.Observed(workload, err, s.Now)
 	}

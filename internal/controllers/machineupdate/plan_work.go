@@ -51,17 +51,20 @@ func tryUnchanged(s state, action plan.Action) plan.Decision {
 func followNode(s state) plan.Decision {
 	progress, back := s.Progress.Value, s.record.Step == inplace.RollingBack
 	problem := cmp.Or(s.record.Problem, progress.Problem, "the node reports no cause")
+	start := operate(inplace.Start{Attempt: s.attempt, Irreversible: s.record.Irreversible}, "to update "+s.record.Fields)
 	switch {
 	case !s.Progress.OK() && s.expired() && s.Workload.OK() && !isReady(s.Workload.Value.Node):
 		return s.fail(s.timedOut(s.Progress.Err), true)
 	case !s.Progress.OK():
 		return withoutEvidence(s, s.Progress.Err)
 	case progress.State == inplace.NodeRolledBack:
-		return s.fail(problem, false)
+		return s.fail(problem, s.record.Damaged) // the old files may be from the attempt that damaged it
 	case progress.State == inplace.NodeFailed:
 		return s.fail(problem, true)
 	case progress.State == inplace.NodeSucceeded && !back:
 		return s.advance(inplace.Verifying, "the node reports success")
+	case progress.State == inplace.NodePrepared && s.handoverExpired() && !s.LastFailure.Of(start):
+		return s.advance(inplace.HandingOver, "its restart was delayed, so the control plane checks the quorum again")
 	case s.expired():
 		return s.fail(s.timedOut(s.record.Detail), s.record.Damaged || progress.State != inplace.NodePrepared)
 	case progress.State == inplace.NodeRollingBack:
@@ -71,7 +74,7 @@ func followNode(s state) plan.Decision {
 	case progress.State == inplace.NodeUnprepared: // for example after a restore of the management cluster
 		return sendFiles(s)
 	case progress.State == inplace.NodePrepared:
-		return tryUnchanged(s, operate(inplace.Start{Attempt: s.attempt, Irreversible: s.record.Irreversible}, "to update "+s.record.Fields))
+		return tryUnchanged(s, start)
 	default:
 		return s.stay(progress.Detail)
 	}

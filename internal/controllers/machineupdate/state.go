@@ -9,6 +9,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -19,6 +20,10 @@ const (
 	// An action is given up after it has failed maxFailures times in a row, and the step is older than failureTimeout.
 	maxFailures    = 3
 	failureTimeout = time.Minute
+	// handoverLifetime is the time for which a control plane's permission to restart is valid.
+	handoverLifetime = time.Minute
+	// recoveryTimeout limits the wait for a Node after a failure. It may have been unhealthy before.
+	recoveryTimeout = time.Minute
 
 	minPollInterval, maxPollInterval = 500 * time.Millisecond, 10 * time.Second
 )
@@ -45,6 +50,16 @@ func newState(snapshot Snapshot) state {
 }
 
 func (s state) expired() bool { return s.age > s.timeout }
+
+// handoverExpired also counts the time in which no management cluster ran.
+func (s state) handoverExpired() bool {
+	return machines.IsControlPlane(s.Machine) && s.Now.Sub(s.record.Since) > handoverLifetime
+}
+
+// awaitsRecovery reports whether a failed update is about to return its Machine to service.
+func awaitsRecovery(record inplace.Record) bool {
+	return record.Step == inplace.CleaningUp && record.Problem != "" && !record.Damaged
+}
 
 func (s state) timedOut(cause string) string {
 	return strings.TrimSuffix(fmt.Sprintf("%s took more than %s: %s", s.record.Step, s.timeout, cause), ": ")
@@ -78,7 +93,7 @@ func (s state) stay(detail string, actions ...plan.Action) plan.Decision {
 	}
 	if record := s.record; record.Detail != short(detail) {
 		record.Detail = short(detail)
-		actions = append([]plan.Action{inplace.Write(s.Machine, record, "to report the progress")}, actions...)
+		actions = append([]plan.Action{inplace.Write(s.Machine, record, inplace.DetailReason)}, actions...)
 	}
 	if len(actions) > 0 {
 		return plan.Act(clusterv1.InPlaceUpdatingReason, "", actions...)

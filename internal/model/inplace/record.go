@@ -145,6 +145,9 @@ func (r Record) Message(machine metav1.Object) string {
 	return message
 }
 
+// DetailReason is the reason of a write that changes only the Detail, on which no decision depends.
+const DetailReason = "to report the progress"
+
 var machineKind = clusterv1.GroupVersion.WithKind(clusterv1.MachineKind)
 
 // Write replaces the Record that a Machine had when it was read. The zero value removes it.
