@@ -50,6 +50,7 @@ var machineSteps = []step{
 	{decide: updateNext},
 	{decide: waitForMachines, final: true},
 	{stopIf: rolloutPending, decide: updateAddons},
+	{decide: resetClusterVersion},
 }
 
 // lacksCertificates reports whether certificates are missing, without which no Machine can be created. decideDetails reports

@@ -45,6 +45,17 @@ func forgetFailure(s *state) *plan.Decision {
 	return nil
 }
 
+// resetClusterVersion follows an upgrade that was undone before any Machine got it. Workers that join or are updated read that version.
+func resetClusterVersion(s *state) *plan.Decision {
+	if s.ControlPlane.Annotations[inplace.StrategyAnnotation] == "" || !s.Addons.Observed {
+		return nil
+	}
+	if uploaded, problem := uploadedConfiguration(s.Snapshot); problem != nil || uploaded.KubernetesVersion() == s.ControlPlane.Spec.Version {
+		return nil
+	}
+	return updateClusterConfiguration(s)
+}
+
 // updateNext starts the update of one Machine, and allows its restart when it is prepared and drained.
 func updateNext(s *state) *plan.Decision {
 	if len(s.staying) == 0 {

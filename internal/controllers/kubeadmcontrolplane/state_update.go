@@ -51,7 +51,7 @@ func routeOf(s *state, machine *machineState) route.Route {
 
 // dataVersion returns the version that may have written to the etcd of a Machine.
 func dataVersion(machine *machineState) string {
-	if machine.update.Damaged && machine.update.Irreversible {
+	if machine.update.Irreversible && machine.update.OutOfService() {
 		return machine.update.Version
 	}
 	return machine.Spec.Version
