@@ -102,8 +102,10 @@ func decide(s state) plan.Decision {
 	}
 	if s.Update != nil {
 		if rollout := rollOutInPlace(s); rollout.Outcome.Kind != plan.Waiting || decided.Outcome.Kind != plan.Blocked {
-			return rollout
+			decided = rollout
 		}
+		// The templates of the MachineDeployment cause no events until the MachineSet refers to them.
+		return decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(unreadableRecheck)))
 	}
 	return decided
 }

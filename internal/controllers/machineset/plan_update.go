@@ -34,14 +34,13 @@ func rollOutInPlace(s state) plan.Decision {
 	case s.Deployment.Spec.Paused != nil && *s.Deployment.Spec.Paused:
 		return plan.Wait(clusterv1.InPlaceUpdatingReason, "no Machine is updated while spec.paused of its MachineDeployment is true")
 	case s.Update.problem() != "":
-		return plan.Block(inplace.NotPossibleReason, s.Update.problem()+"; create it, or correct spec.template of "+templateOwner(s.Snapshot)).
-			RecheckAt(s.Now.Add(unreadableRecheck))
+		return plan.Block(inplace.NotPossibleReason, s.Update.problem()+"; create it, or correct spec.template of "+templateOwner(s.Snapshot))
 	}
 	routes, obstacle, pending := chooseRoutes(s)
 	mixed := slices.ContainsFunc(s.active, func(machine *clusterv1.Machine) bool { return differs(s, machine, s.MachineSet.Spec.Template) })
 	switch {
 	case obstacle != "" && strategy == inplace.Only && !s.onDelete:
-		return plan.Block(inplace.NotPossibleReason, inplace.NotPossibleMessage("the change needs new Machines: "+obstacle)).RecheckAt(s.Now.Add(unreadableRecheck))
+		return plan.Block(inplace.NotPossibleReason, inplace.NotPossibleMessage("the change needs new Machines: "+obstacle))
 	case obstacle != "" || strategy == inplace.Replace || s.onDelete:
 		refusal := inplace.Rollout{Mixed: mixed, Refused: machines.RolloutKey(s.Deployment, s.Now), Cause: obstacle}
 		return plan.Act(clusterv1.RollingOutReason, "", inplace.WriteRollout(s.MachineSet, refusal, "its Machines are replaced: "+cmp.Or(obstacle, "the strategy has changed")))
