@@ -48,7 +48,9 @@ type Snapshot struct {
 	// Revisions is empty while the Machine is being deleted.
 	Revisions Revisions
 	// Rollout is nil for a Machine without MachineDeployment and while the Machine is being deleted.
-	Rollout     *Rollout
+	Rollout *Rollout
+	// StaleUpdate is true if the cordon of the Node is from an update that the cache does not show yet.
+	StaleUpdate bool
 	LastFailure *plan.Failure
 }
 
@@ -139,8 +141,8 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		observeDrain(ctx, reader, &snapshot)
 		observeDaemonPods(ctx, reader, &snapshot)
 	}
-	if drainsForUpdate(machine) {
-		observeDrain(ctx, reader, &snapshot)
+	if err := observeUpdate(ctx, reader, &snapshot); err != nil {
+		return snapshot, err
 	}
 	if !machines.Deleting(machine) {
 		snapshot.Revisions, snapshot.Rollout, err = observeOwners(ctx, reader, &snapshot)

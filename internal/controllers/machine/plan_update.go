@@ -40,13 +40,13 @@ func cordonForUpdate(s state, node *corev1.Node) plan.Patch {
 	}}
 }
 
-func hasUpdateCordon(s state) bool {
-	return s.Node.Value != nil && s.Node.Value.Annotations[inplace.CordonAnnotation] != ""
+func hasUpdateCordon(node *corev1.Node) bool {
+	return node != nil && node.Annotations[inplace.CordonAnnotation] != ""
 }
 
 // liftCordon depends on the Node alone, so it also works after a restore of either cluster.
 func liftCordon(s state) []plan.Action {
-	if !hasUpdateCordon(s) || s.update.OutOfService() {
+	if !hasUpdateCordon(s.Node.Value) || s.StaleUpdate || s.update.OutOfService() {
 		return nil
 	}
 	patch := plan.RemoveAnnotation(nodeKind, s.Node.Value, inplace.CordonAnnotation, "the update of its Machine has ended")
@@ -83,7 +83,7 @@ func updatingCondition(s state) metav1.Condition {
 		return conditions.True(clusterv1.UpdatingCondition, clusterv1.InPlaceUpdateFailedReason, s.update.Message(s.Machine))
 	case s.update.Active():
 		return conditions.True(clusterv1.UpdatingCondition, clusterv1.InPlaceUpdatingReason, s.update.Message(s.Machine))
-	case hasUpdateCordon(s):
+	case hasUpdateCordon(s.Node.Value):
 		return conditions.True(clusterv1.UpdatingCondition, clusterv1.InPlaceUpdatingReason, "lifting the cordon of its Node")
 	case s.update.Step == inplace.RolledBack:
 		return conditions.False(clusterv1.UpdatingCondition, clusterv1.InPlaceUpdateFailedReason, s.update.Message(s.Machine))
