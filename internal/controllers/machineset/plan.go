@@ -3,6 +3,7 @@
 package machineset
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -97,8 +98,8 @@ func decide(s state) plan.Decision {
 	if updated := append(updateInPlace(s), updateObjectsInPlace(s)...); len(updated) > 0 {
 		return plan.Act(updatingInPlaceReason, "", updated...)
 	}
-	if forgotten := forgetFailures(s); forgotten != nil {
-		return *forgotten
+	if corrected := cmp.Or(forgetFailures(s), resumeRollout(s)); corrected != nil {
+		return *corrected
 	}
 	if s.Update != nil {
 		if rollout := rollOutInPlace(s); rollout.Outcome.Kind != plan.Waiting || decided.Outcome.Kind != plan.Blocked {

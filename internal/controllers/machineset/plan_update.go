@@ -82,6 +82,17 @@ func forgetFailures(s state) *plan.Decision {
 	return nil
 }
 
+// resumeRollout follows an update that began while the rollout ended, by a late write or a former leader. Without a rollout, no Machine is
+// compared with the template.
+func resumeRollout(s state) *plan.Decision {
+	if s.Deployment == nil || inplace.RolloutOf(s.MachineSet) != (inplace.Rollout{}) || updatingMachine(s) == nil {
+		return nil
+	}
+	// The MachineDeployment may be replacing the Machines by now.
+	rollout := inplace.Rollout{Delegated: len(machines.OutdatedReasons(s.MachineSet, s.Deployment, s.Now)) == 0, Mixed: true}
+	return new(plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.WriteRollout(s.MachineSet, rollout, "one of its Machines is still being updated")))
+}
+
 func changeOf(s state, machine *clusterv1.Machine) route.Change {
 	wanted, objects := s.Deployment.Spec.Template.Spec, s.Objects[machine.Name]
 	change := route.Change{
