@@ -31,6 +31,7 @@ import (
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/controllers/authorityrotation"
@@ -77,7 +78,7 @@ func newScheme() (*runtime.Scheme, error) {
 	known := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		scheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme,
-		hostsv1.AddToScheme, etcdv1.AddToScheme,
+		hostsv1.AddToScheme, etcdv1.AddToScheme, runtimev1.AddToScheme,
 	} {
 		if err := add(known); err != nil {
 			return nil, fmt.Errorf("make scheme: %w", err)
@@ -177,6 +178,7 @@ func declarations() []engine.Declaration {
 	all := enabledControllers(nil, nil, nil, cli.ControllerOptions{InMemory: true, DefaultNetwork: true})
 	all = slices.Concat(all, snapshotControllers(nil, cli.ControllerOptions{}), restoreControllers(nil, cli.ControllerOptions{}))
 	all = append(all, updateControllers(nil, cli.ControllerOptions{})...)
+	all = append(all, extensionControllers(cli.ControllerOptions{})...)
 	declared := make([]engine.Declaration, len(all))
 	for i, registered := range all {
 		declared[i] = registered.declaration
@@ -248,7 +250,8 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 			return err
 		}
 	}
-	err = errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), addStateMetrics(mgr, sharding, options), reportReady(mgr, options.Ready))
+	err = errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), addStateMetrics(mgr, sharding, options), reportReady(mgr, options.Ready),
+		addExtensions(ctx, mgr, e, operators, options))
 	if err != nil {
 		return err
 	}
@@ -257,7 +260,8 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 
 // newCheckedManager removes from the options what the controllers have no kinds or rights for.
 func newCheckedManager(ctx context.Context, known *runtime.Scheme, options *cli.ControllerOptions) (manager.Manager, error) {
-	if err := cmp.Or(disableMissingHosts(ctx, known, options), disableMissingSnapshots(ctx, known, options)); err != nil {
+	err := cmp.Or(disableMissingHosts(ctx, known, options), disableMissingSnapshots(ctx, known, options), disableMissingExtensions(ctx, known, options))
+	if err != nil {
 		return nil, err
 	}
 	missing, err := checkRights(ctx, known, options)

@@ -21,6 +21,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 )
@@ -38,7 +39,8 @@ func TestInstallationWithoutHosts(t *testing.T) {
 	for _, object := range objects {
 		if role, ok := object.(*rbacv1.ClusterRole); ok {
 			role.Rules = slices.DeleteFunc(role.Rules, func(rule rbacv1.PolicyRule) bool {
-				return slices.Equal(rule.APIGroups, []string{hostsv1.GroupVersion.Group}) || slices.Contains(rule.APIGroups, etcdv1.GroupVersion.Group)
+				return slices.Equal(rule.APIGroups, []string{hostsv1.GroupVersion.Group}) || slices.Contains(rule.APIGroups, etcdv1.GroupVersion.Group) ||
+					slices.Contains(rule.APIGroups, runtimev1.GroupVersion.Group)
 			})
 		}
 	}
@@ -67,7 +69,8 @@ func TestInstallationWithoutHosts(t *testing.T) {
 		}
 		return ""
 	})
-	if text := running.readOutput(); !strings.Contains(text, "the provider for hosts is off") || !strings.Contains(text, "snapshots of etcd is off") {
+	if text := running.readOutput(); !strings.Contains(text, "the provider for hosts is off") || !strings.Contains(text, "snapshots of etcd is off") ||
+		!strings.Contains(text, "runtime extensions is off") {
 		t.Errorf("the process does not report the missing kinds:\n%s", text)
 	}
 	running.kill()

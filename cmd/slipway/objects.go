@@ -105,7 +105,7 @@ func rbacObjects() ([]client.Object, error) {
 	if err != nil {
 		return nil, err
 	}
-	global.Rules = append(global.Rules, webhook.ClusterRules(crds)...)
+	global.Rules = slices.Concat(global.Rules, webhook.ClusterRules(crds), extensionRules())
 	account := &corev1.ServiceAccount{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"},
 		ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: roleName},

@@ -170,7 +170,7 @@ func (t *tool) forecastTakeover(
 		return simulate.TakeoverForecast{}, err
 	}
 	return simulate.ForecastTakeover(ctx, simulate.ForecastOptions{
-		Source: simulate.Source{Reader: m.client, Workloads: workloads, Namespaces: namespaces},
+		Source: simulate.Source{Reader: m.client, Workloads: workloads, Extensions: m.extensions(), Namespaces: namespaces},
 		Scheme: known, Controllers: t.wiring.SimulatedControllers(), Start: t.now(), Timeout: limit,
 	}, crds)
 }

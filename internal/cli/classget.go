@@ -68,7 +68,8 @@ func (t *tool) getClasses(ctx context.Context, flags targetFlags, output format)
 	for i := range list.Items {
 		class := &list.Items[i]
 		rows = append(rows, []string{
-			class.Namespace, class.Name, strconv.Itoa(len(clustersOf(class, clusters.Items))), strconv.Itoa(len(class.Spec.Variables)), diagnosis.ClassState(class),
+			class.Namespace, class.Name, strconv.Itoa(len(clustersOf(class, clusters.Items))), strconv.Itoa(len(topology.VariablesOf(class))),
+			diagnosis.ClassState(class),
 			age(t.now(), class.CreationTimestamp.Time),
 		})
 	}
@@ -131,7 +132,7 @@ func (t *tool) describeClass(ctx context.Context, flags targetFlags, name string
 	if len(pools) > 0 {
 		fmt.Fprintf(t.out, "Classes of pools: %s\n", terminal.EscapeLine(strings.Join(pools, ", ")))
 	}
-	if len(class.Spec.Variables) > 0 {
+	if len(topology.VariablesOf(class)) > 0 {
 		fmt.Fprintln(t.out)
 		if err := writeTable(t.out, variableRows(class)); err != nil {
 			return err
@@ -151,8 +152,7 @@ func (t *tool) describeClass(ctx context.Context, flags targetFlags, name string
 
 func variableRows(class *clusterv1.ClusterClass) [][]string {
 	rows := [][]string{{"VARIABLE", "TYPE", "DEFAULT", "REQUIRED", "DESCRIPTION"}}
-	for i := range class.Spec.Variables {
-		variable := &class.Spec.Variables[i]
+	for _, variable := range topology.VariablesOf(class) {
 		rows = appendVariable(rows, variable.Name, variable.Schema.OpenAPIV3Schema, variable.Required != nil && *variable.Required, 0)
 	}
 	return rows

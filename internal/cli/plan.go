@@ -13,6 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/extensions"
+	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/changes"
@@ -118,6 +120,7 @@ func (t *tool) newPlanner(m *managementCluster, flags planFlags) changes.Planner
 	return changes.Planner{
 		Client: m.client, Namespace: m.namespace, Controllers: t.wiring.SimulatedControllers, Connect: t.wiring.ConnectWorkloads, Now: t.now,
 		FieldManager: flags.fieldManager, ForceConflicts: flags.forceConflicts, Details: flags.details, Timeout: flags.timeout,
+		Extensions: m.extensions(),
 		CheckImages: func(ctx context.Context, forecast *simulate.Forecast) {
 			addImagesToForecast(ctx, m, flags.target, forecast)
 			addBundlesToForecast(m, forecast)
@@ -171,6 +174,11 @@ func (t *tool) planCluster(ctx context.Context, flags targetFlags, name string, 
 	return checkControllerPlans(looked)
 }
 
+// extensions calls runtime extensions from outside the management cluster.
+func (m *managementCluster) extensions() extensions.Transport {
+	return (&extensions.HTTPS{Services: m.client, APIServer: m.config}).Send
+}
+
 // planControllers returns the next steps of each controller for the objects of a Cluster.
 func (t *tool) planControllers(ctx context.Context, m *managementCluster, cluster client.ObjectKey) ([]simulate.ControllerPlan, error) {
 	known, err := newScheme()
@@ -184,6 +192,11 @@ func (t *tool) planControllers(ctx context.Context, m *managementCluster, cluste
 		return nil, err
 	}
 	bench := engine.StepperOptions{Scheme: known, Cache: m.client, APIReader: m.client, Mapper: m.client.RESTMapper(), Workloads: workloads, Now: t.now}
+	preview, err := extensions.NewPreview(ctx, m.client, m.extensions(), t.now)
+	if err != nil {
+		return nil, err
+	}
+	bench.Operators = map[string]engine.Operator{hooks.System: preview}
 	return simulate.PlanCluster(ctx, bench, t.wiring.SimulatedControllers(), cluster)
 }
 

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -52,6 +53,8 @@ type ClassForecast struct {
 	Mistakes []string `json:"mistakes,omitempty"`
 	// Rollouts are the waves of the classes that limit how many Clusters change at the same time.
 	Rollouts []ClassRollout `json:"rollouts,omitempty"`
+	// Notes belong into the Forecast.
+	Notes []string `json:"-"`
 	// details adds the names of Machines to the text.
 	details bool
 }
@@ -166,6 +169,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 		forecast.Effects = append(forecast.Effects, effect)
 	}
 	simulator.nameReplacedMachines(forecast.Effects)
+	forecast.Notes = simulator.extensionNotes(options.DryRuns)
 	for i := range forecast.Rollouts {
 		forecast.Rollouts[i].stopAtRefusal(forecast.Effects)
 	}
@@ -205,7 +209,7 @@ func (s *Simulator) removeWaves(classes []types.NamespacedName) {
 
 // classEffect lets only the topology controller act, and compares the objects of the Cluster.
 func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedName) (ClusterEffect, error) {
-	const maxSteps = 7 // the controller stores defaults, sets references and applies objects in separate steps
+	const maxSteps = 20 // the controller calls and records hooks, stores defaults, sets references and applies objects in separate steps
 	effect := ClusterEffect{Cluster: cluster.String()}
 	index := slices.IndexFunc(s.steppers, func(stepper *engine.Stepper) bool { return stepper.Name() == topologyController })
 	if index < 0 {
@@ -218,7 +222,7 @@ func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedNam
 			return effect, err
 		}
 		switch {
-		case next.Outcome.Kind == plan.Blocked:
+		case next.Outcome.Kind == plan.Blocked, next.Outcome.Reason == runtimev1.ExtensionFailedReason:
 			effect.Refused = next.Outcome.Message
 		case len(next.Violations) > 0:
 			effect.Refused = strings.Join(next.Violations, "; ")
@@ -233,7 +237,7 @@ func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedNam
 			existing[ref] = s.Store.Find(ref.GroupKind(), client.ObjectKey{Namespace: ref.Namespace, Name: ref.Name})
 		}
 		if len(next.Planned) == 0 {
-			if next.Outcome.Reason == clusterv1.ClusterUpgradingReason {
+			if next.Outcome.Reason == clusterv1.ClusterUpgradingReason || next.Outcome.Reason == runtimev1.LifecycleHookBlockingReason {
 				effect.Postponed = next.Outcome.Message
 			}
 			return effect, nil

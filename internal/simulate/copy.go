@@ -21,6 +21,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 )
@@ -31,7 +32,9 @@ type Source struct {
 	Reader client.Reader
 	// Workloads connects to the workload clusters. If it is nil, their state is
 	// inferred from the Machines.
-	Workloads  engine.Workloads
+	Workloads engine.Workloads
+	// Extensions calls hooks without effects. If it is nil, they fail.
+	Extensions extensions.Transport
 	Namespaces []string
 	// Kinds are copied in addition to the kinds of Cluster API.
 	Kinds []schema.GroupKind
@@ -79,6 +82,9 @@ const clusterGroup = "cluster.x-k8s.io"
 // data. (Revisions of classes are read, and the Workloads of the source read kubeconfigs to connect.)
 func (s *Simulator) Copy(ctx context.Context, source Source) (CopyResult, error) {
 	var copied CopyResult
+	if err := s.useExtensions(ctx, source); err != nil {
+		return copied, err
+	}
 	if err := s.copyManagementObjects(ctx, source, s.options.CRDs); err != nil {
 		return copied, err
 	}
@@ -143,6 +149,9 @@ func preferredVersion(crd *apiextensionsv1.CustomResourceDefinition) schema.Grou
 // copyForClasses leaves out the providers' objects of Machines, which are two fifths of a fleet and which no class describes. Pools have
 // bootstrap configurations of their own.
 func (s *Simulator) copyForClasses(ctx context.Context, source Source) error {
+	if err := s.useExtensions(ctx, source); err != nil {
+		return err
+	}
 	var described, configs []*apiextensionsv1.CustomResourceDefinition
 	for _, crd := range s.options.CRDs {
 		switch kind := crd.Spec.Names.Kind; {

@@ -115,6 +115,7 @@ func RunForecast(ctx context.Context, options ForecastOptions) (Forecast, error)
 		return forecast, err
 	}
 	forecast.Report, forecast.Notes, forecast.Hosts = simulator.Report(options.Details), append(result.Notes, simulator.Notes...), simulator.hosts
+	forecast.Notes = append(forecast.Notes, simulator.extensionNotes(options.DryRuns)...)
 	if reason != "" {
 		forecast.IncompleteReason = reason
 		if more := len(forecast.Actions) - maxActions; more > 0 {

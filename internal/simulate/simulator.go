@@ -18,6 +18,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/etcd"
@@ -56,7 +57,10 @@ type Simulator struct {
 	options  Options
 	now      time.Time
 	steppers []*engine.Stepper
-	clusters map[types.NamespacedName]*workloadCluster
+	// operators get extensions when a management cluster is copied.
+	operators  map[string]engine.Operator
+	extensions *extensions.Preview
+	clusters   map[types.NamespacedName]*workloadCluster
 	// provisionalNames contains the objects that are named after a generated UID, as "Kind
 	// namespace/name".
 	provisionalNames map[string]bool
@@ -113,6 +117,7 @@ func New(options Options) (*Simulator, error) {
 		Scheme: options.Scheme, Cache: reader, APIReader: reader, Writer: store, Now: s.Now, OmitText: true,
 		Workloads: workloadConnections{s}, Operators: map[string]engine.Operator{etcd.System: etcdOperator{s}},
 	}
+	s.operators = bench.Operators
 	for _, controller := range options.Controllers {
 		s.steppers = append(s.steppers, controller(bench))
 	}

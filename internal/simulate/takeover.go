@@ -5,6 +5,7 @@ package simulate
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -62,7 +63,10 @@ func ForecastTakeover(ctx context.Context, options ForecastOptions, replacements
 	if forecast.IncompleteReason, err = s.runWithTimeout(ctx, options.Timeout); err != nil {
 		return forecast, err
 	}
-	forecast.Report, forecast.Notes = s.Report(false), append(copied.Notes, s.Notes...)
+	forecast.Report, forecast.Notes = s.Report(false), slices.Concat(copied.Notes, s.Notes, s.extensions.Notes)
+	for _, handler := range slices.Sorted(maps.Keys(s.extensions.Unreachable)) {
+		forecast.IncompleteReason = fmt.Sprintf("extension %s cannot be called from here: %v", handler, s.extensions.Unreachable[handler])
+	}
 	for _, action := range forecast.Actions {
 		if action.Verb == "delete" && strings.HasPrefix(action.Target, "Machine ") {
 			forecast.Replaced = append(forecast.Replaced, Finding{action.Target, action.Reason})

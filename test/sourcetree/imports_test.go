@@ -28,10 +28,11 @@ var imports = map[string][]string{
 	"etcddata":    {"api/...", "model/...", "system/...", "engine", "management/backup", "providers/access"},
 	"operations": {
 		"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/...", "inmemory/apistore", "etcddata/...",
+		"engine/extensions",
 	},
 	"page": {"api/...", "model/...", "simulate", "operations/..."},
 	"cli": {
-		"api/...", "model/...", "system/...", "page", "deploy/...", "engine", "engine/rotation", "simulate", "management/...",
+		"api/...", "model/...", "system/...", "page", "deploy/...", "engine", "engine/extensions", "engine/rotation", "simulate", "management/...",
 		"operations/...", "nodeimage/...", "providers/...", "etcddata/...",
 	},
 	"cmd": {

@@ -111,6 +111,9 @@ func TestHeads(t *testing.T) {
 			t.Errorf("%s: labels are %v; contract, provider and clusterctl labels are required", kind.file, labels)
 		}
 		versions := asList(asObject(crd["spec"])["versions"])
+		if strings.HasPrefix(kind.file, "runtime.") { // its v1alpha1 needs no conversion
+			versions = versions[:len(versions)-1]
+		}
 		if len(versions) != 1 || versionOf(crd)["served"] != true || versionOf(crd)["storage"] != true {
 			t.Errorf("%s: v1beta2 has to be the only version, served and stored", kind.file)
 		}

@@ -2,13 +2,14 @@
 
 // Command bounds adds limits to generated CustomResourceDefinitions that markers cannot express: limits on the values of
 // maps and inside fields whose Go type belongs to another module. Without them, the API server estimates the cost of a
-// CEL rule over such a field for the largest possible request and rejects the rule.
+// CEL rule over such a field for the largest possible request and rejects the rule. It also adds the older version of ExtensionConfig.
 //
 //	bounds <folder of CRDs>
 package main
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -106,6 +107,9 @@ func setAll(file string, used map[string]bool) error {
 			}
 		})
 	}
+	if spec["group"] == "runtime.cluster.x-k8s.io" {
+		spec["versions"], changed = append(versions[:1], withOldName(versions[0].(object))), true
+	}
 	if !changed {
 		return nil
 	}
@@ -117,6 +121,13 @@ func setAll(file string, used map[string]bool) error {
 		return fmt.Errorf("write CRD: %w", err)
 	}
 	return nil
+}
+
+// withOldName returns v1alpha1 of ExtensionConfig, which vendors publish. Its spec is the same, so it needs no conversion.
+func withOldName(stored object) object {
+	old := maps.Clone(stored)
+	old["name"], old["storage"], old["deprecated"] = "v1alpha1", false, true
+	return old
 }
 
 // walk visits a schema and all its subschemas.

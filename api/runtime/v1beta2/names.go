@@ -29,3 +29,15 @@ const (
 	// ExtensionFailedReason: an extension cannot be called, or reports a failure.
 	ExtensionFailedReason = "ExtensionFailed"
 )
+
+// Annotations that hold or record the steps of an upgrade, and that locate an extension.
+const (
+	// BeforeUpgradeAnnotationPrefix starts annotations of a Cluster with a class that delay its upgrade until they are removed.
+	BeforeUpgradeAnnotationPrefix = "before-upgrade.hook.cluster.cluster.x-k8s.io"
+	// AllowedUpgradeAnnotation on a Cluster is the version that the hook BeforeClusterUpgrade has allowed.
+	AllowedUpgradeAnnotation = "slipway.dev/allowed-upgrade"
+	// AllowedStepAnnotation on a Cluster is the version that the hook BeforeControlPlaneUpgrade has allowed.
+	AllowedStepAnnotation = "slipway.dev/allowed-step"
+	// LoopbackPortAnnotation on a Service is the port on 127.0.0.1 of the program that replaces its Pods beside slipway up.
+	LoopbackPortAnnotation = "slipway.dev/loopback-port"
+)

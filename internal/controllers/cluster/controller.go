@@ -11,6 +11,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
@@ -43,6 +44,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterStatus] {
 			engine.WatchesContract(roleInfrastructure, clustersReferencing),
 			engine.WatchesContract(roleControlPlane, clustersReferencing),
 			engine.ReadsUncached(&corev1.Secret{}),
+			extensions.Input(),
 			engine.WatchesWorkloadNodes(func(_ context.Context, _ engine.Reader, event engine.WorkloadEvent) []engine.Key {
 				if event.Node != nil {
 					return nil
@@ -52,6 +54,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterStatus] {
 		},
 		Outputs: []engine.Output{
 			engine.Writes(kind, "patch", "patch status"),
+			extensions.Output(),
 			engine.Writes(deploymentKind, "delete"),
 			engine.Writes(setKind, "delete"),
 			engine.Writes(poolKind, "delete"),

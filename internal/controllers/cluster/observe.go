@@ -16,8 +16,10 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -29,8 +31,8 @@ type Snapshot struct {
 	Cluster *clusterv1.Cluster
 	// ClassGates are the availability gates of the ClusterClass. They apply to Clusters without their own.
 	ClassGates []clusterv1.ClusterAvailabilityGate
-	// ClassPlansUpgrades is true if the ClusterClass leaves upgrades to a runtime extension.
-	ClassPlansUpgrades bool
+	// BeforeDelete is the state of that hook for a deleted Cluster with a class.
+	BeforeDelete hooks.Progress
 	// Infrastructure and ControlPlane are the objects that the Cluster refers to.
 	Infrastructure, ControlPlane ReferencedObject
 	// Deployments, Sets, Pools and Machines belong to the Cluster; see machines.DescendantsOf.
@@ -80,7 +82,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		if len(cluster.Spec.AvailabilityGates) == 0 {
 			snapshot.ClassGates = class.Spec.AvailabilityGates
 		}
-		snapshot.ClassPlansUpgrades = class.Spec.Upgrade.External.GenerateUpgradePlanExtension != ""
+		if cluster.DeletionTimestamp != nil {
+			snapshot.BeforeDelete = extensions.Progress(ctx, reader, hooks.BeforeClusterDelete, cluster)
+		}
 	}
 	var err error
 	if snapshot.Infrastructure, err = observeReferenced(ctx, reader, roleInfrastructure, cluster.Spec.InfrastructureRef, cluster); err != nil {

@@ -9,6 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -20,12 +22,29 @@ func planDeletion(s state) plan.Decision {
 	if lifecycle.OrphansDependents(s.Cluster) {
 		return removeFinalizer(s, "its dependents are orphaned")
 	}
+	if s.BeforeDelete.IsUsed() && !metav1.HasAnnotation(s.Cluster.ObjectMeta, runtimev1.OkToDeleteAnnotation) {
+		return callBeforeDelete(s)
+	}
 	for _, step := range []func(state) (plan.Decision, bool){deleteWorkers, deleteControlPlane, deleteControlPlaneMachines, deleteInfrastructure} {
 		if decided, done := step(s); !done {
 			return decided
 		}
 	}
 	return removeFinalizer(s, "all its objects are deleted")
+}
+
+// callBeforeDelete records the permission, so that no extension is asked about a partly deleted cluster.
+func callBeforeDelete(s state) plan.Decision {
+	step := s.BeforeDelete.Next(s.Now, hooks.BeforeClusterDelete, plan.RefTo(kind, s.Cluster), "", hooks.LifecycleRequest{Cluster: hooks.ClusterOf(s.Cluster)})
+	if step.Failed {
+		step.Message += "; to skip the hook, give the Cluster the annotation " + runtimev1.OkToDeleteAnnotation
+	}
+	if !step.Done {
+		return step.Wait(clusterv1.WaitingForBeforeDeleteHookReason)
+	}
+	intent := plan.IntentFor(kind, s.Cluster)
+	intent.SetAnnotations(map[string]string{runtimev1.OkToDeleteAnnotation: ""})
+	return plan.Act(clusterv1.WaitingForBeforeDeleteHookReason, "", plan.Apply{Object: intent, Aspect: "hooks", Reason: "hook BeforeClusterDelete is done"})
 }
 
 func removeFinalizer(s state, reason string) plan.Decision {

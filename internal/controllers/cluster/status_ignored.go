@@ -39,10 +39,6 @@ func fieldsIgnoredCondition(s state) []metav1.Condition {
 	for _, pool := range s.Pools {
 		collect(poolKind.Kind, pool.Name, &pool.Spec.Template.Spec, pool.Status.Conditions)
 	}
-	if s.ClassPlansUpgrades {
-		examples["spec.upgrade.external: runtime extensions are not supported, so an upgrade would be refused; use spec.kubernetesVersions"] =
-			"ClusterClass " + s.Cluster.Spec.Topology.ClassRef.Name
-	}
 	if len(examples) == 0 {
 		return nil
 	}

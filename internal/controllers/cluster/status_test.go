@@ -4,7 +4,6 @@ package cluster
 
 import (
 	"math"
-	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -38,8 +37,8 @@ func TestFieldsWithoutEffectReachTheCluster(t *testing.T) {
 	if got := reported(Snapshot{Machines: []*clusterv1.Machine{machine("a", "")}}); got != nil {
 		t.Errorf("a Cluster without such fields has %v", got)
 	}
-	got := reported(Snapshot{Machines: []*clusterv1.Machine{machine("c", "ntp"), machine("b", "ntp"), machine("a", "")}, ClassPlansUpgrades: true})
-	if got == nil || !strings.HasPrefix(got.Message, "DockerMachine of Machine b: ntp\nClusterClass small: spec.upgrade.external") {
+	got := reported(Snapshot{Machines: []*clusterv1.Machine{machine("c", "ntp"), machine("b", "ntp"), machine("a", "")}})
+	if got == nil || got.Message != "DockerMachine of Machine b: ntp" {
 		t.Errorf("got %v", got)
 	}
 }

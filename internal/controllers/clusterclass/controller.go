@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
@@ -20,6 +21,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterClassStatus] {
 	inputs := []engine.Input{
 		engine.For(&clusterv1.ClusterClass{}),
 		engine.ReadsUncached(&corev1.Secret{}),
+		extensions.Input(),
 		engine.Watches(&clusterv1.Cluster{}, func(_ context.Context, _ engine.Reader, o client.Object) []engine.Key {
 			if cluster, ok := o.(*clusterv1.Cluster); ok && cluster.Spec.Topology.IsDefined() {
 				return []engine.Key{topology.ClassOf(cluster)}

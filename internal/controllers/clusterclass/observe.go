@@ -19,8 +19,10 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -38,6 +40,8 @@ type Snapshot struct {
 	Missing []string
 	// OtherVersions are templates whose provider serves another API version than the class names.
 	OtherVersions []string
+	// Variables are the variables of external patches.
+	Variables hooks.Answer[topology.Discovered]
 	// Revisions are the stored revisions by name.
 	Revisions   map[string]StoredRevision
 	LastFailure *plan.Failure
@@ -77,6 +81,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return snapshot, client.IgnoreNotFound(err)
 	}
 	snapshot.Class = class
+	if topology.HasExternalPatches(class) {
+		snapshot.Variables = extensions.Gather(ctx, reader, func(ask hooks.Asker) (topology.Discovered, error) { return topology.DiscoverVariables(class, ask) })
+	}
 	if err := observeClusters(ctx, reader, &snapshot); err != nil {
 		return snapshot, err
 	}

@@ -37,12 +37,16 @@ var (
 
 // Plan reports the state of a class and protects it while Clusters use it.
 func Plan(s Snapshot) plan.Plan[clusterv1.ClusterClassStatus] {
-	schemaErrs := errors.Join(topology.SchemaErrors(s.Class)...)
+	schemaErrs := errors.Join(topology.SchemaErrors(discovered(s).AddTo(s.Class))...)
+	if s.Variables.Err != "" {
+		schemaErrs = errors.New(s.Variables.Err)
+	}
 	progress := newProgress(s)
 	decided := decide(s, schemaErrs, progress)
 	if len(s.Revisions) > 0 {
 		decided = decided.RecheckAt(s.Now.Add(revisionRecheck))
 	}
+	decided.Recheck = plan.Earliest(decided.Recheck, s.Variables.RecheckAt)
 	mistakes := plan.JoinFirst(topology.Mistakes(s.Class), mostMistakes, "; ")
 	result := plan.New(decided, status(s, schemaErrs, mistakes, progress))
 	if mistakes != "" {
@@ -153,26 +157,14 @@ func inUse(s Snapshot) string {
 }
 
 func status(s Snapshot, schemaErrs error, mistakes string, progress progress) clusterv1.ClusterClassStatus {
-	shown := clusterv1.ClusterClassStatus{ObservedGeneration: s.Class.Generation}
-	for i := range s.Class.Spec.Variables {
-		variable := &s.Class.Spec.Variables[i]
-		shown.Variables = append(shown.Variables, clusterv1.ClusterClassStatusVariable{
-			Name: variable.Name, DefinitionsConflict: new(false),
-			Definitions: []clusterv1.ClusterClassStatusVariableDefinition{{
-				From: "inline", Required: variable.Required, DeprecatedV1Beta1Metadata: variable.DeprecatedV1Beta1Metadata, Schema: variable.Schema,
-			}},
-		})
-	}
-	variables := conditions.True(clusterv1.VariablesReadyCondition, clusterv1.VariablesReadyReason, "")
-	if schemaErrs != nil {
-		variables = conditions.False(clusterv1.VariablesReadyCondition, clusterv1.VariableDiscoveryFailedReason, schemaErrs.Error())
-	}
+	shown := clusterv1.ClusterClassStatus{ObservedGeneration: s.Class.Generation, Variables: statusVariables(s)}
 	valid := conditions.True(clusterv1.ValidCondition, clusterv1.ValidReason, "")
 	if mistakes != "" {
 		valid = conditions.False(clusterv1.ValidCondition, clusterv1.HasMistakesReason, mistakes)
 	}
 	shown.Conditions = conditions.Update(s.Class.Status.Conditions, s.Class.Generation, s.Now,
-		variables, valid, refVersionsCondition(s), rollingOutCondition(s, progress), lifecycle.PausedCondition(lifecycle.Paused(nil, s.Class)))
+		variablesCondition(s, schemaErrs), valid, refVersionsCondition(s), rollingOutCondition(s, progress),
+		lifecycle.PausedCondition(lifecycle.Paused(nil, s.Class)))
 	return shown
 }
 

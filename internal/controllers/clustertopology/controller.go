@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -44,6 +45,7 @@ func Controller() engine.Controller[Snapshot, Status] {
 			engine.Watches(&clusterv1.MachineSet{}, labeledCluster).WhenChanged(watchedSetFields),
 			engine.Watches(&clusterv1.MachineHealthCheck{}, labeledCluster).WhenChanged(watchedMetadataFields),
 			engine.ReadsUncached(&corev1.Secret{}),
+			extensions.Input(),
 			engine.WatchesContract(roleInfrastructure, ownersOrLabel).WhenChanged(watchedMetadataFields),
 			engine.WatchesContract(roleControlPlane, ownersOrLabel).WhenChanged(watchedControlPlaneFields),
 			engine.WatchesContract(roleInfrastructureTemplate, clustersOfTemplate).WhenChanged(watchedMetadataFields),
@@ -56,6 +58,7 @@ func Controller() engine.Controller[Snapshot, Status] {
 		},
 		Outputs: []engine.Output{
 			engine.Writes(kind, "patch", "patch status"),
+			extensions.Output(),
 			engine.Writes(deploymentKind, "create", "patch", "delete"),
 			engine.Writes(poolKind, "create", "patch", "delete"),
 			engine.Writes(healthCheckKind, "create", "patch", "delete"),

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -49,6 +50,9 @@ type Snapshot struct {
 	Replaced []*contract.Object
 	// UsedTemplates are the names of templates to which MachineSets and OtherWorkers refer.
 	UsedTemplates []string
+	// Hooks are the life-cycle hooks that have handlers, and External the answers of the extensions that the class names.
+	Hooks    map[hooks.Hook]hooks.Progress
+	External hooks.Answer[External]
 	// Err explains why a provider's kind cannot be read; empty if all can.
 	Err         string
 	LastFailure *plan.Failure
@@ -114,6 +118,7 @@ func (o *observer) observeAll() error {
 			return err
 		}
 	}
+	o.observeExtensions()
 	return nil
 }
 

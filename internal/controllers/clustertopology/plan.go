@@ -12,7 +12,9 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -47,6 +49,7 @@ func Plan(s Snapshot) plan.Plan[Status] {
 	if s.RevisionIsStored {
 		decided = decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(revisionRecheck)))
 	}
+	decided.Recheck = plan.Earliest(decided.Recheck, s.External.RecheckAt)
 	result := plan.New(decided, shown)
 	if found.warning != "" {
 		result.Warning = plan.Warning{Reason: "TopologyWarning", Message: found.warning}
@@ -60,6 +63,8 @@ type findings struct {
 	// active is false if the Cluster must not be changed.
 	active  bool
 	warning string
+	// hook is the life-cycle hook that is due; nil if there is none.
+	hook *hooks.Step
 }
 
 func decide(s Snapshot) (plan.Decision, findings) {
@@ -79,19 +84,45 @@ func decide(s Snapshot) (plan.Decision, findings) {
 	if s.Err != "" {
 		return plan.Block(clusterv1.ReconcileFailedReason, s.Err).RecheckAt(s.Now.Add(unwatchedRecheck)), found
 	}
-	input := newInput(s)
-	var err error
-	if found.Upgrade, err = topology.NextVersions(s.Cluster, s.Class, input.Existing); err != nil {
+	if s.External.Pending {
+		return plan.Wait(runtimev1.WaitingForExtensionReason, hooks.ErrPending.Error()), found
+	}
+	if s.External.Err != "" {
+		return plan.Block(runtimev1.ExtensionFailedReason, s.External.Err), found
+	}
+	input, err := nextInput(s, &found)
+	if err != nil {
 		return plan.Block(clusterv1.ReconcileFailedReason, err.Error()), found
 	}
-	input.Versions = found.Versions
 	wanted, err := topology.Compute(input)
 	if err != nil {
 		return plan.Block(clusterv1.ReconcileFailedReason, err.Error()), found
 	}
 	const mostWarnings = 5
 	found.warning = plan.JoinFirst(wanted.Warnings, mostWarnings, "; ")
-	return decideChanges(&changes{Snapshot: s, upgrade: found.Upgrade, groups: input.Existing.Workers, secrets: wanted.Secrets}, wanted), found
+	if input.Draft {
+		// BeforeClusterCreate gets the Cluster with its defaults.
+		if store := storeVariables(s.Cluster, wanted.Variables); store != nil {
+			return plan.Act("StoringDefaults", "", store), found
+		}
+		return withHook(plan.Decision{}, found.hook), found
+	}
+	decided := decideChanges(&changes{Snapshot: s, upgrade: found.Upgrade, groups: input.Existing.Workers, secrets: wanted.Secrets}, wanted)
+	return withHook(decided, found.hook), found
+}
+
+// nextInput chooses the versions that the rules of upgrades and the hooks allow.
+func nextInput(s Snapshot, found *findings) (input topology.Input, err error) {
+	input = newInput(s)
+	if found.Upgrade, err = topology.NextVersionsBy(s.External.Value.Upgrade, s.Cluster, s.Class, input.Existing); err != nil {
+		return input, err
+	}
+	if found.hook = nextHook(s, found.Upgrade); found.hook != nil {
+		found.Hold(input.Existing, "the control plane gets its next version after the hooks of extensions")
+		input.Draft = isNew(s.Cluster)
+	}
+	input.Versions, input.Discovered, input.Patched = found.Versions, s.External.Value.Variables, s.External.Value.Patched
+	return input, nil
 }
 
 func decideChanges(c *changes, wanted topology.Objects) plan.Decision {

@@ -3,11 +3,13 @@
 package clustertopology
 
 import (
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -27,6 +29,10 @@ func status(s Snapshot, decided plan.Decision, found findings) Status {
 	if observed != nil {
 		before = []metav1.Condition{*observed}
 	}
+	// An answer is missing for a moment after each start of the process, and a record takes one write.
+	if reason := decided.Outcome.Reason; observed != nil && s.LastFailure == nil && (reason == runtimev1.WaitingForExtensionReason || reason == recordingReason) {
+		return Status{Conditions: before}
+	}
 	reconciled := reconciledCondition(s, decided, found.Upgrade)
 	if reconciled.Status == metav1.ConditionTrue {
 		reconciled.Message = found.warning
@@ -44,6 +50,8 @@ func reconciledCondition(s Snapshot, decided plan.Decision, upgrade topology.Upg
 		return conditions.False(conditionType, outcome.Reason, outcome.Message)
 	case s.LastFailure != nil:
 		return conditions.False(conditionType, clusterv1.ReconcileFailedReason, s.LastFailure.Action+": "+s.LastFailure.Message)
+	case slices.Contains([]string{runtimev1.LifecycleHookBlockingReason, runtimev1.ExtensionFailedReason, runtimev1.WaitingForExtensionReason}, outcome.Reason):
+		return conditions.False(conditionType, outcome.Reason, outcome.Message)
 	case s.ControlPlane == nil:
 		return conditions.False(conditionType, clusterv1.ClusterCreatingReason, "")
 	case upgrade.ControlPlanePending != "":

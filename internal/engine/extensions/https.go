@@ -17,6 +17,9 @@ import (
 	"sync"
 	"time"
 
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/slipway-project/slipway/internal/model/hooks"
 )
 
@@ -31,6 +34,11 @@ var ErrNotSent = errors.New("the request was not sent")
 
 // HTTPS sends requests to real extensions. The zero value is ready for use.
 type HTTPS struct {
+	// Services finds the programs that run beside slipway up; may be nil.
+	Services client.Reader
+	// APIServer passes on the calls of other Services, for processes outside the management cluster; may be nil.
+	APIServer *rest.Config
+
 	mu      sync.Mutex
 	servers map[string]*server
 }
@@ -89,6 +97,17 @@ func (h *HTTPS) Send(ctx context.Context, handler hooks.Handler, request []byte)
 		return nil, fmt.Errorf("%w: the extension is busy with %d other calls", ErrNotSent, maxCalls)
 	case <-ctx.Done():
 		return nil, ctx.Err()
+	}
+	if service := handler.Address.Service; service.Name != "" {
+		port, err := h.loopbackPort(ctx, service)
+		switch {
+		case err != nil:
+			return nil, err
+		case port != 0:
+			address.Host = fmt.Sprint("127.0.0.1:", port)
+		case h.APIServer != nil:
+			return h.sendThroughAPIServer(ctx, handler, address.Port(), request)
+		}
 	}
 	return post(ctx, to.transport, address, handler, request)
 }

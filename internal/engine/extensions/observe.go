@@ -4,6 +4,7 @@ package extensions
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -72,6 +73,24 @@ func AskNamed[Response any](ctx context.Context, reader engine.Reader, hook hook
 	return hooks.Answer[Response]{
 		Err: fmt.Sprintf("%s cannot be called: %v", hooks.Handler{Name: name, Hook: hook}, err), RecheckAt: reader.Now().Add(hooks.HandlersRecheck),
 	}
+}
+
+// Gather runs a computation that asks several questions. It starts again in each reconcile, until all answers are cached.
+func Gather[T any](ctx context.Context, reader engine.Reader, compute func(hooks.Asker) (T, error)) (all hooks.Answer[T]) {
+	value, err := compute(func(hook hooks.Hook, handler, namespace string, request any) hooks.Answer[json.RawMessage] {
+		answer := AskNamed[json.RawMessage](ctx, reader, hook, handler, namespace, request)
+		all.RecheckAt = plan.Earliest(all.RecheckAt, answer.RecheckAt)
+		return answer
+	})
+	switch {
+	case errors.Is(err, hooks.ErrPending):
+		all.Pending = true
+	case err != nil:
+		all.Err = err.Error()
+	default:
+		all.Value = value
+	}
+	return all
 }
 
 // Progress returns the state of a hook with effects for an object, and calls nothing.

@@ -11,13 +11,16 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 )
 
@@ -139,6 +142,9 @@ func ensureCertificate(ctx context.Context, reader client.Reader, key client.Obj
 // useLoopback makes the API server call the provider's webhooks on a port of its own machine.
 func (c *Components) useLoopback(port int) {
 	c.loopback = fmt.Sprintf("https://127.0.0.1:%d", port)
+	for _, service := range c.ofKind("Service") { // an ExtensionConfig may name it
+		service.SetAnnotations(labels.Merge(service.GetAnnotations(), labels.Set{runtimev1.LoopbackPortAnnotation: strconv.Itoa(port)}))
+	}
 	for _, object := range c.Objects {
 		for _, config := range clientConfigs(object) {
 			if config["service"] != nil {
@@ -164,6 +170,10 @@ func (c *Components) redirect(config map[string]any) {
 	}
 }
 
+// hasWebhooks includes the hooks of a runtime extension, whose ExtensionConfig users may create later.
 func (c *Components) hasWebhooks() bool {
+	if prefix, _ := splitName(c.Name); prefix == "runtime-extension" || len(c.ofKind(runtimev1.ExtensionConfigKind)) > 0 {
+		return true
+	}
 	return slices.ContainsFunc(c.Objects, func(object *unstructured.Unstructured) bool { return len(clientConfigs(object)) > 0 })
 }

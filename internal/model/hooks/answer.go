@@ -4,6 +4,7 @@ package hooks
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 )
@@ -36,4 +37,22 @@ func Decode[T any](name string, raw Answer[json.RawMessage]) Answer[T] {
 	}
 	answer.Value = value
 	return answer
+}
+
+// ErrPending ends a computation that needs an answer.
+var ErrPending = errors.New("waiting for the answer of an extension")
+
+// Asker asks the handler that a class names, for an object in a namespace.
+type Asker func(hook Hook, handler, namespace string, request any) Answer[json.RawMessage]
+
+// Ask returns a response, ErrPending, or the failure.
+func Ask[T any](ask Asker, hook Hook, handler, namespace string, request any) (T, error) {
+	switch answer := Decode[T](handler, ask(hook, handler, namespace, request)); {
+	case answer.Pending:
+		return answer.Value, ErrPending
+	case answer.Err != "":
+		return answer.Value, errors.New(answer.Err)
+	default:
+		return answer.Value, nil
+	}
 }

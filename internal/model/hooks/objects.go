@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -34,6 +35,15 @@ func ObjectOf(kind schema.GroupVersionKind, object plan.Object) *unstructured.Un
 	if len(annotations) > 0 {
 		result.SetAnnotations(annotations)
 	}
+	return result
+}
+
+// ClusterOf is ObjectOf with the identity of a Cluster, which extensions use in owner references.
+func ClusterOf(cluster *clusterv1.Cluster) *unstructured.Unstructured {
+	result := ObjectOf(clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind), cluster)
+	result.SetUID(cluster.UID)
+	result.SetGeneration(cluster.Generation)
+	result.SetDeletionTimestamp(cluster.DeletionTimestamp)
 	return result
 }
 

@@ -66,6 +66,13 @@ type Step struct {
 	RecheckAt    time.Time
 }
 
+// Wait returns the decision of a controller that waits for the step.
+func (s Step) Wait(reason string) plan.Decision {
+	decided := plan.Wait(reason, s.Message).RecheckAt(s.RecheckAt)
+	decided.Actions = s.Actions
+	return decided
+}
+
 // Next returns the next step. Results count only for the same occasion, such as a hash of the desired spec. Without handlers, a
 // life-cycle hook is done, and UpdateMachine has failed.
 func (p Progress) Next(now time.Time, hook Hook, object plan.Ref, occasion string, request any) Step {

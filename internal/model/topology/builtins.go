@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
@@ -34,6 +35,7 @@ func clusterBuiltins(cluster *clusterv1.Cluster, labels map[string]string) map[s
 	for _, name := range append([]string{
 		RevisionAnnotation, DoneRevisionAnnotation, VariablesAnnotation, clusterv1.AuthorityRotationAnnotation, clusterv1.RotateAuthoritiesAnnotation,
 		clusterv1.V1Beta1FieldsAnnotation, clusterv1.DeletionProtectionAnnotation, corev1.LastAppliedConfigAnnotation,
+		runtimev1.PendingHooksAnnotation, runtimev1.AllowedUpgradeAnnotation, runtimev1.AllowedStepAnnotation,
 	}, moveAnnotations...) {
 		delete(annotations, name)
 	}

@@ -32,9 +32,13 @@ func (m *mistakes) checkPatches() {
 		switch {
 		case seen[patch.Name]:
 			report(errors.New("two patches have this name: rename one"))
-		case patch.External != nil:
-			report(errExternalPatch)
-		case len(patch.Definitions) == 0:
+		case patch.External != nil && len(patch.Definitions) > 0:
+			report(errors.New("external and definitions exclude each other: make two patches"))
+		case patch.External != nil && patch.External.GeneratePatchesExtension+patch.External.ValidateTopologyExtension == "":
+			report(errors.New("set generatePatchesExtension or validateTopologyExtension"))
+		case patch.External != nil && patch.EnabledIf != "":
+			report(errors.New("enabledIf has no effect on an external patch: remove it"))
+		case patch.External == nil && len(patch.Definitions) == 0:
 			report(errors.New("it has no definitions"))
 		}
 		seen[patch.Name] = true

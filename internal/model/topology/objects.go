@@ -36,6 +36,11 @@ type Input struct {
 	Existing Existing
 	// Versions are the versions of the next step; see NextVersions.
 	Versions Versions
+	// Discovered and Patched are the answers of extensions; see DiscoverVariables and AskPatches.
+	Discovered Discovered
+	Patched    Patched
+	// Draft leaves out external patches. The objects must not be applied.
+	Draft bool
 	// Cancel is closed when the result is no longer needed; Compute then fails soon. May be nil.
 	Cancel <-chan struct{}
 }
@@ -88,14 +93,22 @@ func computeByRules(input Input, earlierRules bool) (Objects, error) {
 	if err != nil {
 		return Objects{}, err
 	}
-	objects := Objects{ClusterLabels: b.clusterLabels()}
+	objects, err := b.objects()
+	if err == nil && b.lacksPatches() {
+		return Objects{}, fmt.Errorf("the external patches of ClusterClass %s are not known; this is a defect in Slipway", input.Class.Name)
+	}
+	return objects, err
+}
+
+func (b *builder) objects() (objects Objects, err error) {
+	objects = Objects{ClusterLabels: b.clusterLabels()}
 	if objects.Infrastructure, err = b.infrastructure(); err != nil {
 		return Objects{}, err
 	}
 	if err := b.controlPlane(&objects); err != nil {
 		return Objects{}, err
 	}
-	groups := input.Cluster.Spec.Topology.Workers
+	groups := b.Cluster.Spec.Topology.Workers
 	for i := range groups.MachineDeployments {
 		workers, err := b.deploymentWorkers(i)
 		if err != nil {
@@ -114,7 +127,7 @@ func computeByRules(input Input, earlierRules bool) (Objects, error) {
 		return Objects{}, err
 	}
 	objects.Warnings, objects.Secrets = b.warnings, slices.Sorted(maps.Keys(b.secrets.texts))
-	return objects, objects.checkNames(input.Class.Name)
+	return objects, objects.checkNames(b.Class.Name)
 }
 
 // builder computes the objects of one Cluster.
@@ -127,14 +140,20 @@ type builder struct {
 	builtins  map[string]any
 	// The Cluster is the controller of its infrastructure and control plane, and an owner of the other objects.
 	owner, controller metav1.OwnerReference
+	// parts are recorded for a class with external patches.
+	parts []*part
 }
 
 func newBuilder(input Input, earlierRules bool) (b *builder, err error) {
 	b = &builder{
-		Input: input, resolver: newResolver(input.Class, input.Cluster),
+		Input: input, resolver: newResolver(input.Discovered.AddTo(input.Class), input.Cluster),
 		owner: *plan.OwnerReference(clusterKind, input.Cluster, false), controller: *plan.OwnerReference(clusterKind, input.Cluster, true),
 	}
 	b.patcher = patcher{evaluator: evaluator{cancel: input.Cancel, earlierRules: earlierRules}, secrets: b.resolver.secrets}
+	b.warnings = slices.Clone(input.Patched.Warnings)
+	for _, text := range input.Patched.Secrets {
+		b.secrets.texts[text] = true
+	}
 	b.builtins = clusterBuiltins(input.Cluster, b.clusterLabels())
 	topology := &input.Cluster.Spec.Topology
 	if listed := input.Class.Spec.KubernetesVersions; len(listed) > 0 && !slices.ContainsFunc(listed, func(one string) bool { return versions.Full(one) == versions.Full(topology.Version) }) {
@@ -161,6 +180,9 @@ func (b *builder) template(ref clusterv1.ClusterClassTemplateReference, of use, 
 	template := b.Templates[ref]
 	if template == nil {
 		return nil, &MissingTemplateError{Ref: ref, Namespace: b.Class.Namespace, Class: b.Class.Name}
+	}
+	if HasExternalPatches(b.Class) {
+		return &contract.Object{Unstructured: b.externallyPatched(ref, of, values), Contract: template.Contract}, nil
 	}
 	result, err := b.patched(b.Class, template.Unstructured, ref.APIVersion, of, values)
 	if err != nil {

@@ -45,10 +45,30 @@ func (p *patcher) warn(format string, values ...any) {
 	}
 }
 
-var errExternalPatch = errors.New("runtime extensions are not supported: replace external by definitions")
+func patchError(class *clusterv1.ClusterClass, patch string, err error) error {
+	return fmt.Errorf("patch %s of ClusterClass %s: %w", patch, class.Name, err)
+}
 
 // patched returns a copy of a template with the patches of the class, which refers to it in an API version.
 func (p *patcher) patched(class *clusterv1.ClusterClass, template *unstructured.Unstructured, referenced string, of use, values map[string]any) (*unstructured.Unstructured, error) {
+	result, err := p.beforePatches(class, template, referenced, of)
+	if err != nil {
+		return nil, err
+	}
+	p.converted = result.GetAPIVersion() != template.GetAPIVersion()
+	p.size = sizeOf(result.Object)
+	for i := range class.Spec.Patches {
+		patch := &class.Spec.Patches[i]
+		if err := p.applyPatch(patch, result, of, values); err != nil {
+			return nil, patchError(class, patch.Name, err)
+		}
+	}
+	return afterPatches(class, result, template.GetAPIVersion())
+}
+
+// beforePatches returns a copy of a template in the API version of its patches.
+func (p *patcher) beforePatches(class *clusterv1.ClusterClass, template *unstructured.Unstructured, referenced string, of use,
+) (*unstructured.Unstructured, error) {
 	// Only the spec can change, and the managed fields are often larger.
 	result := &unstructured.Unstructured{Object: map[string]any{}}
 	result.SetGroupVersionKind(template.GroupVersionKind())
@@ -64,15 +84,12 @@ func (p *patcher) patched(class *clusterv1.ClusterClass, template *unstructured.
 	if err != nil {
 		return nil, fmt.Errorf("ClusterClass %s: %w", class.Name, err)
 	}
-	p.converted = result.GetAPIVersion() != template.GetAPIVersion()
-	p.size = sizeOf(result.Object)
-	for i := range class.Spec.Patches {
-		patch := &class.Spec.Patches[i]
-		if err := p.applyPatch(patch, result, of, values); err != nil {
-			return nil, fmt.Errorf("patch %s of ClusterClass %s: %w", patch.Name, class.Name, err)
-		}
-	}
-	if result, err = convertTemplate(result, template.GetAPIVersion()); err == nil {
+	return result, nil
+}
+
+func afterPatches(class *clusterv1.ClusterClass, template *unstructured.Unstructured, apiVersion string) (*unstructured.Unstructured, error) {
+	result, err := convertTemplate(template, apiVersion)
+	if err == nil {
 		conversion.DropKept(result)
 		if len(class.Spec.Patches) > 0 {
 			dropRefusedEmpty(result)
@@ -82,9 +99,6 @@ func (p *patcher) patched(class *clusterv1.ClusterClass, template *unstructured.
 }
 
 func (p *patcher) applyPatch(patch *clusterv1.ClusterClassPatch, template *unstructured.Unstructured, of use, values map[string]any) error {
-	if patch.External != nil {
-		return errExternalPatch
-	}
 	decided := false
 	for i := range patch.Definitions {
 		definition := &patch.Definitions[i]

@@ -27,6 +27,9 @@ func patchVersion(class *clusterv1.ClusterClass, template *unstructured.Unstruct
 			}
 		}
 	}
+	if len(selected) == 0 && referenced != template.GetAPIVersion() && HasExternalPatches(class) && isConvertible(template.GroupVersionKind().GroupKind()) {
+		return referenced
+	}
 	switch {
 	case referenced != template.GetAPIVersion() && slices.Contains(selected, referenced) && isConvertible(template.GroupVersionKind().GroupKind()):
 		return referenced

@@ -151,7 +151,11 @@ func (b *builder) machineTemplate(group Group, current *contract.Object, ref clu
 		object := &unstructured.Unstructured{Object: map[string]any{}}
 		object.SetGroupVersionKind(template.GroupVersionKind())
 		object.SetNamespace(b.Cluster.Namespace)
-		metadata := mergeMetadata(inheritedMetadata(b.Templates[ref]), clusterv1.ObjectMeta{Labels: group.Labels(), Annotations: clonedFrom(template)})
+		origin := b.Templates[ref]
+		if HasExternalPatches(b.Class) { // they can change labels and annotations
+			origin = template
+		}
+		metadata := mergeMetadata(inheritedMetadata(origin), clusterv1.ObjectMeta{Labels: group.Labels(), Annotations: clonedFrom(template)})
 		object.SetLabels(b.labels(metadata.Labels))
 		object.SetAnnotations(metadata.Annotations)
 		object.SetOwnerReferences([]metav1.OwnerReference{b.owner})

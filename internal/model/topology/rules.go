@@ -21,7 +21,7 @@ const currentRules = "2"
 // A Cluster that was created by rules 1 keeps them as long as they give other objects, because these would replace its machines.
 func Compute(input Input) (Objects, error) {
 	objects, err := computeByRules(input, false)
-	if existing := input.Existing.ControlPlane; existing != nil && SpecHash(existing.Unstructured) != "" && existing.GetAnnotations()[RulesAnnotation] != currentRules {
+	if existing := input.Existing.ControlPlane; mayHaveEarlierRules(input) {
 		earlier, earlierErr := computeByRules(input, true)
 		advice := fmt.Sprintf("this Cluster keeps the patch rules with which it was created; to get the results of Cluster API, which may replace machines: kubectl annotate -n %s %s/%s %s=%s",
 			existing.GetNamespace(), strings.ToLower(existing.GetKind()), existing.GetName(), RulesAnnotation, currentRules)
@@ -39,6 +39,11 @@ func Compute(input Input) (Objects, error) {
 		Annotate(objects.ControlPlane, RulesAnnotation, currentRules)
 	}
 	return objects, err
+}
+
+func mayHaveEarlierRules(input Input) bool {
+	existing := input.Existing.ControlPlane
+	return existing != nil && SpecHash(existing.Unstructured) != "" && existing.GetAnnotations()[RulesAnnotation] != currentRules
 }
 
 func (o Objects) equal(other Objects) bool {

@@ -9,6 +9,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
@@ -31,6 +32,7 @@ type Upgrade struct {
 	// Pending, Deferred and NotCreated are workers that wait for their next version,
 	// are excluded from the upgrade, or are created after the control plane's upgrade.
 	Pending, Deferred, NotCreated []Group
+	Route                         Route
 }
 
 // Complete reports whether everything that is not deferred has the version of the topology.
@@ -48,20 +50,30 @@ func (u Upgrade) Awaits(group Group) bool {
 // version at a time. Workers follow when the control plane has its last version, or when they would be too old for its next
 // one.
 func NextVersions(cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, existing Existing) (Upgrade, error) {
+	return NextVersionsBy(hooks.UpgradePlan{}, cluster, class, existing)
+}
+
+func currentVersion(existing Existing, target string) string {
+	current := existing.ControlPlane.DesiredVersion()
+	if current != versions.Full(current) && versions.Same(current, target) {
+		return target // the provider has shortened it
+	}
+	return current
+}
+
+// NextVersionsBy is NextVersions with the result of AskUpgradePlan.
+func NextVersionsBy(planned hooks.UpgradePlan, cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, existing Existing) (Upgrade, error) {
 	topology := cluster.Spec.Topology
 	target := versions.Full(topology.Version)
 	upgrade := Upgrade{Versions: Versions{ControlPlane: target, Workers: map[Group]string{}}}
 	if existing.ControlPlane == nil || existing.ControlPlane.DesiredVersion() == "" {
 		return upgrade, nil
 	}
-	current := existing.ControlPlane.DesiredVersion()
-	if current != versions.Full(current) && versions.Same(current, target) {
-		current = target // the provider has shortened it
-	}
-	if extension := class.Spec.Upgrade.External.GenerateUpgradePlanExtension; extension != "" && current != target {
-		return upgrade, fmt.Errorf("ClusterClass %s plans upgrades by %s, but runtime extensions are not supported: replace spec.upgrade by spec.kubernetesVersions", class.Name, extension)
-	}
+	current := currentVersion(existing, target)
 	path, err := upgradePath(current, target, class.Spec.KubernetesVersions)
+	if len(planned.ControlPlaneUpgrades) > 0 {
+		path, err = versionsOf(planned.ControlPlaneUpgrades), nil
+	}
 	if err != nil {
 		return upgrade, err
 	}
@@ -74,6 +86,8 @@ func NextVersions(cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, exi
 	if len(path) > 0 {
 		step.next = path[0]
 	}
+	stops := versionsOf(planned.WorkersUpgrades)
+	step.workersFirst, upgrade.Route = slices.Contains(stops, step.current), step.route(current, path, stops)
 	step.planWorkers(concurrency, &upgrade)
 	step.planNewWorkers(&upgrade)
 	if step.next == "" {
@@ -155,6 +169,13 @@ type nextStep struct {
 	busy          string
 	existing      Existing
 	sequence      []sequenced
+	// workersFirst is true if an extension has planned the current version for workers.
+	workersFirst bool
+}
+
+// isBehind reports whether workers need the current version before the control plane gets the next one.
+func (n nextStep) isBehind(version string) bool {
+	return tooOld(version, n.next) || n.workersFirst && version != n.current
 }
 
 // sequenced is a group in the order of upgrades.
@@ -201,7 +222,7 @@ func (n nextStep) planWorkers(concurrency int, upgrade *Upgrade) {
 		case has == n.current && n.next == "":
 		case one.deferred:
 			upgrade.Deferred = append(upgrade.Deferred, one.Group)
-		case has != n.current && n.busy == "" && (n.next == "" || tooOld(has, n.next)) && upgrading < concurrency:
+		case has != n.current && n.busy == "" && (n.next == "" || n.isBehind(has)) && upgrading < concurrency:
 			upgrading++
 			upgrade.Versions.Workers[one.Group] = n.current
 		default:
@@ -213,7 +234,7 @@ func (n nextStep) planWorkers(concurrency int, upgrade *Upgrade) {
 // planNewWorkers delays new groups until the control plane has its last version, so that their machines are created once. If
 // a deferred group stops the control plane, they are created now, because they may be its successors.
 func (n nextStep) planNewWorkers(upgrade *Upgrade) {
-	stopped := slices.ContainsFunc(upgrade.Deferred, func(group Group) bool { return tooOld(upgrade.Versions.Workers[group], n.next) })
+	stopped := slices.ContainsFunc(upgrade.Deferred, func(group Group) bool { return n.isBehind(upgrade.Versions.Workers[group]) })
 	wait := n.next != "" && !stopped || isUpgrading(n.existing.ControlPlane)
 	for _, one := range n.sequence {
 		if _, exists := n.existing.Workers[one.Group]; !exists {
@@ -236,7 +257,7 @@ func (u Upgrade) KeepsRemoved(workers ExistingWorkers) bool {
 func (n nextStep) blockingWorkers() []Group {
 	var groups []Group
 	for _, one := range n.sequence {
-		if workers, exists := n.existing.Workers[one.Group]; exists && (tooOld(workers.MachineSpec().Version, n.next) || workers.IsUpgrading()) {
+		if workers, exists := n.existing.Workers[one.Group]; exists && (n.isBehind(workers.MachineSpec().Version) || workers.IsUpgrading()) {
 			groups = append(groups, one.Group)
 		}
 	}

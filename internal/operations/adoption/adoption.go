@@ -39,7 +39,7 @@ func (r Request) Plan(ctx context.Context, c client.Client, tree clustertree.Tre
 	if err != nil {
 		return nil, err
 	}
-	options.Source = simulate.Source{Reader: c}
+	options.Source.Reader = c
 	for _, object := range objects {
 		after := object.DeepCopy()
 		if err := c.Apply(ctx, client.ApplyConfigurationFromUnstructured(after), adoptionOwner, client.ForceOwnership, client.DryRunAll); err != nil {

@@ -17,6 +17,7 @@ import (
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -38,6 +39,8 @@ type Planner struct {
 	Controllers func() []simulate.Controller
 	// Connect connects to workload clusters until the context ends; may be nil.
 	Connect func(context.Context, client.Reader) engine.Workloads
+	// Extensions calls the hooks without effects; may be nil.
+	Extensions extensions.Transport
 	// Index saves a plan for one cluster from listing its namespace. Only PlanEdit requires it.
 	Index Index
 	// CheckImages adds the images and bundles that new machines would wait for.
@@ -64,7 +67,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	reader := &planReader{Reader: p.Client, namespaces: namespaces}
 	proposal.basis = newBasis(reader, p.only, p.Index)
 	question := simulate.ForecastOptions{
-		Source: simulate.Source{Reader: proposal.basis}, Scheme: p.Client.Scheme(), Controllers: p.Controllers(), Start: p.Now(),
+		Source: simulate.Source{Reader: proposal.basis, Extensions: p.Extensions}, Scheme: p.Client.Scheme(), Controllers: p.Controllers(), Start: p.Now(),
 		Details: p.Details, Timeout: p.Timeout, KeepRevisions: p.keepRevision,
 	}
 	for i := range proposal.writes {
@@ -90,7 +93,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 		if reader.limited && len(classes) > 0 {
 			notes = append(notes, "You may not list all namespaces, so this plan has only the Clusters in the namespaces of the files.")
 		}
-		proposal.Forecast = simulate.Forecast{Changes: effects.Changes, Notes: notes, Classes: &effects}
+		proposal.Forecast = simulate.Forecast{Changes: effects.Changes, Notes: append(notes, effects.Notes...), Classes: &effects}
 		return proposal, err
 	}
 	connected, done := context.WithCancel(ctx)

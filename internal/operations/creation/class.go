@@ -118,7 +118,7 @@ func groupName(class string) string {
 	return name
 }
 
-// computeObjects returns the objects that the controllers will create for a new Cluster.
+// computeObjects returns the objects that the controllers will create for a new Cluster, without external patches.
 func computeObjects(ctx context.Context, c client.Reader, class *clusterv1.ClusterClass, cluster *clusterv1.Cluster) (topology.Objects, error) {
 	templates, err := readTemplates(ctx, c, class)
 	if err != nil {
@@ -128,7 +128,10 @@ func computeObjects(ctx context.Context, c client.Reader, class *clusterv1.Clust
 	if err != nil {
 		return topology.Objects{}, err
 	}
-	return topology.Compute(topology.Input{Cluster: cluster, Class: class, Templates: templates, Versions: upgrade.Versions, Cancel: ctx.Done()})
+	return topology.Compute(topology.Input{
+		Cluster: cluster, Class: class, Templates: templates, Versions: upgrade.Versions, Cancel: ctx.Done(),
+		Discovered: topology.ReportedVariables(class), Draft: true,
+	})
 }
 
 // readTemplates reads the templates of a class. Missing ones are left out.

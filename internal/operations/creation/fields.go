@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
 // Field is a variable of a class, or a field in one, for a form.
@@ -33,7 +34,7 @@ type Field struct {
 
 // Fields returns the fields of a class's variables, with the values of a Cluster.
 func Fields(class *clusterv1.ClusterClass, values []clusterv1.ClusterVariable) (all []Field) {
-	for _, variable := range class.Spec.Variables {
+	for _, variable := range topology.VariablesOf(class) {
 		var value any
 		if at := slices.IndexFunc(values, func(v clusterv1.ClusterVariable) bool { return v.Name == variable.Name }); at >= 0 {
 			value = decoded(values[at].Value)

@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/manifest"
+	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -111,11 +112,11 @@ func scalarWithType(text string, schema clusterv1.JSONSchemaProps) any {
 
 // SchemaAt returns the schema of a variable or of a field in it.
 func SchemaAt(class *clusterv1.ClusterClass, names []string) (schema clusterv1.JSONSchemaProps, known bool) {
-	for i := range class.Spec.Variables {
-		if class.Spec.Variables[i].Name != names[0] {
+	for _, variable := range topology.VariablesOf(class) {
+		if variable.Name != names[0] {
 			continue
 		}
-		schema, known = class.Spec.Variables[i].Schema.OpenAPIV3Schema, true
+		schema, known = variable.Schema.OpenAPIV3Schema, true
 		for _, name := range names[1:] {
 			field, exists := schema.Properties[name]
 			switch {
@@ -148,9 +149,9 @@ func setValue(values map[string]any, names []string, value any) bool {
 }
 
 func variableNames(class *clusterv1.ClusterClass) string {
-	names := make([]string, len(class.Spec.Variables))
-	for i := range class.Spec.Variables {
-		names[i] = class.Spec.Variables[i].Name
+	var names []string
+	for _, variable := range topology.VariablesOf(class) {
+		names = append(names, variable.Name)
 	}
 	if len(names) == 0 {
 		return "none"

@@ -111,11 +111,11 @@ func Problems(tree clustertree.Tree) []Problem {
 	return ActionFirst(list)
 }
 
-// ClusterProblems returns the problems of the Cluster itself: a pause, or a missing object. Its other conditions
+// ClusterProblems returns the problems of the Cluster itself: a pause, a hook, or a missing object. Its other conditions
 // summarize other objects.
 func ClusterProblems(tree clustertree.Tree) []Problem {
 	return slices.DeleteFunc(problemsOf(tree, clustertree.OfCluster(tree.Cluster)), func(p Problem) bool {
-		return !p.NeedsAction && !isMissingReference(p.Condition)
+		return !p.NeedsAction && !isMissingReference(p.Condition) && !waitsForExtension(p.Condition)
 	})
 }
 

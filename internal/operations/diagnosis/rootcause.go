@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -92,7 +93,7 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 	if blocked := slices.IndexFunc(candidates, a.needsActionBelow); blocked >= 0 {
 		return &candidates[blocked], except(candidates[blocked])
 	}
-	if a.needsAction(object) {
+	if a.needsAction(object) || slices.ContainsFunc(object.Conditions, waitsForExtension) {
 		return nil, nil
 	}
 	if found := a.prerequisite(object, condition); found != nil && !visited[found.String()] && !isReady(*found) {
@@ -196,7 +197,13 @@ func pauseOrDeletion(_ analysis, _ clustertree.Object, given metav1.Condition) *
 
 // failedTopology comes before missing references, because the topology would create the missing objects.
 func failedTopology(_ analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
-	return findCondition(object.Conditions, TopologyFailed)
+	return cmp.Or(findCondition(object.Conditions, TopologyFailed), findCondition(object.Conditions, waitsForExtension))
+}
+
+// waitsForExtension reports whether a condition has the message of a runtime extension that blocks or fails.
+func waitsForExtension(c metav1.Condition) bool {
+	return c.Reason == runtimev1.LifecycleHookBlockingReason || c.Reason == runtimev1.ExtensionFailedReason ||
+		c.Reason == clusterv1.WaitingForBeforeDeleteHookReason
 }
 
 // failedWrite returns the condition that reports a webhook which does not answer, or explains why Machines lack the

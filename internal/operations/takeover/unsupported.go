@@ -5,7 +5,6 @@ package takeover
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -28,11 +27,6 @@ func unsupported(ctx context.Context, c client.Reader) (obstacles []string, err 
 		applies func(*unstructured.Unstructured) bool
 		problem string
 	}{
-		{
-			schema.GroupVersionKind{Group: "runtime.cluster.x-k8s.io", Version: "v1beta2", Kind: "ExtensionConfig"},
-			func(*unstructured.Unstructured) bool { return true }, "registers a runtime extension, which Slipway would not call: delete it if no cluster needs it",
-		},
-		{classKind, usesExtension, "uses a runtime extension, which Slipway would not call: use patches in the class"},
 		{configKind, hasIgnition("spec"), ignition},
 		{bootstrapv1.GroupVersion.WithKind("KubeadmConfigTemplate"), hasIgnition("spec", "template", "spec"), ignition},
 		{controlPlaneKind, hasIgnition("spec", "kubeadmConfigSpec"), ignition},
@@ -49,13 +43,4 @@ func unsupported(ctx context.Context, c client.Reader) (obstacles []string, err 
 		}
 	}
 	return obstacles, nil
-}
-
-func usesExtension(class *unstructured.Unstructured) bool {
-	parts, _, _ := unstructured.NestedSlice(class.Object, "spec", "patches")
-	upgrade, _, _ := unstructured.NestedFieldNoCopy(class.Object, "spec", "upgrade")
-	return slices.ContainsFunc(append(parts, upgrade), func(part any) bool {
-		fields, _ := part.(map[string]any)
-		return fields["external"] != nil
-	})
 }

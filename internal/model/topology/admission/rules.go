@@ -84,7 +84,8 @@ func fitPolicy(name string, action admissionv1.ValidationAction, when string) po
 			variable("otherKinds", `!variables.joins ? [] : ["infrastructureRef", "controlPlaneRef"].filter(f, f in dyn(object.spec)).map(f, dyn(object.spec)[f])
 				.map(r, r.kind + "." + r.apiGroup).filter(k, !(k in `+kindsOf("params")+`))`),
 			// The control plane can already have the previous version of the topology, which no machine shows yet.
-			variable("skipped", `size(variables.running) == 0 ? [] : [9, 8, 7, 6, 5, 4, 3, 2, 1].map(d, semver(variables.version, true).minor() - d).filter(m,
+			variable("skipped", `size(variables.running) == 0 || params.spec.?upgrade.?external.hasValue() ? [] :
+				[9, 8, 7, 6, 5, 4, 3, 2, 1].map(d, semver(variables.version, true).minor() - d).filter(m,
 				variables.running.all(r, semver(r, true).minor() < m) && !oldObject.spec.?topology.?version.orValue("").matches("^v?1[.]" + string(m) + "[.]") &&
 				!params.spec.?kubernetesVersions.orValue([]).exists(v, semver(v, true).minor() == m))`),
 		}, valueVariables()),

@@ -51,7 +51,9 @@ func valueVariables() []admissionv1.Variable {
 		variable("storedValues", valuesOf("dyn(oldObject.spec.topology)")),
 		variable("changed", "("+valuesOf("variables.after")+`).filter(v, !(v in variables.oldValues) &&
 			!(variables.defaults.contains(v.name + '":{') && v in variables.storedValues))`),
-		variable("unknown", `variables.changed.filter(v, !variables.defined.exists(d, d.name == v.name))`),
+		// The controller checks the variables of extensions.
+		variable("unknown", `dyn(params.spec).?patches.orValue([]).exists(p, p.?external.?discoverVariablesExtension.hasValue()) ? [] :
+			variables.changed.filter(v, !variables.defined.exists(d, d.name == v.name))`),
 		variable("missing", `variables.defined.filter(d, d.required && !has(d.schema.openAPIV3Schema.default) && !variables.after.?variables.orValue([]).exists(v, v.name == d.name) &&
 			(variables.joins || variables.before.?variables.orValue([]).exists(v, v.name == d.name))).map(d, d.name)`),
 		variable("level1", `variables.changed.map(v, variables.defined.filter(d, d.name == v.name).map(d, {"n": dyn(v.name), "v": dyn(v.value), "s": dyn(d.schema.openAPIV3Schema)})).flatten()`),
