@@ -54,6 +54,9 @@ func (m *mover) checkTarget(ctx context.Context, jobs []*job) error {
 		return err
 	}
 	err := m.each(ctx, jobs, func(ctx context.Context, j *job) error {
+		if err := m.checkExtensions(ctx, j.root); err != nil {
+			return err
+		}
 		stale := m.copiesOf(j)
 		for _, o := range j.members {
 			if !slices.Contains(stale, m.target.byKey[keyOf(o)]) {

@@ -47,6 +47,8 @@ func load(ctx context.Context, c client.Client, kinds []Kind, namespace string) 
 			page.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
 			if err := c.List(ctx, page, options); meta.IsNoMatchError(err) || apierrors.IsNotFound(err) {
 				break
+			} else if apierrors.IsForbidden(err) && kind.GroupKind() == extensionKind.GroupKind() {
+				break // they do not move, so roles for moves need not name them
 			} else if err != nil {
 				return nil, fmt.Errorf("list the objects of kind %s: %w", kind.Kind, err)
 			}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package move
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hooks"
+)
+
+var extensionKind = runtimev1.GroupVersion.WithKind(runtimev1.ExtensionConfigKind)
+
+// checkExtensions refuses a Cluster that would lose a hook. Extensions are installed like providers: a copy of an ExtensionConfig
+// would name a server that the target may lack, and apply to its other clusters.
+func (m *mover) checkExtensions(ctx context.Context, root *object) error {
+	if !is(root, clusterKind) || m.Source == nil {
+		return nil
+	}
+	for _, config := range m.source.objects {
+		if config.GetNamespace() != "" || !is(config, extensionKind) {
+			continue
+		}
+		used, errSource := handlersFor(ctx, m.Source, config, root)
+		offered, errTarget := handlersFor(ctx, m.Target, m.target.byKey[keyOf(config)], root)
+		if err := cmp.Or(errSource, errTarget); err != nil {
+			return err
+		}
+		for _, handler := range used {
+			if !slices.Contains(offered, handler) {
+				return refusef("the target lacks the handler %s for namespace %s; install the extension there, with an ExtensionConfig %s that selects the namespace",
+					handler, root.GetNamespace(), config.GetName())
+			}
+		}
+	}
+	return nil
+}
+
+// handlersFor returns the handlers of an ExtensionConfig, which may be nil, that one side may call for a Cluster.
+func handlersFor(ctx context.Context, side client.Client, from, cluster *object) (names []string, err error) {
+	if from == nil {
+		return nil, nil
+	}
+	config := &runtimev1.ExtensionConfig{}
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(from.Object, config); err != nil {
+		return nil, fmt.Errorf("read %s: %w", refTo(from), err)
+	}
+	selector, err := metav1.LabelSelectorAsSelector(cmp.Or(config.Spec.NamespaceSelector, &metav1.LabelSelector{}))
+	if err != nil {
+		return nil, refusef("correct spec.namespaceSelector of %s: %v", refTo(from), err)
+	}
+	has := labels.Set{corev1.LabelMetadataName: cluster.GetNamespace()} // a move creates namespaces without other labels
+	if !selector.Empty() {
+		if namespace, err := get(ctx, side, named(namespaceKind, "", cluster.GetNamespace())); err == nil {
+			has = namespace.GetLabels()
+		} else if !apierrors.IsNotFound(err) {
+			return nil, err
+		}
+	}
+	for _, handler := range config.Status.Handlers {
+		applies := field(cluster.Object, "spec", "topology") != nil || strings.Contains(handler.RequestHook.Hook, string(hooks.UpdateMachine))
+		if applies && selector.Matches(has) {
+			names = append(names, handler.Name)
+		}
+	}
+	return names, nil
+}
