@@ -142,10 +142,12 @@ guard: ## compare the writes and allocations for one cluster with the committed 
 sim: ## run the controllers in seeded simulations with faults, in memory (SEEDS=1000, or SEED=42 for one with its log)
 	@go build -o bin/sim ./test/simulation/run
 	$(if $(SEED)$(HOST_SEED),exec bin/sim $(if $(SEED),-seed $(SEED),-hosts -seed $(HOST_SEED)) $(if $(SHRINK),-shrink))
+	$(if $(EXTENSION_SEED),exec bin/sim -extensions -seed $(EXTENSION_SEED) $(if $(SHRINK),-shrink))
 	$(if $(MOVE_SEED),exec bin/sim -moves -seed $(MOVE_SEED) $(if $(SHRINK),-shrink))
 	$(if $(RESTORE_SEED),exec bin/sim -restores -seed $(RESTORE_SEED) $(if $(SHRINK),-shrink))
 	from=$(if $(filter command line,$(origin FROM)),$(FROM),1)
 	bin/sim -seeds $(or $(SEEDS),1000) -from $$from
+	bin/sim -extensions -seeds $(or $(EXTENSION_SEEDS),20) -from $$from
 	bin/sim -hosts -seeds $(or $(HOST_SEEDS),$(SEEDS),1000) -from $$from
 	bin/sim -moves -seeds $(or $(MOVE_SEEDS),$(SEEDS),1000) -from $$from
 	bin/sim -restores -seeds $(or $(RESTORE_SEEDS),$(SEEDS),1000) -from $$from

@@ -117,7 +117,8 @@ func (sim *simulation) countMismatches(machines, pooled int) []string {
 func (sim *simulation) leftovers() []string {
 	var left []string
 	for _, kind := range sim.store.Kinds() {
-		if !strings.HasSuffix(kind.Group, "cluster.x-k8s.io") || strings.HasSuffix(kind.Kind, "Template") || kind.Kind == clusterv1.ClusterClassKind {
+		if !strings.HasSuffix(kind.Group, "cluster.x-k8s.io") || strings.HasSuffix(kind.Kind, "Template") || kind.Kind == clusterv1.ClusterClassKind ||
+			kind == extensionKind.GroupKind() {
 			continue
 		}
 		for _, object := range sim.store.All(kind) {

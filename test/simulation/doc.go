@@ -14,6 +14,9 @@
 // The runs of Runner.ForHosts have the controllers of the provider for hosts instead (files hosts_*.go): one or two
 // management clusters share simulated hosts, and a model of the core controllers keeps their Machines.
 //
+// The runs of Runner.ForExtensions (files extension_*.go) have a class with a runtime extension that blocks, hangs, answers
+// garbage or disappears.
+//
 // The runs of Runner.ForMoves (files move_*.go) have a second management cluster for the same instances and workload
 // cluster. Package move takes the clusters from one to the other, and other events run between its requests.
 //

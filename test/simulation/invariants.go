@@ -64,6 +64,8 @@ const (
 	invariantWakeup                   = "a change triggers every affected controller"
 	invariantMetadataReplacesNothing  = "changed labels of a class replace no machine"
 	invariantWaveSize                 = "a wave never exceeds its size"
+	invariantHookOrder                = "each step follows its hook"
+	invariantExternalPatch            = "no template lacks its external patch"
 	invariantNoOrphans                = "a class leaves no orphans"
 	invariantOneMachinePerHost        = "one machine per host"
 	invariantOneBootstrap             = "a claim has one bootstrap, on a clean host"

@@ -13,9 +13,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/slipway-project/slipway/internal/controllers/etcdrestore"
+	"github.com/slipway-project/slipway/internal/controllers/extensionconfig"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 	"github.com/slipway-project/slipway/internal/simulate"
@@ -77,6 +79,9 @@ func (sim *simulation) startProcess() *process {
 		Now: p.localNow, Workloads: workloads{p}, Operators: map[string]engine.Operator{etcd.System: etcdOperator{p}}, Governor: governor, OmitText: true,
 		EventRecorder: &secretScanner{sim: sim}, Log: &secretScanner{sim: sim},
 	}
+	if sim.extension != nil {
+		bench.Operators[hooks.System] = p.newExtensionClient()
+	}
 	if sim.site != nil {
 		bench.Operators[operations.System], p.name = sim.site, sim.site.name+"/"+p.name
 	}
@@ -111,6 +116,9 @@ func (sim *simulation) controllers(next bool) []simulate.Controller {
 	controllers := sim.runner.options.Controllers(next)
 	if sim.ofClass { // the other runs stay as they are without these controllers
 		controllers = append(controllers, sim.runner.options.ClassControllers(next)...)
+	}
+	if sim.extension != nil {
+		controllers = append(controllers, adapt(next, extensionconfig.Controller()))
 	}
 	if sim.withPool {
 		controllers = append(controllers, poolControllers(next)...)

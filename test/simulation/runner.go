@@ -39,6 +39,8 @@ type Runner struct {
 	settled    map[initialCluster]*simulation
 	// hostRules validate the kinds of the provider for hosts; nil unless the seeds are runs of that provider.
 	hostRules *rules.Rules
+	// extensions is true if the seeds are runs with a runtime extension.
+	extensions bool
 	// moves is true if the seeds are runs with two management clusters.
 	moves bool
 	// restores is true if the seeds are runs in which etcd is restored.
@@ -65,6 +67,9 @@ func (r *Runner) Run(seed uint64, withLog bool) (Result, error) {
 }
 
 func (r *Runner) draw(seed uint64) (initialCluster, []Step) {
+	if r.extensions {
+		return drawExtensionScenario(seed)
+	}
 	if r.hostRules != nil {
 		return drawHostScenario(seed)
 	}
@@ -96,7 +101,9 @@ func (r *Runner) run(seed uint64, start initialCluster, steps []Step, withLog bo
 			newDatacenter(sim, start).run(seed, steps)
 			return
 		}
-		if r.moves {
+		if r.extensions {
+			sim.runWithExtension(start, steps)
+		} else if r.moves {
 			newPair(sim, start).run(seed, steps)
 		} else if r.restores {
 			sim.runWithRestores(seed, steps)

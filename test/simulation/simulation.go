@@ -40,6 +40,8 @@ type simulation struct {
 	onTemplateCreated func()
 	// withPool is true if the cluster starts with a MachinePool.
 	withPool bool
+	// extension is nil unless the class has a runtime extension.
+	extension *extension
 	// site is nil unless the controllers are those of the provider for hosts.
 	site *site
 	// pair is nil unless the run has a second management cluster to move to. side is the name of this one.
@@ -207,6 +209,7 @@ func (sim *simulation) onChange(before, after *unstructured.Unstructured) {
 	}
 	sim.cloud.onChange(kind, key)
 	sim.onClassChange(before, after)
+	sim.extension.checkWrite(before, after)
 	if sim.pair != nil {
 		sim.pair.checkWrite(sim, before, after)
 	}

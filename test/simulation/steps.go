@@ -44,7 +44,7 @@ type stepType struct {
 var stepTypes map[string]stepType
 
 func init() {
-	stepTypes = map[string]stepType{}
+	stepTypes = maps.Clone(extensionSteps)
 	for _, group := range []map[string]stepType{userActions, classActions, poolActions, faults, hostSteps(), moveSteps, restoreSteps} {
 		maps.Copy(stepTypes, group)
 	}
@@ -76,6 +76,9 @@ func ScenarioNames() []string {
 // ScenarioOfSeed returns the name of the scenario that a seed runs: every fourth seed has one. It is
 // empty for seeds with random steps.
 func (r *Runner) ScenarioOfSeed(seed uint64) string {
+	if r.extensions {
+		return ""
+	}
 	if r.hostRules != nil {
 		return pickScenario(seed, hostScenarios)
 	}

@@ -63,7 +63,7 @@ func All() []Mutant {
 	var mutants []Mutant
 	for _, group := range [][]Mutant{
 		engineMutants, controlPlaneMutants, workerMutants, poolMutants, machineMutants, clusterMutants, classMutants, authorityMutants, hostMutants,
-		moveMutants, restoreMutants,
+		extensionMutants, moveMutants, restoreMutants,
 	} {
 		mutants = append(mutants, group...)
 	}

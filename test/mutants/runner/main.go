@@ -66,6 +66,8 @@ func run() error {
 		s := inCloud
 		if m.OfHosts() {
 			s = onHosts
+		} else if m.OfExtensions() {
+			s = newSearch(runner.ForExtensions())
 		} else if m.OfMoves() {
 			s = withMoves
 		} else if m.OfRestores() {

@@ -44,6 +44,7 @@ type options struct {
 	jobs        int
 	stopAtFirst bool
 	shrink      bool
+	extensions  bool
 	hosts       bool
 	moves       bool
 	restores    bool
@@ -53,6 +54,8 @@ type options struct {
 // names returns the name of the runs, and the variable of make sim that selects one of them.
 func (o options) names() (name, variable string) {
 	switch {
+	case o.extensions:
+		return "simulation of extensions", "EXTENSION_SEED"
 	case o.hosts:
 		return "simulation of hosts", "HOST_SEED"
 	case o.moves:
@@ -71,6 +74,7 @@ func run() error {
 	flag.IntVar(&o.jobs, "jobs", runtime.GOMAXPROCS(0), "number of parallel runs")
 	flag.BoolVar(&o.stopAtFirst, "first", false, "stop at the first violation")
 	flag.BoolVar(&o.shrink, "shrink", false, "with -seed: remove steps as long as the run violates the same invariant")
+	flag.BoolVar(&o.extensions, "extensions", false, "give a class a runtime extension with faults")
 	flag.BoolVar(&o.hosts, "hosts", false, "run the controllers of the provider for hosts")
 	flag.BoolVar(&o.moves, "moves", false, "move clusters between two management clusters")
 	flag.BoolVar(&o.restores, "restores", false, "lose the quorum of etcd, and restore it")
@@ -109,6 +113,8 @@ func newRunner(ctx context.Context, o options) (*simulation.Runner, error) {
 		return nil, err
 	case o.hosts:
 		return runner.ForHosts()
+	case o.extensions:
+		return runner.ForExtensions(), nil
 	case o.moves:
 		return runner.ForMoves(), nil
 	case o.restores:
