@@ -30,11 +30,15 @@ type comparison struct {
 }
 
 func newComparison(ctx context.Context, seed int, namespace string, log io.Writer) (*comparison, error) {
+	return newComparisonWith(ctx, theirServer, seed, namespace, log)
+}
+
+func newComparisonWith(ctx context.Context, theirs *upstreamServer, seed int, namespace string, log io.Writer) (*comparison, error) {
 	ours, err := ourServer.newSide(namespace)
 	if err != nil {
 		return nil, err
 	}
-	c := &comparison{seed: seed, theirs: theirServer.newSide(namespace), ours: ours, log: log, results: map[string]int{}}
+	c := &comparison{seed: seed, theirs: theirs.newSide(namespace), ours: ours, log: log, results: map[string]int{}}
 	for _, on := range []*side{c.theirs, c.ours} {
 		if err := on.client.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}); err != nil {
 			return nil, err

@@ -29,6 +29,8 @@ const (
 	// managerVariable names upstream's program, and moduleVariable the folder of its Go module.
 	managerVariable = "SLIPWAY_TEST_MANAGER"
 	moduleVariable  = "SLIPWAY_TEST_MANAGER_MODULE"
+	// extensionVariable names the program of manager/extension.
+	extensionVariable = "SLIPWAY_TEST_EXTENSION"
 	// isolatedVariable marks the process in the network namespace.
 	isolatedVariable = "SLIPWAY_TEST_ISOLATED"
 )
@@ -95,7 +97,7 @@ func runWithServers(m *testing.M) (code int, err error) {
 		return 0, err
 	}
 	defer os.RemoveAll(folder)
-	theirServer, ourServer = &upstreamServer{}, &slipwayServer{}
+	theirServer, ourServer = &upstreamServer{port: "9443"}, &slipwayServer{}
 	defer func() { err = errors.Join(err, theirServer.stop(), ourServer.stop()) }()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()

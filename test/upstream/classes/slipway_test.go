@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/controllers/cluster"
 	"github.com/slipway-project/slipway/internal/controllers/clusterclass"
@@ -55,7 +56,7 @@ func (s *slipwayServer) start(ctx context.Context, folder string) error {
 	}
 	s.scheme = runtime.NewScheme()
 	s.transport, err = rest.TransportFor(s.config)
-	return errors.Join(err, scheme.AddToScheme(s.scheme), clusterv1.AddToScheme(s.scheme))
+	return errors.Join(err, scheme.AddToScheme(s.scheme), clusterv1.AddToScheme(s.scheme), runtimev1.AddToScheme(s.scheme))
 }
 
 func installedObjects(facts standalone.Facts) ([]client.Object, error) {
@@ -70,7 +71,7 @@ func installedObjects(facts standalone.Facts) ([]client.Object, error) {
 			endpoint.AddOldVersion(crd, true)
 		}
 		// The schemas of kubeadm's and the built-in providers' kinds would only slow the start.
-		if crd.Spec.Group == clusterv1.GroupVersion.Group {
+		if crd.Spec.Group == clusterv1.GroupVersion.Group || crd.Spec.Group == runtimev1.GroupVersion.Group {
 			objects = append(objects, crd)
 		}
 	}
@@ -88,6 +89,11 @@ func (s *slipwayServer) newSide(namespace string) (*side, error) {
 	options := engine.StepperOptions{
 		Scheme: s.scheme, Cache: namespaceReader{c, namespace}, APIReader: c, Writer: c, Mapper: c.RESTMapper(), OmitText: true,
 		Now: func() time.Time { return controllers.now },
+	}
+	if strings.HasPrefix(namespace, extensionPrefix) {
+		if err := useExtension(&options, namespace); err != nil {
+			return nil, err
+		}
 	}
 	controllers.steppers = []*engine.Stepper{
 		engine.NewStepper(options, clusterclass.Controller()), engine.NewStepper(options, clustertopology.Controller()), engine.NewStepper(options, cluster.Controller()),

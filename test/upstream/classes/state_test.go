@@ -52,7 +52,7 @@ func (s *side) read(ctx context.Context, in inputs) (state, error) {
 	cluster := r.get(coreVersion, "Cluster", textAt(in.Cluster, "/metadata/name"))
 	r.objects[clusterRole] = cluster
 	reconciled := conditionOf(cluster, reconciledCondition)
-	if r.reason = textAt(reconciled, "/reason"); r.reason == "ReconcileFailed" {
+	if r.reason = textAt(reconciled, "/reason"); r.reason == "ReconcileFailed" || r.reason == "ExtensionFailed" {
 		r.refusal = "condition of the Cluster: " + textAt(reconciled, "/message")
 	} else if get(reconciled, "/status") == "True" {
 		r.warning = textAt(reconciled, "/message")

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -30,8 +31,6 @@ import (
 
 const (
 	upstreamName = "upstream"
-	// webhookPort is free, because the test has a network namespace of its own.
-	webhookPort = "9443"
 	// Only classes and Clusters have this label, so the manager's other controllers stay idle.
 	filterLabel, filterValue = "cluster.x-k8s.io/watch-filter", "compare"
 )
@@ -39,8 +38,11 @@ const (
 // upstreamServer is an API server with upstream's CRDs and core manager.
 type upstreamServer struct {
 	apiServer
-	manager *exec.Cmd
-	ended   chan error
+	// port is that of the webhooks. It is free, because the test has a network namespace of its own.
+	port       string
+	runtimeSDK bool
+	manager    *exec.Cmd
+	ended      chan error
 }
 
 func (s *upstreamServer) start(ctx context.Context, folder string) error {
@@ -48,11 +50,11 @@ func (s *upstreamServer) start(ctx context.Context, folder string) error {
 	if err != nil {
 		return err
 	}
-	crds, err := readConfiguration("crd/bases/*.yaml", authority)
+	crds, err := s.readConfiguration("crd/bases/*.yaml", authority)
 	if err != nil {
 		return err
 	}
-	webhooks, err := readConfiguration("webhook/manifests.yaml", authority)
+	webhooks, err := s.readConfiguration("webhook/manifests.yaml", authority)
 	if err != nil {
 		return err
 	}
@@ -79,7 +81,7 @@ func writeCertificate(folder string) (authority []byte, err error) {
 }
 
 // readConfiguration reads CRDs or webhook configurations from the module, and points them to the manager on loopback.
-func readConfiguration(pattern string, authority []byte) ([]client.Object, error) {
+func (s *upstreamServer) readConfiguration(pattern string, authority []byte) ([]client.Object, error) {
 	pattern = filepath.Join(os.Getenv(moduleVariable), "core/config", pattern)
 	paths, err := filepath.Glob(pattern)
 	if err != nil || len(paths) == 0 {
@@ -94,12 +96,12 @@ func readConfiguration(pattern string, authority []byte) ([]client.Object, error
 		for document := range strings.SplitSeq(string(text), "\n---\n") {
 			found := parse(document).(object)
 			for _, webhook := range listAt(found, "/webhooks") {
-				url := "https://127.0.0.1:" + webhookPort + textAt(webhook, "/clientConfig/service/path")
+				url := "https://127.0.0.1:" + s.port + textAt(webhook, "/clientConfig/service/path")
 				set(webhook.(object), "/clientConfig", object{"url": url, "caBundle": authority})
 				set(webhook.(object), "/timeoutSeconds", 30)
 			}
 			if slices.Contains(oldVersionKinds, textAt(found, "/spec/names/kind")) {
-				target := object{"url": "https://127.0.0.1:" + webhookPort + "/convert", "caBundle": authority}
+				target := object{"url": "https://127.0.0.1:" + s.port + "/convert", "caBundle": authority}
 				set(found, "/spec/conversion", object{"strategy": "Webhook", "webhook": object{"conversionReviewVersions": []string{"v1"}, "clientConfig": target}})
 			} else if versions := listAt(found, "/spec/versions"); versions != nil {
 				set(found, "/spec/versions", []any{versions[indexOf(versions, "storage", true)]})
@@ -117,8 +119,8 @@ func (s *upstreamServer) startManager(ctx context.Context, folder string) error 
 	}
 	defer log.Close()
 	manager := exec.Command(os.Getenv(managerVariable), "--kubeconfig="+s.cluster.KubeconfigPath(),
-		"--feature-gates=ClusterTopology=true,MachineTaintPropagation=true", "--watch-filter="+filterValue,
-		"--webhook-port="+webhookPort, "--webhook-cert-dir="+filepath.Join(folder, "certificates"), "--health-addr=0", "--diagnostics-address=0",
+		"--feature-gates=ClusterTopology=true,MachineTaintPropagation=true,RuntimeSDK="+strconv.FormatBool(s.runtimeSDK), "--watch-filter="+filterValue,
+		"--webhook-port="+s.port, "--webhook-cert-dir="+filepath.Join(folder, "certificates"), "--health-addr=0", "--diagnostics-address=0",
 		"--skip-crd-migration-phases=StorageVersionMigration,CleanupManagedFields", "--sync-period=24h", "--kube-api-qps=1000", "--kube-api-burst=1000", "--v=0")
 	manager.Env, manager.Stdout, manager.Stderr = []string{"GOGC=400"}, log, log
 	manager.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -132,7 +134,7 @@ func (s *upstreamServer) startManager(ctx context.Context, folder string) error 
 			text, _ := os.ReadFile(log.Name())
 			return false, fmt.Errorf("the manager has ended:\n%s", text)
 		}
-		connection, err := net.Dial("tcp", "127.0.0.1:"+webhookPort)
+		connection, err := net.Dial("tcp", "127.0.0.1:"+s.port)
 		return err == nil && connection.Close() == nil, nil
 	})
 }

@@ -260,7 +260,7 @@
 - {name: patch without definitions, class: {/spec/patches/-: {name: nothing}}}
 - {name: patch named inline, enabledIf: "true", class: {/spec/patches/0/name: inline}}
 - {name: repeated patch name, enabledIf: "true", then: {class: {/spec/patches/-: {name: $V, external: {generatePatchesExtension: a.b}}}}}
-- {name: external patch, class: {/spec/patches/-: {name: external, external: {generatePatchesExtension: a.b}}}}
+- {name: external patch with variables only, class: {/spec/patches/-: {name: external, external: {discoverVariablesExtension: a.b}}}}
 
 # Selectors
 - {name: selector for an unknown class, selector: {/matchResources/machineDeploymentClass/names: [unknown]}}
