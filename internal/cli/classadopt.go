@@ -71,7 +71,9 @@ func (t *tool) adoptCluster(ctx context.Context, flags adoptFlags, name string) 
 		return err
 	}
 	request := adoption.Request{Class: class, Values: flags.class.Values, WorkerClasses: flags.workerClasses}
-	objects, err := request.Plan(ctx, m.client, tree, simulate.ForecastOptions{Scheme: known, Controllers: t.wiring.SimulatedControllers(), Start: t.now()})
+	objects, err := request.Plan(ctx, m.client, tree, simulate.ForecastOptions{
+		Source: simulate.Source{Extensions: m.extensions()}, Scheme: known, Controllers: t.wiring.SimulatedControllers(), Start: t.now(),
+	})
 	if err != nil {
 		return err
 	}
