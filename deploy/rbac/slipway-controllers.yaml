@@ -28,12 +28,24 @@ rules:
 - apiGroups:
   - ""
   resources:
+  - namespaces
+  verbs:
+  - get
+- apiGroups:
+  - ""
+  resources:
   - secrets
   verbs:
   - create
   - delete
   - get
   - patch
+- apiGroups:
+  - ""
+  resources:
+  - services
+  verbs:
+  - get
 - apiGroups:
   - addons.cluster.x-k8s.io
   resources:
@@ -608,6 +620,27 @@ rules:
   verbs:
   - patch
 - apiGroups:
+  - runtime.cluster.x-k8s.io
+  resources:
+  - extensionconfigs
+  verbs:
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - runtime.cluster.x-k8s.io
+  resources:
+  - extensionconfigs/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - runtime.cluster.x-k8s.io
+  resources:
+  - extensionconfigs/status
+  verbs:
+  - patch
+- apiGroups:
   - ""
   resourceNames:
   - kube-system
@@ -710,6 +743,20 @@ rules:
   - validatingwebhookconfigurations
   verbs:
   - get
+  - patch
+- apiGroups:
+  - runtime.cluster.x-k8s.io
+  resources:
+  - extensionconfigs
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - runtime.cluster.x-k8s.io
+  resources:
+  - extensionconfigs/status
+  verbs:
   - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1506,9 +1553,9 @@ spec:
       !(k in [dyn(params.spec.infrastructure), dyn(params.spec.controlPlane)].map(p,
       (p.templateRef.kind + ".").replace("Template.", ".") + p.templateRef.apiVersion.split("/")[0])))'
     name: otherKinds
-  - expression: 'size(variables.running) == 0 ? [] : [9, 8, 7, 6, 5, 4, 3, 2, 1].map(d,
-      semver(variables.version, true).minor() - d).filter(m, variables.running.all(r,
-      semver(r, true).minor() < m) && !oldObject.spec.?topology.?version.orValue("").matches("^v?1[.]"
+  - expression: 'size(variables.running) == 0 || params.spec.?upgrade.?external.hasValue()
+      ? [] : [9, 8, 7, 6, 5, 4, 3, 2, 1].map(d, semver(variables.version, true).minor()
+      - d).filter(m, variables.running.all(r, semver(r, true).minor() < m) && !oldObject.spec.?topology.?version.orValue("").matches("^v?1[.]"
       + string(m) + "[.]") && !params.spec.?kubernetesVersions.orValue([]).exists(v,
       semver(v, true).minor() == m))'
     name: skipped
@@ -1529,8 +1576,8 @@ spec:
       .map(p, p.?variables.?overrides.orValue([])).flatten()).filter(v, !(v in variables.oldValues)
       && !(variables.defaults.contains(v.name + '":{') && v in variables.storedValues))
     name: changed
-  - expression: variables.changed.filter(v, !variables.defined.exists(d, d.name ==
-      v.name))
+  - expression: 'dyn(params.spec).?patches.orValue([]).exists(p, p.?external.?discoverVariablesExtension.hasValue())
+      ? [] : variables.changed.filter(v, !variables.defined.exists(d, d.name == v.name))'
     name: unknown
   - expression: variables.defined.filter(d, d.required && !has(d.schema.openAPIV3Schema.default)
       && !variables.after.?variables.orValue([]).exists(v, v.name == d.name) && (variables.joins
@@ -1676,9 +1723,9 @@ spec:
       !(k in [dyn(params.spec.infrastructure), dyn(params.spec.controlPlane)].map(p,
       (p.templateRef.kind + ".").replace("Template.", ".") + p.templateRef.apiVersion.split("/")[0])))'
     name: otherKinds
-  - expression: 'size(variables.running) == 0 ? [] : [9, 8, 7, 6, 5, 4, 3, 2, 1].map(d,
-      semver(variables.version, true).minor() - d).filter(m, variables.running.all(r,
-      semver(r, true).minor() < m) && !oldObject.spec.?topology.?version.orValue("").matches("^v?1[.]"
+  - expression: 'size(variables.running) == 0 || params.spec.?upgrade.?external.hasValue()
+      ? [] : [9, 8, 7, 6, 5, 4, 3, 2, 1].map(d, semver(variables.version, true).minor()
+      - d).filter(m, variables.running.all(r, semver(r, true).minor() < m) && !oldObject.spec.?topology.?version.orValue("").matches("^v?1[.]"
       + string(m) + "[.]") && !params.spec.?kubernetesVersions.orValue([]).exists(v,
       semver(v, true).minor() == m))'
     name: skipped
@@ -1699,8 +1746,8 @@ spec:
       .map(p, p.?variables.?overrides.orValue([])).flatten()).filter(v, !(v in variables.oldValues)
       && !(variables.defaults.contains(v.name + '":{') && v in variables.storedValues))
     name: changed
-  - expression: variables.changed.filter(v, !variables.defined.exists(d, d.name ==
-      v.name))
+  - expression: 'dyn(params.spec).?patches.orValue([]).exists(p, p.?external.?discoverVariablesExtension.hasValue())
+      ? [] : variables.changed.filter(v, !variables.defined.exists(d, d.name == v.name))'
     name: unknown
   - expression: variables.defined.filter(d, d.required && !has(d.schema.openAPIV3Schema.default)
       && !variables.after.?variables.orValue([]).exists(v, v.name == d.name) && (variables.joins

@@ -109,7 +109,7 @@ func (sim *simulation) unmetFleetGoals() []string {
 	patches, _, _ := unstructured.NestedSlice(class.Object, "spec", "patches")
 	for _, controlPlane := range sim.store.All(controlPlaneKind.GroupKind()) {
 		commands, patched, _ := unstructured.NestedStringSlice(controlPlane.Object, "spec", "kubeadmConfigSpec", "preKubeadmCommands")
-		if isChanging(controlPlane) || patched != (len(patches) > 1) || patched && !strings.Contains(fmt.Sprint(patches), commands[0]) {
+		if isChanging(controlPlane) || patched != (len(patches) > 1 && sim.extension == nil) || patched && !strings.Contains(fmt.Sprint(patches), commands[0]) {
 			problems = append(problems, kindAndName(controlPlane)+" differs from the class")
 		}
 	}
