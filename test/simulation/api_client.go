@@ -56,7 +56,7 @@ func (c *apiClient) write(what string, object any, do func() error) error {
 	if c.workload {
 		sim.checkResponsible("writes to the workload cluster")
 	}
-	dies := p.writesLeft == 0 || sim.recovery.acts() && sim.recovery.killing && sim.chance(0.3)
+	dies := p.writesLeft == 0 || sim.recovery.acts() && sim.recovery.killing && sim.chance(0.3) || sim.updates.killsActor()
 	if p.writesLeft >= 0 {
 		p.writesLeft--
 	}

@@ -44,6 +44,7 @@ func (sim *simulation) unmetGoals() []string {
 	}
 	problems = append(problems, sim.unmetRotationGoals(cluster)...)
 	problems = append(problems, sim.recovery.unmetGoals(cluster)...)
+	problems = append(problems, sim.updates.unmetGoals()...)
 	expected := int64(0)
 	for _, set := range []struct {
 		owner    *unstructured.Unstructured

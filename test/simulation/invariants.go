@@ -77,6 +77,15 @@ const (
 	invariantOneSideComplete          = "each cluster ends complete on one side"
 	invariantStaysPaused              = "a paused cluster stays paused"
 	invariantMoveEnds                 = "a move without faults ends"
+	invariantOneUpdate                = "one update at a time"
+	invariantMachinesKept             = "InPlaceOnly replaces no Machine"
+	invariantMinorDrains              = "minor versions drain"
+	invariantCordonKept               = "the cordon of a user stays"
+	invariantFailureStops             = "a failure stops the rollout"
+	invariantOneAttempt               = "one attempt for each change"
+	invariantNoReturn                 = "no rollback after the point of no return"
+	invariantRestartAllowed           = "health checks leave a restarting Machine alone"
+	invariantRecordedSpec             = "a node runs its recorded spec"
 	invariantOneWritableEtcd          = "one writable etcd cluster"
 	invariantFenced                   = "no restore without a fence"
 	invariantJustifiedRestore         = "no restore begins in vain"
@@ -294,7 +303,7 @@ func (inv *invariants) checkCreateResponse(c *apiClient, object client.Object, e
 		return
 	}
 	existing := findSame(inv.sim.store, object)
-	if existing != nil && !c.workload && inv.createdBy[existing.GetUID()] == c.process {
+	if existing != nil && !c.workload && inv.createdBy[existing.GetUID()] == c.process && !isTargetSecret(existing) {
 		inv.sim.reportViolation(invariantNoDuplicateCreate, "%s creates %s a second time", inv.sim.actor, kindAndName(existing))
 	}
 }

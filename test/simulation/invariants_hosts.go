@@ -89,6 +89,7 @@ func (inv *invariants) checkWorkloadWrite(before, after *unstructured.Unstructur
 	if actor.process == nil {
 		return
 	}
+	inv.sim.updates.checkCordon(after)
 	if after == nil && before.GetKind() == nodeKind.Kind && inv.sim.recovery.acts() {
 		inv.sim.recovery.checkWorkerKept(before.GetName(), "deletes the Node of")
 	}
@@ -99,6 +100,7 @@ func (inv *invariants) checkWorkloadWrite(before, after *unstructured.Unstructur
 
 // checkVersionSkew checks the version of a host that registers its Node.
 func (inv *invariants) checkVersionSkew(i *instance) {
+	inv.sim.updates.checkDataVersion(i)
 	version := minorVersion(i.version)
 	for _, other := range inv.sim.cloud.runningInstances(func(o *instance) bool { return o.controlPlane && o.registered && o != i }) {
 		otherVersion := minorVersion(other.version)

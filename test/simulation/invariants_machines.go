@@ -15,6 +15,7 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
 // maxSinceSeen returns the highest value of a field since the state that the acting process has seen.
@@ -110,6 +111,9 @@ func (inv *invariants) checkOneSetPerTemplate(created *unstructured.Unstructured
 		if owner == nil || controller == nil || other.GetUID() == created.GetUID() || controller.UID != owner.UID || other.GetDeletionTimestamp() != nil {
 			continue
 		}
+		if inplace.RolloutOf(other).Mixed {
+			continue // it took the template, and gave up the update of its Machines
+		}
 		if _, rotated := other.GetAnnotations()[clusterv1.OutdatedAuthoritiesAnnotation]; sameTemplate(created, other) && !rotated {
 			inv.sim.reportViolation(invariantOneSetPerTemplate, "%s and %s have the same template", kindAndName(created), kindAndName(other))
 		}
@@ -169,7 +173,8 @@ func (inv *invariants) checkAvailable(deleted *clusterv1.Machine, set *metav1.Ow
 	for _, state := range inv.sim.statesSince(group, client.ObjectKeyFromObject(deployment), min(inv.sim.actor.changesSeen[group], inv.changesWhenScaled(owner, group))) {
 		if state != nil {
 			replicas, _, _ := unstructured.NestedInt64(state.Object, "spec", "replicas")
-			desired = min(desired, replicas)
+			unavailable, _, _ := unstructured.NestedInt64(state.Object, maxUnavailableField...)
+			desired = min(desired, replicas-unavailable)
 		}
 	}
 	available := int64(0)

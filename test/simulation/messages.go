@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -69,12 +70,12 @@ func decisionDifference[Status any](want, got plan.Plan[Status]) string {
 	return ""
 }
 
-// withoutConditionUpdates leaves out updates of conditions on other objects. They may quote a message, so that
+// withoutConditionUpdates leaves out updates of conditions on other objects, and of the progress of an update. They may quote a message, so that
 // another message leads to an update.
 func withoutConditionUpdates(actions []plan.Action) []plan.Action {
 	return slices.DeleteFunc(slices.Clone(actions), func(action plan.Action) bool {
 		apply, ok := action.(plan.Apply)
-		return ok && apply.Subresource == "status"
+		return ok && apply.Subresource == "status" || action.GetReason() == inplace.DetailReason
 	})
 }
 

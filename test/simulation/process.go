@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/controllers/etcdrestore"
 	"github.com/slipway-project/slipway/internal/controllers/extensionconfig"
+	"github.com/slipway-project/slipway/internal/controllers/machineupdate"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/etcd"
@@ -82,6 +83,9 @@ func (sim *simulation) startProcess() *process {
 	if sim.extension != nil {
 		bench.Operators[hooks.System] = p.newExtensionClient()
 	}
+	if sim.updates != nil {
+		sim.updates.connect(p, bench.Operators)
+	}
 	if sim.site != nil {
 		bench.Operators[operations.System], p.name = sim.site, sim.site.name+"/"+p.name
 	}
@@ -126,6 +130,9 @@ func (sim *simulation) controllers(next bool) []simulate.Controller {
 	if sim.recovery != nil {
 		// It is not last, because the wakeup check counts later reads of all controllers as reads of the last one.
 		controllers = slices.Insert(controllers, 0, adapt(next, etcdrestore.Controller(sim.recovery, engine.Key{})))
+	}
+	if sim.updates != nil {
+		controllers = slices.Insert(controllers, 0, adapt(next, machineupdate.Controller(sim.updates)))
 	}
 	return controllers
 }

@@ -45,6 +45,8 @@ type Runner struct {
 	moves bool
 	// restores is true if the seeds are runs in which etcd is restored.
 	restores bool
+	// updates is true if the seeds are runs with updates in place.
+	updates bool
 }
 
 // NewRunner parses the CRD schemas once for all runs.
@@ -76,6 +78,9 @@ func (r *Runner) draw(seed uint64) (initialCluster, []Step) {
 	if r.moves {
 		return drawMoveScenario(seed)
 	}
+	if r.updates {
+		return drawUpdateScenario(seed)
+	}
 	if r.restores {
 		return drawRestoreScenario(seed)
 	}
@@ -105,6 +110,8 @@ func (r *Runner) run(seed uint64, start initialCluster, steps []Step, withLog bo
 			sim.runWithExtension(start, steps)
 		} else if r.moves {
 			newPair(sim, start).run(seed, steps)
+		} else if r.updates {
+			sim.runWithUpdates(seed, steps)
 		} else if r.restores {
 			sim.runWithRestores(seed, steps)
 		} else {

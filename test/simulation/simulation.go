@@ -49,6 +49,8 @@ type simulation struct {
 	side string
 	// recovery is nil unless etcd may be restored in the run.
 	recovery *recovery
+	// updates is nil unless Machines are updated in place in the run.
+	updates *updates
 	// fenced are the Clusters that only a move may create; nil until a move installs the fence.
 	fenced map[types.NamespacedName]bool
 	// clusterDeleted is true after the user deleted the cluster.
@@ -217,6 +219,7 @@ func (sim *simulation) onChange(before, after *unstructured.Unstructured) {
 	if sim.recovery != nil && before != nil && object.GetAnnotations()[record] != before.GetAnnotations()[record] {
 		sim.recovery.onRecord()
 	}
+	sim.updates.onChange(before, after)
 	sim.invariants.checkWrite(before, after)
 }
 

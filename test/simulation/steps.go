@@ -45,7 +45,7 @@ var stepTypes map[string]stepType
 
 func init() {
 	stepTypes = maps.Clone(extensionSteps)
-	for _, group := range []map[string]stepType{userActions, classActions, poolActions, faults, hostSteps(), moveSteps, restoreSteps} {
+	for _, group := range []map[string]stepType{userActions, classActions, poolActions, faults, hostSteps(), moveSteps, restoreSteps, updateSteps} {
 		maps.Copy(stepTypes, group)
 	}
 }
@@ -70,7 +70,7 @@ func StepNames() []string { return slices.Sorted(maps.Keys(stepTypes)) }
 // ScenarioNames returns the names of all scenarios.
 func ScenarioNames() []string {
 	return slices.Concat(slices.Sorted(maps.Keys(scenarios)), slices.Sorted(maps.Keys(hostScenarios)), slices.Sorted(maps.Keys(moveScenarios)),
-		slices.Sorted(maps.Keys(restoreScenarios)))
+		slices.Sorted(maps.Keys(restoreScenarios)), slices.Sorted(maps.Keys(updateScenarios)))
 }
 
 // ScenarioOfSeed returns the name of the scenario that a seed runs: every fourth seed has one. It is
@@ -84,6 +84,9 @@ func (r *Runner) ScenarioOfSeed(seed uint64) string {
 	}
 	if r.moves {
 		return pickScenario(seed, moveScenarios)
+	}
+	if r.updates {
+		return pickScenario(seed, updateScenarios)
 	}
 	if r.restores {
 		return pickScenario(seed, restoreScenarios)

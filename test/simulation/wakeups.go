@@ -283,6 +283,14 @@ var unwatchedReads = map[[2]string]string{
 
 	{"etcdrestore", "Machine"}: "it polls etcd on the machines anyway, and reads them only while a cluster is unreachable or restored",
 	{"etcdrestore", "Node"}:    "it polls them in the last steps of a restore, because their cache may be from before it",
+
+	{"machineset", "KubeadmConfigTemplate"}: "it polls the templates of its MachineDeployment during a rollout in place",
+	{"machineset", "DockerMachineTemplate"}: "it polls the templates of its MachineDeployment during a rollout in place",
+
+	{"machineupdate", "Cluster"}:       "it polls during an update",
+	{"machineupdate", "KubeadmConfig"}: "it polls during an update",
+	{"machineupdate", "DockerMachine"}: "it polls during an update",
+	{"machineupdate", "Node"}:          "it polls during an update",
 }
 
 // requeues reports whether a plan is followed by another one without an event. A plan with actions

@@ -10,6 +10,7 @@
 //	go run ./test/simulation/run -hosts -seed 42  # the same for the provider for hosts
 //	go run ./test/simulation/run -moves -seed 42  # the same for moves between two management clusters
 //	go run ./test/simulation/run -restores -seed 42 # the same for lost quorums and restores of etcd
+//	go run ./test/simulation/run -updates -seed 42 # the same for updates in place
 package main
 
 import (
@@ -48,6 +49,7 @@ type options struct {
 	hosts       bool
 	moves       bool
 	restores    bool
+	updates     bool
 	profile     string
 }
 
@@ -62,6 +64,8 @@ func (o options) names() (name, variable string) {
 		return "simulation of moves", "MOVE_SEED"
 	case o.restores:
 		return "simulation of restores", "RESTORE_SEED"
+	case o.updates:
+		return "simulation of updates", "UPDATE_SEED"
 	}
 	return "simulation", "SEED"
 }
@@ -78,6 +82,7 @@ func run() error {
 	flag.BoolVar(&o.hosts, "hosts", false, "run the controllers of the provider for hosts")
 	flag.BoolVar(&o.moves, "moves", false, "move clusters between two management clusters")
 	flag.BoolVar(&o.restores, "restores", false, "lose the quorum of etcd, and restore it")
+	flag.BoolVar(&o.updates, "updates", false, "update Machines in place")
 	flag.StringVar(&o.profile, "profile", "", "write a CPU profile to this file, and a profile of allocations to FILE.allocs")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -119,6 +124,8 @@ func newRunner(ctx context.Context, o options) (*simulation.Runner, error) {
 		return runner.ForMoves(), nil
 	case o.restores:
 		return runner.ForRestores(), nil
+	case o.updates:
+		return runner.ForUpdates(), nil
 	}
 	return runner, nil
 }

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/extensions"
+	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+)
+
+// updatingExtension changes the version and the KubeadmConfig of a Machine, but not its infrastructure. It never rolls back.
+type updatingExtension struct {
+	// Reader is nil: a client only lists ExtensionConfigs.
+	client.Reader
+	updates           *updates
+	registered, hangs bool
+	// garbage replaces each response, unless it is empty.
+	garbage string
+}
+
+var garbageResponses = []string{
+	"<html>", "{}", `{"status":"Failure","message":"out of order"}`,
+	`{"status":"Success","retryAfterSeconds":20,"machinePatch":{"patch":"e30="},"machineSetPatch":{"patchType":"JSONPatch","patch":"e30="}}`,
+}
+
+// connect adds the operators of a process.
+func (u *updates) connect(p *process, operators map[string]engine.Operator) {
+	sim := u.sim
+	start := func(call func()) {
+		delay := sim.randomDuration(time.Millisecond, 200*time.Millisecond)
+		if u.extension.hangs {
+			delay = hooks.DefaultTimeoutSeconds * time.Second
+		}
+		sim.after(delay, call)
+	}
+	calls := extensions.New(sim.runner.ctx, extensions.Options{Configs: &u.extension, Transport: u.extension.serve, Now: p.localNow, Start: start})
+	for _, name := range []string{"machineupdate", "machineset", "kubeadmcontrolplane"} {
+		calls.Subscribe(name, func(key engine.Key) {
+			p.enqueue(slices.IndexFunc(p.steppers, func(stepper *engine.Stepper) bool { return stepper.Name() == name }), key, 0)
+		})
+	}
+	operators[inplace.System], operators[hooks.System] = nodeOperator{p}, calls
+}
+
+func (e *updatingExtension) List(_ context.Context, list client.ObjectList, _ ...client.ListOption) error {
+	config := runtimev1.ExtensionConfig{ObjectMeta: metav1.ObjectMeta{Name: "updater"}}
+	for _, hook := range []hooks.Hook{hooks.CanUpdateMachine, hooks.CanUpdateMachineSet, hooks.UpdateMachine} {
+		config.Status.Handlers = append(config.Status.Handlers, runtimev1.ExtensionHandler{
+			Name: strings.ToLower(string(hook)) + ".updater", RequestHook: runtimev1.GroupVersionHook{Hook: string(hook)},
+			FailurePolicy: runtimev1.FailurePolicyIgnore, // must not turn a failed call into a success
+		})
+	}
+	if configs, ok := list.(*runtimev1.ExtensionConfigList); ok && e.registered {
+		configs.Items = []runtimev1.ExtensionConfig{config}
+	}
+	return nil
+}
+
+// serve is an extensions.Transport.
+func (e *updatingExtension) serve(_ context.Context, handler hooks.Handler, body []byte) ([]byte, error) {
+	var request struct {
+		Desired map[string]*unstructured.Unstructured
+	}
+	switch err := json.Unmarshal(body, &request); {
+	case err != nil:
+		return nil, err
+	case e.hangs || !e.registered:
+		return nil, errTimeout
+	case e.garbage != "":
+		return []byte(e.garbage), nil
+	case handler.Hook == hooks.UpdateMachine:
+		return json.Marshal(e.update(request.Desired["machine"], request.Desired["bootstrapConfig"]))
+	}
+	response := map[string]any{"status": hooks.Success}
+	for role, object := range request.Desired {
+		if !strings.HasPrefix(role, "infrastructure") {
+			patch, _ := json.Marshal([]any{map[string]any{"op": "add", "path": "/spec", "value": object.Object["spec"]}})
+			response[role+"Patch"] = hooks.Patch{PatchType: hooks.JSONPatch, Patch: patch}
+		}
+	}
+	return json.Marshal(response)
+}
+
+// update reads the record of the Machine, to make one attempt for each.
+func (e *updatingExtension) update(machine, config *unstructured.Unstructured) hooks.Response {
+	n, current := e.updates.node(machine.GetName()), e.updates.sim.find(machineKind, machine.GetName())
+	if !n.answers() || current == nil || inplace.RecordOf(current).Step != inplace.Updating {
+		return hooks.Response{Status: hooks.Failure, Message: errNoAnswer.Error()}
+	}
+	version, _, _ := unstructured.NestedString(machine.Object, "spec", "version")
+	if err := n.prepare(inplace.RecordOf(current).ID, settingsIn(version, config.Object["spec"])); err != nil {
+		return hooks.Response{Status: hooks.Failure, Message: err.Error()}
+	}
+	switch n.start(false); n.progress.State {
+	case inplace.NodeSucceeded:
+		return hooks.Response{Status: hooks.Success}
+	case inplace.NodeFailed:
+		return hooks.Response{Status: hooks.Failure, Message: n.progress.Problem}
+	}
+	return hooks.Response{Status: hooks.Success, RetryAfterSeconds: 5}
+}

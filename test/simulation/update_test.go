@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-project/slipway/internal/model/inplace"
+)
+
+// Invariants also hold if nothing is updated, or only with the help of the user. So each scenario names a line of its log, and its remedy.
+func TestUpdateScenarios(t *testing.T) {
+	const newMachine, retry = "creates instance", inplace.RetryAnnotation + " is"
+	expected := map[string]struct{ line, remedy string }{
+		"a minor version in place":                {"at step Done: version", ""},
+		"an updater that changes nothing":         {"does not report version", retry},
+		"updates with dying processes":            {"a write", ""},
+		"a wrong flag is corrected":               {"at step RolledBack", ""},
+		"a corrected flag cures broken machines":  {"at step Failed", ""},
+		"an upgrade is canceled":                  {"at step Done: version", ""},
+		"a budget blocks the drain of an update":  {"Draining took more than", retry},
+		"a broken machine is replaced":            {"at step Failed", newMachine},
+		"the last control plane fails":            {"at step Failed", retry},
+		"a late rollback":                         {"at step RolledBack", retry},
+		"a member stops before a delayed restart": {"is off for", ""},
+		"an update while a worker is missing":     {"at step Done", newMachine},
+		"a change that needs new Machines":        {"is InPlaceIfPossible", newMachine},
+		"an unreliable extension updates":         {"at step Done: preKubeadmCommands", ""},
+	}
+	r := testRunner(t).ForUpdates()
+	for name, scenario := range updateScenarios {
+		want := expected[name]
+		result, err := r.run(1, scenario.start, scenario.steps, true)
+		wrongRemedy := slices.ContainsFunc([]string{newMachine, retry, "by hand"}, func(remedy string) bool {
+			return strings.Contains(result.Log, remedy) != (remedy == want.remedy)
+		})
+		if err != nil || result.Violation != nil || want.line == "" || !strings.Contains(result.Log, want.line) || wrongRemedy {
+			t.Errorf("%s: want %+v: %v\n%s", name, want, err, result)
+		}
+	}
+}
+
+func TestUpdateRunsAreDeterministic(t *testing.T) {
+	r, scenario := testRunner(t).ForUpdates(), updateScenarios["an unreliable extension updates"]
+	first, errFirst := r.run(3, scenario.start, scenario.steps, true)
+	second, errSecond := r.run(3, scenario.start, scenario.steps, true)
+	if err := errors.Join(errFirst, errSecond); err != nil || first.String() != second.String() {
+		t.Errorf("two runs of one seed differ: %v\n%s\n%s", err, first, second)
+	}
+}
