@@ -8,6 +8,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/inmemory/etcdmodel"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
 
@@ -127,6 +128,7 @@ func (inv *invariants) checkRemediation(machine *unstructured.Unstructured) {
 		sim.recovery.checkWorkerKept(machine.GetName(), "requests the remediation of")
 	}
 	_, requested := machine.GetAnnotations()[clusterv1.RemediateMachineAnnotation]
+	requested = requested || inplace.RecordOf(machine).Damaged // its failed update is the evidence
 	if !requested && !sim.workload.connected && !sim.workload.connectedUntil.IsZero() && sim.actor.startedAt.After(sim.workload.connectedUntil) {
 		sim.reportViolation(invariantNoRemediationUnreachable, "%s is marked for remediation while the workload cluster is unreachable", kindAndName(machine))
 	}

@@ -43,6 +43,17 @@ func TestUpdateScenarios(t *testing.T) {
 	}
 }
 
+func TestUpdateSeeds(t *testing.T) {
+	for _, seed := range []uint64{
+		13, // an update began while its rollout ended
+		27, // a process with a stale cache lifted the cordon after the drain
+	} {
+		if result, err := testRunner(t).ForUpdates().Run(seed, false); err != nil || result.Violation != nil {
+			t.Errorf("%v\n%s", err, result)
+		}
+	}
+}
+
 func TestUpdateRunsAreDeterministic(t *testing.T) {
 	r, scenario := testRunner(t).ForUpdates(), updateScenarios["an unreliable extension updates"]
 	first, errFirst := r.run(3, scenario.start, scenario.steps, true)

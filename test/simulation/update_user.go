@@ -71,9 +71,13 @@ func (u *updates) cordon(i *instance) {
 	}
 }
 
-// retry uses the annotation that the conditions of a Machine recommend.
+// retry uses the annotation that the conditions of a Machine recommend, or deletes a Machine that is lost.
 func (u *updates) retry() {
 	for _, machine := range slices.Clone(u.sim.store.All(machineKind.GroupKind())) {
+		if n := u.node(machine.GetName()); n != nil && n.terminated && mentions(statusOf(machine), "delete the Machine") {
+			u.sim.deleteObject(machine)
+			continue
+		}
 		id := inplace.RecordOf(machine).ID
 		if id != "" && machine.GetAnnotations()[inplace.RetryAnnotation] != id && mentions(statusOf(machine), inplace.RetryAnnotation+"="+id) {
 			u.sim.setField(machineKind, machine.GetName(), id, "metadata", "annotations", inplace.RetryAnnotation)

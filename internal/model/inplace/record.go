@@ -134,7 +134,7 @@ func (r Record) Message(machine metav1.Object) string {
 	case RolledBack:
 		return fmt.Sprintf("the update in place failed, and the machine is as before: %s; %s", r.Problem, retry)
 	case Failed:
-		return fmt.Sprintf("the update in place failed and was not rolled back: %s; %s", r.Problem, retry)
+		return fmt.Sprintf("the update in place failed and was not rolled back: %s; delete the Machine if its host is lost, %s", r.Problem, retry)
 	}
 	message := fmt.Sprintf("updating %s in place: %s", r.Fields, r.Step)
 	for _, more := range []string{r.Problem, r.Detail} {
