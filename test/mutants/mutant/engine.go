@@ -69,11 +69,11 @@ var engineMutants = []Mutant{
 		New:         "p.Healthy+1 >= Quorum(p.Voters) }",
 	},
 	{
-		Name: "event-filter-too-narrow", Seed: 5, Invariant: "a change triggers every affected controller", Scenario: "worker lifecycle",
+		Name: "event-filter-too-narrow", Seed: 576, Invariant: "a change triggers every affected controller", Scenario: "worker lifecycle",
 		Description: "a new owner of the MachineSet does not trigger its Machines",
 		File:        "internal/controllers/machine/controller.go",
-		Old:         `" ", controller.Kind, " ", controller.Name, " ", controller.UID)`,
-		New:         `controller.Kind == "nobody's")`,
+		Old:         `" ", controller.Kind, " ", controller.Name, " ", controller.UID,`,
+		New:         `controller.Kind == "nobody's",`,
 	},
 	{
 		Name: "previous-owner-not-triggered", Invariant: "a change triggers every affected controller", Scenario: "worker lifecycle",

@@ -41,6 +41,9 @@ func (m Mutant) OfRestores() bool {
 	return strings.HasPrefix(m.Name, "restore-") || strings.HasPrefix(m.Name, "defragment-")
 }
 
+// OfUpdates reports whether the mutant needs the runs with updates in place.
+func (m Mutant) OfUpdates() bool { return strings.HasPrefix(m.Name, "update-") }
+
 // Named returns the mutants with the given comma-separated names, or all if there are none.
 func Named(names string) ([]Mutant, error) {
 	all := All()
@@ -63,7 +66,7 @@ func All() []Mutant {
 	var mutants []Mutant
 	for _, group := range [][]Mutant{
 		engineMutants, controlPlaneMutants, workerMutants, poolMutants, machineMutants, clusterMutants, classMutants, authorityMutants, hostMutants,
-		extensionMutants, moveMutants, restoreMutants,
+		extensionMutants, moveMutants, restoreMutants, updateMutants,
 	} {
 		mutants = append(mutants, group...)
 	}

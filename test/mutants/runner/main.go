@@ -61,7 +61,7 @@ func run() error {
 		return &search{runner: runner, highestSeed: *seeds, maxSeeds: *tries, passesUnmodified: map[uint64]bool{}}
 	}
 	inCloud, onHosts, withMoves, withRestores := newSearch(runner), newSearch(forHosts), newSearch(runner.ForMoves()), newSearch(runner.ForRestores())
-	survived := 0
+	withUpdates, survived := newSearch(runner.ForUpdates()), 0
 	for _, m := range wanted {
 		s := inCloud
 		if m.OfHosts() {
@@ -72,6 +72,8 @@ func run() error {
 			s = withMoves
 		} else if m.OfRestores() {
 			s = withRestores
+		} else if m.OfUpdates() {
+			s = withUpdates
 		}
 		if *story {
 			if err := s.printLog(m); err != nil {
