@@ -122,6 +122,10 @@ func (w ExistingWorkers) IsComplete() bool {
 			ptr.Deref(status.UpToDateReplicas, desired) == desired && ptr.Deref(status.AvailableReplicas, 0) == desired && !w.IsUpgrading()
 	}
 	status, desired := w.Deployment.Status, ptr.Deref(w.Deployment.Spec.Replicas, 1)
+	// In a rollout in place, the MachineSet has the new template before its Machines report that they differ.
+	if meta.IsStatusConditionTrue(status.Conditions, clusterv1.RollingOutCondition) {
+		return false
+	}
 	return status.ObservedGeneration >= w.Deployment.Generation && ptr.Deref(status.Replicas, 0) == desired &&
 		ptr.Deref(status.UpToDateReplicas, 0) == desired && ptr.Deref(status.AvailableReplicas, 0) == desired
 }

@@ -74,6 +74,10 @@ func NextVersionsBy(planned hooks.UpgradePlan, cluster *clusterv1.Cluster, class
 	if len(planned.ControlPlaneUpgrades) > 0 {
 		path, err = versionsOf(planned.ControlPlaneUpgrades), nil
 	}
+	corrects := correctsControlPlane(existing.ControlPlane, current, target) && mayCorrect(cluster)
+	if corrects {
+		path, err = []string{target}, nil
+	}
 	if err != nil {
 		return upgrade, err
 	}
@@ -86,6 +90,7 @@ func NextVersionsBy(planned hooks.UpgradePlan, cluster *clusterv1.Cluster, class
 	if len(path) > 0 {
 		step.next = path[0]
 	}
+	step.mayCorrect = mayCorrect(cluster)
 	stops := versionsOf(planned.WorkersUpgrades)
 	step.workersFirst, upgrade.Route = slices.Contains(stops, step.current), step.route(current, path, stops)
 	step.planWorkers(concurrency, &upgrade)
@@ -94,7 +99,7 @@ func NextVersionsBy(planned hooks.UpgradePlan, cluster *clusterv1.Cluster, class
 		return upgrade, nil
 	}
 	switch workers := step.blockingWorkers(); {
-	case step.busy != "":
+	case step.busy != "" && !corrects:
 		upgrade.ControlPlanePending = fmt.Sprintf("the control plane gets %s when it is stable: %s", step.next, step.busy)
 	case len(workers) > 0:
 		upgrade.ControlPlanePending = fmt.Sprintf("the control plane gets %s after the upgrade of %s", step.next, GroupsText(workers))
@@ -171,6 +176,7 @@ type nextStep struct {
 	sequence      []sequenced
 	// workersFirst is true if an extension has planned the current version for workers.
 	workersFirst bool
+	mayCorrect   bool
 }
 
 // isBehind reports whether workers need the current version before the control plane gets the next one.
@@ -222,6 +228,8 @@ func (n nextStep) planWorkers(concurrency int, upgrade *Upgrade) {
 		case has == n.current && n.next == "":
 		case one.deferred:
 			upgrade.Deferred = append(upgrade.Deferred, one.Group)
+		case n.busy == "" && n.next == "" && n.correctsWorkers(workers, n.current):
+			upgrade.Versions.Workers[one.Group] = n.current
 		case has != n.current && n.busy == "" && (n.next == "" || n.isBehind(has)) && upgrading < concurrency:
 			upgrading++
 			upgrade.Versions.Workers[one.Group] = n.current
@@ -257,7 +265,8 @@ func (u Upgrade) KeepsRemoved(workers ExistingWorkers) bool {
 func (n nextStep) blockingWorkers() []Group {
 	var groups []Group
 	for _, one := range n.sequence {
-		if workers, exists := n.existing.Workers[one.Group]; exists && (n.isBehind(workers.MachineSpec().Version) || workers.IsUpgrading()) {
+		workers, exists := n.existing.Workers[one.Group]
+		if exists && (n.isBehind(workers.MachineSpec().Version) || workers.IsUpgrading() && !n.correctsWorkers(workers, n.next)) {
 			groups = append(groups, one.Group)
 		}
 	}

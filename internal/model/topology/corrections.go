@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package topology
+
+import (
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/versions"
+)
+
+// mayCorrect reports whether an upgrade in place can get another version before it ends, which it never does after a failure. Hooks have
+// allowed only the earlier version, and are not called while machines change.
+func mayCorrect(cluster *clusterv1.Cluster) bool {
+	for name := range cluster.Annotations {
+		if strings.HasPrefix(name, runtimev1.BeforeUpgradeAnnotationPrefix) {
+			return false
+		}
+	}
+	return len(hooks.Pending(cluster)) == 0
+}
+
+func updatesInPlace(owner metav1.Object) bool {
+	strategy, _ := inplace.StrategyOf(owner)
+	return strategy != inplace.Replace
+}
+
+// correctsControlPlane reports whether a version can replace that of an unfinished upgrade in place. It adds no minor version, and
+// downgrades no machine.
+func correctsControlPlane(controlPlane *contract.Object, current, target string) bool {
+	if current == target || !updatesInPlace(controlPlane) {
+		return false
+	}
+	unfinished, knownMinor := false, !route.OtherMinor(current, target)
+	for _, running := range controlPlane.RunningVersions() {
+		if versions.IsOlder(target, running) {
+			return false
+		}
+		unfinished, knownMinor = unfinished || !versions.Same(running, current), knownMinor || !route.OtherMinor(running, target)
+	}
+	return unfinished && knownMinor
+}
+
+// correctsWorkers reports whether a group can take another patch version during its upgrade in place.
+func (n nextStep) correctsWorkers(workers ExistingWorkers, version string) bool {
+	return n.mayCorrect && workers.Pool == nil && updatesInPlace(workers.Deployment) && workers.IsUpgrading() &&
+		!route.OtherMinor(workers.MachineSpec().Version, version)
+}
