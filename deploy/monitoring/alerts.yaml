@@ -42,6 +42,13 @@ groups:
     annotations:
       summary: Machine {{ $labels.machine }} of cluster {{ $labels.namespace }}/{{ $labels.cluster }} is not Ready.
       command: slipway why machine/{{ $labels.machine }} -n {{ $labels.namespace }}
+  - alert: SlipwayUpdateFailed
+    expr: max by (job, namespace, cluster, machine) (last_over_time(slipway_machine_update_failed[3m]))
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: The update in place of Machine {{ $labels.machine }} of cluster {{ $labels.namespace }}/{{ $labels.cluster }} has failed.
+      command: slipway why machine/{{ $labels.machine }} -n {{ $labels.namespace }}
   - alert: SlipwayRolloutSlow
     expr: |-
       max by (job, namespace, cluster) (last_over_time(slipway_cluster_condition{condition="RollingOut"}[3m])) == 1

@@ -83,6 +83,20 @@ tests:
         summary: Machine a-1 of cluster team/a is not Ready.
         command: slipway why machine/a-1 -n team
   - {alertname: SlipwayMachineNotReady, eval_time: 34m}
+- name: a failed update, and one whose Machine is replaced
+  interval: 1m
+  input_series:
+  - {series: 'slipway_machine_update_failed{namespace="team", cluster="a", machine="a-1"}', values: 1x10}
+  - {series: 'slipway_machine_update_failed{namespace="team", cluster="b", machine="b-1"}', values: 1 stale}
+  alert_rule_test:
+  - {alertname: SlipwayUpdateFailed, eval_time: 4m}
+  - alertname: SlipwayUpdateFailed
+    eval_time: 5m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: team, cluster: a, machine: a-1}
+      exp_annotations:
+        summary: The update in place of Machine a-1 of cluster team/a has failed.
+        command: slipway why machine/a-1 -n team
 - name: long rollouts, deletions and pauses
   interval: 1m
   input_series:

@@ -24,6 +24,7 @@ var expected = map[string]string{
 	"SlipwayClusterUnavailable":        `broken=0 stuck=0`,
 	"SlipwayReplicasMissing":           `stuck,worker=2`,
 	"SlipwayMachineNotReady":           `broken,broken-\S+=1( stuck,stuck-workers-\S+=1){2}`,
+	"SlipwayUpdateFailed":              ``,
 	"SlipwayRolloutSlow":               `stuck=1`,
 	"SlipwayDeletionSlow":              `leaving=1`,
 	"SlipwayClusterPaused":             `paused=1`,

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
 var (
@@ -35,6 +36,9 @@ var (
 	machineNotReady = describe(prometheus.GaugeOpts{
 		Name: "slipway_machine_not_ready", Help: "1 for each Machine that is not Ready or is being deleted. Other Machines have no series.",
 	}, []string{"namespace", "cluster", "machine", "phase"})
+	machineUpdateFailed = describe(prometheus.GaugeOpts{
+		Name: "slipway_machine_update_failed", Help: "1 for each Machine whose update in place has failed. Other Machines have no series.",
+	}, []string{"namespace", "cluster", "machine"})
 )
 
 // reportedConditions is a fixed list, because users and providers can add conditions of any type.
@@ -77,7 +81,7 @@ func (c Collector) Start(ctx context.Context) error {
 
 // Describe implements prometheus.Collector.
 func (Collector) Describe(to chan<- *prometheus.Desc) {
-	for _, each := range []*prometheus.Desc{clusterCount, clusterCondition, clusterReplicas, machineCount, machineNotReady} {
+	for _, each := range []*prometheus.Desc{clusterCount, clusterCondition, clusterReplicas, machineCount, machineNotReady, machineUpdateFailed} {
 		to <- each
 	}
 }
@@ -148,6 +152,9 @@ func (c Collector) collectMachines(to chan<- prometheus.Metric, machines []clust
 		counts[[4]string{machine.Namespace, machine.Spec.ClusterName, phase, machine.Spec.Version}]++
 		if machine.DeletionTimestamp != nil || !meta.IsStatusConditionTrue(machine.Status.Conditions, clusterv1.ReadyCondition) {
 			to <- gauge(machineNotReady, 1, machine.Namespace, machine.Spec.ClusterName, machine.Name, phase)
+		}
+		if machine.DeletionTimestamp == nil && inplace.RecordOf(machine).Ended() {
+			to <- gauge(machineUpdateFailed, 1, machine.Namespace, machine.Spec.ClusterName, machine.Name)
 		}
 	}
 	for labels, count := range counts {

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
 type fleet struct {
@@ -78,6 +79,7 @@ func TestSeries(t *testing.T) {
 	odd.clusters[1].Status.ControlPlane.ReadyReplicas = new(int32(2))
 	odd.clusters[1].Status.Workers.UpToDateReplicas = new(int32(5))
 	odd.machines[0].Status = clusterv1.MachineStatus{}
+	odd.machines[2].Annotations = map[string]string{inplace.RecordAnnotation: `{"id":"a","change":"b","step":"RolledBack"}`}
 	odd.machines[1].DeletionTimestamp = &metav1.Time{}
 	for name, c := range map[string]struct {
 		collector Collector
@@ -88,7 +90,8 @@ func TestSeries(t *testing.T) {
 		"large fleet": {Collector{Cache: healthyFleet(2000)}, 1 + 14*2000, []string{"slipway_cluster_replicas c7 n worker ready 7"}},
 		"no shards":   {Collector{Cache: odd, Shards: owned{}}, 0, nil},
 		"some shards": {Collector{Cache: odd, Shards: owned{"c1"}}, 1 + 14, []string{"slipway_machines c1 n Running v1 10"}},
-		"incomplete statuses": {Collector{Cache: odd}, 27, []string{
+		"incomplete statuses": {Collector{Cache: odd}, 28, []string{
+			"slipway_machine_update_failed c0 c0-2 n 1",
 			"slipway_clusters Unknown 1", "slipway_cluster_condition c0 Available n 0", "slipway_cluster_condition c1 Available n 0",
 			"slipway_machine_not_ready c0 c0-0 n Unknown 1", "slipway_machine_not_ready c0 c0-1 n Running 1",
 			"slipway_cluster_replicas c1 n control_plane ready 2", "slipway_cluster_replicas c1 n worker up_to_date 5",
