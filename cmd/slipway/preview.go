@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/controllers/defaultnetwork"
+	"github.com/slipway-project/slipway/internal/controllers/machineupdate"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/workload"
 	"github.com/slipway-project/slipway/internal/providers/pools"
@@ -22,7 +23,7 @@ func simulatedControllers() []simulate.Controller {
 	for _, registered := range append(coreControllers(), register(defaultnetwork.Controller()), register(pools.DockerController()), register(pools.DevController())) {
 		all = append(all, registered.newStepper)
 	}
-	return all
+	return append(all, register(machineupdate.Controller(simulate.Nodes{})).newStepper)
 }
 
 // connectWorkloads connects to workload clusters until the context ends.

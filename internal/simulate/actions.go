@@ -23,7 +23,7 @@ type Action struct {
 	// Subject is the object that the controller reconciled, as "Kind namespace/name".
 	Subject string `json:"by"`
 	// Verb is a fixed text: "create", "delete", "scale", "evict", "cordon", "uncordon", "move
-	// leadership", "remove member", "let join" or "update", and "write" for others such as owner
+	// leadership", "remove member", "let join", "update in place" or "update", and "write" for others such as owner
 	// references and finalizers.
 	Verb string `json:"do"`
 	// Target is the changed object as "Kind namespace/name", or the name of an etcd member.
@@ -52,6 +52,8 @@ func (a Action) String() string {
 	switch a.Verb {
 	case "remove member":
 		return "remove etcd member " + target
+	case updateInPlace:
+		return strings.TrimSuffix("update "+target+" in place, at "+a.Version, ", at ")
 	case "let join":
 		return "allow " + target + " to join"
 	}
@@ -111,6 +113,7 @@ func (s *Simulator) recordAction(stepper *engine.Stepper, key types.NamespacedNa
 		describeApply(&action, target, applied.Object.Object)
 	case plan.Patch:
 		describePatch(&action, target, applied)
+		s.recordRestart(applied)
 	}
 	// Nodes and etcd members are named after Machines.
 	machine := types.NamespacedName{Namespace: target.Namespace, Name: target.Name}

@@ -21,6 +21,7 @@ import (
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -37,6 +38,8 @@ type ClusterEffect struct {
 	Machines []string `json:"replacedMachines,omitempty"`
 	// rollingOut are the objects that would replace them.
 	rollingOut []types.UID
+	// Ways cover the groups of machines with a strategy for updates in place.
+	Ways []Way `json:"ways,omitempty"`
 	// Changes are the changed fields of the Cluster's objects.
 	Changes []string `json:"changes,omitempty"`
 	// Refused explains why the Cluster cannot follow the class.
@@ -253,7 +256,7 @@ func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedNam
 		for _, action := range next.Planned {
 			ref := action.Target()
 			if after := s.Store.Find(ref.GroupKind(), client.ObjectKey{Namespace: ref.Namespace, Name: ref.Name}); after != nil {
-				s.addEffect(&effect, existing[ref], after)
+				s.addEffect(ctx, &effect, existing[ref], after)
 			}
 		}
 		s.addPoolMachines(&effect, existing)
@@ -263,7 +266,7 @@ func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedNam
 }
 
 // addEffect adds the changes of one object. A new template is compared with the one that it replaces.
-func (s *Simulator) addEffect(effect *ClusterEffect, before, after *unstructured.Unstructured) {
+func (s *Simulator) addEffect(ctx context.Context, effect *ClusterEffect, before, after *unstructured.Unstructured) {
 	kind := after.GroupVersionKind().GroupKind()
 	if before == nil {
 		if previous := after.GetAnnotations()[topology.ReplacesAnnotation]; previous != "" {
@@ -281,14 +284,17 @@ func (s *Simulator) addEffect(effect *ClusterEffect, before, after *unstructured
 		}
 	}
 	effect.Changes = append(effect.Changes, fields...)
+	replaces := func(changed bool) bool {
+		return releasesRollout(before, after) || changed && !s.chooseWay(ctx, effect, before, after)
+	}
 	switch {
 	case kind == schema.GroupKind{Group: clusterGroup, Kind: clusterv1.MachineDeploymentKind}:
 		old, changed := &clusterv1.MachineDeployment{}, &clusterv1.MachineDeployment{}
-		if fromUnstructured(before, old) && fromUnstructured(after, changed) && !machines.EqualTemplates(old.Spec.Template, changed.Spec.Template) {
+		if fromUnstructured(before, old) && fromUnstructured(after, changed) && replaces(!machines.EqualTemplates(old.Spec.Template, changed.Spec.Template)) {
 			effect.Workers += ptr.Deref(old.Status.Replicas, 0)
 			effect.rollingOut = append(effect.rollingOut, before.GetUID())
 		}
-	case strings.HasPrefix(kind.Group, "controlplane.") && replacesControlPlane(before, after):
+	case strings.HasPrefix(kind.Group, "controlplane.") && replaces(replacesControlPlane(before, after)):
 		object := contract.Object{Unstructured: before, Contract: contract.V1Beta2}
 		effect.ControlPlaneMachines += ptr.Deref(object.Replicas().Current, 0)
 		effect.rollingOut = append(effect.rollingOut, before.GetUID())
@@ -298,7 +304,7 @@ func (s *Simulator) addEffect(effect *ClusterEffect, before, after *unstructured
 // isBookkeeping reports whether the controllers choose the value of a field, not the author of the class.
 func isBookkeeping(path string) bool {
 	if strings.Contains(path, "metadata.labels") || strings.Contains(path, "metadata.annotations") || strings.HasPrefix(path, "spec.selector.") {
-		return strings.Contains(path, "slipway.dev/") || strings.Contains(path, clusterGroup+"/")
+		return strings.Contains(path, "slipway.dev/") && !strings.Contains(path, inplace.StrategyAnnotation) || strings.Contains(path, clusterGroup+"/")
 	}
 	return strings.HasPrefix(path, "metadata.") || strings.HasSuffix(path, "Ref.name")
 }

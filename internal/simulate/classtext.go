@@ -58,6 +58,7 @@ func (e ClusterEffect) text() string {
 	default:
 		out.WriteString("    changes nothing\n")
 	}
+	out.WriteString(WaysText(e.Ways, "    "))
 	for _, change := range slices.Compact(slices.Sorted(slices.Values(e.Changes))) {
 		out.WriteString("    " + change + "\n")
 	}

@@ -24,14 +24,14 @@ import (
 )
 
 // fakeManagementCluster is a simulator that serves as the real management cluster. It refuses to return
-// values of Secrets.
+// values of Secrets, except for updates in place.
 type fakeManagementCluster struct {
 	simulator *Simulator
 	crds      []*apiextensionsv1.CustomResourceDefinition
 }
 
 func (m fakeManagementCluster) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
-	if err := refuseSecretValues(object.GetObjectKind().GroupVersionKind().Kind, object); err != nil {
+	if err := refuseSecretValues(object.GetObjectKind().GroupVersionKind().Kind, object); err != nil && !strings.Contains(key.Name, "-update-") {
 		return err
 	}
 	return m.simulator.Store.Get(ctx, key, object, options...)

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
 
@@ -37,6 +38,10 @@ func TestMovesDuringChanges(t *testing.T) {
 			s.forceApply(t, "{apiVersion: cluster.x-k8s.io/v1beta2, kind: MachineDeployment, "+
 				"metadata: {namespace: default, name: demo-workers}, spec: {replicas: 3, "+rollout+"}}")
 			s.forceApply(t, "{apiVersion: cluster.x-k8s.io/v1beta2, kind: MachinePool, metadata: {namespace: default, name: demo-pool}, spec: {replicas: 4}}")
+		}},
+		"updates in place": {4, func(t *testing.T) *Simulator { return demoSimulator(t) }, func(t *testing.T, s *Simulator) {
+			s.forceApply(t, controlPlaneWith(inplace.Only, "version: v1.37.3"))
+			s.forceApply(t, workersInPlace)
 		}},
 		// A copy of the demo would give a MachineSet that returns its earlier UID.
 		"rotation": {25, func(t *testing.T) *Simulator { return createDemo(t) }, func(t *testing.T, s *Simulator) { s.forceApply(t, rotationRequest) }},

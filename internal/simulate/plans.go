@@ -46,6 +46,9 @@ func PlanCluster(ctx context.Context, options engine.StepperOptions, controllers
 	var plans []ControllerPlan
 	for _, controller := range controllers {
 		stepper := controller(options)
+		if stepper.Name() == updateController {
+			continue
+		}
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(stepper.Kind().GroupVersion().WithKind(stepper.Kind().Kind + "List"))
 		err := options.Cache.List(ctx, list, client.InNamespace(key.Namespace))

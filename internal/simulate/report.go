@@ -26,6 +26,8 @@ import (
 type Report struct {
 	// Actions are the actions on machines, in order, and optionally the actions that accompany them.
 	Actions []Action `json:"actions"`
+	// Ways are empty without a strategy for updates in place.
+	Ways []Way `json:"ways,omitempty"`
 	// Summaries cover each Cluster, control plane, MachineDeployment and MachinePool.
 	Summaries []Summary `json:"reached"`
 	// Pending are the objects that are not ready, with the reasons.
@@ -59,7 +61,7 @@ type PendingObject struct {
 
 // Report describes the current state. With all, it includes actions that are details.
 func (s *Simulator) Report(list bool) Report {
-	report := Report{Actions: []Action{}, Summaries: s.summaries(), Pending: s.pendingObjects()}
+	report := Report{Actions: []Action{}, Ways: s.ways.list, Summaries: s.summaries(), Pending: s.pendingObjects()}
 	for _, action := range s.actions {
 		if list || !action.Detail {
 			report.Actions = append(report.Actions, action)

@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -70,6 +71,7 @@ type Simulator struct {
 	actions            []Action
 	reconciles         map[reconcileKey]*lastReconcile
 	hosts              []Host
+	ways               wayLog
 	// blocked are the objects that the simulated infrastructure could not provision in the last round.
 	blocked []PendingObject
 	// untrackedChanges counts changes that no store shows.
@@ -87,7 +89,7 @@ type Simulator struct {
 	factsCache map[factsKey]cachedFacts
 }
 
-// Host is a host that the simulated infrastructure has created. Only its real provider knows details
+// Host is a host that the simulated infrastructure has created or updated. Only its real provider knows details
 // such as the image.
 type Host struct {
 	Machine types.NamespacedName
@@ -115,7 +117,7 @@ func New(options Options) (*Simulator, error) {
 	reader := trackingClient{store, s}
 	bench := engine.StepperOptions{
 		Scheme: options.Scheme, Cache: reader, APIReader: reader, Writer: store, Now: s.Now, OmitText: true,
-		Workloads: workloadConnections{s}, Operators: map[string]engine.Operator{etcd.System: etcdOperator{s}},
+		Workloads: workloadConnections{s}, Operators: map[string]engine.Operator{etcd.System: etcdOperator{s}, inplace.System: Nodes{}},
 	}
 	s.operators = bench.Operators
 	for _, controller := range options.Controllers {
@@ -230,6 +232,9 @@ func (s *Simulator) simulateEnvironment() error {
 	s.noteForeignPools()
 	for _, machine := range s.machineObjects() {
 		if err := s.releaseHooks(machine); err != nil {
+			return err
+		}
+		if err := s.followUpdate(machine); err != nil {
 			return err
 		}
 		if err := s.reconcileHost(machine); err != nil {

@@ -40,6 +40,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/machinedeployment"
 	"github.com/slipway-project/slipway/internal/controllers/machinepool"
 	"github.com/slipway-project/slipway/internal/controllers/machineset"
+	"github.com/slipway-project/slipway/internal/controllers/machineupdate"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/etcd"
@@ -58,7 +59,7 @@ func shippedControllers() []Controller {
 	return []Controller{
 		newController(cluster.Controller()), newController(kubeadmcontrolplane.Controller()), newController(machinedeployment.Controller()), newController(machineset.Controller()),
 		newController(machinepool.Controller()), newController(machine.Controller()), newController(kubeadmconfig.Controller()), newController(clusterresourceset.Controller()), newController(clusterresourceset.BindingController()),
-		newController(defaultnetwork.Controller()), newController(authorityrotation.Controller()),
+		newController(defaultnetwork.Controller()), newController(authorityrotation.Controller()), newController(machineupdate.Controller(Nodes{})),
 	}
 }
 

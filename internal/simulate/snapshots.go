@@ -14,6 +14,7 @@ import (
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
+	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
 // assumeSnapshot releases an upgrade that waits for a snapshot of etcd, because the simulation has no store.
@@ -28,6 +29,7 @@ func (s *Simulator) assumeSnapshot(cluster *clusterv1.Cluster) error {
 		note += ", although the last one failed: " + record.Failed.Problem
 	}
 	s.Notes = append(s.Notes, note)
+	s.ways.snapshots = append(s.ways.snapshots, cluster.UID)
 	slices.Sort(s.Notes)
 	object := s.Store.Find(clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind).GroupKind(), key)
 	_, err := s.Store.Modify(object, infrastructureManager, "", func(content map[string]any) {
@@ -41,11 +43,18 @@ func (s *Simulator) awaitsSnapshot(cluster *clusterv1.Cluster) bool {
 		if controlPlane.Namespace != cluster.Namespace || controlPlane.Name != cluster.Spec.ControlPlaneRef.Name {
 			continue
 		}
-		var versions []string
+		var present []string
 		for _, running := range controlPlane.Status.Versions {
-			versions = append(versions, running.Version)
+			present = append(present, running.Version)
 		}
-		return snapshots.DelaysUpgrade(cluster, controlPlane, versions)
+		return snapshots.DelaysUpgrade(cluster, controlPlane, present)
 	}
 	return false
+}
+
+// takesSnapshot reports whether a minor upgrade of a Cluster follows a snapshot.
+func (s *Simulator) takesSnapshot(cluster *clusterv1.Cluster, version string) bool {
+	record, hasPolicy := snapshots.RecordOf(cluster)
+	waived := versions.Full(cluster.Annotations[etcdv1.UpgradeWithoutSnapshotAnnotation]) == version
+	return hasPolicy && !waived && !record.Failed.Unsupported || slices.Contains(s.ways.snapshots, cluster.UID)
 }

@@ -44,6 +44,9 @@ func (r Report) Text() string {
 	if invented {
 		out.WriteString("* is named after an object that does not exist yet, so its final name will differ.\n")
 	}
+	if len(r.Ways) > 0 {
+		out.WriteString("\nWays:\n" + WaysText(r.Ways, "  "))
+	}
 	out.WriteString("\nReached:\n")
 	for _, summary := range r.Summaries {
 		fmt.Fprintf(&out, "  %s: %s\n", summary.Object, summary.Text)

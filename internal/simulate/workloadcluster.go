@@ -48,6 +48,8 @@ type host struct {
 	node, unreachable string
 	// stopped is true once the host is switched off.
 	stopped bool
+	// update is the ID of its last update in place.
+	update string
 }
 
 // controlPlaneComponents run as static pods on each control-plane host.
@@ -243,6 +245,7 @@ func (c *workloadCluster) becomeReady(h *host) error {
 }
 
 func staticPod(component string, h *host, now metav1.Time) *corev1.Pod {
+	tag := strings.ReplaceAll(h.version, "+", "_")
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: metav1.NamespaceSystem, Name: component + "-" + h.node,
@@ -250,7 +253,7 @@ func staticPod(component string, h *host, now metav1.Time) *corev1.Pod {
 			Annotations:     map[string]string{corev1.MirrorPodAnnotationKey: "simulated", "kubernetes.io/config.source": "file"},
 			OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Node", Name: h.node, UID: types.UID("node-" + h.node)}},
 		},
-		Spec: corev1.PodSpec{NodeName: h.node, Containers: []corev1.Container{{Name: component, Image: "registry.k8s.io/" + component + ":" + h.version}}},
+		Spec: corev1.PodSpec{NodeName: h.node, Containers: []corev1.Container{{Name: component, Image: "registry.k8s.io/" + component + ":" + tag}}},
 		Status: corev1.PodStatus{
 			Phase:      corev1.PodRunning,
 			Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue, LastTransitionTime: now}},
