@@ -41,15 +41,16 @@ func (t *tool) planCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "plan -f FILE...",
 		Short: "Show the effects of applying files, without applying them",
-		Long: `Show the effects of applying files: the changed fields, then the machines that would be created and
+		Long: `Show the effects of applying files: the changed fields, then the machines that would be created, updated and
 deleted, in order and with reasons, and the final state or the problem that prevents it. For a changed
 ClusterClass or one of its templates, and for Clusters that get another class, it shows the effects on
 each Cluster instead.
 
 The management cluster validates the files like "kubectl apply --server-side --dry-run=server". Then the
 controllers run in memory on a copy of its objects, with simulated infrastructure and nodes that always
-start. Nothing is written. Secrets are not read, except kubeconfigs, to connect to workload clusters, and
-stored revisions of classes. The plan does not show durations, or the work of infrastructure providers.
+start. Nothing is written. Secrets are not read, except kubeconfigs, to connect to workload clusters,
+stored revisions of classes, and the approved changes of running updates in place.
+The plan does not show durations, or the work of infrastructure providers.
 Machines on Hosts get the real Hosts, so the plan shows if there are too few.`,
 		Example: `  slipway plan -f upgrade.yaml
   slipway plan -f upgrade.yaml --field-manager upgrade --force-conflicts -o json

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
@@ -52,6 +53,10 @@ func testApplyPlan(t *testing.T, tool *tool, m *managementCluster) {
 		{name: "the name is taken", beforeWrite: func() error { return m.client.Create(ctx, configMap("a")) }, message: "ConfigMap a has changed"},
 		{name: "the last object appears", afterPlan: func() error { return m.client.Create(ctx, configMap("b")) }, message: "ConfigMap b has changed"},
 		{name: "another object changes", afterPlan: func() error { return patch(demo, `{"spec":{"paused":true}}`) }, message: "Cluster demo has changed"},
+		{name: "a strategy changes", message: "demo-control-plane has changed", afterPlan: func() error {
+			controlPlane := &controlplanev1.KubeadmControlPlane{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo-control-plane"}}
+			return patch(controlPlane, `{"metadata":{"annotations":{"slipway.dev/update-strategy":"Replace"}}}`)
+		}},
 		{name: "a write overtakes", beforeWrite: func() error { return patch(configMap("a"), `{"data":{"k":"x"}}`) }, message: "a has changed", values: "x"},
 		{name: "the second write fails", message: "wrote only ConfigMap a", values: "1", beforeWrite: func() error {
 			if writes++; writes == 2 {

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/engine/rotation"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -37,7 +38,8 @@ func (t *tool) rolloutCommand() *cobra.Command {
 sets spec.rollout.after to the current time. On Hosts, it first checks that there are enough.`, destructiveUse, restartChange),
 		t.rolloutVerbCommand("pause", "Pause a rollout",
 			`Pause a rollout. A MachineDeployment (spec.paused) keeps its number of machines but replaces none. For a
-KubeadmControlPlane (annotation cluster.x-k8s.io/paused), the controller stops all work.`, harmlessUse, pauseChange),
+KubeadmControlPlane (annotation cluster.x-k8s.io/paused), the controller stops all work.
+An update in place that has reached a node continues.`, harmlessUse, pauseChange),
 		t.rolloutVerbCommand("resume", "Resume a paused rollout", "Resume a rollout that slipway rollout pause has paused.", destructiveUse, resumeChange),
 	)
 }
@@ -143,6 +145,9 @@ func restartChange(object *unstructured.Unstructured, cluster *clusterv1.Cluster
 	}
 	if cause, resume := operations.PausedBy(object, cluster); cause != "" {
 		return nil, "", fmt.Errorf("%s is paused by %s; resume it first with: %s", title, cause, resume)
+	}
+	if refusal := rotation.StrategyRefusal(object); refusal != "" {
+		return nil, "", fmt.Errorf("a restart replaces all machines, but %s %s", title, refusal)
 	}
 	if text, _, _ := unstructured.NestedString(object.Object, "spec", "rollout", "after"); text != "" {
 		if after, err := time.Parse(time.RFC3339, text); err == nil && after.After(now) {

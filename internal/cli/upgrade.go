@@ -42,6 +42,7 @@ func (t *tool) upgradeClusterCommand() *cobra.Command {
 		Long: `Upgrade a cluster: first its control plane, then its MachineDeployments. For each, create a machine template
 with the new image, and set the version and the template in one write; the controllers then replace the
 machines. MachinePools get the new version and image directly. Other workers are listed and not upgraded.
+A Cluster with a ClusterClass gets the version in its topology.
 
 The command returns when the control plane is upgraded, with --wait when the workers are too. Run it again to
 resume an interrupted upgrade, or with another --image to replace machines with a wrong one. It validates the
@@ -181,8 +182,12 @@ func (t *tool) upgradeStage(ctx context.Context, m *managementCluster, flags upg
 	for _, note := range edits.Notes {
 		p.println("%s", note)
 	}
+	ofClass, err := t.forecastUpgrade(ctx, m, flags, u, edits)
+	if err != nil {
+		return err
+	}
 	var missing []machineimage.Build
-	if images := stage.Images(edits); len(images) > 0 {
+	if images := append(stage.Images(edits), ofClass...); len(images) > 0 {
 		check := imageCheck{names: images, from: flags.from, local: m.isLocal(), dryRun: flags.dryRun}
 		if missing, err = check.findBuilds(ctx, m.containerEngine(flags.target), t.printNote); err != nil {
 			return err
@@ -229,8 +234,10 @@ func (t *tool) printUpgrade(output format, u upgrade.Plan) error {
 		}
 	}
 	if output != formatJSON {
-		fmt.Fprintln(t.out, "# Apply with: kubectl apply --server-side --field-manager=upgrade --force-conflicts -f FILE\n"+
-			"# The workers are at the end; apply them when the control plane is upgraded.")
+		fmt.Fprintln(t.out, "# Apply with: kubectl apply --server-side --field-manager=upgrade --force-conflicts -f FILE")
+	}
+	if output != formatJSON && !u.OfClass() {
+		fmt.Fprintln(t.out, "# The workers are at the end; apply them when the control plane is upgraded.")
 	}
 	return printObjects(t.out, output, objects)
 }

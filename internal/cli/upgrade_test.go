@@ -284,7 +284,7 @@ func TestUpgradeRefusals(t *testing.T) {
 			objectOfKind(t, list, "KubeadmControlPlane").SetDeletionTimestamp(&now)
 			return list
 		}},
-		{name: "topology", change: func(list objects) objects {
+		{name: "topology", request: upgrade.Request{Version: "v1.37.1", Image: "a:b"}, change: func(list objects) objects {
 			setField(t, objectOfKind(t, list, "Cluster"), map[string]any{"classRef": map[string]any{"name": "quick"}, "version": "v1.36.3"}, "spec", "topology")
 			return list
 		}},

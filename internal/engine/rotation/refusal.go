@@ -24,6 +24,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
 // Refusal explains why a rotation of a Cluster's authorities could not succeed; empty if it can start.
@@ -32,7 +33,7 @@ func Refusal(ctx context.Context, reader client.Reader, cluster *clusterv1.Clust
 	if controlPlane == nil {
 		return problem, err
 	}
-	if problem := controlPlaneRefusal(controlPlane.Spec); problem != "" {
+	if problem := cmp.Or(controlPlaneRefusal(controlPlane.Spec), StrategyRefusal(controlPlane)); problem != "" {
 		return fmt.Sprintf("KubeadmControlPlane %s %s", controlPlane.Name, problem), nil
 	}
 	for _, purpose := range credentials.Purposes() {
@@ -115,6 +116,15 @@ func controlPlaneRefusal(spec controlplanev1.KubeadmControlPlaneSpec) string {
 	return joinRefusal(spec.KubeadmConfigSpec)
 }
 
+// StrategyRefusal continues a sentence about an owner that does not replace its Machines; empty if it does.
+func StrategyRefusal(owner metav1.Object) string {
+	if strategy, _ := inplace.StrategyOf(owner); strategy != inplace.Only {
+		return ""
+	}
+	return fmt.Sprintf("allows only updates in place; if the data on its machines may be lost, first set its annotation %s to %s (with a class, in the topology)",
+		inplace.StrategyAnnotation, inplace.IfPossible)
+}
+
 // joinRefusal finds settings with which new Machines would keep the old authorities.
 func joinRefusal(spec bootstrapv1.KubeadmConfigSpec) string {
 	if discovery := spec.JoinConfiguration.Discovery; discovery.File.KubeConfigPath != "" || len(discovery.BootstrapToken.CACertHashes) > 0 {
@@ -139,6 +149,9 @@ func workersRefusal(ctx context.Context, reader client.Reader, cluster *clusterv
 	sources := map[string]clusterv1.ContractVersionedObjectReference{}
 	for _, deployment := range deployments.Items {
 		if deployment.Spec.ClusterName == cluster.Name {
+			if problem := StrategyRefusal(&deployment); problem != "" {
+				return "MachineDeployment " + deployment.Name + " " + problem, nil
+			}
 			sources["MachineDeployment "+deployment.Name] = deployment.Spec.Template.Spec.Bootstrap.ConfigRef
 		}
 	}

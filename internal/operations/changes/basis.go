@@ -19,6 +19,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/simulate"
@@ -47,6 +48,7 @@ type version struct {
 	uid            types.UID
 	generation     int64
 	marked, paused bool
+	strategy       string
 	// waves has the metadata that decides when a Cluster follows its class.
 	waves string
 }
@@ -54,7 +56,8 @@ type version struct {
 func versionOf(object metav1.Object) version {
 	_, marked := object.GetAnnotations()[clusterv1.DeleteMachineAnnotation]
 	_, paused := object.GetAnnotations()[clusterv1.PausedAnnotation]
-	return version{uid: object.GetUID(), generation: object.GetGeneration(), marked: marked, paused: paused}
+	strategy := object.GetAnnotations()[inplace.StrategyAnnotation]
+	return version{uid: object.GetUID(), generation: object.GetGeneration(), marked: marked, paused: paused, strategy: strategy}
 }
 
 func (b *basis) versionOf(object *unstructured.Unstructured) version {

@@ -16,7 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
@@ -28,6 +30,8 @@ type Edit struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
 	Version   string `json:"version,omitempty"`
+	// InPlace has the values of the flag --in-place.
+	InPlace string `json:"inPlace,omitempty"`
 	// Replicas are numbers of machines by the ID of their Group.
 	Replicas map[string]int `json:"replicas,omitempty"`
 	// Values set variables of the class, as NAME=VALUE.
@@ -95,6 +99,9 @@ func (p Planner) PlanEdit(ctx context.Context, edit Edit) (*Proposal, error) {
 		return nil, fmt.Errorf("the objects of Cluster %s are not loaded; try again", p.only)
 	}
 	e := &editor{Edit: edit, tree: tree}
+	if e.strategy, err = upgrade.ParseStrategy(edit.InPlace); err != nil {
+		return nil, err
+	}
 	e.tree.Cluster = cluster.DeepCopy()
 	switch err = e.scale(); {
 	case err != nil:
@@ -106,12 +113,17 @@ func (p Planner) PlanEdit(ctx context.Context, edit Edit) (*Proposal, error) {
 		err = fmt.Errorf("Cluster %s has no class, and so no variables", p.only)
 	case edit.Version != "":
 		err = e.upgrade(clustertree.NewTemplateReader(ctx, p.Client, edit.Namespace))
+	case e.strategy != "":
+		e.setStrategy()
 	}
 	if err != nil {
 		return nil, err
 	}
 	if len(e.patches) == 0 {
 		return nil, errors.New("the cluster has these values already; change one of them")
+	}
+	if e.strategy != "" {
+		e.notes = append(e.notes, fmt.Sprintf("The update strategy %s stays for later changes.", e.strategy))
 	}
 	p.keepRevision = cluster.Annotations[topology.RevisionAnnotation] != ""
 	return p.Plan(ctx, append(e.templates, e.patches...), e.notes...)
@@ -120,6 +132,7 @@ func (p Planner) PlanEdit(ctx context.Context, edit Edit) (*Proposal, error) {
 // editor turns an Edit into writes, one for each object.
 type editor struct {
 	Edit
+	strategy           inplace.Strategy
 	tree               clustertree.Tree
 	templates, patches []Write
 	notes              []string
@@ -136,6 +149,7 @@ func (e *editor) patch(object clustertree.Object, change map[string]any) {
 		"apiVersion": object.Content()["apiVersion"], "kind": object.Kind,
 		"metadata": map[string]any{"namespace": object.GetNamespace(), "name": object.GetName()}, "spec": fields,
 	}}})
+	e.patches[len(e.patches)-1].Object.SetAnnotations((&unstructured.Unstructured{Object: change}).GetAnnotations())
 }
 
 func (e *editor) scale() error {
@@ -159,6 +173,9 @@ func (e *editor) scale() error {
 func (e *editor) editTopology(ctx context.Context, c client.Reader, before *clusterv1.Cluster) (err error) {
 	described := &e.tree.Cluster.Spec.Topology
 	described.Version = cmp.Or(e.Version, described.Version)
+	if err := (upgrade.Request{Version: versions.Full(described.Version), Strategy: e.strategy}).SetTopologyStrategy(e.tree, described); err != nil {
+		return err
+	}
 	class := &clusterv1.ClusterClass{}
 	if err := c.Get(ctx, topology.ClassOf(before), class); err != nil {
 		return err
@@ -181,7 +198,7 @@ func (e *editor) editTopology(ctx context.Context, c client.Reader, before *clus
 
 // upgrade changes the workers together with the control plane. Their controllers create no machine until that is upgraded.
 func (e *editor) upgrade(read clustertree.TemplateReader) error {
-	edits, err := upgrade.Request{Version: e.Version}.PlanEdits(e.tree, read)
+	edits, err := upgrade.Request{Version: e.Version, Strategy: e.strategy}.PlanEdits(e.tree, read)
 	if err != nil {
 		return err
 	}
@@ -198,4 +215,13 @@ func (e *editor) upgrade(read clustertree.TemplateReader) error {
 		}
 	}
 	return nil
+}
+
+func (e *editor) setStrategy() {
+	for _, owner := range upgrade.StrategyOwners(e.tree) {
+		if present, invalid := inplace.StrategyOf(owner); present != e.strategy || invalid != nil {
+			annotations := map[string]any{inplace.StrategyAnnotation: string(e.strategy)}
+			e.patch(owner, map[string]any{"metadata": map[string]any{"annotations": annotations}, "spec": map[string]any{}})
+		}
+	}
 }

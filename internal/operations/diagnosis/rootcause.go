@@ -93,7 +93,7 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 	if blocked := slices.IndexFunc(candidates, a.needsActionBelow); blocked >= 0 {
 		return &candidates[blocked], except(candidates[blocked])
 	}
-	if a.needsAction(object) || slices.ContainsFunc(object.Conditions, waitsForExtension) {
+	if a.needsAction(object) || updateOf(object) != nil || slices.ContainsFunc(object.Conditions, waitsForExtension) {
 		return nil, nil
 	}
 	if found := a.prerequisite(object, condition); found != nil && !visited[found.String()] && !isReady(*found) {
@@ -154,7 +154,7 @@ func isMissingReference(condition metav1.Condition) bool {
 }
 
 // rootReasons need action if they are the root cause. Otherwise the object may work in spite of them.
-var rootReasons = append([]string{machines.TemplateChangedReason}, missingReferenceReasons...)
+var rootReasons = append([]string{machines.TemplateChangedReason, clusterv1.InPlaceUpdateFailedReason}, missingReferenceReasons...)
 
 func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condition) Problem {
 	condition = a.evidence(object, condition)
@@ -174,7 +174,7 @@ var evidenceRules = []func(a analysis, object clustertree.Object, given metav1.C
 	},
 	pauseOrDeletion,
 	func(_ analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
-		return withoutEtcd(object)
+		return cmp.Or(withoutEtcd(object), updateOf(object))
 	},
 	failedTopology, failedWrite, missingReference, failedHealthCheck, specificProblem, specificUnknown,
 }

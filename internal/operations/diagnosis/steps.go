@@ -31,7 +31,7 @@ func ChangingCondition(all []metav1.Condition) *metav1.Condition {
 		clusterv1.RemediatingCondition, clusterv1.UpdatingCondition, clusterv1.RollingOutCondition, clusterv1.ScalingDownCondition, clusterv1.ScalingUpCondition,
 		clusterv1.CertificatesExpiringCondition, clusterv1.FieldsIgnoredCondition,
 	} {
-		if found := conditions.Find(all, name); found != nil && found.Status == metav1.ConditionTrue {
+		if found := conditions.Find(all, name); found != nil && (found.Status == metav1.ConditionTrue || found.Reason == clusterv1.InPlaceUpdateFailedReason) {
 			return found
 		}
 	}

@@ -34,6 +34,8 @@ func isCurrentStop(tree clustertree.Tree, owner clustertree.Object, condition me
 	switch {
 	case notObserved(owner) != nil || strategy == inplace.Replace:
 		return false
+	case awaitsTopology(tree, owner):
+		return false
 	case !strings.Contains(condition.Message, inplace.RetryAnnotation+"="):
 		return strategy == inplace.Only
 	}
@@ -42,9 +44,37 @@ func isCurrentStop(tree clustertree.Tree, owner clustertree.Object, condition me
 	corrected := ofWorkers && !slices.ContainsFunc(tree.MachineSetsOf(deployment), func(set clusterv1.MachineSet) bool {
 		return machines.EqualTemplates(set.Spec.Template, deployment.Spec.Template) && set.Status.ObservedGeneration >= set.Generation
 	})
-	return slices.ContainsFunc(tree.Machines, func(machine clusterv1.Machine) bool {
-		record := inplace.RecordOf(&machine)
-		return (record.Active() || record.Ended() && !corrected) && machine.Annotations[inplace.RetryAnnotation] != record.ID &&
-			strings.Contains(condition.Message, inplace.RetryAnnotation+"="+record.ID)
-	})
+	machine := StoppedMachine(tree, condition)
+	if machine == nil {
+		return false
+	}
+	record := inplace.RecordOf(machine)
+	return (record.Active() || !corrected) && machine.Annotations[inplace.RetryAnnotation] != record.ID
+}
+
+// awaitsTopology reports whether a correction in the topology may not have reached an object yet.
+func awaitsTopology(tree clustertree.Tree, owner clustertree.Object) bool {
+	if _, owned := owner.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]; !owned || tree.Cluster == nil {
+		return false
+	}
+	found := conditions.Find(tree.Cluster.Status.Conditions, clusterv1.TopologyReconciledCondition)
+	return found != nil && found.ObservedGeneration < tree.Cluster.Generation
+}
+
+// updateOf returns the condition of a Machine whose update in place runs or has failed. It explains the Machine's other conditions.
+func updateOf(object clustertree.Object) *metav1.Condition {
+	if object.GetDeletionTimestamp() != nil || inplace.RecordOf(object).Step == "" {
+		return nil
+	}
+	return findCondition(object.Conditions, func(c metav1.Condition) bool { return c.Type == clusterv1.UpdatingCondition && c.Message != "" })
+}
+
+// StoppedMachine returns the Machine whose update a problem asks to repeat; nil if there is none.
+func StoppedMachine(tree clustertree.Tree, condition metav1.Condition) *clusterv1.Machine {
+	for i := range tree.Machines {
+		if id := inplace.RecordOf(&tree.Machines[i]).ID; id != "" && strings.Contains(condition.Message, inplace.RetryAnnotation+"="+id) {
+			return &tree.Machines[i]
+		}
+	}
+	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/manifest"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -131,6 +132,16 @@ func TestGrowingControlPlaneIsNoOutage(t *testing.T) {
 	for second, want := range map[Tone]string{Busy: Changing, Bad: Unavailable, Good: Unavailable} {
 		if got := summarize(tree, true, []Life{{ControlPlane: true, Tone: Good}, {ControlPlane: true, Tone: second}}, now.Time); got.State != want {
 			t.Errorf("with a %s second machine: %s, want %s", second, got.State, want)
+		}
+	}
+}
+
+func TestLifeShowsUpdate(t *testing.T) {
+	for step, tone := range map[string]Tone{"Draining": Busy, "RolledBack": Bad} {
+		machine := &clusterv1.Machine{}
+		machine.Annotations = map[string]string{inplace.RecordAnnotation: `{"id":"a","change":"b","step":"` + step + `"}`}
+		if life := (Life{}).continued(machine, nil, time.Now()); life.Tone != tone || !strings.Contains(life.Update, "in place") {
+			t.Errorf("%s: got %s, %q", step, life.Tone, life.Update)
 		}
 	}
 }

@@ -14,9 +14,11 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 // Life is the time line of a machine. Objects record only the last transition of each condition, so a Life keeps the first one that
@@ -32,9 +34,13 @@ type Life struct {
 	Ready        time.Time `json:"ready,omitzero"`
 	Drained      time.Time `json:"drained,omitzero"`
 	Gone         time.Time `json:"gone,omitzero"`
+	// Update is the way of an outdated Machine, or the step of its update in place.
+	Update string `json:"update,omitempty"`
 
 	uid      types.UID
 	draining bool
+	// updated is the start of the last step of an update in place.
+	updated time.Time
 }
 
 // maxGone limits the deleted machines of a cluster.
@@ -63,7 +69,7 @@ func livesOf(tree clustertree.Tree, earlier []Life, now time.Time) (lives []Life
 	slices.SortStableFunc(lives, func(a, b Life) int { return a.Created.Compare(b.Created) })
 	for _, life := range earlier {
 		if _, gone := left[life.uid]; gone && len(lives) < len(tree.Machines)+maxGone {
-			if life.Gone, life.Tone = cmp.Or(life.Gone, now), Neutral; life.draining {
+			if life.Gone, life.Tone, life.Update = cmp.Or(life.Gone, now), Neutral, ""; life.draining {
 				life.Drained = cmp.Or(life.Drained, now)
 			}
 			lives = append(lives, life)
@@ -89,9 +95,15 @@ func (l Life) continued(machine *clusterv1.Machine, provided []metav1.Condition,
 			l.Drained = cmp.Or(l.Drained, deletion.WaitForNodeVolumeDetachStartTime.Time, deletion.WaitForPreTerminateHookStartTime.Time, now)
 		}
 	}
+	update := inplace.RecordOf(machine)
+	l.Update, l.updated = updateText(machine, update), cmp.Or(update.Since, l.updated)
 	switch deleted := machine.DeletionTimestamp; {
 	case deleted != nil && now.Sub(deleted.Time) < patience:
 		l.Tone = Busy
+	case deleted == nil && update.Active():
+		l.Tone = Busy
+	case update.Ended():
+		l.Tone = Bad
 	case deleted == nil && isTrue(own, clusterv1.ReadyCondition):
 		l.Tone = Good
 	case !l.Ready.IsZero(), now.Sub(l.Created) > patience, conditions.HasStatus(own, clusterv1.HealthCheckSucceededCondition, metav1.ConditionFalse):
@@ -100,6 +112,16 @@ func (l Life) continued(machine *clusterv1.Machine, provided []metav1.Condition,
 		l.Tone = Busy
 	}
 	return l
+}
+
+func updateText(machine *clusterv1.Machine, update inplace.Record) string {
+	if update.Step != "" && machine.DeletionTimestamp == nil {
+		return update.Message(machine)
+	}
+	if outdated := conditions.Find(machine.Status.Conditions, clusterv1.UpToDateCondition); outdated != nil && outdated.Status == metav1.ConditionFalse {
+		return "outdated: " + phrase.OneLine(outdated.Message)
+	}
+	return ""
 }
 
 // trueSince returns the time of the first of some conditions that is True.

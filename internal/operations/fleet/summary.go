@@ -165,7 +165,7 @@ func onlyGrows(list []metav1.Condition, lives []Life) bool {
 
 // isStalled also finds a blocked cluster after the event that reported it has expired.
 func isStalled(e remedy.Explanation, lives []Life, now time.Time) bool {
-	if len(e.Chain) == 0 || slices.ContainsFunc(lives, func(l Life) bool { return l.Tone == Busy || now.Sub(cmp.Or(l.Gone, l.Created)) < patience }) {
+	if len(e.Chain) == 0 || slices.ContainsFunc(lives, func(l Life) bool { return l.Tone == Busy || now.Sub(cmp.Or(l.Gone, l.updated, l.Created)) < patience }) {
 		return false
 	}
 	since := e.Chain[len(e.Chain)-1].Condition.LastTransitionTime

@@ -16,6 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
@@ -107,6 +108,11 @@ func TestCheckRollout(t *testing.T) {
 			`kubectl patch kubeadmcontrolplane cp --type merge -p '{"spec":{"rollout":{"strategy":{"type":"RollingUpdate","rollingUpdate":{"maxSurge":0}}}}}'`,
 			func(f *fleet) { f.group("cp", 3, ""); f.host("", "other") }},
 		{"single control plane", "only machine has all data", func(f *fleet) { f.group("cp", 1, "") }},
+		{"advice", "--in-place", func(f *fleet) { f.group("a", 1, "") }},
+		{"in place", "", func(f *fleet) {
+			f.group("cp", 1, "")
+			f.objects[1].SetAnnotations(map[string]string{inplace.StrategyAnnotation: string(inplace.IfPossible)})
+		}},
 		{"old machines go first", "", func(f *fleet) {
 			f.group("cp", 3, "maxSurge: 0")
 			f.group("a", 2, "maxSurge: 1, maxUnavailable: 50%")

@@ -18,6 +18,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
@@ -312,7 +313,7 @@ func (o Options) machineRows(tree clustertree.Tree, list []clusterv1.Machine) []
 
 // canGroup reports whether two Machines have the same state.
 func canGroup(a, b clusterv1.Machine) bool {
-	if machines.Deleting(&a) != machines.Deleting(&b) {
+	if machines.Deleting(&a) != machines.Deleting(&b) || inplace.RecordOf(&a).Step != inplace.RecordOf(&b).Step {
 		return false
 	}
 	for _, conditionType := range []string{clusterv1.ReadyCondition, clusterv1.AvailableCondition, clusterv1.UpToDateCondition, clusterv1.DeletingCondition} {

@@ -102,6 +102,9 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	if steps := a.forEtcd(cause); steps != nil {
 		return steps
 	}
+	if steps := a.forUpdate(cause); steps != nil {
+		return steps
+	}
 	if missing := a.missingReference(cause.Object); missing != nil && cause.Condition.Type != clusterv1.PausedCondition {
 		return append(suggestCreation(*missing), a.edit(cause.Object))
 	}

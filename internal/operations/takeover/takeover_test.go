@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 
@@ -185,4 +186,17 @@ func TestSwitchWaitsForProcesses(t *testing.T) {
 	expectError(t, c.undo(), "stands by")
 	c.Patience = time.Minute
 	c.must(c.undo())
+}
+
+func TestUndoRefusesUpdatesInPlace(t *testing.T) {
+	for kind, annotation := range map[string][2]string{
+		"Machine":           {inplace.RecordAnnotation, `{"id":"a","change":"b","step":"Updating"}`},
+		"MachineSet":        {inplace.RolloutAnnotation, `{"mixed":true}`},
+		"MachineDeployment": {inplace.StrategyAnnotation, string(inplace.Only)},
+	} {
+		c := newCluster(t, fmt.Sprintf(`{apiVersion: cluster.x-k8s.io/v1beta2, kind: %s, metadata: {namespace: team, name: z, annotations: {%s: %q}}}`,
+			kind, annotation[0], annotation[1]))
+		c.must(c.adopt())
+		expectError(t, c.undo(), annotation[0])
+	}
 }

@@ -35,6 +35,7 @@ type Request struct {
 
 // Plan lists the edits of an upgrade.
 type Plan struct {
+	// ControlPlane is the edit of the Cluster if that has a class.
 	ControlPlane Edit
 	Workers      []Edit
 	// Notes explain which objects stay unchanged.
@@ -64,6 +65,8 @@ type Edit struct {
 	// Strategy is the one after the edit; empty for objects that have none.
 	Strategy inplace.Strategy
 
+	// cluster has the new strategies in its topology; nil for other kinds.
+	cluster              *clusterv1.Cluster
 	setsStrategy         bool
 	versionPath, refPath []string
 }
@@ -82,6 +85,9 @@ func (e Edit) Summary() string {
 	if e.From == e.To && e.PoolImage != nil {
 		return fmt.Sprintf("%s stays at %s and uses image %s.", e.ObjectName(), e.To, e.Image)
 	}
+	if e.From == e.To && e.OldTemplate == e.NewTemplate {
+		return fmt.Sprintf("%s stays at %s.", e.ObjectName(), e.To) + e.strategyText()
+	}
 	if e.From == e.To {
 		return fmt.Sprintf("%s stays at %s and uses template %s.", e.ObjectName(), e.To, e.NewTemplate) + e.strategyText()
 	}
@@ -95,7 +101,10 @@ func (e Edit) Patch() map[string]any {
 	if e.OldTemplate != e.NewTemplate {
 		_ = unstructured.SetNestedField(body, e.NewTemplate, append(slices.Clone(e.refPath), "name")...)
 	}
-	if e.setsStrategy {
+	// An unchanged strategy is repeated: an apply without it would remove the one from the last upgrade.
+	if e.cluster != nil && e.setsStrategy {
+		e.addTopologyStrategies(body, true)
+	} else if e.cluster == nil && (e.setsStrategy || isInPlace(e.Strategy)) {
 		_ = unstructured.SetNestedField(body, string(e.Strategy), "metadata", "annotations", inplace.StrategyAnnotation)
 	}
 	return body
@@ -104,6 +113,9 @@ func (e Edit) Patch() map[string]any {
 // manifest returns the changed fields, for server-side apply.
 func (e Edit) manifest() *unstructured.Unstructured {
 	object := &unstructured.Unstructured{Object: e.Patch()}
+	if e.cluster != nil {
+		e.addTopologyStrategies(object.Object, false)
+	}
 	if e.OldTemplate != e.NewTemplate {
 		reference := maps.Clone(e.Ref)
 		reference["name"] = e.NewTemplate
@@ -120,6 +132,9 @@ func (r Request) PlanEdits(tree clustertree.Tree, read clustertree.TemplateReade
 	var u Plan
 	if err := r.validateCluster(tree); err != nil {
 		return u, err
+	}
+	if tree.Cluster.Spec.Topology.IsDefined() {
+		return r.planTopology(tree)
 	}
 	edit, err := controlPlaneEdit(tree.ControlPlane, r.Version)
 	if err != nil {
@@ -152,7 +167,7 @@ func (r Request) PlanEdits(tree clustertree.Tree, read clustertree.TemplateReade
 			continue
 		}
 		edit := deploymentEdit(deployment, r.Version)
-		if err := r.validateWorkers(&deployment, edit); err != nil {
+		if err := r.validateWorkers(&deployment, edit, tree.MachinesOfDeployment(&deployment)); err != nil {
 			return u, err
 		}
 		note, err := r.chooseTemplate(&edit, tree.Cluster, r.WorkersTemplate, "--workers-template", planned.get)
@@ -298,6 +313,9 @@ func (u Plan) Images() []string {
 
 // changedSince reports whether the object has changed since the edit was computed.
 func (e Edit) changedSince(live *unstructured.Unstructured) bool {
+	if e.cluster != nil {
+		return live.GetGeneration() != e.cluster.Generation
+	}
 	version, _, _ := unstructured.NestedString(contract.WithNormalVersion(live).Object, e.versionPath...)
 	template := ""
 	if e.refPath != nil {

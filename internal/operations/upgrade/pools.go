@@ -36,7 +36,8 @@ func (r Request) addPoolEdits(u *Plan, tree clustertree.Tree) error {
 			u.skipWorkers(edit.Kind.Kind, pool.Name, edit.From, "the object in its spec.template.spec.infrastructureRef does not exist, or you may not list its kind")
 		default:
 			note, err := r.choosePoolImage(&edit, infrastructure.Unstructured)
-			if err := cmp.Or(r.validateWorkers(&pool, edit), err, edit.validateImage(), r.chooseStrategy(u, &edit, &pool, poolObstacle)); err != nil {
+			err = cmp.Or(r.validateWorkers(&pool, edit, tree.MachinesOfSet(&pool)), err)
+			if err := cmp.Or(err, edit.validateImage(), r.chooseStrategy(u, &edit, &pool, poolObstacle)); err != nil {
 				return err
 			}
 			u.Workers = append(u.Workers, edit)

@@ -12,6 +12,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -36,14 +37,10 @@ func (e Edit) validateImage() error {
 
 // validateCluster returns an error if the upgrade of a cluster cannot start.
 func (r Request) validateCluster(tree clustertree.Tree) error {
-	namespace := operations.NamespaceFlag(tree.Cluster.Namespace)
 	title := fmt.Sprintf("Cluster %s/%s", tree.Cluster.Namespace, tree.Cluster.Name)
 	switch {
 	case tree.Cluster.DeletionTimestamp != nil:
 		return fmt.Errorf("%s is being deleted and cannot be upgraded", title)
-	case tree.Cluster.Spec.Topology.IsDefined():
-		return fmt.Errorf("%s uses a ClusterClass, which creates its templates; set the version there: %s",
-			title, shell.Command("kubectl patch cluster %s%s --type merge -p %s", tree.Cluster.Name, namespace, `{"spec":{"topology":{"version":"`+r.Version+`"}}}`))
 	case !tree.Cluster.Spec.ControlPlaneRef.IsDefined():
 		return fmt.Errorf("%s has no control plane to upgrade (spec.controlPlaneRef)", title)
 	case tree.ControlPlane == nil:
@@ -55,10 +52,13 @@ func (r Request) validateCluster(tree clustertree.Tree) error {
 		return fmt.Errorf("%s is paused by %s; resume it first with: %s", controlPlaneName(tree), cause, resume)
 	}
 	from := versions.Full(tree.ControlPlane.DesiredVersion())
-	if from == "" || from == r.Version {
+	if from == "" || from == r.Version || tree.Cluster.Spec.Topology.IsDefined() {
 		return nil
 	}
 	if correctsFailure(tree, r.Version) {
+		if versions.IsOlder(r.Version, from) {
+			return nil // the control plane has not run the version, so no worker has
+		}
 		return r.validateKubeletSkew(tree, from)
 	}
 	if err := validateVersionStep(controlPlaneName(tree), from, r.Version); err != nil {
@@ -177,7 +177,7 @@ func validateVersionStep(title, from, to string) error {
 }
 
 // validateWorkers returns an error if a MachineDeployment or MachinePool cannot be upgraded.
-func (r Request) validateWorkers(workers plan.Object, edit Edit) error {
+func (r Request) validateWorkers(workers plan.Object, edit Edit, members []clusterv1.Machine) error {
 	if edit.From == r.Version {
 		return nil
 	}
@@ -187,7 +187,9 @@ func (r Request) validateWorkers(workers plan.Object, edit Edit) error {
 	}
 	have, err := version.ParseSemantic(edit.From)
 	want, wantErr := version.ParseSemantic(r.Version)
-	if err == nil && wantErr == nil && want.LessThan(have) {
+	strategy, _ := inplace.StrategyOf(workers)
+	takenBack := isInPlace(strategy) && canReach(members, r.Version)
+	if err == nil && wantErr == nil && want.LessThan(have) && !takenBack {
 		return fmt.Errorf("%s is at %s, and %s is older: Kubernetes does not support downgrades; choose %s or newer%s", edit.ObjectName(), edit.From, r.Version, edit.From, rest)
 	}
 	return nil

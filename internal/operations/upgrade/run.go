@@ -82,13 +82,20 @@ func (u Upgrader) Run(ctx context.Context, stage Stage, edits Plan, wait time.Du
 			u.Key, to, took(), edits.ExceptSkipped(), shell.Quote(u.Key.Name), operations.NamespaceFlag(u.Key.Namespace))
 		return nil
 	}
+	var last clustertree.Tree
 	err = u.Wait(ctx, Phase{
 		Timeout: max(limit-u.Now().Sub(began), time.Second),
-		Steps:   func(tree clustertree.Tree) []diagnosis.Step { return Steps(tree, to) },
+		Steps: func(tree clustertree.Tree) []diagnosis.Step {
+			last = tree
+			return Steps(tree, to)
+		},
 		Problems: func(tree clustertree.Tree) []diagnosis.Problem {
 			return diagnosis.ActionFirst(diagnosis.ClusterProblems(tree), diagnosis.WorkerProblems(WithoutReplacedMachines(tree)))
 		},
 	})
+	if edits.OfClass() {
+		edits.skipWorkersBehind(last, to)
+	}
 	if err == nil {
 		u.Report("Cluster %s is at %s after %s%s.", u.Key, to, took(), edits.ExceptSkipped())
 	}

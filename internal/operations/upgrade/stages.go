@@ -38,7 +38,7 @@ func (u Upgrader) Stages(ctx context.Context, request Request, known []string, d
 		return nil, err
 	}
 	if tree.ControlPlane == nil || tree.Cluster.Spec.Topology.IsDefined() {
-		return []Stage{{Request: request}}, nil // Plan explains the problem
+		return []Stage{{Request: request}}, nil // Plan explains the problem, or the class has the stages
 	}
 	from := versions.Full(tree.ControlPlane.DesiredVersion())
 	path := upgradePath(from, request.Version, known)

@@ -33,6 +33,9 @@ func Steps(tree clustertree.Tree, to string) []diagnosis.Step {
 			list = append(list, poolUpgradeStep(tree, pool, to))
 		}
 	}
+	if tree.Cluster != nil && tree.Cluster.Spec.Topology.IsDefined() {
+		list = append(list, topologyStep(tree, to))
+	}
 	return list
 }
 

@@ -32,7 +32,7 @@ func (r Request) chooseStrategy(u *Plan, e *Edit, owner metav1.Object, obstacle 
 		if r.Strategy == inplace.Only && e.Needed() {
 			return notInPlace(e.ObjectName(), obstacle)
 		}
-		if r.Strategy == inplace.IfPossible && e.Needed() {
+		if (r.Strategy == inplace.IfPossible || isInPlace(u.ControlPlane.Strategy)) && e.Needed() {
 			u.addNote(fmt.Sprintf("%s is not updated in place: %s.", e.ObjectName(), obstacle))
 		}
 		return nil
@@ -44,6 +44,10 @@ func (r Request) chooseStrategy(u *Plan, e *Edit, owner metav1.Object, obstacle 
 	e.Strategy = cmp.Or(r.Strategy, present)
 	e.setsStrategy = e.Strategy != present || invalid != nil
 	return nil
+}
+
+func isInPlace(strategy inplace.Strategy) bool {
+	return strategy == inplace.Only || strategy == inplace.IfPossible
 }
 
 func notInPlace(object, obstacle string) error {
@@ -71,7 +75,7 @@ func (e Edit) strategyText() string {
 	switch {
 	case e.setsStrategy:
 		return fmt.Sprintf(" Its update strategy is now %s, and stays so for later changes.", e.Strategy)
-	case e.Strategy == inplace.Only || e.Strategy == inplace.IfPossible:
+	case isInPlace(e.Strategy):
 		return fmt.Sprintf(" Its update strategy is %s.", e.Strategy)
 	}
 	return ""
@@ -110,4 +114,19 @@ func (r Request) validateWorkerStrategies(tree clustertree.Tree) (err error) {
 		check(clustertree.MachinePoolKind.Kind, &pool, pool.Spec.Template.Spec.Version, poolObstacle)
 	}
 	return err
+}
+
+// HasInPlaceStrategy reports whether the control plane or a MachineDeployment prefers updates in place.
+func HasInPlaceStrategy(tree clustertree.Tree) bool {
+	return slices.ContainsFunc(StrategyOwners(tree), func(owner clustertree.Object) bool {
+		strategy, _ := inplace.StrategyOf(owner)
+		return strategy != inplace.Replace
+	})
+}
+
+// StrategyOwners returns the objects of a cluster that can have a strategy.
+func StrategyOwners(tree clustertree.Tree) []clustertree.Object {
+	return slices.DeleteFunc(tree.Objects(), func(object clustertree.Object) bool {
+		return object.Kind != clustertree.KubeadmControlPlaneKind.Kind && object.Kind != clustertree.MachineDeploymentKind.Kind
+	})
 }
