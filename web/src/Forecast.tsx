@@ -2,10 +2,10 @@
 
 import { Badge, Card, Limited, Notes } from "./parts";
 import { plural, withKeys } from "./text";
-import type { Action, Change, ClassForecast, Plan } from "./types";
+import type { Action, Change, ClassForecast, Plan, Way } from "./types";
 
 export function ForecastCards({ plan }: { plan: Plan }) {
-  const { changes, classes, mistakes, notes, unrest } = plan.forecast;
+  const { changes, classes, mistakes, notes, unrest, ways } = plan.forecast;
   return (
     <>
       <Notes list={classes?.mistakes ?? mistakes} className="notice bad" />
@@ -26,6 +26,11 @@ export function ForecastCards({ plan }: { plan: Plan }) {
       ) : (
         <>
           <Result plan={plan} />
+          {ways && (
+            <Card title="Ways of the machines">
+              <Ways ways={ways} />
+            </Card>
+          )}
           <Actions plan={plan} />
         </>
       )}
@@ -54,6 +59,23 @@ function Changed({ change }: { change: Change }) {
         </p>
       ))}
     </li>
+  );
+}
+
+function Ways({ ways }: { ways: Way[] }) {
+  return (
+    <Limited list={withKeys(ways)} first={12}>
+      {(shown) => (
+        <ul className="rows">
+          {shown.map(([key, way]) => (
+            <li key={key}>
+              <b>{way.object}</b>: <span className={way.inPlace ? "" : "bad"}>{way.text}</span>
+              {way.warnings && <p className="notice warn">{way.warnings.join(" ")}</p>}
+            </li>
+          ))}
+        </ul>
+      )}
+    </Limited>
   );
 }
 
@@ -128,6 +150,7 @@ function Effects({ forecast }: { forecast: ClassForecast }) {
                   ) : (
                     `replaces ${plural(effect.replacedControlPlaneMachines, "control-plane machine")} and ${plural(effect.replacedWorkers, "worker")}`
                   )}
+                  {effect.ways && <Ways ways={effect.ways} />}
                   <Notes list={effect.changes} />
                   {effect.postponed && <p>Changes that wait for an upgrade are not shown ({effect.postponed}).</p>}
                 </li>

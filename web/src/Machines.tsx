@@ -32,8 +32,9 @@ function TimeLine({ life }: { life: Life }) {
         <b>{life.name}</b>
         <div className="muted">
           {life.controlPlane ? "control plane" : "worker"} · {life.version}
-          {life.tone === "bad" && " · not ready"}
+          {life.tone === "bad" && (life.update ? " · needs attention" : " · not ready")}
         </div>
+        {life.update && <small>{life.update}</small>}
       </div>
       <ol>
         {steps.map((step) => {

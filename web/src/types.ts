@@ -68,6 +68,7 @@ export interface ClusterEffect {
   replacedControlPlaneMachines: number;
   replacedWorkers: number;
   replacedMachines?: string[];
+  ways?: Way[];
   changes?: string[];
   refused?: string;
   postponed?: string;
@@ -77,6 +78,7 @@ export interface Edit {
   namespace: string;
   name: string;
   version?: string;
+  inPlace?: string;
   replicas?: Record<string, number>;
   values?: string[];
 }
@@ -111,6 +113,7 @@ export interface FieldChange {
 export interface Forecast {
   changes: Change[] | null;
   actions: Action[] | null;
+  ways?: Way[];
   reached: Reached[] | null;
   open?: PendingObject[];
   classes?: ClassForecast;
@@ -148,6 +151,7 @@ export interface Life {
   ready?: string;
   drained?: string;
   gone?: string;
+  update?: string;
 }
 
 export interface Link {
@@ -259,6 +263,19 @@ export interface Update {
   session: Session;
   status: Status;
   items: Record<string, unknown>;
+}
+
+export interface Way {
+  object: string;
+  inPlace: boolean;
+  cause: string;
+  extension?: boolean;
+  drain?: boolean;
+  outage?: boolean;
+  irreversible?: boolean;
+  snapshot?: boolean;
+  text: string;
+  warnings?: string[];
 }
 
 export interface Why {
