@@ -45,8 +45,9 @@ func TestUpdateScenarios(t *testing.T) {
 
 func TestUpdateSeeds(t *testing.T) {
 	for _, seed := range []uint64{
-		13, // an update began while its rollout ended
-		27, // a process with a stale cache lifted the cordon after the drain
+		13,  // an update began while its rollout ended
+		27,  // a process with a stale cache lifted the cordon after the drain
+		391, // a replacement deleted a Machine whose conditions still showed its canceled update
 	} {
 		if result, err := testRunner(t).ForUpdates().Run(seed, false); err != nil || result.Violation != nil {
 			t.Errorf("%v\n%s", err, result)

@@ -42,6 +42,9 @@ func rollOutInPlace(s state) plan.Decision {
 	case obstacle != "" && strategy == inplace.Only && !s.onDelete:
 		return plan.Block(inplace.NotPossibleReason, inplace.NotPossibleMessage("the change needs new Machines: "+obstacle))
 	case obstacle != "" || strategy == inplace.Replace || s.onDelete:
+		if at := slices.IndexFunc(s.active, returnsToService); at >= 0 { // the MachineDeployment would delete it without a successor
+			return plan.Wait(clusterv1.InPlaceUpdatingReason, "the Machines are replaced when Machine "+s.active[at].Name+" is available")
+		}
 		refusal := inplace.Rollout{Mixed: mixed, Refused: machines.RolloutKey(s.Deployment, s.Now), Cause: obstacle}
 		return plan.Act(clusterv1.RollingOutReason, "", inplace.WriteRollout(s.MachineSet, refusal, "its Machines are replaced: "+cmp.Or(obstacle, "the strategy has changed")))
 	case pending != "":
@@ -59,6 +62,14 @@ func updatingMachine(s state) *clusterv1.Machine {
 		return s.active[at]
 	}
 	return nil
+}
+
+// returnsToService reports whether a Machine is unavailable only because of an update that has ended, or of minReadySeconds.
+func returnsToService(machine *clusterv1.Machine) bool {
+	isTrue := func(condition string) bool {
+		return conditions.HasStatus(machine.Status.Conditions, condition, metav1.ConditionTrue)
+	}
+	return !inplace.RecordOf(machine).OutOfService() && !machines.Available(machine) && (isTrue(clusterv1.UpdatingCondition) || isTrue(clusterv1.ReadyCondition))
 }
 
 func differs(s state, machine *clusterv1.Machine, template clusterv1.MachineTemplateSpec) bool {
