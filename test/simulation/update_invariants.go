@@ -21,6 +21,9 @@ const (
 	noticeTime   = longestFault + gracePeriod
 )
 
+// handoverTime is the longest time from the check of the quorum to a restart.
+const handoverTime = 130 * time.Second
+
 // peers returns the other Machines of the group that are not being deleted.
 func (u *updates) peers(machine metav1.Object) []*clusterv1.Machine {
 	return u.sim.invariants.machines(func(other *clusterv1.Machine) bool {
@@ -132,7 +135,7 @@ func (u *updates) checkControlPlaneStart(n *updatedNode, record inplace.Record) 
 		if m.Learner {
 			continue
 		}
-		if voters++; m.instance != n.instance && u.node(m.instance.name).seemsUp(gracePeriod) {
+		if voters++; m.instance != n.instance && u.node(m.instance.name).seemsUp(handoverTime) {
 			others++
 		}
 	}

@@ -51,7 +51,7 @@ var updateScenarios = map[string]scenario{
 	}},
 	// The permission to restart is from before the loss of another member.
 	"a member stops before a delayed restart": {drawSeed: 0x0ba50fcbf4556f83, start: large, steps: []Step{
-		at(0, onlyStep, 0, inBoth), at(5, killAtStep, 0, whenUpdating), at(5, pauseAtStep, 2*time.Minute, whenUpdating),
+		at(0, onlyStep, 0, inBoth), at(5, killAtStep, 0, whenUpdating), at(5, pauseAtStep, 135*time.Second, whenUpdating),
 		at(5, peerOffStep, 150*time.Second, whenUpdating), at(10, flagStep, 0, inControlPlane),
 	}},
 	// A missing worker does not count against the budget.

@@ -20,8 +20,9 @@ const (
 	// An action is given up after it has failed maxFailures times in a row, and the step is older than failureTimeout.
 	maxFailures    = 3
 	failureTimeout = time.Minute
-	// handoverLifetime is the time for which a control plane's permission to restart is valid.
-	handoverLifetime = time.Minute
+	// handoverLifetime is the time for which a control plane's permission to restart is valid. It is longer than the wait of Start for
+	// the endpoint, which each handover begins again.
+	handoverLifetime = 2 * time.Minute
 	// recoveryTimeout limits the wait for a Node after a failure. It may have been unhealthy before.
 	recoveryTimeout = time.Minute
 
