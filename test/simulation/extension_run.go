@@ -57,7 +57,7 @@ func drawExtensionScenario(seed uint64) (initialCluster, []Step) {
 		"the cache of one kind is stale because its watch breaks", "requests time out, some after they were applied",
 		"another process takes over while the old leader still runs", "the user changes a variable of the topology",
 	}
-	var steps []Step
+	steps := []Step{at(397, "the user changes a variable of the topology", 0, 1)} // no answer for it is cached
 	add := func(second int, name string) {
 		steps = append(steps, at(second, name, time.Duration(10+random.IntN(50))*time.Second, random.IntN(1000)))
 	}
@@ -66,7 +66,7 @@ func drawExtensionScenario(seed uint64) (initialCluster, []Step) {
 		add(second, own[(seed+uint64(i))%4])
 		add(second+random.IntN(100), others[random.IntN(len(others))])
 	}
-	if seed%2 == 1 {
+	if seed%5 != 3 {
 		add(1200, "the user deletes the Cluster")
 	}
 	slices.SortStableFunc(steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })

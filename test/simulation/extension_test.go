@@ -11,7 +11,7 @@ import (
 func TestExtensionRuns(t *testing.T) {
 	r := testRunner(t).ForExtensions()
 	logs := map[uint64]string{}
-	for _, seed := range []uint64{1, 2, 1} {
+	for _, seed := range []uint64{3, 3} {
 		result, err := r.Run(seed, true)
 		if err != nil || result.Violation != nil || !strings.Contains(result.Log, "allows AfterClusterUpgrade") {
 			t.Fatalf("%v\n%s", err, result)

@@ -18,14 +18,14 @@ var extensionMutants = []Mutant{
 		New:         `new(topology.Upgrade).Hold(input.Existing,`,
 	},
 	{
-		Name: "extension-undiscovered", Invariant: "each step follows its hook",
+		Name: "extension-undiscovered", Seed: 4, Invariant: "each step follows its hook",
 		Description: "an extension whose handlers are unknown counts as one without any",
 		File:        "internal/engine/extensions/handlers.go",
 		Old:         `case selected && !known:`,
 		New:         `case selected && !known && hook == "":`,
 	},
 	{
-		Name: "extension-garbage-allows", Invariant: "each step follows its hook",
+		Name: "extension-garbage-allows", Seed: 2, Invariant: "each step follows its hook",
 		Description: "a response without a status counts as a success",
 		File:        "internal/engine/extensions/calls.go",
 		Old:         `case response.Status != hooks.Success:`,
