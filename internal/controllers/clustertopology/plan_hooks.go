@@ -90,6 +90,10 @@ func nextHook(s Snapshot, upgrade topology.Upgrade) *hooks.Step {
 		return q.call(hooks.BeforeClusterCreate, hooks.LifecycleRequest{}, q.with(hooks.AfterControlPlaneInitialized))
 	case q.has(hooks.AfterControlPlaneInitialized) && (q.route.ControlPlaneStable || ptr.Deref(s.Cluster.Status.Initialization.ControlPlaneInitialized, false)):
 		return q.call(hooks.AfterControlPlaneInitialized, hooks.LifecycleRequest{}, q.without(hooks.AfterControlPlaneInitialized))
+	case q.has(hooks.AfterControlPlaneUpgrade) && q.step != "" && q.step == q.next:
+		return nil
+	case q.advances && q.next != "" && !(q.route.ControlPlaneStable && q.route.WorkersStable): // it corrects an upgrade in place that cannot end
+		return q.beforeStep()
 	case !q.route.ControlPlaneStable: // no version changes then
 		return nil
 	}
@@ -99,18 +103,14 @@ func nextHook(s Snapshot, upgrade topology.Upgrade) *hooks.Step {
 func (q sequence) upgradeHook() *hooks.Step {
 	current, workersDue := q.route.ControlPlane, q.route.WorkersStopAt(q.route.ControlPlane)
 	reached := hooks.LifecycleRequest{KubernetesVersion: current, UpgradePlan: q.route.UpgradePlan}
-	// Cluster API records no version.
-	allowed := q.has(hooks.AfterClusterUpgrade) && cmp.Or(q.upgrade, q.target) == q.target
 	switch {
-	case q.has(hooks.AfterControlPlaneUpgrade) && q.step != "" && q.step == q.next:
-		return nil
 	case q.has(hooks.AfterControlPlaneUpgrade) && q.step != "" && !versions.Same(q.step, current):
 		return q.write(q.without(hooks.AfterControlPlaneUpgrade, hooks.BeforeWorkersUpgrade, hooks.AfterWorkersUpgrade), "the allowed step was taken back")
 	case q.has(hooks.AfterControlPlaneUpgrade):
 		return q.call(hooks.AfterControlPlaneUpgrade, reached, q.without(hooks.AfterControlPlaneUpgrade))
 	case q.has(hooks.BeforeWorkersUpgrade) && !workersDue:
 		return q.write(q.without(hooks.BeforeWorkersUpgrade, hooks.AfterWorkersUpgrade), "the workers skip this version")
-	case workersDue && (q.has(hooks.BeforeWorkersUpgrade) || !q.has(hooks.AfterWorkersUpgrade) && (allowed || q.next == "")):
+	case workersDue && (q.has(hooks.BeforeWorkersUpgrade) || !q.has(hooks.AfterWorkersUpgrade) && (q.isAllowed() || q.next == "")):
 		return q.call(hooks.BeforeWorkersUpgrade, q.before(q.route.Workers, current), q.without(hooks.BeforeWorkersUpgrade).with(hooks.AfterWorkersUpgrade))
 	case q.has(hooks.AfterWorkersUpgrade) && (workersDue || !q.route.WorkersStable):
 		return nil
@@ -121,7 +121,19 @@ func (q sequence) upgradeHook() *hooks.Step {
 		return q.call(hooks.AfterClusterUpgrade, hooks.LifecycleRequest{KubernetesVersion: current}, q.without(hooks.AfterClusterUpgrade))
 	case q.next == "" || !q.advances && !workersDue:
 		return nil
-	case !allowed:
+	}
+	return q.beforeStep()
+}
+
+// isAllowed reports whether BeforeClusterUpgrade has succeeded. Cluster API records no version.
+func (q sequence) isAllowed() bool {
+	return q.has(hooks.AfterClusterUpgrade) && cmp.Or(q.upgrade, q.target) == q.target
+}
+
+// beforeStep returns the hooks before the next version of the control plane.
+func (q sequence) beforeStep() *hooks.Step {
+	current := q.route.ControlPlane
+	if !q.isAllowed() {
 		after := q.with(hooks.AfterClusterUpgrade)
 		after.upgrade = q.target
 		return cmp.Or(q.heldByAnnotation(), q.call(hooks.BeforeClusterUpgrade, q.before(current, q.target), after))

@@ -23,6 +23,7 @@ func TestHooksAfterChanges(t *testing.T) {
 		"begun by Cluster API":     {started, "", "", "v1.36.0", "v1.35.0", "v1.37.0", "", "call hook AfterControlPlaneUpgrade"},
 		"target raised halfway":    {"AfterClusterUpgrade", "v1.36.0", "", "v1.36.0", "v1.35.0", "v1.37.0", "", "call hook BeforeClusterUpgrade"},
 		"target raised at the end": {"AfterClusterUpgrade", "v1.36.0", "", "v1.36.0", "v1.36.0", "v1.37.0", "", "call hook AfterClusterUpgrade"},
+		"correction":               {started, "v1.36.0", "v1.36.0", "v1.36.0", "v1.35.0", "v1.36.1", "", "call hook BeforeClusterUpgrade"},
 		"annotation":               {"", "", "", "v1.35.0", "v1.35.0", "v1.36.0", runtimev1.BeforeUpgradeAnnotationPrefix + "/a", "/a is removed"},
 	} {
 		s := Snapshot{Cluster: &clusterv1.Cluster{}, Hooks: map[hooks.Hook]hooks.Progress{}}
@@ -34,7 +35,8 @@ func TestHooksAfterChanges(t *testing.T) {
 		for _, hook := range hooks.Lifecycle {
 			s.Hooks[hook] = hooks.Progress{Handlers: []hooks.Handler{{Name: "h.e"}}}
 		}
-		upgrade := topology.Upgrade{Route: topology.Route{ControlPlane: test.current, Workers: test.workers, ControlPlaneStable: true, WorkersStable: true}}
+		upgrade := topology.Upgrade{Route: topology.Route{ControlPlane: test.current, Workers: test.workers, WorkersStable: true}}
+		upgrade.Route.ControlPlaneStable = name != "correction"
 		if upgrade.Versions.ControlPlane = cmp.Or(test.next, test.current); test.next != "" {
 			upgrade.Route.ControlPlaneUpgrades = []hooks.UpgradeStep{{Version: test.next}}
 		}
