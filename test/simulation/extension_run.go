@@ -57,7 +57,7 @@ func drawExtensionScenario(seed uint64) (initialCluster, []Step) {
 		"the cache of one kind is stale because its watch breaks", "requests time out, some after they were applied",
 		"another process takes over while the old leader still runs", "the user changes a variable of the topology",
 	}
-	steps := []Step{at(397, "the user changes a variable of the topology", 0, 1)} // no answer for it is cached
+	steps := []Step{at(397, "the user edits a template of the class", 0, 0)} // no answer for it is cached
 	add := func(second int, name string) {
 		steps = append(steps, at(second, name, time.Duration(10+random.IntN(50))*time.Second, random.IntN(1000)))
 	}
