@@ -10,21 +10,20 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
-	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
-// mayCorrect reports whether an upgrade in place can get another version before it ends, which it never does after a failure. Hooks have
-// allowed only the earlier version, and are not called while machines change.
+// mayCorrect reports whether an upgrade in place can get another version before it ends, which it never does after a failure. The
+// controller then calls the hooks for that version.
 func mayCorrect(cluster *clusterv1.Cluster) bool {
 	for name := range cluster.Annotations {
 		if strings.HasPrefix(name, runtimev1.BeforeUpgradeAnnotationPrefix) {
 			return false
 		}
 	}
-	return len(hooks.Pending(cluster)) == 0
+	return true
 }
 
 func updatesInPlace(owner metav1.Object) bool {
