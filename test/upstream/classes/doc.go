@@ -10,10 +10,10 @@
 //
 // Every difference fails, unless deliberate_test.go lists it. The files in testdata contain the parts of the cases.
 //
-// The program manager/extension is a runtime extension. Both sides call it in TestExtensions, and bin/slipway runs it as a provider in
+// The program in ../manager is a runtime extension. Both sides call it in TestExtensions, and bin/slipway runs it as a provider in
 // TestExtensionBesideUp. It is in the manager's module, because Cluster API would change the versions of our template functions.
 //
-// The manager is the unmodified program of the version in manager/go.mod. Its webhooks listen on all addresses, so the test
+// The manager is the unmodified program of the version in ../manager/go.mod. Its webhooks listen on all addresses, so the test
 // runs in a network namespace that has only loopback. No Machines exist: on both sides, only the controllers of classes,
 // topologies and Clusters work. Upgrades are compared without pools, for which the manager needs a workload cluster.
 package classes

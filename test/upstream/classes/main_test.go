@@ -29,7 +29,7 @@ const (
 	// managerVariable names upstream's program, and moduleVariable the folder of its Go module.
 	managerVariable = "SLIPWAY_TEST_MANAGER"
 	moduleVariable  = "SLIPWAY_TEST_MANAGER_MODULE"
-	// extensionVariable names the program of manager/extension.
+	// extensionVariable names the program of ../manager.
 	extensionVariable = "SLIPWAY_TEST_EXTENSION"
 	// isolatedVariable marks the process in the network namespace.
 	isolatedVariable = "SLIPWAY_TEST_ISOLATED"

@@ -1,4 +1,4 @@
-# The components of manager/extension, as a vendor would publish them.
+# The components of ../manager, as a vendor would publish them.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {namespace: test-system, name: test, labels: {cluster.x-k8s.io/provider: runtime-extension-test}}

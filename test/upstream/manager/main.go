@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command extension is a runtime extension for tests, built on Cluster API's own server and types. It handles every hook, and appends
+// Command manager is in the module that pins the manager of Cluster API. It is a runtime
+// extension for tests, built on Cluster API's own server and types. It handles every hook, and appends
 // the calls with effects to the file in its setting "log". The annotation test/block of a Cluster names a hook that blocks.
 package main
 
