@@ -5,6 +5,7 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -51,9 +52,15 @@ func asJSON(t *testing.T, text string) json.RawMessage {
 	return data
 }
 
+// withInit repeats joinConfiguration for the first control plane.
+func withInit(t *testing.T, settings string) json.RawMessage {
+	t.Helper()
+	return asJSON(t, regexp.MustCompile(`join(Configuration: .*)`).ReplaceAllString(settings, "$0\ninit$1"))
+}
+
 func (w *workloadCluster) configureControlPlane(t *testing.T, settings string) {
 	t.Helper()
-	patch := fmt.Sprintf(`{"spec": {"kubeadmConfigSpec": %s}}`, asJSON(t, settings))
+	patch := fmt.Sprintf(`{"spec": {"kubeadmConfigSpec": %s}}`, withInit(t, settings))
 	w.management.mustKubectl("", "patch", "kubeadmcontrolplane", w.controlPlane(t).Name, "--type=merge", "-p", patch)
 }
 
@@ -79,7 +86,8 @@ func (w *workloadCluster) mustExec(t *testing.T, node, script string) string {
 func (w *workloadCluster) awaitMachines(t *testing.T, goal string, mayFail bool, problem func([]clusterv1.Machine) string) {
 	t.Helper()
 	start, last := time.Now(), map[string]inplace.Record{}
-	eventually(t, rolloutTimeout, goal, func() string {
+	changed := start
+	eventually(t, 2*rolloutTimeout, goal, func() string {
 		all, err := w.listMachines(t.Context())
 		if err != nil {
 			return err.Error()
@@ -87,6 +95,7 @@ func (w *workloadCluster) awaitMachines(t *testing.T, goal string, mayFail bool,
 		for _, machine := range all {
 			record, before := inplace.RecordOf(&machine), last[machine.Name]
 			if last[machine.Name] = record; record != before {
+				changed = time.Now()
 				t.Logf("%5.1f s %s: %s %s %s", time.Since(start).Seconds(), machine.Name, record.Step, record.Detail, record.Problem)
 			}
 			if record.Ended() && before.Active() && !mayFail {
@@ -94,7 +103,11 @@ func (w *workloadCluster) awaitMachines(t *testing.T, goal string, mayFail bool,
 				t.Fatalf("%s\n%s%v", record.Message(&machine), output, err)
 			}
 		}
-		return problem(all)
+		found := problem(all)
+		if found != "" && time.Since(changed) > 2*time.Minute {
+			t.Fatalf("%s: no progress for two minutes: %s", goal, found)
+		}
+		return found
 	})
 }
 

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -49,9 +50,10 @@ func TestHostsInPlace(t *testing.T) {
 	pool.step("upgrade", w.upgradeFullPool)
 	pool.step("pods", func(t *testing.T) { w.testPods(t, 2) })
 	pool.step("files", func(t *testing.T) {
-		w.configureWorkers(t, "added", nodeSettings)
+		const socket = "nodeRegistration: {criSocket: unix:///var/run/containerd/containerd.sock, " // as in the first template
+		w.configureWorkers(t, "added", strings.Replace(nodeSettings, "nodeRegistration: {", socket, 1))
 		w.awaitUpdated(t, onlyWorkers+hasNodeSettings)
-		w.configureWorkers(t, "removed", "files: [{path: /etc/motd, content: other}]")
+		w.configureWorkers(t, "removed", "files: [{path: /etc/motd, content: other}]\njoinConfiguration: {"+socket+"}}")
 		w.awaitUpdated(t, onlyWorkers+"test ! -e /etc/demo/name; grep Debian /etc/issue; grep -x other /etc/motd")
 	})
 	pool.deleteAndCompare("home")

@@ -50,7 +50,7 @@ func TestInPlaceSingle(t *testing.T) {
 	r.stage("the new API server does not start", func(t *testing.T) {
 		w.configureControlPlane(t, nodeSettings+"clusterConfiguration: {apiServer: {extraArgs: [{name: misspelled, value: hunter2}]}}")
 		w.awaitStep(t, inplace.Failed, "kube-apiserver", "--misspelled", "the new etcd has started")
-		w.configureControlPlane(t, "{files: null, clusterConfiguration: {apiServer: null}}")
+		w.configureControlPlane(t, "{files: null, clusterConfiguration: null}")
 		w.awaitUpdated(t, "test ! -e /etc/demo/name; grep Debian /etc/issue")
 		w.expectVersions(t, true, talkTo)
 	})
@@ -71,5 +71,5 @@ func (w *workloadCluster) upgradeControlPlane(t *testing.T, settings string) {
 		"spec": {"template": {"spec": {"customImage": %q}}}}`
 	const patch = `{"spec": {"version": %q, "machineTemplate": {"spec": {"infrastructureRef": {"name": "next"}}}, "kubeadmConfigSpec": %s}}`
 	w.management.mustKubectl(fmt.Sprintf(template, containers.NodeImage(talkTo)), "create", "-f", "-")
-	w.management.mustKubectl("", "patch", "kubeadmcontrolplane", w.controlPlane(t).Name, "--type=merge", "-p", fmt.Sprintf(patch, talkTo, asJSON(t, settings)))
+	w.management.mustKubectl("", "patch", "kubeadmcontrolplane", w.controlPlane(t).Name, "--type=merge", "-p", fmt.Sprintf(patch, talkTo, withInit(t, settings)))
 }

@@ -32,6 +32,7 @@ install_programs() {
   # A failed attempt may have left files that this one does not have.
   [ ! -e "$new/damaged" ] || each "$old/paths" undo_earlier
   store "$old/dirty" ""
+  [ -e "$new/images.tar" ] || each "$old/images" restore_image
   [ ! -e "$new/images.tar" ] || import_images
   each "$new/programs" install_program
 }
