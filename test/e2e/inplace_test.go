@@ -25,7 +25,7 @@ const (
 joinConfiguration: {nodeRegistration: {kubeletExtraArgs: [{name: max-pods, value: "77"}, {name: eviction-hard, value: "nodefs.available<0%"}]}}
 files:
 - {path: /etc/demo/name, permissions: "0600", content: "{{ ds.meta_data.local_hostname }}"}
-- {path: /etc/demo/audit.yaml, content: "{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None}]}"}
+- {path: /etc/demo/audit.yaml, content: "apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: None}]"}
 - {path: /etc/issue, owner: "12:34", encoding: base64, content: ZGVtbwo=}
 `
 	controlPlaneSettings = nodeSettings + `

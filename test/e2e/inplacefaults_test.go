@@ -36,13 +36,14 @@ func TestInPlaceFaults(t *testing.T) {
 	m.waitUntilReady()
 	m.mustSlipway("create", "cluster", "demo", "--kubernetes-version", talkFrom, "--control-plane-machine-count", "3", "--worker-machine-count", "1", "--wait")
 	w := m.waitForCluster(keyOf("demo"), 3, 1)
-	r, expectSame := &recoveryTest{managementCluster: m, w: w}, w.markMachines(t)
+	expectSame := w.markMachines(t)
 	w.chooseInPlace()
-	r.stage("kills", w.testKilledUpdates)
-	r.stage("obstacles", w.testObstacles)
+	m.step("kills", w.testKilledUpdates)
+	m.step("obstacles", w.testObstacles)
 	expectSame(t)
-	r.stage("equal to new machines", w.testEqualToNew)
-	r.deleteCluster()
+	m.step("equal to new machines", w.testEqualToNew)
+	m.recordVolumes()
+	m.mustSlipway("delete", "cluster", "demo", "--wait")
 }
 
 // testKilledUpdates kills the unit on one control plane, the management process for another, and the third itself.

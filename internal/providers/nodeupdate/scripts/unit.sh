@@ -180,6 +180,14 @@ refuse_after_new_etcd() {
   if [ -e "$old/crossing" ]; then put_manifests "$old/tree$manifests"; rm "$old/crossing"; fi
 }
 
+switch_back() {
+  restart_runtime
+  each "$old/images" restore_image
+  stop_components true
+  put_manifests "$old/tree$manifests"
+  restart_static_pods
+}
+
 backward() {
   [ -e "$old/dirty" ] || return 0
   refuse_after_new_etcd
@@ -187,11 +195,7 @@ backward() {
   each "$old/paths" restore
   # After a reboot, the services run with the files of that moment.
   if [ -e "$old/disturbed" ] || [ "$(get "$new/starts")" != 1 ]; then
-    restart_runtime
-    each "$old/images" restore_image
-    stop_components true
-    put_manifests "$old/tree$manifests"
-    restart_static_pods
+    once switch_back
     # A worker is as before also if the API is down.
     start_and_check true
   else
