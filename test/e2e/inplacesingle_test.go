@@ -50,7 +50,7 @@ func TestInPlaceSingle(t *testing.T) {
 	r.stage("the new API server does not start", func(t *testing.T) {
 		w.configureControlPlane(t, nodeSettings+"clusterConfiguration: {apiServer: {extraArgs: [{name: misspelled, value: hunter2}]}}")
 		w.awaitStep(t, inplace.Failed, "kube-apiserver", "--misspelled", "the new etcd has started")
-		w.configureControlPlane(t, "{files: null, clusterConfiguration: null}")
+		w.configureControlPlane(t, "{files: null, clusterConfiguration: {apiServer: {extraArgs: null}}}")
 		w.awaitUpdated(t, "test ! -e /etc/demo/name; grep Debian /etc/issue")
 		w.expectVersions(t, true, talkTo)
 	})
