@@ -98,7 +98,7 @@ func (w *workloadCluster) awaitMachines(t *testing.T, goal string, mayFail bool,
 				changed = time.Now()
 				t.Logf("%5.1f s %s: %s %s %s", time.Since(start).Seconds(), machine.Name, record.Step, record.Detail, record.Problem)
 			}
-			if record.Ended() && before.Active() && !mayFail {
+			if record.Problem != "" && before.Problem == "" && before.Active() && !mayFail {
 				output, err := w.exec(t, machine.Status.NodeRef.Name, "journalctl --no-pager --lines=60 --unit="+access.UpdateUnit)
 				t.Fatalf("%s\n%s%v", record.Message(&machine), output, err)
 			}

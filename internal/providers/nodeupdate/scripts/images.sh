@@ -41,12 +41,16 @@ copy_layer() {
   if [ ! -d "$from" ] || [ ! -d "$to" ]; then fail "containerd names no folder for the layer $1; it must use the snapshotter overlayfs"; fi
   cp -al "$from/." "$to" 2>/dev/null || cp -a --remove-destination "$from/." "$to"
   sync -f "$to"
-  add "$dir/layers" "$1"
   ctr snapshots commit "$1" slipway-update
 }
 
 copy_layers() {
   staged snapshots list >"$new/layers"
+  # containerd may be about to collect the layers of a canceled attempt. ctr gives new snapshots this label by itself.
+  while read -r layer _; do
+    case $layer in sha256:*) add "$dir/layers" "$layer" ;; *) continue ;; esac
+    ctr snapshots label "$layer" containerd.io/gc.root=slipway-update >/dev/null 2>&1 || true
+  done <"$new/layers"
   ctr snapshots list >"$new/present"
   copied=true
   while [ -n "$copied" ]; do
