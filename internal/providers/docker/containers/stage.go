@@ -85,7 +85,7 @@ func (c *Client) stage(ctx context.Context, spec StageSpec) error {
 	if err != nil {
 		return err
 	}
-	if found = strings.TrimPrefix(strings.TrimSpace(found), "Kubernetes "); spec.Programs && release(found) != release(spec.Version) {
+	if found = strings.TrimPrefix(strings.TrimSpace(found), "Kubernetes "); spec.Programs && withoutBuild(found) != withoutBuild(spec.Version) {
 		return fmt.Errorf("it has Kubernetes %.40q; set customImage to an image of %s", found, spec.Version)
 	}
 	argv := []string{"/bin/sh", "-c", stageScript, "sh", "/node" + spec.Folder, strconv.FormatBool(spec.Programs)}
@@ -96,8 +96,8 @@ func (c *Client) stage(ctx context.Context, spec StageSpec) error {
 	return err
 }
 
-// release returns a version without its build.
-func release(version string) string {
+// withoutBuild turns v1.37.1+a into 1.37.1.
+func withoutBuild(version string) string {
 	version, _, _ = strings.Cut(strings.TrimPrefix(version, "v"), "+")
 	return version
 }
