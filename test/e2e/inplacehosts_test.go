@@ -50,6 +50,7 @@ func TestHostsInPlace(t *testing.T) {
 	pool.step("upgrade", w.upgradeFullPool)
 	pool.step("pods", func(t *testing.T) { w.testPods(t, 2) })
 	pool.step("files", func(t *testing.T) {
+		w.chooseInPlace()
 		const socket = "nodeRegistration: {criSocket: unix:///var/run/containerd/containerd.sock, " // as in the first template
 		w.configureWorkers(t, "added", strings.Replace(nodeSettings, "nodeRegistration: {", socket, 1))
 		w.awaitUpdated(t, onlyWorkers+hasNodeSettings)
