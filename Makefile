@@ -220,11 +220,11 @@ e2e: images test-containers test-e2e ## run the tests on containers (20 minutes)
 e2e-long: export SLIPWAY_E2E_UPGRADE := 1
 e2e-long: s3-server images from-images test-containers test-e2e test-engines e2e-hosts e2e-pivot e2e-aws e2e-adopt ## add upgrades, faults, clusterctl, hosts, pivots, AWS and adopt
 
-e2e-hosts: prerequisites build gotest ## create, upgrade, repair and delete a cluster on six empty hosts, give a host faults, and lose a quorum (30 minutes)
+e2e-hosts: prerequisites build gotest ## create, upgrade, repair and delete a cluster on six empty hosts, give a host faults, and lose a quorum (40 minutes)
 	@hack/prerequisites tests
 	SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_HOSTS=1 SLIPWAY_E2E_VERSION=$(VERSION) $(GOTEST) -count=1 -timeout 90m -v -run '$(or $(RUN),TestHosts.)' ./test/e2e
 
-e2e-pivot: images from-images gotest ## let a cluster of containers and one on hosts upgrade and repair themselves (35 minutes)
+e2e-pivot: images from-images gotest ## let a cluster of containers and one on hosts upgrade and repair themselves (40 minutes)
 	@hack/prerequisites tests
 	SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_PIVOT=1 SLIPWAY_E2E_VERSION=$(VERSION) $(GOTEST) -count=1 -timeout 90m -v -run '$(or $(RUN),TestPivot)' ./test/e2e
 
