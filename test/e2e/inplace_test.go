@@ -40,7 +40,8 @@ clusterConfiguration:
 )
 
 func (w *workloadCluster) chooseInPlace() {
-	w.management.mustKubectl("", "annotate", "kubeadmcontrolplanes,machinedeployments", "--all", "--overwrite", inplace.StrategyAnnotation+"="+string(inplace.Only))
+	w.management.mustKubectl("", "annotate", "kubeadmcontrolplanes,machinedeployments", "--all", "--overwrite",
+		inplace.StrategyAnnotation+"="+string(inplace.Only))
 }
 
 func asJSON(t *testing.T, text string) json.RawMessage {

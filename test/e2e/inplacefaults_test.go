@@ -115,7 +115,8 @@ func (w *workloadCluster) testObstacles(t *testing.T) {
 
 // describeNode prints manifests, flags, files, programs and images without the node's name and address, and etcd's first members.
 const describeNode = `shopt -s nullglob; {
-texts=(/etc/kubernetes/{manifests,kubelet.conf.d}/* /var/lib/kubelet/*.{yaml,env} /etc/default/kubelet /etc/containerd/*.toml /etc/demo/* /etc/issue* /kind/version)
+texts=(/etc/kubernetes/{manifests,kubelet.conf.d}/* /var/lib/kubelet/*.{yaml,env} /etc/default/kubelet /etc/containerd/*.toml
+	/etc/demo/* /etc/issue* /kind/version)
 grep -n '' "${texts[@]}" | sed -E '/^[^:]*etcd.yaml/s/:[0-9]+:/:/'
 find /etc/kubernetes /etc/systemd/system "${texts[@]}" ! -type d ! -name super-admin.conf -printf '%p %m %U:%G\n'
 sha256sum /usr/bin/kubelet /usr/local/*bin/* /opt/cni/bin/* /etc/systemd/system/{kubelet,containerd}.service

@@ -45,7 +45,8 @@ func routeOf(s *state, machine *machineState) route.Route {
 		Version: machine.Spec.Version, FailureDomain: machine.Spec.FailureDomain, Bootstrap: route.ConfigPart(withoutAdditions(machine.Config.Spec, wanted)),
 	}
 	change.To = route.Target{Version: s.ControlPlane.Spec.Version, FailureDomain: machine.Spec.FailureDomain, Bootstrap: route.ConfigPart(wanted)}
-	change.From.Infrastructure, change.To.Infrastructure = route.Parts(machine.Infrastructure.Object, s.Template.Value, contract.TemplateRevision(s.Template.Value))
+	change.From.Infrastructure, change.To.Infrastructure = route.Parts(machine.Infrastructure.Object, s.Template.Value,
+		contract.TemplateRevision(s.Template.Value))
 	return change.Route(s.Answers[machine.Name])
 }
 

@@ -69,7 +69,8 @@ func rolloutDifferences(s *Snapshot, set *clusterv1.MachineSet, deployment *clus
 	case len(differences) > 0 || !rollout.Mixed:
 		return differences
 	}
-	differences = machines.MachineDifferences(s.Machine, route.PartOf(s.Bootstrap.Object).Template, route.PartOf(s.Infrastructure.Object).Template, set.Spec.Template)
+	differences = machines.MachineDifferences(s.Machine,
+		route.PartOf(s.Bootstrap.Object).Template, route.PartOf(s.Infrastructure.Object).Template, set.Spec.Template)
 	if len(differences) > 0 || inplace.RecordOf(s.Machine).OutOfService() {
 		differences = append(differences, route.Route{}.Way())
 	}

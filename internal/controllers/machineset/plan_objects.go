@@ -99,7 +99,8 @@ func updateInPlace(s state) []plan.Action {
 	fields := append([]string{"/metadata/labels", "/metadata/annotations"}, machines.InPlaceFields("/spec")...)
 	var updates []plan.Action
 	for _, machine := range s.owned {
-		if patch, needed := plan.SyncFields(machineKind, machine, keepRecord(wanted, machine), name, "the template of its MachineSet requires it", fields...); needed {
+		patch, needed := plan.SyncFields(machineKind, machine, keepRecord(wanted, machine), name, "the template of its MachineSet requires it", fields...)
+		if needed {
 			updates = append(updates, patch)
 		}
 	}

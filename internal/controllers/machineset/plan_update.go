@@ -46,7 +46,8 @@ func rollOutInPlace(s state) plan.Decision {
 			return plan.Wait(clusterv1.InPlaceUpdatingReason, "the Machines are replaced when Machine "+s.active[at].Name+" is available")
 		}
 		refusal := inplace.Rollout{Mixed: mixed, Refused: machines.RolloutKey(s.Deployment, s.Now), Cause: obstacle}
-		return plan.Act(clusterv1.RollingOutReason, "", inplace.WriteRollout(s.MachineSet, refusal, "its Machines are replaced: "+cmp.Or(obstacle, "the strategy has changed")))
+		return plan.Act(clusterv1.RollingOutReason, "",
+			inplace.WriteRollout(s.MachineSet, refusal, "its Machines are replaced: "+cmp.Or(obstacle, "the strategy has changed")))
 	case pending != "":
 		return plan.Wait(clusterv1.InPlaceUpdatingReason, pending).RecheckAt(s.Now.Add(hooks.HandlersRecheck))
 	case !machines.EqualTemplates(s.MachineSet.Spec.Template, s.Deployment.Spec.Template):

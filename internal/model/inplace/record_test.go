@@ -11,7 +11,7 @@ import (
 
 // The ID reaches scripts on nodes, and the change the name of a Secret.
 func FuzzRecordOf(f *testing.F) {
-	for _, seed := range []string{`{"id":"a1","change":"b2","step":"Updating"}`, `{"id":"a/../b","change":"b","step":"Updating"}`, `{"step":"Later"}`, `null`, `{`} {
+	for _, seed := range []string{`{"id":"a","change":"2","step":"Updating"}`, `{"id":"a/../b","change":"b","step":"Updating"}`, `{"step":"Later"}`, `null`, `{`} {
 		f.Add(seed)
 	}
 	tokens := regexp.MustCompile(`^[a-z0-9]+ [a-z0-9]+$`)

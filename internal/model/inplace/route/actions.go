@@ -113,7 +113,8 @@ func (p Part) Write(object *contract.Object) []plan.Action {
 	if p.Template == "" && equality.Semantic.DeepEqual(spec, current.Spec) {
 		return nil
 	}
-	return []plan.Action{plan.Patch{Ref: plan.RefTo(object.GroupVersionKind(), object), Reason: "its Machine is updated in place", Operations: []plan.PatchOperation{
+	ref := plan.RefTo(object.GroupVersionKind(), object)
+	return []plan.Action{plan.Patch{Ref: ref, Reason: "its Machine is updated in place", Operations: []plan.PatchOperation{
 		{Op: "test", Path: "/metadata/uid", Value: string(object.GetUID())},
 		{Op: "test", Path: "/metadata/resourceVersion", Value: object.GetResourceVersion()},
 		{Op: "add", Path: "/metadata/annotations", Value: annotations},

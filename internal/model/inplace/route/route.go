@@ -97,7 +97,8 @@ func (c Change) Fields() string {
 	if c.From.FailureDomain != c.To.FailureDomain {
 		fields = append(fields, "failureDomain")
 	}
-	return plan.JoinFirst(slices.Concat(fields, changedFields(c.From.Bootstrap, c.To.Bootstrap), changedFields(c.From.Infrastructure, c.To.Infrastructure)), 3, ", ")
+	fields = slices.Concat(fields, changedFields(c.From.Bootstrap, c.To.Bootstrap), changedFields(c.From.Infrastructure, c.To.Infrastructure))
+	return plan.JoinFirst(fields, 3, ", ")
 }
 
 // Way describes the Route in a message about its Machine.
