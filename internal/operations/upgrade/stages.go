@@ -31,7 +31,7 @@ type Stage struct {
 }
 
 // Stages returns the way to the requested version through the known ones. It begins with the present version if that rollout was
-// interrupted or is not complete, except in a dry run.
+// interrupted or is not complete, except in a dry run. It waits for Pods of the control plane that are starting.
 func (u Upgrader) Stages(ctx context.Context, request Request, known []string, dryRun bool) ([]Stage, error) {
 	tree, err := u.ReadTree(ctx)
 	if err != nil {
@@ -46,7 +46,13 @@ func (u Upgrader) Stages(ctx context.Context, request Request, known []string, d
 		return nil, operations.UsageErrorf("--image and --control-plane-template are for one version, and a control plane reaches %s through %s; run the command with --to %s first",
 			request.Version, strings.Join(path[:len(path)-1], " and "), path[0])
 	}
-	if from != request.Version && !dryRun && isRollingOut(tree, from) && !correctsFailure(tree, request.Version) {
+	switch {
+	case from == request.Version || correctsFailure(tree, request.Version):
+	case !isRollingOut(tree, from):
+		if err := u.awaitStartingPods(ctx, tree); err != nil {
+			return nil, err
+		}
+	case !dryRun:
 		path = append([]string{from}, path...)
 	}
 	if len(path) > 1 && !request.ControlPlaneOnly {
