@@ -12,6 +12,7 @@
 //     passwords in there exist for this test only. A start renews the certificates; the authorities are
 //     valid until December 2036.
 //   - testdata/moves has a file of slipway move --to-file of each recorded version, with its key. TestMoveFiles imports it.
+//   - testdata/snapshots has a folder of each format of snapshots, with its key. The database and the description are made up.
 //   - testdata/exceptions.yaml lists intended breaks with their reasons.
 //
 // To record a version, run in its checkout:
