@@ -5,9 +5,12 @@ package e2e
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
@@ -20,7 +23,7 @@ ctr -n k8s.io images tag registry.k8s.io/kube-$name:%[1]s registry.k8s.io/kube-$
 LC_ALL=C sed -i --follow-symlinks 's/%[3]s/%[2]s/g' /usr/bin/kubelet
 LC_ALL=C sed -i '$a older' /usr/local/bin/containerd`
 
-// TestInPlaceSingle follows a single control plane through a patch version, a rollback, and a failure after the point of no return.
+// TestInPlaceSingle follows a single control plane through a patch version, a renewal, a rollback, and a failure after the point of no return.
 func TestInPlaceSingle(t *testing.T) {
 	skipUnlessLongEnabled(t)
 	m := startManagementCluster(t)
@@ -40,6 +43,9 @@ func TestInPlaceSingle(t *testing.T) {
 			m.mustKubectl("", "patch", "machinedeployment", "demo-workers", "--type=merge", "-p", fmt.Sprintf(`{"spec":{"template":{"spec":{"version":%q}}}}`, talkFrom))
 			w.awaitUpdated(t, hasKubelet(talkFrom)+`; test "$(tail -c 6 /proc/$(systemctl show -P MainPID containerd)/exe)" != older`)
 		})
+	})
+	r.stage("expiring certificates are renewed", func(t *testing.T) {
+		r.expectReturn("before", func() { w.renewInPlace(t, node) })
 	})
 	r.stage("the new kubelet does not start", func(t *testing.T) {
 		w.upgradeControlPlane(t, badKubeletFlag)
@@ -63,6 +69,31 @@ func TestInPlaceSingle(t *testing.T) {
 	})
 	expectSame(t)
 	r.deleteCluster()
+}
+
+// renewInPlace lets the certificates of the only control plane seem to expire soon.
+func (w *workloadCluster) renewInPlace(t *testing.T, node string) {
+	const expiry = clusterv1.MachineCertificatesExpiryDateAnnotation
+	const state = `cd /etc/kubernetes; sha256sum pki/apiserver.crt pki/etcd/peer.crt scheduler.conf controller-manager.conf
+for name in etcd kube-apiserver kube-controller-manager kube-scheduler; do echo $name $(pgrep -f "^$name "); done`
+	before, began := strings.Split(w.mustExec(t, node, state), "\n"), time.Now()
+	w.management.mustKubectl("", "annotate", "machine", w.machineNames(t, true)[0], "--overwrite", expiry+"="+began.AddDate(0, 0, 10).UTC().Format(time.RFC3339))
+	w.awaitMachines(t, "the new expiry is recorded", false, func(all []clusterv1.Machine) string {
+		for _, machine := range all {
+			// The old certificate is older than this step, and kubeadm begins the validity five minutes early.
+			expires, _ := time.Parse(time.RFC3339, machine.Annotations[expiry])
+			if machine.Annotations[inplace.RenewedAnnotation] != "" && expires.After(began.Add(365*24*time.Hour-5*time.Minute)) {
+				return ""
+			}
+		}
+		return "no Machine has it"
+	})
+	w.awaitUpdated(t, "true")
+	for line := range strings.SplitSeq(w.mustExec(t, node, state), "\n") {
+		if slices.Contains(before, line) {
+			t.Errorf("this file or process is from before the renewal: %s", line)
+		}
+	}
 }
 
 // upgradeControlPlane changes version, image and settings at once.

@@ -83,6 +83,7 @@ const (
 	invariantCordonKept               = "the cordon of a user stays"
 	invariantFailureStops             = "a failure stops the rollout"
 	invariantOneAttempt               = "one attempt for each change"
+	invariantOneRenewal               = "one update for each expiry"
 	invariantNoReturn                 = "no rollback after the point of no return"
 	invariantRestartAllowed           = "health checks leave a restarting Machine alone"
 	invariantRecordedSpec             = "a node runs its recorded spec"

@@ -100,7 +100,7 @@ func (e *updatingExtension) update(machine, config *unstructured.Unstructured) h
 		return hooks.Response{Status: hooks.Failure, Message: errNoAnswer.Error()}
 	}
 	version, _, _ := unstructured.NestedString(machine.Object, "spec", "version")
-	if err := n.prepare(inplace.RecordOf(current).ID, settingsIn(version, config.Object["spec"])); err != nil {
+	if err := n.prepare(inplace.RecordOf(current).ID, settingsIn(version, config.Object["spec"]), false); err != nil {
 		return hooks.Response{Status: hooks.Failure, Message: err.Error()}
 	}
 	switch n.start(false); n.progress.State {

@@ -61,6 +61,9 @@ type updatedNode struct {
 	progress                 inplace.Progress
 	// stopped is true while an update keeps the components down, and off while the machine reboots.
 	stopped, off bool
+	// renews is true if the attempt issues certificates, and renewed after an update for their expiry. previousExpiry is for a rollback.
+	renews, renewed bool
+	previousExpiry  time.Time
 	// killedUntil is the time at which a killed unit continues.
 	killedUntil, rolledBackAt time.Time
 }
@@ -119,7 +122,7 @@ func (n *updatedNode) operate(operation plan.Operation) error {
 	case inplace.Prepare:
 		next := settingsIn(operation.To, operation.New)
 		next.command = n.settings.command
-		return n.prepare(operation.ID, next)
+		return n.prepare(operation.ID, next, n.controlPlane && (operation.Renew || operation.From != operation.To))
 	case inplace.Start:
 		if n.attempt != operation.ID {
 			return errors.New("the update is not prepared")
@@ -139,7 +142,7 @@ func (n *updatedNode) operate(operation plan.Operation) error {
 	return nil
 }
 
-func (n *updatedNode) prepare(id string, next settings) error {
+func (n *updatedNode) prepare(id string, next settings, renews bool) error {
 	switch {
 	case n.attempt == id:
 		return nil
@@ -148,9 +151,9 @@ func (n *updatedNode) prepare(id string, next settings) error {
 	case n.updates.diskFull:
 		return errors.New("no space left on device")
 	case !n.stopped:
-		n.previous = n.settings
+		n.previous, n.previousExpiry = n.settings, n.updates.expiries[n.name]
 	}
-	n.attempt, n.next, n.progress = id, next, inplace.Progress{State: inplace.NodePrepared}
+	n.attempt, n.next, n.renews, n.progress = id, next, renews, inplace.Progress{State: inplace.NodePrepared}
 	return nil
 }
 
@@ -170,6 +173,9 @@ func (n *updatedNode) start(mayRollBack bool) {
 	n.progress.State = inplace.NodeRunning
 	n.setStopped(true)
 	n.work(faultDelays[fault], func() {
+		if n.renews {
+			u.expiries[n.name] = u.sim.now.Add(certificateValidity)
+		}
 		if n.install(n.next); fault != kubeletFails && fault != kubeletHangs && fault != rollbackFails {
 			n.progress.State = inplace.NodeSucceeded
 			n.setStopped(false)
@@ -187,6 +193,7 @@ func (n *updatedNode) rollBack(fault unitFault) {
 	n.work(0, func() {
 		if n.progress.State = inplace.NodeFailed; fault != rollbackFails {
 			n.install(n.previous)
+			n.updates.expiries[n.name] = n.previousExpiry
 			n.progress.State, n.rolledBackAt = inplace.NodeRolledBack, n.updates.sim.now
 			n.setStopped(false)
 		}

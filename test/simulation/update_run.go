@@ -30,6 +30,8 @@ type updates struct {
 	extension updatingExtension
 	// wanted are the user's settings for each group.
 	wanted map[*group]settings
+	// expiries are those of the certificates on nodes, if a step or an update has changed them.
+	expiries map[string]time.Time
 	// cordoned has the names of the Nodes that the user has cordoned.
 	cordoned map[string]bool
 	// usedSecrets are the Secrets with which an update began. Others stay until their Machine is deleted.
@@ -68,6 +70,7 @@ func (sim *simulation) runWithUpdates(seed uint64, steps []Step) {
 	u := &updates{
 		sim: sim, nodes: map[*instance]*updatedNode{}, cordoned: map[string]bool{}, onStep: map[inplace.Step][]func(*updatedNode){},
 		wanted: map[*group]settings{controlPlaneGroup: {version: oldVersion}, workerGroup: {version: oldVersion}}, usedSecrets: map[types.UID]bool{},
+		expiries: map[string]time.Time{},
 	}
 	sim.updates, u.extension.updates = u, u
 	sim.startProcess()
@@ -102,10 +105,12 @@ func (u *updates) onChange(before, after *unstructured.Unstructured) {
 	u.sim.logf("the update of %s is at step %s: %s", n.name, cmp.Or(record.Step, "Done"), cmp.Or(record.Problem, record.Fields, last.Fields))
 	if record.Active() && !last.Active() {
 		u.checkBegin(n, before, record)
+		u.checkRenewal(n, record)
 		if secret := u.sim.find(secretKind, n.name+"-update-"+record.Change); secret != nil {
 			u.usedSecrets[secret.GetUID()] = true
 		}
 	}
+	n.renewed = n.renewed || record.Renew && record.Step == inplace.Recording
 	if !record.OutOfService() {
 		u.checkRecorded(n)
 	}
@@ -132,6 +137,7 @@ func (u *updates) unmetGoals() (problems []string) {
 		unless(inplace.RecordOf(machine).Step == "", machine, "has a record")
 		unless(n != nil && n.settings == u.wanted[groupOf(machine)], machine, "does not run the settings of the user")
 		unless(upToDate == "True", machine, "is not UpToDate")
+		unless(u.hasLastingCertificates(machine.GetName(), machine.GetAnnotations()), machine, "has certificates that expire soon")
 	}
 	for _, set := range store.All(clusterv1.GroupVersion.WithKind(clusterv1.MachineSetKind).GroupKind()) {
 		unless(set.GetAnnotations()[inplace.RolloutAnnotation] == "", set, "has a record")

@@ -59,6 +59,10 @@ var updateScenarios = map[string]scenario{
 		at(0, onlyStep, 0, inBoth), at(1, "the cloud quota is exhausted", 5*time.Minute, 0), at(2, "the user scales the workers", 0, 2),
 		at(240, flagStep, 0, inWorkers),
 	}},
+	// A cluster without a spare host expires after a year, or a rollback leaves the expiry of the new certificates on the Machine.
+	"certificates are renewed in place": {drawSeed: 0x5d1c8e27b94fa063, start: large, steps: []Step{
+		at(0, onlyStep, 0, inBoth), at(5, kubeletFailsStep, 0, 1), at(10, expiryStep, 0, 0),
+	}},
 	// The strategy is ignored.
 	"a change that needs new Machines": {drawSeed: 0x956ad54782ecf399, start: small, steps: []Step{
 		at(0, onlyStep, 0, inBoth), at(10, commandStep, 0, inBoth),

@@ -25,6 +25,7 @@ const (
 	commandStep        = "the user changes a command, which the built-in updater cannot"
 	wrongFlagStep      = "the user sets a flag with which the kubelet fails, and corrects it"
 	fatalFlagStep      = "the user sets a flag with which the rollback fails too, and corrects it"
+	expiryStep         = "the certificates of the control plane expire soon"
 	undoStep           = "the user undoes all changes"
 	retryStep          = "the user retries failed updates"
 	cordonStep         = "the user cordons a Node"
@@ -81,7 +82,8 @@ var updateSteps = map[string]stepType{
 	commandStep:   sets(func(s *settings) { s.command += "a" }),
 	undoStep:      sets(undoSettings),
 	wrongFlagStep: setsAndCorrects("wrong"), fatalFlagStep: setsAndCorrects("fatal"),
-	retryStep: {do: func(sim *simulation, _ Step) { sim.updates.retry() }},
+	expiryStep: {do: func(sim *simulation, _ Step) { sim.updates.ageCertificates() }},
+	retryStep:  {do: func(sim *simulation, _ Step) { sim.updates.retry() }},
 	cordonStep: {do: func(sim *simulation, step Step) {
 		if all := sim.cloud.runningInstances(func(i *instance) bool { return i.registered }); len(all) > 0 {
 			sim.updates.cordon(all[step.Choice%len(all)])
@@ -245,6 +247,10 @@ func drawUpdateScenario(seed uint64) (initialCluster, []Step) {
 	draw(random.IntN(4), 5, 60, actionsDuringUpdates...)
 	draw(random.IntN(3), 1, 20, faultsOfUpdates...)
 	draw(random.IntN(3), 5, 40, faultsAroundUpdates...)
+	start := []initialCluster{large, small, small}[random.IntN(3)]
+	if random.IntN(5) == 0 {
+		draw(1, 2, 30, expiryStep)
+	}
 	slices.SortStableFunc(steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
-	return []initialCluster{large, small, small}[random.IntN(3)], steps
+	return start, steps
 }

@@ -102,7 +102,7 @@ func (w workloads) Etcd(_ context.Context, cluster engine.Key, nodes []string) (
 	return view, nil
 }
 
-// CertificateExpiry derives the expiry from the creation of the Node. It is called concurrently.
+// CertificateExpiry derives the expiry from the creation of the Node, unless a run with updates has changed it. It is called concurrently.
 func (w workloads) CertificateExpiry(_ context.Context, cluster engine.Key, node string) (time.Time, error) {
 	if err := w.connected(cluster); err != nil {
 		return time.Time{}, err
@@ -111,7 +111,10 @@ func (w workloads) CertificateExpiry(_ context.Context, cluster engine.Key, node
 	if there == nil || !w.cluster().reachable() {
 		return time.Time{}, fmt.Errorf("the API server on Node %s does not answer", node)
 	}
-	return there.GetCreationTimestamp().Add(365 * 24 * time.Hour), nil
+	if u := w.cluster().sim.updates; u != nil && !u.expiries[node].IsZero() {
+		return u.expiries[node], nil
+	}
+	return there.GetCreationTimestamp().Add(certificateValidity), nil
 }
 
 // etcdOperator changes the etcd membership as package workload does: it checks the quorum first, and

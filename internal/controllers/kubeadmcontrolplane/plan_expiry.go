@@ -11,6 +11,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -46,12 +47,12 @@ func machineExpiry(s *state, machine *machineState) (time.Time, bool) {
 
 func needsExpiry(object metav1.Object, expires time.Time) bool {
 	annotated, ok := annotatedExpiry(object)
-	return !ok || annotated.Before(expires) && recordedHere(object)
+	return !ok || annotated.Before(expires) && followsHost(object)
 }
 
-// recordedHere reports whether this controller wrote the annotation.
-func recordedHere(object metav1.Object) bool {
-	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
+// followsHost reports whether a later expiry replaces the annotation: this controller wrote it, or it is from before a renewal in place.
+func followsHost(object metav1.Object) bool {
+	return object.GetAnnotations()[inplace.RenewedAnnotation] != "" || slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
 		return entry.Manager == plan.FieldManager(name, expiryAspect)
 	})
 }
@@ -80,7 +81,7 @@ func recordedExpiry(machine *clusterv1.Machine, config *bootstrapv1.KubeadmConfi
 }
 
 // machinesToInspect returns the Machines with a running API server whose expiry is not recorded yet, or is close: a user may
-// have renewed the certificates on the host.
+// have renewed the certificates on the host. The certificates of an unfinished update do not count, because a rollback restores the old ones.
 func machinesToInspect(s Snapshot) []*clusterv1.Machine {
 	if !s.Workload.OK() {
 		return nil
@@ -89,7 +90,7 @@ func machinesToInspect(s Snapshot) []*clusterv1.Machine {
 	return slices.DeleteFunc(slices.Clone(s.Machines), func(machine *clusterv1.Machine) bool {
 		expires, recorded := recordedExpiry(machine, s.Objects[machine.Name].Config)
 		isClose := expiryNotice(s.Now, expires) != "" || rolloutDays > 0 && !s.Now.Before(expires.Add(-rolloutDays*day))
-		if recorded && (!isClose || !recordedHere(machine)) {
+		if recorded && (!isClose || !followsHost(machine)) || inplace.RecordOf(machine).OutOfService() {
 			return true
 		}
 		pod, exists := s.Workload.Value.Pods[podName(apiServer, machine)]

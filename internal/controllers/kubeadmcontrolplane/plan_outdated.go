@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -30,6 +31,9 @@ func outdatedReasons(s *state, machine *machineState) []string {
 		reasons = append(reasons, fmt.Sprintf("its version is %s and spec.version is %s", machine.Spec.Version, spec.Version))
 	}
 	reasons = append(reasons, renewalReasons(s, machine)...)
+	if reason := expiryReason(s, machine); reason != "" {
+		reasons = append(reasons, reason)
+	}
 	if infrastructure := machine.Infrastructure; infrastructure != nil && infrastructure.ClonedFromName != "" && !isFromTemplate(s.ControlPlane, infrastructure) {
 		reasons = append(reasons, fmt.Sprintf("it was created from %s %s", infrastructure.ClonedFromGroupKind, infrastructure.ClonedFromName))
 	}
@@ -52,14 +56,37 @@ func renewalReasons(s *state, machine *machineState) []string {
 	if machines.HasOutdatedAuthorities(machine) {
 		reasons = append(reasons, machines.OutdatedAuthoritiesMessage)
 	}
-	if expires, known := machineExpiry(s, machine); known {
-		days := spec.Rollout.Before.CertificatesExpiryDays
-		due := expires.Add(-time.Duration(days) * day)
-		if days > 0 && due.Before(s.Now) && !lastsAsLongAsAuthority(s, expires) && !hasUserCertificates(s, machine, due) {
-			reasons = append(reasons, fmt.Sprintf("the certificate of its API server expires at %s, within the %d days of spec.rollout.before.certificatesExpiryDays", expires.UTC().Format(time.RFC3339), days))
-		}
-	}
 	return reasons
+}
+
+// expiryReason is empty unless the certificates of a Machine are due for renewal.
+func expiryReason(s *state, machine *machineState) string {
+	expires, due := certificatesDue(s, machine)
+	if due.IsZero() || hasUserCertificates(s, machine, due) || !renewedSince(s, machine, due).IsZero() {
+		return ""
+	}
+	return fmt.Sprintf("the certificate of its API server expires at %s, within the %d days of spec.rollout.before.certificatesExpiryDays",
+		expires.UTC().Format(time.RFC3339), s.ControlPlane.Spec.Rollout.Before.CertificatesExpiryDays)
+}
+
+// certificatesDue returns a zero due time unless it has passed.
+func certificatesDue(s *state, machine *machineState) (expires, due time.Time) {
+	expires, known := machineExpiry(s, machine)
+	days := s.ControlPlane.Spec.Rollout.Before.CertificatesExpiryDays
+	if due = expires.Add(-time.Duration(days) * day); !known || days <= 0 || !due.Before(s.Now) || lastsAsLongAsAuthority(s, expires) {
+		return expires, time.Time{}
+	}
+	return expires, due
+}
+
+// renewedSince returns the time of an update in place that has renewed certificates with this due time; zero for none. Their new expiry
+// is not read yet, or the update had no effect on them. Another one would only restart the control plane again.
+func renewedSince(s *state, machine *machineState, due time.Time) time.Time {
+	renewed, err := time.Parse(time.RFC3339, machine.Annotations[inplace.RenewedAnnotation])
+	if strategy, _ := inplace.StrategyOf(s.ControlPlane); err != nil || strategy == inplace.Replace || renewed.Before(due) {
+		return time.Time{}
+	}
+	return renewed
 }
 
 // hasUserCertificates reports whether a Machine was created when its certificates were already due for renewal, because an

@@ -6,6 +6,7 @@ import (
 	"cmp"
 
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 )
@@ -33,9 +34,12 @@ func (s *state) deriveUpdate(machine *machineState) {
 }
 
 func routeOf(s *state, machine *machineState) route.Route {
-	change := route.Change{Machine: machine.Machine}
+	change := route.Change{Machine: machine.Machine, Renew: expiryReason(s, machine) != ""}
 	if reasons := renewalReasons(s, machine); len(reasons) > 0 {
 		return route.Route{Change: change, Obstacle: reasons[0]}
+	}
+	if change.Renew && s.Certificates[credentials.ClusterCA].KeyMissing {
+		return route.Route{Change: change, Obstacle: "its certificates expire, and your own authority signs them"}
 	}
 	if !s.Template.OK() || machine.Config == nil || machine.Infrastructure == nil || machine.Infrastructure.Object == nil {
 		return route.Route{Change: change, Pending: cmp.Or(s.Template.Err, "its objects cannot be read")}

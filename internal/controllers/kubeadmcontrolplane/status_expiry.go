@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -97,6 +98,9 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 		certificates.nextStep = replaceMachinesStep(s) + ", and set " + field + ", so that a rollout renews the next ones"
 	case s.Now.Before(due):
 		certificates.renewal, certificates.recheck = fmt.Sprintf("a rollout renews them after %s (%s)", due.UTC().Format(time.RFC3339), field), due
+	case slices.ContainsFunc(s.active, s.renewedInVain):
+		certificates.nextStep = "their expiry has not changed with an update in place; check them on the host with \"kubeadm certs check-expiration\", " +
+			"or remove the annotation " + inplace.RenewedAnnotation + " from the Machine for another update"
 	case outcome.Kind == plan.Blocked:
 		certificates.nextStep = "the rollout that renews them is blocked: " + outcome.Message
 	case s.Now.Before(rolloutStart(s).Add(renewalLimit)):
@@ -105,6 +109,13 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 		certificates.nextStep = fmt.Sprintf("the rollout that renews them has not finished since %s (%s)",
 			rolloutStart(s).UTC().Format(time.RFC3339), cmp.Or(s.unreachable, causeMessage(s, outcome)))
 	}
+}
+
+// renewedInVain allows some time to read the new expiry.
+func (s *state) renewedInVain(machine *machineState) bool {
+	_, due := certificatesDue(s, machine)
+	renewed := renewedSince(s, machine, due)
+	return !due.IsZero() && !renewed.IsZero() && s.Now.Sub(renewed) > time.Hour
 }
 
 // rolloutStart returns when the rollout in progress began, which may be now.

@@ -10,12 +10,14 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -91,5 +93,57 @@ func TestCertificateExpiryMetric(t *testing.T) {
 	}
 	if diff := cmp.Diff([]string{"default demo kubeconfig automatic 2026-04-12", "default demo ca manual 2026-07-21"}, series); diff != "" {
 		t.Errorf("series (-want +got):\n%s", diff)
+	}
+}
+
+// expiringMachine has the strategy InPlaceOnly, and certificates that are due for ten days.
+func expiringMachine() Snapshot {
+	s := upgradedControlPlane()
+	s.ControlPlane.Annotations = map[string]string{inplace.StrategyAnnotation: string(inplace.Only)}
+	s.ControlPlane.Spec.Rollout.Before.CertificatesExpiryDays = 30
+	s.Machines[0].Annotations = map[string]string{clusterv1.MachineCertificatesExpiryDateAnnotation: testTime.Add(20 * day).Format(time.RFC3339)}
+	return s
+}
+
+func TestOneRenewalForEachExpiry(t *testing.T) {
+	for _, test := range []struct {
+		strategy   inplace.Strategy
+		ago        time.Duration
+		due, warns bool
+	}{
+		{inplace.Only, 335 * day, true, false},
+		{inplace.Only, time.Minute, false, false},
+		{inplace.IfPossible, day, false, true},
+		{inplace.Replace, day, true, false},
+	} {
+		snapshot := expiringMachine()
+		snapshot.ControlPlane.Annotations[inplace.StrategyAnnotation] = string(test.strategy)
+		snapshot.Machines[0].Annotations[inplace.RenewedAnnotation] = testTime.Add(-test.ago).Format(time.RFC3339)
+		s := newState(snapshot)
+		if due, step := s.all[0].differs, machineCertificates(s, plan.Outcome{})[0].nextStep; due != test.due || (step != "") != test.warns {
+			t.Errorf("%+v: due is %t, and the next step %q", test, due, step)
+		}
+	}
+}
+
+func TestOwnAuthorityPreventsRenewalInPlace(t *testing.T) {
+	snapshot := expiringMachine()
+	snapshot.Certificates = map[credentials.Purpose]Certificate{credentials.ClusterCA: {KeyMissing: true}}
+	if s := newState(snapshot); !strings.Contains(routeOf(s, s.all[0]).Obstacle, "your own authority") {
+		t.Errorf("the way is: %s", routeOf(s, s.all[0]).Way())
+	}
+}
+
+// A rollback restores the old certificates, and the recorded expiry never moves back.
+func TestExpiryIsReadAfterAnUpdate(t *testing.T) {
+	for record, want := range map[string]int{`{"id":"a","change":"b","step":"Verifying"}`: 0, `{"id":"a","change":"b","step":"Failed","damaged":true}`: 0, "": 1} {
+		s := expiringMachine()
+		s.Machines[0].Annotations[inplace.RecordAnnotation], s.Machines[0].Annotations[inplace.RenewedAnnotation] = record, testTime.Format(time.RFC3339)
+		s.Workload = plan.KnownValue(Workload{Pods: map[string]*corev1.PodStatus{
+			"kube-apiserver-n1": {Phase: corev1.PodRunning, Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}},
+		}}, testTime)
+		if got := len(machinesToInspect(s)); got != want {
+			t.Errorf("with the record %q, %d certificates are read", record, got)
+		}
 	}
 }

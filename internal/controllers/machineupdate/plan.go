@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -98,6 +99,9 @@ func recordTarget(s state) plan.Decision {
 	}
 	if target.FailureDomain != "" && target.FailureDomain != s.Machine.Spec.FailureDomain {
 		done.Operations = append(done.Operations, plan.PatchOperation{Op: "add", Path: "/spec/failureDomain", Value: target.FailureDomain})
+	}
+	if record.Renew {
+		done.Operations = append(done.Operations, inplace.SetAnnotation(s.Machine, inplace.RenewedAnnotation, s.Now.UTC().Format(time.RFC3339)))
 	}
 	writes := writeObjects(s)
 	if at := slices.IndexFunc(writes, s.LastFailure.Of); at >= 0 {

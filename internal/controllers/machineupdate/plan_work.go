@@ -35,7 +35,9 @@ func sendFiles(s state) plan.Decision {
 	if errBefore != nil || errAfter != nil {
 		return s.fail("its KubeadmConfig cannot be read", s.record.Damaged)
 	}
-	files := inplace.Prepare{Attempt: s.attempt, From: s.Machine.Spec.Version, To: target.Version, Image: target.Infrastructure.Image(), Old: before, New: after}
+	files := inplace.Prepare{
+		Attempt: s.attempt, From: s.Machine.Spec.Version, To: target.Version, Image: target.Infrastructure.Image(), Old: before, New: after, Renew: s.record.Renew,
+	}
 	return tryUnchanged(s, operate(files, "to update "+s.record.Fields))
 }
 

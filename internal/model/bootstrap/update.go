@@ -5,6 +5,7 @@ package bootstrap
 import (
 	"cmp"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -18,6 +19,12 @@ import (
 
 // UpdateConfigPath is the file in Update.Changes with kubeadm's configuration.
 const UpdateConfigPath = "/run/kubeadm/update.yaml"
+
+var issuedFile = regexp.MustCompile(`/(apiserver(-\w+-client)?|front-proxy-client|etcd/(server|peer|healthcheck-client))\.crt$|` +
+	`^/etc/kubernetes/((super-)?admin|controller-manager|scheduler)\.conf$`)
+
+// IsRenewed reports whether kubeadm certs renew overwrites a file.
+func IsRenewed(name string) bool { return issuedFile.MatchString(name) }
 
 // Update has cloud-configs for a machine that exists.
 type Update struct {

@@ -29,6 +29,8 @@ type Prepare struct {
 	// Image is the node image with the programs of a container; empty for the default image of version To, and for hosts.
 	Image    string
 	Old, New bootstrapv1.KubeadmConfigSpec `json:"-"`
+	// Renew asks for new certificates, which a control plane also gets with another version.
+	Renew bool
 }
 
 func (o Prepare) String() string { return fmt.Sprintf("prepare the update of %s", o.Machine) }

@@ -26,6 +26,8 @@ const (
 	// ImageAnnotation on the infrastructure machine of a container overrides its immutable customImage: the programs come from this
 	// image now. The empty value is the default image of the Machine's version.
 	ImageAnnotation = "slipway.dev/updated-to-image"
+	// RenewedAnnotation on a Machine holds the time of the last update in place for expiring certificates, as RFC 3339.
+	RenewedAnnotation = "slipway.dev/certificates-renewed"
 )
 
 // Step is the state of an update.
@@ -67,6 +69,8 @@ type Record struct {
 	// Extension is true if a runtime extension does the work.
 	Extension bool `json:"extension,omitempty"`
 	Drain     bool `json:"drain,omitempty"`
+	// Renew is true if the certificates of a control plane are due for renewal.
+	Renew bool `json:"renew,omitempty"`
 	// Irreversible is true for the last control plane of a minor upgrade, after which etcd converts its data.
 	Irreversible bool `json:"irreversible,omitempty"`
 	// Damaged is true from a failure without a rollback until another attempt succeeds.

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/netip"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -88,10 +87,6 @@ func kubeletConfiguration(facts map[string]string) string {
 	return cmp.Or(shared.Data["kubelet"], decode(facts["local"]))
 }
 
-// issuedFile matches the files that kubeadm certs renew would overwrite.
-var issuedFile = regexp.MustCompile(`/(apiserver(-\w+-client)?|front-proxy-client|etcd/(server|peer|healthcheck-client))\.crt$|` +
-	`^/etc/kubernetes/((super-)?admin|controller-manager|scheduler)\.conf$`)
-
 // settings returns the variables of the script. The components are in the order of their start.
 func settings(on target, prepare inplace.Prepare, owned []string) string {
 	var components, certificates, minor string
@@ -99,7 +94,7 @@ func settings(on target, prepare inplace.Prepare, owned []string) string {
 		if components = "kube-apiserver kube-controller-manager kube-scheduler"; len(cluster.Etcd.External.Endpoints) == 0 {
 			components = "etcd " + components
 		}
-		if prepare.From != prepare.To && !slices.ContainsFunc(owned, issuedFile.MatchString) {
+		if (prepare.Renew || prepare.From != prepare.To) && !slices.ContainsFunc(owned, bootstrap.IsRenewed) {
 			certificates = cmp.Or(cluster.CertificatesDir, "/etc/kubernetes/pki")
 		}
 		from, fromErr := versions.Parse(prepare.From)

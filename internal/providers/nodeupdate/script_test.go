@@ -37,6 +37,24 @@ func TestUpdate(t *testing.T) {
 	n.expect("good", inplace.NodeUnprepared, "", map[string]string{unitPaths[0]: "", "/var/lib/slipway/host/update/old/paths": ""})
 }
 
+func TestRenewalRestartsUnchangedComponents(t *testing.T) {
+	for _, certificates := range []string{"", "/pki"} {
+		t.Run(certificates, func(t *testing.T) {
+			n := newTestNode(t)
+			n.write("/etc/kubernetes/manifests/etcd.yaml", "    image: new\n")
+			n.prepare("old")
+			n.write(access.UpdateFolder+"/settings", "components='etcd kube-apiserver' certificates="+certificates)
+			n.do("", "start", "old", "false")
+			n.expect("old", inplace.NodeSucceeded, "", nil)
+			for _, call := range []string{"kubeadm certs renew all", "SIGTERM kube-apiserver", "SIGTERM etcd"} {
+				if calls := n.read("/calls"); strings.Contains(calls, call) != (certificates != "") {
+					t.Errorf("%s must occur only with a renewal:\n%s", call, calls)
+				}
+			}
+		})
+	}
+}
+
 func TestKilledUnitContinuesAndKeepsTheOldFiles(t *testing.T) {
 	for call := 4; call < 30; call += 8 {
 		t.Run(fmt.Sprint(call), func(t *testing.T) {

@@ -109,6 +109,22 @@ var updateMutants = []Mutant{
 		New:         "false",
 	},
 	{
+		Name: "update-keeps-certificates", Invariant: "the clusters converge",
+		Scenario:    "certificates are renewed in place",
+		Description: "the node is not asked for new certificates",
+		File:        "internal/controllers/machineupdate/plan_work.go",
+		Old:         "Renew: s.record.Renew",
+		New:         "Renew: false",
+	},
+	{
+		Name: "update-renews-again", Invariant: "one update for each expiry",
+		Scenario:    "certificates are renewed in place",
+		Description: "a renewal leaves no trace on the Machine",
+		File:        "internal/controllers/machineupdate/plan.go",
+		Old:         "if record.Renew {",
+		New:         "if false {",
+	},
+	{
 		Name: "update-only-replaces", Invariant: "InPlaceOnly replaces no Machine",
 		Scenario:    "a change that needs new Machines",
 		Description: "a MachineSet ignores the strategy InPlaceOnly",

@@ -40,7 +40,8 @@ func (r Route) Begin(now time.Time) plan.Decision {
 	last, fields := inplace.RecordOf(r.Machine), r.Fields()
 	record := inplace.Record{
 		ID: digest(r.Machine.UID, r.Machine.ResourceVersion), Change: r.To.ID(), Version: r.To.Version, Fields: cmp.Or(fields, "its configuration"),
-		Extension: r.Extension, Drain: OtherMinor(r.From.Version, r.To.Version), Damaged: last.Damaged, Irreversible: last.Damaged && last.Irreversible,
+		Extension: r.Extension, Drain: OtherMinor(r.From.Version, r.To.Version), Renew: r.Renew,
+		Damaged: last.Damaged, Irreversible: last.Damaged && last.Irreversible,
 	}.At(inplace.Preparing, now)
 	if last.Damaged {
 		// A broken kubelet ends no Pods, and a broken API server evicts none.

@@ -15,6 +15,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 )
@@ -94,6 +95,9 @@ func (c Change) configObstacle() string {
 		if ptr.Deref(file.Append, false) && !equality.Semantic.DeepEqual(filesAt(from, file.Path), filesAt(to, file.Path)) {
 			return "an entry of files with append changes"
 		}
+	}
+	if c.Renew && slices.ContainsFunc(to.Files, func(file bootstrapv1.File) bool { return bootstrap.IsRenewed(file.Path) }) {
+		return "files supplies one of them"
 	}
 	for _, flag := range registrationFlags {
 		if !equality.Semantic.DeepEqual(kubeletFlag(from, flag), kubeletFlag(to, flag)) {

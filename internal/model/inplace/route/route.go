@@ -22,6 +22,8 @@ import (
 type Change struct {
 	Machine  *clusterv1.Machine
 	From, To Target
+	// Renew is true if the certificates of a control plane are due for renewal.
+	Renew bool
 }
 
 // Route is the way of a Change. Without Obstacle and Pending it is made in place.
@@ -84,6 +86,8 @@ func (c Change) fixedObstacle() string {
 		return "the kind in bootstrap.configRef changes"
 	case (c.From.Version == "") != (c.To.Version == ""):
 		return "version is added or removed"
+	case c.Renew && c.builtInObstacle() != "": // the hooks have no field for certificates
+		return "its certificates expire, and " + c.builtInObstacle()
 	}
 	return ""
 }
@@ -93,6 +97,9 @@ func (c Change) Fields() string {
 	var fields []string
 	if c.From.Version != c.To.Version {
 		fields = append(fields, "version")
+	}
+	if c.Renew {
+		fields = append(fields, "certificates")
 	}
 	if c.From.FailureDomain != c.To.FailureDomain {
 		fields = append(fields, "failureDomain")

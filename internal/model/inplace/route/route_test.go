@@ -75,6 +75,21 @@ func TestBuiltInRoutes(t *testing.T) {
 	}
 }
 
+func TestRenewalNeedsTheBuiltInUpdater(t *testing.T) {
+	const goes = "it needs a new Machine: its certificates expire, and "
+	for _, test := range []struct{ kind, config, want string }{
+		{"DockerMachine", "files: [{path: /etc/a.crt}]", "it is updated in place: certificates"},
+		{"DockerMachine", "files: [{path: /etc/kubernetes/pki/apiserver.crt}]", goes + "files supplies one of them"},
+		{"CloudMachine", "", goes + "CloudMachine has no updater"},
+	} {
+		change := changeOf(t, test.kind, [2]string{test.config}, [2]string{test.config})
+		change.Renew = true
+		if got := change.Route(&Answer{Reached: change.To}).Way(); got != test.want {
+			t.Errorf("%+v: %q", test, got)
+		}
+	}
+}
+
 func TestAnswersOfExtensions(t *testing.T) {
 	change := changeOf(t, "CloudMachine", [2]string{"", "size: small"}, [2]string{"", "size: large"})
 	for patch, want := range map[string]string{

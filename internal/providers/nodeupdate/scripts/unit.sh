@@ -85,12 +85,13 @@ renew_certificates() {
 # kubeadm may have been killed between a key and its certificate.
 restore_certificate() { listed "$new/owned" "$1" || restore "$1"; }
 
-# choose_restarts includes the clients of a component. They use only the local one, and would hang or exit.
+# choose_restarts includes the clients of a component. They use only the local one, and would hang or exit. Some components read
+# their certificates only at the start.
 choose_restarts() {
   lost=
   for name in $components; do
     rendered=$new/rendered/$name.yaml
-    if [ -n "$lost" ] || [ -e "$new/images.tar" ] || [ "$(cat "$rendered")" != "$(get "$root$manifests/$name.yaml")" ] ||
+    if [ -n "$lost$certificates" ] || [ -e "$new/images.tar" ] || [ "$(cat "$rendered")" != "$(get "$root$manifests/$name.yaml")" ] ||
       sed -n 's/^      path: //p' "$rendered" | mounts_change; then
       add "$old/restarted" "$name"
       case $name in etcd | kube-apiserver) lost=true ;; esac
