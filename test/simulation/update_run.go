@@ -34,8 +34,8 @@ type updates struct {
 	expiries map[string]time.Time
 	// cordoned has the names of the Nodes that the user has cordoned.
 	cordoned map[string]bool
-	// usedSecrets are the Secrets with which an update began. Others stay until their Machine is deleted.
-	usedSecrets map[types.UID]bool
+	// onSecret is a fault that waits for the Secret of an update.
+	onSecret func()
 	// nextFaults are for the next units that start, and onStep has the faults that wait for a step of a Machine.
 	nextFaults []unitFault
 	onStep     map[inplace.Step][]func(*updatedNode)
@@ -69,8 +69,7 @@ func groupOf(machine metav1.Object) *group {
 func (sim *simulation) runWithUpdates(seed uint64, steps []Step) {
 	u := &updates{
 		sim: sim, nodes: map[*instance]*updatedNode{}, cordoned: map[string]bool{}, onStep: map[inplace.Step][]func(*updatedNode){},
-		wanted: map[*group]settings{controlPlaneGroup: {version: oldVersion}, workerGroup: {version: oldVersion}}, usedSecrets: map[types.UID]bool{},
-		expiries: map[string]time.Time{},
+		wanted: map[*group]settings{controlPlaneGroup: {version: oldVersion}, workerGroup: {version: oldVersion}}, expiries: map[string]time.Time{},
 	}
 	sim.updates, u.extension.updates = u, u
 	sim.startProcess()
@@ -90,6 +89,10 @@ func (u *updates) killsActor() bool {
 
 // onChange is called after each change in the management cluster.
 func (u *updates) onChange(before, after *unstructured.Unstructured) {
+	if u != nil && u.onSecret != nil && before == nil && isTargetSecret(after) {
+		u.sim.after(0, u.onSecret)
+		u.onSecret = nil
+	}
 	if u == nil || after == nil || after.GetKind() != machineKind.Kind {
 		return
 	}
@@ -106,9 +109,6 @@ func (u *updates) onChange(before, after *unstructured.Unstructured) {
 	if record.Active() && !last.Active() {
 		u.checkBegin(n, before, record)
 		u.checkRenewal(n, record)
-		if secret := u.sim.find(secretKind, n.name+"-update-"+record.Change); secret != nil {
-			u.usedSecrets[secret.GetUID()] = true
-		}
 	}
 	n.renewed = n.renewed || record.Renew && record.Step == inplace.Recording
 	if !record.OutOfService() {
@@ -143,7 +143,7 @@ func (u *updates) unmetGoals() (problems []string) {
 		unless(set.GetAnnotations()[inplace.RolloutAnnotation] == "", set, "has a record")
 	}
 	for _, secret := range store.All(secretKind.GroupKind()) {
-		unless(!isTargetSecret(secret) || !u.usedSecrets[secret.GetUID()], secret, "remains")
+		unless(!isTargetSecret(secret), secret, "remains")
 	}
 	for _, node := range workload.All(nodeKind.GroupKind()) {
 		unless(isCordoned(node) == u.cordoned[node.GetName()] && node.GetAnnotations()[inplace.CordonAnnotation] == "", node, "keeps the cordon of an update")
@@ -159,7 +159,7 @@ func (u *updates) kubeadmConfig() *unstructured.Unstructured {
 	return u.sim.workload.store.Find(configMapKind.GroupKind(), types.NamespacedName{Namespace: "kube-system", Name: "kubeadm-config"})
 }
 
-// isTargetSecret reports whether an object holds the change of an update. Owners do not read it, and create it until the record is written.
+// isTargetSecret reports whether an object holds the change of an update. Owners do not read it, and create it until the record has left Starting.
 func isTargetSecret(object *unstructured.Unstructured) bool {
 	return object.GetKind() == secretKind.Kind && strings.Contains(object.GetName(), "-update-")
 }

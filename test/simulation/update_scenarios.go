@@ -63,6 +63,11 @@ var updateScenarios = map[string]scenario{
 	"certificates are renewed in place": {drawSeed: 0x5d1c8e27b94fa063, start: large, steps: []Step{
 		at(0, onlyStep, 0, inBoth), at(5, kubeletFailsStep, 0, 1), at(10, expiryStep, 0, 0),
 	}},
+	// The Secret with the files of the user stays until the Machine is deleted.
+	"a change is undone as it is stored": {drawSeed: 0x8b42f6d10c7e59a3, start: small, steps: []Step{
+		at(0, onlyStep, 0, inBoth), at(5, undoAtSecretStep, 0, 0), at(10, fileStep, 0, inControlPlane),
+		at(100, undoAtSecretStep, 0, 0), at(105, fileStep, 0, inWorkers),
+	}},
 	// The strategy is ignored.
 	"a change that needs new Machines": {drawSeed: 0x956ad54782ecf399, start: small, steps: []Step{
 		at(0, onlyStep, 0, inBoth), at(10, commandStep, 0, inBoth),

@@ -49,6 +49,7 @@ const (
 	dieAtStep          = "a worker will die at a step of its update"
 	deleteAtStep       = "the user will delete a Machine at a step of its update"
 	undoAtStep         = "the user will undo all changes at a step of an update"
+	undoAtSecretStep   = "the process will die and the user undo all changes at the Secret of an update"
 	pauseAtStep        = "the user will pause the Cluster at a step of an update"
 	loseStatusesStep   = "all statuses will be lost at a step of an update"
 )
@@ -125,6 +126,12 @@ var updateSteps = map[string]stepType{
 	}),
 	deleteAtStep: atRecordStep(0, func(sim *simulation, n *updatedNode, _ Step) { sim.deleteIfExists(machineKind, n.name) }),
 	undoAtStep:   atRecordStep(0, func(sim *simulation, _ *updatedNode, _ Step) { sets(undoSettings).do(sim, Step{Choice: inBoth}) }),
+	undoAtSecretStep: {do: func(sim *simulation, _ Step) {
+		sim.updates.onSecret = func() {
+			sim.updates.killProcesses()
+			sets(undoSettings).do(sim, Step{Choice: inBoth})
+		}
+	}},
 	pauseAtStep: atRecordStep(7*time.Minute, func(sim *simulation, _ *updatedNode, step Step) {
 		userActions["the user pauses the Cluster"].do(sim, step)
 	}),

@@ -28,6 +28,7 @@ func TestUpdateScenarios(t *testing.T) {
 		"a member stops before a delayed restart": {"is off for", ""},
 		"an update while a worker is missing":     {"at step Done", newMachine},
 		"certificates are renewed in place":       {"at step Done: certificates", retry},
+		"a change is undone as it is stored":      {"at step Done: files", ""},
 		"a change that needs new Machines":        {"is InPlaceIfPossible", newMachine},
 		"an unreliable extension updates":         {"at step Done: preKubeadmCommands", ""},
 	}

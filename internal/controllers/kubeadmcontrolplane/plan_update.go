@@ -28,6 +28,8 @@ func followUpdate(s *state) *plan.Decision {
 			return new(route.Report(machine.Machine))
 		case !machine.differs || way == nil || way.Pending == "" && way.To.ID() != machine.update.Change:
 			return new(route.Cancel(machine.Machine, s.Now))
+		case machine.update.Step == inplace.Starting && way.To.ID() == machine.update.Change:
+			return new(way.Store(s.Now))
 		}
 	}
 	return nil

@@ -23,10 +23,7 @@ import (
 func rollOutInPlace(s state) plan.Decision {
 	strategy, invalid := inplace.StrategyOf(s.Deployment)
 	if machine := updatingMachine(s); machine != nil {
-		if record := inplace.RecordOf(machine); record.Cancelable() && (strategy == inplace.Replace || isObsolete(s, machine, record)) {
-			return route.Cancel(machine, s.Now)
-		}
-		return route.Report(machine)
+		return followUpdate(s, machine)
 	}
 	switch {
 	case invalid != nil:
@@ -58,6 +55,17 @@ func rollOutInPlace(s state) plan.Decision {
 	return updateNext(s, routes)
 }
 
+// followUpdate has the owner's part in an update. Without a rollout in place, the MachineSet has no right to make a Machine unavailable.
+func followUpdate(s state, machine *clusterv1.Machine) plan.Decision {
+	switch record := inplace.RecordOf(machine); {
+	case record.Cancelable() && (s.Update == nil || isObsolete(s, machine, record)):
+		return route.Cancel(machine, s.Now)
+	case record.Step == inplace.Starting:
+		return changeOf(s, machine).Store(s.Now)
+	}
+	return route.Report(machine)
+}
+
 func updatingMachine(s state) *clusterv1.Machine {
 	if at := slices.IndexFunc(s.active, func(machine *clusterv1.Machine) bool { return inplace.RecordOf(machine).Active() }); at >= 0 {
 		return s.active[at]
@@ -81,7 +89,12 @@ func differs(s state, machine *clusterv1.Machine, template clusterv1.MachineTemp
 
 // isObsolete also covers an update that began because the cache did not show the result of the last one.
 func isObsolete(s state, machine *clusterv1.Machine, record inplace.Record) bool {
-	return !differs(s, machine, s.Deployment.Spec.Template) || s.Update.problem() == "" && changeOf(s, machine).To.ID() != record.Change
+	strategy, _ := inplace.StrategyOf(s.Deployment)
+	return strategy == inplace.Replace || !differs(s, machine, s.Deployment.Spec.Template) || hasOtherTarget(s, machine, record)
+}
+
+func hasOtherTarget(s state, machine *clusterv1.Machine, record inplace.Record) bool {
+	return s.Update != nil && s.Update.problem() == "" && changeOf(s, machine).To.ID() != record.Change
 }
 
 // forgetFailures removes the records of changes that were undone.
@@ -97,8 +110,12 @@ func forgetFailures(s state) *plan.Decision {
 // resumeRollout follows an update that began while the rollout ended, by a late write or a former leader. Without a rollout, no Machine is
 // compared with the template.
 func resumeRollout(s state) *plan.Decision {
-	if s.Deployment == nil || inplace.RolloutOf(s.MachineSet) != (inplace.Rollout{}) || updatingMachine(s) == nil {
+	machine := updatingMachine(s)
+	if machine == nil || s.Update != nil {
 		return nil
+	}
+	if s.Deployment == nil || inplace.RolloutOf(s.MachineSet) != (inplace.Rollout{}) {
+		return new(followUpdate(s, machine))
 	}
 	// The MachineDeployment may be replacing the Machines by now.
 	rollout := inplace.Rollout{Delegated: len(machines.OutdatedReasons(s.MachineSet, s.Deployment, s.Now)) == 0, Mixed: true}

@@ -59,7 +59,7 @@ func decide(s state) plan.Decision {
 		return s.fail(s.timedOut(s.record.Detail), s.record.Damaged)
 	case s.expired() && s.Machine.Annotations[inplace.RetryAnnotation] == s.record.ID:
 		return s.fail(s.timedOut("a user has ended the wait"), true)
-	case step == inplace.Draining || step == inplace.HandingOver:
+	case step == inplace.Starting || step == inplace.Draining || step == inplace.HandingOver:
 		return plan.Wait(clusterv1.InPlaceUpdatingReason, s.record.Message(s.Machine)) // other controllers act
 	case !s.Objects.OK():
 		return withoutEvidence(s, s.Objects.Err)

@@ -35,6 +35,8 @@ type Step string
 
 // The steps in their order. An update that succeeds or is canceled ends without a Record.
 const (
+	// Starting waits until the owner has stored the Target. The Record comes first, so that CleaningUp finds each Secret.
+	Starting Step = "Starting"
 	// Preparing brings programs, images and files to the node, and changes nothing that runs.
 	Preparing Step = "Preparing"
 	Draining  Step = "Draining"
@@ -53,7 +55,7 @@ const (
 	Failed Step = "Failed"
 )
 
-var steps = []Step{Preparing, Draining, HandingOver, Updating, Verifying, RollingBack, Recording, CleaningUp, RolledBack, Failed}
+var steps = []Step{Starting, Preparing, Draining, HandingOver, Updating, Verifying, RollingBack, Recording, CleaningUp, RolledBack, Failed}
 
 // Record is one attempt to update a Machine. The zero value is none.
 type Record struct {
@@ -105,7 +107,7 @@ func (r Record) Active() bool { return r.Step != "" && !r.Ended() }
 
 // Cancelable reports whether the update has not changed the machine yet.
 func (r Record) Cancelable() bool {
-	return r.Step == Preparing || r.Step == Draining || r.Step == HandingOver
+	return r.Step == Starting || r.Step == Preparing || r.Step == Draining || r.Step == HandingOver
 }
 
 // Restarts reports whether the components of the machine can stop at any moment. Its API server should get no new clients.

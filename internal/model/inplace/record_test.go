@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// The ID reaches scripts on nodes, and the change the name of a Secret.
+// The ID reaches scripts on nodes, and the name of a Secret.
 func FuzzRecordOf(f *testing.F) {
 	for _, seed := range []string{`{"id":"a","change":"2","step":"Updating"}`, `{"id":"a/../b","change":"b","step":"Updating"}`, `{"step":"Later"}`, `null`, `{`} {
 		f.Add(seed)

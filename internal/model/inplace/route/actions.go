@@ -23,7 +23,7 @@ const targetKey = "target"
 
 // SecretName names the Secret with the Target of a Record. The spec of the owner can change while a node works.
 func SecretName(machine *clusterv1.Machine, record inplace.Record) string {
-	return machine.Name + "-update-" + record.Change
+	return machine.Name + "-update-" + record.ID
 }
 
 // TargetIn reads the Secret of a Machine's update.
@@ -35,31 +35,38 @@ func TargetIn(secret *corev1.Secret, machine *clusterv1.Machine) (Target, error)
 	return target, nil
 }
 
-// Begin starts the update.
+// Begin starts the update. Store follows.
 func (r Route) Begin(now time.Time) plan.Decision {
-	last, fields := inplace.RecordOf(r.Machine), r.Fields()
+	last := inplace.RecordOf(r.Machine)
 	record := inplace.Record{
-		ID: digest(r.Machine.UID, r.Machine.ResourceVersion), Change: r.To.ID(), Version: r.To.Version, Fields: cmp.Or(fields, "its configuration"),
-		Extension: r.Extension, Drain: OtherMinor(r.From.Version, r.To.Version), Renew: r.Renew,
-		Damaged: last.Damaged, Irreversible: last.Damaged && last.Irreversible,
-	}.At(inplace.Preparing, now)
-	if last.Damaged {
+		ID: digest(r.Machine.UID, r.Machine.ResourceVersion), Change: r.To.ID(), Version: r.To.Version, Fields: cmp.Or(r.Fields(), "its configuration"),
+		Extension: r.Extension, Renew: r.Renew, Damaged: last.Damaged, Irreversible: last.Damaged && last.Irreversible,
 		// A broken kubelet ends no Pods, and a broken API server evicts none.
-		record.Drain = false
-	} else if fields == "" {
+		Drain: OtherMinor(r.From.Version, r.To.Version) && !last.Damaged,
+	}.At(inplace.Starting, now)
+	return plan.Act(clusterv1.InPlaceUpdatingReason, "Machine "+r.Machine.Name+": "+r.Way(), inplace.Write(r.Machine, record, r.Way()))
+}
+
+// Store completes the step Starting, if the Record is for this Change.
+func (c Change) Store(now time.Time) plan.Decision {
+	record := inplace.RecordOf(c.Machine).At(inplace.Preparing, now)
+	if c.To.ID() != record.Change {
+		return Report(c.Machine)
+	}
+	if c.Fields() == "" && !record.Damaged && !record.Renew {
 		record.Step = inplace.Recording
 	}
-	raw, _ := json.Marshal(r.To) // decoded from JSON
+	raw, _ := json.Marshal(c.To) // decoded from JSON
 	secret := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: r.Machine.Namespace, Name: SecretName(r.Machine, record), Labels: map[string]string{clusterv1.ClusterNameLabel: r.Machine.Spec.ClusterName},
-			OwnerReferences: []metav1.OwnerReference{*plan.OwnerReference(clusterv1.GroupVersion.WithKind(clusterv1.MachineKind), r.Machine, true)},
+			Namespace: c.Machine.Namespace, Name: SecretName(c.Machine, record), Labels: map[string]string{clusterv1.ClusterNameLabel: c.Machine.Spec.ClusterName},
+			OwnerReferences: []metav1.OwnerReference{*plan.OwnerReference(clusterv1.GroupVersion.WithKind(clusterv1.MachineKind), c.Machine, true)},
 		},
 		Type: clusterv1.ClusterSecretType, Data: map[string][]byte{targetKey: raw},
 	}
-	return plan.Act(clusterv1.InPlaceUpdatingReason, "Machine "+r.Machine.Name+": "+r.Way(),
+	return plan.Act(clusterv1.InPlaceUpdatingReason, "",
 		plan.Create{Object: plan.Intent(corev1.SchemeGroupVersion.WithKind("Secret"), secret), Reason: "it holds the approved change"},
-		inplace.Write(r.Machine, record, r.Way()))
+		inplace.Write(c.Machine, record, "its change is stored"))
 }
 
 // HasFailed reports whether the Change had its one attempt.

@@ -140,14 +140,17 @@ func TestWrittenObjectsMatchTheirTemplate(t *testing.T) {
 
 func TestOnlyTheSecretHasValues(t *testing.T) {
 	change := changeOf(t, "DockerMachine", [2]string{}, [2]string{"verbosity: 3, files: [{path: /a, content: hunter2}]"})
-	decided, secret := change.Route(nil).Begin(time.Unix(0, 0)), &corev1.Secret{}
-	if printed := plan.Print(plan.New(decided, struct{}{}), time.Unix(0, 0)); strings.Contains(printed, "hunter2") {
-		t.Errorf("the plan shows a file:\n%s", printed)
+	begun := change.Route(nil).Begin(time.Unix(0, 0))
+	change.Machine.Annotations = map[string]string{inplace.RecordAnnotation: `{"id":"1","step":"Starting","change":"` + change.To.ID() + `"}`}
+	decided, secret := change.Store(time.Unix(0, 0)), &corev1.Secret{}
+	for _, decision := range []plan.Decision{begun, decided} {
+		if printed := plan.Print(plan.New(decision, struct{}{}), time.Unix(0, 0)); strings.Contains(printed, "hunter2") {
+			t.Errorf("the plan shows a file:\n%s", printed)
+		}
 	}
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(decided.Actions[0].(plan.Create).Object.Object, secret); err != nil {
 		t.Fatal(err)
 	}
-	change.Machine.Annotations = map[string]string{inplace.RecordAnnotation: `{"id":"1","step":"Preparing","change":"` + change.To.ID() + `"}`}
 	if stored, err := TargetIn(secret, change.Machine); err != nil || stored.Bootstrap.Spec["files"] == nil {
 		t.Errorf("the Secret holds %+v, error %v", stored, err)
 	}
