@@ -82,11 +82,18 @@ func (u *updates) checkBegin(n *updatedNode, machine *unstructured.Unstructured,
 	if last.Change == record.Change && machine.GetAnnotations()[inplace.RetryAnnotation] != last.ID {
 		sim.reportViolation(invariantOneAttempt, "%s repeats the failed update of %s", sim.actor, n.name)
 	}
-	peers, available := u.peers(machine), 0
-	for _, other := range peers {
+	for _, other := range u.peers(machine) {
 		if inplace.RecordOf(other).Ended() && !last.Ended() {
 			sim.reportViolation(invariantFailureStops, "%s updates %s after the failure of %s", sim.actor, n.name, other.Name)
 		}
+	}
+	u.checkBudget(n, machine)
+}
+
+// checkBudget checks a worker that is chosen, and again when it begins to drain or restart.
+func (u *updates) checkBudget(n *updatedNode, machine *unstructured.Unstructured) {
+	sim, last, peers, available := u.sim, inplace.RecordOf(machine), u.peers(machine), 0
+	for _, other := range peers {
 		if u.node(other.Name).seemsUp(noticeTime) {
 			available++
 		}

@@ -96,7 +96,7 @@ func (n *updatedNode) busy() bool {
 // Progress implements machineupdate.Nodes.
 func (u *updates) Progress(_ context.Context, machine *clusterv1.Machine, id string) (inplace.Progress, error) {
 	switch n := u.node(machine.Name); {
-	case !n.answers():
+	case !n.answers() || u.silent:
 		return inplace.Progress{}, errNoAnswer
 	case n.attempt != id:
 		return inplace.Progress{}, nil

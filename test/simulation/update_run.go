@@ -41,6 +41,8 @@ type updates struct {
 	onStep     map[inplace.Step][]func(*updatedNode)
 	// killing kills processes at the writes and operations of updates.
 	diskFull, killing bool
+	// silent is true while the nodes work, and report no progress.
+	silent bool
 	// dataMinor is the highest minor version that all members of etcd have run. No earlier one can read their data.
 	dataMinor int
 }
@@ -109,6 +111,9 @@ func (u *updates) onChange(before, after *unstructured.Unstructured) {
 	if record.Active() && !last.Active() {
 		u.checkBegin(n, before, record)
 		u.checkRenewal(n, record)
+	}
+	if last.Cancelable() && last.Step != inplace.Draining && (record.Step == inplace.Draining || record.Step == inplace.Updating) {
+		u.checkBudget(n, before)
 	}
 	n.renewed = n.renewed || record.Renew && record.Step == inplace.Recording
 	if !record.OutOfService() {

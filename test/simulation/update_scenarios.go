@@ -68,6 +68,11 @@ var updateScenarios = map[string]scenario{
 		at(0, onlyStep, 0, inBoth), at(5, undoAtSecretStep, 0, 0), at(10, fileStep, 0, inControlPlane),
 		at(100, undoAtSecretStep, 0, 0), at(105, fileStep, 0, inWorkers),
 	}},
+	// The budget is from before a long preparation.
+	"a worker is lost during a preparation": {drawSeed: 0x27e9a5c3f8016db4, start: small, steps: []Step{
+		at(0, onlyStep, 0, inBoth), at(1, "the cloud quota is exhausted", 8*time.Minute, 0), at(5, silentStep, 5*time.Minute, 0),
+		at(5, peerOffStep, 7*time.Minute, whenPreparing), at(10, flagStep, 0, inWorkers),
+	}},
 	// The strategy is ignored.
 	"a change that needs new Machines": {drawSeed: 0x956ad54782ecf399, start: small, steps: []Step{
 		at(0, onlyStep, 0, inBoth), at(10, commandStep, 0, inBoth),

@@ -41,6 +41,7 @@ const (
 	slowRestartStep    = "an update will take longer than health checks wait"
 	unitHangsStep      = "an update will take longer than its deadline"
 	diskFullStep       = "the disks are full"
+	silentStep         = "the nodes report no progress"
 	killUpdatesStep    = "processes die at the writes of updates"
 	killAtStep         = "the process will die at a step of an update"
 	killUnitStep       = "the unit will be killed at a step of an update"
@@ -105,6 +106,7 @@ var updateSteps = map[string]stepType{
 	kubeletFailsStep: failsWith(kubeletFails), rollbackFailsStep: failsWith(rollbackFails), noChangeStep: failsWith(changesNothing),
 	slowRestartStep: failsWith(restartsSlowly), unitHangsStep: failsWith(unitHangs), kubeletHangsStep: failsWith(kubeletHangs),
 	diskFullStep:    switches(func(u *updates, on bool) { u.diskFull = on }),
+	silentStep:      switches(func(u *updates, on bool) { u.silent = on }),
 	killUpdatesStep: switches(func(u *updates, on bool) { u.killing = on }),
 
 	killAtStep:   atRecordStep(0, func(sim *simulation, _ *updatedNode, _ Step) { sim.updates.killProcesses() }),
@@ -257,6 +259,9 @@ func drawUpdateScenario(seed uint64) (initialCluster, []Step) {
 	start := []initialCluster{large, small, small}[random.IntN(3)]
 	if random.IntN(5) == 0 {
 		draw(1, 2, 30, expiryStep)
+	}
+	if random.IntN(5) == 0 {
+		draw(1, 2, 30, silentStep, undoAtSecretStep)
 	}
 	slices.SortStableFunc(steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	return start, steps

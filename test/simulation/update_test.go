@@ -29,6 +29,7 @@ func TestUpdateScenarios(t *testing.T) {
 		"an update while a worker is missing":     {"at step Done", newMachine},
 		"certificates are renewed in place":       {"at step Done: certificates", retry},
 		"a change is undone as it is stored":      {"at step Done: files", ""},
+		"a worker is lost during a preparation":   {"at step HandingOver", newMachine},
 		"a change that needs new Machines":        {"is InPlaceIfPossible", newMachine},
 		"an unreliable extension updates":         {"at step Done: preKubeadmCommands", ""},
 	}

@@ -62,6 +62,15 @@ func followUpdate(s state, machine *clusterv1.Machine) plan.Decision {
 		return route.Cancel(machine, s.Now)
 	case record.Step == inplace.Starting:
 		return changeOf(s, machine).Store(s.Now)
+	case record.Step == inplace.HandingOver && !canSpare(s, machine):
+		// A wait would end as a failure, and delay the update that may cure the others.
+		return route.CancelBecause(machine, s.Now, "other Machines have become unavailable")
+	case record.Step == inplace.HandingOver:
+		next := inplace.Updating
+		if record.Drain {
+			next = inplace.Draining
+		}
+		return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(machine, record.At(next, s.Now), "enough other Machines are available"))
 	}
 	return route.Report(machine)
 }
@@ -222,12 +231,23 @@ func updateNext(s state, routes []route.Route) plan.Decision {
 	return withinBudget(s, routes)
 }
 
-// withinBudget allows one unavailable Machine even with maxUnavailable 0, because there is no spare one. An unhealthy Machine costs no
-// availability, and the update may be its cure.
-func withinBudget(s state, routes []route.Route) plan.Decision {
+// budget counts the available Machines but one, which may be nil. It allows one unavailable Machine even with maxUnavailable 0, because
+// there is no spare one.
+func budget(s state, except *clusterv1.Machine) (available, required int) {
 	_, maxUnavailable, _ := machines.RolloutLimits(s.Deployment.Spec.Rollout.Strategy, s.replicas)
-	available := len(slices.DeleteFunc(slices.Clone(s.active), func(machine *clusterv1.Machine) bool { return !machines.Available(machine) }))
-	required := s.replicas - max(maxUnavailable, 1)
+	available = len(slices.DeleteFunc(slices.Clone(s.active), func(machine *clusterv1.Machine) bool { return machine == except || !machines.Available(machine) }))
+	return available, s.replicas - max(maxUnavailable, 1)
+}
+
+// canSpare repeats the check of withinBudget for an update that has begun.
+func canSpare(s state, machine *clusterv1.Machine) bool {
+	available, required := budget(s, machine)
+	return available >= required || inplace.RecordOf(machine).Unavailable
+}
+
+// withinBudget begins an update. An unhealthy Machine costs no availability, and the update may be its cure.
+func withinBudget(s state, routes []route.Route) plan.Decision {
+	available, required := budget(s, nil)
 	for _, way := range routes {
 		if available > required && machines.Available(way.Machine) {
 			return way.Begin(s.Now)

@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -21,10 +22,10 @@ func prepare(s state) plan.Decision {
 		return s.stay(s.Progress.Err)
 	case !s.record.Extension && s.Progress.Value.State == inplace.NodeUnprepared:
 		return sendFiles(s)
-	case s.record.Drain:
+	case s.record.Drain && machines.IsControlPlane(s.Machine):
 		return s.advance(inplace.Draining, "a kubelet of another minor version can restart all containers")
 	default:
-		return s.write(s.record.AfterDrain(s.Machine, s.Now), "it is prepared, and needs no drain")
+		return s.advance(inplace.HandingOver, "it is prepared")
 	}
 }
 
@@ -66,7 +67,7 @@ func followNode(s state) plan.Decision {
 	case progress.State == inplace.NodeSucceeded && !back:
 		return s.advance(inplace.Verifying, "the node reports success")
 	case progress.State == inplace.NodePrepared && s.handoverExpired() && !s.LastFailure.Of(start):
-		return s.advance(inplace.HandingOver, "its restart was delayed, so the control plane checks the quorum again")
+		return s.advance(inplace.HandingOver, "its restart was delayed, so its owner checks again that it can spare it")
 	case s.expired():
 		return s.fail(s.timedOut(s.record.Detail), s.record.Damaged || progress.State != inplace.NodePrepared)
 	case progress.State == inplace.NodeRollingBack:

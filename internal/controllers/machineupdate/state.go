@@ -9,7 +9,6 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -20,7 +19,7 @@ const (
 	// An action is given up after it has failed maxFailures times in a row, and the step is older than failureTimeout.
 	maxFailures    = 3
 	failureTimeout = time.Minute
-	// handoverLifetime is the time for which a control plane's permission to restart is valid. It is longer than the wait of Start for
+	// handoverLifetime is the time for which an owner's permission to restart is valid. It is longer than the wait of Start for
 	// the endpoint, which each handover begins again.
 	handoverLifetime = 2 * time.Minute
 	// recoveryTimeout limits the wait for a Node after a failure. It may have been unhealthy before.
@@ -54,7 +53,7 @@ func (s state) expired() bool { return s.age > s.timeout }
 
 // handoverExpired also counts the time in which no management cluster ran.
 func (s state) handoverExpired() bool {
-	return machines.IsControlPlane(s.Machine) && s.Now.Sub(s.record.Since) > handoverLifetime
+	return s.Now.Sub(s.record.Since) > handoverLifetime
 }
 
 // awaitsRecovery reports whether a failed update is about to return its Machine to service.

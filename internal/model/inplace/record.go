@@ -40,7 +40,7 @@ const (
 	// Preparing brings programs, images and files to the node, and changes nothing that runs.
 	Preparing Step = "Preparing"
 	Draining  Step = "Draining"
-	// HandingOver waits until the control plane can spare the Machine.
+	// HandingOver waits until the owner can spare the Machine. For a worker it precedes Draining, which already costs its capacity.
 	HandingOver Step = "HandingOver"
 	Updating    Step = "Updating"
 	// Verifying waits until the workload cluster reports the result.
@@ -77,6 +77,8 @@ type Record struct {
 	Irreversible bool `json:"irreversible,omitempty"`
 	// Damaged is true from a failure without a rollback until another attempt succeeds.
 	Damaged bool `json:"damaged,omitempty"`
+	// Unavailable is true if the Machine was so before its update, which then costs no availability.
+	Unavailable bool `json:"unavailable,omitempty"`
 	// Detail is the progress within the step, and Problem the cause of the failure.
 	Detail  string `json:"detail,omitempty"`
 	Problem string `json:"problem,omitempty"`

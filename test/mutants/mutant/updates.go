@@ -9,8 +9,8 @@ var updateMutants = []Mutant{
 		Scenario:    "a minor version in place",
 		Description: "a minor version is installed under running Pods",
 		File:        "internal/controllers/machineupdate/plan_work.go",
-		Old:         "case s.record.Drain:",
-		New:         "case false:",
+		Old:         "case s.record.Drain && machines.IsControlPlane(s.Machine):",
+		New:         "case s.record.Drain && machines.IsControlPlane(s.Machine) && false:",
 	},
 	{
 		Name: "update-lifts-any-cordon", Invariant: "the cordon of a user stays",
@@ -123,6 +123,14 @@ var updateMutants = []Mutant{
 		File:        "internal/controllers/machineupdate/plan.go",
 		Old:         "if record.Renew {",
 		New:         "if false {",
+	},
+	{
+		Name: "update-old-budget", Invariant: "enough Machines stay available",
+		Scenario:    "a worker is lost during a preparation",
+		Description: "the budget is checked only before the preparation",
+		File:        "internal/controllers/machineset/plan_update.go",
+		Old:         "record.Step == inplace.HandingOver && !canSpare(s, machine)",
+		New:         "false",
 	},
 	{
 		Name: "update-only-replaces", Invariant: "InPlaceOnly replaces no Machine",

@@ -16,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -41,6 +42,7 @@ func (r Route) Begin(now time.Time) plan.Decision {
 	record := inplace.Record{
 		ID: digest(r.Machine.UID, r.Machine.ResourceVersion), Change: r.To.ID(), Version: r.To.Version, Fields: cmp.Or(r.Fields(), "its configuration"),
 		Extension: r.Extension, Renew: r.Renew, Damaged: last.Damaged, Irreversible: last.Damaged && last.Irreversible,
+		Unavailable: last.Damaged || !machines.Available(r.Machine),
 		// A broken kubelet ends no Pods, and a broken API server evicts none.
 		Drain: OtherMinor(r.From.Version, r.To.Version) && !last.Damaged,
 	}.At(inplace.Starting, now)
@@ -77,7 +79,11 @@ func (c Change) HasFailed() bool {
 
 // Cancel ends an update that is Cancelable.
 func Cancel(machine *clusterv1.Machine, now time.Time) plan.Decision {
-	const reason = "the spec has changed again"
+	return CancelBecause(machine, now, "the spec has changed again")
+}
+
+// CancelBecause is Cancel with another reason.
+func CancelBecause(machine *clusterv1.Machine, now time.Time, reason string) plan.Decision {
 	record := inplace.RecordOf(machine).At(inplace.CleaningUp, now)
 	if record.Damaged {
 		record.Problem = reason
