@@ -28,6 +28,8 @@ type updatingExtension struct {
 	registered, hangs bool
 	// garbage replaces each response, unless it is empty.
 	garbage string
+	// feigned is the ID of the last update of a control plane for which the garbage was a success.
+	feigned string
 }
 
 var garbageResponses = []string{
@@ -79,6 +81,11 @@ func (e *updatingExtension) serve(_ context.Context, handler hooks.Handler, body
 	case e.hangs || !e.registered:
 		return nil, errTimeout
 	case e.garbage != "":
+		if handler.Hook == hooks.UpdateMachine && strings.Contains(e.garbage, "Success") {
+			if machine := e.updates.sim.find(machineKind, request.Desired["machine"].GetName()); machine != nil && groupOf(machine) == controlPlaneGroup {
+				e.feigned = inplace.RecordOf(machine).ID
+			}
+		}
 		return []byte(e.garbage), nil
 	case handler.Hook == hooks.UpdateMachine:
 		return json.Marshal(e.update(request.Desired["machine"], request.Desired["bootstrapConfig"]))

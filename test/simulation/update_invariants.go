@@ -130,8 +130,8 @@ func (u *updates) checkStart(n *updatedNode) {
 	if minorVersion(n.version) != minorVersion(n.next.version) && !drained && !record.Damaged {
 		sim.reportViolation(invariantMinorDrains, "%s gets %s without a drain", n.name, n.next.version)
 	}
-	// An extension that was out of order chooses its own time.
-	if n.controlPlane && (!record.Extension || sim.now.Sub(record.Since) < gracePeriod/3) {
+	// An extension that has reported work without doing any chooses its own time.
+	if n.controlPlane && u.extension.feigned != record.ID {
 		u.checkControlPlaneStart(n, record)
 	}
 }

@@ -73,6 +73,16 @@ var updateScenarios = map[string]scenario{
 		at(0, onlyStep, 0, inBoth), at(1, "the cloud quota is exhausted", 8*time.Minute, 0), at(5, silentStep, 5*time.Minute, 0),
 		at(5, peerOffStep, 7*time.Minute, whenPreparing), at(10, flagStep, 0, inWorkers),
 	}},
+	// The extension restarts a member with a permission from before the loss of another one.
+	"a member stops while the extension hangs": {drawSeed: 0xc6f3019e5ad872b1, start: large, steps: []Step{
+		at(0, onlyStep, 0, inBoth), at(1, updaterStep, 0, 0), at(5, updaterHangsAtStep, 3*time.Minute, whenUpdating),
+		at(5, peerOffStep, 5*time.Minute, whenUpdating), at(10, commandStep, 0, inControlPlane),
+	}},
+	// The corrected spec waits for the deadline of the step.
+	"a change that an extension fails at is corrected": {drawSeed: 0x4a90d7e6b3251cf8, start: small, steps: []Step{
+		at(0, onlyStep, 0, inBoth), at(1, updaterStep, 0, 0), at(10, commandStep, 0, inWorkers), at(10, wrongFlagStep, time.Minute, inWorkers),
+		at(600, commandStep, 0, inControlPlane), at(600, wrongFlagStep, time.Minute, inControlPlane),
+	}},
 	// The strategy is ignored.
 	"a change that needs new Machines": {drawSeed: 0x956ad54782ecf399, start: small, steps: []Step{
 		at(0, onlyStep, 0, inBoth), at(10, commandStep, 0, inBoth),

@@ -33,6 +33,7 @@ const (
 	updaterStep        = "the user registers an updating extension"
 	updaterHangsStep   = "the updating extension hangs"
 	updaterGarbageStep = "the updating extension answers garbage"
+	updaterHangsAtStep = "the updating extension will hang at a step of an update"
 	updaterGoneStep    = "the updating extension disappears"
 	kubeletFailsStep   = "the kubelet will not start after an update"
 	kubeletHangsStep   = "the kubelet will hang until a late rollback"
@@ -98,6 +99,9 @@ var updateSteps = map[string]stepType{
 	updaterStep:      {do: func(sim *simulation, _ Step) { sim.updates.extension.registered = true }},
 	updaterHangsStep: switches(func(u *updates, on bool) { u.extension.hangs = on }),
 	updaterGoneStep:  switches(func(u *updates, on bool) { u.extension.registered = !on }),
+	updaterHangsAtStep: atRecordStep(7*time.Minute, func(sim *simulation, _ *updatedNode, step Step) {
+		sim.during(step, func() { sim.updates.extension.hangs = true }, func() { sim.updates.extension.hangs = false })
+	}),
 	updaterGarbageStep: {maxDuration: 4 * time.Minute, do: func(sim *simulation, step Step) {
 		e := &sim.updates.extension
 		sim.during(step, func() { e.garbage = garbageResponses[step.Choice%len(garbageResponses)] }, func() { e.garbage = "" })
@@ -261,7 +265,7 @@ func drawUpdateScenario(seed uint64) (initialCluster, []Step) {
 		draw(1, 2, 30, expiryStep)
 	}
 	if random.IntN(5) == 0 {
-		draw(1, 2, 30, silentStep, undoAtSecretStep)
+		draw(1, 2, 30, silentStep, undoAtSecretStep, updaterHangsAtStep)
 	}
 	slices.SortStableFunc(steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	return start, steps

@@ -15,23 +15,25 @@ import (
 func TestUpdateScenarios(t *testing.T) {
 	const newMachine, retry = "creates instance", inplace.RetryAnnotation + " is"
 	expected := map[string]struct{ line, remedy string }{
-		"a minor version in place":                {"at step Done: version", ""},
-		"an updater that changes nothing":         {"does not report version", retry},
-		"updates with dying processes":            {"a write", ""},
-		"a wrong flag is corrected":               {"at step RolledBack", ""},
-		"a corrected flag cures broken machines":  {"at step Failed", ""},
-		"an upgrade is canceled":                  {"at step Done: version", ""},
-		"a budget blocks the drain of an update":  {"Draining took more than", retry},
-		"a broken machine is replaced":            {"at step Failed", newMachine},
-		"the last control plane fails":            {"at step Failed", retry},
-		"a late rollback":                         {"at step RolledBack", retry},
-		"a member stops before a delayed restart": {"is off for", ""},
-		"an update while a worker is missing":     {"at step Done", newMachine},
-		"certificates are renewed in place":       {"at step Done: certificates", retry},
-		"a change is undone as it is stored":      {"at step Done: files", ""},
-		"a worker is lost during a preparation":   {"at step HandingOver", newMachine},
-		"a change that needs new Machines":        {"is InPlaceIfPossible", newMachine},
-		"an unreliable extension updates":         {"at step Done: preKubeadmCommands", ""},
+		"a minor version in place":                         {"at step Done: version", ""},
+		"an updater that changes nothing":                  {"does not report version", retry},
+		"updates with dying processes":                     {"a write", ""},
+		"a wrong flag is corrected":                        {"at step RolledBack", ""},
+		"a corrected flag cures broken machines":           {"at step Failed", ""},
+		"an upgrade is canceled":                           {"at step Done: version", ""},
+		"a budget blocks the drain of an update":           {"Draining took more than", retry},
+		"a broken machine is replaced":                     {"at step Failed", newMachine},
+		"the last control plane fails":                     {"at step Failed", retry},
+		"a late rollback":                                  {"at step RolledBack", retry},
+		"a member stops before a delayed restart":          {"is off for", ""},
+		"an update while a worker is missing":              {"at step Done", newMachine},
+		"certificates are renewed in place":                {"at step Done: certificates", retry},
+		"a change is undone as it is stored":               {"at step Done: files", ""},
+		"a worker is lost during a preparation":            {"at step HandingOver", newMachine},
+		"a member stops while the extension hangs":         {"at step Done: preKubeadmCommands", ""},
+		"a change that an extension fails at is corrected": {"at step Failed: hook UpdateMachine", ""},
+		"a change that needs new Machines":                 {"is InPlaceIfPossible", newMachine},
+		"an unreliable extension updates":                  {"at step Done: preKubeadmCommands", ""},
 	}
 	r := testRunner(t).ForUpdates()
 	for name, scenario := range updateScenarios {
@@ -40,6 +42,7 @@ func TestUpdateScenarios(t *testing.T) {
 		wrongRemedy := slices.ContainsFunc([]string{newMachine, retry, "by hand"}, func(remedy string) bool {
 			return strings.Contains(result.Log, remedy) != (remedy == want.remedy)
 		})
+		wrongRemedy = wrongRemedy || want.remedy == "" && strings.Contains(result.Log, "took more than")
 		if err != nil || result.Violation != nil || want.line == "" || !strings.Contains(result.Log, want.line) || wrongRemedy {
 			t.Errorf("%s: want %+v: %v\n%s", name, want, err, result)
 		}

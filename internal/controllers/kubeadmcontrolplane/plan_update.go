@@ -24,6 +24,8 @@ func followUpdate(s *state) *plan.Decision {
 		way := machine.route
 		switch {
 		case !machine.update.Active():
+		case machine.update.Interrupted:
+			return resumeUpdate(s, machine)
 		case !machine.update.Cancelable():
 			return new(route.Report(machine.Machine))
 		case !machine.differs || way == nil || way.Pending == "" && way.To.ID() != machine.update.Change:
@@ -33,6 +35,18 @@ func followUpdate(s *state) *plan.Decision {
 		}
 	}
 	return nil
+}
+
+// resumeUpdate repeats the handover for an extension that was out of order.
+func resumeUpdate(s *state, machine *machineState) *plan.Decision {
+	way := machine.route
+	if way != nil && way.Pending == "" && way.To.ID() != machine.update.Change && route.Correctable(machine.Machine, s.ControlPlane.Spec.Version) {
+		return new(route.Cancel(machine.Machine, s.Now))
+	}
+	if problems := restartBlockers(s, machine); len(problems) > 0 {
+		return new(plan.Wait(clusterv1.InPlaceUpdatingReason, route.Report(machine.Machine).Outcome.Message+": "+firstReasons(problems)))
+	}
+	return cmp.Or(moveLeader(s, machine), new(route.Resume(machine.Machine, s.Now)))
 }
 
 func isRestarting(machine *machineState) bool { return machine.update.Restarts() }
@@ -128,14 +142,15 @@ func refuseUpdate(s *state, machine *machineState) *plan.Decision {
 // restartBlockers returns the reasons why the components of a Machine must not stop now. Outdated Machines need not be healthy, because
 // the update may be their cure.
 func restartBlockers(s *state, machine *machineState) []string {
+	mayBeDown := machine.update.Damaged || machine.update.Interrupted
 	switch {
-	case machine.update.Damaged && len(s.all) == 1:
+	case mayBeDown && len(s.all) == 1:
 		return nil
 	case s.unreachable != "":
 		return []string{s.unreachable}
 	case !machine.Status.NodeRef.IsDefined() || machine.mayStillJoin:
 		return []string{"it has not joined yet"}
-	case machine.update.Damaged:
+	case mayBeDown:
 		return quorumBlockers(s, machine)
 	case s.remediating || len(s.outdated) > 0 || len(s.active) != s.replicas:
 		return []string{"other Machines are created, replaced or deleted first"}

@@ -71,6 +71,13 @@ func followUpdate(s state, machine *clusterv1.Machine) plan.Decision {
 			next = inplace.Draining
 		}
 		return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(machine, record.At(next, s.Now), "enough other Machines are available"))
+	case hasOtherTarget(s, machine, record) && route.Correctable(machine, s.Deployment.Spec.Template.Spec.Version):
+		return route.Cancel(machine, s.Now)
+	case record.Interrupted:
+		serves := conditions.HasStatus(machine.Status.Conditions, clusterv1.NodeHealthyCondition, metav1.ConditionTrue)
+		if s.Update == nil || record.Drain || !serves || canSpare(s, machine) {
+			return route.Resume(machine, s.Now)
+		}
 	}
 	return route.Report(machine)
 }

@@ -100,7 +100,20 @@ func callExtension(s state) plan.Decision {
 		return s.advance(inplace.Verifying, "the extension reports success")
 	case s.expired() && len(step.Actions) == 0 && !s.Hook.Running: // only a current answer counts
 		return s.fail(s.timedOut(step.Message), true)
+	case s.record.Interrupted:
+		return withoutEvidence(s, "waiting until its owner can spare it")
+	case s.handoverExpired() && !s.Hook.Running && (step.Failed || s.Hook.Last.Occasion != s.record.ID):
+		return interrupt(s, step)
 	default:
 		return s.stay(step.Message, step.Actions...).RecheckAt(step.RecheckAt)
 	}
+}
+
+// interrupt is for an extension that is not known to be at work: the next call may be the one that restarts the machine.
+func interrupt(s state, step hooks.Step) plan.Decision {
+	record := s.record
+	if record.Interrupted, record.Detail = true, ""; step.Failed {
+		record.Problem = short(step.Message)
+	}
+	return s.write(record, "the permission to restart it has expired")
 }

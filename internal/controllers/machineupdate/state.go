@@ -3,6 +3,7 @@
 package machineupdate
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -53,7 +54,7 @@ func (s state) expired() bool { return s.age > s.timeout }
 
 // handoverExpired also counts the time in which no management cluster ran.
 func (s state) handoverExpired() bool {
-	return s.Now.Sub(s.record.Since) > handoverLifetime
+	return s.Now.Sub(cmp.Or(s.record.Resumed, s.record.Since)) > handoverLifetime
 }
 
 // awaitsRecovery reports whether a failed update is about to return its Machine to service.

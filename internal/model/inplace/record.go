@@ -77,6 +77,10 @@ type Record struct {
 	Irreversible bool `json:"irreversible,omitempty"`
 	// Damaged is true from a failure without a rollback until another attempt succeeds.
 	Damaged bool `json:"damaged,omitempty"`
+	// Interrupted is true while the next call of an extension needs the owner's permission, and Resumed is the time of the last one.
+	// The extension may have changed the machine, so the step stays Updating.
+	Interrupted bool      `json:"interrupted,omitempty"`
+	Resumed     time.Time `json:"resumed,omitzero"`
 	// Unavailable is true if the Machine was so before its update, which then costs no availability.
 	Unavailable bool `json:"unavailable,omitempty"`
 	// Detail is the progress within the step, and Problem the cause of the failure.
@@ -123,6 +127,7 @@ func (r Record) OutOfService() bool { return r.Active() || r.Damaged }
 // At returns the Record at the start of a step.
 func (r Record) At(step Step, now time.Time) Record {
 	r.Step, r.Since, r.Detail = step, now.UTC().Truncate(time.Second), ""
+	r.Interrupted, r.Resumed = false, time.Time{}
 	return r
 }
 

@@ -73,7 +73,7 @@ var updateMutants = []Mutant{
 		Scenario:    "a member stops before a delayed restart",
 		Description: "the permission to restart never expires",
 		File:        "internal/controllers/machineupdate/plan_work.go",
-		Old:         "s.handoverExpired()",
+		Old:         "s.handoverExpired() && !s.LastFailure.Of(start)",
 		New:         "false",
 	},
 	{
@@ -130,6 +130,14 @@ var updateMutants = []Mutant{
 		Description: "the budget is checked only before the preparation",
 		File:        "internal/controllers/machineset/plan_update.go",
 		Old:         "record.Step == inplace.HandingOver && !canSpare(s, machine)",
+		New:         "false",
+	},
+	{
+		Name: "update-extension-old-handover", Invariant: "etcd keeps its quorum",
+		Scenario:    "a member stops while the extension hangs",
+		Description: "an extension is called after its outage without a check of the quorum",
+		File:        "internal/controllers/machineupdate/plan_work.go",
+		Old:         "s.handoverExpired() && !s.Hook.Running",
 		New:         "false",
 	},
 	{

@@ -77,7 +77,21 @@ func (c Change) HasFailed() bool {
 	return last.Ended() && (last.Change == "" || last.Change == c.To.ID()) && c.Machine.Annotations[inplace.RetryAnnotation] != last.ID
 }
 
-// Cancel ends an update that is Cancelable.
+// Correctable reports whether another spec with this version may end an update whose extension fails. The Machine then counts as
+// damaged, so it gets no further drain.
+func Correctable(machine *clusterv1.Machine, version string) bool {
+	record := inplace.RecordOf(machine)
+	return record.Interrupted && record.Problem != "" && (record.Drain || !OtherMinor(machine.Spec.Version, version))
+}
+
+// Resume allows the next call of an extension.
+func Resume(machine *clusterv1.Machine, now time.Time) plan.Decision {
+	record := inplace.RecordOf(machine)
+	record.Interrupted, record.Resumed, record.Problem = false, now.UTC().Truncate(time.Second), ""
+	return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(machine, record, "its owner can still spare it"))
+}
+
+// Cancel ends an update that is Cancelable or Correctable.
 func Cancel(machine *clusterv1.Machine, now time.Time) plan.Decision {
 	return CancelBecause(machine, now, "the spec has changed again")
 }
@@ -85,8 +99,8 @@ func Cancel(machine *clusterv1.Machine, now time.Time) plan.Decision {
 // CancelBecause is Cancel with another reason.
 func CancelBecause(machine *clusterv1.Machine, now time.Time, reason string) plan.Decision {
 	record := inplace.RecordOf(machine).At(inplace.CleaningUp, now)
-	if record.Damaged {
-		record.Problem = reason
+	if record.Damaged = record.Damaged || inplace.RecordOf(machine).Interrupted; record.Damaged {
+		record.Problem = cmp.Or(record.Problem, reason)
 	}
 	return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(machine, record, reason))
 }
