@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
@@ -111,8 +112,14 @@ func isBetterTarget(machine, best *clusterv1.Machine) bool {
 	case machine.Spec.Version != best.Spec.Version:
 		return machines.LowestVersion([]string{machine.Spec.Version, best.Spec.Version}) == best.Spec.Version
 	default:
-		return machines.RemediationRequested(best) && !machines.RemediationRequested(machine)
+		return mayBeBroken(best) && !mayBeBroken(machine)
 	}
+}
+
+// mayBeBroken includes a running update in place, which the fence stops without a rollback.
+func mayBeBroken(machine *clusterv1.Machine) bool {
+	update := inplace.RecordOf(machine)
+	return machines.RemediationRequested(machine) || update.Restarts() || update.Damaged
 }
 
 func changesSince(s state, source restore.Snapshot) []string {

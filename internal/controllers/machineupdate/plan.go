@@ -31,7 +31,8 @@ type Status struct{}
 func Plan(snapshot Snapshot) plan.Plan[Status] {
 	s := newState(snapshot)
 	decided := decide(s)
-	return plan.New(decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(min(max(s.age/60, minPollInterval), maxPollInterval)))), Status{})
+	interval := min(max(s.Now.Sub(s.record.Since)/60, minPollInterval), maxPollInterval)
+	return plan.New(decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(interval))), Status{})
 }
 
 func hold(s Snapshot) *plan.Decision {

@@ -8,9 +8,13 @@ import (
 	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 const (
@@ -33,7 +37,7 @@ type state struct {
 	Snapshot
 	record  inplace.Record
 	attempt inplace.Attempt
-	// age is the time in the step, without the time in which no management cluster ran.
+	// age is the time in the step, since this process began to watch, and since the end of a pause or a restore of etcd.
 	age, timeout time.Duration
 }
 
@@ -41,6 +45,14 @@ func newState(snapshot Snapshot) state {
 	s := state{Snapshot: snapshot, record: inplace.RecordOf(snapshot.Machine), timeout: stepTimeout}
 	s.attempt = inplace.Attempt{Machine: plan.RefTo(kind, s.Machine), ID: s.record.ID}
 	s.age = min(s.Now.Sub(s.record.Since), s.Now.Sub(s.Watching))
+	if restored, _ := restore.RecordOf(s.Cluster); restored != nil {
+		s.age = min(s.age, s.Now.Sub(restored.Since))
+	}
+	if paused := conditions.Find(s.Machine.Status.Conditions, clusterv1.PausedCondition); paused != nil && paused.Status == metav1.ConditionTrue {
+		s.age = 0 // the condition follows the end of the pause
+	} else if paused != nil {
+		s.age = min(s.age, s.Now.Sub(paused.LastTransitionTime.Time))
+	}
 	if drain := s.Machine.Spec.Deletion.NodeDrainTimeoutSeconds; s.record.Step == inplace.Draining && drain != nil {
 		s.timeout += time.Duration(*drain) * time.Second // the update continues after the user's timeout
 	}
