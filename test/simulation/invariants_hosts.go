@@ -128,7 +128,7 @@ func (inv *invariants) checkRemediation(machine *unstructured.Unstructured) {
 		sim.recovery.checkWorkerKept(machine.GetName(), "requests the remediation of")
 	}
 	_, requested := machine.GetAnnotations()[clusterv1.RemediateMachineAnnotation]
-	requested = requested || inplace.RecordOf(machine).Damaged // its failed update is the evidence
+	requested = requested || inplace.RecordOf(machine).Damaged && sim.actor.controller == "kubeadmcontrolplane" // its failed update is the evidence
 	if !requested && !sim.workload.connected && !sim.workload.connectedUntil.IsZero() && sim.actor.startedAt.After(sim.workload.connectedUntil) {
 		sim.reportViolation(invariantNoRemediationUnreachable, "%s is marked for remediation while the workload cluster is unreachable", kindAndName(machine))
 	}

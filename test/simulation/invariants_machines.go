@@ -111,7 +111,7 @@ func (inv *invariants) checkOneSetPerTemplate(created *unstructured.Unstructured
 		if owner == nil || controller == nil || other.GetUID() == created.GetUID() || controller.UID != owner.UID || other.GetDeletionTimestamp() != nil {
 			continue
 		}
-		if inplace.RolloutOf(other).Mixed {
+		if rollout := inplace.RolloutOf(other); rollout.Mixed && !rollout.Delegated {
 			continue // it took the template, and gave up the update of its Machines
 		}
 		if _, rotated := other.GetAnnotations()[clusterv1.OutdatedAuthoritiesAnnotation]; sameTemplate(created, other) && !rotated {
