@@ -90,7 +90,7 @@ var updateMutants = []Mutant{
 		Description: "a MachineSet does not wait for a restarting Machine",
 		File:        "internal/controllers/machineset/plan_update.go",
 		Old:         "return inplace.RecordOf(machine).Active()",
-		New:         "return inplace.RecordOf(machine).Active() && machines.Available(machine)",
+		New:         "return inplace.RecordOf(machine).Cancelable()",
 	},
 	{
 		Name: "update-checks-health", Invariant: "health checks leave a restarting Machine alone",
