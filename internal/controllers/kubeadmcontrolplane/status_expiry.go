@@ -87,6 +87,7 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 	days := time.Duration(s.ControlPlane.Spec.Rollout.Before.CertificatesExpiryDays)
 	due := certificates.expires.Add(-days * day)
 	paused, cause := lifecycle.Paused(s.Cluster, s.ControlPlane)
+	strategy, _ := inplace.StrategyOf(s.ControlPlane)
 	switch {
 	case !s.Now.Before(certificates.expires):
 		certificates.nextStep = "renew them on the host with \"kubeadm certs renew all\", and restart it (docs/certificates.md has the steps for its kubelet)"
@@ -94,6 +95,8 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 		certificates.nextStep = "no rollout renews them while " + cause + "; resume it"
 	case s.Certificates[credentials.ClusterCA].KeyMissing:
 		certificates.nextStep = "your own authority signs them; put new ones into the files of spec.kubeadmConfigSpec, and " + replaceMachinesStep(s)
+	case days == 0 && strategy != inplace.Replace:
+		certificates.nextStep = "set " + field + " to 30, so that a rollout renews them now and in future"
 	case days == 0:
 		certificates.nextStep = replaceMachinesStep(s) + ", and set " + field + ", so that a rollout renews the next ones"
 	case s.Now.Before(due):

@@ -126,6 +126,15 @@ func TestOneRenewalForEachExpiry(t *testing.T) {
 	}
 }
 
+// InPlaceOnly refuses slipway rollout restart.
+func TestWarningKeepsMachinesInPlace(t *testing.T) {
+	s := expiringMachine()
+	s.ControlPlane.Spec.Rollout.Before.CertificatesExpiryDays = 0
+	if step := machineCertificates(newState(s), plan.Outcome{})[0].nextStep; !strings.HasPrefix(step, "set spec.rollout.before") {
+		t.Errorf("the next step is %q", step)
+	}
+}
+
 func TestOwnAuthorityPreventsRenewalInPlace(t *testing.T) {
 	snapshot := expiringMachine()
 	snapshot.Certificates = map[credentials.Purpose]Certificate{credentials.ClusterCA: {KeyMissing: true}}
