@@ -53,6 +53,7 @@ func TestUpdateSeeds(t *testing.T) {
 	for _, seed := range []uint64{
 		13,  // an update began while its rollout ended
 		27,  // a process with a stale cache lifted the cordon after the drain
+		181, // the simulated disruption budget ignored a change while the API was down
 		391, // a replacement deleted a Machine whose conditions still showed its canceled update
 	} {
 		if result, err := testRunner(t).ForUpdates().Run(seed, false); err != nil || result.Violation != nil {
