@@ -174,6 +174,9 @@ func (inv *invariants) checkAvailable(deleted *clusterv1.Machine, set *metav1.Ow
 		if state != nil {
 			replicas, _, _ := unstructured.NestedInt64(state.Object, "spec", "replicas")
 			unavailable, _, _ := unstructured.NestedInt64(state.Object, maxUnavailableField...)
+			if inplace.RecordOf(deleted).Damaged {
+				unavailable = max(unavailable, 1) // it still is the one Machine that an update may make unavailable
+			}
 			desired = min(desired, replicas-unavailable)
 		}
 	}
