@@ -83,6 +83,11 @@ var updateScenarios = map[string]scenario{
 		at(0, onlyStep, 0, inBoth), at(1, updaterStep, 0, 0), at(10, commandStep, 0, inWorkers), at(10, wrongFlagStep, time.Minute, inWorkers),
 		at(600, commandStep, 0, inControlPlane), at(600, wrongFlagStep, time.Minute, inControlPlane),
 	}},
+	// An outage of the extension counts as a failure, and costs the machine.
+	"the spec changes while the extension hangs": {drawSeed: 0x93d57b0a6e4c21f5, start: small, steps: []Step{
+		at(0, ifPossibleStep, 0, inBoth), at(1, updaterStep, 0, 0), at(5, updaterHangsAtStep, 4*time.Minute, whenUpdating),
+		at(10, commandStep, 0, inWorkers), at(45, commandStep, 0, inWorkers),
+	}},
 	// The strategy is ignored.
 	"a change that needs new Machines": {drawSeed: 0x956ad54782ecf399, start: small, steps: []Step{
 		at(0, onlyStep, 0, inBoth), at(10, commandStep, 0, inBoth),

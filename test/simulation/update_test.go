@@ -32,6 +32,7 @@ func TestUpdateScenarios(t *testing.T) {
 		"a worker is lost during a preparation":            {"at step HandingOver", newMachine},
 		"a member stops while the extension hangs":         {"at step Done: preKubeadmCommands", ""},
 		"a change that an extension fails at is corrected": {"at step Failed: hook UpdateMachine", ""},
+		"the spec changes while the extension hangs":       {"at step Done: preKubeadmCommands", ""},
 		"a change that needs new Machines":                 {"is InPlaceIfPossible", newMachine},
 		"an unreliable extension updates":                  {"at step Done: preKubeadmCommands", ""},
 	}
@@ -43,6 +44,7 @@ func TestUpdateScenarios(t *testing.T) {
 			return strings.Contains(result.Log, remedy) != (remedy == want.remedy)
 		})
 		wrongRemedy = wrongRemedy || want.remedy == "" && strings.Contains(result.Log, "took more than")
+		wrongRemedy = wrongRemedy || want.remedy == "" && strings.Contains(result.Log, "at step Failed") != strings.Contains(want.line, "at step Failed")
 		if err != nil || result.Violation != nil || want.line == "" || !strings.Contains(result.Log, want.line) || wrongRemedy {
 			t.Errorf("%s: want %+v: %v\n%s", name, want, err, result)
 		}
@@ -54,6 +56,7 @@ func TestUpdateSeeds(t *testing.T) {
 		13,  // an update began while its rollout ended
 		27,  // a process with a stale cache lifted the cordon after the drain
 		181, // the simulated disruption budget ignored a change while the API was down
+		231, // a worker that an extension had failed to update was replaced, and still ran
 		391, // a replacement deleted a Machine whose conditions still showed its canceled update
 	} {
 		if result, err := testRunner(t).ForUpdates().Run(seed, false); err != nil || result.Violation != nil {

@@ -35,7 +35,7 @@ func observeUpdate(ctx context.Context, reader engine.Reader, s *Snapshot) {
 		Infrastructure: observeTemplate(ctx, reader, "InfraMachineTemplate", wanted.InfrastructureRef, s.MachineSet.Namespace),
 	}
 	derived := newState(*s)
-	if s.Update.problem() != "" || updatingMachine(derived) != nil {
+	if machine := updatingMachine(derived); s.Update.problem() != "" || machine != nil && !inplace.RecordOf(machine).Interrupted {
 		return
 	}
 	find := func() ([]hooks.Handler, error) {

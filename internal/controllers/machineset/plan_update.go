@@ -71,7 +71,7 @@ func followUpdate(s state, machine *clusterv1.Machine) plan.Decision {
 			next = inplace.Draining
 		}
 		return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(machine, record.At(next, s.Now), "enough other Machines are available"))
-	case hasOtherTarget(s, machine, record) && route.Correctable(machine, s.Deployment.Spec.Template.Spec.Version):
+	case isCorrected(s, machine, record):
 		return route.Cancel(machine, s.Now)
 	case record.Interrupted:
 		serves := conditions.HasStatus(machine.Status.Conditions, clusterv1.NodeHealthyCondition, metav1.ConditionTrue)
@@ -107,6 +107,12 @@ func differs(s state, machine *clusterv1.Machine, template clusterv1.MachineTemp
 func isObsolete(s state, machine *clusterv1.Machine, record inplace.Record) bool {
 	strategy, _ := inplace.StrategyOf(s.Deployment)
 	return strategy == inplace.Replace || !differs(s, machine, s.Deployment.Spec.Template) || hasOtherTarget(s, machine, record)
+}
+
+// isCorrected needs the way of the new spec. An extension that answers nothing may have completed the update.
+func isCorrected(s state, machine *clusterv1.Machine, record inplace.Record) bool {
+	return hasOtherTarget(s, machine, record) && route.Correctable(machine, s.Deployment.Spec.Template.Spec.Version) &&
+		changeOf(s, machine).Route(s.Update.Answers[machine.Name]).Pending == ""
 }
 
 func hasOtherTarget(s state, machine *clusterv1.Machine, record inplace.Record) bool {
