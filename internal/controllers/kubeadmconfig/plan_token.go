@@ -194,7 +194,7 @@ func containsText(data []byte, text string) bool {
 func maintainToken(s Snapshot) plan.Decision {
 	settled := plan.Converge("DataSecretAvailable")
 	if !hasTokenAnnotation(s.DataSecret) {
-		return settled
+		return settled.RecheckAt(s.Now.Add(recheckSecrets)) // no event reports that a lost annotation is back
 	}
 	if s.Token.OK() && s.Token.Value == nil && nodeStateUnknown(s.Machine) {
 		return waitForMachine(s)
@@ -207,7 +207,7 @@ func maintainToken(s Snapshot) plan.Decision {
 	}
 	_, expires, err := credentials.TokenFromSecret(s.Token.Value)
 	if err != nil || expires.IsZero() {
-		return settled
+		return settled.RecheckAt(s.Now.Add(recheckSecrets)) // no refresh is due that would notice its deletion
 	}
 	if credentials.TokenNeedsRefresh(expires, credentials.DefaultTokenTTL, s.Now) {
 		return plan.Act("RefreshingBootstrapToken", "", refreshToken(s))
