@@ -116,6 +116,9 @@ func observeInfraMachines(ctx context.Context, reader engine.Reader, s Snapshot)
 			continue
 		}
 		object, err := reader.Contract(ctx, roleInfraMachine, contract.RefFrom(ref), machine.Namespace)
+		if apierrors.IsNotFound(err) && !machines.Deleting(machine) {
+			object, err = readUncached(ctx, reader, contract.RefFrom(ref), machine.Namespace)
+		}
 		if err == nil {
 			found = append(found, object)
 		} else if !apierrors.IsNotFound(err) {
@@ -123,6 +126,30 @@ func observeInfraMachines(ctx context.Context, reader engine.Reader, s Snapshot)
 		}
 	}
 	return found, nil
+}
+
+// readUncached asks the API server before a Machine is deleted for lack of its infrastructure machine. After a move, the cache may show
+// the Machine first.
+func readUncached(ctx context.Context, reader engine.Reader, ref contract.Ref, namespace string) (*contract.Object, error) {
+	contractVersion, apiVersion, err := servedVersion(ctx, reader, ref)
+	if err != nil {
+		return nil, err
+	}
+	object := &unstructured.Unstructured{}
+	object.SetGroupVersionKind(ref.GroupKind().WithVersion(apiVersion))
+	if err := reader.APIReader().Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Name}, object); err != nil {
+		return nil, err
+	}
+	return &contract.Object{Unstructured: object, Contract: contractVersion}, nil
+}
+
+func servedVersion(ctx context.Context, reader engine.Reader, ref contract.Ref) (contractVersion, apiVersion string, err error) {
+	crd := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "apiextensions.k8s.io/v1", Kind: "CustomResourceDefinition"}}
+	if err := reader.Get(ctx, client.ObjectKey{Name: contract.CRDName(ref.GroupKind())}, crd); err != nil {
+		return "", "", fmt.Errorf("read CRD of %s: %w", ref.Kind, err)
+	}
+	contractVersion, apiVersion, _ = contract.ServedVersion(crd.Labels)
+	return contractVersion, apiVersion, nil
 }
 
 func listInfraMachines(ctx context.Context, reader engine.Reader, s Snapshot) ([]*contract.Object, error) {
@@ -135,11 +162,10 @@ func listInfraMachines(ctx context.Context, reader engine.Reader, s Snapshot) ([
 	if _, err := reader.Contract(ctx, roleInfraMachine, ref, s.Pool.Namespace); client.IgnoreNotFound(err) != nil {
 		return nil, err
 	}
-	crd := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "apiextensions.k8s.io/v1", Kind: "CustomResourceDefinition"}}
-	if err := reader.Get(ctx, client.ObjectKey{Name: contract.CRDName(ref.GroupKind())}, crd); err != nil {
-		return nil, fmt.Errorf("read CRD of %s: %w", ref.Kind, err)
+	contractVersion, apiVersion, err := servedVersion(ctx, reader, ref)
+	if err != nil {
+		return nil, err
 	}
-	contractVersion, apiVersion, _ := contract.ServedVersion(crd.Labels)
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(schema.GroupVersionKind{Group: ref.APIGroup, Version: apiVersion, Kind: ref.Kind + "List"})
 	if err := reader.List(ctx, list, client.InNamespace(s.Pool.Namespace), indexes.ForCluster(s.Pool.Spec.ClusterName),

@@ -70,7 +70,9 @@ func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.
 	if cluster.Name == "" {
 		return s, nil
 	}
-	for _, read := range []func(context.Context, engine.Reader, engine.Key, *Snapshot) error{observeCluster, observeHosts, observeOwners, observeMachines} {
+	for _, read := range []func(context.Context, engine.Reader, engine.Key, *Snapshot) error{
+		observeCluster, observeMachines, observeHosts, observeOwners, observeUncachedMachines,
+	} {
 		if err := read(ctx, reader, cluster, &s); err != nil {
 			return s, err
 		}
@@ -115,8 +117,45 @@ func observeHosts(ctx context.Context, reader engine.Reader, cluster engine.Key,
 	for i := range docker.Items {
 		s.Hosts = append(s.Hosts, conversion.ToDevMachine(&docker.Items[i]))
 	}
+	if err := observeUncachedHosts(ctx, reader, s); err != nil {
+		return err
+	}
 	s.Hosts = slices.DeleteFunc(s.Hosts, func(host *infrav1.DevMachine) bool { return !s.owns(host) && !s.selects(host) })
 	slices.SortFunc(s.Hosts, func(a, b *infrav1.DevMachine) int { return strings.Compare(a.Name, b.Name) })
+	return nil
+}
+
+// observeUncachedHosts asks the API server for the hosts of Machines that the cache lacks. After a move it may show the Machines first, and
+// the pool would replace their hosts.
+func observeUncachedHosts(ctx context.Context, reader engine.Reader, s *Snapshot) error {
+	if s.MachinePool == nil {
+		return nil
+	}
+	cached := make(map[string]bool, len(s.Hosts))
+	for _, host := range s.Hosts {
+		cached[host.Name] = true
+	}
+	var missing []string
+	for name, machine := range s.Machines {
+		if !cached[name] && metav1.IsControlledBy(machine, s.MachinePool) && refersTo(machine.Spec.InfrastructureRef, s.Kinds.MachineGVK(), machine) {
+			missing = append(missing, name)
+		}
+	}
+	slices.Sort(missing)
+	for _, name := range missing {
+		object := s.Kinds.NewMachine()
+		if err := reader.APIReader().Get(ctx, engine.Key{Namespace: s.Pool.Namespace, Name: name}, object); apierrors.IsNotFound(err) {
+			continue
+		} else if err != nil {
+			return fmt.Errorf("read %s %s: %w", s.Kinds.MachineGVK().Kind, name, err)
+		}
+		switch host := object.(type) {
+		case *infrav1.DevMachine:
+			s.Hosts = append(s.Hosts, host)
+		case *infrav1.DockerMachine:
+			s.Hosts = append(s.Hosts, conversion.ToDevMachine(host))
+		}
+	}
 	return nil
 }
 
@@ -157,7 +196,11 @@ func observeMachines(ctx context.Context, reader engine.Reader, cluster engine.K
 			s.Machines[machine.Name] = machine
 		}
 	}
-	// A host without a Machine is deleted without draining, so a stale cache must not hide the Machine.
+	return nil
+}
+
+// observeUncachedMachines keeps a stale cache from hiding a Machine, because a host without one is deleted without draining.
+func observeUncachedMachines(ctx context.Context, reader engine.Reader, _ engine.Key, s *Snapshot) error {
 	for _, host := range s.Hosts {
 		if s.Machines[host.Name] != nil || metav1.GetControllerOf(host) == nil || host.DeletionTimestamp != nil {
 			continue
