@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // Roles of provider kinds for a Machine.
@@ -161,7 +162,8 @@ func watchedClusterFields(object client.Object) string {
 	if !ok {
 		return ""
 	}
-	return fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, lifecycle.OrphansDependents(cluster), ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false))
+	return fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, lifecycle.OrphansDependents(cluster),
+		ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false), restore.InProgress(cluster), wasRestored(cluster))
 }
 
 // machinesOfNode returns the Machine of a Node, or all Machines of the cluster if its connection changed.

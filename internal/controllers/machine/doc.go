@@ -24,6 +24,9 @@
 // Machine is deleted; pre-terminate hooks are never skipped. A control plane does not count as deleted if it
 // cannot be read, or if its last Machine still waits for a successor.
 //
+// A restore of etcd may undo a drain. So a worker that still has its host waits for the end of the restore, and then begins with
+// the first step.
+//
 // The Machine must not disappear before its host, which the infrastructure object represents. Three cases are
 // critical when that object seems not to exist:
 //

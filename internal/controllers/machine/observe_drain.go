@@ -53,7 +53,7 @@ func observeDrain(ctx context.Context, reader engine.Reader, s *Snapshot) {
 	derived := newState(*s)
 	_, hooksDone := waitForPreDrainHooks(derived)
 	paused, _ := lifecycle.Paused(s.Cluster, s.Machine)
-	if paused || !s.Node.OK() || node == nil || !derived.needsNodeCleanup || derived.deleting && !hooksDone {
+	if paused || derived.awaitsRestore || !s.Node.OK() || node == nil || !derived.needsNodeCleanup || derived.deleting && !hooksDone {
 		return
 	}
 	draining, detaching := !derived.drain.over, !derived.detach.over && !nodeUnreachable(node)

@@ -47,6 +47,38 @@ func observeNode(ctx context.Context, reader engine.Reader, snapshot *Snapshot) 
 	} else {
 		snapshot.Node = nodeByProviderID(ctx, reader, nodes, id)
 	}
+	if wasRestored(snapshot.Cluster) && (machines.Deleting(snapshot.Machine) || drainsForUpdate(snapshot.Machine)) && !byName && snapshot.Node.OK() {
+		node, err := liveNode(ctx, workloads, *snapshot, id)
+		snapshot.Node = plan.Observed(node, err, reader.Now())
+	}
+}
+
+func wasRestored(cluster *clusterv1.Cluster) bool {
+	return cluster.Annotations[clusterv1.EtcdRestoreAnnotation] != ""
+}
+
+// liveNode reads past the cache, which may be from before a restore: it would show a cordon that is gone, or lack the Node. Only the client
+// for writes can do that.
+func liveNode(ctx context.Context, workloads engine.Workloads, s Snapshot, id string) (*corev1.Node, error) {
+	name := s.Machine.Status.NodeRef.Name
+	if s.Node.Value != nil {
+		name = s.Node.Value.Name
+	}
+	if name == "" {
+		return nil, nil
+	}
+	live, err := workloads.Writer(ctx, client.ObjectKeyFromObject(s.Cluster))
+	if err != nil {
+		return nil, err
+	}
+	node := &corev1.Node{}
+	if err := live.Get(ctx, client.ObjectKey{Name: name}, node); client.IgnoreNotFound(err) != nil {
+		return nil, fmt.Errorf("read Node %s: %w", name, err)
+	}
+	if node.Spec.ProviderID != id {
+		return nil, nil
+	}
+	return node, nil
 }
 
 func nodeByProviderID(ctx context.Context, reader engine.Reader, nodes client.Reader, id string) plan.Known[*corev1.Node] {

@@ -23,7 +23,7 @@ func planDeletion(s state) plan.Decision {
 		return finish
 	}
 	for _, step := range []func(state) (plan.Decision, bool){
-		waitForSuccessor, waitForPreDrainHooks, drainNode, waitForVolumeDetach, removeControlPlaneHook, waitForPreTerminateHooks,
+		waitForRestore, waitForSuccessor, waitForPreDrainHooks, drainNode, waitForVolumeDetach, removeControlPlaneHook, waitForPreTerminateHooks,
 		deleteInfrastructure, deleteBootstrapConfig, deleteNode,
 	} {
 		if decided, done := step(s); !done {
@@ -31,6 +31,17 @@ func planDeletion(s state) plan.Decision {
 		}
 	}
 	return finish
+}
+
+// waitForRestore keeps the host of a worker, because the restored data may undo the cordon and the evictions. The reason tells the
+// restore that it need not wait for this Machine.
+func waitForRestore(s state) (decided plan.Decision, done bool) {
+	if !s.awaitsRestore {
+		return decided, true
+	}
+	return plan.Wait(clusterv1.RestoringEtcdReason, fmt.Sprintf(
+		"the Node is drained when etcd of Cluster %s is restored; to continue without a drain, add the annotation %s to Machine %s",
+		s.Cluster.Name, s.drain.skipAnnotation, s.Machine.Name)), false
 }
 
 // waitForSuccessor delays draining the Node of a control plane with a pre-terminate hook until another control
@@ -174,9 +185,9 @@ func latest(a, b time.Time) time.Time {
 	return b
 }
 
-// deletionStartTimes records when each step of the deletion started.
+// deletionStartTimes records when each step of the deletion started. All steps start again after a restore.
 func deletionStartTimes(s state, reason string) *clusterv1.MachineDeletionStatus {
-	if !s.deleting {
+	if !s.deleting || s.awaitsRestore {
 		return nil
 	}
 	starts := clusterv1.MachineDeletionStatus{}

@@ -48,5 +48,5 @@ func mayEvict(s state) bool {
 	}
 	_, successorServes := waitForSuccessor(s)
 	_, hooksDone := waitForPreDrainHooks(s)
-	return s.deleting && s.needsNodeCleanup && !s.drain.over && successorServes && hooksDone && s.Node.Value.Spec.Unschedulable
+	return s.deleting && !s.awaitsRestore && s.needsNodeCleanup && !s.drain.over && successorServes && hooksDone && s.Node.Value.Spec.Unschedulable
 }

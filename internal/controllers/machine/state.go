@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // state is a Snapshot with the facts that several decisions and conditions use.
@@ -36,6 +37,8 @@ type state struct {
 	needsNodeCleanup bool
 	// drain and detach are the steps of the deletion that users may limit or skip.
 	drain, detach timedStep
+	// awaitsRestore is true for a worker that has to be drained after the current restore of etcd, even if it was before.
+	awaitsRestore bool
 	// update is the Machine's update in place, which shares the drain with the deletion.
 	update inplace.Record
 }
@@ -63,11 +66,14 @@ func newState(snapshot Snapshot) state {
 	if s.update = inplace.RecordOf(machine); drainsForUpdate(machine) {
 		s.needsNodeCleanup, started.NodeDrainStartTime = true, metav1.NewTime(s.update.Since)
 	}
+	restoring := s.deleting && s.hasNode && !s.clusterDeleting && !machines.IsControlPlane(machine) && restore.InProgress(snapshot.Cluster)
 	// Draining and the wait for volumes are over once the host is being deleted or the wait for pre-terminate hooks has begun.
-	over := !s.hostMayExist || s.infrastructure != nil && s.infrastructure.GetDeletionTimestamp() != nil || !started.WaitForPreTerminateHookStartTime.IsZero()
+	over := !s.hostMayExist || s.infrastructure != nil && s.infrastructure.GetDeletionTimestamp() != nil ||
+		!started.WaitForPreTerminateHookStartTime.IsZero() && !restoring
 	s.drain = newTimedStep(s, clusterv1.DrainingNodeReason, clusterv1.ExcludeNodeDrainingAnnotation, started.NodeDrainStartTime, machine.Spec.Deletion.NodeDrainTimeoutSeconds, over)
 	s.detach = newTimedStep(s, clusterv1.WaitingForVolumeDetachReason, clusterv1.ExcludeWaitForNodeVolumeDetachAnnotation,
 		started.WaitForNodeVolumeDetachStartTime, machine.Spec.Deletion.NodeVolumeDetachTimeoutSeconds, over || !s.deleting)
+	s.awaitsRestore = restoring && !s.drain.over
 	return s
 }
 
