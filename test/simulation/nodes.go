@@ -49,6 +49,7 @@ func (c *workloadCluster) startKubelet(i *instance) {
 	}
 	if sim.recovery != nil {
 		sim.recovery.registerAgain(i)
+		sim.recovery.renewLease(i)
 	}
 	if c.node(i) == nil {
 		return

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
@@ -136,4 +139,16 @@ func (r *recovery) registerAgain(i *instance) {
 		r.sim.workload.createNode(i, false)
 	}
 	h.mayRegister = false
+}
+
+// renewLease is the first heartbeat of a kubelet after its start or a restore. Later ones tell the controllers nothing new.
+func (r *recovery) renewLease(i *instance) {
+	c := r.sim.workload
+	lease := &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": map[string]any{"namespace": corev1.NamespaceNodeLease, "name": i.name},
+	}}
+	if earlier := findSame(c.store, lease); earlier != nil {
+		c.store.Remove(earlier)
+	}
+	c.create(lease)
 }

@@ -23,7 +23,7 @@ import (
 type Workload struct {
 	// Old is true if the answer is from the cluster before the restore.
 	Old bool
-	// Alive are the Nodes without a Machine whose kubelets have reached the restored cluster.
+	// Alive are the Nodes whose kubelets have reached the restored cluster.
 	Alive []string
 	// Nodes are from the API server.
 	Nodes []corev1.Node
@@ -77,13 +77,13 @@ func observeWorkload(ctx context.Context, reader engine.Reader, s state) (Worklo
 			workload.ReadyInCache = append(workload.ReadyInCache, cached.Items[i].Name)
 		}
 	}
-	for _, node := range staleNodes(s, workload) {
-		lease := &coordinationv1.Lease{}
-		if err := live.Get(ctx, client.ObjectKey{Namespace: corev1.NamespaceNodeLease, Name: node.Name}, lease); client.IgnoreNotFound(err) != nil {
-			return workload, fmt.Errorf("read the Lease of Node %s: %w", node.Name, err)
-		}
+	leases := &coordinationv1.LeaseList{}
+	if err := live.List(ctx, leases, client.InNamespace(corev1.NamespaceNodeLease)); err != nil {
+		return workload, fmt.Errorf("list the Leases of Nodes: %w", err)
+	}
+	for _, lease := range leases.Items {
 		if s.running.HasWritten(lease.ResourceVersion) {
-			workload.Alive = append(workload.Alive, node.Name)
+			workload.Alive = append(workload.Alive, lease.Name)
 		}
 	}
 	workload.StalePods, err = observeStalePods(ctx, live, s, workload)

@@ -92,7 +92,7 @@ func awaitNodes(s state) plan.Decision {
 	var missing []string
 	restart := restore.RestartKubelets{Cluster: plan.RefTo(kind, s.Cluster), ID: s.running.ID}
 	for _, machine := range nodeMachines(s) {
-		if node := nodes[machine.Spec.ProviderID]; node == nil || !isReady(node) || !slices.Contains(s.Workload.Value.ReadyInCache, node.Name) {
+		if node := nodes[machine.Spec.ProviderID]; node == nil || !hasReturned(s.Workload.Value, node) {
 			missing = append(missing, machine.Name)
 		}
 		if nodes[machine.Spec.ProviderID] == nil {
@@ -114,6 +114,12 @@ func awaitNodes(s state) plan.Decision {
 		return wait(s, "waiting a minute for heartbeats of Nodes without a Machine")
 	}
 	return act("", append(slices.Concat(deleteStale(s), forgetKeys(s)), advance(s, restore.Done, "etcd is restored"))...)
+}
+
+// hasReturned requires a heartbeat, because the restored data also shows Nodes as Ready that have failed since. A rollout would count them
+// as available, and delete a Machine that runs.
+func hasReturned(workload Workload, node *corev1.Node) bool {
+	return isReady(node) && slices.Contains(workload.ReadyInCache, node.Name) && slices.Contains(workload.Alive, node.Name)
 }
 
 // markControlPlane repeats the last step of kubeadm for a Node that has registered again. It returns nil if there is nothing to do.

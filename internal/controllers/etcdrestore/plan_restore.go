@@ -17,8 +17,12 @@ import (
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
-// startTimeout is the time after which a restore whose API does not answer is reported as blocked.
-const startTimeout = 10 * time.Minute
+const (
+	// startTimeout is the time after which a restore whose API does not answer is reported as blocked.
+	startTimeout = 10 * time.Minute
+	// leavingWorkersTimeout limits the wait for the deletion of workers, because the cluster has no API meanwhile.
+	leavingWorkersTimeout = 2 * time.Minute
+)
 
 func continueRestore(s state) plan.Decision {
 	if problem := obstacle(s.Snapshot); problem != "" {
@@ -113,6 +117,9 @@ func install(s state, operation restore.Install) plan.Decision {
 	if s.target == nil {
 		return wait(s, fmt.Sprintf("waiting for KubeadmControlPlane %s to create a Machine", s.ControlPlane.Name))
 	}
+	if leaving, deadline := leavingWorkers(s), s.running.Since.Add(leavingWorkersTimeout); len(leaving) > 0 && s.Now.Before(deadline) {
+		return wait(s, fmt.Sprintf("waiting for the deletion of %s, until %s", plan.JoinFirst(leaving, 5, ", "), deadline.UTC().Format(time.RFC3339)))
+	}
 	next := advance(s, restore.Starting, "all old members are fenced")
 	switch member := s.Members[s.target.Name]; {
 	case s.running.Manual:
@@ -126,6 +133,21 @@ func install(s state, operation restore.Install) plan.Decision {
 	}
 	operation.Machine, operation.New = plan.RefTo(machineKind, s.target), s.running.Target == ""
 	return act("restoring the data on Machine "+s.target.Name, operate(operation, "all old members are fenced"), next)
+}
+
+// leavingWorkers returns the workers whose hosts may be deleted without another drain. The restored data would start their evicted Pods again.
+func leavingWorkers(s state) []string {
+	var names []string
+	for _, machine := range s.Machines {
+		_, undrained := machine.Annotations[clusterv1.ExcludeNodeDrainingAnnotation]
+		if !machines.Deleting(machine) || !machine.Status.NodeRef.IsDefined() || undrained || isHostDeleted(machine) || s.machine(machine.Name) != nil {
+			continue
+		}
+		if deleting := conditions.Find(machine.Status.Conditions, clusterv1.DeletingCondition); deleting == nil || deleting.Reason != clusterv1.RestoringEtcdReason {
+			names = append(names, machine.Name)
+		}
+	}
+	return names
 }
 
 func advance(s state, step restore.Step, reason string) plan.Action {
