@@ -121,7 +121,12 @@ func (c *commandClient) Patch(ctx context.Context, object client.Object, patch c
 			c.side.store.MustModify(existing, "", func(content map[string]any) {
 				_ = unstructured.SetNestedSlice(content, managers, "metadata", "managedFields")
 			})
-			return nil
+			unstructured.RemoveNestedField(change, "metadata", "managedFields")
+			rest, err := utiljson.Marshal(change)
+			if err != nil {
+				return err
+			}
+			patch = client.RawPatch(patch.Type(), rest)
 		}
 		return c.Client.Patch(ctx, object, patch, options...)
 	})
