@@ -84,6 +84,10 @@ func (r *recovery) unmetGoals(cluster *unstructured.Unstructured) (problems []st
 	if r.inProgress() || cluster.GetAnnotations()[clusterv1.EtcdRestoreRequestAnnotation] != "" {
 		problems = append(problems, "a restore or its request is unfinished")
 	}
+	// A fault that waits for a step of a restore can outlast all steps of the run.
+	if slices.ContainsFunc(r.sim.processes, func(p *process) bool { return p.stalledUntil[clusterKind.GroupKind()].After(r.sim.now) }) {
+		problems = append(problems, "the cache of Clusters is still stalled")
+	}
 	for _, name := range []string{clusterv1.EtcdQuorumLostCondition, clusterv1.RestoringEtcdCondition} {
 		if conditionFields(cluster, name) != nil {
 			problems = append(problems, "the Cluster has the condition "+name)
