@@ -42,6 +42,10 @@ var moveScenarios = map[string]scenario{
 		at(0, "the user deletes a worker Machine", 0, 0), at(300, settledStep, 0, 0),
 		at(309, "the cache of one kind is stale because its watch breaks", time.Minute, 600), at(310, moveStep, 0, 0),
 	}},
+	// The target's pool sees its Machines without their hosts, and replaces them.
+	"stale hosts of a pool in the target": {drawSeed: 0xa6d4179be2508c3f, start: withPool, steps: []Step{
+		at(9, staleHostsStep, time.Minute, 0), at(10, moveStep, 0, 0),
+	}},
 	// The provider is still at work in the source.
 	"provider blocks a move": {drawSeed: 0x0f62c9d4b83a571e, start: small, steps: []Step{at(5, blockStep, time.Minute, 0), at(10, moveStep, 0, 0)}},
 }

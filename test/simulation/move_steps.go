@@ -28,6 +28,7 @@ const (
 	pauseStep        = "the user pauses the Cluster until the moves are over"
 	neighbourStep    = "the user adds a Cluster with the same templates"
 	staleClusterStep = "the cache of Clusters is stale"
+	staleHostsStep   = "the cache of infrastructure machines is stale in the target"
 	settledStep      = "the earlier changes of machines are complete"
 	neighbourName    = "neighbour"
 )
@@ -74,6 +75,11 @@ var moveSteps = map[string]stepType{
 	staleClusterStep: {maxDuration: 3 * time.Minute, do: func(sim *simulation, step Step) {
 		for _, p := range sim.processes {
 			p.stalledUntil[clusterKind.GroupKind()] = sim.now.Add(step.Duration)
+		}
+	}},
+	staleHostsStep: {maxDuration: 3 * time.Minute, do: func(sim *simulation, step Step) {
+		for _, p := range sim.pair.other(sim).processes {
+			p.stalledUntil[infraMachineKind.GroupKind()] = sim.now.Add(step.Duration)
 		}
 	}},
 	settledStep:   {do: func(sim *simulation, _ Step) { sim.pair.changing = 0 }},

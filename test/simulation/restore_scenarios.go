@@ -38,6 +38,22 @@ var restoreScenarios = map[string]scenario{
 	"the target of a restore dies": {drawSeed: 0x45be92c0783d1f6a, start: large, steps: []Step{
 		at(0, targetDiesStep, 0, 1), at(0, recoverStep, 0, 0), at(0, lateCommandsStep, 4*time.Minute, 0), at(10, restoreStep, 0, 0),
 	}},
+	// The snapshot returns the evicted Pods to a host that its provider is deleting.
+	"a restore begins while a worker's host is deleted": {drawSeed: 0x2b8e60f4d7a1935c, start: small, steps: []Step{
+		at(0, "the cloud is slow", time.Minute, 0),
+		at(4, "the user deletes a worker Machine", 0, 0), at(5, "the user deletes a worker Machine", 0, 1), at(10, restoreStep, 0, 0),
+	}},
+	// The cache still shows the cordon that the snapshot has undone, so the evicted Pods return to the Node.
+	"a restore interrupts a drain": {drawSeed: 0xc5197d3a0e64fb82, start: small, steps: []Step{
+		at(0, "the disruption budget allows no eviction", 15*time.Second, 0),
+		at(2, "the user deletes a worker Machine", 0, 0), at(3, "the user deletes a worker Machine", 0, 1),
+		at(6, "watches of Nodes stall", time.Minute, 0), at(6, restoreStep, 0, 0),
+	}},
+	// Its Node is Ready in the snapshot, so the rollout deletes the only old worker that runs.
+	"a worker fails before a restore during a rollout": {drawSeed: 0x71fa4c08b93e2d65, start: small, steps: []Step{
+		at(0, "the user upgrades everything at once", 0, 0), at(23, cutOffAllStep, 3*time.Minute, 0),
+		at(45, workerOffStep, 5*time.Minute, 1), at(110, recoverStep, 0, 0),
+	}},
 	// Two members are blocked at once, the leader is first, or the rollout is not awaited.
 	defragmentationScenario: {drawSeed: 0xd92f6b38a41c05e7, start: large, steps: []Step{
 		at(0, "the user upgrades the control plane", 0, 0), at(2, fragmentStep, 0, 0), at(420, fragmentStep, 0, 0),

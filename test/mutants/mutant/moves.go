@@ -61,6 +61,14 @@ var moveMutants = []Mutant{
 		New:         "return g.unitOf[user] != u && !isTemplate(o) })",
 	},
 	{
+		Name: "move-pool-trusts-cache", Invariant: "a move replaces and loses no machine",
+		Scenario:    "stale hosts of a pool in the target",
+		Description: "a pool replaces the hosts that its cache does not show yet",
+		File:        "internal/providers/pools/observe.go",
+		Old:         "range missing {",
+		New:         "range missing[:0] {",
+	},
+	{
 		Name: "move-forgets-origin", Invariant: "a move replaces and loses no machine",
 		Scenario:    "provider blocks a move",
 		Description: "copies lose the UIDs by which providers recognize their instances",
