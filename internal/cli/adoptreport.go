@@ -52,6 +52,7 @@ func printTakeoverReport(out io.Writer, report *takeover.Report) error {
 		section("Unfinished afterwards", pending)
 		section("Not read, or assumed", forecast.Notes)
 	}
+	section("Warnings", report.Warnings)
 	section("Obstacles", report.Obstacles)
 	if report.Adopted {
 		text.WriteString("\nSlipway has taken over already.\n")

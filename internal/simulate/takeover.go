@@ -27,6 +27,8 @@ type TakeoverForecast struct {
 	Invalid []Finding
 	// Replaced are the Machines that the controllers would delete, or that become outdated.
 	Replaced []Finding
+	// Unreachable are the handlers of extensions whose answers the forecast lacks.
+	Unreachable []Finding
 }
 
 // Finding is a statement about an object.
@@ -65,7 +67,7 @@ func ForecastTakeover(ctx context.Context, options ForecastOptions, replacements
 	}
 	forecast.Report, forecast.Notes = s.Report(false), slices.Concat(copied.Notes, s.Notes, s.extensions.Notes)
 	for _, handler := range slices.Sorted(maps.Keys(s.extensions.Unreachable)) {
-		forecast.IncompleteReason = fmt.Sprintf("extension %s cannot be called from here: %v", handler, s.extensions.Unreachable[handler])
+		forecast.Unreachable = append(forecast.Unreachable, Finding{handler, s.extensions.Unreachable[handler].Error()})
 	}
 	for _, action := range forecast.Actions {
 		if action.Verb == "delete" && strings.HasPrefix(action.Target, "Machine ") {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -39,7 +38,7 @@ func (c *Client) Handlers(ctx context.Context, hook hooks.Hook, namespace string
 				own = append(own, hooks.HandlerOf(config, listed))
 			}
 		}
-		known := len(config.Status.Handlers) > 0 || meta.IsStatusConditionTrue(config.Status.Conditions, runtimev1.DiscoveredCondition)
+		known := hooks.IsDiscovered(config)
 		if config.DeletionTimestamp != nil || known && len(own) == 0 {
 			continue
 		}

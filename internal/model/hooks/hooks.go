@@ -11,6 +11,8 @@ import (
 	"strings"
 	"unicode"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 )
 
@@ -83,6 +85,11 @@ type Handler struct {
 	Optional bool
 	Address  runtimev1.ClientConfig `json:"-"`
 	Settings map[string]string      `json:"-"`
+}
+
+// IsDiscovered reports whether the status has the handlers of an extension. They stay after a later failure.
+func IsDiscovered(config *runtimev1.ExtensionConfig) bool {
+	return len(config.Status.Handlers) > 0 || meta.IsStatusConditionTrue(config.Status.Conditions, runtimev1.DiscoveredCondition)
 }
 
 // HandlerOf returns a handler of an ExtensionConfig.

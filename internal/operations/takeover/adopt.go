@@ -4,6 +4,7 @@ package takeover
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -75,7 +76,14 @@ func (o Options) stopManagers(ctx context.Context, r *record) error {
 	if err := o.Install(ctx, fence(r)); err != nil || r.phase == phaseAdopted {
 		return err
 	}
-	return o.stop(ctx, r.Managers...)
+	if err := o.stop(ctx, r.Managers...); err != nil {
+		return err
+	}
+	obstacles, err := o.theirUpdates(ctx)
+	if len(obstacles) > 0 {
+		return errors.New(obstacles[0])
+	}
+	return err
 }
 
 // replaceAPI deletes the webhooks after Slipway's rules are in force. Until then they refuse all writes, because they have no server.

@@ -34,6 +34,8 @@ type Report struct {
 	Forecast *simulate.TakeoverForecast
 	// Obstacles are the reasons to refuse the switch, each with its remedy.
 	Obstacles []string
+	// Warnings are differences that take effect with later changes.
+	Warnings []string
 
 	record *record
 }
@@ -61,7 +63,10 @@ func Inspect(ctx context.Context, o Options) (*Report, error) {
 			return nil, err
 		}
 	}
-	if report.Obstacles, err = unsupported(ctx, o.Client); err != nil {
+	lacking, errLacking := unsupported(ctx, o.Client)
+	updating, errUpdating := o.theirUpdates(ctx)
+	report.Obstacles = append(lacking, updating...)
+	if err := cmp.Or(errLacking, errUpdating, o.inspectExtensions(ctx, report)); err != nil {
 		return nil, err
 	}
 	return report, o.forecast(ctx, report)
@@ -190,6 +195,9 @@ func (o Options) forecast(ctx context.Context, report *Report) error {
 	}
 	for _, finding := range forecast.Replaced {
 		add("%s would be replaced or deleted (%s): let Cluster API do that first", finding.Object, cmp.Or(finding.Reason, "outdated"))
+	}
+	for _, finding := range forecast.Unreachable {
+		add("extension %s cannot be called from here (%s): start it, and get the right to create services/proxy", finding.Object, finding.Reason)
 	}
 	if forecast.IncompleteReason != "" {
 		add("the forecast is incomplete (%s): try again with a larger --timeout", forecast.IncompleteReason)

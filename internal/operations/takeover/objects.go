@@ -25,6 +25,7 @@ var (
 	classKind        = clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind)
 	deploymentKind   = clusterv1.GroupVersion.WithKind(clusterv1.MachineDeploymentKind)
 	setKind          = clusterv1.GroupVersion.WithKind("MachineSet")
+	machineKind      = clusterv1.GroupVersion.WithKind(clusterv1.MachineKind)
 	poolKind         = clusterv1.GroupVersion.WithKind(clusterv1.MachinePoolKind)
 	healthCheckKind  = clusterv1.GroupVersion.WithKind(clusterv1.MachineHealthCheckKind)
 	configKind       = bootstrapv1.GroupVersion.WithKind("KubeadmConfig")
@@ -98,7 +99,7 @@ func release(object *unstructured.Unstructured) map[string]any {
 // storeLocalMode writes a feature gate into the configurations of control-plane Machines of Kubernetes 1.31 to 1.35. All of them run with
 // it, but Cluster API's manager would replace the ones that Slipway has created, because it expects the gate in their KubeadmConfig.
 func (o Options) storeLocalMode(ctx context.Context) error {
-	machines, err := list(ctx, o.Client, clusterv1.GroupVersion.WithKind("Machine"), client.HasLabels{clusterv1.MachineControlPlaneNameLabel})
+	machines, err := list(ctx, o.Client, machineKind, client.HasLabels{clusterv1.MachineControlPlaneNameLabel})
 	if err != nil {
 		return err
 	}

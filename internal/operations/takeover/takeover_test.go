@@ -126,6 +126,7 @@ spec: {version: v1.%d.1, bootstrap: {configRef: {name: b}}}`, minor))
 }
 
 func TestObstacles(t *testing.T) {
+	const theirUpdate = `name: a, annotations: {in-place-updates.internal.cluster.x-k8s.io/pending-acknowledge-move: ""}`
 	object := func(apiVersion, kind, spec string) string {
 		return fmt.Sprintf(`{apiVersion: %scluster.x-k8s.io/v1beta2, kind: %s, metadata: {namespace: team, name: a}, spec: %s}`, apiVersion, kind, spec)
 	}
@@ -141,6 +142,9 @@ func TestObstacles(t *testing.T) {
 		"objects in v1beta1 and v1beta2":        {replacements: []string{"[v1beta2]", "[v1beta1, v1beta2]"}},
 		"ConfigTemplate team/a has the format":  {further: object("bootstrap.", "KubeadmConfigTemplate", "{template: {spec: {format: ignition}}}")},
 		"ControlPlane team/a has the format":    {further: object("controlplane.", "KubeadmControlPlane", "{kubeadmConfigSpec: {format: ignition}}")},
+		"team/a has an unfinished update":       {further: strings.Replace(object("", "Machine", "{}"), "name: a", theirUpdate, 1)},
+		"has never listed its handlers":         {further: object("runtime.", "ExtensionConfig", "{}")},
+		"right to create services/proxy":        {forecast: simulate.TakeoverForecast{Unreachable: finding}},
 		"Machine team/a would be replaced":      {forecast: simulate.TakeoverForecast{Replaced: finding}},
 		"rules refuse Machine team/a: why":      {forecast: simulate.TakeoverForecast{Invalid: finding}},
 		"the forecast is incomplete (too long)": {forecast: simulate.TakeoverForecast{Forecast: simulate.Forecast{IncompleteReason: "too long"}}},
@@ -198,5 +202,51 @@ func TestUndoRefusesUpdatesInPlace(t *testing.T) {
 			kind, annotation[0], annotation[1]))
 		c.must(c.adopt())
 		expectError(t, c.undo(), annotation[0])
+	}
+}
+
+func TestUpdatesThatBeginDuringTheSwitch(t *testing.T) {
+	c := newCluster(t, `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Machine, metadata: {namespace: team, name: z}}`)
+	annotate := func(annotations map[string]string) {
+		c.afterWrite = func() {}
+		machine := c.get(reference{machineKind.GroupVersion().String(), machineKind.Kind, "team", "z"})
+		machine.SetAnnotations(annotations)
+		c.must(c.Client.Update(t.Context(), machine))
+	}
+	c.afterWrite = func() {
+		annotate(map[string]string{"in-place-updates.internal.cluster.x-k8s.io/update-in-progress": ""})
+	}
+	expectError(t, c.adopt(), "which Slipway cannot continue")
+	expectError(t, c.adopt(), "slipway adopt --undo")
+	c.must(c.undo())
+	annotate(nil)
+
+	c.must(c.adopt())
+	c.afterWrite = func() {
+		annotate(map[string]string{inplace.RecordAnnotation: `{"id":"a","change":"b","step":"Updating"}`})
+	}
+	for range 2 {
+		expectError(t, c.undo(), "which Cluster API cannot continue")
+	}
+	c.must(c.adopt())
+	if c.replicas(ownManager) == 0 {
+		t.Error("no controller continues the update")
+	}
+}
+
+func TestWarnings(t *testing.T) {
+	c := newCluster(t, `{apiVersion: etcd.slipway.dev/v1alpha1, kind: EtcdSnapshotPolicy, metadata: {namespace: team, name: daily}}
+---
+{apiVersion: runtime.cluster.x-k8s.io/v1beta2, kind: ExtensionConfig, metadata: {name: e}, status: {handlers: [{requestHook: {hook: UpdateMachine}}]}}`)
+	report, err := Inspect(t.Context(), c.Options)
+	c.must(err)
+	c.must(Adopt(t.Context(), c.Options, report))
+	lines := report.Warnings
+	c.Progress = func(line string) { lines = append(lines, line) }
+	c.must(c.undo())
+	for _, want := range []string{inplace.StrategyAnnotation, "team/daily takes no more snapshots"} {
+		if !strings.Contains(fmt.Sprint(lines), want) {
+			t.Errorf("%q lacks %q", lines, want)
+		}
 	}
 }

@@ -10,11 +10,9 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/inplace"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -28,7 +26,7 @@ func Undo(ctx context.Context, o Options) error {
 		return errors.New("nothing to undo: slipway adopt has not taken over this management cluster, or has given it back")
 	}
 	if r.phase == phaseAdopted {
-		if err := o.checkUpdates(ctx); err != nil {
+		if err := o.checkOwnUpdates(ctx); err != nil {
 			return err
 		}
 	}
@@ -43,30 +41,15 @@ func Undo(ctx context.Context, o Options) error {
 	if err != nil {
 		return fmt.Errorf("the return is incomplete (repeat the command, or take over again without --undo): %w", err)
 	}
-	return recordReference.delete(ctx, o.Client)
-}
-
-// checkUpdates refuses states that Cluster API's managers would misread: they ignore the annotations of updates in place.
-func (o Options) checkUpdates(ctx context.Context) error {
-	const unfinished = "%s has an unfinished update in place, which Cluster API cannot continue; wait for it, or abandon it by removing the annotation %s"
-	for _, kind := range []schema.GroupVersionKind{clusterv1.GroupVersion.WithKind(clusterv1.MachineKind), setKind, deploymentKind, controlPlaneKind} {
-		objects, err := list(ctx, o.Client, kind)
-		if err != nil {
-			return err
-		}
-		for _, object := range objects {
-			switch strategy, _ := inplace.StrategyOf(object); {
-			case inplace.RecordOf(object).OutOfService():
-				return fmt.Errorf(unfinished, referenceOf(object), inplace.RecordAnnotation)
-			case inplace.RolloutOf(object).Mixed:
-				return fmt.Errorf(unfinished, referenceOf(object), inplace.RolloutAnnotation)
-			case strategy == inplace.Only && (kind == deploymentKind || kind == controlPlaneKind):
-				return fmt.Errorf("%s allows only updates in place, but Cluster API would replace its Machines after a change; to accept that, remove the annotation %s",
-					referenceOf(object), inplace.StrategyAnnotation)
-			}
-		}
+	// CRDs stay, because their deletion would take the objects with it. These would look as if they still worked.
+	policies, err := list(ctx, o.Client, etcdv1.GroupVersion.WithKind(etcdv1.EtcdSnapshotPolicyKind))
+	if err != nil {
+		return err
 	}
-	return nil
+	for _, policy := range policies {
+		o.Progress(fmt.Sprintf("Warning: %s takes no more snapshots of etcd, because Cluster API has no controller for it", referenceOf(policy)))
+	}
+	return recordReference.delete(ctx, o.Client)
 }
 
 // stopControllers also prepares the objects for the managers, while no webhook is in the way.
@@ -79,6 +62,9 @@ func (o Options) stopControllers(ctx context.Context, r *record) error {
 		if live, err := referenceOf(webhook).get(ctx, o.Client); err != nil || live != nil {
 			return err
 		}
+	}
+	if err := o.checkOwnUpdates(ctx); err != nil {
+		return fmt.Errorf("Slipway's controllers have stopped, and %w", err)
 	}
 	if err := o.editAll(ctx, withoutFinalizers(ownFinalizers), healthCheckKind, classKind); err != nil {
 		return err
