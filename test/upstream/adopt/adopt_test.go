@@ -57,13 +57,15 @@ func TestAdoptAndReturn(t *testing.T) {
 		}
 		delete(restored, name)
 	}
-	if len(restored) > 0 {
-		t.Errorf("left behind: %v", slices.Sorted(maps.Keys(restored)))
+	// A new CRD stays, because its deletion would take the objects of users with it.
+	if left := slices.Sorted(maps.Keys(restored)); !slices.Equal(left, []string{"CustomResourceDefinition /etcdsnapshotpolicies.etcd.slipway.dev"}) {
+		t.Errorf("left behind: %v", left)
 	}
 
 	step("upstream scales")
 	s.applyClusters(3, 3, "workers", "added")
 	s.awaitMachines(machines, 15)
+	s.slipway(0, "No machine would be replaced", "adopt", "--dry-run")
 	step("done")
 }
 

@@ -102,8 +102,11 @@ func (s *server) await(check func() error) {
 		if err == nil {
 			return
 		}
-		if time.Now().After(deadline) || s.t.Failed() {
+		if time.Now().After(deadline) {
 			s.t.Fatal(err)
+		}
+		if s.t.Failed() { // a process may have ended
+			s.t.Fatal("not waiting any longer, because of the failure above")
 		}
 	}
 }
