@@ -22,6 +22,9 @@ import (
 
 var extensionKind = runtimev1.GroupVersion.WithKind(runtimev1.ExtensionConfigKind)
 
+// unknownHandlers is not the name of a handler.
+const unknownHandlers = "?"
+
 // checkExtensions refuses a Cluster that would lose a hook. Extensions are installed like providers: a copy of an ExtensionConfig
 // would name a server that the target may lack, and apply to its other clusters.
 func (m *mover) checkExtensions(ctx context.Context, root *object) error {
@@ -36,6 +39,9 @@ func (m *mover) checkExtensions(ctx context.Context, root *object) error {
 		offered, errTarget := handlersFor(ctx, m.Target, m.target.byKey[keyOf(config)], root)
 		if err := cmp.Or(errSource, errTarget); err != nil {
 			return err
+		}
+		if slices.Contains(used, unknownHandlers) {
+			return refusef("%s has not listed its handlers, so the target may lack some; repair the extension, or delete that object", refTo(config))
 		}
 		for _, handler := range used {
 			if !slices.Contains(offered, handler) {
@@ -68,8 +74,12 @@ func handlersFor(ctx context.Context, side client.Client, from, cluster *object)
 			return nil, err
 		}
 	}
+	ofClass := field(cluster.Object, "spec", "topology") != nil
+	if ofClass && selector.Matches(has) && !hooks.IsDiscovered(config) {
+		return []string{unknownHandlers}, nil
+	}
 	for _, handler := range config.Status.Handlers {
-		applies := field(cluster.Object, "spec", "topology") != nil || strings.Contains(handler.RequestHook.Hook, string(hooks.UpdateMachine))
+		applies := ofClass || strings.Contains(handler.RequestHook.Hook, string(hooks.UpdateMachine))
 		if applies && selector.Matches(has) {
 			names = append(names, handler.Name)
 		}

@@ -42,3 +42,15 @@ func TestClustersKeepTheirHooks(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownHandlersStopAMove(t *testing.T) {
+	m := &mover{source: graphOf(t, "ExtensionConfig /e\nCluster one {spec: {topology: {version: v1.37.3}}}"), target: graphOf(t, "")}
+	m.Source, m.Target = labelledSide{}, labelledSide{}
+	if err := m.checkExtensions(t.Context(), m.source.units[0].root); !isRefusal(err) {
+		t.Errorf("got %v", err)
+	}
+	// A move through a file has no other hint at the extension.
+	if left := m.source.bystanders(m.source.units); !left[Ref{Kind: extensionKind.Kind, Name: "e"}] {
+		t.Errorf("the objects that stay are %v", left)
+	}
+}

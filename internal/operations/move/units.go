@@ -190,7 +190,7 @@ func (g *graph) extras(s Selection) []*object {
 	}))
 }
 
-// bystanders returns the objects that stay near some units: the others in their namespaces, and referenced objects of
+// bystanders returns the objects that stay near some units: the others in their namespaces, ExtensionConfigs, and referenced objects of
 // kinds that do not move.
 func (g *graph) bystanders(units []*unit) map[Ref]bool {
 	found, namespaces, known := map[Ref]bool{}, map[string]bool{}, map[string]bool{secretKind.Kind: true, configMapKind.Kind: true}
@@ -209,7 +209,7 @@ func (g *graph) bystanders(units []*unit) map[Ref]bool {
 	}
 	for _, o := range g.objects {
 		// Each namespace has this ConfigMap.
-		if u := g.unitOf[o]; namespaces[o.GetNamespace()] && (u == nil || u.root == o) && o.GetName() != "kube-root-ca.crt" {
+		if u := g.unitOf[o]; namespaces[o.GetNamespace()] && (u == nil || u.root == o) && o.GetName() != "kube-root-ca.crt" || is(o, extensionKind) {
 			found[refTo(o)] = true
 		}
 	}
