@@ -20,12 +20,17 @@ func WithoutSecrets(err error, action Action) error {
 	if create, isCreate := action.(Create); isCreate {
 		return RedactError(err, create.Object)
 	}
-	apply, isApply := action.(Apply)
-	if err == nil || !isApply || len(apply.Secrets) == 0 {
+	apply, _ := action.(Apply)
+	return WithoutTexts(err, apply.Secrets)
+}
+
+// WithoutTexts returns an error whose message contains none of the secrets.
+func WithoutTexts(err error, secrets []string) error {
+	if err == nil || len(secrets) == 0 {
 		return err
 	}
 	var forms []string
-	for _, secret := range apply.Secrets {
+	for _, secret := range secrets {
 		asJSON, _ := json.Marshal(secret) // a string has no error
 		if secret != "" {
 			forms = append(forms, strconv.Quote(secret), string(asJSON))

@@ -13,6 +13,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // An extension gets all templates of a Cluster in one request. The builder asks for one at a time, with the names of other templates,
@@ -177,7 +178,7 @@ func (r *round) apply(patch *clusterv1.ClusterClassPatch) error {
 	}
 	response, err := hooks.Ask[hooks.GeneratePatchesResponse](r.ask, hooks.GeneratePatches, handler, r.Cluster.Namespace, request)
 	if err != nil {
-		return err
+		return r.withoutSecrets(err)
 	}
 	for _, change := range response.Items {
 		if byUID[change.UID] == nil {
@@ -221,9 +222,14 @@ func (r *round) validate() error {
 		if patch := &r.Class.Spec.Patches[i]; patch.External != nil && patch.External.ValidateTopologyExtension != "" {
 			_, err := hooks.Ask[hooks.Response](r.ask, hooks.ValidateTopology, patch.External.ValidateTopologyExtension, r.Cluster.Namespace, r.request(patch))
 			if err != nil {
-				return patchError(r.Class, patch.Name, err)
+				return patchError(r.Class, patch.Name, r.withoutSecrets(err))
 			}
 		}
 	}
 	return nil
+}
+
+// withoutSecrets keeps the values that an extension quotes out of conditions, events and logs.
+func (r *round) withoutSecrets(err error) error {
+	return plan.WithoutTexts(err, slices.Sorted(maps.Keys(r.secrets.texts)))
 }

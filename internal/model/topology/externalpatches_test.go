@@ -78,6 +78,23 @@ func TestInvalidExternalPatches(t *testing.T) {
 	}
 }
 
+func TestFailuresOfExtensionsHaveNoValues(t *testing.T) {
+	const value = "registry.example.com"
+	for _, failing := range []hooks.Hook{hooks.GeneratePatches, hooks.ValidateTopology} {
+		input := externalExample(t)
+		input.Class.Spec.Patches[len(input.Class.Spec.Patches)-1].External.ValidateTopologyExtension = "t.e"
+		_, err := AskPatches(input, func(hook hooks.Hook, _, _ string, _ any) hooks.Answer[json.RawMessage] {
+			if hook == failing {
+				return hooks.Answer[json.RawMessage]{Err: "cannot log in to " + value}
+			}
+			return hooks.Answer[json.RawMessage]{Value: []byte("{}")}
+		})
+		if text := fmt.Sprint(err); !strings.Contains(text, "cannot log in") || strings.Contains(text, value) {
+			t.Errorf("%s: got %s", failing, text)
+		}
+	}
+}
+
 func TestConflictingVariables(t *testing.T) {
 	class := externalExample(t).Class
 	variable := class.Spec.Variables[0]
