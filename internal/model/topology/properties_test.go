@@ -5,6 +5,7 @@ package topology
 import (
 	"encoding/json"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -130,9 +131,9 @@ func FuzzPatch(f *testing.F) {
 		}}}}
 		values := map[string]any{"image": "node", "builtin": map[string]any{"controlPlane": map[string]any{"version": "v1.37.3"}}}
 		before, beforeValues := template.DeepCopy(), copyJSON(values)
-		began := time.Now()
+		began := processorTime(t)
 		result, err := new(patcher).patched(class, template, template.GetAPIVersion(), use{controlPlane: true}, values)
-		if took := time.Since(began); took > 5*time.Second {
+		if took := processorTime(t) - began; took > 5*time.Second {
 			t.Errorf("took %s", took)
 		}
 		if diff := cmp.Diff(before, template) + cmp.Diff(beforeValues, any(values)); diff != "" {
@@ -237,4 +238,13 @@ func TestRevision(t *testing.T) {
 	if changed, err := revision.Name(); err != nil || changed == name {
 		t.Errorf("a changed class has the same revision %s (%v)", changed, err)
 	}
+}
+
+// processorTime does not grow while other processes have the processors.
+func processorTime(t *testing.T) time.Duration {
+	var used syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
+		t.Fatal(err)
+	}
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }
