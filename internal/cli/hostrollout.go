@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/operations/upgrade"
 	"github.com/slipway-project/slipway/internal/simulate"
+	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 // prepareUpgradeOnHosts refuses an upgrade for which the Hosts do not suffice, and builds the bundles of all its stages.
@@ -48,6 +49,12 @@ func (t *tool) prepareUpgradeOnHosts(ctx context.Context, m *managementCluster, 
 		return withHint(err, "Nothing was written to the management cluster")
 	}
 	var installed []string
+	if cluster.Spec.Topology.IsDefined() {
+		// The server judges the version, and a user who may not read the class can still upgrade.
+		if installed, err = u.ClassPath(ctx, tree, r.Version, m.extensions()); err != nil {
+			t.printNote("the versions on the way to %s are unknown, so their bundles are not checked: %s", r.Version, phrase.OneLine(err.Error()))
+		}
+	}
 	for _, stage := range stages {
 		installed = append(installed, stage.Request.Version)
 	}

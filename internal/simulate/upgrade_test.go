@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -144,4 +145,26 @@ func TestUpgradeInPlaceOfClass(t *testing.T) {
 		t.Fatalf("%s is no worker", failed.Name)
 	}
 	s.expectUpgradeInPlace(t, "v1.37.6")
+}
+
+func TestPathOfClass(t *testing.T) {
+	s := topologySimulator(t)
+	s.Store.Load(&unstructured.Unstructured{Object: toJSONValue(fromYAML(t, `{apiVersion: runtime.cluster.x-k8s.io/v1beta2, kind: ExtensionConfig,
+  metadata: {name: e}, status: {handlers: [{name: plan.e, requestHook: {hook: GenerateUpgradePlan}}]}}`)).(map[string]any)})
+	planner := func(context.Context, hooks.Handler, []byte) ([]byte, error) {
+		return []byte(`{"status":"Success","controlPlaneUpgrades":[{"version":"v1.38.9"},{"version":"v1.39.1"}]}`), nil
+	}
+	for _, test := range []struct {
+		change func(map[string]any)
+		want   string
+	}{
+		{set([]any{"v1.37.3", "v1.38.2", "v1.39.1"}, "spec", "kubernetesVersions"), "[v1.38.2 v1.39.1]"},
+		{set("plan.e", "spec", "upgrade", "external", "generateUpgradePlanExtension"), "[v1.38.9 v1.39.1]"},
+	} {
+		s.changeClass(t, test.change)
+		path, err := upgrade.Upgrader{Client: s.Store, Now: s.Now}.ClassPath(t.Context(), s.tree(t), "v1.39.1", planner)
+		if err != nil || fmt.Sprint(path) != test.want {
+			t.Errorf("got %v, %v; want %s", path, err, test.want)
+		}
+	}
 }

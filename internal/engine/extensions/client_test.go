@@ -3,6 +3,7 @@
 package extensions
 
 import (
+	"context"
 	"encoding/pem"
 	"fmt"
 	"io"
@@ -14,8 +15,11 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
@@ -178,5 +182,27 @@ func TestCommandsUseTheProxyOfServices(t *testing.T) {
 	handler.Name = "../h.e"
 	if _, err := transport.Send(t.Context(), handler, nil); err == nil {
 		t.Error("a path outside the Service is called")
+	}
+}
+
+type forbidden struct{ client.Reader }
+
+func (forbidden) List(context.Context, client.ObjectList, ...client.ListOption) error {
+	return apierrors.NewForbidden(schema.GroupResource{}, "", nil)
+}
+
+func TestPreviewWithoutRights(t *testing.T) {
+	p, err := NewPreview(t.Context(), forbidden{}, nil, time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, test := range []struct {
+		hook    hooks.Hook
+		refused bool
+		notes   int
+	}{{hooks.BeforeClusterCreate, false, 0}, {hooks.GeneratePatches, true, 0}, {hooks.CanUpdateMachineSet, false, 1}} {
+		if _, err := p.Handlers(t.Context(), test.hook, "a"); (err != nil) != test.refused || len(p.Notes) != test.notes {
+			t.Errorf("%s: %v, notes %q", test.hook, err, p.Notes)
+		}
 	}
 }

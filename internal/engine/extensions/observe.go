@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/hooks"
@@ -58,27 +59,31 @@ func Ask[Response any](reader engine.Reader, handler hooks.Handler, request any)
 
 var errOff = errors.New("runtime extensions are off: install this version's kinds and rights, and start the controllers again")
 
-// AskNamed is Ask for a handler that a ClusterClass names.
-func AskNamed[Response any](ctx context.Context, reader engine.Reader, hook hooks.Hook, name, namespace string, request any) hooks.Answer[Response] {
-	handlers, err := Handlers(ctx, reader, hook, namespace)
-	if index := slices.IndexFunc(handlers, func(h hooks.Handler) bool { return h.Name == name }); index >= 0 {
-		return Ask[Response](reader, handlers[index], request)
-	}
-	if c, _ := clientOf(reader); c == nil {
-		err = errOff
-	}
-	if err == nil {
-		err = fmt.Errorf("no ExtensionConfig has this handler for namespace %s: see kubectl get extensionconfigs -o yaml", namespace)
-	}
-	return hooks.Answer[Response]{
-		Err: fmt.Sprintf("%s cannot be called: %v", hooks.Handler{Name: name, Hook: hook}, err), RecheckAt: reader.Now().Add(hooks.HandlersRecheck),
+// askerOf returns the Asker for the handlers that a ClusterClass names. c is nil in a process that calls no extensions.
+func askerOf(ctx context.Context, c engine.Extensions, caller engine.Caller, now time.Time) hooks.Asker {
+	return func(hook hooks.Hook, name, namespace string, request any) hooks.Answer[json.RawMessage] {
+		handlers, err := []hooks.Handler(nil), errOff
+		if c != nil {
+			handlers, err = c.Handlers(ctx, hook, namespace)
+		}
+		if index := slices.IndexFunc(handlers, func(h hooks.Handler) bool { return h.Name == name }); index >= 0 {
+			return c.Ask(caller, handlers[index], request)
+		}
+		if err == nil {
+			err = fmt.Errorf("no ExtensionConfig has this handler for namespace %s: see kubectl get extensionconfigs -o yaml", namespace)
+		}
+		return hooks.Answer[json.RawMessage]{
+			Err: fmt.Sprintf("%s cannot be called: %v", hooks.Handler{Name: name, Hook: hook}, err), RecheckAt: now.Add(hooks.HandlersRecheck),
+		}
 	}
 }
 
 // Gather runs a computation that asks several questions. It starts again in each reconcile, until all answers are cached.
 func Gather[T any](ctx context.Context, reader engine.Reader, compute func(hooks.Asker) (T, error)) (all hooks.Answer[T]) {
+	c, caller := clientOf(reader)
+	ask := askerOf(ctx, c, caller, reader.Now())
 	value, err := compute(func(hook hooks.Hook, handler, namespace string, request any) hooks.Answer[json.RawMessage] {
-		answer := AskNamed[json.RawMessage](ctx, reader, hook, handler, namespace, request)
+		answer := ask(hook, handler, namespace, request)
 		all.RecheckAt = plan.Earliest(all.RecheckAt, answer.RecheckAt)
 		return answer
 	})

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/hooks"
 )
 
@@ -51,13 +52,21 @@ func NewPreview(ctx context.Context, reader client.Reader, transport Transport, 
 	return p, nil
 }
 
-// Handlers reports a missing right only to classes that name a handler. Users of single namespaces can plan all other changes.
+// Handlers makes a missing right an error only for classes that name a handler. Users of single namespaces can plan all other changes.
 func (p *Preview) Handlers(ctx context.Context, hook hooks.Hook, namespace string) ([]hooks.Handler, error) {
-	named := []hooks.Hook{hooks.GeneratePatches, hooks.ValidateTopology, hooks.DiscoverVariables, hooks.GenerateUpgradePlan}
-	if p.refused != nil && slices.Contains(named, hook) {
+	switch {
+	case p.refused == nil || hook.HasEffects():
+	case hook == hooks.CanUpdateMachine || hook == hooks.CanUpdateMachineSet:
+		p.note("You may not list ExtensionConfigs, so this plan assumes that no extension updates Machines in place.")
+	default:
 		return nil, p.refused
 	}
 	return p.Client.Handlers(ctx, hook, namespace)
+}
+
+// Asker is for commands that run no controller.
+func (p *Preview) Asker(ctx context.Context) hooks.Asker {
+	return askerOf(ctx, p, engine.Caller{}, p.options.Now())
 }
 
 func (p *Preview) send(ctx context.Context, handler hooks.Handler, request []byte) ([]byte, error) {
@@ -85,8 +94,8 @@ func (p *Preview) send(ctx context.Context, handler hooks.Handler, request []byt
 	return p.answers[key], nil
 }
 
-func (p *Preview) note(format string, handler hooks.Handler) {
-	if note := fmt.Sprintf(format, handler); !slices.Contains(p.Notes, note) {
+func (p *Preview) note(format string, values ...any) {
+	if note := fmt.Sprintf(format, values...); !slices.Contains(p.Notes, note) {
 		p.Notes = append(p.Notes, note)
 	}
 }
