@@ -65,10 +65,7 @@ func noteOtherKubeconfig(home string, p *progress) {
 
 // compareImported prints how the machines of the clusters from a backup have changed since.
 func (t *tool) compareImported(ctx context.Context, m *managementCluster, flags targetFlags, report move.Report) error {
-	differences, err := findBackupDifferences(ctx, m, m.containerEngine(flags))
-	if err == nil {
-		differences, err = addChangedHosts(ctx, m, differences)
-	}
+	differences, err := t.compareWithBackup(ctx, m, m.containerEngine(flags))
 	if err != nil {
 		return fmt.Errorf("the clusters are imported and paused, but were not compared with their machines: %w", err)
 	}

@@ -47,10 +47,7 @@ func (t *tool) compareRestored(ctx context.Context, home string, m *standalone.M
 	if err != nil {
 		return err
 	}
-	differences, err := findBackupDifferences(ctx, api, engine)
-	if err == nil {
-		differences, err = addChangedHosts(ctx, api, differences)
-	}
+	differences, err := t.compareWithBackup(ctx, api, engine)
 	if err != nil {
 		return fmt.Errorf("compare clusters with the restored backup: %w", err)
 	}
@@ -72,6 +69,27 @@ func (t *tool) compareRestored(ctx context.Context, home string, m *standalone.M
 	return standalone.MarkRestoreCompared(home)
 }
 
+// compareWithBackup returns the clusters whose containers, hosts or Nodes differ from their restored objects.
+func (t *tool) compareWithBackup(ctx context.Context, api *managementCluster, engine containers.Options) ([]backupDifference, error) {
+	differences, err := findBackupDifferences(ctx, api, engine)
+	if err == nil {
+		differences, err = addChangedHosts(ctx, api, differences)
+	}
+	if err != nil {
+		return nil, err
+	}
+	updated, err := t.newPlanner(api, planFlags{}).UpdatedMachines(ctx)
+	for _, machine := range updated {
+		cluster := types.NamespacedName{Namespace: machine.Namespace, Name: machine.Spec.ClusterName}
+		at := slices.IndexFunc(differences, func(d backupDifference) bool { return d.cluster == cluster })
+		if at < 0 {
+			at, differences = len(differences), append(differences, backupDifference{cluster: cluster})
+		}
+		differences[at].updatedMachines = append(differences[at].updatedMachines, machine.Name)
+	}
+	return differences, err
+}
+
 // backupDifference lists the differences between the restored objects of a cluster and its containers or hosts.
 type backupDifference struct {
 	cluster types.NamespacedName
@@ -79,6 +97,8 @@ type backupDifference struct {
 	machinesWithoutContainer, unknownContainers []string
 	// changedHosts have lost their machine after the backup, or got another.
 	changedHosts []string
+	// updatedMachines were updated in place during or after the backup.
+	updatedMachines []string
 	// moved is true if the cluster has left this management cluster after the backup.
 	moved bool
 	// problem explains why the comparison failed.
@@ -101,6 +121,9 @@ func (d backupDifference) text() string {
 	}
 	if len(d.changedHosts) > 0 {
 		parts = append(parts, "Hosts whose machines have changed: "+sortedList(d.changedHosts))
+	}
+	if len(d.updatedMachines) > 0 {
+		parts = append(parts, "machines updated in place during or after the backup: "+sortedList(d.updatedMachines))
 	}
 	if len(parts) == 0 {
 		parts = []string{"no changed machine was found"}
