@@ -78,16 +78,21 @@ func AskUpgradePlan(input Input, ask hooks.Asker) (hooks.UpgradePlan, error) {
 	if current == "" || current == target || versions.IsOlder(target, current) { // NextVersions refuses a downgrade
 		return hooks.UpgradePlan{}, nil
 	}
+	from := versions.Full(current)
+	if correctsControlPlane(input.Existing.ControlPlane, current, target) && mayCorrect(input.Cluster) {
+		// Only a plan from the start shows whether the unfinished version is one of its steps, or a user has corrected it.
+		from = versions.Full(slices.MinFunc(input.Existing.ControlPlane.RunningVersions(), versions.Compare))
+	}
 	step := nextStep{current: versions.Full(current), existing: input.Existing, sequence: upgradeSequence(input.Cluster.Spec.Topology.Workers)}
 	request := hooks.GenerateUpgradePlanRequest{
 		Cluster: hooks.ClusterOf(input.Cluster), ToKubernetesVersion: target,
-		FromControlPlaneKubernetesVersion: step.current, FromWorkersKubernetesVersion: step.oldestWorkers(),
+		FromControlPlaneKubernetesVersion: from, FromWorkersKubernetesVersion: step.oldestWorkers(),
 	}
 	response, err := hooks.Ask[hooks.GenerateUpgradePlanResponse](ask, hooks.GenerateUpgradePlan, handler, input.Cluster.Namespace, request)
 	if err != nil {
 		return hooks.UpgradePlan{}, err
 	}
-	if problem := checkUpgradePlan(response.UpgradePlan, step.current, target); problem != "" {
+	if problem := checkUpgradePlan(response.UpgradePlan, from, target); problem != "" {
 		return hooks.UpgradePlan{}, fmt.Errorf("the upgrade plan of extension %s is invalid: %s", handler, hooks.Text(problem))
 	}
 	return response.UpgradePlan, nil

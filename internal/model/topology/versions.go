@@ -71,10 +71,12 @@ func NextVersionsBy(planned hooks.UpgradePlan, cluster *clusterv1.Cluster, class
 	}
 	current := currentVersion(existing, target)
 	path, err := upgradePath(current, target, class.Spec.KubernetesVersions)
-	if len(planned.ControlPlaneUpgrades) > 0 {
-		path, err = versionsOf(planned.ControlPlaneUpgrades), nil
+	steps := versionsOf(planned.ControlPlaneUpgrades)
+	reached := slices.Index(steps, versions.Full(current))
+	if len(steps) > 0 {
+		path, err = steps[reached+1:], nil
 	}
-	corrects := correctsControlPlane(existing.ControlPlane, current, target) && mayCorrect(cluster)
+	corrects := reached < 0 && correctsControlPlane(existing.ControlPlane, current, target) && mayCorrect(cluster)
 	if corrects {
 		path, err = []string{target}, nil
 	}

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
 // TestUpgradeSequence has a stable control plane of v1.37.3, two MachineDeployments and a MachinePool.
@@ -100,6 +102,33 @@ func TestVersionsOfProviders(t *testing.T) {
 		upgrade, err := NextVersions(input.Cluster, input.Class, existing)
 		if got := upgrade.Versions; err != nil || got.ControlPlane != test.controlPlane || got.Workers[DeploymentGroup("a")] != test.workers {
 			t.Errorf("%s: got %+v, %v", test.name, upgrade, err)
+		}
+	}
+}
+
+// The control plane is on its way from v1.36.3 to v1.37.0, in place.
+func TestPlannedStepIsNoCorrection(t *testing.T) {
+	for path, want := range map[string]string{"v1.37.0 v1.37.3": "v1.37.0", "v1.37.3": "v1.37.3"} {
+		input := readPoolInput(t)
+		input.Existing = existingObjects(t, mustCompute(t, input))
+		input.Class.Spec.Upgrade.External.GenerateUpgradePlanExtension = "plan.e"
+		controlPlane := input.Existing.ControlPlane
+		controlPlane.SetAnnotations(map[string]string{inplace.StrategyAnnotation: string(inplace.Only)})
+		controlPlane.Object["spec"], controlPlane.Object["status"] = map[string]any{"version": "v1.37.0"}, map[string]any{"version": "v1.36.3"}
+		planned, err := AskUpgradePlan(input, answering(func(request any) any {
+			var response hooks.UpgradePlan
+			for version := range strings.FieldsSeq(path) {
+				if version > request.(hooks.GenerateUpgradePlanRequest).FromControlPlaneKubernetesVersion {
+					response.ControlPlaneUpgrades = append(response.ControlPlaneUpgrades, hooks.UpgradeStep{Version: version})
+				}
+			}
+			return response
+		}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if upgrade, err := NextVersionsBy(planned, input.Cluster, input.Class, input.Existing); err != nil || upgrade.Versions.ControlPlane != want {
+			t.Errorf("plan %s: got %+v, %v", path, upgrade, err)
 		}
 	}
 }
