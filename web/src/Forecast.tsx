@@ -69,7 +69,7 @@ function Ways({ ways }: { ways: Way[] }) {
         <ul className="rows">
           {shown.map(([key, way]) => (
             <li key={key}>
-              <b>{way.object}</b>: <span className={way.inPlace ? "" : "bad"}>{way.text}</span>
+              <b>{way.object}</b>: <span className={way.inPlace ? "way" : "way bad"}>{way.text}</span>
               {way.warnings && <p className="notice warn">{way.warnings.join(" ")}</p>}
             </li>
           ))}

@@ -143,6 +143,21 @@ test("an upgrade is planned, applied and watched", async () => {
   await state("Ready");
 });
 
+test("a strategy for updates in place shows the way of each machine", async () => {
+  await edit("default/plain", { "Kubernetes version": "v1.37.2" });
+  await page.getByLabel("Update in place").selectOption("if-possible");
+  await plan(page);
+  // Machines in memory have no updater.
+  assert.match(await card(page, "Ways of the machines").innerText(), /control-plane\S*: needs a new Machine.*workers\S*: needs a new Machine/s);
+  assert.equal(await page.evaluate('getComputedStyle(document.querySelector(".way")).fontWeight'), "600");
+  await card(page, "Notes").getByText("InPlaceIfPossible stays for later changes").waitFor();
+  await inspect();
+  await page.getByLabel("Update in place").selectOption("only");
+  await card(page, "Changes").waitFor({ state: "detached" });
+  await plan(page);
+  assert.match(await card(page, "Result").innerText(), /allow new Machines with the annotation/);
+});
+
 test("a plan is refused after a change of its objects", async () => {
   await edit("default/plain", { Workers: "3" });
   await plan(page);
@@ -293,6 +308,19 @@ test("a lost connection shows, and the page recovers", async () => {
   await m.kubectl("delete cluster second -n team --wait=false");
   await line(page, "team/second").getByText("Deleting", { exact: true }).waitFor();
   await page.getByRole("alert").waitFor({ state: "detached" });
+});
+
+test("a machine shows the step of its update in place, and a failure", async () => {
+  await visit(page, "cluster/default/plain");
+  for (const [step, want] of [
+    ["Draining", /updating version in place: Draining/],
+    ["RolledBack", /needs attention.*as before: the disk is full.*retry-update=a/],
+  ] as const) {
+    const record = { id: "a", change: "b", step, since: new Date(), fields: "version", problem: "the disk is full" };
+    await m.kubectl("annotate machines -l cluster.x-k8s.io/control-plane --overwrite", `slipway.dev/in-place-update=${JSON.stringify(record)}`);
+    await page.locator(".life", { hasText: want }).waitFor();
+    await inspect();
+  }
 });
 
 test("Hosts are free, claimed or quarantined", async () => {
