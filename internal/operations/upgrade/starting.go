@@ -44,7 +44,9 @@ func (u Upgrader) startingStep(tree clustertree.Tree) diagnosis.Step {
 	isStarting := func(c metav1.Condition) bool {
 		return strings.HasSuffix(c.Type, "PodHealthy") && c.Reason != controlplanev1.FailedReason && u.Now().Sub(c.LastTransitionTime.Time) < podStartup
 	}
-	hasStarting := func(machine clusterv1.Machine) bool { return slices.ContainsFunc(machine.Status.Conditions, isStarting) }
+	hasStarting := func(machine clusterv1.Machine) bool {
+		return slices.ContainsFunc(machine.Status.Conditions, isStarting)
+	}
 	summary := conditions.Find(clustertree.Of(tree.ControlPlane).Conditions, controlplanev1.ControlPlaneComponentsHealthyCondition)
 	if summary != nil && summary.Status == metav1.ConditionFalse && slices.ContainsFunc(tree.ControlPlaneMachines(), hasStarting) {
 		step.Done, step.Detail = false, phrase.OneLine(summary.Message)
