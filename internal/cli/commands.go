@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/slipway-project/slipway/internal/operations"
 )
@@ -94,8 +95,23 @@ func oneName(kind string) cobra.PositionalArgs {
 		case len(arguments) == 0:
 			return operations.UsageErrorf("%s needs the name of a %s", command.CommandPath(), kind)
 		case len(arguments) > 1:
-			return operations.UsageErrorf("%s takes one name of a %s, not %d: %s", command.CommandPath(), kind, len(arguments), strings.Join(arguments, " "))
+			return operations.UsageErrorf("%s takes one name of a %s, not %d: %s%s",
+				command.CommandPath(), kind, len(arguments), strings.Join(arguments, " "), optionalValueHint(command))
 		}
 		return nil
 	}
+}
+
+// optionalValueHint is for "--wait 5m": the value of a flag that works without one counts as an argument.
+func optionalValueHint(command *cobra.Command) string {
+	var forms []string
+	command.Flags().Visit(func(flag *pflag.Flag) {
+		if flag.NoOptDefVal != "" && flag.Value.Type() != "bool" && flag.Value.String() == flag.NoOptDefVal {
+			forms = append(forms, "--"+flag.Name+"=VALUE")
+		}
+	})
+	if len(forms) == 0 {
+		return ""
+	}
+	return "; an optional value needs an equals sign: " + strings.Join(forms, ", ")
 }

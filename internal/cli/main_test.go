@@ -84,6 +84,7 @@ func TestUsageErrors(t *testing.T) {
 	var output strings.Builder
 	for _, line := range []string{
 		"nonsense", "image", "image nonsense", "create cluster", "create cluster a b", "create cluster a --nonsense",
+		"create cluster a --wait 5m", "upgrade cluster a --in-place if-possible",
 		"create cluster a --wait=-1m", "get clusters extra", "get clusters -o wide", "completion", "completion tcsh", "up extra",
 		"up --kubernetes-version 1.37", "delete cluster a --wait=x",
 		"up --from mirror", "image build --checksum sha512:12", "create cluster a --from source --checksum " + strings.Repeat("a1", 32),
