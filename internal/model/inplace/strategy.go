@@ -4,6 +4,7 @@ package inplace
 
 import (
 	"fmt"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -21,16 +22,30 @@ const (
 	Only       Strategy = "InPlaceOnly"
 )
 
-// StrategyOf returns Only with the error for an unknown value: a misspelling must not cost the data on a machine.
+// StrategyOf returns Only with the error for an unknown value or key: a misspelling must not cost the data on a machine.
 func StrategyOf(owner metav1.Object) (Strategy, error) {
 	switch strategy := Strategy(owner.GetAnnotations()[StrategyAnnotation]); strategy {
 	case "":
+		if key := misspelledKey(owner.GetAnnotations()); key != "" {
+			return Only, fmt.Errorf("the annotation %q is unknown; rename it to %s", key, StrategyAnnotation)
+		}
 		return Replace, nil
 	case Replace, IfPossible, Only:
 		return strategy, nil
 	default:
 		return Only, fmt.Errorf("the annotation %s is %.40q; set it to %s, %s or %s", StrategyAnnotation, strategy, Replace, IfPossible, Only)
 	}
+}
+
+// misspelledKey returns the first annotation that asks for updates in place under a similar name.
+func misspelledKey(annotations map[string]string) (first string) {
+	for key, value := range annotations {
+		similar := strings.HasPrefix(key, "slipway") || strings.HasSuffix(key, "update-strategy")
+		if strategy := Strategy(value); similar && (strategy == Only || strategy == IfPossible) && (first == "" || key < first) {
+			first = key
+		}
+	}
+	return first
 }
 
 // NotPossibleReason is the reason of an owner that is blocked by the strategy Only.

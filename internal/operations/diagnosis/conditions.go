@@ -13,6 +13,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -52,6 +53,7 @@ var readinessConditions = []string{
 	clusterv1.ScalingDownCondition, clusterv1.ScalingUpCondition, clusterv1.MachinesReadyCondition, clusterv1.MachinesUpToDateCondition,
 	clusterv1.ControlPlaneMachinesReadyCondition, clusterv1.WorkerMachinesReadyCondition,
 	clusterv1.TopologyReconciledCondition, clusterv1.RemediationAllowedCondition, addonsv1.ResourcesAppliedCondition, hostsv1.HostHealthyCondition,
+	runtimev1.DiscoveredCondition,
 }
 
 // notReadyRules return the condition by which an object is not ready. The first result decides.

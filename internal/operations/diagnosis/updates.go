@@ -21,6 +21,20 @@ func UpdateStopped(tree clustertree.Tree, owner clustertree.Object) bool {
 	return rollout != nil && asksAboutUpdate(*rollout) && isCurrentStop(tree, owner, *rollout)
 }
 
+// invalidStrategies warns before the next rollout, at which the controllers would report the mistake.
+func invalidStrategies(tree clustertree.Tree, object clustertree.Object) (warnings []Problem) {
+	for _, owner := range append(analysis{tree}.children(object), object) {
+		if owner.Kind != clustertree.MachineDeploymentKind.Kind && owner.Kind != clustertree.KubeadmControlPlaneKind.Kind {
+			continue
+		}
+		if _, err := inplace.StrategyOf(owner); err != nil {
+			condition := conditions.False("UpdateStrategyValid", inplace.NotPossibleReason, "rollouts are blocked: "+err.Error())
+			warnings = append(warnings, Problem{Object: owner, Condition: condition, NeedsAction: true})
+		}
+	}
+	return warnings
+}
+
 // asksAboutUpdate recognizes a stop by its advice: the reason of RollingOut is always the same, and events expire. The condition of a
 // Machine does not count, because its owner may replace it, or have a corrected spec.
 func asksAboutUpdate(condition metav1.Condition) bool {

@@ -3,6 +3,8 @@
 package diagnosis
 
 import (
+	"slices"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
@@ -17,7 +19,7 @@ func Warnings(tree clustertree.Tree, object clustertree.Object) []Problem {
 	if ignored := withStatus(object, clusterv1.FieldsIgnoredCondition, metav1.ConditionTrue); ignored != nil {
 		warnings = append(warnings, Problem{Object: object, Condition: *ignored, NeedsAction: true})
 	}
-	return append(warnings, missingSnapshots(object)...)
+	return slices.Concat(warnings, missingSnapshots(object), invalidStrategies(tree, object))
 }
 
 // controlPlaneWarnings are reported by the control plane, and concern its Machines and the Cluster too.

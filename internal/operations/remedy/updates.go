@@ -27,6 +27,9 @@ func (a Advisor) forUpdate(cause diagnosis.Problem) []Suggestion {
 		if _, ofClass := cause.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]; ofClass && a.Tree.Cluster != nil {
 			edited = clustertree.OfCluster(a.Tree.Cluster)
 		}
+		if _, invalid := inplace.StrategyOf(a.userManagedObject(cause.Object)); invalid != nil {
+			return []Suggestion{advice("correct the annotation that the root cause names:"), a.edit(edited)}
+		}
 		return []Suggestion{advice("undo the change, or choose another strategy; a replaced machine loses the data on its disks:"), a.edit(edited)}
 	}
 	if cause.Condition.Type == clusterv1.UpdatingCondition && inplace.RecordOf(cause).Step == inplace.Draining {
