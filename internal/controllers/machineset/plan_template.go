@@ -9,6 +9,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -55,6 +56,9 @@ func templateChanges(s state) string {
 func templateChangeAdvice(s Snapshot) string {
 	if s.Deployment == nil {
 		return "delete the old ones one by one, and the MachineSet replaces each, or change the template back"
+	}
+	if strategy, _ := inplace.StrategyOf(s.Deployment); strategy != inplace.Replace {
+		return "to update them, copy the template under a new name and refer to the copy in MachineDeployment " + s.Deployment.Name + "; or change it back"
 	}
 	return fmt.Sprintf("replace the old ones with \"slipway rollout restart machinedeployment/%s -n %s\", or change the template back", s.Deployment.Name, s.Deployment.Namespace)
 }

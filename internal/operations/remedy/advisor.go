@@ -10,6 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -206,6 +207,9 @@ func (a Advisor) forChangedTemplate(cause diagnosis.Problem) []Suggestion {
 			advice("revert the template, or delete the older Machines one by one; the MachineSet replaces each:"),
 			run("kubectl get machine.%s%s -l %s", clusterv1.GroupVersion.Group, namespace, clusterv1.MachineSetNameLabel+"="+machines.LabelValue(name)),
 		}
+	}
+	if strategy, _ := inplace.StrategyOf(managed); strategy != inplace.Replace {
+		return []Suggestion{advice("revert the template, or copy it under a new name and refer to the copy, which updates the Machines:"), a.edit(managed)}
 	}
 	return []Suggestion{advice("revert the template, or replace the older Machines:"), run("slipway rollout restart %s/%s%s", strings.ToLower(managed.Kind), name, namespace)}
 }
