@@ -46,7 +46,7 @@ func (c *Client) Handlers(ctx context.Context, hook hooks.Hook, namespace string
 		case err != nil:
 			incomplete = fmt.Errorf("spec.namespaceSelector of ExtensionConfig %s: %w", config.Name, err)
 		case selected && !known:
-			incomplete = fmt.Errorf("extension %s has not listed its handlers yet: see kubectl describe extensionconfig %[1]s", config.Name)
+			incomplete = fmt.Errorf("extension %s has not listed its handlers: see slipway why extensionconfig/%[1]s", config.Name)
 		case selected:
 			handlers = append(handlers, own...)
 		}
