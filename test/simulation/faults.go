@@ -94,7 +94,12 @@ var faults = map[string]stepType{
 	}},
 	"the disruption budget allows no eviction": {drawSeed: 0xb22f509b76adb8ad, weight: 3, maxDuration: 8 * time.Minute, do: func(sim *simulation, step Step) {
 		setExhausted := func(exhausted bool) func() {
-			return func() { sim.workload.budgetExhausted = exhausted; sim.workload.soon(sim.workload.schedulePods) }
+			return func() {
+				if sim.workload.budgetExhausted = exhausted; exhausted {
+					sim.workload.updateDisruptionBudget(appReplicas) // the invariant applies from now on, also during an outage
+				}
+				sim.workload.soon(sim.workload.schedulePods)
+			}
 		}
 		sim.during(step, setExhausted(true), setExhausted(false))
 	}},

@@ -17,9 +17,6 @@ const appReplicas = 2
 // missing replicas of the application on schedulable Nodes.
 func (c *workloadCluster) schedulePods() {
 	if !c.apiAvailable() {
-		if c.budgetExhausted {
-			c.updateDisruptionBudget(0) // the first eviction after the outage must see it
-		}
 		return
 	}
 	running := 0
