@@ -46,14 +46,16 @@ echo "name=$(flag name)"
 echo "peer=$(flag initial-advertise-peer-urls)"`
 
 // fenceScript stops the kubelet first, which would start the containers again. etcd writes its database ten times a second, so it has all
-// confirmed writes when it is killed after the API server. It would not end gracefully without a quorum.
+// confirmed writes when it is killed after the API server. It would not end gracefully without a quorum. No update in place starts while the
+// folder of parked manifests has a file.
 const fenceScript = `begin
 ! has installed || exit 0
+mkdir -p "$parked" && : > "$parked/.begun" || exit
 update=$root` + access.UpdateScript + `
 [ ! -e "$update" ] || sh "$update" abort any || exit
-systemctl stop kubelet.service && systemctl start containerd.service && mkdir -p "$parked" || exit
+systemctl stop kubelet.service && systemctl start containerd.service || exit
 for name in $components; do [ ! -e "$manifests/$name.yaml" ] || mv -f "$manifests/$name.yaml" "$parked/" || exit; done
-sync "$manifests" "$parked" || exit
+rm "$parked/.begun" && sync "$manifests" "$parked" || exit
 for name in $components; do
   tries=0
   while found=$(tasks "$name") || exit; [ -n "$found" ]; do

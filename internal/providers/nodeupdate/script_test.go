@@ -37,6 +37,18 @@ func TestUpdate(t *testing.T) {
 	n.expect("good", inplace.NodeUnprepared, "", map[string]string{unitPaths[0]: "", "/var/lib/slipway/host/update/old/paths": ""})
 }
 
+func TestFencedMachineStartsNoUnit(t *testing.T) {
+	n := newTestNode(t)
+	n.prepare("good")
+	n.write("/etc/kubernetes/fenced/.begun", "")
+	for _, command := range []string{"start", "rollback"} {
+		if err := n.try("", command, "good", "false"); err == nil || !strings.Contains(err.Error(), "has fenced the machine") {
+			t.Errorf("%s: %v", command, err)
+		}
+	}
+	n.expect("good", inplace.NodePrepared, "", oldFiles)
+}
+
 func TestRenewalRestartsUnchangedComponents(t *testing.T) {
 	for _, certificates := range []string{"", "/pki"} {
 		t.Run(certificates, func(t *testing.T) {

@@ -69,7 +69,9 @@ do_finish() {
 }
 
 # start_unit returns when the unit has left the present state. The unit changes it, so no state Running exists without a unit.
+# A command may be on its way when a restore fences the machine, and must not bring the old etcd back.
 start_unit() {
+  [ -z "$(ls -A "$root/etc/kubernetes/fenced" 2>/dev/null)" ] || fail "a restore of etcd has fenced the machine: /etc/kubernetes/fenced is not empty"
   before=$(state)
   put "$new/$unit" "${units#"$root"}/$unit"
   mkdir -p "$units/multi-user.target.wants"
