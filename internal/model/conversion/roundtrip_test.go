@@ -192,7 +192,8 @@ func TestEachKindHasV1Beta1(t *testing.T) {
 	}
 	// Cluster API introduced the pools in v1beta2, and the others are Slipway's own.
 	want := []string{
-		"EtcdSnapshotPolicy", "DevMachinePool", "DevMachinePoolTemplate", "HostCluster", "HostClusterTemplate", "HostMachine", "HostMachineTemplate", "Host", "ExtensionConfig",
+		"EtcdSnapshotPolicy", "DevMachinePool", "DevMachinePoolTemplate", "HostCluster", "HostClusterTemplate", "HostMachine", "HostMachineTemplate", "Host",
+		"ExtensionConfig",
 	}
 	if diff := cmp.Diff(want, without); diff != "" || len(forms) != len(crds)-len(without) {
 		t.Errorf("%d forms for %d CRDs; kinds without one: %s", len(forms), len(crds), diff)
