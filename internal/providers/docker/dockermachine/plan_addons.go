@@ -26,6 +26,15 @@ func isAddonImage(name string) bool {
 	return strings.HasSuffix(repository, "/kube-proxy") || strings.HasSuffix(repository, "/coredns")
 }
 
+// inCopyOrder begins with kube-proxy, which starts as soon as the Node registers. If it comes too late, the kubelet pulls it, and without
+// a registry the node has no Services until that attempt times out.
+func inCopyOrder(images []string) []string {
+	sorted := slices.Sorted(slices.Values(images))
+	isProxy := func(image string) bool { return strings.Contains(image, "/kube-proxy") }
+	proxies := slices.DeleteFunc(slices.Clone(sorted), func(image string) bool { return !isProxy(image) })
+	return append(proxies, slices.DeleteFunc(sorted, isProxy)...)
+}
+
 // maxCopyAttempts limits attempts to copy images into a joining node. The join then continues without them, because
 // the node may be able to pull them.
 const maxCopyAttempts = 2
@@ -44,7 +53,7 @@ func copyAddonImages(s state) (decided plan.Decision, needed bool) {
 	}
 	if missing := source.MissingImages.Value; len(missing) > 0 {
 		return plan.Act("LoadingImages", "", operate(
-			operations.CopyImages{ManagementID: s.id, Ref: s.target, From: source.Machine, To: s.key, Images: slices.Sorted(slices.Values(missing))},
+			operations.CopyImages{ManagementID: s.id, Ref: s.target, From: source.Machine, To: s.key, Images: inCopyOrder(missing)},
 			fmt.Sprintf("Cluster %s has a control plane at %s, and its add-ons run on all nodes", s.Cluster.Name, source.Version))), true
 	}
 	intent := plan.IntentFor(s.kind, s.DockerMachine)
