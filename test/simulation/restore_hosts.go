@@ -141,7 +141,7 @@ func (r *recovery) registerAgain(i *instance) {
 	h.mayRegister = false
 }
 
-// renewLease is the first heartbeat of a kubelet after its start or a restore. Later ones tell the controllers nothing new.
+// renewLease is the first heartbeat of a kubelet after its start or a restore. The controllers need no later ones.
 func (r *recovery) renewLease(i *instance) {
 	c := r.sim.workload
 	lease := &unstructured.Unstructured{Object: map[string]any{

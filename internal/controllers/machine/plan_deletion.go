@@ -33,7 +33,7 @@ func planDeletion(s state) plan.Decision {
 	return finish
 }
 
-// waitForRestore keeps the host of a worker, because the restored data may undo the cordon and the evictions. The reason tells the
+// waitForRestore keeps the host of a worker, because the restored data may undo the cordon and the evictions. The reason shows the
 // restore that it need not wait for this Machine.
 func waitForRestore(s state) (decided plan.Decision, done bool) {
 	if !s.awaitsRestore {
