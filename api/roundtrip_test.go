@@ -155,8 +155,8 @@ func TestRoundTrip(t *testing.T) {
 			}
 		})
 	}
-	if kinds != 68 {
-		t.Errorf("%d kinds and lists are registered, want 68", kinds)
+	if kinds != 70 {
+		t.Errorf("%d kinds and lists are registered, want 70", kinds)
 	}
 }
 
