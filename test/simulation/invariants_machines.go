@@ -208,6 +208,9 @@ func (inv *invariants) changesWhenScaled(set *unstructured.Unstructured, kind sc
 func (inv *invariants) maybeNotCounted(machine *clusterv1.Machine, set *unstructured.Unstructured) bool {
 	counted, _, _ := unstructured.NestedInt64(set.Object, "status", "availableReplicas")
 	since := inv.sim.instanceOfMachine(machine.Name).registeredAt
+	if inv.sim.pair != nil && since.Before(inv.sim.startedAt) {
+		return false // the source has counted it, whatever the target reports
+	}
 	earlier := int64(0)
 	for _, other := range inv.sim.store.All(machineKind.GroupKind()) {
 		controller := metav1.GetControllerOf(other)

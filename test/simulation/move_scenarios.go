@@ -46,6 +46,11 @@ var moveScenarios = map[string]scenario{
 	"stale hosts of a pool in the target": {drawSeed: 0xa6d4179be2508c3f, start: withPool, steps: []Step{
 		at(9, staleHostsStep, time.Minute, 0), at(10, moveStep, 0, 0),
 	}},
+	// The target takes the old Machines for unavailable while it does not see their objects, and deletes one too many.
+	"stale hosts in the target during a rollout": {drawSeed: 0x3c84e1f7b05a96d2, start: small, steps: []Step{
+		at(0, "new instances never join", 2*time.Minute, 0), at(1, "the user changes the template of the workers", 0, 1),
+		at(9, staleHostsStep, time.Minute, 0), at(10, moveStep, 0, 0),
+	}},
 	// The provider is still at work in the source.
 	"provider blocks a move": {drawSeed: 0x0f62c9d4b83a571e, start: small, steps: []Step{at(5, blockStep, time.Minute, 0), at(10, moveStep, 0, 0)}},
 }

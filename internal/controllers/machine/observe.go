@@ -17,6 +17,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -186,6 +187,8 @@ func observeObject(ctx context.Context, reader engine.Reader, role string, machi
 	ref := contract.RefFrom(field)
 	object, err := reader.Contract(ctx, role, ref, machine.Namespace)
 	switch {
+	case (apierrors.IsNotFound(err) || err == nil && object.Object["status"] == nil) && wouldLoseReadiness(role, machine):
+		return observeUncached(ctx, reader, ref, machine.Namespace)
 	case err == nil:
 		return ReferencedObject{Object: object}, nil
 	case errors.Is(err, engine.ErrNoProvider), errors.Is(err, engine.ErrNotListed):
@@ -199,7 +202,18 @@ func observeObject(ctx context.Context, reader engine.Reader, role string, machi
 	}
 }
 
-// observeUncached reads an object from the API server if the cache does not have it: a Machine must never
+// wouldLoseReadiness reports whether a Machine becomes unavailable without its object of a role. After a move the cache may lack
+// that object or its status, and a rollout deletes unavailable Machines at once.
+func wouldLoseReadiness(role string, machine *clusterv1.Machine) bool {
+	mirror := clusterv1.InfrastructureReadyCondition
+	if role == roleBootstrap {
+		mirror = clusterv1.BootstrapConfigReadyCondition
+	}
+	paused, _ := lifecycle.Paused(nil, machine)
+	return !paused && conditions.HasStatus(machine.Status.Conditions, mirror, metav1.ConditionTrue)
+}
+
+// observeUncached reads an object from the API server if a stale cache could do harm. For example, a Machine must never
 // disappear before its host.
 func observeUncached(ctx context.Context, reader engine.Reader, ref contract.Ref, namespace string) (ReferencedObject, error) {
 	crd, installed, err := readCRD(ctx, reader, ref)

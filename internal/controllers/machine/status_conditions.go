@@ -147,7 +147,12 @@ func infrastructureReadyCondition(s state) metav1.Condition {
 // that the object does not report yet.
 func mirroredCondition(s state, conditionType string, referenced ReferencedObject, field clusterv1.ContractVersionedObjectReference, wasUsed bool, missing func(*contract.Object) string) metav1.Condition {
 	object := objectName(s, field)
+	last := conditions.Find(s.Machine.Status.Conditions, conditionType)
+	paused, _ := lifecycle.Paused(s.Cluster, s.Machine)
 	switch {
+	case paused && last != nil && last.Status == metav1.ConditionTrue:
+		// A move copies a Machine before its objects. If it became unavailable meanwhile, a rollout would delete it after the pause.
+		return *last
 	case referenced.Err != "" && !(referenced.NoKind && s.deleting):
 		return conditions.Unknown(conditionType, clusterv1.InternalErrorReason, referenced.Err)
 	case referenced.Object == nil && wasUsed:

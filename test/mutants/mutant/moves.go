@@ -69,6 +69,22 @@ var moveMutants = []Mutant{
 		New:         "range missing[:0] {",
 	},
 	{
+		Name: "move-machine-trusts-cache", Invariant: "enough Machines stay available",
+		Scenario:    "stale hosts in the target during a rollout",
+		Description: "a moved Machine is unavailable while the cache does not show its host",
+		File:        "internal/controllers/machine/observe.go",
+		Old:         "return !paused && conditions.HasStatus(",
+		New:         "return paused && !paused && conditions.HasStatus(",
+	},
+	{
+		Name: "move-copy-unavailable", Invariant: "enough Machines stay available",
+		Scenario:    "stale hosts in the target during a rollout",
+		Description: "a paused Machine is unavailable until its objects are copied",
+		File:        "internal/controllers/machine/status_conditions.go",
+		Old:         "case paused && last != nil && last.Status == metav1.ConditionTrue:",
+		New:         "case paused && last != nil && last.Status == metav1.ConditionUnknown:",
+	},
+	{
 		Name: "move-forgets-origin", Invariant: "a move replaces and loses no machine",
 		Scenario:    "provider blocks a move",
 		Description: "copies lose the UIDs by which providers recognize their instances",
