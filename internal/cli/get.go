@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
@@ -87,8 +88,10 @@ func (t *tool) getClusters(ctx context.Context, flags targetFlags, output format
 		return err
 	}
 	for _, cluster := range list.Items {
-		if hint := certificatesHint(cluster); hint != "" {
-			fmt.Fprintln(t.err, terminal.EscapeLine(hint))
+		for _, hint := range []string{certificatesHint(cluster), stoppedUpdateHint(cluster)} {
+			if hint != "" {
+				fmt.Fprintln(t.err, terminal.EscapeLine(hint))
+			}
 		}
 	}
 	return nil
@@ -135,7 +138,19 @@ func certificatesHint(cluster clusterv1.Cluster) string {
 	if expiring.Reason == clusterv1.CertificatesExpiredReason {
 		state = "have expired"
 	}
-	return fmt.Sprintf("Certificates of %s %s; see: %s", cluster.Name, state, shell.Command("slipway why cluster/%s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace)))
+	return fmt.Sprintf("Certificates of %s %s; see: %s", cluster.Name, state, whyCommandFor(cluster))
+}
+
+// stoppedUpdateHint returns a line about an update in place that waits for a user; empty if there is none. Such a cluster is usually available.
+func stoppedUpdateHint(cluster clusterv1.Cluster) string {
+	if !slices.ContainsFunc(cluster.Status.Conditions, diagnosis.AsksAboutUpdate) {
+		return ""
+	}
+	return fmt.Sprintf("An update in place of %s has stopped; see: %s", cluster.Name, whyCommandFor(cluster))
+}
+
+func whyCommandFor(cluster clusterv1.Cluster) string {
+	return shell.Command("slipway why cluster/%s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))
 }
 
 // clusterRows formats the table of slipway get clusters.

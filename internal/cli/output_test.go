@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
@@ -97,6 +98,21 @@ func TestCertificatesHint(t *testing.T) {
 		cluster := clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "demo"}, Status: clusterv1.ClusterStatus{Conditions: []metav1.Condition{condition}}}
 		if got := certificatesHint(cluster); got != want {
 			t.Errorf("%s: got %q, want %q", condition.Reason, got, want)
+		}
+	}
+}
+
+func TestStoppedUpdateHint(t *testing.T) {
+	machine := &metav1.ObjectMeta{Namespace: "team", Name: "demo-a"}
+	for step, want := range map[inplace.Step]string{
+		inplace.Updating:   "",
+		inplace.RolledBack: "An update in place of demo has stopped; see: slipway why cluster/demo -n team",
+	} {
+		cluster := clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "demo"}}
+		message := inplace.Record{ID: "a1", Step: step}.Message(machine)
+		cluster.Status.Conditions = []metav1.Condition{{Type: clusterv1.RollingOutCondition, Status: metav1.ConditionTrue, Message: message}}
+		if got := stoppedUpdateHint(cluster); got != want {
+			t.Errorf("%s: got %q, want %q", step, got, want)
 		}
 	}
 }

@@ -52,6 +52,12 @@ func TestInPlaceSingle(t *testing.T) {
 		w.awaitStep(t, inplace.RolledBack, "kubelet", "--max-pods")
 		w.mustExec(t, node, hasKubelet(talkFrom))
 		m.waitForCluster(w.key, 1, 1)
+		eventually(t, reportTimeout, "the list of clusters shows the stop", func() string {
+			if got := m.slipway("get", "clusters"); !strings.Contains(got.stderr, "An update in place of demo has stopped") {
+				return got.String()
+			}
+			return ""
+		})
 	})
 	r.stage("the new API server does not start", func(t *testing.T) {
 		w.configureControlPlane(t, nodeSettings+"clusterConfiguration: {apiServer: {extraArgs: [{name: misspelled, value: hunter2}]}}")

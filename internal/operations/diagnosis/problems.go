@@ -194,7 +194,7 @@ func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 	for _, condition := range object.Conditions {
 		needsAction := conditionNeedsAction(condition) || BlockedEvent(tree, object.GetUID(), condition) != nil
 		needsAction = needsAction && !hostMayFollow(tree, condition)
-		if asksAboutUpdate(condition) {
+		if AsksAboutUpdate(condition) {
 			needsAction = isCurrentStop(tree, object, condition)
 		}
 		var replacement *Replacement

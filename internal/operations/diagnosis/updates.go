@@ -18,7 +18,7 @@ import (
 // UpdateStopped reports whether the rollout in place of a control plane or MachineDeployment waits for a user.
 func UpdateStopped(tree clustertree.Tree, owner clustertree.Object) bool {
 	rollout := conditions.Find(owner.Conditions, clusterv1.RollingOutCondition)
-	return rollout != nil && asksAboutUpdate(*rollout) && isCurrentStop(tree, owner, *rollout)
+	return rollout != nil && AsksAboutUpdate(*rollout) && isCurrentStop(tree, owner, *rollout)
 }
 
 // invalidStrategies warns before the next rollout, at which the controllers would report the mistake.
@@ -35,9 +35,9 @@ func invalidStrategies(tree clustertree.Tree, object clustertree.Object) (warnin
 	return warnings
 }
 
-// asksAboutUpdate recognizes a stop by its advice: the reason of RollingOut is always the same, and events expire. The condition of a
+// AsksAboutUpdate recognizes a stop by its advice: the reason of RollingOut is always the same, and events expire. The condition of a
 // Machine does not count, because its owner may replace it, or have a corrected spec.
-func asksAboutUpdate(condition metav1.Condition) bool {
+func AsksAboutUpdate(condition metav1.Condition) bool {
 	return condition.Type == clusterv1.RollingOutCondition &&
 		(strings.Contains(condition.Message, inplace.RetryAnnotation+"=") || strings.Contains(condition.Message, inplace.StrategyAnnotation+"="))
 }
