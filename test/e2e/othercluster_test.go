@@ -31,7 +31,7 @@ func TestOtherManagementCluster(t *testing.T) {
 	files := m.loadControllersImage(node)
 	group := socketGroup(t)
 
-	helm := buildHelm(t)
+	helm := buildPinned(t, "helm", "test/upstream/helm", "helm.sh/helm/v3/cmd/helm")
 	m.step("helm", func(t *testing.T) {
 		m.mustRun(helm, "install", "slipway", filepath.Join(files, "slipway-chart-"+releaseVersion+".tgz"), "--namespace", "kube-system",
 			"--set", "docker.socket=/docker.sock,docker.socketGroup="+group+",docker.isolated=true", "--wait", "--timeout", "5m")
@@ -41,6 +41,7 @@ func TestOtherManagementCluster(t *testing.T) {
 		m.mustKubectl("", "get", "configmap", "--namespace", "kube-system", "slipway-controllers-engine")
 	})
 	m.step("provider", func(t *testing.T) { m.installProviderAsPod(node) })
+	m.step("extension", func(t *testing.T) { m.useExtensionAsPod(node) })
 	m.step("killed process", func(t *testing.T) {
 		m.mustKubectl("", "delete", "--namespace", "kube-system", "--force", "--grace-period=0", "pod/"+m.controllerPods()[0].Name)
 		m.mustKubectl("", "scale", "machinedeployment/one-workers", "--replicas=2")
@@ -71,14 +72,19 @@ func TestOtherManagementCluster(t *testing.T) {
 func (m *managementCluster) installProviderAsPod(node string) {
 	m.t.Setenv("RACK_TOKEN", "valid")
 	m.expectRefusal(m.slipway("provider", "install", rackComponents, "--arg=--webhook-host="), "is installed, but not ready", "ErrImageNeverPull")
-	const image = "slipway.dev/rack:v0.1.0"
-	m.t.Cleanup(func() { m.mustRun("docker", "rmi", image) })
-	m.mustRun("bash", "-c", `set -o pipefail; tar -C "$0" -c manager | docker import - "$1" && docker save "$1" | docker exec -i "$2" ctr --namespace k8s.io images import -`,
-		filepath.Dir(buildRackProvider(m.t)), image, node)
+	m.importManager(buildRackProvider(m.t), "slipway.dev/rack:v0.1.0", node)
 	m.mustKubectl("", "delete", "pods", "--namespace", "rack-system", "--all")
 	m.mustSlipway("provider", "upgrade", rackComponents)
 	m.expectOutput("provider list", "infrastructure-rack v0.1.0 v1beta1 rack-system Ready")
 	m.expectProvisionedRack("first")
+}
+
+// importManager gives a node an image that contains only a program named manager.
+func (m *managementCluster) importManager(program, image, node string) {
+	m.t.Cleanup(func() { m.mustRun("docker", "rmi", image) })
+	const script = `set -o pipefail; tar -C "$0" -c manager | docker import - "$1"
+docker save "$1" | docker exec -i "$2" ctr --namespace k8s.io images import -`
+	m.mustRun("bash", "-ec", script, filepath.Dir(program), image, node)
 }
 
 // startKubeadmCluster starts a cluster with plain kubeadm and connects to it. It returns the container of its node, which has the
@@ -176,14 +182,14 @@ func socketGroup(t *testing.T) string {
 	return fmt.Sprint(info.Sys().(*syscall.Stat_t).Gid)
 }
 
-// buildHelm builds the helm command from the module that pins its version.
-func buildHelm(t *testing.T) string {
+// buildPinned builds a program in the module that pins its dependencies.
+func buildPinned(t *testing.T, name, module, source string) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "helm")
-	build := exec.Command("go", "build", "-trimpath", "-o", path, "helm.sh/helm/v3/cmd/helm")
-	build.Dir, build.Env = filepath.Join(repoRoot, "test/upstream/helm"), append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
+	path := filepath.Join(t.TempDir(), name)
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", path, source)
+	build.Dir, build.Env = filepath.Join(repoRoot, module), append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
 	if output, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build helm: %v\n%s", err, output)
+		t.Fatalf("build %s: %v\n%s", name, err, output)
 	}
 	return path
 }

@@ -20,7 +20,8 @@ import (
 )
 
 func main() {
-	options := server.Options{Catalog: catalog.New(), Host: "127.0.0.1"}
+	options := server.Options{Catalog: catalog.New()}
+	flag.StringVar(&options.Host, "webhook-host", "127.0.0.1", "address of the hooks")
 	flag.IntVar(&options.Port, "webhook-port", server.DefaultPort, "port of the hooks")
 	flag.StringVar(&options.CertDir, "webhook-cert-dir", "", "folder with tls.crt and tls.key")
 	flag.Parse()

@@ -11,6 +11,8 @@ spec:
       containers:
       - name: manager
         image: registry.invalid/test:v0.1.0
+        imagePullPolicy: Never
+        command: [/manager]
         volumeMounts: [{name: cert, mountPath: /tmp/k8s-webhook-server/serving-certs}]
       volumes: [{name: cert, secret: {secretName: test-cert}}]
 ---
