@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -140,13 +141,37 @@ func (h Handler) Encode(request any) ([]byte, error) {
 	return json.Marshal(fields)
 }
 
-// maxText limits the bytes of an extension's text in a message.
-const maxText = 512
+const (
+	// maxText limits the bytes of an extension's text in a message, and cutMark ends a text that was longer.
+	maxText = 512
+	cutMark = " ..."
+)
 
 // Text makes the text of an extension one short line without control characters.
 func Text(text string) string {
 	if len(text) > maxText {
-		text = strings.ToValidUTF8(text[:maxText], "") + " ..."
+		text = strings.ToValidUTF8(text[:maxText], "") + cutMark
 	}
+	return oneLine(text)
+}
+
+func oneLine(text string) string {
 	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
+}
+
+// Remains returns the forms that Text gives a value which an extension quotes in a message: on one line, and without its end.
+func Remains(value, message string) []string {
+	quoted := strconv.Quote(value)
+	asJSON, _ := json.Marshal(value) // a string has no error
+	forms := []string{oneLine(value), oneLine(quoted[1 : len(quoted)-1]), oneLine(string(asJSON[1 : len(asJSON)-1]))}
+	kept := message[:max(strings.LastIndex(message, cutMark), 0)]
+	for _, form := range forms {
+		for start := range len(kept) {
+			if strings.HasPrefix(form, kept[start:]) {
+				forms = append(forms, kept[start:])
+				break
+			}
+		}
+	}
+	return forms
 }

@@ -231,5 +231,9 @@ func (r *round) validate() error {
 
 // withoutSecrets keeps the values that an extension quotes out of conditions, events and logs.
 func (r *round) withoutSecrets(err error) error {
-	return plan.WithoutTexts(err, slices.Sorted(maps.Keys(r.secrets.texts)))
+	var texts []string
+	for _, text := range slices.Sorted(maps.Keys(r.secrets.texts)) {
+		texts = append(append(texts, text), hooks.Remains(text, err.Error())...)
+	}
+	return plan.WithoutTexts(err, texts)
 }

@@ -4,7 +4,9 @@ package topology
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -91,6 +93,23 @@ func TestFailuresOfExtensionsHaveNoValues(t *testing.T) {
 		})
 		if text := fmt.Sprint(err); !strings.Contains(text, "cannot log in") || strings.Contains(text, value) {
 			t.Errorf("%s: got %s", failing, text)
+		}
+	}
+}
+
+// The client of extensions puts a message on one line and cuts it before its secrets are known.
+func TestShortenedFailuresHaveNoValues(t *testing.T) {
+	for _, value := range []string{"BEGIN\nhunter2\n  hunter2\nEND\n", strings.Repeat("hunter2 \n<", 100), "hunter2-" + strings.Repeat("x", 20)} {
+		asJSON, _ := json.Marshal(value)
+		for _, quoted := range []string{value, strconv.Quote(value), string(asJSON)} {
+			for _, padding := range []int{0, 480} {
+				r := &round{builder: &builder{patcher: patcher{secrets: newSecrets()}}}
+				r.secrets.texts[value] = true
+				err := r.withoutSecrets(errors.New("p.e reports: " + hooks.Text(strings.Repeat("-", padding)+"the key is invalid: "+quoted) + "; check it"))
+				if text := err.Error(); strings.Contains(text, "hunter") || !strings.Contains(text, "the key is invalid") || !strings.HasSuffix(text, "; check it") {
+					t.Errorf("%q after %d bytes: got %s", quoted, padding, text)
+				}
+			}
 		}
 	}
 }
