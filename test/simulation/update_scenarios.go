@@ -73,7 +73,7 @@ var updateScenarios = map[string]scenario{
 		at(0, onlyStep, 0, inBoth), at(1, "the cloud quota is exhausted", 8*time.Minute, 0), at(5, silentStep, 5*time.Minute, 0),
 		at(5, peerOffStep, 7*time.Minute, whenPreparing), at(10, flagStep, 0, inWorkers),
 	}},
-	// The extension restarts a member with a permission from before the loss of another one.
+	// The extension restarts a member with a permission from before the loss of another one. Or the update and the repair wait for each other.
 	"a member stops while the extension hangs": {drawSeed: 0xc6f3019e5ad872b1, start: large, steps: []Step{
 		at(0, onlyStep, 0, inBoth), at(1, updaterStep, 0, 0), at(5, updaterHangsAtStep, 3*time.Minute, whenUpdating),
 		at(5, peerOffStep, 5*time.Minute, whenUpdating), at(10, commandStep, 0, inControlPlane),

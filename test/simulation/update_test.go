@@ -30,7 +30,7 @@ func TestUpdateScenarios(t *testing.T) {
 		"certificates are renewed in place":                {"at step Done: certificates", retry},
 		"a change is undone as it is stored":               {"at step Done: files", ""},
 		"a worker is lost during a preparation":            {"at step HandingOver", newMachine},
-		"a member stops while the extension hangs":         {"at step Done: preKubeadmCommands", ""},
+		"a member stops while the extension hangs":         {"at step Done: preKubeadmCommands", newMachine},
 		"a change that an extension fails at is corrected": {"at step Failed: hook UpdateMachine", ""},
 		"the spec changes while the extension hangs":       {"at step Done: preKubeadmCommands", ""},
 		"a change that needs new Machines":                 {"is InPlaceIfPossible", newMachine},

@@ -37,14 +37,15 @@ func followUpdate(s *state) *plan.Decision {
 	return nil
 }
 
-// resumeUpdate repeats the handover for an extension that was out of order.
+// resumeUpdate repeats the handover for an extension that was out of order. While it cannot, the extension is not called, and other Machines
+// are repaired: the update may wait for just that.
 func resumeUpdate(s *state, machine *machineState) *plan.Decision {
 	way := machine.route
 	if way != nil && way.Pending == "" && way.To.ID() != machine.update.Change && route.Correctable(machine.Machine, s.ControlPlane.Spec.Version) {
 		return new(route.Cancel(machine.Machine, s.Now))
 	}
-	if problems := restartBlockers(s, machine); len(problems) > 0 {
-		return new(plan.Wait(clusterv1.InPlaceUpdatingReason, route.Report(machine.Machine).Outcome.Message+": "+firstReasons(problems)))
+	if len(restartBlockers(s, machine)) > 0 {
+		return nil
 	}
 	return cmp.Or(moveLeader(s, machine), new(route.Resume(machine.Machine, s.Now)))
 }
@@ -120,6 +121,8 @@ func refuseUpdate(s *state, machine *machineState) *plan.Decision {
 	switch way := machine.route; {
 	case machine.update.Step == inplace.HandingOver:
 		return nil
+	case machine.update.Interrupted:
+		return new(plan.Wait(clusterv1.InPlaceUpdatingReason, route.Report(machine.Machine).Outcome.Message+": "+firstReasons(restartBlockers(s, machine))))
 	case machine.update.Active():
 		return new(route.Report(machine.Machine))
 	case invalid != nil:
