@@ -58,6 +58,7 @@ func TestUpdateSeeds(t *testing.T) {
 		181, // the simulated disruption budget ignored a change while the API was down
 		231, // a worker that an extension had failed to update was replaced, and still ran
 		391, // a replacement deleted a Machine whose conditions still showed its canceled update
+		867, // a worker without a status was deleted without a drain while the cluster was unreachable
 	} {
 		if result, err := testRunner(t).ForUpdates().Run(seed, false); err != nil || result.Violation != nil {
 			t.Errorf("%v\n%s", err, result)

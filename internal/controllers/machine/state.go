@@ -27,7 +27,7 @@ type state struct {
 	providerID string
 	// hostMayExist is true if the infrastructure object exists or its existence is unknown.
 	hostMayExist bool
-	// hasNode is true if the Node exists or existed.
+	// hasNode is true if the Node exists or existed, or if mayHaveNode.
 	hasNode bool
 	// clusterDeleting is true if the whole cluster or its control plane is being deleted.
 	clusterDeleting bool
@@ -48,7 +48,7 @@ func newState(snapshot Snapshot) state {
 	s := state{
 		Snapshot: snapshot, deleting: machines.Deleting(machine), providerID: machine.Spec.ProviderID,
 		bootstrap: ownObject(machine, snapshot.Bootstrap.Object), infrastructure: ownObject(machine, snapshot.Infrastructure.Object),
-		hasNode:         snapshot.Node.Value != nil || machine.Status.NodeRef.IsDefined(),
+		hasNode:         snapshot.Node.Value != nil || machine.Status.NodeRef.IsDefined() || mayHaveNode(snapshot),
 		clusterDeleting: snapshot.Cluster == nil || snapshot.Cluster.DeletionTimestamp != nil || controlPlane.Deleting,
 	}
 	if s.infrastructure != nil && s.infrastructure.ProviderID() != "" {
@@ -75,6 +75,17 @@ func newState(snapshot Snapshot) state {
 		started.WaitForNodeVolumeDetachStartTime, machine.Spec.Deletion.NodeVolumeDetachTimeoutSeconds, over || !s.deleting)
 	s.awaitsRestore = restoring && !s.drain.over
 	return s
+}
+
+// unknownNodeTimeout limits the wait for a connection that may never return, for a Node that may never have existed.
+const unknownNodeTimeout = 5 * time.Minute
+
+// mayHaveNode reports whether a deleted worker waits until Nodes can be read. Its nodeRef is also missing after a restore without
+// statuses, or if it has joined during the outage.
+func mayHaveNode(s Snapshot) bool {
+	machine := s.Machine
+	return machines.Deleting(machine) && !machines.IsControlPlane(machine) && machine.Spec.ProviderID != "" && !s.Node.OK() &&
+		s.Now.Before(machine.DeletionTimestamp.Add(unknownNodeTimeout))
 }
 
 // ownObject returns nil for an object of another Machine.
