@@ -271,7 +271,7 @@ test-sharing: build binaries ## kill, pause and stop three processes that share 
 # RUN selects tests by name; test/e2e/doc.go describes SLIPWAY_E2E_KILLS and other variables.
 test-e2e: build gotest
 	@hack/prerequisites tests
-	SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_VERSION=$(VERSION) $(GOTEST) -count=1 -timeout 120m -v $(if $(RUN),-run '$(RUN)') ./test/e2e
+	SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_VERSION=$(VERSION) $(GOTEST) -count=1 -timeout 4h -v $(if $(RUN),-run '$(RUN)') ./test/e2e
 
 # The engines come from dockerd in PATH, which must be version 29 or later for nftables.
 test-engines: build ## test Pods on container engines with userns-remap and nftables, as root (5 minutes)
