@@ -11,8 +11,11 @@ import (
 	"time"
 )
 
-// requestTimeout is the time after which a request of a Probe fails.
-const requestTimeout = 2 * time.Second
+const (
+	// requestTimeout is the time after which a request of a Probe fails.
+	requestTimeout = 2 * time.Second
+	longGap        = 400 * time.Millisecond
+)
 
 // Probe sends requests at a fixed interval. Like many clients together, it does not wait for one answer before it sends
 // the next request.
@@ -32,21 +35,18 @@ type Result struct {
 	Failures []string
 	// Timeouts is the number of Failures without an answer within the timeout.
 	Timeouts int
-	// LongestGap is the longest time between two successful answers, and GapEnd its end.
+	// LongestGap is the longest time between two successful answers.
 	LongestGap time.Duration
-	GapEnd     time.Time
+	// LongGaps are the lengths and ends of all long ones, to compare with the logs of machines.
+	LongGaps []string
 }
 
 // Add returns the summary of both results.
 func (r Result) Add(other Result) Result {
-	sum := Result{
+	return Result{
 		Requests: r.Requests + other.Requests, Timeouts: r.Timeouts + other.Timeouts,
-		Failures: slices.Concat(r.Failures, other.Failures), LongestGap: r.LongestGap, GapEnd: r.GapEnd,
+		Failures: slices.Concat(r.Failures, other.Failures), LongestGap: max(r.LongestGap, other.LongestGap), LongGaps: slices.Concat(r.LongGaps, other.LongGaps),
 	}
-	if other.LongestGap > r.LongestGap {
-		sum.LongestGap, sum.GapEnd = other.LongestGap, other.GapEnd
-	}
-	return sum
 }
 
 // StartProbe sends requests until Stop is called or the context ends.
@@ -94,8 +94,9 @@ func (p *Probe) record(sent time.Duration, err error, timeout bool) {
 }
 
 func (p *Probe) endGap(now time.Time) {
-	if gap := now.Sub(p.lastAnswer); gap > p.result.LongestGap {
-		p.result.LongestGap, p.result.GapEnd = gap, now
+	gap := now.Sub(p.lastAnswer)
+	if p.result.LongestGap = max(p.result.LongestGap, gap); gap > longGap {
+		p.result.LongGaps = append(p.result.LongGaps, fmt.Sprintf("%.2f s until %s", gap.Seconds(), now.UTC().Format("15:04:05.00")))
 	}
 	p.lastAnswer = now
 }

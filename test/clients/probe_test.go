@@ -56,15 +56,14 @@ func TestLongestGap(t *testing.T) {
 		t.Errorf("after an answer: longest gap %s, last answer at %s", probe.result.LongestGap, probe.lastAnswer)
 	}
 	probe.lastAnswer = time.Now().Add(-2 * time.Hour)
-	if got := probe.Stop(); got.LongestGap < 2*time.Hour {
-		t.Errorf("after the end: longest gap %s", got.LongestGap)
+	if got := probe.Stop(); got.LongestGap < 2*time.Hour || len(got.LongGaps) != 2 {
+		t.Errorf("after the end: longest gap %s, long ones %q", got.LongestGap, got.LongGaps)
 	}
 }
 
 func TestAddResults(t *testing.T) {
-	now := time.Now()
-	sum := Result{Requests: 1, LongestGap: 3, GapEnd: now}.Add(Result{Requests: 2, Failures: []string{"x"}, Timeouts: 1, LongestGap: 2})
-	if sum.Requests != 3 || len(sum.Failures) != 1 || sum.Timeouts != 1 || sum.LongestGap != 3 || !sum.GapEnd.Equal(now) {
+	sum := Result{Requests: 1, LongestGap: 3, LongGaps: []string{"y"}}.Add(Result{Requests: 2, Failures: []string{"x"}, Timeouts: 1, LongestGap: 2})
+	if sum.Requests != 3 || len(sum.Failures) != 1 || sum.Timeouts != 1 || sum.LongestGap != 3 || len(sum.LongGaps) != 1 {
 		t.Errorf("the sum is %+v", sum)
 	}
 }

@@ -37,8 +37,8 @@ func startProbe(t *testing.T, name string, interval time.Duration, send func(con
 func (p *probe) stopAndLog() clients.Result {
 	p.t.Helper()
 	got := p.Stop()
-	p.t.Logf("%s: %d requests, %d failed, %d of them by timeout, longest gap %.2f s, until %s",
-		p.name, got.Requests, len(got.Failures), got.Timeouts, got.LongestGap.Seconds(), got.GapEnd.UTC().Format(time.TimeOnly))
+	p.t.Logf("%s: %d requests, %d failed, %d of them by timeout, longest gap %.2f s %q",
+		p.name, got.Requests, len(got.Failures), got.Timeouts, got.LongestGap.Seconds(), got.LongGaps)
 	if p.sent != nil {
 		p.t.Logf("%s: %d requests with retries", p.name, p.sent())
 	}
