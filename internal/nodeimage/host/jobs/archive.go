@@ -155,9 +155,7 @@ func extract(root *os.Root, name, linked string, header *tar.Header, content io.
 		return err
 	}
 	if header.Typeflag == tar.TypeReg {
-		_, err = io.CopyBuffer(struct{ io.Writer }{file}, content, buffer) // the file's own ReadFrom would use a small buffer
-		// The disk can write while the next file is decompressed, which shortens the final synchronization.
-		_ = unix.SyncFileRange(int(file.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WRITE)
+		err = writePaced(file, content, buffer)
 	}
 	if header.Uid != 0 || header.Gid != 0 {
 		err = errors.Join(err, file.Chown(header.Uid, header.Gid))
@@ -169,4 +167,20 @@ func extract(root *os.Root, name, linked string, header *tar.Header, content io.
 		}
 	}
 	return errors.Join(err, file.Close())
+}
+
+const writePart = 4 << 20
+
+// writePaced gives the disk one part at a time, while the next is decompressed. Behind a whole program in the disk's queue, the etcd of
+// a running control plane would wait up to a second for its log, and the API with it.
+func writePaced(file *os.File, content io.Reader, buffer []byte) error {
+	for {
+		// The file's own ReadFrom would use a small buffer.
+		written, err := io.CopyBuffer(struct{ io.Writer }{file}, io.LimitReader(content, writePart), buffer)
+		// The final synchronization of the file system reports failed writes.
+		_ = unix.SyncFileRange(int(file.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WAIT_BEFORE|unix.SYNC_FILE_RANGE_WRITE)
+		if err != nil || written < writePart {
+			return err
+		}
+	}
 }
