@@ -23,9 +23,9 @@ const (
 	// shortRequest is the time for a request to end. Connections that are older are kept ones, which get a GOAWAY.
 	shortRequest  = 500 * time.Millisecond
 	listenerLimit = 2 * time.Second
-	// blockBudget is for all phases in which SYNs are dropped, and leaves the rest of the second to the successor. If the first phases
-	// were slow, requests on kept connections get less time than shortRequest, but at least minGrace.
-	blockBudget = 650 * time.Millisecond
+	// blockBudget is for all phases in which SYNs are dropped. The successor needs the rest of the second: all clients with watches
+	// connect to it at once, which delays its first answers. Requests on kept connections get what the first phases leave, but at least minGrace.
+	blockBudget = 450 * time.Millisecond
 	minGrace    = 200 * time.Millisecond
 	// handoverLifetime covers the phases, and limits the outage if the handover is killed.
 	handoverLifetime = 5 * time.Second
@@ -88,7 +88,7 @@ func (c Config) drain(w *wire, terminate func() error) error {
 		return !slices.ContainsFunc(c.sockets(), func(s *netlink.Socket) bool { return s.State == netlink.TCP_LISTEN })
 	})
 	closed := time.Since(blocked)
-	await(min(shortRequest, max(minGrace, blockBudget-closed)), func() bool { return len(c.connections()) == 0 })
+	await(max(minGrace, blockBudget-closed), func() bool { return len(c.connections()) == 0 })
 	// Watches remain. Without a reset, their clients would notice the move only at their next ping. Not every kernel can do this.
 	for _, s := range c.sockets() {
 		if s.State == netlink.TCP_ESTABLISHED {
