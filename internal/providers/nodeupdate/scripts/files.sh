@@ -10,11 +10,14 @@ same() {
   if command -v cmp >/dev/null; then cmp -s "$1" "$2"; else [ "$(sha256sum <"$1")" = "$(sha256sum <"$2")" ]; fi
 }
 
+# copy_program writes in parts, because etcd would wait for its log behind a whole program in the disk's queue.
+copy_program() { (umask 077; dd if="$1" of="$2" bs=4M oflag=dsync status=none) && cp -a --attributes-only "$1" "$2"; }
+
 # copy links large programs where it can. Nothing writes into those.
 copy() {
   mkdir -p "${2%/*}/"
   rm -f "$2"
-  { [ -x "$1" ] && [ "$(stat -c %s "$1")" -gt 1000000 ] && ln "$1" "$2" 2>/dev/null; } || cp -a "$1" "$2"
+  if [ -x "$1" ] && [ "$(stat -c %s "$1")" -gt 1000000 ]; then ln "$1" "$2" 2>/dev/null || copy_program "$1" "$2"; else cp -a "$1" "$2"; fi
   [ -L "$2" ] || sync "$2"
 }
 
