@@ -177,8 +177,11 @@ func writePaced(file *os.File, content io.Reader, buffer []byte) error {
 	for {
 		// The file's own ReadFrom would use a small buffer.
 		written, err := io.CopyBuffer(struct{ io.Writer }{file}, io.LimitReader(content, writePart), buffer)
-		// The final synchronization of the file system reports failed writes.
-		_ = unix.SyncFileRange(int(file.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WAIT_BEFORE|unix.SYNC_FILE_RANGE_WRITE)
+		// The wait reports a failed write only once. Other errors mean that the file system lacks the call.
+		failed := unix.SyncFileRange(int(file.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WAIT_BEFORE|unix.SYNC_FILE_RANGE_WRITE)
+		if errors.Is(failed, unix.EIO) || errors.Is(failed, unix.ENOSPC) {
+			return failed
+		}
 		if err != nil || written < writePart {
 			return err
 		}
