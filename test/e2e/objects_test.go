@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -153,7 +154,8 @@ func formatConditions(conditions []metav1.Condition) string {
 			texts = append(texts, formatCondition(c))
 		}
 	}
-	return strings.Join(texts, "; ")
+	// An empty text would end a wait as a success.
+	return cmp.Or(strings.Join(texts, "; "), "no condition has a message")
 }
 
 // expectCondition waits until one condition of the object, as printed by formatCondition, contains all parts. Use statuses,
