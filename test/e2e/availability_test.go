@@ -5,6 +5,7 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -61,7 +62,7 @@ func (p *probe) expectAvailable() {
 		p.t.Errorf("%s: no request was sent", p.name)
 	}
 	if failed := len(got.Failures) - got.Timeouts; failed > 0 {
-		p.t.Errorf("%s: %d of %d requests failed", p.name, failed, got.Requests)
+		p.t.Errorf("%s: %d of %d requests failed; these and the timeouts:\n%s", p.name, failed, got.Requests, strings.Join(got.Failures, "\n"))
 		if p.explain != nil {
 			p.t.Log(p.explain())
 		}
