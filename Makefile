@@ -304,7 +304,8 @@ bench-scale: N := 50
 bench-scale: binaries ## measure a management cluster with N clusters in memory, or beside the commit BASE; updates docs/performance.md
 	@mkdir -p .cache
 	if [ '$(origin BASE)' = 'command line' ]; then
-		commit=$$(git rev-parse --quiet --verify --short=8 '$(BASE)^{commit}') || { echo "BASE names no commit of this clone" >&2; exit 2; }
+		commit=$$(git rev-parse --quiet --verify --short=8 '$(BASE)^{commit}') || { echo 'BASE=$(BASE) names no commit of this clone' >&2; exit 2; }
+		echo "building $$commit" >&2
 		base=.cache/bases/$$commit
 		rm -rf "$$base" && mkdir -p "$$base/source"
 		git archive "$$commit" | tar -x -C "$$base/source"

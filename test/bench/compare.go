@@ -37,15 +37,17 @@ func ratioAtMost(limit float64) func(_, ratio float64) bool {
 // comparedFigures leave out the first cluster, as the creation does.
 var comparedFigures = []comparedFigure{
 	{"clusters per minute until all are Available", "%.1f", func(r fleetRun) float64 { return float64(r.Clusters-1) * 60 / r.Creation.Seconds },
-		"ratio 3", func(_, ratio float64) bool { return ratio >= 3 }},
+		"ratio at least 3", func(_, ratio float64) bool { return ratio >= 3 }},
 	{"CPU seconds per cluster", "%.2f", func(r fleetRun) float64 { return sum(r.Creation.CPU) / float64(r.Clusters-1) }, "", nil},
 	{"of these in kube-apiserver", "%.2f", func(r fleetRun) float64 { return r.Creation.CPU["kube-apiserver"] / float64(r.Clusters-1) }, "", nil},
 	{"write requests per machine", "%.1f", func(r fleetRun) float64 { return sum(r.Creation.Writes) / float64(r.Machines-machinesPerCluster) },
-		"16", func(writes, _ float64) bool { return writes <= 16 }},
+		"at most 16", func(writes, _ float64) bool { return writes <= 16 }},
 	{"highest resident memory of all processes, MiB", "%.0f", func(r fleetRun) float64 { return sum(residentOf(r.Creation)) / (1 << 20) },
-		"ratio 0.5", ratioAtMost(0.5)},
-	{"settled: CPU cores in use", "%.3f", func(r fleetRun) float64 { return sum(r.Settled.CPU) / r.Settled.Seconds }, "ratio 0.33", ratioAtMost(1.0 / 3)},
-	{"seconds of `slipway up` with the data of the fleet", "%.1f", func(r fleetRun) float64 { return r.restart.Seconds() }, "ratio 0.5", ratioAtMost(0.5)},
+		"ratio at most 0.5", ratioAtMost(0.5)},
+	{"settled: CPU cores in use", "%.3f", func(r fleetRun) float64 { return sum(r.Settled.CPU) / r.Settled.Seconds },
+		"ratio at most 0.33", ratioAtMost(1.0 / 3)},
+	{"seconds of `slipway up` with the data of the fleet", "%.1f", func(r fleetRun) float64 { return r.restart.Seconds() },
+		"ratio at most 0.5", ratioAtMost(0.5)},
 }
 
 // measureComparison alternates between this build and the base. Both use the same Kubernetes programs.
@@ -59,7 +61,7 @@ func (b *benchmark) measureComparison(ctx context.Context, _ string) (string, er
 	var runs [3][]fleetRun
 	for range b.runs {
 		for side, program := range programs {
-			logf("%s", program)
+			logf("measuring %s", program)
 			run, err := b.measureSide(ctx, program)
 			if err != nil {
 				return "", err

@@ -23,7 +23,7 @@ func TestComparisonTable(t *testing.T) {
 	table := b.comparisonTable(runs(10, 99, 5), runs(20, 40), runs(100))
 	for _, line := range []string{
 		"`make bench-scale BASE=4cd976bc N=11 RUNS=3 UPSTREAM=1`",
-		"| clusters per minute until all are Available | 60.0 | 22.5 | 2.67 | ratio 3, **missed** | 6.0 |",
+		"| clusters per minute until all are Available | 60.0 | 22.5 | 2.67 | ratio at least 3, **missed** | 6.0 |",
 		"| CPU seconds per cluster | 1.50 | 4.50 | 0.33 |  | 15.00 |",
 		"| write requests per machine | 20.0 | 20.0 | 1.00 |",
 		"| highest resident memory of all processes, MiB | 1024 | 1024 | 1.00 |",

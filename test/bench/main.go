@@ -171,6 +171,7 @@ func (b *benchmark) run(ctx context.Context, selected mode, outputPath string) (
 	if outputPath == "" {
 		return nil
 	}
+	logf("writing these tables to %s", outputPath)
 	return replaceTables(outputPath, selected.makeTarget, tables)
 }
 

@@ -34,7 +34,7 @@ func TestUpgradeTables(t *testing.T) {
 	text := b.upgradeTables([]stageResults{resultsOf(12), resultsOf(15, "refused"), resultsOf(90)}, []stageResults{resultsOf(10), resultsOf(10), resultsOf(11)})
 	for _, want := range []string{
 		"Measured with `make bench-upgrade` on ", "Kubernetes v1.36.3 to v1.37.1, 3 control planes and 1 worker, medians of 3 runs each",
-		"| two control planes are added | kept open | 300 | 1 | 90.00 s | 0 of 300 | 11.00 s |\n",
+		"| two control planes are added | kept open | 300 | 1, **missed** | 90.00 s, **missed** | 0 of 300 | 11.00 s |\n",
 		"| the control plane with the etcd leader is killed and replaced | new for each request | 300 | 0 | 0.20 s | - | - |\n",
 		"| **the upgrade is complete** | 15.0 | 10.0 |\n",
 		"Slipway takes 1.50 times as long as the baseline (aim: at most 0.8, **missed**). " +

@@ -57,7 +57,9 @@ func (w *tableWriter) availabilityTable(slipway, baseline []stageResults) {
 				other := sumResults(baseline, stage.name, i)
 				baselineCells = fmt.Sprintf("%d of %d | %.2f s", len(other.Failures), other.Requests, other.LongestGap.Seconds())
 			}
-			w.line("| %s | %s | %d | %d | %.2f s | %s |", stage.label, kind.label, got.Requests, len(got.Failures), got.LongestGap.Seconds(), baselineCells)
+			failed := markMissed(fmt.Sprint(len(got.Failures)), len(got.Failures) == 0)
+			gap := markMissed(fmt.Sprintf("%.2f s", got.LongestGap.Seconds()), got.LongestGap < time.Second)
+			w.line("| %s | %s | %d | %s | %s | %s |", stage.label, kind.label, got.Requests, failed, gap, baselineCells)
 		}
 	}
 	w.line("")
