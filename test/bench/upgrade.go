@@ -87,13 +87,14 @@ func (r stageResults) log(subject, stage string) {
 // measureUpgrade scales, upgrades and repairs clusters with Slipway, and scales and upgrades others without it, alternating.
 func (b *benchmark) measureUpgrade(ctx context.Context, networkManifest string) (string, error) {
 	var slipway, baseline []stageResults
-	for range b.runs {
+	for run := range b.runs {
 		results, err := b.measureUpgradeBaseline(ctx, networkManifest)
 		if err != nil {
 			return "", err
 		}
 		baseline = append(baseline, results)
-		if results, err = b.measureStages(ctx); err != nil {
+		// Repairs have no baseline and mostly wait for timers, so one run measures them.
+		if results, err = b.measureStages(ctx, run == 0); err != nil {
 			return "", err
 		}
 		if err := b.measureInPlace(ctx, results); err != nil {
@@ -151,8 +152,8 @@ type clusterUnderTest struct {
 	processes            []standalone.Process
 }
 
-// measureStages creates a cluster, measures all stages, and deletes it.
-func (b *benchmark) measureStages(ctx context.Context) (stageResults, error) {
+// measureStages creates a cluster, measures its stages, and deletes it.
+func (b *benchmark) measureStages(ctx context.Context, withRepairs bool) (stageResults, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	c := clusterUnderTest{benchmark: b, stageResults: newStageResults(), workloadKubeconfig: filepath.Join(b.home, "workload.kubeconfig")}
@@ -172,21 +173,30 @@ func (b *benchmark) measureStages(ctx context.Context) (stageResults, error) {
 	if err := c.measureStage(ctx, stageUpgrade, phaseUpgraded, upgrade, func(s clusterSnapshot) []string { return s.completedUpgrade(b.version) }); err != nil {
 		return c.stageResults, err
 	}
-	if err := createHealthCheck(ctx, c.management, clusterv1.MachineControlPlaneLabel); err != nil {
-		return c.stageResults, err
-	}
-	for _, stage := range []string{stageFollower, stageLeader} {
-		machine, err := c.selectControlPlane(ctx, stage == stageLeader)
-		if err != nil {
-			return c.stageResults, err
-		}
-		kill := func(ctx context.Context) error { return removeContainer(ctx, machine.Status.NodeRef.Name) }
-		if err := c.measureStage(ctx, stage, phaseRepaired, kill, func(s clusterSnapshot) []string { return s.completedRepair(machine.Name) }); err != nil {
+	if withRepairs {
+		if err := c.measureRepairs(ctx); err != nil {
 			return c.stageResults, err
 		}
 	}
 	_, err := b.slipway(ctx, "delete", "cluster", clusterName, "--wait=2m")
 	return c.stageResults, err
+}
+
+func (c *clusterUnderTest) measureRepairs(ctx context.Context) error {
+	if err := createHealthCheck(ctx, c.management, clusterv1.MachineControlPlaneLabel); err != nil {
+		return err
+	}
+	for _, stage := range []string{stageFollower, stageLeader} {
+		machine, err := c.selectControlPlane(ctx, stage == stageLeader)
+		if err != nil {
+			return err
+		}
+		kill := func(ctx context.Context) error { return removeContainer(ctx, machine.Status.NodeRef.Name) }
+		if err := c.measureStage(ctx, stage, phaseRepaired, kill, func(s clusterSnapshot) []string { return s.completedRepair(machine.Name) }); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // measureInPlace adds stageInPlace to the results.

@@ -37,6 +37,11 @@ func (b *benchmark) upgradeTables(slipway, baseline []stageResults) string {
 	return text.String()
 }
 
+// runsWith returns the runs that measured a stage.
+func runsWith(runs []stageResults, stage string) []stageResults {
+	return slices.DeleteFunc(slices.Clone(runs), func(run stageResults) bool { return run.times[stage] == nil })
+}
+
 // timesOf returns the times of one stage in all runs.
 func timesOf(runs []stageResults, stage string) []phaseTimes {
 	var times []phaseTimes
@@ -67,7 +72,7 @@ func (w *tableWriter) availabilityTable(slipway, baseline []stageResults) {
 
 func sumResults(runs []stageResults, stage string, connectionKind int) clients.Result {
 	var sum clients.Result
-	for _, run := range runs {
+	for _, run := range runsWith(runs, stage) {
 		sum = sum.Add(run.availability[stage][connectionKind])
 	}
 	return sum
@@ -86,7 +91,7 @@ func (w *tableWriter) inPlaceTable(inPlace, replaced []phaseTimes) {
 }
 
 func (w *tableWriter) repairTable(slipway []stageResults) {
-	w.line("| Seconds since the container of a control plane was removed, until | etcd follower | etcd leader |")
+	w.line("| Seconds since the container of a control plane was removed (one run), until | etcd follower | etcd leader |")
 	w.line("|---|---:|---:|")
 	for _, phase := range repairPhases {
 		w.line("| %s | %s | %s |", phase.label, formatSeconds(median(timesOf(slipway, stageFollower), phase.name)), formatSeconds(median(timesOf(slipway, stageLeader), phase.name)))
@@ -103,7 +108,7 @@ func (w *tableWriter) usageTable(slipway []stageResults) {
 		for _, stage := range stages {
 			var cpuTimes []phaseTimes
 			var peak int64
-			for _, run := range slipway {
+			for _, run := range runsWith(slipway, stage.name) {
 				usage := run.usage[stage.name][name]
 				// median ignores 0, which is a valid CPU time.
 				cpuTimes, peak = append(cpuTimes, phaseTimes{name: max(usage.cpuTime, time.Nanosecond)}), max(peak, usage.peakResident)
