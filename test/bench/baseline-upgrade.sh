@@ -75,9 +75,9 @@ export_images() {
 		ctr() { command ctr -n k8s.io "$@"; }
 		cd "$(mktemp -d -p /var/tmp)"
 		mkdir files archive
-		ctr images mount "$1" files >/dev/null
+		ctr images mount "$1" "$PWD/files" >/dev/null # containerd names the mount after its path, and frees the name late
 		tar -C files -cf archive/layer.tar .
-		ctr images unmount --rm files >/dev/null
+		ctr images unmount --rm "$PWD/files" >/dev/null
 		layer=$(sha256sum <archive/layer.tar | cut -d' ' -f1)
 		config=$(ctr images inspect --content "$1" | grep -o 'image\.config\.v1+json @sha256:[0-9a-f]*' | cut -d@ -f2)
 		ctr content get "$config" | jq -c --arg layer "sha256:$layer" '.rootfs.diff_ids = [$layer] | del(.history)' >archive/config.json
