@@ -78,8 +78,8 @@ func (r stageResults) log(subject, stage string) {
 	logf("%s, %s: %s", subject, stage, r.times[stage])
 	for i, got := range r.availability[stage] {
 		logf("  connection %s: %d requests, %d failed, longest gap %.2f s", connectionKinds[i].label, got.Requests, len(got.Failures), got.LongestGap.Seconds())
-		for _, failure := range got.Failures[:min(5, len(got.Failures))] {
-			logf("    %s", failure)
+		for _, event := range slices.Concat(got.LongGaps, got.Failures[:min(5, len(got.Failures))]) {
+			logf("    %s", event)
 		}
 	}
 }
