@@ -282,6 +282,21 @@ echo $! >/sys/fs/cgroup/freezer/pod/cgroup.procs && echo FROZEN >/sys/fs/cgroup/
 	}
 }
 
+// The engine removes a thaw container some time after its exit, and until then it keeps the network from being deleted.
+func TestThawLeavesNoContainerInDocker(t *testing.T) {
+	c := newTestClient(t)
+	machine := mustCreateMachine(t, c, testSpec("one"))
+	for range 3 {
+		if thawed, err := c.thaw(t.Context(), machine.ID); thawed || err != nil {
+			t.Fatalf("thawed %t, %v; nothing was frozen", thawed, err)
+		}
+		left, err := c.api.ContainerList(t.Context(), client.ContainerListOptions{All: true, Filters: c.ownLabel().Add("label", LabelRole+"="+string(roleThawer))})
+		if err != nil || len(left.Items) > 0 {
+			t.Fatalf("%d thaw containers remain, %v", len(left.Items), err)
+		}
+	}
+}
+
 // A paused machine stays paused, sends events for both changes, and can be deleted.
 func TestPausedMachineInDocker(t *testing.T) {
 	c := newTestClient(t)

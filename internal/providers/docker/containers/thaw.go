@@ -57,7 +57,8 @@ func (c *Client) thaw(ctx context.Context, id string) (thawed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	wait := c.api.ContainerWait(ctx, created.ID, client.ContainerWaitOptions{Condition: container.WaitConditionNextExit})
+	// The engine removes the container after it reports the exit. A deletion must not end before that.
+	wait := c.api.ContainerWait(ctx, created.ID, client.ContainerWaitOptions{Condition: container.WaitConditionRemoved})
 	if err := c.start(ctx, created.ID); err != nil {
 		return false, errors.Join(err, c.removeThawContainers(context.WithoutCancel(ctx)))
 	}
