@@ -76,9 +76,9 @@ quickstart: prerequisites build ## start a management cluster and create the clu
 		"Kubeconfig of the cluster: $$PWD/bin/quickstart.kubeconfig" \
 		"Try next:" \
 		"  export PATH=$$PWD/bin:\$$PATH KUBECONFIG=$(HOME_DIR)/kubeconfig" \
-		"  slipway describe cluster quickstart                              # its objects and their state" \
-		"  kubectl scale machinedeployment quickstart-workers --replicas=3  # add a worker" \
-		"  kubectl --kubeconfig bin/quickstart.kubeconfig get nodes --watch    # end it with Ctrl-C" \
+		"  slipway describe cluster quickstart                               # its objects and their state" \
+		"  kubectl scale machinedeployment quickstart-workers --replicas=3   # add a worker" \
+		"  kubectl --kubeconfig bin/quickstart.kubeconfig get nodes --watch  # end it with Ctrl-C" \
 		"  slipway delete cluster quickstart --wait" \
 		"make clean removes the clusters and their data."
 
