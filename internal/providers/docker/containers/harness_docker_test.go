@@ -135,8 +135,8 @@ while :; do sleep 0.1; done
 	if err := writer.Close(); err != nil {
 		t.Fatal(err)
 	}
-	result, err := c.api.ImageImport(t.Context(), client.ImageImportSource{Source: &archive, SourceName: "-"}, "localhost/slipway-test", client.ImageImportOptions{
-		Tag: "3", Changes: []string{`ENTRYPOINT ["/bin/start"]`},
+	result, err := c.api.ImageImport(t.Context(), client.ImageImportSource{Source: &archive, SourceName: "-"}, testImage, client.ImageImportOptions{
+		Changes: []string{`ENTRYPOINT ["/bin/start"]`},
 	})
 	if err != nil {
 		t.Fatal(err)

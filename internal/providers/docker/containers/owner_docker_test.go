@@ -3,6 +3,7 @@
 package containers
 
 import (
+	"context"
 	"errors"
 	"testing"
 
@@ -26,7 +27,7 @@ func TestOwnerInDocker(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { // in case the test fails early
-		_ = c.removeVolume(t.Context(), c.ownerVolumeName())
+		_ = c.removeVolume(context.WithoutCancel(t.Context()), c.ownerVolumeName())
 	})
 	var other *OwnerConflictError
 	if _, err := ensureNetwork(t, second); !errors.As(err, &other) || other.Place != "here:/a" {
