@@ -102,6 +102,8 @@ type Client struct {
 	createMu sync.Mutex
 	// copyMu limits image copies between nodes to one at a time.
 	copyMu sync.Mutex
+	// thawMu is held while a thaw container exists, so that it is not taken for a leftover.
+	thawMu sync.Mutex
 	// recordPath is Options.RecordPath and record the file's content; createMu guards both.
 	recordPath string
 	record     engineRecord

@@ -62,7 +62,7 @@ type fakeContainer struct {
 	Binds                           []string // mounted host paths
 	Labels                          map[string]string
 	Files                           map[string]string
-	Log                             string
+	Log, RemovalError               string
 	Created, Started, Finished      time.Time
 	Processes                       [][]string // user, PID and optionally the command of each
 }
@@ -330,11 +330,20 @@ func (e *fakeEngine) container(w http.ResponseWriter, request *http.Request, par
 	case "exec":
 		w.WriteHeader(http.StatusCreated)
 		e.respond(w, map[string]string{"Id": "e1"})
+	case "wait": // for a removal
+		if one.RemovalError == "" {
+			delete(e.containers, one.ID)
+		}
+		e.respond(w, map[string]any{"Error": map[string]string{"Message": one.RemovalError}})
 	case "archive":
 		e.archive(w, request, one)
 	case "logs":
 		_, _ = io.WriteString(w, one.Log)
 	case "":
+		if one.State == "removing" {
+			respondError(w, http.StatusConflict, "removal of container "+one.ID+" is already in progress")
+			return
+		}
 		delete(e.containers, one.ID)
 		if request.URL.Query().Get("v") != "1" {
 			e.leakedVolumes++

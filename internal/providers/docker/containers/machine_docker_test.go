@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -283,16 +284,29 @@ echo $! >/sys/fs/cgroup/freezer/pod/cgroup.procs && echo FROZEN >/sys/fs/cgroup/
 }
 
 // The engine removes a thaw container some time after its exit, and until then it keeps the network from being deleted.
+// The deletion of another cluster looks for leftover thaw containers at the same time.
 func TestThawLeavesNoContainerInDocker(t *testing.T) {
 	c := newTestClient(t)
 	machine := mustCreateMachine(t, c, testSpec("one"))
-	for range 3 {
-		if thawed, err := c.thaw(t.Context(), machine.ID); thawed || err != nil {
-			t.Fatalf("thawed %t, %v; nothing was frozen", thawed, err)
+	for round := range 4 {
+		ctx, stop := context.WithCancel(t.Context())
+		var sweeper sync.WaitGroup
+		sweeper.Go(func() {
+			for round > 1 && ctx.Err() == nil {
+				if err := c.removeThawContainers(t.Context()); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+		thawed, err := c.thaw(t.Context(), machine.ID)
+		stop()
+		sweeper.Wait()
+		if thawed || err != nil {
+			t.Fatalf("round %d: thawed %t, %v; nothing was frozen", round, thawed, err)
 		}
 		left, err := c.api.ContainerList(t.Context(), client.ContainerListOptions{All: true, Filters: c.ownLabel().Add("label", LabelRole+"="+string(roleThawer))})
 		if err != nil || len(left.Items) > 0 {
-			t.Fatalf("%d thaw containers remain, %v", len(left.Items), err)
+			t.Fatalf("round %d: %d thaw containers remain, %v", round, len(left.Items), err)
 		}
 	}
 }

@@ -90,7 +90,7 @@ func TestNetworkRemovedBeforeStart(t *testing.T) {
 	}
 }
 
-// A crash can leave a thaw container that never started, and a record without a network.
+// A crash can leave a thaw container, and a record without a network.
 func TestDeleteNetworkAfterCrash(t *testing.T) {
 	engine := newFakeEngine(t)
 	file := filepath.Join(t.TempDir(), "container-engine.json")
@@ -109,10 +109,12 @@ func TestDeleteNetworkAfterCrash(t *testing.T) {
 	if gone, err := c.DeleteNetwork(t.Context()); gone || err != nil || engine.containers["thawer"] == nil {
 		t.Errorf("while thawing: deleted %t, %v; containers %v", gone, err, engine.containers)
 	}
-	thawer(StateCreated)
 	engine.networks = map[string]*fakeNetwork{}
-	if gone, err := c.DeleteNetwork(t.Context()); !gone || err != nil || len(engine.containers) > 0 {
-		t.Errorf("after a crash: deleted %t, %v; containers %v", gone, err, engine.containers)
+	for _, state := range []State{StateCreated, StateExited, StateRemoving, StateDead} {
+		thawer(state)
+		if gone, err := c.DeleteNetwork(t.Context()); !gone || err != nil || len(engine.containers) > 0 {
+			t.Errorf("with a thaw container that is %s: deleted %t, %v; containers %v", state, gone, err, engine.containers)
+		}
 	}
 	if text := readRecordFile(t, file); text != "" || RecordedHost(file) != "" {
 		t.Errorf("the record outlives the network: %s", text)

@@ -39,7 +39,10 @@ func (c *Client) forceRemove(ctx context.Context, id string) error {
 	defer cancel()
 	wait := c.api.ContainerWait(bounded, id, client.ContainerWaitOptions{Condition: container.WaitConditionRemoved})
 	select {
-	case <-wait.Result:
+	case result := <-wait.Result:
+		if result.Error != nil && result.Error.Message != "" { // the engine also ends the wait if the removal fails
+			return errors.New(result.Error.Message)
+		}
 		return nil
 	case failure := <-wait.Error:
 		if isNotFound(failure) {

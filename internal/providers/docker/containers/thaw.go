@@ -50,17 +50,23 @@ func (c *Client) thaw(ctx context.Context, id string) (thawed bool, err error) {
 		AutoRemove: true, NetworkMode: "none", CgroupnsMode: container.CgroupnsModeHost, UsernsMode: c.hostUserNamespace(), SecurityOpt: []string{"apparmor=unconfined"},
 		Mounts: []mount.Mount{{Type: mount.TypeBind, Source: "/sys/fs/cgroup", Target: "/host-cgroup"}},
 	}
-	if err := c.removeThawContainers(ctx); err != nil {
-		return false, err
-	}
+	c.thawMu.Lock()
+	defer c.thawMu.Unlock()
 	created, err := c.api.ContainerCreate(ctx, client.ContainerCreateOptions{Config: config, HostConfig: host})
 	if err != nil {
 		return false, err
 	}
-	// The engine removes the container after it reports the exit. A deletion must not end before that.
-	wait := c.api.ContainerWait(ctx, created.ID, client.ContainerWaitOptions{Condition: container.WaitConditionRemoved})
+	// The engine reports the exit before it has removed the container, and Podman 4.3 reports the removal without the exit code.
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removalTimeout)
+		defer cancel()
+		if err := c.forceRemove(ctx, created.ID); err != nil {
+			c.log.Error(err, "Could not remove a thaw container; the deletion of the next cluster tries again", "container", created.ID)
+		}
+	}()
+	wait := c.api.ContainerWait(ctx, created.ID, client.ContainerWaitOptions{Condition: container.WaitConditionNextExit})
 	if err := c.start(ctx, created.ID); err != nil {
-		return false, errors.Join(err, c.removeThawContainers(context.WithoutCancel(ctx)))
+		return false, err
 	}
 	select {
 	case result := <-wait.Result:
@@ -70,19 +76,19 @@ func (c *Client) thaw(ctx context.Context, id string) (thawed bool, err error) {
 	}
 }
 
-// removeThawContainers deletes thaw containers that were never started because of a crash. The engine deletes the
-// others.
+// removeThawContainers deletes the thaw containers that a crash or a failed removal left behind. Running ones belong to another process.
 func (c *Client) removeThawContainers(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, c.timeouts.read)
-	defer cancel()
-	leftovers, err := c.api.ContainerList(ctx, client.ContainerListOptions{
-		All: true, Filters: c.ownLabel().Add("label", LabelRole+"="+string(roleThawer)).Add("status", string(StateCreated)),
-	})
+	c.thawMu.Lock()
+	defer c.thawMu.Unlock()
+	leftovers, err := c.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: c.ownLabel().Add("label", LabelRole+"="+string(roleThawer))})
 	if err != nil {
 		return fmt.Errorf("list thaw containers: %w", err)
 	}
 	for _, item := range leftovers.Items {
-		if _, err := c.api.ContainerRemove(ctx, item.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true}); err != nil && !isNotFound(err) {
+		if State(item.State) == StateRunning {
+			continue
+		}
+		if err := c.forceRemove(ctx, item.ID); err != nil {
 			return fmt.Errorf("remove container %s: %w", containerName(item), err)
 		}
 	}
