@@ -283,8 +283,8 @@ echo $! >/sys/fs/cgroup/freezer/pod/cgroup.procs && echo FROZEN >/sys/fs/cgroup/
 	}
 }
 
-// The engine removes a thaw container some time after its exit, and until then it keeps the network from being deleted.
-// The deletion of another cluster looks for leftover thaw containers at the same time.
+// The engine removes a thaw container only some time after its exit.
+// In the last two rounds, the deletion of another cluster looks for leftover thaw containers at the same time.
 func TestThawLeavesNoContainerInDocker(t *testing.T) {
 	c := newTestClient(t)
 	machine := mustCreateMachine(t, c, testSpec("one"))

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 )
@@ -244,9 +245,7 @@ func (c *Client) deleteNetwork(ctx context.Context) (deleted bool, err error) {
 		return false, fmt.Errorf("read network %s: %w", c.NetworkName(), withHint(err))
 	}
 	found = slices.DeleteFunc(found, func(n network.Inspect) bool { return n.Labels[LabelManagementCluster] != c.managementID })
-	if err := c.removeThawContainers(ctx); err != nil {
-		return false, err
-	}
+	thawErr := c.removeThawContainers(ctx)
 	if err := c.removeUnusedMarkers(ctx); err != nil {
 		return false, err
 	}
@@ -254,8 +253,12 @@ func (c *Client) deleteNetwork(ctx context.Context) (deleted bool, err error) {
 	if err != nil {
 		return false, fmt.Errorf("list users of network %s: %w", c.NetworkName(), err)
 	}
-	if len(users.Items) > 0 {
+	// Thaw containers have no network. One that cannot be removed holds up only the last cluster, after which nothing would try again.
+	if slices.ContainsFunc(users.Items, func(item container.Summary) bool { return item.Labels[LabelRole] != string(roleThawer) }) {
 		return len(found) == 0, nil
+	}
+	if thawErr != nil {
+		return false, thawErr
 	}
 	for _, item := range found {
 		if err := c.disconnectNodes(ctx, item); err != nil {

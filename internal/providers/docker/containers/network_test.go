@@ -102,21 +102,42 @@ func TestDeleteNetworkAfterCrash(t *testing.T) {
 	if err := c.DeleteMachine(t.Context(), machine.Key, machine.OwnerUID); err != nil {
 		t.Fatal(err)
 	}
-	thawer := func(state State) {
-		engine.containers["thawer"] = &fakeContainer{ID: "thawer", Name: "busy", State: string(state), Labels: map[string]string{LabelManagementCluster: "m1", LabelRole: string(roleThawer)}}
-	}
-	thawer(StateRunning)
-	if gone, err := c.DeleteNetwork(t.Context()); gone || err != nil || engine.containers["thawer"] == nil {
-		t.Errorf("while thawing: deleted %t, %v; containers %v", gone, err, engine.containers)
-	}
 	engine.networks = map[string]*fakeNetwork{}
 	for _, state := range []State{StateCreated, StateExited, StateRemoving, StateDead} {
-		thawer(state)
+		engine.containers["thawer"] = &fakeContainer{
+			ID: "thawer", Name: "busy", State: string(state), Labels: map[string]string{LabelManagementCluster: "m1", LabelRole: string(roleThawer)},
+		}
 		if gone, err := c.DeleteNetwork(t.Context()); !gone || err != nil || len(engine.containers) > 0 {
 			t.Errorf("with a thaw container that is %s: deleted %t, %v; containers %v", state, gone, err, engine.containers)
 		}
 	}
 	if text := readRecordFile(t, file); text != "" || RecordedHost(file) != "" {
 		t.Errorf("the record outlives the network: %s", text)
+	}
+}
+
+func TestStuckThawContainerHoldsUpOnlyTheLastCluster(t *testing.T) {
+	engine := newFakeEngine(t)
+	c := engine.client(Options{})
+	machine, err := c.CreateMachine(t.Context(), testSpec("one"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	engine.containers["thawer"] = &fakeContainer{
+		ID: "thawer", Name: "stuck", State: string(StateRemoving), RemovalError: "device or resource busy",
+		Labels: map[string]string{LabelManagementCluster: "m1", LabelRole: string(roleThawer)},
+	}
+	if gone, err := c.DeleteNetwork(t.Context()); gone || err != nil {
+		t.Errorf("beside a machine: deleted %t, %v", gone, err)
+	}
+	if err := c.DeleteMachine(t.Context(), machine.Key, machine.OwnerUID); err != nil {
+		t.Fatal(err)
+	}
+	if gone, err := c.DeleteNetwork(t.Context()); gone || err == nil || !strings.Contains(err.Error(), "stuck: device or resource busy") {
+		t.Errorf("alone: deleted %t, %v", gone, err)
+	}
+	engine.containers["thawer"].State = string(StateRunning)
+	if gone, err := c.DeleteNetwork(t.Context()); !gone || err != nil || len(engine.networks) > 0 || engine.containers["thawer"] == nil {
+		t.Errorf("while it runs: deleted %t, %v; containers %v", gone, err, engine.containers)
 	}
 }

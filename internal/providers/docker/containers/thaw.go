@@ -56,12 +56,12 @@ func (c *Client) thaw(ctx context.Context, id string) (thawed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	// The engine reports the exit before it has removed the container, and Podman 4.3 reports the removal without the exit code.
+	// The engine reports the exit before it has removed the container. A wait for the removal would lose the exit code with Podman 4.3.
 	defer func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removalTimeout)
 		defer cancel()
 		if err := c.forceRemove(ctx, created.ID); err != nil {
-			c.log.Error(err, "Could not remove a thaw container; the deletion of the next cluster tries again", "container", created.ID)
+			c.log.Error(err, "Could not remove a thaw container; the next deletion of a cluster tries again", "container", created.ID)
 		}
 	}()
 	wait := c.api.ContainerWait(ctx, created.ID, client.ContainerWaitOptions{Condition: container.WaitConditionNextExit})
@@ -76,9 +76,11 @@ func (c *Client) thaw(ctx context.Context, id string) (thawed bool, err error) {
 	}
 }
 
-// removeThawContainers deletes the thaw containers that a crash or a failed removal left behind. Running ones belong to another process.
+// removeThawContainers deletes the thaw containers that a crash or a failed removal left behind. The engine deletes running ones when they exit.
 func (c *Client) removeThawContainers(ctx context.Context) error {
-	c.thawMu.Lock()
+	if !c.thawMu.TryLock() {
+		return nil // a machine is being thawed, so the deletion of its cluster is still to come
+	}
 	defer c.thawMu.Unlock()
 	leftovers, err := c.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: c.ownLabel().Add("label", LabelRole+"="+string(roleThawer))})
 	if err != nil {
