@@ -37,7 +37,7 @@ objects, and controllers create workload clusters from them.`,
 			t.hostCommand(), t.recoverCommand(), t.moveCommand(), t.uiCommand(), t.snapshotCommand(),
 		},
 		management: {
-			t.upCommand(), t.downCommand(), t.statusCommand(), t.accessCommand(), t.auditCommand(), t.backupCommand(), t.restoreCommand(),
+			t.upCommand(), t.downCommand(), t.resetCommand(), t.statusCommand(), t.accessCommand(), t.auditCommand(), t.backupCommand(), t.restoreCommand(),
 			t.controllersCommand(), t.pivotCommand(), t.adoptCommand(), t.providerCommand(), t.imageCommand(), t.simulateCommand(),
 		},
 		"": {t.versionCommand(), t.completionCommand()},

@@ -28,7 +28,7 @@ var imports = map[string][]string{
 	"etcddata":    {"api/...", "model/...", "system/...", "engine", "management/backup", "providers/access"},
 	"operations": {
 		"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/...", "inmemory/apistore", "etcddata/...",
-		"engine/extensions",
+		"engine/extensions", "management/standalone",
 	},
 	"page": {"api/...", "model/...", "simulate", "operations/..."},
 	"cli": {

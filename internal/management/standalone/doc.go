@@ -2,7 +2,7 @@
 
 // Package standalone runs the management cluster of `slipway up` on one Linux machine. It owns the data directory with
 // its lock, the certificates, the backups, and three supervised child processes: etcd, kube-apiserver, and a
-// kube-controller-manager with three controllers. Other processes use it to find, describe and stop the cluster.
+// kube-controller-manager with three controllers. Other processes use it to find, describe, stop and remove the cluster.
 //
 // The package has no Cluster API types and runs no controllers of Slipway; the caller does, and passes the objects to
 // install. It does not build binaries or print anything; Options has functions for progress and logs.

@@ -49,7 +49,7 @@ func (m *ManagementCluster) checkEncryption(ctx context.Context) error {
 			if !isEncrypted {
 				continue
 			}
-			if canDecrypt(keys, rest) {
+			if _, ok := decrypt(keys, rest); ok {
 				return nil
 			}
 			encrypted++
@@ -62,15 +62,14 @@ func (m *ManagementCluster) checkEncryption(ctx context.Context) error {
 		NextStep: m.home.restoreFileAdvice()}
 }
 
-func canDecrypt(keys map[string][32]byte, value []byte) bool {
+func decrypt(keys map[string][32]byte, value []byte) ([]byte, bool) {
 	name, box, _ := bytes.Cut(value, []byte(":"))
 	key, found := keys[string(name)]
 	const nonceSize = 24
 	if !found || len(box) < nonceSize {
-		return false
+		return nil, false
 	}
-	_, ok := secretbox.Open(nil, box[nonceSize:], (*[nonceSize]byte)(box[:nonceSize]), &key)
-	return ok
+	return secretbox.Open(nil, box[nonceSize:], (*[nonceSize]byte)(box[:nonceSize]), &key)
 }
 
 func (d dataDir) readEncryption() (encryptionConfiguration, error) {

@@ -23,11 +23,16 @@ import (
 // forever, or write to the damaged files. It only reads. It must not run before etcd has served once,
 // because files may then be missing.
 func (d dataDir) checkDatabase() error {
-	applied, err := appliedIndex(d.path("etcd", "member", "snap", "db"))
+	return d.readDatabase(func(*bbolt.Tx) error { return nil }, func([]byte) error { return nil })
+}
+
+// readDatabase passes the database of a stopped etcd to view, and then each request that is only in the log to pending.
+func (d dataDir) readDatabase(view func(*bbolt.Tx) error, pending func(request []byte) error) error {
+	applied, err := appliedIndex(d.path("etcd", "member", "snap", "db"), view)
 	if err != nil {
 		return d.databaseError(err)
 	}
-	logged, err := lastLogIndex(d.path("etcd", "member", "wal"))
+	logged, err := lastLogIndex(d.path("etcd", "member", "wal"), applied, pending)
 	if err != nil {
 		return d.databaseError(err)
 	}
@@ -38,7 +43,7 @@ func (d dataDir) checkDatabase() error {
 }
 
 // appliedIndex returns the last log entry that the database contains.
-func appliedIndex(path string) (index uint64, err error) {
+func appliedIndex(path string, view func(*bbolt.Tx) error) (index uint64, err error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, fmt.Errorf("%s does not exist", path)
@@ -63,7 +68,7 @@ func appliedIndex(path string) (index uint64, err error) {
 			if value := meta.Get([]byte("consistent_index")); len(value) == 8 {
 				index = binary.BigEndian.Uint64(value)
 			}
-			return nil
+			return view(tx)
 		})
 	})
 	return index, err
@@ -71,7 +76,7 @@ func appliedIndex(path string) (index uint64, err error) {
 
 // lastLogIndex returns the index of the last entry in the write-ahead log. After a power failure, the
 // log may end with a partial record.
-func lastLogIndex(folder string) (index uint64, err error) {
+func lastLogIndex(folder string, applied uint64, pending func(request []byte) error) (index uint64, err error) {
 	paths, err := filepath.Glob(filepath.Join(folder, "*.wal"))
 	if err != nil || len(paths) == 0 {
 		return 0, fmt.Errorf("%s contains no log", folder)
@@ -96,6 +101,11 @@ func lastLogIndex(folder string) (index uint64, err error) {
 			case wal.EntryType:
 				entry := wal.MustUnmarshalEntry(record.Data)
 				index = entry.GetIndex()
+				if index > applied && entry.GetType() == 0 { // other types change the members
+					if err := pending(entry.Data); err != nil {
+						return err
+					}
+				}
 			case wal.CrcType:
 				if crc := decoder.LastCRC(); crc != 0 && record.Validate(crc) != nil {
 					return wal.ErrCRCMismatch

@@ -83,7 +83,18 @@ func acquireLock(ctx context.Context, home dataDir, timeout time.Duration) (*loc
 			return nil, err
 		}
 	}
+	if !isFileAt(file, home.lockPath()) {
+		_ = file.Close()
+		return nil, fmt.Errorf("%s was removed while this command waited for it: repeat the command", string(home))
+	}
 	return &lock{file: file}, nil
+}
+
+// isFileAt detects a lock file that a reset has deleted. A lock on it excludes no other process.
+func isFileAt(file *os.File, path string) bool {
+	opened, err := file.Stat()
+	named, namedErr := os.Stat(path)
+	return err == nil && namedErr == nil && os.SameFile(opened, named)
 }
 
 func lockedError(home dataDir, holder lockHolder, known bool) error {

@@ -11,7 +11,7 @@ import (
 )
 
 // Labels of a move marker. This empty volume records which management cluster has a moved cluster, because the labels of its
-// containers cannot change, and "make clean" has to find out while no management cluster runs. Without a marker a cluster belongs to
+// containers cannot change, and "slipway reset" has to find out while no management cluster runs. Without a marker a cluster belongs to
 // the management cluster that created it.
 const (
 	// LabelMovedCluster holds "namespace/name" of the moved Cluster.

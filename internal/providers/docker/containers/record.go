@@ -58,16 +58,17 @@ func readRecord(path, managementID string) (engineRecord, error) {
 
 // RecordedHost returns the engine address in a record, for callers that need the same engine: images must be on the
 // machines' host. It is empty if there is no readable record.
-func RecordedHost(path string) string {
-	content, err := os.ReadFile(path)
-	if err != nil {
-		return ""
-	}
+func RecordedHost(path string) string { return readAnyRecord(path).Host }
+
+// RecordedManagementID returns the ID of the management cluster in a record; empty if there is no readable record.
+func RecordedManagementID(path string) string { return readAnyRecord(path).ManagementCluster }
+
+func readAnyRecord(path string) engineRecord {
 	var found engineRecord
-	if err := json.Unmarshal(content, &found); err != nil {
-		return ""
+	if content, err := os.ReadFile(path); err != nil || json.Unmarshal(content, &found) != nil {
+		return engineRecord{}
 	}
-	return found.Host
+	return found
 }
 
 func (r engineRecord) engine() Engine {
