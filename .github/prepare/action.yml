@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 name: Prepare
-description: Installs Go and Node.js, and allows the user namespaces that tests create.
+description: Installs Go, Node.js and micromamba, keeps built images, and allows the user namespaces that tests create.
 runs:
   using: composite
   steps:
@@ -11,5 +11,10 @@ runs:
     - uses: actions/setup-node@v5
       with:
         node-version: 22
+    - uses: mamba-org/setup-micromamba@v2
+    - uses: actions/cache@v4
+      with:
+        path: ~/.cache/slipway
+        key: slipway-${{ github.job }}-${{ hashFiles('internal/nodeimage/**') }}
     - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       shell: bash

@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Checks format, line length, lint (including go vet), tidiness of all modules, go install, generated files, project rules and golden tests.
+# Checks format, line length, shell scripts, lint (including go vet), tidiness of all modules, go install, generated files and project rules.
 # It changes nothing in the tree. Run it from any folder:
 #
-#   hack/lint/check.sh              all steps: format length lint tidy install generated tests
+#   hack/lint/check.sh              all steps but page: format length shell rules lint tidy install generated
 #   hack/lint/check.sh lint tidy    only these steps
 #
 # It requires Go and its module cache, or a network to fill it.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit
 root=$PWD
-export CGO_ENABLED=0
+export CGO_ENABLED=0 GOGC=${GOGC:-400} GOMEMLIMIT=${GOMEMLIMIT:-4GiB}
 # The flags of the Makefile, to share its build cache.
 GOFLAGS="-trimpath -gcflags=all=-dwarf=false $(go env GOFLAGS | sed 's/-trimpath//; s/-gcflags=all=-dwarf=false//')"
 export GOFLAGS
@@ -50,7 +50,8 @@ check_length() {
 
 check_lint() {
 	local module code=0
-	GOGC=400 GOMEMLIMIT=2GiB GOWORK=off go build -modfile=hack/lint/go.mod -o "$scratch/golangci-lint" github.com/golangci/golangci-lint/v2/cmd/golangci-lint || return 1
+	# Unlike go build, go run keeps the linked program in the build cache.
+	GOWORK=off go run -modfile=hack/lint/go.mod -exec cp github.com/golangci/golangci-lint/v2/cmd/golangci-lint "$scratch/golangci-lint" || return 1
 	for module in $(modules_with_code); do
 		(cd "$module" && GOWORK=$([ "$module" = . ] || echo off) "$scratch/golangci-lint" run --config "$root/.golangci.yml" ./...) || { echo "in module $module"; code=1; }
 	done
@@ -83,7 +84,7 @@ check_tidy() {
 
 check_install() { hack/module check; }
 
-# check_generated generates files in a copy of the tree and compares them.
+# check_generated generates files in a copy of the tree and compares them. make test compares those that tests generate.
 check_generated() {
 	local code=0
 	mkdir "$scratch/tree"
@@ -92,21 +93,29 @@ check_generated() {
 	diff -r -u api "$scratch/tree/api" || code=1
 	diff -r -u deploy/crds "$scratch/tree/deploy/crds" || code=1
 	[ $code = 0 ] || echo "generated files are stale or were edited manually (run make gen)"
-	go test ./cmd/slipway -run 'Generated$' || code=1 # RBAC and the dependency graph
-	go test ./internal/nodeimage/sources || code=1
 	hack/update-versions --check || code=1
 	go run ./hack/reference -check || code=1
 	return $code
 }
 
-# check_tests runs golden tests and the rules for the source tree. Go's cache has their results after make test.
-check_tests() { go run ./hack/gotest ./internal/model/... ./internal/controllers/... ./internal/providers/... ./deploy/... ./test/sourcetree; }
+check_rules() { go test -vet=off ./test/sourcetree; }
+
+check_shell() {
+	hack/prerequisites shellcheck || return 1
+	git grep -lIzE '^#!.*[/ ](ba)?sh$' -- ':!*.go' ':!*.md' ':!*.yaml' ':!*testdata/*' | xargs -0 shellcheck --external-sources --source-path=SCRIPTDIR
+}
+
+# check_page needs web/node_modules, which make check-page installs.
+check_page() {
+	cd web && npx biome ci --error-on-warnings --colors=off && npx tsc && npx vite build --logLevel warn --outDir "$scratch/page" || return 1
+	diff -r -q "$scratch/page" ../internal/page/assets || { echo "internal/page/assets is outdated; run make page"; return 1; }
+}
 
 failed=()
 steps=("$@")
-[ ${#steps[@]} -gt 0 ] || steps=(format length lint tidy install generated tests)
+[ ${#steps[@]} -gt 0 ] || steps=(format length shell rules lint tidy install generated)
 for step in "${steps[@]}"; do
-	declare -F "check_$step" >/dev/null || { echo "check.sh: unknown step $step; steps are format length lint tidy install generated tests" >&2; exit 2; }
+	declare -F "check_$step" >/dev/null || { echo "check.sh: unknown step $step; see the head of this file" >&2; exit 2; }
 	began=$SECONDS
 	if output=$("check_$step" 2>&1); then
 		printf 'ok    %-10s %4ds\n' "$step" $((SECONDS - began))

@@ -16,7 +16,7 @@ func TestDelayLine(t *testing.T) {
 	const inside = "SLIPWAY_TEST_DELAY_LINE"
 	if os.Getenv(inside) == "" {
 		if os.Getenv("SLIPWAY_TEST_NETNS") == "" {
-			t.Skip("set SLIPWAY_TEST_NETNS=1 and run as root; make test-containers does")
+			t.Skip("set SLIPWAY_TEST_NETNS=1 and run as root; make test WITH=containers does")
 		}
 		command := exec.CommandContext(t.Context(), "unshare", "--net", "sh", "-c", `ip link set lo up && exec "$@"`, "sh", os.Args[0], "-test.run=^TestDelayLine$")
 		command.Env = append(os.Environ(), inside+"=1")

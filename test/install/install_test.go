@@ -105,12 +105,10 @@ func (m *machine) removeCluster() {
 	m.t.Helper()
 	m.user("slipway delete cluster one --wait")
 	id := m.managementID()
-	m.user("slipway down")
-	m.user("rm -r ~/.slipway")
 	if left := list(m.t, "container", "label=slipway.dev/management-cluster="+id); len(left) > 0 {
 		m.t.Errorf("the deleted cluster left %d containers behind", len(left))
 	}
-	removeResources(m.t, id)
+	m.user("slipway reset --yes && test ! -e ~/.slipway")
 }
 
 func (m *machine) managementID() string {

@@ -40,12 +40,16 @@ func Slipway(folder string) (string, error) {
 	return path, Build(path, ".", "github.com/slipway-project/slipway/cmd/slipway")
 }
 
-// Build writes a static program to path. The arguments are flags of go build and a package, as seen from the folder dir.
+// Build writes a static program to path. The arguments are flags of go build and a package, as seen from dir: "." in a
+// test, or the folder of a module that pins the package.
 func Build(path, dir string, arguments ...string) error {
 	// go run keeps the linked program in the build cache, which go build does not. Git fails in a checkout of another user.
 	build := exec.Command("go", slices.Concat([]string{"run", "-trimpath", "-buildvcs=false", "-exec", "cp"}, arguments, []string{path})...)
 	build.Dir = dir
 	build.Env = append(build.Environ(), "CGO_ENABLED=0")
+	if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil { // only the root module is in go.work
+		build.Env = append(build.Env, "GOWORK=off")
+	}
 	if output, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build %s: %w\n%s", filepath.Base(path), err, output)
 	}

@@ -38,7 +38,7 @@ var imports = map[string][]string{
 	"cmd": {
 		"api/...", "model/...", "deploy/...", "engine/...", "controllers/...", "providers/...", "simulate", "management/...", "cli", "etcddata/...",
 	},
-	"hack": {"deploy/...", "nodeimage/...", "cli"},
+	"hack": {"deploy/...", "nodeimage/...", "cli", "system/files"},
 	"test": {"..."},
 }
 

@@ -104,128 +104,28 @@ func TestInstallAsksNothing(t *testing.T) {
 	}
 }
 
-// TestCleanLeavesTheOriginalsContainers runs make clean in a copy of a data directory. slipway down
-// refuses a copy on the same machine, and the engine's record of the owner identifies one on another
-// machine.
-func TestCleanLeavesTheOriginalsContainers(t *testing.T) {
-	for name, c := range map[string]struct{ down, owner string }{
-		"copy on this machine": {"exit 1", ""}, "replaced from another machine": {"exit 0", "claim-2"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := newSandbox(t, []string{"Makefile"}, "bash", "env", "cat", "sed", "head", "grep", "xargs", "rm", "rmdir")
-			s.stub("go", "exit 0")
-			s.stub("git", "exit 1")
-			s.stub("hack/prerequisites", "exit 0")
-			s.stub("docker", `echo "docker $*" >>"$log"; case "$*" in *--format*) echo `+c.owner+`;; *) echo one;; esac`)
-			s.stub("bin/slipway", `case "$1" in status) cat "$SLIPWAY_HOME/settings.json";; down) `+c.down+`;; esac`)
-			home := filepath.Join(s.folder, "home")
-			s.write("home/settings.json", `{"managementClusterID": "one"}`)
-			s.write("home/owner.json", `{"claims": ["claim-1"]}`)
-			said, asked, err := s.run([]string{"SLIPWAY_HOME=" + home}, "make", "clean")
-			if err == nil || !strings.Contains(said, "rm -r "+home) {
-				t.Errorf("clean continued: %s", said)
-			}
-			if log := strings.Join(asked, "\n"); strings.Contains(log, " rm") {
-				t.Errorf("clean removed objects:\n%s", log)
-			}
-			if _, err := os.Stat(filepath.Join(home, "owner.json")); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-}
-
-// TestCleanTakesAll checks that make clean also removes the data of .ci/run, each with its own id and
-// engine, and leftovers of killed tests.
-func TestCleanTakesAll(t *testing.T) {
-	s := newSandbox(t, []string{"Makefile"}, "bash", "env", "cat", "sed", "head", "grep", "xargs", "rm", "rmdir")
-	// Without git the Makefile describes no version.
+// TestClean checks that make clean resets the user's management cluster with its refusals, and the leftovers of tests without.
+func TestClean(t *testing.T) {
+	s := newSandbox(t, []string{"Makefile"}, "bash", "env", "sed", "grep", "rm")
 	s.stub("go", "exit 0")
 	s.stub("git", "exit 1")
-	s.stub("hack/prerequisites", "exit 0")
-	s.stub("docker", `echo "docker $* at ${DOCKER_HOST:-default}" >>"$log"; case "$*" in "ps -aq"*) echo node;; *--format*) ;; "volume ls"*) echo var;; esac`)
-	prepare := func(home, id, engine string) {
-		s.write(home+"/settings.json", `{"managementClusterID": "`+id+`"}`)
-		for _, name := range []string{"lock", "pki/ca.crt", ".state.json.123", ".container-engine.json.4", "format", "owner.json", "backups.json", ".owner.json.7", "replaced-20261201T000000Z/pki/ca.key"} {
-			s.write(home+"/"+name, "")
-		}
-		if engine != "" {
-			s.write(home+"/container-engine.json", "{\n  \"host\": \""+engine+"\",\n  \"engine\": \"docker\"\n}\n")
-		}
+	s.stub("hack/prerequisites", `echo "$1" >>"$log"`)
+	s.stub("bin/slipway", `case "$*" in *--help) echo --orphan;; *) echo "$*" >>"$log"; [ -z "$REFUSE" ];; esac`)
+	for _, file := range []string{"home/settings.json", "home/container-engine.json", ".cache/homes/killed/settings.json"} {
+		s.write(file, "{}")
 	}
-	home := filepath.Join(s.folder, "home")
-	prepare(home, "one", "")
-	prepare(filepath.Join(s.folder, ".cache/home"), "two", "unix:///two")
-	s.write(".cache/e2e-ids", "three "+filepath.Join(s.folder, "gone")+"\n")
-	bin := func() {
-		s.stub("bin/slipway", `echo "slipway $* of $SLIPWAY_HOME" >>"$log"; [ "$1" != status ] || cat "$SLIPWAY_HOME/settings.json"`)
+	said, asked, err := s.run([]string{"SLIPWAY_HOME=home", "REFUSE=1"}, "make", "clean")
+	if _, kept := os.Stat(filepath.Join(s.folder, "bin/slipway")); err == nil || kept != nil || len(asked) != 2 {
+		t.Errorf("clean has continued after a refusal: %q %s", asked, said)
 	}
-	bin()
-	said, asked, err := s.run([]string{"SLIPWAY_HOME=" + home}, "make", "clean")
-	if err != nil {
-		t.Fatal(err, said)
+	said, asked, err = s.run([]string{"SLIPWAY_HOME=home"}, "make", "clean")
+	const want = "engine; reset --yes --home home; reset --yes --home .cache/homes/killed --orphan; stop-engine"
+	if got := strings.Join(asked, "; "); err != nil || got != want {
+		t.Errorf("calls: %s\nwant: %s\n%v %s", got, want, err, said)
 	}
-	for _, want := range []string{
-		"slipway down of " + home, "slipway down of " + filepath.Join(s.folder, ".cache/home"),
-		"docker ps -aq --filter label=slipway.dev/management-cluster=one at default",
-		"docker ps -aq --filter label=slipway.dev/management-cluster=two at unix:///two", "docker rm -fv node at unix:///two",
-		"docker volume ls -q --filter label=slipway.dev/management-cluster=three at default", "docker volume rm var at default",
-	} {
-		if !strings.Contains("\n"+strings.Join(asked, "\n")+"\n", "\n"+want+"\n") {
-			t.Errorf("%q is not among:\n%s", want, strings.Join(asked, "\n"))
-		}
-	}
-	for _, gone := range []string{home, filepath.Join(s.folder, ".cache"), filepath.Join(s.folder, "bin")} {
-		if _, err := os.Stat(gone); err == nil {
+	for _, gone := range []string{".cache", "bin"} {
+		if _, err := os.Stat(filepath.Join(s.folder, gone)); err == nil {
 			t.Errorf("%s still exists", gone)
 		}
-	}
-	// An interrupted clean can be repeated, because settings.json is removed last.
-	s.write("home/settings.json", `{"managementClusterID": "one"}`)
-	bin()
-	if said, asked, err = s.run([]string{"SLIPWAY_HOME=" + home}, "make", "clean"); err != nil || strings.Contains(strings.Join(asked, "\n"), "slipway up") {
-		t.Errorf("after an interruption: %v %s %s", err, said, asked)
-	}
-	if _, err := os.Stat(home); err == nil {
-		t.Errorf("%s still exists", home)
-	}
-}
-
-// movedEngine is docker with the clusters ns/moved and ns/stays of management cluster "one". $MARKERS are the markers of moves.
-const movedEngine = `case "$*" in
-*moved-to*--format*) [ "$MARKERS" != fail ] && printf "$MARKERS";;
-*" rm "*|"rm "*) echo "$*" >>"$log";;
-*--format*|*owner-of*|*management-cluster=two*) ;;
-"network ls"*) echo network;;
-"volume ls"*cluster=ns/moved) echo moved-var;;
-"volume ls"*) printf 'moved-var\nstays-var\n';;
-*cluster=ns/moved) echo moved-node;;
-*) for node in moved-node stays-node; do grep -qs "rm -fv.* $node" "$log" || echo $node; done;;
-esac`
-
-// TestCleanFollowsMoves checks that only the management cluster that has a moved cluster removes its containers.
-func TestCleanFollowsMoves(t *testing.T) {
-	const arrived, moving, rest = `one ns/moved two marker\n`, `one ns/moved none other\n`, "rm -fv stays-node; volume rm stays-var"
-	for name, c := range map[string]struct{ id, markers, want string }{
-		"no move":                 {"one", "", "rm -fv moved-node stays-node; volume rm moved-var stays-var; network rm network"},
-		"source":                  {"one", arrived, rest},
-		"source during the move":  {"one", moving, rest},
-		"target":                  {"two", arrived, "rm -fv moved-node; volume rm moved-var; volume rm marker"},
-		"target of a second move": {"two", arrived + moving, "volume rm marker"},
-		"unknown":                 {"one", "fail", ""},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := newSandbox(t, []string{"Makefile"}, "bash", "env", "cat", "sed", "head", "grep", "xargs", "rm", "rmdir")
-			s.stub("go", "exit 0")
-			s.stub("git", "exit 1")
-			s.stub("hack/prerequisites", "exit 0")
-			s.stub("docker", movedEngine)
-			s.stub("bin/slipway", `[ "$1" != status ] || cat "$SLIPWAY_HOME/settings.json"`)
-			s.write("home/settings.json", `{"managementClusterID": "`+c.id+`"}`)
-			said, asked, err := s.run([]string{"SLIPWAY_HOME=" + filepath.Join(s.folder, "home"), "MARKERS=" + c.markers}, "make", "clean")
-			if got := strings.Join(asked, "; "); got != c.want || (err != nil) != (c.markers == "fail") {
-				t.Errorf("calls of docker: %s\nwant: %s\n%v %s", got, c.want, err, said)
-			}
-		})
 	}
 }

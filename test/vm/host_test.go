@@ -11,13 +11,13 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/slipway-project/slipway/test/programs"
 	"github.com/slipway-project/slipway/test/testhosts"
 	"github.com/slipway-project/slipway/test/vm"
 )
 
 const (
-	// programVariable contains the path of slipway, and versionVariable the version of Kubernetes.
-	programVariable   = "SLIPWAY_TEST_VM_PROGRAM"
+	// versionVariable contains the version of Kubernetes.
 	versionVariable   = "SLIPWAY_TEST_VM_VERSION"
 	kubectl           = "./kubectl --kubeconfig one.kubeconfig --request-timeout 1m"
 	managementKubectl = "./kubectl --kubeconfig home/kubeconfig"
@@ -43,9 +43,9 @@ systemctl mask timers.target && systemctl stop '*.timer'
 systemctl start swap.swap`
 
 func TestHost(t *testing.T) {
-	program, version := os.Getenv(programVariable), os.Getenv(versionVariable)
-	if program == "" {
-		t.Skipf("runs an emulated machine: set %s to the path of slipway, and %s", programVariable, versionVariable)
+	program, version := os.Getenv(programs.SlipwayVariable), os.Getenv(versionVariable)
+	if version == "" {
+		t.Skip("runs an emulated machine: run make e2e-long SHARD=vm-host")
 	}
 	s := server{management: startManagement(t, program, version), version: version}
 	s.machine = vm.Start(t, vm.Options{Packages: []string{"nftables"}, Tap: true})

@@ -9,15 +9,12 @@ import (
 	"testing"
 
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/programs"
 	"github.com/slipway-project/slipway/test/vm"
 )
 
-const (
-	// packageVariable contains the path of the .deb.
-	packageVariable = "SLIPWAY_TEST_VM"
-	// binariesVariable contains the folder with the binaries of a Kubernetes version, which is its name.
-	binariesVariable = "SLIPWAY_TEST_VM_BINARIES"
-)
+// packageVariable contains the path of the .deb.
+const packageVariable = "SLIPWAY_TEST_VM"
 
 // host is a machine on which root uses Slipway.
 type host struct {
@@ -29,9 +26,9 @@ type host struct {
 }
 
 func TestStockDebian(t *testing.T) {
-	deb, binaries := os.Getenv(packageVariable), os.Getenv(binariesVariable)
+	deb, binaries := os.Getenv(packageVariable), os.Getenv(programs.BinariesVariable)
 	if deb == "" {
-		t.Skipf("runs an emulated machine: set %s to the path of the .deb, and %s", packageVariable, binariesVariable)
+		t.Skip("runs an emulated machine: run make e2e-long SHARD=vm")
 	}
 	version := filepath.Base(binaries)
 	cache := ".cache/slipway/binaries/" + version

@@ -24,7 +24,7 @@ const chart = "../../../deploy/helm/slipway"
 // helmPath is the helm command.
 var helmPath string
 
-// TestMain builds the helm command before the time limit of the tests begins.
+// TestMain builds the helm command before the time limit of the tests begins. Unlike go build, go run keeps it in the build cache.
 func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "slipway-helm-")
 	if err != nil {
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	}
 	helmPath = filepath.Join(dir, "helm")
 	code := 1
-	if output, err := exec.Command("go", "build", "-o", helmPath, "helm.sh/helm/v3/cmd/helm").CombinedOutput(); err != nil {
+	if output, err := exec.Command("go", "run", "-exec", "cp", "helm.sh/helm/v3/cmd/helm", helmPath).CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "build helm: %v\n%s", err, output)
 	} else {
 		code = m.Run()

@@ -1,40 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command gotest runs go test with its arguments, and ends with a list of the skipped tests.
-//
-// If SLIPWAY_TEST_RESULTS names a file, it appends the results there, and "gotest -never-ran" lists the tests that all those runs
-// have skipped.
 package main
 
 import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
-	"os/signal"
 	"slices"
-	"syscall"
 )
 
+// resultsVariable names the file to which goTest appends its results.
 const resultsVariable = "SLIPWAY_TEST_RESULTS"
 
-func main() {
-	var err error
-	if slices.Equal(os.Args[1:], []string{"-never-ran"}) {
-		err = printNeverRan(os.Getenv(resultsVariable))
-	} else {
-		err = runTests(os.Args[1:])
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "gotest:", err)
-		os.Exit(1)
-	}
-}
-
-func runTests(arguments []string) error {
+// goTest outlives signals, because the tests get them too, and print while they remove their servers and containers.
+func goTest(arguments []string) error {
 	// make check runs go vet.
 	command := exec.Command("go", append([]string{"test", "-json", "-vet=off"}, arguments...)...)
 	command.Stderr = os.Stderr
@@ -42,8 +25,6 @@ func runTests(arguments []string) error {
 	if err != nil {
 		return err
 	}
-	// The tests get these signals too, and print while they remove their servers and containers.
-	signal.Notify(make(chan os.Signal, 1), os.Interrupt, syscall.SIGTERM)
 	if err := command.Start(); err != nil {
 		return err
 	}
@@ -63,19 +44,17 @@ func appendResults(path string, results []result) error {
 	return errors.Join(json.NewEncoder(file).Encode(results), file.Close())
 }
 
-func printNeverRan(path string) error {
+func readResults(path string) (all []result, err error) {
 	text, err := os.ReadFile(path)
-	if err != nil {
-		return fmt.Errorf("read %s: %w", resultsVariable, err)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
 	}
-	var all []result
 	for decoder := json.NewDecoder(bytes.NewReader(text)); ; {
 		var results []result
 		if err := decoder.Decode(&results); errors.Is(err, io.EOF) {
-			printSkipped(os.Stdout, all)
-			return nil
+			return all, nil
 		} else if err != nil {
-			return fmt.Errorf("read %s: %w", path, err)
+			return all, err
 		}
 		all = append(all, results...)
 	}

@@ -15,8 +15,8 @@ import (
 
 // event is a line of go test -json.
 type event struct {
-	Action, Package, Test, Output string
-	Elapsed                       float64
+	Action, Package, ImportPath, Test, Output string
+	Elapsed                                   float64
 }
 
 // result is the end of a test.
@@ -26,7 +26,11 @@ type result struct {
 	Skipped       bool
 	// Reason is the last line that a skipped test has printed.
 	Reason string
+	// Failure is the output of a test that has failed or never ended.
+	Failure string
 }
+
+func (r result) name() string { return r.Package + " " + r.Test }
 
 var (
 	// frame matches the lines that only -v prints.
@@ -36,11 +40,15 @@ var (
 
 // follow prints what go test prints without -json: all output if verbose, else that of packages and of tests that fail or never end.
 func follow(events io.Reader, out io.Writer, verbose bool) (results []result) {
-	running := map[[2]string][]string{}
-	flush := func(key [2]string, show bool) {
-		if show && !verbose {
-			fmt.Fprint(out, strings.Join(running[key], ""))
+	running, built := map[[2]string][]string{}, ""
+	end := func(ended result, failed bool) {
+		key := [2]string{ended.Package, ended.Test}
+		if failed {
+			if ended.Failure = strings.Join(running[key], ""); !verbose {
+				fmt.Fprint(out, ended.Failure)
+			}
 		}
+		results = append(results, ended)
 		delete(running, key)
 	}
 	for lines := bufio.NewReader(events); ; {
@@ -51,6 +59,11 @@ func follow(events io.Reader, out io.Writer, verbose bool) (results []result) {
 		}
 		key := [2]string{e.Package, e.Test}
 		switch {
+		case e.Action == "build-output":
+			fmt.Fprint(out, e.Output)
+			built += e.Output
+		case e.Action == "build-fail":
+			results, built = append(results, result{Package: strings.Fields(e.ImportPath)[0], Failure: built}), ""
 		case e.Output != "":
 			if verbose || e.Test == "" && !frame.MatchString(e.Output) {
 				fmt.Fprint(out, e.Output)
@@ -63,14 +76,13 @@ func follow(events io.Reader, out io.Writer, verbose bool) (results []result) {
 			if printed := running[key]; ended.Skipped && len(printed) > 0 {
 				ended.Reason = strings.TrimSpace(position.ReplaceAllString(printed[len(printed)-1], ""))
 			}
-			results = append(results, ended)
-			flush(key, e.Action == "fail")
+			end(ended, e.Action == "fail")
 		}
 		// A panic or a timeout ends a package before its tests.
 		if e.Test == "" && e.Action == "fail" || err != nil {
 			for _, key := range slices.SortedFunc(maps.Keys(running), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
 				if key[0] == e.Package || err != nil {
-					flush(key, true)
+					end(result{Package: key[0], Test: key[1]}, true)
 				}
 			}
 		}

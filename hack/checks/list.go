@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/yaml"
+)
+
+// listFile describes the fields of list.
+const listFile = "test/checks.yaml"
+
+type list struct {
+	CI      []step
+	Cleanup step
+	Shards  []shard
+	Excused []excuse
+}
+
+type step struct {
+	Name, Run string
+	Beside    bool
+	Required  bool
+	Tests     []string
+}
+
+type shard struct {
+	Name, Prepare string
+	Steps         []step
+	E2E           []string
+	FuzzTime      string
+}
+
+type excuse struct{ Reason, If string }
+
+func readList(t *tree) (*list, error) {
+	text, err := t.read(listFile)
+	if err != nil {
+		return nil, err
+	}
+	l := &list{}
+	if err := yaml.UnmarshalStrict(text, l); err != nil {
+		return nil, fmt.Errorf("%s: %w", listFile, err)
+	}
+	for i := range l.Shards {
+		s := &l.Shards[i]
+		s.expand(t)
+		if len(s.Steps) == 0 || slices.Index(l.shardNames(), s.Name) != i {
+			return nil, fmt.Errorf("%s: shard %q needs steps, and a name of its own", listFile, s.Name)
+		}
+		for _, name := range s.tests() {
+			if function, _, _ := strings.Cut(name[strings.Index(name, " ")+1:], "/"); !slices.Contains(t.tests, strings.Fields(name)[0]+" "+function) {
+				return nil, fmt.Errorf("%s: shard %s names the test %q, which does not exist", listFile, s.Name, name)
+			}
+		}
+	}
+	return l, nil
+}
+
+// expand makes each test a step, so that an interrupted shard repeats only one.
+func (s *shard) expand(t *tree) {
+	for _, name := range s.E2E {
+		s.Steps = append(s.Steps, step{Name: name, Run: "make e2e RUN=" + name, Tests: []string{"test/e2e " + name}})
+	}
+	for _, test := range t.tests {
+		if folder, name, _ := strings.Cut(test, " "); s.FuzzTime != "" && strings.HasPrefix(name, "Fuzz") {
+			s.Steps = append(s.Steps, step{Name: test, Run: fmt.Sprintf("make fuzz DIR=%s RUN=%s TIME=%s", folder, name, s.FuzzTime)})
+		}
+	}
+}
+
+func (s shard) tests() (names []string) {
+	for _, step := range s.Steps {
+		names = append(names, step.Tests...)
+	}
+	return names
+}
+
+func (l *list) shardNames() (names []string) {
+	for _, s := range l.Shards {
+		names = append(names, s.Name)
+	}
+	return names
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const (
+	slowestTests = 30
+	// failureLines keeps the failures within the last 40 lines, which is all that some services show of a log.
+	failureLines = 34
+	lineLength   = 400
+)
+
+func (o outcome) failed() bool { return o.problem != "" }
+
+var resultLine = regexp.MustCompile(`(?m)^(ok|FAIL|panic:|--- FAIL:)[ \t].*\n`)
+
+// printResultLines repeats the results of all packages.
+func printResultLines(out io.Writer, outcomes []outcome) {
+	for _, o := range outcomes {
+		fmt.Fprint(out, strings.Join(resultLine.FindAllString(o.log, -1), ""))
+	}
+}
+
+func printTimes(out io.Writer, outcomes []outcome) {
+	var tests []result
+	for _, o := range outcomes {
+		tests = append(tests, slices.DeleteFunc(slices.Clone(o.results), func(r result) bool { return r.Test == "" || strings.Contains(r.Test, "/") })...)
+	}
+	slices.SortStableFunc(tests, func(a, b result) int { return cmp.Compare(b.Seconds, a.Seconds) })
+	fmt.Fprintf(out, "\n%8s  %s\n", "SECONDS", "SLOWEST TESTS")
+	for _, test := range tests[:min(len(tests), slowestTests)] {
+		fmt.Fprintf(out, "%8.0f  %s\n", test.Seconds, test.name())
+	}
+	fmt.Fprintf(out, "\n%8s  %8s  %s\n", "SECONDS", "CPU", "STEP")
+	for _, o := range outcomes {
+		name := o.Name
+		if o.Beside {
+			name += " (beside the others)"
+		}
+		fmt.Fprintf(out, "%8.0f  %8.0f  %s\n", o.wall.Seconds(), o.cpu.Seconds(), name)
+	}
+	fmt.Fprintln(out)
+}
+
+// printFailures prints the causes of the failed steps, and returns errReported if there are any.
+func (r runner) printFailures(outcomes []outcome) error {
+	failed := slices.DeleteFunc(slices.Clone(outcomes), func(o outcome) bool { return !o.failed() })
+	if len(failed) == 0 {
+		return nil
+	}
+	// The first failure may have caused the others, so it gets most lines.
+	spare := failureLines - len(failed)
+	for i, o := range failed {
+		fmt.Fprintf(r.out, "FAILED %s: %s\n", o.Name, o.problem)
+		share := spare
+		if slices.ContainsFunc(failed[i+1:], func(later outcome) bool { return later.log != "" }) {
+			share = spare * 2 / 3
+		}
+		for _, line := range r.excerpt(o, max(share, 0)) {
+			if text := []rune(line); len(text) > lineLength {
+				line = string(text[:lineLength]) + " ..."
+			}
+			fmt.Fprintln(r.out, "  "+line)
+			spare--
+		}
+	}
+	return errReported
+}
+
+// excerpt returns the first assertions of the failed tests, or else the end of the log.
+func (r runner) excerpt(o outcome, most int) (lines []string) {
+	for _, test := range o.results {
+		if assertions := r.assertions(test); len(assertions) > 0 {
+			lines = append(append(lines, test.name()), assertions...)
+		}
+	}
+	if len(lines) > 0 && !o.interrupted {
+		return lines[:min(len(lines), most)]
+	}
+	lines = strings.FieldsFunc(o.log, func(r rune) bool { return r == '\n' })
+	return lines[max(0, len(lines)-most):]
+}
+
+var (
+	entryStart = regexp.MustCompile(`^\s+(\S+\.go):(\d+): `)
+	logCall    = regexp.MustCompile(`\.Logf?\(|\blogf\(`)
+)
+
+// assertions returns the output of a failed test without its logs. Go prints both alike, so the source decides.
+func (r runner) assertions(test result) []string {
+	var kept, lastLog []string
+	isLog := false
+	for line := range strings.Lines(test.Failure) {
+		line = strings.TrimRight(line, "\n")
+		if match := entryStart.FindStringSubmatch(line); match != nil {
+			text, _ := r.tree.read(path.Join(test.Package, match[1]))
+			source := strings.Split(string(text), "\n")
+			number, _ := strconv.Atoi(match[2])
+			if isLog = number > 0 && number <= len(source) && logCall.MatchString(source[number-1]); isLog {
+				lastLog = nil
+			}
+		} else if !strings.HasPrefix(line, "    ") {
+			isLog = false // a panic, or the race detector
+		}
+		switch {
+		case strings.HasPrefix(strings.TrimSpace(line), "--- FAIL"):
+		case isLog:
+			lastLog = append(lastLog, line)
+		default:
+			kept = append(kept, line)
+		}
+	}
+	if len(kept) == 0 { // t.Log and t.FailNow
+		return lastLog
+	}
+	return kept
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// tree is a checkout.
+type tree struct {
+	root string
+	// files excludes ignored ones.
+	files []string
+	// modules maps the paths of Go modules to their folders.
+	modules map[string]string
+	// tests are the functions Test... and Fuzz..., as "folder name".
+	tests []string
+}
+
+var (
+	moduleLine   = regexp.MustCompile(`(?m)^module (\S+)`)
+	testFunction = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w*)\(\w+ \*testing\.[TF]\)`)
+)
+
+func readTree(root string) (*tree, error) {
+	list, err := exec.Command("git", "-C", root, "ls-files", "-z", "--cached", "--others", "--exclude-standard").Output()
+	if err != nil {
+		return nil, fmt.Errorf("list the files with Git: %w", err)
+	}
+	t := &tree{root: root, files: strings.FieldsFunc(string(list), func(r rune) bool { return r == 0 }), modules: map[string]string{}}
+	for _, file := range t.files {
+		if strings.Contains(file, "testdata/") || path.Base(file) != "go.mod" && !strings.HasSuffix(file, "_test.go") {
+			continue
+		}
+		text, err := t.read(file)
+		if err != nil {
+			return nil, err
+		}
+		if match := moduleLine.FindSubmatch(text); match != nil && path.Base(file) == "go.mod" {
+			t.modules[string(match[1])] = path.Dir(file)
+		}
+		for _, match := range testFunction.FindAllSubmatch(text, -1) {
+			t.tests = append(t.tests, path.Dir(file)+" "+string(match[1]))
+		}
+	}
+	return t, nil
+}
+
+// read returns nothing for a deleted file, which Git lists until the commit.
+func (t *tree) read(file string) ([]byte, error) {
+	text, err := os.ReadFile(filepath.Join(t.root, file))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return text, err
+}
+
+// folder returns the folder of a Go package.
+func (t *tree) folder(importPath string) string {
+	for module := importPath; module != "."; module = path.Dir(module) {
+		if folder, found := t.modules[module]; found {
+			return path.Join(folder, strings.TrimPrefix(importPath, module))
+		}
+	}
+	return importPath
+}
+
+// hash identifies the contents. A corrected page of the manual does not repeat hours of tests.
+func (t *tree) hash() (string, error) {
+	var sum [sha256.Size]byte
+	for _, file := range t.files {
+		text, err := t.read(file)
+		if err != nil {
+			return "", err
+		}
+		if text == nil || strings.HasSuffix(file, ".md") {
+			continue
+		}
+		// The order of the files changes with git add.
+		for i, b := range sha256.Sum256(append([]byte(file+"\x00"), text...)) {
+			sum[i] ^= b
+		}
+	}
+	return fmt.Sprintf("%x", sum[:8]), nil
+}

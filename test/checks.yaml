@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+# The steps of CI and the shards of long tests, which hack/checks runs. CI fails for a test that no step has run, unless a shard
+# names it or its reason is excused.
+
+# Quick checks go first. The run ends if a required step fails. Steps beside the others get only spare processor time, so they
+# must have no deadlines in real time.
+ci:
+- name: prerequisites
+  required: true
+  run: for need in go images engine tests; do hack/prerequisites $need; done; ! command -v micromamba >/dev/null || hack/prerequisites s3
+- {name: build, run: make build, required: true}
+- {name: check, run: make check check-page}
+- {name: images, run: make images, required: true}
+- {name: simulation, run: SIMULATION, beside: true}
+- {name: install, run: hack/module try-install, beside: true}
+- {name: test, run: make test WITH=all}
+- {name: page, run: make test-page}
+- {name: classes, run: make compare-classes SEEDS=20}
+- {name: e2e, run: make e2e}
+- {name: quickstart, run: make quickstart}
+cleanup: {name: clean, run: make clean}
+
+# A shard takes at most 30 minutes on two cores, after its preparation. e2e lists tests of test/e2e. Another step lists its tests
+# as "folder name", and fails unless they have run.
+shards:
+- name: upgrade
+  prepare: make images from-images
+  e2e: [TestUpgrade, TestUpgradeClass, TestUpgradeCommand]
+  steps:
+  - name: older kubeadm
+    run: make test-servers PACKAGES=./internal/model/bootstrap VERSION=$(make from-version)
+    tests: [internal/model/bootstrap TestKubeadmAccepts/init-v1beta3, internal/model/bootstrap TestKubeadmAccepts/join-v1beta3]
+- name: rollouts
+  prepare: make images
+  e2e: [TestRestartRollout, TestRotateAuthorities, TestLoseTwoOfFive]
+- name: faults
+  prepare: make images from-images
+  e2e: [TestFaultsDuringRollouts]
+- name: kills
+  prepare: make images
+  e2e: [TestKill, TestMoveFaults]
+  steps:
+  - {name: sharing, run: make test-sharing, tests: [cmd/slipway TestProcessesShareClusters]}
+- name: recovery
+  prepare: make images from-images && hack/prerequisites s3
+  e2e: [TestLostQuorum, TestSnapshotRestore, TestEtcdCare]
+  steps:
+  - name: large snapshot
+    run: SLIPWAY_TEST_LARGE_SNAPSHOT=1 make test-servers PACKAGES='-run TestEtcdSnapshotMemory ./internal/engine/workload'
+    tests: [internal/engine/workload TestEtcdSnapshotMemory]
+- name: in-place
+  prepare: make images from-images
+  e2e: [TestInPlaceSingle, TestInPlaceFaults]
+- name: tools
+  prepare: make images
+  e2e: [TestCloudInit, TestDevKinds, TestKindNodeImage, TestClusterctl, TestClusterctlMove, TestOtherManagementCluster]
+- name: hosts
+  prepare: make images from-images
+  e2e: [TestHostsLife, TestHostsInPlace]
+- name: hosts-faults
+  prepare: make images && hack/prerequisites s3
+  e2e: [TestHostsFaults, TestHostsLostQuorum]
+- name: pivot
+  prepare: make images from-images
+  e2e: [TestPivot]
+- name: pivot-hosts
+  prepare: make images from-images
+  e2e: [TestPivotOnHosts]
+- name: pivot-in-place
+  prepare: make images from-images
+  e2e: [TestPivotInPlace]
+- name: engines
+  prepare: make images
+  steps:
+  - {name: engines, run: make test-engines, tests: [test/e2e TestHostUsers]}
+- name: aws
+  prepare: make images from-images
+  steps:
+  - {name: aws, run: make e2e-aws, tests: [test/e2e TestAWS]}
+- name: upstream
+  prepare: make binaries
+  steps:
+  - {name: adopt, run: make e2e-adopt, tests: [test/upstream/adopt TestAdoptAndReturn]}
+  - {name: classes, run: make compare-classes, tests: [test/upstream/classes TestClasses]}
+- name: vm
+  prepare: make images dist ARCH=amd64
+  steps:
+  - {name: package, run: make test-vm RUN=TestStockDebian, tests: [test/vm TestStockDebian]}
+- name: vm-host
+  prepare: make binaries
+  steps:
+  - {name: host, run: make test-vm RUN=TestHost, tests: [test/vm TestHost]}
+- name: packages
+  prepare: make binaries dist
+  steps:
+  - {name: same checksums, run: make test-dist}
+  - {name: install, run: make test-install, tests: [test/install TestInstalledPackage, test/install TestEmptyRoot]}
+# This has a step for each fuzz target of the tree.
+- name: fuzz
+  fuzzTime: 20s
+
+# Skipped tests whose message contains a reason, if its command succeeds.
+excused:
+- {reason: "make bench-scale BASE=COMMIT UPSTREAM=1 runs this test"}
+- {reason: another test starts this one}
+- {reason: root can write everywhere}
+- {reason: needs root, if: '[ "$(id -u)" != 0 ]'}
+- {reason: run as root, if: '[ "$(id -u)" != 0 ]'}
+- {reason: no freezer of cgroup v1}
+- {reason: which needs too many nodes}
