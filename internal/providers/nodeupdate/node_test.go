@@ -23,8 +23,10 @@ import (
 
 // tools are shell functions in place of a node's programs. The kubelet exits while its flags are "bad", and else starts the etcd of the
 // manifest. The API server exits while its manifest is "broken". The call whose number is in the file kill ends the unit.
+// The kubelet reaches no API server while its flags are "offline". A "hung" API server never runs, and an "absent" one has no container.
+// Containers ignore the signals in the file ignored. Each sleep takes five seconds of the node's clock.
 const tools = `R=$SLIPWAY_ROOT
-sleep() { :; }
+sleep() { echo "$(($(clock) + 5)).0" >"$R/proc/uptime"; }
 sync() { :; }
 timeout() { shift; tool=$1; shift; note "$tool $*"; "fake_$tool" "$@"; }
 systemctl() { note "systemctl $*"; fake_systemctl "$@"; }
@@ -33,17 +35,21 @@ note() {
   if [ "$verb" = unit ] && [ -e "$R/kill" ] && [ "$(wc -l <"$R/calls")" -ge "$(cat "$R/kill")" ]; then rm "$R/kill"; kill -KILL 0; fi
 }
 bad() { grep -q bad "$R/var/lib/kubelet/kubeadm-flags.env"; }
-broken() { grep -q broken "$R/etc/kubernetes/manifests/kube-apiserver.yaml"; }
+server() { grep -qE "$1" "$R/etc/kubernetes/manifests/kube-apiserver.yaml"; }
 journalctl() { echo 'E0101 00:00:00.1 7 run.go:1] unknown flag: --bad'; }
 fake_systemctl() {
   case $* in
   *"start slipway-update.service") for _ in 1 2; do ! setsid -w sh "$new/update.sh" unit || break; done ;;
-  "start kubelet.service") bad || { touch "$R/etcd" "$R/kube-apiserver"; cat "$R$manifests/etcd.yaml" >>"$R/started"; } ;;
+  "start kubelet.service") bad || {
+    touch "$R/etcd"
+    server 'hung|absent' || touch "$R/kube-apiserver"
+    cat "$R$manifests/etcd.yaml" >>"$R/started"
+  } ;;
   *NRestarts*) if bad; then wc -l <"$R/calls"; else echo 0; fi ;;
   *MainPID*) echo 7 ;;
   esac
 }
-fake_kubectl() { ! bad && echo '{"renewTime":"2200-01-01T00:00:00Z"}'; }
+fake_kubectl() { ! grep -qE 'bad|offline' "$R/var/lib/kubelet/kubeadm-flags.env" && echo '{"renewTime":"2200-01-01T00:00:00Z"}'; }
 fake_kubeadm() {
   head -n 1 "$new/kubeadm.yaml" >"$new/rendered/kubeadm-flags.env"
   echo "    image: new" >"$new/rendered/etcd.yaml"
@@ -52,9 +58,9 @@ fake_kubeadm() {
 fake_ctr() {
   case $* in
   *"tasks list") for task in etcd kube-apiserver; do [ ! -e "$R/$task" ] || echo "$task 1 RUNNING"; done ;;
-  *"tasks kill"*) rm -f "$R/$5" ;;
+  *"tasks kill"*) grep -qsxF -e "${4#*=}" "$R/ignored" || rm -f "$R/$5" ;;
   *==etcd,*) echo etcd ;;
-  *==kube-apiserver,*) if broken; then wc -l <"$R/calls"; else echo kube-apiserver; fi ;;
+  *==kube-apiserver,*) if server broken; then wc -l <"$R/calls"; elif ! server absent; then echo kube-apiserver; fi ;;
   *image==*) grep -s new "$R/started" || true ;;
   *"images list"*) echo new ;;
   esac

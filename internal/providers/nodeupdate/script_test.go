@@ -25,8 +25,8 @@ func TestUpdate(t *testing.T) {
 	n.expect("other", inplace.NodeUnprepared, "", nil)
 	n.do("", "start", "good", "false")
 	calls := n.read("/calls")
-	if !regexp.MustCompile(`(?s)stop kubelet.*SIGTERM kube-apiserver.*SIGTERM etcd.*start kubelet`).MatchString(calls) {
-		t.Errorf("the API server must stop between the kubelet and etcd:\n%s", calls)
+	if !regexp.MustCompile(`(?s)stop kubelet.*SIGTERM kube-apiserver.*SIGTERM etcd.*start kubelet`).MatchString(calls) || strings.Contains(calls, "SIGKILL") {
+		t.Errorf("the API server must stop between the kubelet and etcd, without a kill:\n%s", calls)
 	}
 	if n.do("", "start", "good", "false"); n.read("/calls") != calls {
 		t.Error("a second start has an effect")
@@ -35,6 +35,26 @@ func TestUpdate(t *testing.T) {
 	n.do("", "cleanup", "good")
 	n.expect("good", inplace.NodeUnprepared, "", newFiles)
 	n.expect("good", inplace.NodeUnprepared, "", map[string]string{unitPaths[0]: "", "/var/lib/slipway/host/update/old/paths": ""})
+}
+
+func TestContainerThatIgnoresSIGTERM(t *testing.T) {
+	n := newTestNode(t)
+	n.prepare("good")
+	n.write("/ignored", "SIGTERM\n")
+	n.do("", "start", "good", "false")
+	n.expect("good", inplace.NodeSucceeded, "", newFiles)
+	signals := strings.Join(regexp.MustCompile(`SIG\w+ \S+`).FindAllString(n.read("/calls"), -1), ", ")
+	if want := "SIGTERM kube-apiserver, SIGKILL kube-apiserver, SIGTERM etcd, SIGKILL etcd"; signals != want {
+		t.Errorf("the signals are %s; want %s", signals, want)
+	}
+}
+
+func TestContainerThatNeverEnds(t *testing.T) {
+	n := newTestNode(t)
+	n.prepare("good")
+	n.write("/ignored", "SIGTERM\nSIGKILL\n")
+	n.do("", "start", "good", "false")
+	n.expect("good", inplace.NodeFailed, "a container does not end; reboot the machine", oldFiles)
 }
 
 func TestFencedMachineStartsNoUnit(t *testing.T) {
@@ -86,6 +106,9 @@ func TestRollback(t *testing.T) {
 	for _, test := range []struct{ id, irreversible, problem string }{
 		{"bad", "true", "the kubelet keeps exiting: unknown flag: --bad"}, // etcd has not started
 		{"broken", "false", "kube-apiserver keeps exiting"},
+		{"offline", "false", "the kubelet does not reach the API server"},
+		{"hung", "false", "kube-apiserver does not become ready"},
+		{"absent", "false", "the kubelet does not start kube-apiserver"},
 		{"full", "true", "writing files failed: cat: "},
 	} {
 		t.Run(test.id, func(t *testing.T) {
