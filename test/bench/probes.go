@@ -30,7 +30,7 @@ func startAPIProbes(ctx context.Context, kubeconfig string) (apiProbes, error) {
 		if err != nil {
 			return nil, err
 		}
-		probes = append(probes, clients.StartProbe(ctx, probeInterval, client.Get))
+		probes = append(probes, clients.StartProbe(ctx, probeInterval, clients.Timeout, client.Get))
 	}
 	return probes, nil
 }

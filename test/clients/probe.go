@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// requestTimeout is the time after which a request of a Probe fails.
-	requestTimeout = 2 * time.Second
-	longGap        = 400 * time.Millisecond
+	// Timeout is the time after which a request fails in the benchmarks.
+	Timeout = 2 * time.Second
+	longGap = 400 * time.Millisecond
 )
 
 // Probe sends requests at a fixed interval. Like many clients together, it does not wait for one answer before it sends
@@ -50,7 +50,7 @@ func (r Result) Add(other Result) Result {
 }
 
 // StartProbe sends requests until Stop is called or the context ends.
-func StartProbe(ctx context.Context, interval time.Duration, send func(context.Context) error) *Probe {
+func StartProbe(ctx context.Context, interval, timeout time.Duration, send func(context.Context) error) *Probe {
 	ctx, stop := context.WithCancel(ctx)
 	start := time.Now()
 	p := &Probe{stop: stop, stopped: make(chan struct{}), lastAnswer: start}
@@ -69,7 +69,7 @@ func StartProbe(ctx context.Context, interval time.Duration, send func(context.C
 			sent := time.Since(start)
 			open.Go(func() {
 				// Stop does not cancel open requests: they would count as failures.
-				ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
+				ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 				defer cancel()
 				err := send(ctx)
 				p.record(sent, err, err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded))

@@ -14,7 +14,7 @@ import (
 func TestProbeCountsFailures(t *testing.T) {
 	var number atomic.Int32
 	enough, blocked := make(chan struct{}), make(chan struct{})
-	probe := StartProbe(t.Context(), time.Millisecond, func(context.Context) error {
+	probe := StartProbe(t.Context(), time.Millisecond, Timeout, func(context.Context) error {
 		switch number.Add(1) {
 		case 2: // does not delay later requests
 			<-blocked
@@ -35,7 +35,7 @@ func TestProbeCountsFailures(t *testing.T) {
 
 func TestProbeCountsTimeouts(t *testing.T) {
 	sent := make(chan struct{}, 1000)
-	probe := StartProbe(t.Context(), 100*time.Millisecond, func(ctx context.Context) error {
+	probe := StartProbe(t.Context(), 100*time.Millisecond, Timeout, func(ctx context.Context) error {
 		sent <- struct{}{}
 		<-ctx.Done()
 		return ctx.Err()

@@ -42,7 +42,7 @@ func (a autoscaler) list(kind string) []unstructured.Unstructured {
 	a.Helper()
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(schema.GroupVersionKind{Group: "cluster.x-k8s.io", Version: a.version, Kind: kind + "List"})
-	a.must(a.management.List(a.Context(), list))
+	a.must(a.management.List(a.Context(), list, client.InNamespace("default")))
 	return list.Items
 }
 
@@ -130,7 +130,7 @@ func (a autoscaler) addNodeFor(name, image string) *corev1.Node {
 		}}},
 	}}
 	a.must(a.workload.Create(a.Context(), pod))
-	eventually(a.T, time.Minute, "Pod "+name+" does not fit", func() string {
+	eventually(a.T, reportTimeout, "Pod "+name+" does not fit", func() string {
 		a.must(a.workload.Get(a.Context(), keyOf(name), pod))
 		if !slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Reason == corev1.PodReasonUnschedulable }) {
 			return fmt.Sprint(pod.Status.Conditions)

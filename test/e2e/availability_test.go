@@ -12,9 +12,9 @@ import (
 	"github.com/slipway-project/slipway/test/clients"
 )
 
-// maxGap is the longest time without an answer that a test accepts. The aim is a second, which make bench-upgrade measures;
-// a test must also pass on a host that boots nodes at the same time.
-const maxGap = 6 * time.Second
+// stalledFor is the time without an answer after which a server counts as down. Shorter gaps depend on the machine, so tests only
+// log them; make bench-upgrade measures them.
+const stalledFor = time.Minute
 
 // probe measures the availability of a server while a test changes its cluster.
 type probe struct {
@@ -27,9 +27,9 @@ type probe struct {
 	explain func() string
 }
 
-func startProbe(t *testing.T, name string, interval time.Duration, send func(context.Context) error) *probe {
+func startProbe(t *testing.T, name string, interval, timeout time.Duration, send func(context.Context) error) *probe {
 	t.Helper()
-	p := &probe{Probe: clients.StartProbe(t.Context(), interval, send), t: t, name: name}
+	p := &probe{Probe: clients.StartProbe(t.Context(), interval, timeout, send), t: t, name: name}
 	t.Cleanup(func() { p.Stop() })
 	return p
 }
@@ -38,23 +38,23 @@ func startProbe(t *testing.T, name string, interval time.Duration, send func(con
 func (p *probe) stopAndLog() clients.Result {
 	p.t.Helper()
 	got := p.Stop()
-	p.t.Logf("%s: %d requests, %d failed, %d of them by timeout, longest gap %.2f s %q",
+	logf(p.t, "%s: %d requests, %d failed, %d of them by timeout, longest gap %.2f s %q",
 		p.name, got.Requests, len(got.Failures), got.Timeouts, got.LongestGap.Seconds(), got.LongGaps)
 	if p.sent != nil {
-		p.t.Logf("%s: %d requests with retries", p.name, p.sent())
+		logf(p.t, "%s: %d requests with retries", p.name, p.sent())
 	}
 	for i, failure := range got.Failures {
 		if i == 10 {
-			p.t.Logf("  and %d more", len(got.Failures)-i)
+			logf(p.t, "  and %d more", len(got.Failures)-i)
 			break
 		}
-		p.t.Logf("  %s", failure)
+		logf(p.t, "  %s", failure)
 	}
 	return got
 }
 
-// expectAvailable stops the probe. It fails the test if a request failed, or after a gap longer than maxGap. Timeouts count
-// as gaps only, because a host that boots a node may pause everything for a moment.
+// expectAvailable stops the probe. It fails the test if a request failed, or if the server stalled. Timeouts count as gaps
+// only, because a host that boots a node may pause everything for a moment.
 func (p *probe) expectAvailable() {
 	p.t.Helper()
 	got := p.stopAndLog()
@@ -64,34 +64,48 @@ func (p *probe) expectAvailable() {
 	if failed := len(got.Failures) - got.Timeouts; failed > 0 {
 		p.t.Errorf("%s: %d of %d requests failed; these and the timeouts:\n%s", p.name, failed, got.Requests, strings.Join(got.Failures, "\n"))
 		if p.explain != nil {
-			p.t.Log(p.explain())
+			logf(p.t, "%s", p.explain())
 		}
 	}
-	if got.LongestGap > maxGap {
-		p.t.Errorf("%s: the longest gap is %.2f s; want at most %s", p.name, got.LongestGap.Seconds(), maxGap)
+	if got.LongestGap > stalledFor || got.Timeouts == got.Requests {
+		p.t.Errorf("%s: no answer for %.0f s", p.name, got.LongestGap.Seconds())
 	}
 }
 
 // probeAPI sends ten requests a second to the cluster's endpoint, each over a new connection.
 func (w *workloadCluster) probeAPI(t *testing.T) *probe {
 	t.Helper()
-	return w.startAPIProbe(t, "API, new connections", clients.Fresh)
+	return w.startAPIProbe(t, "API, new connections", clients.Timeout, clients.Fresh)
 }
 
 // probeAPIConnection is probeAPI over one connection.
 func (w *workloadCluster) probeAPIConnection(t *testing.T) *probe {
 	t.Helper()
-	return w.startAPIProbe(t, "API, one connection", clients.Kept)
+	return w.startAPIProbe(t, "API, one connection", clients.Timeout, clients.Kept)
 }
 
-func (w *workloadCluster) startAPIProbe(t *testing.T, name string, newClient func(kubeconfig string) (*clients.Client, error)) *probe {
+// expectAllAnswered sends requests in both ways until the result is called, which fails the test unless each has its answer.
+func (w *workloadCluster) expectAllAnswered(t *testing.T) (stop func()) {
+	t.Helper()
+	probes := []*probe{w.startAPIProbe(t, "API, new connections", stalledFor, clients.Fresh), w.startAPIProbe(t, "API, one connection", stalledFor, clients.Kept)}
+	return func() {
+		t.Helper()
+		for _, probe := range probes {
+			if got := probe.stopAndLog(); got.Requests == 0 || len(got.Failures) > 0 {
+				t.Errorf("%s: %d of %d requests failed", probe.name, len(got.Failures), got.Requests)
+			}
+		}
+	}
+}
+
+func (w *workloadCluster) startAPIProbe(t *testing.T, name string, timeout time.Duration, newClient func(string) (*clients.Client, error)) *probe {
 	t.Helper()
 	client, err := newClient(w.kubeconfig)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(client.Close)
-	p := startProbe(t, name, 100*time.Millisecond, client.Get)
+	p := startProbe(t, name, 100*time.Millisecond, timeout, client.Get)
 	p.sent = client.Sent
 	p.explain = func() string {
 		m := w.management

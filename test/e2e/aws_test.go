@@ -41,7 +41,7 @@ spec:
 func TestAWS(t *testing.T) {
 	release, from := os.Getenv("SLIPWAY_E2E_AWS"), os.Getenv("SLIPWAY_E2E_AWS_FROM")
 	if release == "" {
-		t.Skip("needs the AWS provider and a container without a route to any cloud: run make e2e-aws")
+		t.Skip("needs the AWS provider and a container without a route to any cloud: run make e2e-long SHARD=aws")
 	}
 	requireNoDefaultRoute(t)
 	m := startManagementCluster(t)
@@ -118,7 +118,7 @@ func startSimulator(t *testing.T, program string) {
 		_ = simulator.Process.Kill()
 		_ = simulator.Wait()
 		if t.Failed() {
-			t.Logf("simulator:\n%s", tail(log.Name(), 20))
+			logf(t, "simulator:\n%s", tail(log.Name(), 20))
 		}
 	})
 }

@@ -5,27 +5,28 @@ package e2e
 import (
 	"fmt"
 	"testing"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 const dockerClass = "../../examples/class/docker.yaml"
 
-// TestClass creates a cluster of a ClusterClass and changes a variable, which replaces only the worker.
-func TestClass(t *testing.T) {
-	m := startManagementCluster(t)
-	before := m.mustListObjects()
-	m.mustKubectl("", "apply", "--server-side", "-f", dockerClass)
-	key := keyOf("classy")
-	m.mustSlipway("create", "cluster", key.Name, "--class", "small", "--kubernetes-version", version, "--worker-machine-count", "1", "--wait")
-	w := m.waitForCluster(key, 1, 1)
+func (m *managementCluster) createClusterOfClass(key client.ObjectKey) *workloadCluster {
+	m.mustKubectl("", "create", "namespace", key.Namespace)
+	m.mustKubectl("", "apply", "--server-side", "-n", key.Namespace, "-f", dockerClass)
+	m.mustSlipway("create", "cluster", key.Name, "-n", key.Namespace, "--class", "small", "--kubernetes-version", version, "--worker-machine-count", "1", "--wait")
+	return m.waitForCluster(key, 1, 1)
+}
+
+// testClassVariable changes a variable, which replaces only the worker.
+func (w *workloadCluster) testClassVariable(t *testing.T) {
 	controlPlane, worker := w.machineNames(t, true)[0], w.machineNames(t, false)[0]
-	m.mustKubectl("", "patch", "cluster", key.Name, "--type=merge", "-p", `{"spec":{"topology":{"variables":[{"name":"maxPods","value":50}]}}}`)
+	w.management.mustKubectl("", "patch", "cluster", w.key.Name, "-n", w.key.Namespace, "--type=merge",
+		"-p", `{"spec":{"topology":{"variables":[{"name":"maxPods","value":50}]}}}`)
 	w.waitForReplacement(t, 1, 1, worker)
 	if got := w.machineNames(t, true)[0]; got != controlPlane {
 		t.Errorf("the control plane was replaced: %s instead of %s", got, controlPlane)
 	}
-	m.mustSlipway("delete", "cluster", key.Name, "--wait=2m")
-	m.mustKubectl("", "delete", "-f", dockerClass)
-	m.expectNothingLeft(append(before, defaultResourceSet))
 }
 
 // TestUpgradeClass upgrades a cluster of a class by one edit, while its API has to answer.

@@ -4,17 +4,21 @@ package e2e
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"syscall"
+	"testing"
 	"time"
 
 	dockerclient "github.com/moby/moby/client"
 
-	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
@@ -101,7 +105,7 @@ func (m *managementCluster) recordVolumes() engineResources {
 
 // cleanUp removes the management cluster at the end of a test. Leftovers of a successful test are an error.
 func (m *managementCluster) cleanUp() {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*deletionTimeout)
 	defer cancel()
 	if m.t.Failed() {
 		m.logDiagnostics()
@@ -110,8 +114,8 @@ func (m *managementCluster) cleanUp() {
 		_ = m.process.Process.Signal(syscall.SIGTERM)
 		select {
 		case <-m.exited:
-		case <-time.After(time.Minute):
-			m.t.Error("slipway up did not end within a minute after SIGTERM")
+		case <-time.After(reportTimeout):
+			m.t.Error("slipway up did not end after SIGTERM")
 		}
 	}
 	if m.id != "" && !m.t.Failed() {
@@ -123,40 +127,62 @@ func (m *managementCluster) cleanUp() {
 	if err := m.removeResources(); err != nil {
 		m.t.Errorf("clean up: %v", err)
 	}
+	if found, err := m.listResources(ctx); m.id != "" && (found.String() != "" || err != nil) {
+		m.t.Errorf("left by slipway reset: %s %v", found, err)
+	}
 	managementClusters.Delete(m)
 }
 
-// removeResources stops the management cluster and removes its resources from the container engine.
+// removeResources stops the management cluster, and removes its data and its resources in the container engine.
 func (m *managementCluster) removeResources() error {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), deletionTimeout)
 	defer cancel()
-	_, err := standalone.Down(ctx, m.home)
-	if m.id == "" {
-		return err
-	}
+	// A failed test can end during a move, in which a reset keeps the containers.
+	movedFrom := dockerclient.Filters{}.Add("label", containers.LabelMovedFrom+"="+m.id)
+	markers, err := m.engine.VolumeList(ctx, dockerclient.VolumeListOptions{Filters: movedFrom})
 	errs := []error{err}
-	found, err := m.listResources(ctx)
-	errs = append(errs, err)
-	for _, name := range found.containers {
-		_, err := m.engine.ContainerRemove(ctx, name, dockerclient.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+	for _, marker := range markers.Items {
+		_, err := m.engine.VolumeRemove(ctx, marker.Name, dockerclient.VolumeRemoveOptions{Force: true})
 		errs = append(errs, err)
 	}
-	if found, err = m.listResources(ctx); err != nil {
-		errs = append(errs, err)
+	home := m.home
+	if target, _ := os.Readlink(m.leftovers); target == "" {
+		home = m.leftovers
 	}
-	// The owner volume stays after a move, until make clean.
-	owners, err := m.engine.VolumeList(ctx, dockerclient.VolumeListOptions{Filters: dockerclient.Filters{}.Add("label", containers.LabelOwnerOf+"="+m.id)})
-	errs = append(errs, err)
-	for _, item := range owners.Items {
-		found.volumes = append(found.volumes, item.Name)
+	reset := exec.CommandContext(ctx, slipwayPath, "reset", "--yes", "--orphan")
+	reset.Env = commandEnv(home)
+	if output, err := reset.CombinedOutput(); err != nil {
+		return errors.Join(append(errs, fmt.Errorf("slipway reset: %w\n%s", err, output))...)
 	}
-	for _, name := range found.volumes {
-		_, err := m.engine.VolumeRemove(ctx, name, dockerclient.VolumeRemoveOptions{Force: true})
-		errs = append(errs, err)
+	return errors.Join(append(errs, os.RemoveAll(m.leftovers))...)
+}
+
+// homesFolder has an entry for each management cluster that runs. make clean resets those of killed tests.
+func homesFolder(t *testing.T) string {
+	t.Helper()
+	folder := envOr("SLIPWAY_E2E_HOMES", filepath.Join(repoRoot, ".cache", "homes"))
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		t.Fatal(err)
 	}
-	for _, name := range found.networks {
-		_, err := m.engine.NetworkRemove(ctx, name, dockerclient.NetworkRemoveOptions{})
-		errs = append(errs, err)
+	return folder
+}
+
+func recordHome(t *testing.T, home string) (entry string) {
+	t.Helper()
+	entry = filepath.Join(homesFolder(t), rand.Text())
+	if err := os.Symlink(home, entry); err != nil {
+		t.Fatal(err)
 	}
-	return errors.Join(errs...)
+	return entry
+}
+
+// recordID writes a data directory for containers that have none: hosts, and the machines of controllers that run as Pods.
+func recordID(t *testing.T, id string) (entry string) {
+	t.Helper()
+	entry = filepath.Join(homesFolder(t), id)
+	settings := fmt.Appendf(nil, `{"managementClusterID": %q}`, id)
+	if err := errors.Join(os.Mkdir(entry, 0o700), os.WriteFile(filepath.Join(entry, "settings.json"), settings, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	return entry
 }

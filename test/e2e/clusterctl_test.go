@@ -5,12 +5,12 @@ package e2e
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/slipway-project/slipway/internal/management/components"
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 // upstreamRelease has the objects of a release of Cluster API that would do harm. The variable is the provider's label.
@@ -47,12 +47,8 @@ func newClusterctl(m *managementCluster, template string) clusterctl {
 	dir := t.TempDir()
 	c := clusterctl{m, filepath.Join(dir, "clusterctl"), filepath.Join(dir, "clusterctl.yaml")}
 	const variable = " -X sigs.k8s.io/cluster-api/version."
-	build := exec.Command("go", "build", "-trimpath", "-o", c.program, "-ldflags", "-s -w"+variable+"gitMajor=1"+variable+"gitMinor=14"+variable+"gitVersion="+components.ClusterAPIVersion,
-		"sigs.k8s.io/cluster-api/cmd/clusterctl")
-	build.Dir, build.Env = filepath.Join(repoRoot, "test/upstream/clusterctl"), append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
-	if output, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build clusterctl: %v\n%s", err, output)
-	}
+	flags := "-ldflags=" + variable + "gitMajor=1" + variable + "gitMinor=14" + variable + "gitVersion=" + components.ClusterAPIVersion
+	m.must(programs.Build(c.program, filepath.Join(repoRoot, "test/upstream/clusterctl"), flags, "sigs.k8s.io/cluster-api/cmd/clusterctl"))
 	write := func(path, text string) {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
@@ -116,7 +112,7 @@ func TestClusterctl(t *testing.T) {
 	m.expectOutput("describe cluster plain", "plain-workers (paused)")
 	c.expect("alpha rollout resume machinedeployment/plain-workers")
 	c.expect("alpha rollout restart machinedeployment/plain-workers")
-	m.mustKubectl("", "wait", "--for=delete", strings.TrimSpace(worker), "--timeout=1m")
+	m.mustKubectl("", "wait", "--for=delete", strings.TrimSpace(worker), "--timeout=4m")
 
 	c.expect("upgrade plan", "cluster-api kube-system CoreProvider "+components.ClusterAPIVersion+" v1.14.99")
 	before := m.mustSlipway("provider", "list")

@@ -96,7 +96,7 @@ func (w *workloadCluster) etcdMembers(t *testing.T) (healthy []string, leader st
 			nodes = append(nodes, node.Name)
 		}
 	}
-	eventually(t, time.Minute, "etcd answers", func() string {
+	eventually(t, reportTimeout, "etcd answers", func() string {
 		view, err := connections.Etcd(t.Context(), w.key, nodes)
 		if err != nil {
 			return err.Error()
@@ -120,7 +120,7 @@ func (w *workloadCluster) etcdMembers(t *testing.T) (healthy []string, leader st
 // expectVoters waits until etcd has this number of members, all of them healthy voters.
 func (w *workloadCluster) expectVoters(t *testing.T, want int) {
 	t.Helper()
-	eventually(t, time.Minute, fmt.Sprintf("etcd has %d healthy voters and no other members", want), func() string {
+	eventually(t, reportTimeout, fmt.Sprintf("etcd has %d healthy voters and no other members", want), func() string {
 		healthy, _, problems := w.etcdMembers(t)
 		if len(healthy) != want || len(problems) > 0 {
 			return fmt.Sprintf("healthy: %v, not healthy: %v", healthy, problems)
@@ -154,7 +154,7 @@ func (w *workloadCluster) killMachine(t *testing.T, machine string) {
 	if _, err := w.management.engine.ContainerRemove(t.Context(), name, dockerclient.ContainerRemoveOptions{Force: true, RemoveVolumes: true}); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("killed Machine %s (container %s)", machine, name)
+	logf(t, "killed Machine %s (container %s)", machine, name)
 }
 
 // waitForReplacement waits until killed Machines are deleted and the cluster is complete again.
@@ -175,13 +175,13 @@ func (w *workloadCluster) pauseMachine(t *testing.T, machine string, duration ti
 	t.Helper()
 	name := w.containerName(t, machine)
 	// runc sometimes fails on a busy host with cgroups v1.
-	eventually(t, 10*time.Second, "the container is paused", func() string {
+	eventually(t, reportTimeout, "the container is paused", func() string {
 		if _, err := w.management.engine.ContainerPause(t.Context(), name, dockerclient.ContainerPauseOptions{}); err != nil {
 			return err.Error()
 		}
 		return ""
 	})
-	t.Logf("paused Machine %s for %s", machine, duration)
+	logf(t, "paused Machine %s for %s", machine, duration)
 	time.Sleep(duration)
 	// If the controllers had resumed it, the pause would have been too short.
 	paused, err := w.management.engine.ContainerInspect(t.Context(), name, dockerclient.ContainerInspectOptions{})

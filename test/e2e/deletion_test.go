@@ -11,9 +11,8 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
-// TestDeleteDuringCreation deletes clusters at several points of their creation.
-func TestDeleteDuringCreation(t *testing.T) {
-	m := startManagementCluster(t)
+// testDeleteDuringCreation deletes clusters at several points of their creation.
+func (m *managementCluster) testDeleteDuringCreation(t *testing.T) {
 	before := m.mustListObjects()
 	points := []struct {
 		name  string
@@ -45,7 +44,7 @@ func TestDeleteDuringCreation(t *testing.T) {
 			m.mustSlipway("create", "cluster", key.Name, "--kubernetes-version", version, "--worker-machine-count", "1")
 			eventually(t, creationTimeout, point.name, func() string { return point.problem(key) })
 			m.recordVolumes()
-			m.mustSlipway("delete", "cluster", key.Name, "--wait=2m")
+			m.mustSlipway("delete", "cluster", key.Name, "--wait=4m")
 			m.expectNothingLeft(append(before, defaultResourceSet))
 		}
 	}

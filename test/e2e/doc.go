@@ -7,18 +7,17 @@
 // its end it fails if it has left anything behind. The tests import names, types and clients from Slipway's packages, but
 // no controllers.
 //
+// make e2e runs the stories TestTalk, TestSurvival, TestManifests, TestHosts and TestProvider. The steps of a story share its
+// clusters, and also run alone: make e2e RUN=TestTalk/pool. A new feature adds a step. All other tests belong to the shards in
+// test/checks.yaml. Tests assert order and results, and only log durations.
+//
 // The tests run if SLIPWAY_TEST_E2E is set. They need a container engine, the images slipway/node:<version> and
 // slipway/haproxy, and the Kubernetes binaries that "slipway image build" leaves in the cache. Other variables:
 //
 //	SLIPWAY_E2E_VERSION       Kubernetes version of the clusters (default: the newest)
 //	SLIPWAY_E2E_TALK_VERSION  version for the manifests of examples/talk (default: SLIPWAY_E2E_VERSION)
-//	SLIPWAY_E2E_KILLS         number of kills in TestKill (default 20)
-//	SLIPWAY_E2E_SEED          seed of TestKill, TestMoveFaults and the pivots (default: a new one, which the test logs)
-//	SLIPWAY_E2E_UPGRADE       if set, run the long tests too: upgrades to the next minor version, faults during rollouts and moves, five
-//	                          control planes, lost quorum, clusterctl, the Dev kinds, a node image like kind's, and a cluster that cloud-init bootstraps;
-//	                          "make e2e-long" sets it, and builds the images of both versions first
-//	SLIPWAY_E2E_HOSTS         if set, run the long tests on hosts too; "make e2e-hosts" sets it. Package testhosts describes the hosts
-//	SLIPWAY_E2E_PIVOT         if set, run the pivots on containers and on hosts too; "make e2e-pivot" sets it
-//	SLIPWAY_E2E_PROGRAM       the slipway under test (default: built from this checkout)
-//	SLIPWAY_E2E_IDS           file to which each management cluster's id and data directory are appended (default: none)
+//	SLIPWAY_E2E_SEED          seed of the kills (default: a new one, which the test logs)
+//	SLIPWAY_E2E_LONG          if set, run the tests of the shards too; some need the images of the version before
+//	SLIPWAY_E2E_HOMES         folder that lists the running management clusters for make clean (default: .cache/homes)
+//	SLIPWAY_TEST_PROGRAM      the slipway under test (default: built from this checkout)
 package e2e

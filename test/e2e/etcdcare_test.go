@@ -43,7 +43,7 @@ func TestEtcdCare(t *testing.T) {
 		return ""
 	})
 	t.Logf("writes were refused for %s", time.Since(began).Round(time.Second))
-	eventually(t, time.Minute, "the care is recorded and the warning has ended", func() string {
+	eventually(t, reportTimeout, "the care is recorded and the warning has ended", func() string {
 		got := m.kubectl("", "get", "kubeadmcontrolplanes", "-o", "jsonpath={.items[0].metadata.annotations} {.items[0].status.conditions}").stdout
 		if !containsAll(got, []string{"compacted", "defragmentations", "cleared"}) || strings.Contains(got, "EtcdSpaceLow") {
 			return "the control plane has " + got

@@ -37,9 +37,7 @@ func TestLoseTwoOfFive(t *testing.T) {
 // TestFaultsDuringRollouts causes one fault in each of several rollouts of a control plane.
 func TestFaultsDuringRollouts(t *testing.T) {
 	skipUnlessLongEnabled(t)
-	m := newManagementCluster(t)
-	m.startForeground()
-	m.waitUntilReady()
+	m := startInForeground(t)
 	key := keyOf("faults")
 	m.mustSlipway("create", "cluster", key.Name, "--kubernetes-version", talkFrom, "--control-plane-machine-count", "3", "--worker-machine-count", "1", "--wait")
 	w := m.waitForCluster(key, 3, 1)
@@ -68,7 +66,7 @@ func TestFaultsDuringRollouts(t *testing.T) {
 	})
 	m.step("etcd leader killed", func(t *testing.T) {
 		m.mustSlipway("rollout", "restart", controlPlane)
-		eventually(t, time.Minute, "the rollout has started", func() string {
+		eventually(t, reportTimeout, "the rollout has started", func() string {
 			if got := len(w.machineNames(t, true)); got < 4 {
 				return fmt.Sprintf("%d Machines", got)
 			}

@@ -30,26 +30,19 @@ type hostPool struct {
 	before map[string]testhosts.State
 }
 
-func skipUnlessHostsEnabled(t *testing.T) {
-	t.Helper()
-	skipUnlessEnabled(t)
-	if os.Getenv(enableHostsVariable) == "" {
-		t.Skipf("takes many minutes: set %s=1", enableHostsVariable)
-	}
-}
-
 // newHostPool boots hosts while the management cluster starts in the foreground, and adds none of them.
 func newHostPool(t *testing.T, hosts ...*testhosts.Host) *hostPool {
 	t.Helper()
 	skipUnlessEnabled(t)
 	network := testhosts.NewNetwork()
-	recordID(t, network.ID, "")
+	leftovers := recordID(t, network.ID)
 	hostNetworks.Store(network, nil)
 	t.Cleanup(func() {
 		if err := network.Remove(); err != nil {
 			t.Errorf("remove the hosts: %v", err)
 		}
 		hostNetworks.Delete(network)
+		_ = os.RemoveAll(leftovers)
 	})
 	p := &hostPool{managementCluster: newManagementCluster(t), network: network, before: map[string]testhosts.State{}}
 	p.hosts = map[string]*testhosts.Host{}
@@ -190,7 +183,7 @@ func (p *hostPool) expectAsBefore(host *testhosts.Host) {
 	p.t.Helper()
 	p.waitForHost(host, hostsv1.HostAvailable)
 	// The check of a free host may run at the same time.
-	eventually(p.t, time.Minute, fmt.Sprintf("the %d lines that describe %s are as before", len(p.before[host.Name]), host.Name), func() string {
+	eventually(p.t, reportTimeout, fmt.Sprintf("the %d lines that describe %s are as before", len(p.before[host.Name]), host.Name), func() string {
 		state, err := host.State(p.t.Context())
 		if err != nil {
 			return err.Error()

@@ -45,7 +45,7 @@ var hostFaults = []struct {
 
 // TestHostsFaults gives a host real faults, first while it is free, then on its way to a node.
 func TestHostsFaults(t *testing.T) {
-	skipUnlessHostsEnabled(t)
+	skipUnlessLongEnabled(t)
 	host, clone := &testhosts.Host{Name: "faulty"}, &testhosts.Host{Name: "clone"}
 	p := newHostPool(t, host, clone)
 	p.add(nil, host)
@@ -111,7 +111,7 @@ func (m *managementCluster) expectFinding(host *testhosts.Host, message, remedy 
 		m.t.Errorf("want an error with %q and %q, got %s", message, remedy, got)
 		return
 	}
-	m.t.Log(got)
+	logf(m.t, "%s", got)
 }
 
 // waitForHostMachine waits until the conditions of the only HostMachine contain all parts.
@@ -126,7 +126,7 @@ func (p *hostPool) waitForHostMachine(parts ...string) {
 		if !containsAll(text, parts) {
 			return text
 		}
-		p.t.Log(text)
+		logf(p.t, "%s", text)
 		return ""
 	})
 }

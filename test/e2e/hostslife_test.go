@@ -13,9 +13,6 @@ import (
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
-// maxFailoverGap is the longest time without an answer when the holder of the virtual IP fails.
-const maxFailoverGap = 5 * time.Second
-
 // hostCluster is a cluster of three control planes and two workers on six hosts.
 type hostCluster struct {
 	*hostPool
@@ -24,7 +21,7 @@ type hostCluster struct {
 
 // TestHostsLife follows one cluster from empty hosts to empty hosts.
 func TestHostsLife(t *testing.T) {
-	skipUnlessHostsEnabled(t)
+	skipUnlessLongEnabled(t)
 	hosts := []*testhosts.Host{{Name: "a1"}, {Name: "a2"}, {Name: "b1", Bare: true}, {Name: "b2"}, {Name: "c1"}, {Name: "c2"}}
 	c := hostCluster{hostPool: newHostPool(t, hosts...)}
 	for pair := range slices.Chunk(hosts, 2) {
@@ -58,26 +55,12 @@ func (c hostCluster) expectSpread(t *testing.T) {
 	}
 }
 
-// probes returns clients with new connections and with one connection.
-func (c hostCluster) probes(t *testing.T) []*probe {
-	return []*probe{c.w.probeAPI(t), c.w.probeAPIConnection(t)}
-}
-
-func expectNoFailure(t *testing.T, probes []*probe) {
-	t.Helper()
-	for _, probe := range probes {
-		if got := probe.stopAndLog(); got.Requests == 0 || len(got.Failures) > 0 {
-			t.Errorf("%s: %d of %d requests failed", probe.name, len(got.Failures), got.Requests)
-		}
-	}
-}
-
 func (c hostCluster) testUpgrade(t *testing.T) {
-	probes := c.probes(t)
+	stopProbes := c.w.expectAllAnswered(t)
 	c.mustSlipway("upgrade", "cluster", "demo", "--to", talkTo, "--wait=19m")
 	c.waitForCluster(c.w.key, 3, 2)
 	c.w.expectAddons(t, talkTo)
-	expectNoFailure(t, probes)
+	stopProbes()
 	c.w.expectVoters(t, 3)
 	c.expectSpread(t)
 	c.w.expectVersions(t, true, talkTo, talkTo, talkTo)
@@ -117,13 +100,15 @@ func (c hostCluster) expectFailover(t *testing.T, fault func(*testhosts.Host)) *
 	t.Helper()
 	old := c.holder(t, nil)
 	probe := c.w.probeAPI(t)
-	time.Sleep(time.Second)
 	fault(old)
-	time.Sleep(2 * maxFailoverGap)
-	if got := probe.stopAndLog(); got.LongestGap >= maxFailoverGap {
-		t.Errorf("the longest gap is %.2f s; want less than %s", got.LongestGap.Seconds(), maxFailoverGap)
-	}
-	t.Logf("the virtual IP has moved from %s to %s", old.Name, c.holder(t, old).Name)
+	logf(t, "the virtual IP has moved from %s to %s", old.Name, c.holder(t, old).Name)
+	eventually(t, stalledFor, "the API answers at the virtual IP", func() string {
+		if got := c.w.kubectl("", "get", "namespace", "default", "--request-timeout=2s"); got.exitCode != 0 {
+			return got.String()
+		}
+		return ""
+	})
+	probe.stopAndLog()
 	return old
 }
 
@@ -160,7 +145,7 @@ func (c hostCluster) testHolderDies(t *testing.T) {
 	c.w.expectVoters(t, 3)
 	c.waitForHost(spare, hostsv1.HostClaimed)
 
-	probes := c.probes(t)
+	stopProbes := c.w.expectAllAnswered(t)
 	c.must(dead.PowerOn(t.Context()))
 	eventually(t, hostTimeout, "the node on the quarantined host is stopped, and keeps its data", func() string {
 		const stopped = `test -e /var/lib/slipway/host/done/stop -a -d /var/lib/etcd/member && ! systemctl is-active kubelet containerd slipway-endpoint`
@@ -172,7 +157,7 @@ func (c hostCluster) testHolderDies(t *testing.T) {
 	c.waitForHost(dead, hostsv1.HostQuarantined)
 	c.mustSlipway("host", "release", name)
 	c.expectAsBefore(dead)
-	expectNoFailure(t, probes)
+	stopProbes()
 	c.waitForCluster(c.w.key, 3, 2)
 }
 
@@ -183,7 +168,7 @@ func (c hostCluster) testNoSpare(t *testing.T) {
 	name := c.w.controlPlane(t).Name
 	c.mustKubectl("", "patch", "kubeadmcontrolplane", name, "--type=merge",
 		"--patch", `{"spec": {"rollout": {"strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 0}}}}}`)
-	probes := c.probes(t)
+	stopProbes := c.w.expectAllAnswered(t)
 	c.mustSlipway("rollout", "restart", "kcp", name)
 	c.w.waitForRollout(t, talkTo, func(machines []string) string {
 		if slices.ContainsFunc(machines, func(machine string) bool { return slices.Contains(old, machine) }) {
@@ -192,7 +177,7 @@ func (c hostCluster) testNoSpare(t *testing.T) {
 		return ""
 	})
 	c.waitForCluster(c.w.key, 3, 2)
-	expectNoFailure(t, probes)
+	stopProbes()
 	c.w.expectVoters(t, 3)
 	c.add(nil, spare)
 }

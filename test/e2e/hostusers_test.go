@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -41,9 +40,10 @@ spec:
   - {name: config, configMap: {name: own-users}}
 `
 
-// TestHostUsers creates a cluster by the command, with Pods in the node's and in their own user namespace. test/engine runs it on
+// TestHostUsers creates a cluster by the command, with Pods in the node's and in their own user namespace. Its shard runs it on
 // engines with other settings.
 func TestHostUsers(t *testing.T) {
+	skipUnlessLongEnabled(t)
 	m := startManagementCluster(t)
 	before := m.mustListObjects()
 	m.mustSlipway("create", "cluster", "users", "--worker-machine-count", "1", "--kubernetes-version", version)
@@ -63,7 +63,7 @@ func (w *workloadCluster) testHostUsers(t *testing.T) {
 		}
 	}
 	w.mustKubectl(t, fmt.Sprintf(ownUsersManifest, w.imageInNodes(t, "registry.k8s.io/coredns/coredns:")), "apply", "-f", "-")
-	if got := w.kubectl("", "wait", "--for=condition=Ready", "pod/own-users", "--timeout=1m"); got.exitCode != 0 {
+	if got := w.kubectl("", "wait", "--for=condition=Ready", "pod/own-users", "--timeout=4m"); got.exitCode != 0 {
 		t.Fatalf("%s\n%s", got, w.kubectl("", "describe", "pod/own-users"))
 	}
 	pod := w.runningPods(t, "own-users")[0]
@@ -80,12 +80,12 @@ func (w *workloadCluster) testHostUsers(t *testing.T) {
 		}
 		services[key.Name] = netip.MustParseAddr(service.Spec.ClusterIP)
 	}
-	eventually(t, 30*time.Second, "the Pod resolves kubernetes.default", func() string {
+	eventually(t, reportTimeout, "the Pod resolves kubernetes.default", func() string {
 		found, err := w.resolveFromPod(t, pod, services["kube-dns"], "kubernetes.default.svc.cluster.local.")
 		if err != nil || found != services["kubernetes"] {
 			return fmt.Sprintf("found %s, %v; want %s", found, err, services["kubernetes"])
 		}
 		return ""
 	})
-	w.mustKubectl(t, "", "delete", "pod/own-users", "configmap/own-users", "--timeout=1m")
+	w.mustKubectl(t, "", "delete", "pod/own-users", "configmap/own-users", "--timeout=4m")
 }

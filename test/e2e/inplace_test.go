@@ -97,7 +97,7 @@ func (w *workloadCluster) awaitMachines(t *testing.T, goal string, mayFail bool,
 			record, before := inplace.RecordOf(&machine), last[machine.Name]
 			if last[machine.Name] = record; record != before {
 				changed = time.Now()
-				t.Logf("%5.1f s %s: %s %s %s", time.Since(start).Seconds(), machine.Name, record.Step, record.Detail, record.Problem)
+				logf(t, "%5.1f s %s: %s %s %s", time.Since(start).Seconds(), machine.Name, record.Step, record.Detail, record.Problem)
 			}
 			if record.Problem != "" && before.Problem == "" && before.Active() && !mayFail {
 				output, err := w.exec(t, machine.Status.NodeRef.Name, "journalctl --no-pager --lines=60 --unit="+access.UpdateUnit)

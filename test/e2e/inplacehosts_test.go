@@ -5,7 +5,6 @@ package e2e
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/slipway-project/slipway/test/testhosts"
 )
@@ -24,15 +23,11 @@ func newFullPool(t *testing.T) (*hostPool, *workloadCluster) {
 
 func (w *workloadCluster) upgradeFullPool(t *testing.T) {
 	expectSame := w.markMachines(t)
-	probes := []*probe{w.probeAPI(t), w.probeAPIConnection(t)}
+	stopProbes := w.expectAllAnswered(t)
 	w.management.mustSlipway("upgrade", "cluster", w.key.Name, "--to", talkTo, "--in-place", "--wait=15m")
 	w.awaitUpdated(t, hasKubelet(talkTo))
 	w.expectAddons(t, talkTo)
-	for _, probe := range probes {
-		if got := probe.stopAndLog(); got.Requests == 0 || len(got.Failures) > 0 || got.LongestGap > time.Second {
-			t.Errorf("%s: want no failed request, and no gap over a second", probe.name)
-		}
-	}
+	stopProbes()
 	w.management.waitForCluster(w.key, 3, 2)
 	w.expectVersions(t, true, talkTo, talkTo, talkTo)
 	w.expectVersions(t, false, talkTo, talkTo)
@@ -45,7 +40,7 @@ func (w *workloadCluster) upgradeFullPool(t *testing.T) {
 
 // TestHostsInPlace upgrades a cluster without a spare host, changes its files, and returns the hosts as they were.
 func TestHostsInPlace(t *testing.T) {
-	skipUnlessHostsEnabled(t)
+	skipUnlessLongEnabled(t)
 	pool, w := newFullPool(t)
 	pool.step("upgrade", w.upgradeFullPool)
 	pool.step("pods", func(t *testing.T) { w.testPods(t, 2) })
@@ -62,7 +57,7 @@ func TestHostsInPlace(t *testing.T) {
 
 // TestPivotInPlace is that upgrade in a cluster that manages itself.
 func TestPivotInPlace(t *testing.T) {
-	skipUnlessPivotsEnabled(t)
+	skipUnlessLongEnabled(t)
 	pool, w := newFullPool(t)
 	p := pivotTest{own: newManagementCluster(t)}
 	p.own.hosts = pool.hosts

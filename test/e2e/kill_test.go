@@ -14,25 +14,49 @@ import (
 	"time"
 
 	dockerclient "github.com/moby/moby/client"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
-// TestKill creates, scales and deletes clusters, and meanwhile kills and restarts the management process at random times.
-// The results must be the same as without kills.
+// TestSurvival takes one cluster through kills of the management process and of its machines, a recovery and an update in place.
+func TestSurvival(t *testing.T) {
+	k := newKillTest(t)
+	// A step that runs alone creates the cluster without kills.
+	cluster := lazily(func() *workloadCluster {
+		if _, err := k.getObject("Cluster", k.key); err != nil {
+			k.createCluster()
+		}
+		return k.waitForCluster(k.key, 1, 1)
+	})
+	withSnapshots := lazily(func() *recoveryTest {
+		k.mustKubectl(fmt.Sprintf(healthChecks, k.key.Name), "apply", "-f", "-")
+		return cluster().addSnapshots(k.folderStore(), 1)
+	})
+	var retained []string
+
+	k.stage("killed during the creation", k.testCreation)
+	k.stage("killed while scaling", func(*testing.T) { k.testScaling(cluster()) })
+	k.stopWatching() // it would take processor time from the other steps
+	k.stage("availability", func(t *testing.T) { cluster().testAvailability(t) })
+	k.step("settled", func(t *testing.T) { cluster().testSettled(t) })
+	k.stage("recovery", func(t *testing.T) { withSnapshots().testRecover(t) })
+	k.stage("update in place", func(t *testing.T) {
+		withSnapshots().testInPlace(t)
+		retained = []string{"KubeadmConfigTemplate default/mistake", "KubeadmConfigTemplate default/corrected"}
+	})
+	cluster()
+	k.testDeletion(retained)
+}
+
+// TestKill repeats the kills of TestSurvival at other points.
 func TestKill(t *testing.T) {
-	kills := envInt(t, "SLIPWAY_E2E_KILLS", 20)
-	seed := envInt(t, "SLIPWAY_E2E_SEED", int(time.Now().UnixNano()%1_000_000))
-	t.Logf("%d kills; repeat the test with SLIPWAY_E2E_SEED=%d", kills, seed)
-	k := &killTest{managementCluster: newManagementCluster(t), random: rand.New(rand.NewPCG(uint64(seed), 0)), remaining: kills}
-	k.startForeground()
-	k.waitUntilReady()
-	before := k.mustListObjects()
-	stop := k.watchForDuplicates()
-	defer stop()
-	for round := 1; k.remaining > 0; round++ {
-		t.Logf("round %d: %d kills remain", round, k.remaining)
-		k.runLifecycle(before)
+	skipUnlessLongEnabled(t)
+	k := newKillTest(t)
+	for range 4 {
+		k.testCreation(t)
+		k.testScaling(k.waitForCluster(k.key, 1, 1))
+		k.testDeletion(nil)
 	}
 }
 
@@ -46,62 +70,101 @@ func envInt(t *testing.T, name string, defaultValue int) int {
 	return n
 }
 
-// killTest is a management cluster whose process is killed a number of times.
+// killTest is a management cluster whose process is killed and restarted. The results must be the same as without kills.
 type killTest struct {
 	*managementCluster
-	random    *rand.Rand
-	remaining int
+	key    client.ObjectKey
+	random *rand.Rand
+	// empty are the objects of the management cluster before the first cluster.
+	empty        []string
+	stopWatching func()
 }
 
-// runLifecycle creates, scales and deletes one cluster. killDuring gets the usual duration of each step, so that kills occur at any time
-// of it. The longest step has two kills, because repeated steps must not create duplicates.
-func (k *killTest) runLifecycle(before []string) {
-	k.t.Helper()
-	key := keyOf("killed")
-	k.mustSlipway("create", "cluster", key.Name, "--kubernetes-version", version, "--worker-machine-count", "1")
-	k.killDuring("create", 25*time.Second)
-	k.killDuring("create", 15*time.Second)
-	w := k.waitForCluster(key, 1, 1)
-
-	k.mustKubectl("", "scale", "machinedeployment", key.Name+"-workers", "--replicas=2")
-	k.killDuring("scale up", 12*time.Second)
-	k.waitForCluster(key, 1, 2)
-
-	k.mustKubectl("", "scale", "machinedeployment", key.Name+"-workers", "--replicas=1")
-	k.killDuring("scale down", 4*time.Second)
-	k.waitForCluster(key, 1, 1)
-	k.expectConsistent(w)
-
-	k.recordVolumes()
-	k.mustKubectl("", "delete", "cluster", key.Name, "--wait=false")
-	k.killDuring("delete", 6*time.Second)
-	resourceSets := slices.DeleteFunc(k.mustListObjects(), func(name string) bool { return !strings.HasPrefix(name, "ClusterResourceSet ") })
-	k.expectNothingLeft(slices.Concat(before, resourceSets))
+func newKillTest(t *testing.T) *killTest {
+	t.Helper()
+	m := startInForeground(t)
+	k := &killTest{managementCluster: m, key: keyOf("demo"), random: seededRandom(t), empty: m.mustListObjects(), stopWatching: m.watchForDuplicates()}
+	t.Cleanup(k.stopWatching)
+	return k
 }
 
-// killDuring kills and restarts the management process at a random time within the duration of a step. In one of four cases
-// it kills the new process too, while that starts. Without remaining kills it does nothing.
-func (k *killTest) killDuring(step string, duration time.Duration) {
-	k.t.Helper()
-	if k.remaining == 0 {
-		return
-	}
-	k.killWithin(step, duration)
+func seededRandom(t *testing.T) *rand.Rand {
+	t.Helper()
+	seed := envInt(t, "SLIPWAY_E2E_SEED", int(time.Now().UnixNano()%1_000_000))
+	logf(t, "repeat the test with SLIPWAY_E2E_SEED=%d", seed)
+	return rand.New(rand.NewPCG(uint64(seed), 0))
+}
+
+func (k *killTest) createCluster() {
+	k.mustSlipway("create", "cluster", k.key.Name, "--kubernetes-version", version, "--worker-machine-count", "1")
+}
+
+// testCreation kills twice, because repeated steps must not create duplicates, and once more during a start.
+func (k *killTest) testCreation(t *testing.T) {
+	k.killAfterAction("create", creationActions, k.createCluster)
 	k.startForeground()
-	if k.remaining > 0 && k.random.IntN(4) == 0 {
-		k.killWithin(step+", while starting", 5*time.Second)
-		k.startForeground()
-	}
 	k.waitUntilReady()
+	role := []containers.Role{containers.RoleControlPlane, containers.RoleWorker}[k.random.IntN(2)]
+	eventually(t, creationTimeout, "kubeadm has started on a machine with role "+string(role), func() string { return k.bootstrapProblem(role) })
+	k.kill()
+
+	k.startForeground()
+	time.Sleep(time.Duration(k.random.Int64N(int64(3 * time.Second)))) // any point of a start will do
+	k.kill()
+	k.startForeground()
+	k.waitUntilReady()
+	k.waitForCluster(k.key, 1, 1)
 }
 
-func (k *killTest) killWithin(step string, duration time.Duration) {
+// bootstrapProblem is empty once kubeadm has started. Unlike its process, its files cannot be missed.
+func (k *killTest) bootstrapProblem(role containers.Role) string {
+	found, err := k.docker.Machines(k.t.Context(), k.key)
+	for _, machine := range found {
+		if machine.Role != role {
+			continue
+		}
+		if got, err := k.docker.Exec(k.t.Context(), machine.Key, []string{"test", "-e", "/etc/kubernetes/pki/ca.crt"}, nil); err == nil && got.ExitCode == 0 {
+			return ""
+		}
+	}
+	return fmt.Sprintf("none of %d containers has its files (%v)", len(found), err)
+}
+
+func (k *killTest) testScaling(w *workloadCluster) {
+	for _, step := range []struct{ workers, actions int }{{2, scaleUpActions}, {1, scaleDownActions}} {
+		replicas := fmt.Sprint("--replicas=", step.workers)
+		k.killAfterAction("scale "+replicas, step.actions, func() { k.mustKubectl("", "scale", "machinedeployment", k.key.Name+"-workers", replicas) })
+		k.startForeground()
+		k.waitUntilReady()
+		k.waitForCluster(k.key, 1, step.workers)
+	}
+	k.expectConsistent(w)
+}
+
+func (k *killTest) testDeletion(retained []string) {
+	k.recordVolumes()
+	k.killAfterAction("delete", deletionActions, func() { k.mustKubectl("", "delete", "cluster", k.key.Name, "--wait=false") })
+	k.startForeground()
+	k.waitUntilReady()
+	k.expectNothingLeft(slices.Concat(k.empty, retained, []string{defaultResourceSet}))
+}
+
+// Each change needs more actions of the controllers than these, so that work remains after a kill.
+const creationActions, scaleUpActions, scaleDownActions, deletionActions = 20, 6, 4, 10
+
+// killAfterAction makes a change, and kills the management process after a random one of the first actions that follow. Unlike a
+// time, this lies within the change on a machine of any speed.
+func (k *killTest) killAfterAction(name string, actions int, change func()) {
 	k.t.Helper()
-	delay := time.Duration(k.random.Int64N(int64(duration)))
-	time.Sleep(delay)
+	before, chosen := len(k.actionLines(k.t)), 1+k.random.IntN(actions)
+	change()
+	for deadline := time.Now().Add(creationTimeout); len(k.actionLines(k.t)) < before+chosen; time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			k.t.Fatalf("%s: the controllers have taken fewer than %d actions", name, chosen)
+		}
+	}
 	k.kill()
-	k.remaining--
-	k.t.Logf("killed %.2f s after the start of: %s", delay.Seconds(), step)
+	logf(k.t, "%s: killed after action %d: %s", name, chosen, k.actionLines(k.t)[before+chosen-1])
 }
 
 // expectConsistent checks the number of objects, orphans and taints, which waitForCluster ignores.
@@ -126,7 +189,7 @@ func (k *killTest) expectConsistent(w *workloadCluster) {
 		k.t.Errorf("orphans in the container engine: %+v, %v", orphans, err)
 	}
 	// Kubernetes removes the not-ready taint shortly after a node is Ready.
-	eventually(k.t, 30*time.Second, "workers have no taints", func() string {
+	eventually(k.t, reportTimeout, "workers have no taints", func() string {
 		for _, node := range w.nodes(k.t) {
 			if taints := node.Spec.Taints; !isControlPlaneNode(node) && len(taints) > 0 {
 				return fmt.Sprintf("node %s has taints %v", node.Name, taints)
@@ -163,7 +226,7 @@ func (m *managementCluster) watchForDuplicates() (stop func()) {
 					machine = "load balancer of " + item.Labels[containers.LabelCluster]
 				}
 				if other := idOf[machine]; other != "" && other != item.ID {
-					m.t.Errorf("two containers for %s: %s and %s", machine, other, item.ID)
+					m.test.Errorf("two containers for %s: %s and %s", machine, other, item.ID)
 				}
 				idOf[machine] = item.ID
 			}

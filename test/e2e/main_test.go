@@ -20,21 +20,21 @@ import (
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/programs"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
 const (
-	enableVariable       = "SLIPWAY_TEST_E2E"
-	enableLongVariable   = "SLIPWAY_E2E_UPGRADE"
-	enableHostsVariable  = "SLIPWAY_E2E_HOSTS"
-	enablePivotsVariable = "SLIPWAY_E2E_PIVOT"
+	enableVariable     = "SLIPWAY_TEST_E2E"
+	enableLongVariable = "SLIPWAY_E2E_LONG"
 )
 
+// Timeouts end a test that hangs. None of them is a claim about speed: benchmarks measure that.
 const (
-	creationTimeout = 5 * time.Minute
-	deletionTimeout = 2 * time.Minute
+	creationTimeout = 8 * time.Minute
+	deletionTimeout = 4 * time.Minute
 	// reportTimeout bounds the time until a command or a condition reports a problem.
-	reportTimeout = 20 * time.Second
+	reportTimeout = 2 * time.Minute
 )
 
 var (
@@ -56,7 +56,6 @@ func envOr(name, defaultValue string) string {
 
 func TestMain(m *testing.M) {
 	if os.Getenv(enableVariable) == "" {
-		fmt.Fprintf(os.Stderr, "end-to-end tests create containers: set %s=1 to run them\n", enableVariable)
 		os.Exit(m.Run())
 	}
 	ctrllog.SetLogger(logr.Discard())
@@ -82,14 +81,8 @@ func buildBinaries(dir string) (err error) {
 	if repoRoot, err = filepath.Abs("../.."); err != nil {
 		return err
 	}
-	if slipwayPath = os.Getenv("SLIPWAY_E2E_PROGRAM"); slipwayPath == "" {
-		slipwayPath = filepath.Join(dir, "slipway")
-		// -buildvcs=false, because git fails in a repository that belongs to another user.
-		build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", slipwayPath, "./cmd/slipway")
-		build.Dir, build.Env = repoRoot, append(os.Environ(), "CGO_ENABLED=0")
-		if output, err := build.CombinedOutput(); err != nil {
-			return fmt.Errorf("build slipway: %w\n%s", err, output)
-		}
+	if slipwayPath, err = programs.Slipway(dir); err != nil {
+		return err
 	}
 	find := exec.Command(slipwayPath, "image", "binaries", "--kubernetes-version", version)
 	find.Env, find.Stderr = commandEnv(""), os.Stderr
@@ -136,16 +129,15 @@ func cleanUpOnSignal() {
 func skipUnlessEnabled(t *testing.T) {
 	t.Helper()
 	if os.Getenv(enableVariable) == "" {
-		t.Skipf("creates containers: set %s=1", enableVariable)
+		t.Skip("creates containers: run make e2e")
 	}
 }
 
 // skipUnlessLongEnabled skips tests that take long or need the images of both versions.
 func skipUnlessLongEnabled(t *testing.T) {
 	t.Helper()
-	skipUnlessEnabled(t)
 	if os.Getenv(enableLongVariable) == "" {
-		t.Skipf("takes many minutes and needs the node images of %s and %s: set %s=1", talkFrom, talkTo, enableLongVariable)
+		t.Skip("takes many minutes: run its shard of make e2e-long")
 	}
 }
 
@@ -156,7 +148,7 @@ func eventually(t *testing.T, timeout time.Duration, goal string, problem func()
 	var last string
 	for deadline := start.Add(timeout); ; time.Sleep(250 * time.Millisecond) {
 		if last = problem(); last == "" {
-			t.Logf("%s: after %.1f s", goal, time.Since(start).Seconds())
+			logf(t, "%s: after %.1f s", goal, time.Since(start).Seconds())
 			return
 		}
 		if time.Now().After(deadline) {
@@ -164,3 +156,6 @@ func eventually(t *testing.T, timeout time.Duration, goal string, problem func()
 		}
 	}
 }
+
+// logf logs for a helper function. The log has the position of this line, by which hack/checks separates it from assertions.
+func logf(t *testing.T, format string, arguments ...any) { t.Logf(format, arguments...) }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -37,10 +38,15 @@ import (
 
 // managementCluster is the management cluster of one test.
 type managementCluster struct {
-	t    *testing.T
-	home string
-	id   string
-	api  client.Client
+	// t is the running step, and test the whole test.
+	t, test *testing.T
+	home    string
+	id      string
+	// leftovers is the data directory by which slipway reset finds its containers.
+	leftovers string
+	// env has further variables for commands.
+	env []string
+	api client.Client
 	// docker finds the containers of machines; engine is the client of the container engine itself.
 	docker *containers.Client
 	engine *dockerclient.Client
@@ -58,7 +64,8 @@ type managementCluster struct {
 func newManagementCluster(t *testing.T) *managementCluster {
 	t.Helper()
 	skipUnlessEnabled(t)
-	m := &managementCluster{t: t, home: t.TempDir()}
+	m := &managementCluster{t: t, test: t, home: t.TempDir()}
+	m.leftovers = recordHome(t, m.home)
 	engine, err := dockerclient.New(dockerclient.FromEnv)
 	if err != nil {
 		t.Fatal(err)
@@ -101,31 +108,15 @@ func (m *managementCluster) connectTo(kubeconfig, id string) {
 			m.t.Fatal(err)
 		}
 		id = string(namespace.UID)
+		m.must(os.Remove(m.leftovers))
+		m.leftovers = recordID(m.test, id)
 	}
 	m.id = id
-	recordID(m.t, m.id, m.home)
 	docker, err := containers.New(m.t.Context(), containers.Options{ManagementID: m.id, Isolated: true, Logger: logr.Discard()})
 	if err != nil {
 		m.t.Fatal(err)
 	}
 	m.docker = docker
-}
-
-// recordID appends the id and the data directory to a file, by which a script can find leftovers of killed tests.
-func recordID(t *testing.T, id, home string) {
-	t.Helper()
-	path := os.Getenv("SLIPWAY_E2E_IDS")
-	if path == "" {
-		return
-	}
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, err = fmt.Fprintln(file, id, home)
-	if err := errors.Join(err, file.Close()); err != nil {
-		t.Fatal(err)
-	}
 }
 
 func newClient(t *testing.T, kubeconfig string) client.Client {
@@ -149,19 +140,6 @@ func newClient(t *testing.T, kubeconfig string) client.Client {
 		t.Fatal(err)
 	}
 	return c
-}
-
-// step runs a subtest. The test continues if it fails.
-func (m *managementCluster) step(name string, run func(*testing.T)) {
-	parent := m.t
-	defer func() { m.t = parent }()
-	parent.Run(name, func(t *testing.T) {
-		m.t = t
-		run(t)
-		if t.Failed() {
-			m.logDiagnostics()
-		}
-	})
 }
 
 // result is the result of a command.
@@ -209,7 +187,7 @@ func (m *managementCluster) run(extraEnv []string, stdin, program string, argume
 	defer cancel()
 	command := exec.CommandContext(ctx, program, arguments...)
 	var stdout, stderr bytes.Buffer
-	command.Env, command.Stdin = append(commandEnv(m.home), extraEnv...), strings.NewReader(stdin)
+	command.Env, command.Stdin = slices.Concat(commandEnv(m.home), m.env, extraEnv), strings.NewReader(stdin)
 	command.Stdout, command.Stderr = &stdout, &stderr
 	err := command.Run()
 	if err != nil && command.ProcessState == nil {
@@ -229,6 +207,15 @@ func (m *managementCluster) state() standalone.State {
 
 // foregroundLog returns the output of startForeground.
 func (m *managementCluster) foregroundLog() string { return m.home + "-e2e.log" }
+
+// startInForeground starts a management cluster whose process the test can kill.
+func startInForeground(t *testing.T) *managementCluster {
+	t.Helper()
+	m := newManagementCluster(t)
+	m.startForeground()
+	m.waitUntilReady()
+	return m
+}
 
 // startForeground starts slipway up as a child process, and returns immediately.
 func (m *managementCluster) startForeground() {
@@ -250,7 +237,7 @@ func (m *managementCluster) startForeground() {
 // waitUntilReady waits for the management cluster of startForeground.
 func (m *managementCluster) waitUntilReady() {
 	m.t.Helper()
-	eventually(m.t, time.Minute, "the management cluster is ready", func() string {
+	eventually(m.t, creationTimeout, "the management cluster is ready", func() string {
 		select {
 		case err := <-m.exited:
 			m.t.Fatalf("slipway up ended: %v\n%s", err, tail(m.foregroundLog(), 15))
@@ -275,6 +262,7 @@ func (m *managementCluster) kill() {
 	m.process = nil
 }
 
+// logDiagnostics prints the state after a failure.
 func (m *managementCluster) logDiagnostics() {
 	if state := m.state(); state.Running {
 		m.t.Logf("clusters: %s", m.slipway("get", "clusters", "-A"))

@@ -34,13 +34,16 @@ type moveTest struct {
 func newMoveTest(t *testing.T) *moveTest {
 	t.Helper()
 	source := startManagementCluster(t)
-	m := &moveTest{t: t, key: keyOf("nomad"), creator: source, holder: source}
-	source.mustSlipway("create", "cluster", m.key.Name, "--kubernetes-version", version, "--worker-machine-count", "1")
-	m.other = startManagementCluster(t)
-	m.other.docker = m.other.docker.For(source.id)
-	m.retained = m.other.mustListObjects()
-	m.workload = source.waitForCluster(m.key, 1, 1)
-	return m
+	source.mustSlipway("create", "cluster", "nomad", "--kubernetes-version", version, "--worker-machine-count", "1")
+	return source.prepareMove(t, keyOf("nomad"), 1)
+}
+
+// prepareMove starts the second management cluster.
+func (m *managementCluster) prepareMove(t *testing.T, key client.ObjectKey, workers int) *moveTest {
+	t.Helper()
+	other := startManagementCluster(t)
+	other.docker = other.docker.For(m.id)
+	return &moveTest{t: t, key: key, creator: m, holder: m, other: other, retained: other.mustListObjects(), workload: m.waitForCluster(key, 1, workers)}
 }
 
 // moveArguments are those of the command that moves the cluster to the other management cluster.
@@ -107,10 +110,11 @@ func (m *moveTest) expectHeld(workers int) {
 	}
 }
 
-func (m *moveTest) addWorker(before map[string]string) {
+// addWorker scales the MachineDeployment from one worker to two. The cluster then has this number, with its pools.
+func (m *moveTest) addWorker(before map[string]string, workers int) {
 	m.t.Helper()
 	m.holder.mustKubectl("", "scale", "machinedeployment", m.key.Name+"-workers", "--replicas=2")
-	m.expectHeld(2)
+	m.expectHeld(workers)
 	m.expectKept(before, 1)
 }
 
@@ -138,13 +142,15 @@ func (m *moveTest) deleteCluster(inHolder, inOther []string) {
 	m.other.expectNothingLeft(slices.Concat(m.retained, inOther))
 }
 
-// TestMove moves a cluster to a second management cluster, which scales and deletes it while the first one runs again.
-func TestMove(t *testing.T) {
-	m := newMoveTest(t)
+// testMove moves a cluster to a second management cluster, which scales and deletes it while the first one runs again. Both keep
+// the objects that belong to no cluster.
+func (w *workloadCluster) testMove(t *testing.T, unowned []string) {
+	workers := w.workers(t)
+	m := w.management.prepareMove(t, w.key, workers)
 	source, before := m.holder, m.identities()
 	source.mustSlipway(m.moveArguments(m.key.Name)...)
 	m.swap()
-	m.expectHeld(1)
+	m.expectHeld(workers)
 	m.expectKept(before, 0)
 
 	source.mustSlipway("down")
@@ -158,9 +164,9 @@ func TestMove(t *testing.T) {
 	source.mustSlipway("up", "--detach", "--kubernetes-version", version)
 
 	m.holder.mustKubectl("", "annotate", "dockercluster", m.key.Name, clusterv1.ManagementIDAnnotation+"-") // as a GitOps tool may
-	m.addWorker(before)
+	m.addWorker(before, workers+1)
 	m.waitForManagementID()
-	kept := []string{defaultResourceSet, fenceRecord}
+	kept := append(unowned, fenceRecord)
 	m.deleteCluster(kept, kept)
 	if later := slices.DeleteFunc(actions(), func(line string) bool { return slices.Contains(earlier, line) }); len(later) > 0 {
 		t.Errorf("the source has acted after the move:\n%s", strings.Join(later, "\n"))
@@ -179,6 +185,6 @@ func TestClusterctlMove(t *testing.T) {
 	m.swap()
 	m.expectHeld(1)
 	m.expectKept(before, 0)
-	m.addWorker(before)
+	m.addWorker(before, 2)
 	m.deleteCluster([]string{defaultResourceSet}, nil)
 }

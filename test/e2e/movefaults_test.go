@@ -5,25 +5,23 @@ package e2e
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // TestMoveFaults moves a cluster there and back, and kills slipway move ten times at random moments. No container may be replaced or
-// orphaned. In the end make clean runs for both management clusters.
+// orphaned. In the end slipway reset removes both management clusters.
 func TestMoveFaults(t *testing.T) {
 	skipUnlessLongEnabled(t)
-	seed := envInt(t, "SLIPWAY_E2E_SEED", int(time.Now().UnixNano()%1_000_000))
-	t.Logf("repeat the test with SLIPWAY_E2E_SEED=%d", seed)
-	m := &moveFaults{moveTest: newMoveTest(t), random: rand.New(rand.NewPCG(uint64(seed), 0))}
+	m := &moveFaults{moveTest: newMoveTest(t), random: seededRandom(t)}
 	before := m.identities()
 	m.rollBackBlockedMove()
 	m.expectHeld(1)
@@ -32,6 +30,10 @@ func TestMoveFaults(t *testing.T) {
 	m.holder.mustSlipway(m.moveArguments()...)
 	m.duration = time.Since(start)
 	m.swap()
+	m.expectHeld(1)
+	if left, want := m.other.mustListObjects(), append(slices.Clone(m.retained), defaultResourceSet, fenceRecord); !sameSet(left, want) {
+		t.Errorf("the source has kept %q; want %q", left, want)
+	}
 	for round := 0; m.kills < 9; round++ {
 		m.expectHeld(1)
 		m.expectKept(before, 0)
@@ -52,9 +54,9 @@ func TestMoveFaults(t *testing.T) {
 	m.expectHeld(1)
 
 	m.creator.recordVolumes()
-	m.other.makeClean()
+	t.Log(m.other.mustSlipway("reset", "--yes"))
 	m.expectKept(before, 0)
-	m.holder.makeClean() // the end of the test checks that nothing is left
+	t.Log(m.holder.mustSlipway("reset", "--yes")) // the end of the test checks that nothing is left
 }
 
 const emptyDockerCluster = "{apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: DockerCluster, metadata: {name: %s}, spec: {}}"
@@ -81,7 +83,7 @@ func (m *moveFaults) killMove(wait func()) bool {
 	if err := command.Wait(); err != nil && command.ProcessState.Exited() {
 		m.t.Fatalf("slipway move: %v\n%s", err, &output)
 	}
-	m.t.Logf("slipway move, %s:\n%s", command.ProcessState, &output)
+	logf(m.t, "slipway move, %s:\n%s", command.ProcessState, &output)
 	return !command.ProcessState.Exited()
 }
 
@@ -90,7 +92,7 @@ func (m *moveFaults) rollBackBlockedMove() {
 	m.t.Helper()
 	m.holder.mustKubectl("", "annotate", "dockercluster", m.key.Name, clusterv1.BlockMoveAnnotation+"=")
 	m.killMove(func() {
-		eventually(m.t, time.Minute, "the source has released the containers", func() string {
+		eventually(m.t, reportTimeout, "the source has released the containers", func() string {
 			if custody, err := m.holder.docker.Custody(m.t.Context(), m.key); err != nil || !custody.Moving {
 				return fmt.Sprintf("the engine has recorded %+v: %v", custody, err)
 			}
@@ -111,10 +113,10 @@ func (m *moveFaults) moveWithKill(rollBack bool) {
 		return
 	}
 	m.kills++
-	m.t.Logf("kill %d after %.2f s", m.kills, delay.Seconds())
+	logf(m.t, "kill %d after %.2f s", m.kills, delay.Seconds())
 	if rollBack {
 		got := m.holder.slipway(m.moveArguments("--rollback")...)
-		m.t.Logf("rollback: %s", got)
+		logf(m.t, "rollback: %s", got)
 		if _, err := m.holder.getObject("Cluster", m.key); err == nil && got.exitCode == 0 {
 			return
 		}
@@ -154,21 +156,4 @@ func (m *moveFaults) moveDuringRollout() {
 	}
 }
 
-// makeClean runs make clean in a copy of the Makefile, so that the repository keeps its programs, and the engine keeps running.
-func (m *managementCluster) makeClean() {
-	m.t.Helper()
-	dir := m.t.TempDir()
-	for _, err := range []error{
-		os.Mkdir(filepath.Join(dir, "bin"), 0o700), os.Symlink(slipwayPath, filepath.Join(dir, "bin/slipway")),
-		os.Mkdir(filepath.Join(dir, "hack"), 0o700), os.WriteFile(filepath.Join(dir, "hack/prerequisites"), []byte("#!/bin/sh\n"), 0o700),
-		os.Symlink(filepath.Join(repoRoot, "Makefile"), filepath.Join(dir, "Makefile")),
-	} {
-		if err != nil {
-			m.t.Fatal(err)
-		}
-	}
-	got := m.run(nil, "", "make", "-C", dir, "clean")
-	if m.t.Logf("make clean: %s", got); got.exitCode != 0 {
-		m.t.FailNow()
-	}
-}
+func sameSet(a, b []string) bool { return sets.New(a...).Equal(sets.New(b...)) }

@@ -169,7 +169,7 @@ func (m *managementCluster) expectCondition(kind string, key client.ObjectKey, p
 		}
 		for _, c := range conditions {
 			if text := formatCondition(c); containsAll(text, parts) {
-				m.t.Logf("%s %s: %s", kind, key, text)
+				logf(m.t, "%s %s: %s", kind, key, text)
 				return ""
 			}
 		}

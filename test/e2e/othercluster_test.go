@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/deploy/release"
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 const releaseVersion = "e2e"
@@ -157,7 +158,7 @@ func (m *managementCluster) waitForControllers() {
 	m.t.Helper()
 	defer func() {
 		if m.t.Failed() {
-			m.t.Logf("controllers: %s", m.kubectl("", "logs", "--namespace", "kube-system", "--selector", "app=slipway-controllers", "--tail=30", "--prefix"))
+			logf(m.t, "controllers: %s", m.kubectl("", "logs", "--namespace", "kube-system", "--selector", "app=slipway-controllers", "--tail=30", "--prefix"))
 		}
 	}()
 	eventually(m.t, creationTimeout, "two processes are ready", func() string {
@@ -186,10 +187,8 @@ func socketGroup(t *testing.T) string {
 func buildPinned(t *testing.T, name, module, source string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", path, source)
-	build.Dir, build.Env = filepath.Join(repoRoot, module), append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
-	if output, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build %s: %v\n%s", name, err, output)
+	if err := programs.Build(path, filepath.Join(repoRoot, module), source); err != nil {
+		t.Fatal(err)
 	}
 	return path
 }

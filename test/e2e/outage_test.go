@@ -19,14 +19,9 @@ import (
 
 func isWorker(c containers.Machine) bool { return c.Role == containers.RoleWorker }
 
-// TestOutage kills the management cluster. Its workload cluster must continue to work, and be managed again after a restart.
-func TestOutage(t *testing.T) {
-	m := newManagementCluster(t)
-	m.startForeground()
-	m.waitUntilReady()
-	key := keyOf("outage")
-	m.mustSlipway("create", "cluster", key.Name, "--kubernetes-version", version, "--worker-machine-count", "1")
-	w := m.waitForCluster(key, 1, 1)
+// testOutage kills the management cluster. Its workload cluster must continue to work, and be managed again after a restart.
+func (w *workloadCluster) testOutage(t *testing.T) {
+	m, key := w.management, w.key
 	before, err := m.docker.Machines(t.Context(), key)
 	if err != nil {
 		t.Fatal(err)
@@ -36,7 +31,7 @@ func TestOutage(t *testing.T) {
 	// A new pod needs the API server, the scheduler and a node.
 	pod := fmt.Sprintf(`{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "outage"}, "spec": {"terminationGracePeriodSeconds": 1, "containers": [{"name": "pause", "image": %q}]}}`,
 		w.imageInNodes(t, "registry.k8s.io/pause:"))
-	for _, arguments := range [][]string{{"apply", "-f", "-"}, {"wait", "--for=condition=Ready", "pod/outage", "--timeout=1m"}, {"delete", "pod/outage", "--timeout=1m"}} {
+	for _, arguments := range [][]string{{"apply", "-f", "-"}, {"wait", "--for=condition=Ready", "pod/outage", "--timeout=4m"}, {"delete", "pod/outage", "--timeout=4m"}} {
 		if got := w.kubectl(pod, arguments...); got.exitCode != 0 {
 			t.Errorf("without the management cluster, kubectl %s: %s", strings.Join(arguments, " "), got)
 		}
@@ -56,14 +51,11 @@ func TestOutage(t *testing.T) {
 	}
 	// The controllers manage the cluster again: they replace a deleted Machine.
 	deleted := before[slices.IndexFunc(before, isWorker)].Key.Name
-	m.mustKubectl("", "delete", "machine", deleted, "--timeout=1m")
+	m.mustKubectl("", "delete", "machine", deleted, "--timeout=4m")
 	m.waitForCluster(key, 1, 1)
 	if slices.Contains(w.machineNames(t, false), deleted) {
 		t.Errorf("Machine %s still exists after its deletion", deleted)
 	}
-	m.step("orphan", func(t *testing.T) { m.testOrphan(t, key) })
-	m.recordVolumes()
-	m.mustSlipway("delete", "cluster", key.Name, "--wait=2m")
 }
 
 // testOrphan deletes a DockerMachine without its container, as users do who remove finalizers. slipway status must list the
@@ -76,9 +68,9 @@ func (m *managementCluster) testOrphan(t *testing.T, key client.ObjectKey) {
 	worker := found[slices.IndexFunc(found, isWorker)]
 	// The controllers of a cluster that is not paused would remove the container.
 	m.pauseCluster(key, true)
-	m.waitUntilPaused("DockerMachine", worker.Key.Name)
-	m.mustKubectl("", "delete", "dockermachine", worker.Key.Name, "--wait=false")
-	m.mustKubectl("", "patch", "dockermachine", worker.Key.Name, "--type=merge", "-p", `{"metadata":{"finalizers":null}}`)
+	m.waitUntilPaused("DockerMachine", worker.Key)
+	m.mustKubectl("", "delete", "dockermachine", worker.Key.Name, "-n", key.Namespace, "--wait=false")
+	m.mustKubectl("", "patch", "dockermachine", worker.Key.Name, "-n", key.Namespace, "--type=merge", "-p", `{"metadata":{"finalizers":null}}`)
 
 	orphans := m.orphans()
 	if !slices.ContainsFunc(orphans, func(o orphan) bool { return o.Kind == "container" && o.Name == worker.Name }) {
@@ -118,10 +110,10 @@ func (m *managementCluster) pauseCluster(key client.ObjectKey, paused bool) {
 }
 
 // waitUntilPaused waits until the controller of the object has observed the pause.
-func (m *managementCluster) waitUntilPaused(kind, name string) {
+func (m *managementCluster) waitUntilPaused(kind string, key client.ObjectKey) {
 	m.t.Helper()
-	eventually(m.t, reportTimeout, kind+" "+name+" is paused", func() string {
-		all, err := m.getConditions(kind, keyOf(name))
+	eventually(m.t, reportTimeout, kind+" "+key.Name+" is paused", func() string {
+		all, err := m.getConditions(kind, key)
 		if err != nil {
 			return err.Error()
 		}

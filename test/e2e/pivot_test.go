@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -29,28 +28,18 @@ type pivotTest struct {
 	random     *rand.Rand
 }
 
-func skipUnlessPivotsEnabled(t *testing.T) {
-	t.Helper()
-	skipUnlessEnabled(t)
-	if os.Getenv(enablePivotsVariable) == "" {
-		t.Skipf("takes many minutes and needs the node images of %s and %s: set %s=1", talkFrom, talkTo, enablePivotsVariable)
-	}
-}
-
 func newPivotTest(t *testing.T, first *managementCluster, flags ...string) *pivotTest {
 	t.Helper()
-	seed := envInt(t, "SLIPWAY_E2E_SEED", int(time.Now().UnixNano()%1_000_000))
-	t.Logf("repeat the test with SLIPWAY_E2E_SEED=%d", seed)
 	first.mustSlipway(append([]string{"create", "cluster", "home", "--kubernetes-version", talkFrom, "--wait=9m"}, flags...)...)
-	p := &pivotTest{t: t, first: first, home: first.waitForCluster(keyOf("home"), 3, 0), random: rand.New(rand.NewPCG(uint64(seed), 0))}
+	p := &pivotTest{t: t, first: first, home: first.waitForCluster(keyOf("home"), 3, 0), random: seededRandom(t)}
 	p.own = newManagementCluster(t)
 	p.own.hosts = first.hosts
 	t.Cleanup(func() {
 		if t.Failed() && p.home != nil {
-			t.Logf("Pods: %s", p.home.kubectl("", "get", "pods,machines", "--all-namespaces", "-o", "wide", "--request-timeout=10s"))
-			t.Logf("controllers: %s", p.home.kubectl("", "logs", "-n", "kube-system", "-l", "app=slipway-controllers", "--tail=60", "--request-timeout=10s"))
+			logf(t, "Pods: %s", p.home.kubectl("", "get", "pods,machines", "--all-namespaces", "-o", "wide", "--request-timeout=10s"))
+			logf(t, "controllers: %s", p.home.kubectl("", "logs", "-n", "kube-system", "-l", "app=slipway-controllers", "--tail=60", "--request-timeout=10s"))
 			// Its nodes are on the network of own too, and its controllers would restore containers.
-			t.Logf("removing the cluster: %v", first.removeResources())
+			logf(t, "removing the cluster: %v", first.removeResources())
 		}
 	})
 	return p
@@ -84,7 +73,7 @@ func (p *pivotTest) killAfter(text string, within time.Duration) bool {
 	if err := command.Wait(); err != nil && command.ProcessState.Exited() {
 		p.t.Fatalf("slipway pivot: %v\n%s", err, strings.Join(printed, "\n"))
 	}
-	p.t.Logf("slipway pivot, %s:\n%s", command.ProcessState, strings.Join(printed, "\n"))
+	logf(p.t, "slipway pivot, %s:\n%s", command.ProcessState, strings.Join(printed, "\n"))
 	return !command.ProcessState.Exited()
 }
 
@@ -113,7 +102,7 @@ func (p *pivotTest) pivotWithKills() {
 	if kills < 10 {
 		p.t.Errorf("the command was killed only %d times", kills)
 	}
-	p.t.Log(p.first.mustSlipway(p.arguments()...))
+	logf(p.t, "%s", p.first.mustSlipway(p.arguments()...))
 	if left := p.first.kubectl("", "get", "clusters,machines,hosts", "--all-namespaces", "-o", "name"); left.stdout != "" || left.exitCode != 0 {
 		p.t.Errorf("the first management cluster keeps: %s", left)
 	}
@@ -122,7 +111,7 @@ func (p *pivotTest) pivotWithKills() {
 	p.own.docker = p.own.docker.For(p.first.id)
 	p.home = p.own.waitForCluster(p.home.key, 3, 0)
 	p.own.waitForControllers()
-	p.t.Log(p.own.mustSlipway("pivot", "home")) // an update
+	logf(p.t, "%s", p.own.mustSlipway("pivot", "home")) // an update
 	if after := p.nodeUIDs(); !slices.Equal(before, after) {
 		p.t.Fatalf("the Nodes %v have become %v", before, after)
 	}
@@ -140,7 +129,7 @@ func (p *pivotTest) upgrade() {
 	probe := p.home.probeAPI(p.t)
 	start := time.Now()
 	p.own.mustSlipway("upgrade", "cluster", "home", "--to", talkTo, "--wait=19m")
-	p.t.Logf("upgraded after %.0f s", time.Since(start).Seconds())
+	logf(p.t, "upgraded after %.0f s", time.Since(start).Seconds())
 	p.own.waitForCluster(p.home.key, 3, 0)
 	probe.expectAvailable()
 	p.home.expectVersions(p.t, true, talkTo, talkTo, talkTo)
@@ -171,7 +160,7 @@ func (p *pivotTest) loseMachine(end func(machine, node string)) {
 
 // TestPivot follows a cluster of containers that manages itself, until it loses its quorum and a backup brings both its clusters back.
 func TestPivot(t *testing.T) {
-	skipUnlessPivotsEnabled(t)
+	skipUnlessLongEnabled(t)
 	t.Cleanup(func() { removeControllersImages(t) })
 	first := startManagementCluster(t)
 	p := newPivotTest(t, first, "--control-plane-machine-count", "3", "--worker-machine-count", "0")
@@ -179,7 +168,7 @@ func TestPivot(t *testing.T) {
 	first.expectRefusal(first.slipway(p.arguments()...), "3 machines of the control plane must be replaced", "--rollout")
 	p.killAfter("Replacing", 20*time.Second)
 	p.pivotWithKills()
-	first.makeClean()
+	t.Log(first.mustSlipway("reset", "--yes"))
 	p.expectNoDeletion()
 	p.upgrade()
 	p.loseMachine(func(machine, _ string) { p.home.killMachine(t, machine) })
@@ -228,7 +217,7 @@ grep -F -- "-$(sha256sum <"$0" | cut -c 1-12)" | xargs -r docker rmi`
 
 // TestPivotOnHosts is TestPivot on five hosts. In the end the clusters move back, and the hosts are as before.
 func TestPivotOnHosts(t *testing.T) {
-	skipUnlessPivotsEnabled(t)
+	skipUnlessLongEnabled(t)
 	hosts := []*testhosts.Host{{Name: "a"}, {Name: "b", Bare: true}, {Name: "c"}, {Name: "d"}, {Name: "e"}}
 	pool := newHostPool(t, hosts...)
 	pool.add(nil, hosts...)

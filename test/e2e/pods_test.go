@@ -18,6 +18,8 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/test/clients"
 )
 
 // podManifests contain a Deployment of pause pods, one for each worker, and a Deployment with a Service that answers HTTP. The
@@ -106,14 +108,14 @@ func (w *workloadCluster) testPods(t *testing.T, workers int) {
 		if pod.Spec.NodeName != server.Spec.NodeName {
 			remote++
 		}
-		eventually(t, 30*time.Second, "pod on "+pod.Spec.NodeName+" reaches the Service, whose pod is on "+server.Spec.NodeName, func() string {
+		eventually(t, reportTimeout, "pod on "+pod.Spec.NodeName+" reaches the Service, whose pod is on "+server.Spec.NodeName, func() string {
 			answer, err := w.requestFromPod(t, pod, netip.AddrPortFrom(address, 80), []byte("GET /health HTTP/1.0\r\n\r\n"))
 			if err != nil || !strings.HasPrefix(answer, "HTTP/1.0 200 OK") || !strings.HasSuffix(answer, "OK") {
 				return fmt.Sprintf("answer %q, %v", answer, err)
 			}
 			return ""
 		})
-		eventually(t, 30*time.Second, "pod on "+pod.Spec.NodeName+" resolves the name of the Service", func() string {
+		eventually(t, reportTimeout, "pod on "+pod.Spec.NodeName+" resolves the name of the Service", func() string {
 			found, err := w.resolveFromPod(t, pod, netip.MustParseAddr(dns.Spec.ClusterIP), "server.default.svc.cluster.local.")
 			if err != nil || found != address {
 				return fmt.Sprintf("found %s, %v; want %s", found, err, address)
@@ -124,7 +126,7 @@ func (w *workloadCluster) testPods(t *testing.T, workers int) {
 	if len(nodes) != workers || remote != workers-1 {
 		t.Errorf("pause pods run on %d nodes, and %d of them on another node than the server; want %d nodes", len(nodes), remote, workers)
 	}
-	w.mustKubectl(t, "", "delete", "deployment/pause", "deployment/server", "service/server", "configmap/server", "--timeout=1m")
+	w.mustKubectl(t, "", "delete", "deployment/pause", "deployment/server", "service/server", "configmap/server", "--timeout=4m")
 }
 
 func (w *workloadCluster) runningPods(t *testing.T, app string) []corev1.Pod {
@@ -153,7 +155,7 @@ func (w *workloadCluster) probeService(t *testing.T, service *corev1.Service) *p
 	}
 	url := fmt.Sprintf("http://%s/health", net.JoinHostPort(node.Status.Addresses[at].Address, strconv.Itoa(int(service.Spec.Ports[0].NodePort))))
 	newConnections := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	return startProbe(t, "Deployment through its Service", time.Second, func(ctx context.Context) error {
+	return startProbe(t, "Deployment through its Service", time.Second, clients.Timeout, func(ctx context.Context) error {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 		if err != nil {
 			return err

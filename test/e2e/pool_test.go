@@ -7,7 +7,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -45,7 +44,7 @@ func (w *workloadCluster) testPool(t *testing.T) {
 	m.mustKubectl(strings.ReplaceAll(string(example), talkFrom, w.controlPlane(t).Spec.Version), "apply", "--server-side", "-f", "-")
 	w.mustKubectl(t, fmt.Sprintf(poolPodManifests, w.imageInNodes(t, "registry.k8s.io/pause:")), "apply", "-f", "-")
 	m.waitForCluster(w.key, 1, 2)
-	w.mustKubectl(t, "", "rollout", "status", "deployment/pooled", "--timeout=1m")
+	w.mustKubectl(t, "", "rollout", "status", "deployment/pooled", "--timeout=4m")
 	old := w.poolMachine(t)
 
 	m.mustKubectl("", "patch", "machinepool", "demo-pool", "--type=merge", "-p", `{"spec":{"failureDomains":["fd4"]}}`)
@@ -53,8 +52,8 @@ func (w *workloadCluster) testPool(t *testing.T) {
 	m.expectCondition("Machine", keyOf(old.Name), "Deleting=True", "DrainingNode", "pooled")
 	w.mustKubectl(t, "", "delete", "poddisruptionbudget/pooled")
 	w.waitForReplacement(t, 1, 2, old.Name)
-	w.mustKubectl(t, "", "rollout", "status", "deployment/pooled", "--timeout=1m")
-	eventually(t, time.Minute, "the Pod runs on the new host", func() string {
+	w.mustKubectl(t, "", "rollout", "status", "deployment/pooled", "--timeout=4m")
+	eventually(t, reportTimeout, "the Pod runs on the new host", func() string {
 		status, pods := w.poolMachine(t).Status, w.runningPods(t, "pooled")
 		if status.FailureDomain != "fd4" || len(pods) != 1 || pods[0].Spec.NodeName != status.NodeRef.Name {
 			return fmt.Sprintf("node %s is in failure domain %q; the Pods are %v", status.NodeRef.Name, status.FailureDomain, pods)

@@ -7,11 +7,12 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 const rackComponents = "../provider/infrastructure-components.yaml"
@@ -33,10 +34,8 @@ spec:
 func buildRackProvider(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "manager")
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", path, "../provider")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if output, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build the provider: %v\n%s", err, output)
+	if err := programs.Build(path, ".", "../provider"); err != nil {
+		t.Fatal(err)
 	}
 	return path
 }
@@ -87,13 +86,13 @@ func TestProvider(t *testing.T) {
 	program := buildRackProvider(t)
 	m.step("refusals", func(t *testing.T) { m.refuseProviders(program) })
 
-	t.Setenv("RACK_TOKEN", "wrong")
+	m.env = append(m.env, "RACK_TOKEN=wrong")
 	m.expectRefusal(m.slipway("provider", "install", rackComponents, "--program", program), "is installed, but not ready", "the racks refuse RACK_TOKEN")
-	t.Setenv("RACK_TOKEN", "valid")
+	m.env = append(m.env, "RACK_TOKEN=valid")
 	m.mustSlipway("provider", "upgrade", rackComponents)
 	// The objects of a user with the provider's label affect nothing, and stay.
 	m.mustKubectl(foreignDeployment, "apply", "-f", "-")
-	t.Setenv("RACK_SECRET", "renamed")
+	m.env = append(m.env, "RACK_SECRET=renamed")
 	server := httptest.NewServer(http.StripPrefix("/v0.2.0/", http.FileServer(http.Dir(filepath.Dir(rackComponents)))))
 	defer server.Close()
 	m.mustSlipway("provider", "upgrade", server.URL+"/v0.2.0/"+filepath.Base(rackComponents), "--program", program)
@@ -134,7 +133,7 @@ func TestProvider(t *testing.T) {
 
 func (m *managementCluster) refuseProviders(program string) {
 	m.expectRefusal(m.slipway("provider", "install", rackComponents, "--program", program), "no value: RACK_TOKEN")
-	m.t.Setenv("RACK_TOKEN", "valid")
+	m.env = append(m.env, "RACK_TOKEN=valid")
 	m.expectRefusal(m.slipway("provider", "install", rackComponents), "--program FILE")
 
 	content, err := os.ReadFile(program)
@@ -173,6 +172,6 @@ func (m *managementCluster) reportProviderFaults() {
 	m.mustKubectl(rackCluster("crash"), "apply", "-f", "-")
 	m.expectOutput("provider list", "rack-system Failed", "cannot continue with crash")
 	m.expectOutput("why cluster/crash", "provider infrastructure-rack is not available", "exit status 3", "slipway provider list")
-	m.mustSlipway("create", "cluster", "unaffected", "--provider", "memory", "--kubernetes-version", version, "--wait=1m")
+	m.mustSlipway("create", "cluster", "unaffected", "--provider", "memory", "--kubernetes-version", version, "--wait=4m")
 	m.mustKubectl("", "delete", "rackcluster/crash", "cluster/crash", "cluster/unaffected")
 }

@@ -91,7 +91,7 @@ spec: {rack: west, version: v1.33.2+k3s1}
 // expectField waits until a JSONPath gives this text for the objects of a kind in a cluster.
 func (m *managementCluster) expectField(kind, cluster, path, want string) {
 	m.t.Helper()
-	eventually(m.t, 3*reportTimeout, fmt.Sprintf("%s of the %s of %s is %q", path, kind, cluster, want), func() string {
+	eventually(m.t, reportTimeout, fmt.Sprintf("%s of the %s of %s is %q", path, kind, cluster, want), func() string {
 		got := m.kubectl("", "get", kind, "-l", "cluster.x-k8s.io/cluster-name="+cluster, "-o", "jsonpath={.items[*]"+path+"}")
 		if strings.TrimSpace(got.stdout) != want {
 			return got.String()
@@ -120,6 +120,6 @@ func (m *managementCluster) playProviderHabits() {
 	m.expectField("machines", "own", `.status.deprecated.v1beta1.conditions[?(@.status=="False")].type`, "InfrastructureReady")
 	m.expectField("machines", "own", `.status.deprecated.v1beta1.conditions[?(@.status=="True")].type`, "BootstrapReady AgentHealthy")
 	// The hook goes when the provider sees its old condition.
-	m.mustKubectl("", "delete", "machine", "own", "--timeout=1m")
-	m.mustKubectl("", "delete", "cluster", "managed", "classy", "--timeout=1m")
+	m.mustKubectl("", "delete", "machine", "own", "--timeout=4m")
+	m.mustKubectl("", "delete", "cluster", "managed", "classy", "--timeout=4m")
 }

@@ -35,7 +35,7 @@ spec: {schedule: {every: 30d}, recipients: [%s], store: %s}
 `
 
 func (m *managementCluster) folderStore() string {
-	folder := m.t.TempDir()
+	folder := m.test.TempDir()
 	if err := os.WriteFile(filepath.Join(folder, ".slipway-snapshots"), nil, 0o600); err != nil {
 		m.t.Fatal(err)
 	}
@@ -50,28 +50,27 @@ func (m *managementCluster) s3Store() string {
 }
 
 func newRecoveryTest(m *managementCluster, store string, controlPlanes int, flags ...string) *recoveryTest {
-	t := m.t
 	m.mustSlipway(append([]string{
 		"create", "cluster", "demo", "--kubernetes-version", version, "--wait=9m",
 		"--control-plane-machine-count", fmt.Sprint(controlPlanes), "--worker-machine-count", "1",
 	}, flags...)...)
-	r := &recoveryTest{m, m.waitForCluster(keyOf("demo"), controlPlanes, 1), controlPlanes, 1, filepath.Join(t.TempDir(), "key")}
+	w := m.waitForCluster(keyOf("demo"), controlPlanes, 1)
+	m.mustKubectl(fmt.Sprintf(healthChecks, "demo"), "apply", "-f", "-")
+	return w.addSnapshots(store, controlPlanes)
+}
+
+// addSnapshots gives the cluster "demo" with one worker a policy and Pods.
+func (w *workloadCluster) addSnapshots(store string, controlPlanes int) *recoveryTest {
+	m, t := w.management, w.management.t
+	r := &recoveryTest{m, w, controlPlanes, 1, filepath.Join(m.test.TempDir(), "key")}
 	m.mustSlipway("backup", "key", r.keyFile)
 	key, err := os.ReadFile(r.keyFile)
 	if err != nil {
 		t.Fatal(err)
 	}
 	m.mustKubectl(fmt.Sprintf(snapshotPolicy, regexp.MustCompile(`age1\w+`).Find(key), store), "apply", "-f", "-")
-	m.mustKubectl(fmt.Sprintf(healthChecks, "demo"), "apply", "-f", "-")
 	r.w.startPods(t, 1)
 	return r
-}
-
-// stage is a step that later ones depend on.
-func (r *recoveryTest) stage(name string, run func(*testing.T)) {
-	if r.step(name, run); r.t.Failed() {
-		r.t.FailNow()
-	}
 }
 
 func (r *recoveryTest) write(value string) {
@@ -131,10 +130,10 @@ func (r *recoveryTest) recoverCluster(flags ...string) {
 		writable <- time.Since(start)
 	}(r.t.Context())
 	got := r.slipway(append([]string{"recover", "cluster", "demo", "--yes", "--wait=7m"}, flags...)...)
-	if r.t.Log(got); got.exitCode != 0 {
+	if logf(r.t, "%s", got); got.exitCode != 0 {
 		r.t.FailNow()
 	}
-	r.t.Logf("writable after %.0f s, complete after %.0f s", (<-writable).Seconds(), time.Since(start).Seconds())
+	logf(r.t, "writable after %.0f s, complete after %.0f s", (<-writable).Seconds(), time.Since(start).Seconds())
 }
 
 func createProbe(ctx context.Context, api client.Client) error {
@@ -154,16 +153,15 @@ func (r *recoveryTest) deleteCluster() {
 	r.mustSlipway("delete", "cluster", "demo", "--wait")
 }
 
-// TestRecover brings back a cluster whose only control plane is destroyed, and then updates it in place.
-func TestRecover(t *testing.T) {
-	m := startManagementCluster(t)
-	r := newRecoveryTest(m, m.folderStore(), 1)
+// testRecover brings back a cluster whose only control plane is destroyed.
+func (r *recoveryTest) testRecover(t *testing.T) {
+	m := r.managementCluster
 	r.snapshot()
 	m.expectRefusal(m.slipway("recover", "cluster", "demo", "--yes"), "etcd has a quorum")
 	m.expectRefusal(m.slipway("snapshot", "restore", "demo", "--from", "none", "--yes"), `no snapshot "none"`)
 	r.expectReturn("saved", func() {
 		r.destroy(1)
-		eventually(t, reportTimeout, "why proposes the recovery at once", func() string {
+		eventually(t, reportTimeout, "why proposes the recovery", func() string {
 			if got := m.slipway("why", "cluster/demo"); !containsAll(got.stdout, []string{"delete no Machine", "slipway recover cluster demo"}) {
 				return got.String()
 			}
@@ -172,8 +170,6 @@ func TestRecover(t *testing.T) {
 		m.expectRefusal(m.slipway("recover", "cluster", "demo", "--yes"), "--key")
 		r.recoverCluster("--key", r.keyFile)
 	})
-	m.step("update in place", r.testInPlace)
-	r.deleteCluster()
 }
 
 // TestLostQuorum destroys two of three control planes, and then all.

@@ -13,7 +13,7 @@ import (
 
 // TestHostsLostQuorum switches off two of three control planes, and then all. Each time they return after the recovery.
 func TestHostsLostQuorum(t *testing.T) {
-	skipUnlessHostsEnabled(t)
+	skipUnlessLongEnabled(t)
 	var hosts []*testhosts.Host
 	for i := range 7 {
 		hosts = append(hosts, &testhosts.Host{Name: fmt.Sprint("h", i), Bare: true})

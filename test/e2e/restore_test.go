@@ -10,16 +10,10 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
-// TestRestore deletes the data directory while a cluster of containers runs, and restores it from a backup. The cluster must
+// testRestore deletes the data directory while a cluster with one worker runs, and restores it from a backup. The cluster must
 // keep its Machines and containers, and be managed again.
-func TestRestore(t *testing.T) {
-	m := newManagementCluster(t)
-	m.startForeground()
-	m.waitUntilReady()
-	key := keyOf("restored")
-	m.mustSlipway("create", "cluster", key.Name, "--kubernetes-version", version, "--worker-machine-count", "1")
-	m.waitForCluster(key, 1, 1)
-
+func (w *workloadCluster) testRestore(t *testing.T) {
+	m, key := w.management, w.key
 	dir := t.TempDir()
 	secretKey, backup := filepath.Join(dir, "slipway.key"), filepath.Join(dir, "one.age")
 	m.mustSlipway("backup", "key", secretKey)
@@ -42,8 +36,7 @@ func TestRestore(t *testing.T) {
 	}
 	m.waitForCluster(key, 1, 1)
 
-	m.mustKubectl("", "scale", "machinedeployment", key.Name+"-workers", "--replicas=2")
-	m.waitForCluster(key, 1, 2)
+	w.scaleWorkers(2)
 	after := m.containersByMachine()
 	for machine, container := range before {
 		if after[machine] != container {
@@ -56,8 +49,6 @@ func TestRestore(t *testing.T) {
 	if orphans := m.orphans(); len(orphans) > 0 {
 		t.Errorf("orphans: %+v", orphans)
 	}
-	m.recordVolumes()
-	m.mustSlipway("delete", "cluster", key.Name, "--wait=2m")
 }
 
 // containersByMachine returns the ID and start time of each container by the name and UID of its Machine.

@@ -36,7 +36,7 @@ func TestRotateAuthorities(t *testing.T) {
 	machineActions, began := m.recordMachineActions(), time.Now()
 	m.mustSlipway("rotate", "authorities", "one")
 	during := before
-	eventually(t, time.Minute, "the kubeconfig has both authorities", func() string {
+	eventually(t, reportTimeout, "the kubeconfig has both authorities", func() string {
 		if during = m.connectWorkload(before.key); bytes.Equal(during.restConfig(t).CAData, oldConfig.CAData) {
 			return "it is unchanged"
 		}
@@ -122,7 +122,7 @@ func (w *workloadCluster) tryCredentials(t *testing.T, certificate *rest.Config,
 // expectUntrusted searches the files of all nodes and all ConfigMaps for old authorities.
 func (w *workloadCluster) expectUntrusted(t *testing.T, old map[credentials.Purpose]string) {
 	t.Helper()
-	eventually(t, time.Minute, "nothing trusts the old authorities", func() string {
+	eventually(t, reportTimeout, "nothing trusts the old authorities", func() string {
 		places, configMaps := map[string]string{}, &corev1.ConfigMapList{}
 		if err := w.api.List(t.Context(), configMaps); err != nil {
 			return err.Error()

@@ -21,7 +21,7 @@ import (
 func (w *workloadCluster) testSettled(t *testing.T) {
 	m := w.management
 	const quietPeriod = 10 * time.Second
-	eventually(t, 90*time.Second, fmt.Sprintf("no object changes for %s", quietPeriod), func() string {
+	eventually(t, creationTimeout, fmt.Sprintf("no object changes for %s", quietPeriod), func() string {
 		before, actionsBefore := m.resourceVersions(), len(m.actionLines(t))
 		time.Sleep(quietPeriod)
 		var changed []string
@@ -72,9 +72,10 @@ func (m *managementCluster) resourceVersions() map[string]string {
 // actionLines returns the lines in the log of the management process that report actions.
 func (m *managementCluster) actionLines(t *testing.T) []string {
 	t.Helper()
-	content, err := os.ReadFile(m.logPath())
-	if err != nil {
-		t.Fatal(err)
+	foreground, _ := os.ReadFile(m.foregroundLog())
+	background, _ := os.ReadFile(m.logPath())
+	if len(foreground)+len(background) == 0 {
+		t.Fatal("the management cluster has no log")
 	}
-	return slices.DeleteFunc(strings.Split(string(content), "\n"), func(line string) bool { return !strings.Contains(line, "msg="+string(plan.Acting)) })
+	return slices.DeleteFunc(strings.Split(string(foreground)+string(background), "\n"), func(line string) bool { return !strings.Contains(line, "msg="+string(plan.Acting)) })
 }

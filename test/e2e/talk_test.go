@@ -52,9 +52,10 @@ func unownedObjects(objects []string) []string {
 	})
 }
 
-// TestTalk follows examples/talk until the upgrade. It applies the files in random order.
+// TestTalk follows examples/talk until the upgrade, and takes its cluster through the loss of its management cluster and a move.
+// It applies the files in random order.
 func TestTalk(t *testing.T) {
-	m := startManagementCluster(t)
+	m := startInForeground(t)
 	before := m.mustListObjects()
 	manifests := talkManifests(t, envOr("SLIPWAY_E2E_TALK_VERSION", version))
 	rand.Shuffle(len(manifests), func(i, j int) { manifests[i], manifests[j] = manifests[j], manifests[i] })
@@ -67,21 +68,33 @@ func TestTalk(t *testing.T) {
 
 	m.step("nodes", w.testNodes)
 	m.step("components", w.testComponents)
-	m.mustKubectl("", "scale", "machinedeployment", "demo-workers", "--replicas=3")
-	m.waitForCluster(w.key, 1, 3)
-	m.step("pods", func(t *testing.T) { w.testPods(t, 3) })
-	m.mustKubectl("", "scale", "machinedeployment", "demo-workers", "--replicas=1")
-	m.waitForCluster(w.key, 1, 1)
-	m.step("pool", w.testPool)
+	m.stage("outage", w.testOutage)
+	m.stage("restore", w.testRestore)
+	m.stage("pods", func(t *testing.T) {
+		w.scaleWorkers(3)
+		w.testPods(t, 3)
+	})
+	m.step("own user namespace", w.testHostUsers)
+	m.stage("pool", func(t *testing.T) {
+		w.scaleWorkers(1)
+		w.testPool(t)
+	})
 	m.step("settled", w.testSettled)
-
 	if orphans := m.orphans(); len(orphans) > 0 {
 		t.Errorf("slipway status lists orphans: %+v", orphans)
 	}
-	m.recordVolumes()
-	retained := unownedObjects(m.mustListObjects())
-	m.mustKubectl("", "delete", "cluster", "demo", "--timeout=2m")
-	m.expectNothingLeft(append(before, retained...))
+
+	retained := append(before, unownedObjects(m.mustListObjects())...)
+	moved := false
+	m.stage("move", func(t *testing.T) {
+		w.testMove(t, retained)
+		moved = true
+	})
+	if !moved {
+		m.recordVolumes()
+		m.mustKubectl("", "delete", "cluster", "demo", "--timeout=4m")
+		m.expectNothingLeft(retained)
+	}
 }
 
 // testNodes checks the fields of the manifests that configure machines.
@@ -113,7 +126,7 @@ func (w *workloadCluster) testNodes(t *testing.T) {
 			t.Errorf("container %s is in failure domain %q; want one of %v", container.Name, container.FailureDomain, want)
 		}
 	}
-	eventually(t, time.Minute, "the worker's token is deleted", func() string { return w.unexpectedToken(t) })
+	eventually(t, reportTimeout, "the worker's token is deleted", func() string { return w.unexpectedToken(t) })
 }
 
 // unexpectedToken returns a bootstrap token that should not exist; empty if there is none. The token of a joined machine

@@ -8,14 +8,15 @@ import (
 	"testing"
 )
 
-// TestV1Beta1 creates examples/v1beta1.yaml, and sizes it as the cluster autoscaler does.
-func TestV1Beta1(t *testing.T) {
-	m := startManagementCluster(t)
+func (m *managementCluster) v1beta1Example() string {
 	example, err := os.ReadFile("../../examples/v1beta1.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	manifests := strings.ReplaceAll(string(example), talkTo, version)
+	m.must(err)
+	return strings.ReplaceAll(string(example), talkTo, version)
+}
+
+// createV1Beta1 creates the cluster of examples/v1beta1.yaml, after some mistakes.
+func (m *managementCluster) createV1Beta1() *workloadCluster {
+	t, manifests := m.t, m.v1beta1Example()
 	const warning = "spec.machineTemplate.nodeDrainTimeout is spec.machineTemplate.spec.deletion.nodeDrainTimeoutSeconds in v1beta2"
 	if got := m.run(nil, manifests, slipwayPath, "plan", "-f", "-"); !containsAll(strings.Join(strings.Fields(got.stdout), " "), []string{"1 Machine", warning}) {
 		t.Errorf("plan: %s", got)
@@ -29,13 +30,12 @@ func TestV1Beta1(t *testing.T) {
 		t.Fatalf("create: %s", got)
 	}
 	m.mustKubectl("", "wait", "--for=condition=Ready", "clusters.v1beta1.cluster.x-k8s.io/old", "--timeout=5m")
-	w := m.waitForCluster(keyOf("old"), 1, 0)
-	m.step("autoscaler", w.testAutoscaler)
-	m.step("plan", func(t *testing.T) {
-		changed := strings.Replace(manifests, "replicas: 1", "replicas: 3", 1)
-		if got := m.run(nil, changed, slipwayPath, "plan", "-f", "-"); !strings.Contains(got.stdout, "3/3 Machines available") {
-			t.Errorf("plan: %s", got)
-		}
-	})
-	m.deleteCluster(w.key)
+	return m.waitForCluster(keyOf("old"), 1, 0)
+}
+
+func (m *managementCluster) testV1Beta1Plan(t *testing.T) {
+	changed := strings.Replace(m.v1beta1Example(), "replicas: 1", "replicas: 3", 1)
+	if got := m.run(nil, changed, slipwayPath, "plan", "-f", "-"); !strings.Contains(got.stdout, "3/3 Machines available") {
+		t.Errorf("plan: %s", got)
+	}
 }

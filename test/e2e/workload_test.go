@@ -32,7 +32,7 @@ func keyOf(name string) client.ObjectKey { return client.ObjectKey{Namespace: "d
 func (m *managementCluster) connectWorkload(key client.ObjectKey) *workloadCluster {
 	m.t.Helper()
 	text := m.mustSlipway("get", "kubeconfig", key.Name, "-n", key.Namespace)
-	path := filepath.Join(m.t.TempDir(), "kubeconfig")
+	path := filepath.Join(m.test.TempDir(), "kubeconfig") // later steps use it too
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		m.t.Fatal(err)
 	}
