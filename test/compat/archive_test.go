@@ -14,6 +14,8 @@ import (
 	"path/filepath"
 )
 
+const archiveSuffix = ".tar.bz2"
+
 // pack writes a folder as an archive in a compression that Go can only read.
 func pack(folder, into string) error {
 	output, err := exec.Command("tar", "--create", "--bzip2", "--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--file", into, "--directory", folder, ".").CombinedOutput()

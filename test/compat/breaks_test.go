@@ -58,6 +58,7 @@ func written(t *testing.T, path, text string) *source {
 }
 
 func TestBreaksOfGo(t *testing.T) {
+	t.Parallel()
 	const path = apiModule + "/toys/v1"
 	was := written(t, path, `package v1
 		const Red, Blue = "red", "blue"
@@ -88,6 +89,7 @@ func TestBreaksOfGo(t *testing.T) {
 }
 
 func TestBreaksOfNames(t *testing.T) {
+	t.Parallel()
 	const before = `package toys
 		import (
 			"os"
@@ -173,6 +175,7 @@ func machineSets(t *testing.T, change func(spec map[string]schema)) []fact {
 }
 
 func TestBreaksOfSchemas(t *testing.T) {
+	t.Parallel()
 	number := func(value float64) *float64 { return &value }
 	length := func(value int64) *int64 { return &value }
 	toy := func(of schema) func(map[string]schema) {
@@ -219,6 +222,7 @@ func TestBreaksOfSchemas(t *testing.T) {
 }
 
 func TestRecordIsWhole(t *testing.T) {
+	t.Parallel()
 	facts := sorted(ofDefinitions(t, schemaFacts))
 	folded, err := fold(facts)
 	if err != nil {

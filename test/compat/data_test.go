@@ -4,7 +4,6 @@ package compat
 
 import (
 	"crypto/x509"
-	"encoding/json"
 	"encoding/pem"
 	"fmt"
 	"maps"
@@ -20,6 +19,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 const (
@@ -31,64 +32,66 @@ const (
 	team, kept  = "team-a", "kept"
 	keptWorkers = 2
 	keptTotal   = 3 + keptWorkers
+	// Each start of an API server costs more than all checks on it. So only the oldest directory, which every migration changes, has a
+	// second start, and that one also serves the files of moves.
+	oldest = "1c27470"
 )
-
-func needBinaries(t *testing.T) {
-	t.Helper()
-	if os.Getenv("SLIPWAY_TEST_BINARIES") == "" {
-		t.Skip("starts etcd and kube-apiserver: set SLIPWAY_TEST_BINARIES to a folder with the programs of Kubernetes")
-	}
-}
 
 // TestData starts the present program on recorded data directories and backups: all objects and clusters
 // have to continue unchanged, and no Machine is replaced.
 func TestData(t *testing.T) {
-	needBinaries(t)
+	t.Parallel()
+	programs.Binaries(t)
 	if *record != "" {
-		recordData(t)
+		t.Run("record data", recordData)
+		t.Run("record move", recordMove)
 	}
-	archives, err := filepath.Glob(filepath.Join(dataFolder, "*.tar.bz2"))
-	if err != nil || len(archives) == 0 {
-		t.Fatalf("no data directory is recorded: %v", err)
+	versions := recordedVersions(t, dataFolder, archiveSuffix)
+	if !slices.Contains(versions, oldest) {
+		t.Fatalf("%s is not recorded", oldest)
 	}
-	program := buildProgram(t)
-	for _, archive := range archives {
-		version, folder := strings.TrimSuffix(filepath.Base(archive), ".tar.bz2"), t.TempDir()
-		if err := unpack(archive, folder); err != nil {
-			t.Fatal(err)
-		}
-		text, err := os.ReadFile(filepath.Join(folder, objectsInside))
-		if err != nil {
-			t.Fatal(err)
-		}
-		var recorded []unstructured.Unstructured
-		if err := json.Unmarshal(text, &recorded); err != nil {
-			t.Fatal(err)
-		}
-		copied, err := os.ReadFile(filepath.Join(folder, homeInside, "kubeconfig"))
-		if err != nil {
-			t.Fatal(err)
-		}
+	for _, version := range versions {
 		t.Run(version, func(t *testing.T) {
-			m := &management{T: t, program: program, home: filepath.Join(folder, homeInside)}
-			if _, err := os.Stat(filepath.Join(m.home, "owner.json")); err == nil {
-				m.up("--take-over") // the directory knows that it is a copy
-			} else {
-				m.up()
-			}
-			m.continues(recorded, copied)
-			m.keepsShapes(filepath.Join(dataFolder, version+".txt"))
-			m.keepsChanges()
-			m.continuesWaves(m.objects())
+			t.Parallel()
+			testVersion(t, version)
 		})
-		if _, err := os.Stat(filepath.Join(folder, backupInside)); err == nil {
-			t.Run(version+" from its backup", func(t *testing.T) {
-				m := &management{T: t, program: program, home: filepath.Join(folder, "restored")}
-				m.slipway("restore", backupInside, "--key", keyInside)
-				m.up()
-				m.continues(recorded, copied)
-			})
+	}
+}
+
+// testVersion takes the directory and the backup in turn, because they have the same ports and addresses.
+func testVersion(t *testing.T, version string) {
+	folder := t.TempDir()
+	must(t, unpack(filepath.Join(dataFolder, version+archiveSuffix), folder))
+	var recorded []unstructured.Unstructured
+	readJSON(t, filepath.Join(folder, objectsInside), &recorded)
+	copied := readFile(t, filepath.Join(folder, homeInside, "kubeconfig"))
+	t.Run("directory", func(t *testing.T) {
+		m := newManagement(t, filepath.Join(folder, homeInside))
+		m.serveHosts(recorded)
+		if _, err := os.Stat(filepath.Join(m.home, "owner.json")); err == nil {
+			m.up("--take-over") // the directory knows that it is a copy
+		} else {
+			m.up()
 		}
+		m.continues(recorded, copied)
+		for _, message := range lostSince(t, filepath.Join(dataFolder, version+".txt"), m.shapeFacts()) {
+			t.Errorf("programs can read it from an earlier version and not any more: %s", message)
+		}
+		changed := m.acceptsChanges()
+		m.continuesWaves(changed)
+		if version == oldest {
+			m.startsAgain(changed)
+			m.importsMoves()
+		}
+	})
+	if _, err := os.Stat(filepath.Join(folder, backupInside)); err == nil {
+		t.Run("backup", func(t *testing.T) {
+			m := newManagement(t, filepath.Join(folder, "restored"))
+			m.serveHosts(recorded)
+			m.slipway("restore", backupInside, "--key", keyInside)
+			m.up()
+			m.continues(recorded, copied)
+		})
 	}
 }
 
@@ -97,19 +100,26 @@ func (m *management) continues(recorded []unstructured.Unstructured, kubeconfig 
 	m.Helper()
 	m.opensWith(kubeconfig)
 	m.awaitCluster(team, kept, keptTotal)
+	m.keepsHosts(recorded)
+	m.continuesSnapshots(recorded)
 	m.replacesNoMachine(recorded)
 }
 
-// keepsChanges checks that the management cluster accepts changes, and that a second start keeps them.
-func (m *management) keepsChanges() {
+// acceptsChanges adds a worker, and returns the objects with it.
+func (m *management) acceptsChanges() []unstructured.Unstructured {
 	m.Helper()
 	m.patch("MachineDeployment", team, kept+"-workers", fmt.Sprintf(`[{"op": "replace", "path": "/spec/replicas", "value": %d}]`, keptWorkers+1))
 	m.awaitCluster(team, kept, keptTotal+1)
-	changed := m.objects()
+	return m.objects()
+}
+
+// startsAgain checks that the directory opens after its migration, and keeps the changes.
+func (m *management) startsAgain(changed []unstructured.Unstructured) {
+	m.Helper()
 	m.slipway("down")
 	m.up()
 	m.awaitCluster(team, kept, keptTotal+1)
-	m.holds(changed)
+	m.holds(changed, m.objects())
 }
 
 // opensWith connects with a copy of a kubeconfig from before.
@@ -147,10 +157,10 @@ func expired(t *testing.T, certificate []byte) bool {
 }
 
 // holds reports recorded objects that are missing, replaced or different.
-func (m *management) holds(recorded []unstructured.Unstructured) {
+func (m *management) holds(recorded, objects []unstructured.Unstructured) {
 	m.Helper()
 	present := map[types.UID]unstructured.Unstructured{}
-	for _, object := range m.objects() {
+	for _, object := range objects {
 		present[object.GetUID()] = object
 	}
 	for _, was := range recorded {
@@ -224,23 +234,4 @@ func changes(path string, was, is any) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("%s was %v, is %v", path, was, is)}
-}
-
-func (m *management) keepsShapes(path string) {
-	m.Helper()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		m.Fatal(err)
-	}
-	recorded, err := bySubject(parseFacts(string(text)))
-	if err != nil {
-		m.Fatal(err)
-	}
-	present, err := bySubject(m.shapeFacts())
-	if err != nil {
-		m.Fatal(err)
-	}
-	for _, message := range readExceptions(m.T).excuse(lost(recorded, present)) {
-		m.Errorf("programs can read it from an earlier version and not any more: %s", message)
-	}
 }

@@ -24,8 +24,8 @@ type fact struct {
 
 const separator = ": "
 
-// Prefixes of facts that need a running management cluster.
-const fileSubject, outputSubject = "file ", "output of "
+// Prefixes of the facts that other tests than TestPrograms compare.
+const fileSubject, outputSubject, momentSubject = "file ", "output of ", "moment "
 
 func (f fact) String() string {
 	if f.value == "" {
@@ -85,6 +85,16 @@ func lost(recorded, present map[string]string) []string {
 	return broken
 }
 
+// lostSince describes the facts of a file that no longer hold, and that no exception covers.
+func lostSince(t *testing.T, path string, facts []fact) []string {
+	t.Helper()
+	recorded, err := bySubject(parseFacts(string(readFile(t, path))))
+	must(t, err)
+	present, err := bySubject(facts)
+	must(t, err)
+	return readExceptions(t).excuse(lost(recorded, present))
+}
+
 // equal compares facts whose values have to stay the same.
 func equal(recorded, present map[string]string) ([]string, error) {
 	return lost(recorded, present), nil
@@ -137,12 +147,13 @@ func (e exceptions) excuse(broken []string) []string {
 	})
 }
 
-// unused returns exceptions without a break, except those of TestData, which not every run includes.
+// unused returns the exceptions for TestPrograms that have no break.
 func (e exceptions) unused() []string {
 	var found []string
 	for _, one := range e.all {
 		for _, beginning := range one.Broken {
-			if !e.used[beginning] && !strings.HasPrefix(beginning, fileSubject) && !strings.HasPrefix(beginning, outputSubject) {
+			isPrefix := func(prefix string) bool { return strings.HasPrefix(beginning, prefix) }
+			if !e.used[beginning] && !slices.ContainsFunc([]string{fileSubject, outputSubject, momentSubject}, isPrefix) {
 				found = append(found, beginning)
 			}
 		}

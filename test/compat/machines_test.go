@@ -28,10 +28,11 @@ var partOfMachines = regexp.MustCompile(`(Machine|MachineSet|MachineDeployment|M
 func (m *management) replacesNoMachine(recorded []unstructured.Unstructured) {
 	m.Helper()
 	m.settle(recorded)
-	for _, step := range rolloutSteps(recorded, m.objects()) {
+	present := m.objects()
+	for _, step := range rolloutSteps(recorded, present) {
 		m.Error(step)
 	}
-	m.holds(recorded)
+	m.holds(recorded, present)
 }
 
 // rolloutSteps describes the Machines, and the objects that Machines are made from, that are new or gone.
@@ -116,10 +117,14 @@ func (m *management) mark(recorded unstructured.Unstructured, mark int64) error 
 	return m.client.Patch(m.Context(), object, client.MergeFrom(unchanged))
 }
 
-// allComplete returns an error unless all Machines are ready and up to date, and all classes are applied.
+// allComplete returns an error unless all Machines are ready and up to date, and all classes are applied. The Machine on a Host has no node.
 func (m *management) allComplete(machines []unstructured.Unstructured) error {
 	for _, machine := range machines {
-		if err := isTrue(machine, clusterv1.ReadyCondition, clusterv1.UpToDateCondition); err != nil {
+		wanted := []string{clusterv1.UpToDateCondition}
+		if machine.GetNamespace() != hostsTeam {
+			wanted = append(wanted, clusterv1.ReadyCondition)
+		}
+		if err := isTrue(machine, wanted...); err != nil {
 			return err
 		}
 	}
@@ -148,5 +153,6 @@ func isTrue(object unstructured.Unstructured, conditionTypes ...string) error {
 }
 
 func isOurs(object unstructured.Unstructured) bool {
-	return strings.HasSuffix(object.GroupVersionKind().Group, "cluster.x-k8s.io")
+	group := object.GroupVersionKind().Group
+	return strings.HasSuffix(group, "cluster.x-k8s.io") || strings.HasSuffix(group, "slipway.dev")
 }

@@ -4,7 +4,6 @@ package compat
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,19 +18,20 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 // management is a management cluster that a program runs for the test.
@@ -42,16 +42,22 @@ type management struct {
 	client        client.Client
 }
 
-// buildProgram builds slipway from the present tree.
-func buildProgram(t *testing.T) string {
+func newManagement(t *testing.T, home string) *management {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "slipway")
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", path, "./cmd/slipway")
-	build.Dir = root
-	if output, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build slipway: %v\n%s", err, output)
-	}
-	return path
+	programs.Binaries(t)
+	path, err := slipwayPath()
+	must(t, err)
+	return &management{T: t, program: path, home: home}
+}
+
+func newEmptyManagement(t *testing.T) *management {
+	t.Helper()
+	return newManagement(t, filepath.Join(t.TempDir(), homeInside))
+}
+
+func (m *management) must(err error) {
+	m.Helper()
+	must(m.T, err)
 }
 
 // slipway runs a command and returns its output.
@@ -81,7 +87,6 @@ func (m *management) try(arguments ...string) ([]byte, error) {
 // up starts the management cluster. The port of the API server stays the same unless it is taken.
 func (m *management) up(flags ...string) {
 	m.Helper()
-	log.SetLogger(logr.Discard())
 	arguments := append([]string{"up", "--detach"}, flags...)
 	if port := m.settings().APIServerPort; port != 0 && !isFree(port) {
 		arguments = append(arguments, "--"+standalone.FlagAPIServerPort, strconv.Itoa(workloadtest.FreePort(m.T)))
@@ -118,14 +123,11 @@ func isFree(port int) bool {
 	return err == nil && listener.Close() == nil
 }
 
-// apply applies the objects in a file.
-func (m *management) apply(path string) {
+// apply applies the objects in a file of dataFolder, after it has replaced pairs of texts.
+func (m *management) apply(file string, replacements ...string) {
 	m.Helper()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		m.Fatal(err)
-	}
-	for decoder := utilyaml.NewYAMLOrJSONDecoder(bytes.NewReader(text), 4096); ; {
+	text := strings.NewReplacer(replacements...).Replace(string(readFile(m.T, filepath.Join(dataFolder, file))))
+	for decoder := utilyaml.NewYAMLOrJSONDecoder(strings.NewReader(text), 4096); ; {
 		object := &unstructured.Unstructured{}
 		if err := decoder.Decode(&object.Object); errors.Is(err, io.EOF) {
 			return
@@ -158,26 +160,46 @@ func (m *management) objects() []unstructured.Unstructured {
 			if !slices.Contains(resource.Verbs, "list") || slices.Contains(shortLived, resource.Kind) {
 				continue
 			}
-			list := &unstructured.UnstructuredList{}
-			list.SetAPIVersion(group.GroupVersion)
-			list.SetKind(resource.Kind + "List")
-			if err := m.client.List(m.Context(), list); err != nil {
-				m.Fatalf("list %s: %v", resource.Name, err)
-			}
-			for _, object := range list.Items {
-				object.SetManagedFields(nil)
-				all = append(all, object)
-			}
+			all = append(all, m.objectsOf(group.GroupVersion, resource.Kind)...)
 		}
 	}
 	return all
 }
 
+// objectsOf reads only the metadata of CRDs, whose schemas are larger than all other objects together.
+func (m *management) objectsOf(apiVersion, kind string) (objects []unstructured.Unstructured) {
+	m.Helper()
+	if kind != "CustomResourceDefinition" {
+		list := &unstructured.UnstructuredList{Object: map[string]any{"apiVersion": apiVersion, "kind": kind + "List"}}
+		m.must(m.client.List(m.Context(), list))
+		return list.Items
+	}
+	list := &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: apiVersion, Kind: kind + "List"}}
+	m.must(m.client.List(m.Context(), list))
+	for _, item := range list.Items {
+		metadata, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&item.ObjectMeta)
+		m.must(err)
+		objects = append(objects, unstructured.Unstructured{Object: map[string]any{"apiVersion": apiVersion, "kind": kind, "metadata": metadata}})
+	}
+	return objects
+}
+
 // awaitCluster waits until a Cluster is available with the given number of machines and nodes.
 func (m *management) awaitCluster(namespace, name string, machines int) {
 	m.Helper()
-	m.await(func() error {
-		if err := m.lacks(m.Context(), namespace, name, machines); err != nil {
+	var workload client.Client
+	m.await(func() (err error) {
+		var nodes corev1.NodeList
+		// A start of the program costs more than all other requests of an attempt.
+		if workload == nil || workload.List(m.Context(), &nodes) != nil {
+			if workload, err = m.connect(namespace, name); err == nil {
+				err = workload.List(m.Context(), &nodes)
+			}
+		}
+		if err == nil {
+			err = m.lacks(namespace, name, len(nodes.Items), machines)
+		}
+		if err != nil {
 			return fmt.Errorf("the Cluster %s/%s does not come up: %w", namespace, name, err)
 		}
 		return nil
@@ -187,7 +209,7 @@ func (m *management) awaitCluster(namespace, name string, machines int) {
 // await repeats a check until it passes.
 func (m *management) await(check func() error) {
 	m.Helper()
-	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
 		err := check()
 		if err == nil {
 			return
@@ -201,30 +223,26 @@ func (m *management) await(check func() error) {
 	}
 }
 
-// lacks checks the workload cluster first, because statuses may be outdated.
-func (m *management) lacks(ctx context.Context, namespace, name string, machines int) error {
+func (m *management) connect(namespace, name string) (client.Client, error) {
 	kubeconfig, err := m.try("get", "kubeconfig", name, "--namespace", namespace)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	config, err := clientcmd.RESTConfigFromKubeConfig(kubeconfig)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	config.Timeout = 5 * time.Second
-	workload, err := client.New(config, client.Options{})
-	if err != nil {
-		return err
-	}
-	var nodes corev1.NodeList
-	if err := workload.List(ctx, &nodes); err != nil {
-		return err
-	}
-	if len(nodes.Items) != machines {
-		return fmt.Errorf("it has %d nodes, not %d", len(nodes.Items), machines)
+	config.Timeout = time.Minute
+	return client.New(config, client.Options{})
+}
+
+// lacks needs the number of Nodes in the workload cluster, because statuses may be outdated.
+func (m *management) lacks(namespace, name string, nodes, machines int) error {
+	if nodes != machines {
+		return fmt.Errorf("it has %d nodes, not %d", nodes, machines)
 	}
 	cluster := objectOf("Cluster")
-	if err := m.client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, cluster); err != nil {
+	if err := m.client.Get(m.Context(), client.ObjectKey{Namespace: namespace, Name: name}, cluster); err != nil {
 		return err
 	}
 	list, _, _ := unstructured.NestedSlice(cluster.Object, "status", "conditions")
@@ -274,4 +292,17 @@ func (m *management) patch(kind, namespace, name, operations string) {
 	if err := m.client.Patch(m.Context(), m.get(kind, namespace, name), client.RawPatch(types.JSONPatchType, []byte(operations))); err != nil {
 		m.Fatal(err)
 	}
+}
+
+// remove deletes an object, and waits until it is gone.
+func (m *management) remove(object client.Object) {
+	m.Helper()
+	m.must(m.client.Delete(m.Context(), object))
+	m.await(func() error {
+		err := m.client.Get(m.Context(), client.ObjectKeyFromObject(object), object)
+		if err == nil {
+			return fmt.Errorf("%s is not deleted: %v", object.GetName(), object)
+		}
+		return client.IgnoreNotFound(err)
+	})
 }

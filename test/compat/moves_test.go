@@ -3,13 +3,16 @@
 package compat
 
 import (
-	"os"
+	"bytes"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/backup"
@@ -18,64 +21,58 @@ import (
 
 const movesFolder = "testdata/moves"
 
-// TestMoveFiles imports the files that earlier versions wrote with slipway move --to-file. Such a file is the only copy of its clusters.
-func TestMoveFiles(t *testing.T) {
-	needBinaries(t)
+// importsMoves imports the files that earlier versions wrote with slipway move --to-file. Such a file is the only copy of its clusters.
+func (m *management) importsMoves() {
+	m.Helper()
+	// The oldest file has the same names.
+	m.remove(m.get(clusterv1.ClusterKind, team, kept))
+	m.remove(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: team}})
 	folder, err := filepath.Abs(movesFolder)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if *record != "" {
-		recordMove(t, filepath.Join(folder, *record))
-	}
-	files, err := filepath.Glob(filepath.Join(folder, "*.age"))
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no move is recorded: %v", err)
-	}
-	program := buildProgram(t)
-	for _, file := range files {
-		t.Run(filepath.Base(file), func(t *testing.T) {
-			key := strings.TrimSuffix(file, ".age") + ".key"
-			m := &management{T: t, program: program, home: filepath.Join(t.TempDir(), homeInside)}
-			m.up()
-			m.slipway("move", "--from-file", file, "--key", key)
-			m.awaitCluster(team, kept, keptTotal)
-			m.settle(m.objects())
-			if diff := cmp.Diff(machinesByOrigin(m.readMove(file, key)), machinesByOrigin(m.list(clusterv1.MachineKind))); diff != "" {
-				t.Errorf("the Machines differ from the file:\n%s", diff)
+	m.must(err)
+	var moved []unstructured.Unstructured
+	for _, version := range recordedVersions(m.T, folder, ".age") {
+		file, key := filepath.Join(folder, version+".age"), filepath.Join(folder, version+".key")
+		m.slipway("move", "--from-file", file, "--key", key)
+		content, err := backup.ReadMove(file, readKey(m.T, key))
+		m.must(err)
+		machines := map[client.ObjectKey]int{}
+		for _, object := range content.Objects {
+			if moved = append(moved, *object); object.GetKind() == clusterv1.MachineKind {
+				machines[client.ObjectKey{Namespace: object.GetNamespace(), Name: object.GetLabels()[clusterv1.ClusterNameLabel]}]++
 			}
-		})
+		}
+		if len(machines) == 0 {
+			m.Errorf("%s has no Machine", file)
+		}
+		for cluster, count := range machines {
+			m.awaitCluster(cluster.Namespace, cluster.Name, count)
+		}
+	}
+	m.settle(m.objects())
+	if diff := cmp.Diff(machinesByOrigin(moved), machinesByOrigin(m.list(clusterv1.MachineKind))); diff != "" {
+		m.Errorf("the Machines differ from the files:\n%s", diff)
 	}
 }
 
-func recordMove(t *testing.T, path string) {
-	t.Helper()
-	m := &management{T: t, program: *writer, home: filepath.Join(t.TempDir(), homeInside)}
-	if m.program == "" {
-		m.program = buildProgram(t)
-	}
+// recordMove gives each version a namespace, so that one management cluster imports all files.
+func recordMove(t *testing.T) {
+	path, err := filepath.Abs(filepath.Join(movesFolder, *record))
+	must(t, err)
+	m, namespace := newEmptyManagement(t), "of-"+strings.ReplaceAll(*record, ".", "-")
 	m.up()
-	m.apply(filepath.Join(dataFolder, "objects.yaml"))
-	m.awaitCluster(team, kept, keptTotal)
+	m.apply("classes.yaml", classTeam, namespace)
+	m.awaitCluster(namespace, "tuned", 4)
 	m.await(func() error { return m.allComplete(m.list(clusterv1.MachineKind)) })
-	m.must(os.MkdirAll(filepath.Dir(path), 0o755))
 	m.slipway("backup", "key", path+".key")
-	m.slipway("move", kept, "--namespace", team, "--to-file", path+".age")
+	m.slipway("move", "tuned", "--namespace", namespace, "--to-file", path+".age")
 	m.slipway("down")
 }
 
-func (m *management) readMove(file, keyFile string) (objects []unstructured.Unstructured) {
-	m.Helper()
-	text, err := os.ReadFile(keyFile)
-	m.must(err)
-	key, err := backup.ReadKey(strings.NewReader(string(text)))
-	m.must(err)
-	content, err := backup.ReadMove(file, key)
-	m.must(err)
-	for _, object := range content.Objects {
-		objects = append(objects, *object)
-	}
-	return objects
+func readKey(t *testing.T, path string) backup.Key {
+	t.Helper()
+	key, err := backup.ReadKey(bytes.NewReader(readFile(t, path)))
+	must(t, err)
+	return key
 }
 
 // machinesByOrigin returns the provider IDs of Machines by the UIDs that they had before any move.

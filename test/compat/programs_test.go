@@ -3,7 +3,6 @@
 package compat
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,8 +11,6 @@ import (
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/cli"
 )
-
-var record = flag.String("record", "", "write what users can rely on now down as that of the version given")
 
 // A surface is one file of a record: one part of the public surface.
 type surface struct {
@@ -95,6 +92,7 @@ func ofDefinitions(t *testing.T, facts func(*definition) []fact) []fact {
 
 // TestPrograms checks that everything in the recorded versions still works.
 func TestPrograms(t *testing.T) {
+	t.Parallel()
 	folder := filepath.Join("testdata", "programs")
 	if *record != "" {
 		if err := os.MkdirAll(filepath.Join(folder, *record), 0o755); err != nil {

@@ -7,33 +7,29 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-var writer = flag.String("program", "", "the slipway that writes the data directory and the move of -record; empty: that of this tree")
-
-// recordData records the data directory and the backup that a program writes.
+// recordData records the data directory and the backup that the program writes, and the files of its hosts.
 func recordData(t *testing.T) {
-	t.Helper()
-	folder := t.TempDir()
-	m := &management{T: t, program: *writer, home: filepath.Join(folder, homeInside)}
-	if m.program == "" {
-		m.program = buildProgram(t)
-	}
+	m := newEmptyManagement(t)
+	folder := filepath.Dir(m.home)
 	m.up()
 	for _, file := range []string{"objects.yaml", "classes.yaml", "v1beta1.yaml", "waves.yaml"} {
-		m.apply(filepath.Join(dataFolder, file))
+		m.apply(file)
 	}
+	m.addHosts()
 	m.stopHalfWay()
 	m.awaitAll()
-	m.slipway("backup", "key", keyInside)
+	m.addPolicy(team)
+	m.requestSnapshot()
 	// Encrypted history does not compress, and only a restore drops it from etcd's log.
 	m.smallBackup()
 	m.slipway("down")
@@ -50,14 +46,13 @@ func recordData(t *testing.T) {
 	m.must(err)
 	m.slipway("down")
 	m.must(errors.Join(os.RemoveAll(filepath.Join(m.home, "logs")), os.WriteFile(filepath.Join(folder, objectsInside), objects, 0o600)))
-	m.must(pack(folder, path+".tar.bz2"))
+	m.must(pack(folder, path+archiveSuffix))
 }
 
-func (m *management) must(err error) {
+// addPolicy creates the key for backups, and applies policy.yaml with it.
+func (m *management) addPolicy(namespace string) {
 	m.Helper()
-	if err != nil {
-		m.Fatal(err)
-	}
+	m.apply("policy.yaml", team, namespace, "RECIPIENT", strings.TrimSpace(string(m.slipway("backup", "key", keyInside))))
 }
 
 // awaitAll waits for all machines of the files.
@@ -97,6 +92,7 @@ func (m *management) smallBackup() {
 func comparedParts(objects []unstructured.Unstructured) []unstructured.Unstructured {
 	for i, object := range objects {
 		delete(object.Object, "status")
+		object.SetManagedFields(nil)
 		if content(object) == nil {
 			objects[i].Object = map[string]any{"apiVersion": object.GetAPIVersion(), "kind": object.GetKind(), "metadata": object.Object["metadata"]}
 		}
