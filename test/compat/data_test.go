@@ -32,8 +32,7 @@ const (
 	team, kept  = "team-a", "kept"
 	keptWorkers = 2
 	keptTotal   = 3 + keptWorkers
-	// Each start of an API server costs more than all checks on it. So only the oldest directory, which every migration changes, has a
-	// second start, and that one also serves the files of moves.
+	// Each start of an API server costs more than all checks on it, so the oldest directory also serves the files of moves.
 	oldest = "1c27470"
 )
 
@@ -79,8 +78,8 @@ func testVersion(t *testing.T, version string) {
 		}
 		changed := m.acceptsChanges()
 		m.continuesWaves(changed)
+		m.startsAgain(changed)
 		if version == oldest {
-			m.startsAgain(changed)
 			m.importsMoves()
 		}
 	})
