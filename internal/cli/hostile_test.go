@@ -27,6 +27,7 @@ var commandsWithoutObjects = []string{
 	// They connect only to slipway up, and print only names of service accounts and namespaces, which are DNS names.
 	"slipway access grant", "slipway access list", "slipway access revoke",
 	"slipway audit", // reads a file; TestAuditPrintsChangesOfUsers has hostile text
+	"slipway reset", // reads the data directory and the container engine; TestResetEscapesHostileText has hostile text
 }
 
 // No command prints control characters from objects or errors, or lets their text look like a suggestion of slipway.
