@@ -3,7 +3,6 @@
 package api_test
 
 import (
-	"context"
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
@@ -12,20 +11,17 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/go-logr/logr"
 	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	"github.com/slipway-project/slipway/internal/model/conversion"
 	"github.com/slipway-project/slipway/internal/model/machines/admission"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // webhookRule is a rule or a default of one of Cluster API's webhooks, with its counterpart.
@@ -70,7 +66,6 @@ func (r webhookRule) testedBy(file, evidence string) webhookRule {
 // installPolicies also stores the claim that the policy for addresses needs.
 func installPolicies(t *testing.T, s *server) {
 	t.Helper()
-	log.SetLogger(logr.Discard())
 	c, err := client.New(s.config, client.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -90,9 +85,9 @@ func testWebhookRules(t *testing.T, s *server) {
 		t.Run(rule.rule+": "+rule.name(), func(t *testing.T) {
 			if rule.warning != "" && !rule.update {
 				// The server loads policies, and the kinds of their parameters, in the background.
-				_ = wait.PollUntilContextTimeout(t.Context(), 100*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
+				eventually.True(t, "a warning", func() bool {
 					s.request(t, rule.ruleCase)
-					return len(s.warnings) > 0, nil
+					return len(s.warnings) > 0
 				})
 			}
 			stored := s.request(t, rule.ruleCase)

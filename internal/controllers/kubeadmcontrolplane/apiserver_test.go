@@ -5,25 +5,21 @@ package kubeadmcontrolplane
 import (
 	"encoding/json"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/engine/workload"
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
 // testServer is a real kube-apiserver with Slipway's CRDs. Writes use the field manager of the engine.
@@ -32,34 +28,23 @@ type testServer struct {
 	client client.Client
 }
 
-func newServer(t *testing.T) testServer {
+func newServer(t *testing.T) client.Client {
 	t.Helper()
-	config, err := workload.RESTConfig(workloadtest.Start(t).Kubeconfig())
-	if err != nil {
-		t.Fatal(err)
-	}
+	server := servers.StartBare(t)
+	server.Install(t, servers.CRDs(t, "Machine", "KubeadmConfig", "DockerMachine")...)
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
-		clientgoscheme.AddToScheme, apiextensionsv1.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme,
+		clientgoscheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme,
 	} {
 		if err := add(scheme); err != nil {
 			t.Fatal(err)
 		}
 	}
-	w := testServer{T: t}
-	if w.client, err = client.New(config, client.Options{Scheme: scheme}); err != nil {
+	c, err := client.New(server.Config(), client.Options{Scheme: scheme})
+	if err != nil {
 		t.Fatal(err)
 	}
-	deadline := time.Now().Add(2 * time.Minute)
-	for w.client.Get(t.Context(), client.ObjectKey{Name: "default"}, &corev1.Namespace{}) != nil {
-		if time.Now().After(deadline) {
-			t.Fatal("the server does not answer within two minutes")
-		}
-	}
-	if _, err := envtest.InstallCRDs(config, envtest.CRDInstallOptions{Paths: []string{"../../../deploy/crds"}, Scheme: scheme, ErrorIfPathMissing: true}); err != nil {
-		t.Fatal(err)
-	}
-	return w
+	return c
 }
 
 func (w testServer) mustCreate(object *unstructured.Unstructured) {
@@ -111,10 +96,15 @@ func (w testServer) applyInPlaceUpdates(s *Snapshot, machineName, what string) {
 	}
 }
 
-// TestInPlaceUpdatesOnAPIServer needs the defaults and the managed fields of a real server. A new
+func TestOnAPIServer(t *testing.T) {
+	c := newServer(t)
+	t.Run("InPlaceUpdates", func(t *testing.T) { testInPlaceUpdates(t, testServer{T: t, client: c}) })
+	t.Run("AddonUpgrade", func(t *testing.T) { testAddonUpgradeOnAPIServer(t, c) })
+}
+
+// testInPlaceUpdates needs the defaults and the managed fields of a real server. A new
 // Machine needs no update, and additions to the template are copied and removed again.
-func TestInPlaceUpdatesOnAPIServer(t *testing.T) {
-	w := newServer(t)
+func testInPlaceUpdates(t *testing.T, w testServer) {
 	controlPlane, cluster, template := newTestObjects()
 	s := Snapshot{Now: testTime, ControlPlane: controlPlane, Cluster: cluster, Template: plan.KnownValue(&contract.Object{Unstructured: template}, testTime)}
 	list, err := newMachines(newState(s), 1)

@@ -29,6 +29,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 const uploadedConfiguration136 = "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\nclusterName: demo\nkubernetesVersion: v1.36.3\n" +
@@ -136,8 +137,7 @@ func TestAddonUpgradeSurvivesCrashes(t *testing.T) {
 }
 
 // A real kube-apiserver also sets defaults and validates patches.
-func TestAddonUpgradeOnAPIServer(t *testing.T) {
-	workload := newServer(t).client
+func testAddonUpgradeOnAPIServer(t *testing.T, workload client.Client) {
 	for _, object := range kubeadmObjects("v1.6.7", oldCorefile) {
 		object.SetUID("")
 		if err := workload.Create(t.Context(), object); err != nil {
@@ -433,11 +433,7 @@ func TestCoreDNSVersions(t *testing.T) {
 
 // TestImagesMatchKubeadm compares the images with the list of the real kubeadm.
 func TestImagesMatchKubeadm(t *testing.T) {
-	folder := os.Getenv("SLIPWAY_TEST_BINARIES")
-	if folder == "" {
-		t.Skip("SLIPWAY_TEST_BINARIES names no folder with kubeadm")
-	}
-	kubeadm := filepath.Join(folder, "kubeadm")
+	kubeadm := filepath.Join(programs.Binaries(t), "kubeadm")
 	own, err := exec.Command(kubeadm, "version", "-o", "short").Output()
 	if err != nil {
 		t.Fatal(err)

@@ -18,31 +18,26 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
-// createRunningMachine creates a Cluster, a control-plane Machine, and the Machine a with its host and Node.
+// createRunningMachine creates the Machine a with its host and Node.
 // The host has a finalizer.
 func (w testEnv) createRunningMachine() (host *unstructured.Unstructured, node *corev1.Node) {
 	w.Helper()
-	w.create(&clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo"}, Spec: clusterv1.ClusterSpec{
-		InfrastructureRef: clusterv1.ContractVersionedObjectReference{APIGroup: "infrastructure.cluster.x-k8s.io", Kind: "DockerCluster", Name: "demo"},
-	}})
-	controlPlane := newMachine("control-plane")
-	controlPlane.Labels = map[string]string{clusterv1.MachineControlPlaneLabel: ""}
-	w.create(controlPlane)
 	host = newObject("infrastructure.cluster.x-k8s.io/v1beta2", "DockerMachine", "a", map[string]any{"providerID": "docker:////a"})
 	host.SetFinalizers([]string{"test.example.com/host"})
-	w.create(host)
+	w.Create(host)
 	machine := newMachine("a")
 	secret := "a"
 	machine.Spec.Bootstrap = clusterv1.Bootstrap{DataSecretName: &secret}
 	machine.Spec.Taints = []clusterv1.MachineTaint{{Key: "example.com/kept", Effect: corev1.TaintEffectPreferNoSchedule, Propagation: clusterv1.MachineTaintPropagationAlways}}
-	w.create(machine)
+	w.Create(machine)
 	w.updateStatus(host, map[string]any{"initialization": map[string]any{"provisioned": true}})
 	node = &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: corev1.NodeSpec{ProviderID: "docker:////a"}}
-	w.create(node)
+	w.Create(node)
 	node.Status.Conditions = []corev1.NodeCondition{{Type: "Ready", Status: "True"}}
-	if err := w.client.Status().Update(w.Context(), node); err != nil {
+	if err := w.Client.Status().Update(w.Context(), node); err != nil {
 		w.Fatal(err)
 	}
 	return host, node
@@ -56,10 +51,10 @@ func (w testEnv) createPod(name string, labels map[string]string, owners ...meta
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Labels: labels, OwnerReferences: owners},
 		Spec:       corev1.PodSpec{NodeName: "a", AutomountServiceAccountToken: &no, Containers: []corev1.Container{{Name: "c", Image: "i"}}},
 	}
-	w.create(pod)
+	w.Create(pod)
 	pod.Status.Phase = corev1.PodRunning
 	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
-	if err := w.client.Status().Update(w.Context(), pod); err != nil {
+	if err := w.Client.Status().Update(w.Context(), pod); err != nil {
 		w.Fatal(err)
 	}
 }
@@ -68,7 +63,7 @@ func (w testEnv) createPod(name string, labels map[string]string, owners ...meta
 func (w testEnv) deletingPods() []string {
 	w.Helper()
 	pods := &corev1.PodList{}
-	if err := w.client.List(w.Context(), pods, client.InNamespace("shop")); err != nil {
+	if err := w.Client.List(w.Context(), pods, client.InNamespace("shop")); err != nil {
 		w.Fatal(err)
 	}
 	var names []string
@@ -85,7 +80,7 @@ func (w testEnv) removeDeletingPods() {
 	w.Helper()
 	for _, name := range w.deletingPods() {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}}
-		if err := w.client.Delete(w.Context(), pod, client.GracePeriodSeconds(0)); err != nil {
+		if err := w.Client.Delete(w.Context(), pod, client.GracePeriodSeconds(0)); err != nil {
 			w.Fatal(err)
 		}
 	}
@@ -94,11 +89,11 @@ func (w testEnv) removeDeletingPods() {
 // setDisruptionsAllowed does the disruption controller's part.
 func (w testEnv) setDisruptionsAllowed(budget *policyv1.PodDisruptionBudget, disruptions int32) {
 	w.Helper()
-	if err := w.client.Get(w.Context(), client.ObjectKeyFromObject(budget), budget); err != nil {
+	if err := w.Client.Get(w.Context(), client.ObjectKeyFromObject(budget), budget); err != nil {
 		w.Fatal(err)
 	}
 	budget.Status = policyv1.PodDisruptionBudgetStatus{ObservedGeneration: budget.Generation, DisruptionsAllowed: disruptions, CurrentHealthy: 1 + disruptions, DesiredHealthy: 1, ExpectedPods: 2}
-	if err := w.client.Status().Update(w.Context(), budget); err != nil {
+	if err := w.Client.Status().Update(w.Context(), budget); err != nil {
 		w.Fatal(err)
 	}
 }
@@ -109,13 +104,12 @@ func (w testEnv) hasDeletingCondition(reason, text string) bool {
 	return deleting != nil && deleting.Reason == reason && strings.Contains(deleting.Message, text)
 }
 
-// TestDrain drains a Node on a real API server: it respects budgets and the order of Pods, keeps Pods that are
+// testDrain drains a Node: it respects budgets and the order of Pods, keeps Pods that are
 // excluded, and deletes the host after the last volume is detached.
-func TestDrain(t *testing.T) {
-	w := newTestEnv(t)
+func testDrain(t *testing.T, w testEnv) {
 	host, node := w.createRunningMachine()
-	w.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop", Labels: map[string]string{"team": "a"}}})
-	w.create(&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "default"}})
+	w.Create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop", Labels: map[string]string{"team": "a"}}})
+	w.Create(&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "default"}})
 	yes := true
 	w.createPod("agent", nil, metav1.OwnerReference{APIVersion: "apps/v1", Kind: "DaemonSet", Name: "agent", UID: "agent-uid", Controller: &yes})
 	w.createPod("log", map[string]string{clusterv1.PodDrainLabel: clusterv1.PodDrainLabelSkip})
@@ -126,10 +120,10 @@ func TestDrain(t *testing.T) {
 	budget := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}, Spec: policyv1.PodDisruptionBudgetSpec{
 		MinAvailable: &one, Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}},
 	}}
-	w.create(budget)
+	w.Create(budget)
 	w.setDisruptionsAllowed(budget, 0)
 	order := int32(5)
-	w.create(&clusterv1.MachineDrainRule{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "db"}, Spec: clusterv1.MachineDrainRuleSpec{
+	w.Create(&clusterv1.MachineDrainRule{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "db"}, Spec: clusterv1.MachineDrainRuleSpec{
 		Drain: clusterv1.MachineDrainRuleDrainConfig{Behavior: clusterv1.MachineDrainRuleDrainBehaviorDrain, Order: &order},
 		Pods: []clusterv1.MachineDrainRulePodSelector{{
 			Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "db"}}, NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"team": "a"}},
@@ -139,65 +133,65 @@ func TestDrain(t *testing.T) {
 	attachment := &storagev1.VolumeAttachment{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: storagev1.VolumeAttachmentSpec{
 		Attacher: "csi.example.com", NodeName: "a", Source: storagev1.VolumeAttachmentSource{PersistentVolumeName: &volume},
 	}}
-	w.create(attachment)
-	w.eventually("the Node has the Machine's taint", func() bool {
-		if err := w.client.Get(t.Context(), client.ObjectKey{Name: "a"}, node); err != nil {
+	w.Create(attachment)
+	eventually.True(w, "the Node has the Machine's taint", func() bool {
+		if err := w.Client.Get(t.Context(), client.ObjectKey{Name: "a"}, node); err != nil {
 			t.Fatal(err)
 		}
 		kept := slices.ContainsFunc(node.Spec.Taints, func(taint corev1.Taint) bool { return taint.Key == "example.com/kept" })
 		return kept && node.Annotations[clusterv1.TaintsFromMachineAnnotation] == "example.com/kept:PreferNoSchedule" && w.machine("a").Status.NodeRef.Name == "a"
 	})
 
-	if err := w.client.Delete(t.Context(), w.machine("a")); err != nil {
+	if err := w.Client.Delete(t.Context(), w.machine("a")); err != nil {
 		t.Fatal(err)
 	}
-	w.eventually("the message names the budget and its Pods", func() bool {
+	eventually.True(w, "the message names the budget and its Pods", func() bool {
 		return w.hasDeletingCondition(clusterv1.DrainingNodeReason, "2 (shop/web-0, shop/web-1) blocked by PodDisruptionBudget shop/web")
 	})
-	if err := w.client.Get(t.Context(), client.ObjectKey{Name: "a"}, node); err != nil || !node.Spec.Unschedulable {
+	if err := w.Client.Get(t.Context(), client.ObjectKey{Name: "a"}, node); err != nil || !node.Spec.Unschedulable {
 		t.Errorf("the Node is not cordoned (%v)", err)
 	}
 	if names := w.deletingPods(); len(names) > 0 {
 		t.Fatalf("evicted against the budget or out of order: %v", names)
 	}
 	w.setDisruptionsAllowed(budget, 1)
-	w.eventually("one Pod of the budget is evicted", func() bool { return len(w.deletingPods()) == 1 })
-	w.eventually("the other Pod is blocked", func() bool {
+	eventually.True(w, "one Pod of the budget is evicted", func() bool { return len(w.deletingPods()) == 1 })
+	eventually.True(w, "the other Pod is blocked", func() bool {
 		return w.hasDeletingCondition(clusterv1.DrainingNodeReason, "1 (shop/web-1) blocked by PodDisruptionBudget shop/web") && w.hasDeletingCondition(clusterv1.DrainingNodeReason, "1 (shop/db) to be evicted after the others")
 	})
 	w.removeDeletingPods()
 	w.setDisruptionsAllowed(budget, 1)
-	w.eventually("the other Pod is evicted", func() bool { names := w.deletingPods(); return len(names) == 1 && names[0] == "web-1" })
+	eventually.True(w, "the other Pod is evicted", func() bool { names := w.deletingPods(); return len(names) == 1 && names[0] == "web-1" })
 	w.removeDeletingPods()
-	w.eventually("the next batch is evicted", func() bool { names := w.deletingPods(); return len(names) == 1 && names[0] == "db" })
+	eventually.True(w, "the next batch is evicted", func() bool { names := w.deletingPods(); return len(names) == 1 && names[0] == "db" })
 	w.removeDeletingPods()
-	w.eventually("waiting for the volume", func() bool {
+	eventually.True(w, "waiting for the volume", func() bool {
 		return w.hasDeletingCondition(clusterv1.WaitingForVolumeDetachReason, "PersistentVolume pv-1")
 	})
 	starts := w.machine("a").Status.Deletion
 	if starts == nil || starts.NodeDrainStartTime.IsZero() || starts.WaitForNodeVolumeDetachStartTime.IsZero() {
 		t.Errorf("start times are missing: %+v", starts)
 	}
-	if err := w.client.Delete(t.Context(), attachment); err != nil {
+	if err := w.Client.Delete(t.Context(), attachment); err != nil {
 		t.Fatal(err)
 	}
-	w.eventually("the host is being deleted", func() bool {
+	eventually.True(w, "the host is being deleted", func() bool {
 		return w.hasDeletingCondition(clusterv1.WaitingForInfrastructureDeletionReason, "DockerMachine default/a")
 	})
 	for _, name := range []string{"agent", "log"} {
 		pod := &corev1.Pod{}
-		if err := w.client.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: name}, pod); err != nil || pod.DeletionTimestamp != nil {
+		if err := w.Client.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: name}, pod); err != nil || pod.DeletionTimestamp != nil {
 			t.Errorf("Pod %s was evicted: %v", name, err)
 		}
 	}
-	if err := w.client.Get(t.Context(), client.ObjectKeyFromObject(host), host); err != nil {
+	if err := w.Client.Get(t.Context(), client.ObjectKeyFromObject(host), host); err != nil {
 		t.Fatal(err)
 	}
 	host.SetFinalizers(nil)
-	if err := w.client.Update(t.Context(), host); err != nil {
+	if err := w.Client.Update(t.Context(), host); err != nil {
 		t.Fatal(err)
 	}
-	w.eventually("the Machine is deleted", func() bool {
-		return apierrors.IsNotFound(w.client.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "a"}, &clusterv1.Machine{}))
+	eventually.True(w, "the Machine is deleted", func() bool {
+		return apierrors.IsNotFound(w.Client.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "a"}, &clusterv1.Machine{}))
 	})
 }

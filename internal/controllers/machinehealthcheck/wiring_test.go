@@ -3,100 +3,34 @@
 package machinehealthcheck_test
 
 import (
-	"context"
 	"testing"
 	"time"
 
-	"github.com/go-logr/logr/testr"
 	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
-	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
-	"k8s.io/client-go/rest"
-	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/envtest"
-	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/controllers/machinehealthcheck"
-	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/engine/workload"
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 	"github.com/slipway-project/slipway/internal/model/conditions"
-	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/servers"
+	"github.com/slipway-project/slipway/test/wiring"
 )
 
-// testEnv is a management cluster that runs the controller, and a workload cluster. The test writes the Nodes, and acts as the
-// Machine controller and the owner of the Machines.
-type testEnv struct {
-	*testing.T
-	management client.WithWatch
-	nodes      client.Client
-	server     *workloadtest.Server
-}
+// testEnv runs the controller. The test writes the Nodes, and acts as the Machine controller and the owner of the Machines.
+type testEnv struct{ *wiring.Env }
 
 func newTestEnv(t *testing.T) testEnv {
 	t.Helper()
-	managing, server := workloadtest.Start(t), workloadtest.Start(t)
-	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, apiextensionsv1.AddToScheme, clusterv1.AddToScheme} {
-		if err := add(scheme); err != nil {
-			t.Fatal(err)
-		}
-	}
-	env := testEnv{T: t, server: server}
-	config := env.config(managing)
-	var err error
-	if env.management, err = client.NewWithWatch(config, client.Options{Scheme: scheme}); err != nil {
-		t.Fatal(err)
-	}
-	if env.nodes, err = client.New(env.config(server), client.Options{Scheme: scheme}); err != nil {
-		t.Fatal(err)
-	}
-	env.eventually("the servers answer", func() bool {
-		return env.management.Get(t.Context(), client.ObjectKey{Name: "default"}, &corev1.Namespace{}) == nil && env.nodes.List(t.Context(), &corev1.NodeList{}) == nil
-	})
-	if _, err := envtest.InstallCRDs(config, envtest.CRDInstallOptions{
-		Paths: []string{"../../../deploy/crds"}, CRDs: []*apiextensionsv1.CustomResourceDefinition{providerCRD("Reboot", "reboots"), providerCRD("RebootTemplate", "reboottemplates")},
-		Scheme: scheme, ErrorIfPathMissing: true,
-	}); err != nil {
-		t.Fatal(err)
-	}
-	manager, err := ctrl.NewManager(config, ctrl.Options{Scheme: scheme, Logger: testr.New(t), Metrics: metricsserver.Options{BindAddress: "0"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	connections := workload.New(workload.Options{Secrets: manager.GetAPIReader(), Clusters: manager.GetCache(), Log: manager.GetLogger()})
-	if err := manager.Add(connections); err != nil {
-		t.Fatal(err)
-	}
-	if err := engine.Add(engine.New(manager, engine.Options{Workloads: connections}), machinehealthcheck.Controller()); err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
-	go func() { ended <- manager.Start(ctx) }()
-	t.Cleanup(func() {
-		cancel()
-		if err := <-ended; err != nil {
-			t.Errorf("manager: %v", err)
-		}
-	})
-	env.create(credentials.KubeconfigSecret("default", "demo", server.Kubeconfig()))
+	crds := servers.CRDs(t, "Cluster", "Machine", "MachineHealthCheck")
+	env := testEnv{wiring.New(t, append(crds, providerCRD("Reboot", "reboots"), providerCRD("RebootTemplate", "reboottemplates"))...)}
+	wiring.AddObserved(env.Env, machinehealthcheck.Controller(), func(s machinehealthcheck.Snapshot) *clusterv1.Cluster { return s.Cluster })
+	env.Start()
 	return env
-}
-
-func (env testEnv) config(server *workloadtest.Server) *rest.Config {
-	env.Helper()
-	config, err := workload.RESTConfig(server.Kubeconfig())
-	if err != nil {
-		env.Fatal(err)
-	}
-	return config
 }
 
 // providerCRD accepts any fields.
@@ -115,38 +49,10 @@ func providerCRD(kind, plural string) *apiextensionsv1.CustomResourceDefinition 
 	}
 }
 
-func (env testEnv) eventually(description string, condition func() bool) {
-	env.Helper()
-	deadline := time.After(2 * time.Minute)
-	ticker := time.NewTicker(10 * time.Millisecond)
-	defer ticker.Stop()
-	for !condition() {
-		select {
-		case <-deadline:
-			env.Fatalf("timeout: %s", description)
-		case <-ticker.C:
-		}
-	}
-}
-
-func (env testEnv) create(object client.Object) {
-	env.Helper()
-	if err := env.management.Create(env.Context(), object); err != nil {
-		env.Fatal(err)
-	}
-}
-
-func (env testEnv) get(name string, object client.Object) {
-	env.Helper()
-	if err := env.management.Get(env.Context(), client.ObjectKey{Namespace: "default", Name: name}, object); err != nil {
-		env.Fatal(err)
-	}
-}
-
 func (env testEnv) machine(name string) *clusterv1.Machine {
 	env.Helper()
 	machine := &clusterv1.Machine{}
-	env.get(name, machine)
+	env.Get(name, machine)
 	return machine
 }
 
@@ -163,7 +69,7 @@ func (env testEnv) conditionOf(machine, conditionType string) string {
 func (env testEnv) remediationAllowed() string {
 	env.Helper()
 	check := &clusterv1.MachineHealthCheck{}
-	env.get("workers", check)
+	env.Get("workers", check)
 	condition := conditions.Find(check.Status.Conditions, clusterv1.RemediationAllowedCondition)
 	if condition == nil {
 		return ""
@@ -184,43 +90,41 @@ func (env testEnv) createMachine(name string) {
 			InfrastructureRef: clusterv1.ContractVersionedObjectReference{APIGroup: "infrastructure.cluster.x-k8s.io", Kind: "DockerMachine", Name: name},
 		},
 	}
-	env.create(machine)
+	env.Create(machine)
 	machine.Status.NodeRef.Name = name
-	if err := env.management.Status().Update(env.Context(), machine); err != nil {
+	if err := env.Client.Status().Update(env.Context(), machine); err != nil {
 		env.Fatal(err)
 	}
-	if err := env.nodes.Create(env.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.NodeSpec{ProviderID: "test:////" + name}}); err != nil {
-		env.Fatal(err)
-	}
+	env.Create(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.NodeSpec{ProviderID: "test:////" + name}})
 	env.setNodeReady(name, corev1.ConditionTrue)
 }
 
 func (env testEnv) setNodeReady(name string, status corev1.ConditionStatus) {
 	env.Helper()
 	node := &corev1.Node{}
-	if err := env.nodes.Get(env.Context(), client.ObjectKey{Name: name}, node); err != nil {
+	if err := env.Client.Get(env.Context(), client.ObjectKey{Name: name}, node); err != nil {
 		env.Fatal(err)
 	}
 	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: status, LastTransitionTime: metav1.Now()}}
-	if err := env.nodes.Status().Update(env.Context(), node); err != nil {
+	if err := env.Client.Status().Update(env.Context(), node); err != nil {
 		env.Fatal(err)
 	}
 }
 
-// TestRemediation covers detection, remediation and recovery on real API servers.
+// TestRemediation covers detection, remediation and recovery on a real API server.
 func TestRemediation(t *testing.T) {
 	env := newTestEnv(t)
 	cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo"}, Spec: clusterv1.ClusterSpec{
 		InfrastructureRef: clusterv1.ContractVersionedObjectReference{APIGroup: "infrastructure.cluster.x-k8s.io", Kind: "DockerCluster", Name: "demo"},
 	}}
-	env.create(cluster)
+	env.Create(cluster)
 	cluster.Status.Initialization = clusterv1.ClusterInitializationStatus{InfrastructureProvisioned: new(true), ControlPlaneInitialized: new(true)}
-	if err := env.management.Status().Update(t.Context(), cluster); err != nil {
+	if err := env.Client.Status().Update(t.Context(), cluster); err != nil {
 		t.Fatal(err)
 	}
 	env.createMachine("a")
 	env.createMachine("b")
-	env.create(&clusterv1.MachineHealthCheck{
+	env.Create(&clusterv1.MachineHealthCheck{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "workers"},
 		Spec: clusterv1.MachineHealthCheckSpec{
 			ClusterName: "demo", Selector: metav1.LabelSelector{MatchLabels: map[string]string{"pool": "workers"}},
@@ -228,51 +132,55 @@ func TestRemediation(t *testing.T) {
 		},
 	})
 	const checked, owner = clusterv1.HealthCheckSucceededCondition, clusterv1.OwnerRemediatedCondition
-	env.eventually("both Machines are healthy", func() bool {
+	eventually.True(env, "both Machines are healthy", func() bool {
 		return env.conditionOf("a", checked) == "True HealthCheckSucceeded" && env.conditionOf("b", checked) == "True HealthCheckSucceeded"
 	})
-	env.eventually("the status shows both", func() bool {
+	eventually.True(env, "the status shows both", func() bool {
 		check := &clusterv1.MachineHealthCheck{}
-		env.get("workers", check)
+		env.Get("workers", check)
 		return env.remediationAllowed() == "True RemediationAllowed" && *check.Status.ExpectedMachines == 2 && *check.Status.CurrentHealthy == 2 && len(check.Status.Targets) == 2 && len(check.OwnerReferences) == 1
 	})
 	env.expectNoWrites()
 
 	env.setNodeReady("a", corev1.ConditionUnknown)
-	env.eventually("remediation is requested", func() bool {
+	eventually.True(env, "remediation is requested", func() bool {
 		return env.conditionOf("a", checked) == "False UnhealthyNode" && env.conditionOf("a", owner) == "False WaitingForRemediation"
 	})
 	env.applyOwnerConditions("a", "RemediationDeferred", owner)
-	env.eventually("the condition belongs to the owner", func() bool { return !env.hasManager("a", "slipway-machinehealthcheck-owner") })
+	eventually.True(env, "the condition belongs to the owner", func() bool { return !env.hasManager("a", "slipway-machinehealthcheck-owner") })
 	env.expectNoWrites()
 	if got := env.conditionOf("a", owner); got != "False RemediationDeferred" {
 		t.Errorf("the owner's condition was overwritten: %s", got)
 	}
 	env.applyOwnerConditions("a", "")
-	env.eventually("remediation is requested again after the owner removed its condition", func() bool { return env.conditionOf("a", owner) == "False WaitingForRemediation" })
+	eventually.True(env, "remediation is requested again after the owner removed its condition", func() bool {
+		return env.conditionOf("a", owner) == "False WaitingForRemediation"
+	})
 	env.applyOwnerConditions("a", "RemediationDeferred", owner)
 	env.setNodeReady("a", corev1.ConditionTrue)
-	env.eventually("the Machine is healthy and the owner's condition is overridden", func() bool {
+	eventually.True(env, "the Machine is healthy and the owner's condition is overridden", func() bool {
 		return env.conditionOf("a", checked) == "True HealthCheckSucceeded" && env.conditionOf("a", owner) == "True HealthCheckSucceeded"
 	})
 	env.expectNoWrites()
 	env.applyOwnerConditions("a", "")
-	env.eventually("the condition is gone after the owner removed its own", func() bool { return env.conditionOf("a", owner) == "" })
+	eventually.True(env, "the condition is gone after the owner removed its own", func() bool { return env.conditionOf("a", owner) == "" })
 	env.expectNoWrites()
 	env.testExternalRemediation(t)
 	env.testOutage(t)
 
 	env.setNodeReady("b", corev1.ConditionUnknown)
-	env.eventually("remediation of b is requested", func() bool { return env.conditionOf("b", owner) == "False WaitingForRemediation" })
+	eventually.True(env, "remediation of b is requested", func() bool { return env.conditionOf("b", owner) == "False WaitingForRemediation" })
 	env.applyOwnerConditions("a", "RemediationDeferred", owner)
-	env.eventually("the owner's condition on a healthy Machine is overridden", func() bool { return env.conditionOf("a", owner) == "True HealthCheckSucceeded" })
+	eventually.True(env, "the owner's condition on a healthy Machine is overridden", func() bool {
+		return env.conditionOf("a", owner) == "True HealthCheckSucceeded"
+	})
 	check := &clusterv1.MachineHealthCheck{}
-	env.get("workers", check)
-	if err := env.management.Delete(t.Context(), check); err != nil {
+	env.Get("workers", check)
+	if err := env.Client.Delete(t.Context(), check); err != nil {
 		t.Fatal(err)
 	}
-	env.eventually("the MachineHealthCheck is gone", func() bool {
-		return apierrors.IsNotFound(env.management.Get(t.Context(), client.ObjectKeyFromObject(check), check))
+	eventually.True(env, "the MachineHealthCheck is gone", func() bool {
+		return apierrors.IsNotFound(env.Client.Get(t.Context(), client.ObjectKeyFromObject(check), check))
 	})
 	for _, mark := range []string{env.conditionOf("b", checked), env.conditionOf("b", owner), env.conditionOf("a", checked)} {
 		if mark != "" {
@@ -294,30 +202,30 @@ func (env testEnv) testExternalRemediation(t *testing.T) {
 	template.SetNamespace("default")
 	template.SetName("reboot")
 	env.setTemplate(clusterv1.MachineHealthCheckRemediationTemplateReference{APIVersion: template.GetAPIVersion(), Kind: template.GetKind(), Name: template.GetName()})
-	env.eventually("the missing template is reported", func() bool { return env.remediationAllowed() == "False RemediationTemplateNotFound" })
-	env.create(template)
-	env.eventually("the template is found", func() bool { return env.remediationAllowed() == "True RemediationAllowed" })
+	eventually.True(env, "the missing template is reported", func() bool { return env.remediationAllowed() == "False RemediationTemplateNotFound" })
+	env.Create(template)
+	eventually.True(env, "the template is found", func() bool { return env.remediationAllowed() == "True RemediationAllowed" })
 	env.setNodeReady("b", corev1.ConditionUnknown)
 	reboot := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "infrastructure.cluster.x-k8s.io/v1alpha1", "kind": "Reboot"}}
 	key := client.ObjectKey{Namespace: "default", Name: "b"}
-	env.eventually("a remediation object is created", func() bool { return env.management.Get(t.Context(), key, reboot) == nil })
+	eventually.True(env, "a remediation object is created", func() bool { return env.Client.Get(t.Context(), key, reboot) == nil })
 	if attempts, _, _ := unstructured.NestedInt64(reboot.Object, "spec", "attempts"); attempts != 2 || !metav1.IsControlledBy(reboot, env.machine("b")) {
 		t.Errorf("the remediation object is %v", reboot.Object)
 	}
-	env.eventually("the Machine has the condition", func() bool {
+	eventually.True(env, "the Machine has the condition", func() bool {
 		return env.conditionOf("b", clusterv1.ExternallyRemediatedCondition) == "False WaitingForRemediation"
 	})
 	if got := env.conditionOf("b", clusterv1.OwnerRemediatedCondition); got != "" {
 		t.Errorf("remediation was requested from the owner too: %s", got)
 	}
 	env.setNodeReady("b", corev1.ConditionTrue)
-	env.eventually("the remediation object and its condition are gone", func() bool {
-		return apierrors.IsNotFound(env.management.Get(t.Context(), key, reboot)) && env.conditionOf("b", clusterv1.ExternallyRemediatedCondition) == ""
+	eventually.True(env, "the remediation object and its condition are gone", func() bool {
+		return apierrors.IsNotFound(env.Client.Get(t.Context(), key, reboot)) && env.conditionOf("b", clusterv1.ExternallyRemediatedCondition) == ""
 	})
 	env.setTemplate(clusterv1.MachineHealthCheckRemediationTemplateReference{})
-	env.eventually("remediation by the owner is allowed", func() bool {
+	eventually.True(env, "remediation by the owner is allowed", func() bool {
 		check := &clusterv1.MachineHealthCheck{}
-		env.get("workers", check)
+		env.Get("workers", check)
 		return check.Status.ObservedGeneration == check.Generation && env.remediationAllowed() == "True RemediationAllowed"
 	})
 	env.expectNoWrites()
@@ -326,10 +234,10 @@ func (env testEnv) testExternalRemediation(t *testing.T) {
 func (env testEnv) setTemplate(ref clusterv1.MachineHealthCheckRemediationTemplateReference) {
 	env.Helper()
 	check := &clusterv1.MachineHealthCheck{}
-	env.get("workers", check)
+	env.Get("workers", check)
 	before := check.DeepCopy()
 	check.Spec.Remediation.TemplateRef = ref
-	if err := env.management.Patch(env.Context(), check, client.MergeFrom(before)); err != nil {
+	if err := env.Client.Patch(env.Context(), check, client.MergeFrom(before)); err != nil {
 		env.Fatal(err)
 	}
 }
@@ -337,13 +245,22 @@ func (env testEnv) setTemplate(ref clusterv1.MachineHealthCheckRemediationTempla
 // testOutage checks that an outage of the workload cluster changes no result.
 func (env testEnv) testOutage(t *testing.T) {
 	t.Helper()
-	env.server.Stop()
-	env.eventually("the outage is detected", func() bool { return env.remediationAllowed() == "Unknown ConnectionDown" })
+	// The controller keeps a status for a minute after its last transition, which the golden plans cover.
+	eventually.NoError(env, "the status is old", func() error {
+		check := &clusterv1.MachineHealthCheck{}
+		env.Get("workers", check)
+		for i := range check.Status.Conditions {
+			check.Status.Conditions[i].LastTransitionTime = metav1.NewTime(time.Now().Add(-time.Hour))
+		}
+		return env.Client.Status().Update(t.Context(), check)
+	})
+	env.Workload.SetDown(true)
+	eventually.True(env, "the outage is detected", func() bool { return env.remediationAllowed() == "Unknown ConnectionDown" })
 	if got := env.conditionOf("a", clusterv1.HealthCheckSucceededCondition); got != "True HealthCheckSucceeded" {
 		t.Errorf("the result changed during the outage: %s", got)
 	}
-	env.server.Restart()
-	env.eventually("the outage is over", func() bool { return env.remediationAllowed() == "True RemediationAllowed" })
+	env.Workload.SetDown(false)
+	eventually.True(env, "the outage is over", func() bool { return env.remediationAllowed() == "True RemediationAllowed" })
 	for _, machine := range []string{"a", "b"} {
 		if got := env.conditionOf(machine, clusterv1.HealthCheckSucceededCondition); got != "True HealthCheckSucceeded" {
 			t.Errorf("the result of Machine %s changed after the outage: %s", machine, got)
@@ -365,9 +282,7 @@ func (env testEnv) applyOwnerConditions(machine, reason string, conditionTypes .
 	}}
 	applied.SetNamespace("default")
 	applied.SetName(machine)
-	if err := env.management.Status().Apply(env.Context(), client.ApplyConfigurationFromUnstructured(applied), client.FieldOwner("owner"), client.ForceOwnership); err != nil {
-		env.Fatal(err)
-	}
+	env.Must(env.Client.Status().Apply(env.Context(), client.ApplyConfigurationFromUnstructured(applied), client.FieldOwner("owner"), client.ForceOwnership))
 }
 
 func (env testEnv) hasManager(machine, manager string) bool {
@@ -380,43 +295,7 @@ func (env testEnv) hasManager(machine, manager string) bool {
 	return false
 }
 
-// expectNoWrites triggers a reconcile and checks that it writes nothing.
 func (env testEnv) expectNoWrites() {
 	env.Helper()
-	watches := []client.ObjectList{&clusterv1.MachineList{}, &clusterv1.MachineHealthCheckList{}}
-	versions := map[string]string{}
-	events := make(chan client.Object, 100)
-	for _, list := range watches {
-		watched, err := env.management.Watch(env.Context(), list, client.InNamespace("default"))
-		if err != nil {
-			env.Fatal(err)
-		}
-		defer watched.Stop()
-		go func() {
-			for event := range watched.ResultChan() {
-				if object, ok := event.Object.(client.Object); ok {
-					events <- object
-				}
-			}
-		}()
-	}
-	cluster := &clusterv1.Cluster{}
-	env.get("demo", cluster)
-	cluster.Annotations = map[string]string{"test.example.com/look": time.Now().String()}
-	if err := env.management.Update(env.Context(), cluster); err != nil {
-		env.Fatal(err)
-	}
-	quiet := time.After(1500 * time.Millisecond)
-	for {
-		select {
-		case seen := <-events:
-			key := string(seen.GetUID())
-			if was, ok := versions[key]; ok && was != seen.GetResourceVersion() {
-				env.Errorf("%T %s was written although nothing changed", seen, seen.GetName())
-			}
-			versions[key] = seen.GetResourceVersion()
-		case <-quiet:
-			return
-		}
-	}
+	env.ExpectNoWrites("Machine", "MachineHealthCheck")
 }

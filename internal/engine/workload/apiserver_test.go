@@ -13,31 +13,16 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-
-	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 )
 
-// eventuallyWithin is eventually with a limit long enough for a server to start.
-func eventuallyWithin(t *testing.T, limit time.Duration, events <-chan engine.WorkloadEvent, what string, holds func() bool) {
-	t.Helper()
-	deadline := time.After(limit)
-	for !holds() {
-		select {
-		case <-events:
-		case <-deadline:
-			t.Fatalf("not within %s: %s", limit, what)
-		}
-	}
-}
-
+// The test is not parallel, because it restarts the shared server.
 func TestRealServer(t *testing.T) {
-	server, store := workloadtest.Start(t), &secretStore{}
-	store.set("demo-kubeconfig", server.Kubeconfig())
+	server, store := realServer.Get(t), &secretStore{}
+	store.set("demo-kubeconfig", server.Kubeconfig(t, server.Address()))
 	times := defaultTiming
 	times.probeInterval = 200 * time.Millisecond
 	c, events := startConnections(t, store, times)
-	eventuallyWithin(t, 2*time.Minute, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 
 	writes, err := c.Writer(t.Context(), demo)
 	if err != nil {
@@ -51,7 +36,7 @@ func TestRealServer(t *testing.T) {
 	if err := writes.Create(t.Context(), node); err != nil {
 		t.Fatal(err)
 	}
-	eventuallyWithin(t, 10*time.Second, events, "the Node's event", func() bool {
+	awaitEvent(t, events, "the Node's event", func() bool {
 		reads, err := c.Reader(t.Context(), demo)
 		return err == nil && reads.Get(t.Context(), client.ObjectKey{Name: "a"}, &corev1.Node{}) == nil
 	})
@@ -59,11 +44,11 @@ func TestRealServer(t *testing.T) {
 	checkReadAfterWrite(t, c, node.UID)
 	checkUncachedReads(t, c)
 
-	server.Stop()
-	eventuallyWithin(t, time.Minute, events, "lost", func() bool { return !isConnected(c)() })
+	server.Stop(t)
+	awaitEvent(t, events, "lost", func() bool { return !isConnected(c)() })
 	t.Logf("cause of the disconnect: %s", c.Probe(demo).Err)
-	server.Restart()
-	eventuallyWithin(t, 2*time.Minute, events, "reconnected", isConnected(c))
+	server.Restart(t)
+	awaitEvent(t, events, "reconnected", isConnected(c))
 	reads, err := c.Reader(t.Context(), demo)
 	if err != nil {
 		t.Fatal(err)
@@ -135,11 +120,12 @@ func checkUncachedReads(t *testing.T, c *Connections) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := writes.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "x"}, Data: map[string]string{"a": "b"}}); err != nil {
+	made := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "default", GenerateName: "x"}, Data: map[string]string{"a": "b"}}
+	if err := writes.Create(t.Context(), made); err != nil {
 		t.Fatal(err)
 	}
 	read := &corev1.ConfigMap{}
-	if err := reads.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "x"}, read); err != nil || read.Data["a"] != "b" {
+	if err := reads.Get(t.Context(), client.ObjectKeyFromObject(made), read); err != nil || read.Data["a"] != "b" {
 		t.Errorf("read ConfigMap: %v %v", err, read.Data)
 	}
 }

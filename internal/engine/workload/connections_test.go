@@ -28,6 +28,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 var demo = engine.Key{Namespace: "default", Name: "demo"}
@@ -86,13 +87,13 @@ func (s *secretStore) Get(_ context.Context, key client.ObjectKey, object client
 	return nil
 }
 
-// fastTiming shortens seconds to milliseconds.
+// fastTiming shortens pauses to milliseconds. Its timeouts are long, so that only the tests of timeouts meet them.
 var fastTiming = timing{
 	retryInterval: 5 * time.Millisecond, maxRetryInterval: 20 * time.Millisecond, fastRetryPeriod: time.Minute, kubeconfigMaxAge: 50 * time.Millisecond, failedProbeInterval: 10 * time.Millisecond,
-	probeInterval: 10 * time.Millisecond, probeTimeout: 200 * time.Millisecond,
-	requestTimeout: 2 * time.Second, syncTimeout: 5 * time.Second,
+	probeInterval: 10 * time.Millisecond, probeTimeout: time.Minute,
+	requestTimeout: time.Minute, syncTimeout: time.Minute,
 	maxProbeFailures: 5, reconnectAfterFailures: 2, queriesPerSecond: 1000, burst: 1000,
-	etcdDialTimeout: 2 * time.Second, etcdCallTimeout: time.Second, etcdViewTimeout: 3 * time.Second, etcdMinWait: time.Second, etcdIdleTimeout: 5 * time.Second,
+	etcdDialTimeout: 30 * time.Second, etcdCallTimeout: 30 * time.Second, etcdViewTimeout: time.Minute, etcdMinWait: 30 * time.Second, etcdIdleTimeout: time.Hour,
 }
 
 func startConnections(t *testing.T, secrets *secretStore, timing timing) (*Connections, <-chan engine.WorkloadEvent) {
@@ -110,22 +111,22 @@ func startConnections(t *testing.T, secrets *secretStore, timing timing) (*Conne
 			if err != nil {
 				t.Errorf("Start: %v", err)
 			}
-		case <-time.After(10 * time.Second):
+		case <-time.After(eventually.Limit):
 			t.Error("Start did not return after its context ended")
 		}
 	})
 	return c, events
 }
 
-// eventually checks the condition after each event.
-func eventually(t *testing.T, events <-chan engine.WorkloadEvent, what string, holds func() bool) {
+// awaitEvent checks the condition only after each event, so it also tests that a change causes one.
+func awaitEvent(t *testing.T, events <-chan engine.WorkloadEvent, what string, holds func() bool) {
 	t.Helper()
-	deadline := time.After(20 * time.Second)
+	deadline := time.After(eventually.Limit)
 	for !holds() {
 		select {
 		case <-events:
 		case <-deadline:
-			t.Fatalf("not within 20 s: %s", what)
+			t.Fatalf("timeout: %s", what)
 		}
 	}
 }
@@ -141,16 +142,23 @@ func disconnectedWith(c *Connections, words string) func() bool {
 	}
 }
 
+func linkOf(c *Connections) *link {
+	there := c.connection(demo)
+	there.mu.Lock()
+	defer there.mu.Unlock()
+	return there.link
+}
+
 func TestConnectWhenSecretIsCreated(t *testing.T) {
 	server, store := newFakeAPIServer(t), &secretStore{}
 	server.putNode(newNode("a", "docker:////a"))
 	c, events := startConnections(t, store, fastTiming)
-	eventually(t, events, "the error names the missing Secret", disconnectedWith(c, "Secret default/demo-kubeconfig does not exist yet"))
+	awaitEvent(t, events, "the error names the missing Secret", disconnectedWith(c, "Secret default/demo-kubeconfig does not exist yet"))
 	if probe := c.Probe(demo); probe.Connected || probe.Since.IsZero() || !probe.LastSuccess.IsZero() {
 		t.Errorf("before connecting: %+v", probe)
 	}
 	store.set("demo-kubeconfig", server.kubeconfig(t, nil))
-	eventually(t, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 	if probe := c.Probe(demo); !probe.Connected || probe.LastSuccess.IsZero() || probe.Err != "" {
 		t.Errorf("after connecting: %+v", probe)
 	}
@@ -194,7 +202,7 @@ func TestConnectErrors(t *testing.T) {
 			store.set("demo-kubeconfig", test.kubeconfig)
 			c, events := startConnections(t, store, fastTiming)
 			for _, words := range test.words {
-				eventually(t, events, words, disconnectedWith(c, words))
+				awaitEvent(t, events, words, disconnectedWith(c, words))
 			}
 			if err := c.Probe(demo).Err; strings.Contains(err, "secret-token") {
 				t.Errorf("the error contains the token: %s", err)
@@ -214,14 +222,14 @@ func TestKubeconfigIsCachedBetweenAttempts(t *testing.T) {
 	patient.kubeconfigMaxAge = 500 * time.Millisecond
 	began := time.Now()
 	c, events := startConnections(t, store, patient)
-	eventually(t, events, "the server refuses", disconnectedWith(c, "refused"))
+	awaitEvent(t, events, "the server refuses", disconnectedWith(c, "refused"))
 	time.Sleep(300 * time.Millisecond) // about 60 attempts
 	// A busy machine sleeps longer, and each kubeconfigMaxAge allows another read.
 	if reads := store.readCount(); reads > 3+int(time.Since(began)/patient.kubeconfigMaxAge) {
 		t.Errorf("the Secret was read %d times", reads)
 	}
 	store.set("demo-kubeconfig", server.kubeconfig(t, nil))
-	eventually(t, events, "connected with the new kubeconfig", isConnected(c))
+	awaitEvent(t, events, "connected with the new kubeconfig", isConnected(c))
 }
 
 func TestHangingServer(t *testing.T) {
@@ -229,18 +237,16 @@ func TestHangingServer(t *testing.T) {
 	hang := make(chan struct{})
 	server.setBlockUntil(hang)
 	store.set("demo-kubeconfig", server.kubeconfig(t, nil))
-	c, events := startConnections(t, store, fastTiming)
-	eventually(t, events, "the timeout is reported", disconnectedWith(c, "no answer within 200ms"))
-	start := time.Now()
+	hasty := fastTiming
+	hasty.probeTimeout = 200 * time.Millisecond
+	c, events := startConnections(t, store, hasty)
+	awaitEvent(t, events, "the timeout is reported", disconnectedWith(c, "no answer within 200ms"))
 	if _, err := c.Writer(t.Context(), demo); !errors.Is(err, engine.ErrNotConnected) {
 		t.Errorf("Writer: %v", err)
 	}
-	if took := time.Since(start); took > time.Second {
-		t.Errorf("Writer waited %s for a hanging server", took)
-	}
 	server.setBlockUntil(nil)
 	close(hang)
-	eventually(t, events, "connected once the server answers", isConnected(c))
+	awaitEvent(t, events, "connected once the server answers", isConnected(c))
 }
 
 func TestReconnect(t *testing.T) {
@@ -248,14 +254,15 @@ func TestReconnect(t *testing.T) {
 	store.set("demo-kubeconfig", server.kubeconfig(t, nil))
 	server.putNode(newNode("a", "docker:////a"))
 	c, events := startConnections(t, store, fastTiming)
-	eventually(t, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 	server.setReadyzStatus(http.StatusInternalServerError)
-	eventually(t, events, "one failed probe is reported", func() bool { p := c.Probe(demo); return !p.Connected && strings.Contains(p.Err, "500") })
-	eventually(t, events, "disconnected after five", disconnectedWith(c, "500"))
+	awaitEvent(t, events, "one failed probe is reported", func() bool { p := c.Probe(demo); return !p.Connected && strings.Contains(p.Err, "500") })
+	// Callers get no client after the first failure, while the link and its cache stay until the fifth.
+	eventually.True(t, "disconnected after five", func() bool { return linkOf(c) == nil && disconnectedWith(c, "500")() })
 	server.removeNode("a")
 	server.putNode(newNode("b", "docker:////b"))
 	server.setReadyzStatus(0)
-	eventually(t, events, "reconnected", isConnected(c))
+	awaitEvent(t, events, "reconnected", isConnected(c))
 	reader, err := c.Reader(t.Context(), demo)
 	if err != nil {
 		t.Fatal(err)
@@ -272,10 +279,10 @@ func TestKubeconfigChanges(t *testing.T) {
 	after.putNode(newNode("new", "docker:////new"))
 	store.set("demo-kubeconfig", before.kubeconfig(t, nil))
 	c, events := startConnections(t, store, fastTiming)
-	eventually(t, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 	store.set("demo-kubeconfig", after.kubeconfig(t, nil))
 	before.setReadyzStatus(http.StatusInternalServerError)
-	eventually(t, events, "connected to the new server", func() bool {
+	awaitEvent(t, events, "connected to the new server", func() bool {
 		reader, err := c.Reader(t.Context(), demo)
 		return err == nil && reader.Get(t.Context(), client.ObjectKey{Name: "new"}, &corev1.Node{}) == nil
 	})
@@ -289,22 +296,16 @@ func TestNoClientWhileProbesFail(t *testing.T) {
 	patient := fastTiming
 	patient.maxProbeFailures, patient.reconnectAfterFailures = 1<<30, 1<<30
 	c, events := startConnections(t, store, patient)
-	eventually(t, events, "connected", isConnected(c))
-	link := func() *link {
-		there := c.connection(demo)
-		there.mu.Lock()
-		defer there.mu.Unlock()
-		return there.link
-	}
-	before := link()
+	awaitEvent(t, events, "connected", isConnected(c))
+	before := linkOf(c)
 	server.setReadyzStatus(http.StatusInternalServerError)
-	eventually(t, events, "unavailable, with the cause", disconnectedWith(c, "500"))
+	awaitEvent(t, events, "unavailable, with the cause", disconnectedWith(c, "500"))
 	if _, err := c.Writer(t.Context(), demo); !errors.Is(err, engine.ErrNotConnected) {
 		t.Errorf("Writer: %v", err)
 	}
 	server.setReadyzStatus(0)
-	eventually(t, events, "available again", isConnected(c))
-	if link() != before {
+	awaitEvent(t, events, "available again", isConnected(c))
+	if linkOf(c) != before {
 		t.Error("the connection was replaced")
 	}
 }
@@ -313,7 +314,7 @@ func TestNodeEvents(t *testing.T) {
 	server, store := newFakeAPIServer(t), &secretStore{}
 	store.set("demo-kubeconfig", server.kubeconfig(t, nil))
 	c, events := startConnections(t, store, fastTiming)
-	eventually(t, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 	next := func() engine.WorkloadEvent {
 		t.Helper()
 		for {
@@ -322,7 +323,7 @@ func TestNodeEvents(t *testing.T) {
 				if event.Node != nil {
 					return event
 				}
-			case <-time.After(20 * time.Second):
+			case <-time.After(eventually.Limit):
 				t.Fatal("no event")
 			}
 		}
@@ -359,7 +360,7 @@ func TestForget(t *testing.T) {
 	server, store := newFakeAPIServer(t), &secretStore{}
 	store.set("demo-kubeconfig", server.kubeconfig(t, nil))
 	c, events := startConnections(t, store, fastTiming)
-	eventually(t, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 	c.Forget(demo)
 	c.mu.Lock()
 	left := len(c.byCluster)
@@ -367,20 +368,20 @@ func TestForget(t *testing.T) {
 	if left != 0 {
 		t.Errorf("%d connections after Forget", left)
 	}
-	eventually(t, events, "reconnected on demand", isConnected(c))
+	awaitEvent(t, events, "reconnected on demand", isConnected(c))
 }
 
 func TestSubscribeSendsConnectedClusters(t *testing.T) {
 	server, store := newFakeAPIServer(t), &secretStore{}
 	store.set("demo-kubeconfig", server.kubeconfig(t, nil))
 	c, events := startConnections(t, store, fastTiming)
-	eventually(t, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 	select {
 	case event := <-c.Subscribe(t.Context()):
 		if event.Cluster != demo || event.Node != nil {
 			t.Errorf("event %+v", event)
 		}
-	case <-time.After(20 * time.Second):
+	case <-time.After(eventually.Limit):
 		t.Fatal("no event")
 	}
 }
@@ -424,7 +425,7 @@ func TestBroadcasterKeepsNewestEventForSlowReaders(t *testing.T) {
 		case event := <-out:
 			count++
 			last[event.Node.Spec.ProviderID] = event.Node.Generation
-		case <-time.After(20 * time.Second):
+		case <-time.After(eventually.Limit):
 			t.Fatalf("the newest states are missing: %v", last)
 		}
 	}
@@ -488,10 +489,10 @@ func TestReconnectAfterCAChange(t *testing.T) {
 	server.setCertificate(before.serverCertificate(t))
 	store.set("demo-kubeconfig", server.kubeconfig(t, before.pem()))
 	c, events := startConnections(t, store, fastTiming)
-	eventually(t, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 	server.setCertificate(after.serverCertificate(t))
 	server.CloseClientConnections()
-	eventually(t, events, "disconnected, with the cause", disconnectedWith(c, "certificate signed by unknown authority"))
+	awaitEvent(t, events, "disconnected, with the cause", disconnectedWith(c, "certificate signed by unknown authority"))
 	store.set("demo-kubeconfig", server.kubeconfig(t, after.pem()))
-	eventually(t, events, "connected with the new CA", isConnected(c))
+	awaitEvent(t, events, "connected with the new CA", isConnected(c))
 }

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/go-logr/logr"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -16,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // fakeClusterCache has one Cluster until deleteCluster is called. It sends no watch events.
@@ -62,10 +62,10 @@ func TestConnectionEndsWithCluster(t *testing.T) {
 			server, store, clusters := newFakeAPIServer(t), &secretStore{}, &fakeClusterCache{}
 			store.set("demo-kubeconfig", server.kubeconfig(t, nil))
 			c, events := connectionsWithClusterCache(t, store, clusters)
-			eventually(t, events, "connected", isConnected(c))
+			awaitEvent(t, events, "connected", isConnected(c))
 			server.setReadyzStatus(down)
 			clusters.deleteCluster()
-			eventually(t, events, "the connection is closed", func() bool { return connectionCount(c) == 0 })
+			awaitEvent(t, events, "the connection is closed", func() bool { return connectionCount(c) == 0 })
 		})
 	}
 }
@@ -79,11 +79,7 @@ func TestNoConnectionToDeletedCluster(t *testing.T) {
 	if isConnected(c)() {
 		t.Error("connected to a deleted Cluster")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
-	if !waitFor(ctx, func() bool { return connectionCount(c) == 0 }) {
-		t.Error("the connection is kept")
-	}
+	eventually.True(t, "the connection is dropped", func() bool { return connectionCount(c) == 0 })
 	select {
 	case event := <-events:
 		t.Errorf("event %+v triggers another reconcile", event)
@@ -97,11 +93,7 @@ func TestConnectAttemptsEndWithCluster(t *testing.T) {
 	store.set("demo-kubeconfig", server.kubeconfig(t, nil))
 	server.setReadyzStatus(http.StatusInternalServerError)
 	c, events := connectionsWithClusterCache(t, store, clusters)
-	eventually(t, events, "the error is reported", disconnectedWith(c, "500"))
+	awaitEvent(t, events, "the error is reported", disconnectedWith(c, "500"))
 	clusters.deleteCluster()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
-	if !waitFor(ctx, func() bool { return connectionCount(c) == 0 }) {
-		t.Error("attempts continue")
-	}
+	eventually.True(t, "the attempts end", func() bool { return connectionCount(c) == 0 })
 }

@@ -38,15 +38,15 @@ func TestConnectionFollowsTheEndpoint(t *testing.T) {
 	c.timing = fastTiming
 	t.Cleanup(c.close)
 	events := c.Subscribe(t.Context())
-	eventually(t, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 
 	after.setReadyzStatus(http.StatusServiceUnavailable)
 	clusters.port.Store(2)
 	store.set("demo-kubeconfig", after.kubeconfig(t, nil))
-	eventually(t, events, "the new endpoint is tried", func() bool { probe := c.Probe(demo); return probe.EndpointChanged && !probe.Connected })
+	awaitEvent(t, events, "the new endpoint is tried", func() bool { probe := c.Probe(demo); return probe.EndpointChanged && !probe.Connected })
 
 	after.setReadyzStatus(0)
-	eventually(t, events, "connected to the new endpoint", func() bool { probe := c.Probe(demo); return probe.Connected && !probe.EndpointChanged })
+	awaitEvent(t, events, "connected to the new endpoint", func() bool { probe := c.Probe(demo); return probe.Connected && !probe.EndpointChanged })
 }
 
 // The endpoint may change during the first attempt; the kubeconfig changes a moment later.
@@ -59,13 +59,13 @@ func TestEndpointChangesWhileConnecting(t *testing.T) {
 	c.timing = fastTiming
 	t.Cleanup(c.close)
 	events := c.Subscribe(t.Context())
-	eventually(t, events, "the first endpoint is tried", disconnectedWith(c, "503"))
+	awaitEvent(t, events, "the first endpoint is tried", disconnectedWith(c, "503"))
 
 	clusters.port.Store(2)
 	before.setReadyzStatus(0)
-	eventually(t, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 
 	after.setReadyzStatus(http.StatusServiceUnavailable)
 	store.set("demo-kubeconfig", after.kubeconfig(t, nil))
-	eventually(t, events, "the new endpoint is tried", func() bool { probe := c.Probe(demo); return probe.EndpointChanged && !probe.Connected })
+	awaitEvent(t, events, "the new endpoint is tried", func() bool { probe := c.Probe(demo); return probe.EndpointChanged && !probe.Connected })
 }

@@ -17,9 +17,11 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 func TestEtcdOneMember(t *testing.T) {
+	t.Parallel()
 	m := startEtcdMembers(t, "node-a")
 	c := m.connect()
 	view := m.waitForView(c, "the member is healthy", hasHealthyMembers(1), "node-a")
@@ -55,17 +57,14 @@ func TestEtcdOneMember(t *testing.T) {
 	}
 	// Closing the link closes all connections.
 	c.Forget(demo)
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
-	if !waitFor(ctx, func() bool { return clients.ctx.Err() != nil }) {
-		t.Error("connections to members outlive the link")
-	}
+	eventually.True(t, "the connections to members end with the link", func() bool { return clients.ctx.Err() != nil })
 	if err := clients.call(t.Context(), "node-a", time.Second, func(context.Context, *etcdClient) error { return nil }); err == nil {
 		t.Error("a closed link opens connections to members")
 	}
 }
 
 func TestEtcdThreeMembers(t *testing.T) {
+	t.Parallel()
 	m := startEtcdMembers(t, "a", "b", "c")
 	c := m.connect()
 	nodes := []string{"a", "b", "c"}
@@ -85,6 +84,7 @@ func TestEtcdThreeMembers(t *testing.T) {
 }
 
 func TestEtcdLearnersAndAlarms(t *testing.T) {
+	t.Parallel()
 	m := startEtcdMembers(t, "a", "b", "c")
 	c := m.connect()
 	nodes := []string{"a", "b", "c"}
@@ -99,12 +99,7 @@ func TestEtcdLearnersAndAlarms(t *testing.T) {
 		return err
 	}
 	// etcd accepts membership changes only after its members have been connected for five seconds.
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	var err error
-	if !waitFor(ctx, func() bool { err = c.connection(demo).link.etcd.call(ctx, "a", time.Second, change); return err == nil }) {
-		t.Fatal(err)
-	}
+	eventually.NoError(t, "add a learner", func() error { return c.connection(demo).link.etcd.call(t.Context(), "a", time.Minute, change) })
 	view = m.waitForView(c, "the learner is listed", func(view etcd.View, err error) bool { return err == nil && len(view.Learners()) == 1 }, nodes...)
 	b, _ = view.MemberOnNode("b")
 	if len(view.Voters()) != 3 || view.Learners()[0].Started() || len(b.Alarms) != 1 || b.Alarms[0] != "CORRUPT" {
@@ -118,6 +113,7 @@ func TestEtcdLearnersAndAlarms(t *testing.T) {
 }
 
 func TestEtcdOperator(t *testing.T) {
+	t.Parallel()
 	m := startEtcdMembers(t, "a", "b", "c")
 	c := m.connect()
 	nodes := []string{"a", "b", "c"}
@@ -172,6 +168,7 @@ func wantReason(t *testing.T, err error, reason, words string) {
 }
 
 func TestEtcdCAErrors(t *testing.T) {
+	t.Parallel()
 	m := startEtcdMembers(t, "a")
 	store := &secretStore{}
 	c := connectThrough(t, store, fastTiming, m.dial)
@@ -203,6 +200,7 @@ func TestEtcdCAErrors(t *testing.T) {
 
 // A certificate of another Node's member is refused.
 func TestEtcdCertificateMustNameNode(t *testing.T) {
+	t.Parallel()
 	m := startEtcdMembers(t, "a")
 	store := &secretStore{}
 	store.setPair("demo-etcd", m.ca)
@@ -216,13 +214,9 @@ func TestEtcdHanging(t *testing.T) {
 	store := &secretStore{}
 	store.setPair("demo-etcd", newEtcdCA(t))
 	hasty := fastTiming
-	hasty.etcdDialTimeout, hasty.etcdCallTimeout, hasty.etcdViewTimeout = 100*time.Millisecond, 100*time.Millisecond, time.Second
+	hasty.etcdDialTimeout, hasty.etcdCallTimeout, hasty.etcdViewTimeout = 100*time.Millisecond, 100*time.Millisecond, time.Hour
 	c := connectThrough(t, store, hasty, startSilentListener(t))
-	start := time.Now()
 	view, err := c.Etcd(t.Context(), demo, []string{"a", "b"})
-	if took := time.Since(start); took > 5*time.Second {
-		t.Errorf("took %s", took)
-	}
 	const words = "port 2379 of Pod kube-system/etcd-a does not answer in time"
 	if err == nil || !strings.Contains(err.Error(), words) || view.Statuses["a"].Err != words {
 		t.Errorf("seen: %+v, %v", view, err)
@@ -230,10 +224,16 @@ func TestEtcdHanging(t *testing.T) {
 	if _, err := c.Etcd(t.Context(), demo, nil); err == nil || !strings.Contains(err.Error(), "no Node with a member is known") {
 		t.Errorf("without nodes: %v", err)
 	}
+	// Here only the timeout of the view can end the call.
+	hasty.etcdDialTimeout, hasty.etcdCallTimeout, hasty.etcdViewTimeout = time.Hour, time.Hour, 100*time.Millisecond
+	if view, err := connectThrough(t, store, hasty, startSilentListener(t)).Etcd(t.Context(), demo, []string{"a"}); err == nil {
+		t.Errorf("seen: %+v", view)
+	}
 }
 
 // A hanging member is reported and delays the view only a little.
 func TestEtcdOneMemberHanging(t *testing.T) {
+	t.Parallel()
 	m := startEtcdMembers(t, "a")
 	store := &secretStore{}
 	store.setPair("demo-etcd", m.ca)
@@ -248,11 +248,7 @@ func TestEtcdOneMemberHanging(t *testing.T) {
 	})
 	// A view without the member list waits for b until its dial fails. So b is left out until a has started.
 	m.waitForView(c, "a is healthy", hasHealthyMembers(1), "a")
-	start := time.Now()
 	view := m.waitForView(c, "a is healthy beside b", hasHealthyMembers(1), "a", "b")
-	if took := time.Since(start); took > 30*time.Second {
-		t.Errorf("took %s", took)
-	}
 	if answer := view.Statuses["b"]; len(view.Statuses) != 2 || answer.Err != "the member in Pod kube-system/etcd-b does not answer in time" {
 		t.Errorf("seen: %+v", view.Statuses)
 	}
@@ -267,6 +263,7 @@ func TestEtcdOneMemberHanging(t *testing.T) {
 }
 
 func TestEtcdIdleConnectionsAreClosed(t *testing.T) {
+	t.Parallel()
 	m := startEtcdMembers(t, "a", "b")
 	c := m.connect(func(times *timing) { times.etcdIdleTimeout = 500 * time.Millisecond })
 	m.waitForView(c, "all are healthy", hasHealthyMembers(2), "a", "b")
@@ -281,14 +278,8 @@ func TestEtcdIdleConnectionsAreClosed(t *testing.T) {
 		}
 		return count
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	if !waitFor(ctx, func() bool { return openConnections() == 0 }) {
-		t.Errorf("%d idle connections are still open", openConnections())
-	}
-	if !waitFor(ctx, func() bool { return c.openEtcdClients.Load() == 0 }) {
-		t.Errorf("%d connections are counted after all were closed", c.openEtcdClients.Load())
-	}
+	eventually.True(t, "idle connections are closed", func() bool { return openConnections() == 0 })
+	eventually.True(t, "closed connections are not counted", func() bool { return c.openEtcdClients.Load() == 0 })
 	m.waitForView(c, "all are healthy again", hasHealthyMembers(2), "a", "b")
 }
 

@@ -18,10 +18,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
 // smallQuota is 8 MiB. etcd measures its size at each commit.
@@ -93,6 +93,7 @@ func (c *caredCluster) expectSteps(want string) {
 }
 
 func TestEtcdCare(t *testing.T) {
+	t.Parallel()
 	m := startEtcdMembersWith(t, smallQuota, "a", "b", "c")
 	c := &caredCluster{etcdMembers: m, operator: NewEtcdOperator(m.connect()), scope: etcdcare.Scope{Cluster: demo, Nodes: []string{"a", "b", "c"}}}
 	c.state.Now = time.Now()
@@ -141,15 +142,15 @@ func TestEtcdCare(t *testing.T) {
 
 // The care depends on an API server that stays ready, forwards ports and deletes objects while its etcd is full.
 func TestRealServerUnderNoSpace(t *testing.T) {
-	server, store, m := workloadtest.Start(t, smallQuota...), &secretStore{}, startEtcdMembers(t, "a")
+	t.Parallel()
+	server, store, m := servers.StartBare(t, smallQuota...), &secretStore{}, startEtcdMembers(t, "a")
 	store.setPair("demo-etcd", m.ca)
-	store.set("demo-kubeconfig", server.Kubeconfig())
+	store.set("demo-kubeconfig", server.Kubeconfig(t, server.Address()))
 	connect := func() *Connections {
 		c, events := startConnections(t, store, defaultTiming)
-		eventuallyWithin(t, 2*time.Minute, events, "connected", isConnected(c))
+		awaitEvent(t, events, "connected", isConnected(c))
 		return c
 	}
-	connect()
 	writes := directClient(t, server)
 	kubelet := startFakeKubelet(t, map[string]string{"etcd-a:2379": fmt.Sprint("127.0.0.1:", m.byName["a"].clientPort)})
 	createPods(t, writes, kubelet, map[string][]string{"etcd-a": nil})
@@ -168,7 +169,7 @@ func TestRealServerUnderNoSpace(t *testing.T) {
 	if err := writes.Delete(t.Context(), ballast(0)); err != nil {
 		t.Errorf("delete: %v", err)
 	}
-	server.Stop()
-	server.Restart()
+	server.Stop(t)
+	server.Restart(t)
 	m.waitForView(connect(), "a restarted server reaches a member", hasHealthyMembers(1), "a")
 }

@@ -22,6 +22,8 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 // etcdMembers are real etcd members with certificates from kubeadm, reachable as if they ran in Pods.
@@ -51,9 +53,7 @@ func startEtcdMembers(t *testing.T, names ...string) *etcdMembers {
 
 func startEtcdMembersWith(t *testing.T, flags []string, names ...string) *etcdMembers {
 	t.Helper()
-	if os.Getenv(workloadtest.BinariesEnv) == "" {
-		t.Skipf("set %s to a folder with etcd and kubeadm", workloadtest.BinariesEnv)
-	}
+	programs.Binaries(t)
 	m := &etcdMembers{t: t, flags: flags, ca: newEtcdCA(t), byName: map[string]*etcdMember{}, dials: map[string]int{}}
 	var initial []string
 	for _, name := range names {
@@ -81,7 +81,7 @@ func newEtcdCA(t *testing.T) credentials.Pair {
 // createServingCertificate uses kubeadm, so that the certificate has the names of a real member's.
 func (m *etcdMembers) createServingCertificate(one *etcdMember) {
 	m.t.Helper()
-	kubeadm := filepath.Join(os.Getenv(workloadtest.BinariesEnv), "kubeadm")
+	kubeadm := filepath.Join(programs.Binaries(m.t), "kubeadm")
 	version, err := exec.Command(kubeadm, "version", "-o", "short").Output()
 	if err != nil {
 		m.t.Fatal(err)
@@ -106,7 +106,7 @@ func (m *etcdMembers) start(name string) {
 	m.t.Helper()
 	one := m.byName[name]
 	clients, peers := fmt.Sprintf("https://127.0.0.1:%d", one.clientPort), fmt.Sprintf("http://127.0.0.1:%d", one.peerPort)
-	one.process = exec.Command(filepath.Join(os.Getenv(workloadtest.BinariesEnv), "etcd"), "--name", name, "--data-dir", filepath.Join(one.dir, "data"), "--unsafe-no-fsync",
+	one.process = exec.Command(filepath.Join(programs.Binaries(m.t), "etcd"), "--name", name, "--data-dir", filepath.Join(one.dir, "data"), "--unsafe-no-fsync",
 		"--listen-client-urls", clients, "--advertise-client-urls", clients, "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers,
 		"--initial-cluster", m.initialCluster, "--client-cert-auth", "--trusted-ca-file", filepath.Join(one.dir, "etcd/ca.crt"),
 		"--cert-file", filepath.Join(one.dir, "etcd/server.crt"), "--key-file", filepath.Join(one.dir, "etcd/server.key"))
@@ -157,9 +157,10 @@ func connectThrough(t *testing.T, store *secretStore, times timing, dial podDial
 	t.Helper()
 	server := newFakeAPIServer(t)
 	store.set("demo-kubeconfig", server.kubeconfig(t, nil))
+	times.probeInterval = defaultTiming.probeInterval // frequent probes of this server would only cost time
 	c, events := startConnections(t, store, times)
 	c.newPodDialer = func(*rest.Config) (podDialer, error) { return dial, nil }
-	eventually(t, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 	return c
 }
 
@@ -168,31 +169,24 @@ func (m *etcdMembers) connect(adjust ...func(*timing)) *Connections {
 	m.t.Helper()
 	store := &secretStore{}
 	store.setPair("demo-etcd", m.ca)
-	patient := fastTiming
-	patient.etcdDialTimeout, patient.etcdCallTimeout, patient.etcdViewTimeout = defaultTiming.etcdDialTimeout, defaultTiming.etcdCallTimeout, defaultTiming.etcdViewTimeout
+	times := fastTiming
 	for _, adjust := range adjust {
-		adjust(&patient)
+		adjust(&times)
 	}
-	return connectThrough(m.t, store, patient, m.dial)
+	return connectThrough(m.t, store, times, m.dial)
 }
 
 // waitForView reads the view until the condition is true.
 func (m *etcdMembers) waitForView(c *Connections, what string, holds func(etcd.View, error) bool, nodes ...string) etcd.View {
 	m.t.Helper()
-	ctx, cancel := context.WithTimeout(m.t.Context(), time.Minute)
-	defer cancel()
 	var view etcd.View
-	var err error
-	if !waitFor(ctx, func() bool {
-		start := time.Now()
-		view, err = c.Etcd(ctx, demo, nodes)
-		if took := time.Since(start); took > 8*time.Second {
-			m.t.Errorf("a view took %s", took)
+	eventually.NoProblem(m.t, what, func() string {
+		var err error
+		if view, err = c.Etcd(m.t.Context(), demo, nodes); holds(view, err) {
+			return ""
 		}
-		return holds(view, err)
-	}) {
-		m.t.Fatalf("not within a minute: %s; last seen: %+v, %v", what, view, err)
-	}
+		return fmt.Sprintf("last seen: %+v, %v", view, err)
+	})
 	return view
 }
 

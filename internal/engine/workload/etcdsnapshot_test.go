@@ -118,6 +118,7 @@ func (c *savedCluster) save(problem string, stored int) snapshots.Info {
 }
 
 func TestEtcdSnapshot(t *testing.T) {
+	t.Parallel()
 	c := startSavedCluster(t)
 	c.fill(100, 3000)
 	info := c.save("", 1)

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,83 +16,59 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // networkDelay is the delay in each direction.
 const networkDelay = 300 * time.Millisecond
 
-// directClient returns a client without the bad network, once the server answers.
-func directClient(t *testing.T, server *workloadtest.Server) client.Client {
-	t.Helper()
-	config, err := RESTConfig(server.Kubeconfig())
-	if err != nil {
-		t.Fatal(err)
-	}
-	writes, err := client.New(config, client.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !waitFor(contextWithTimeout(t, 2*time.Minute), func() bool {
-		err = writes.Get(t.Context(), client.ObjectKey{Name: metav1.NamespaceDefault}, &corev1.Namespace{})
-		return err == nil
-	}) {
-		t.Fatal(err)
-	}
-	return writes
-}
-
 // checkNodeUpdate changes the Node and waits until the cache shows it.
-func checkNodeUpdate(t *testing.T, c *Connections, events <-chan engine.WorkloadEvent, nodes client.Client, number string, limit time.Duration) time.Duration {
+func checkNodeUpdate(t *testing.T, c *Connections, events <-chan engine.WorkloadEvent, nodes client.Client, number string) time.Duration {
 	t.Helper()
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"labels": map[string]string{"round": number}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := nodes.Patch(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a"}}, client.RawPatch(types.MergePatchType, patch)); err != nil {
+	if err := nodes.Patch(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "distant"}}, client.RawPatch(types.MergePatchType, patch)); err != nil {
 		t.Fatal(err)
 	}
 	start := time.Now()
-	eventuallyWithin(t, limit, events, "update of the Node, number "+number, func() bool {
+	awaitEvent(t, events, "update of the Node, number "+number, func() bool {
 		reads, err := c.Reader(t.Context(), demo)
 		node := &corev1.Node{}
-		return err == nil && reads.Get(t.Context(), client.ObjectKey{Name: "a"}, node) == nil && node.Labels["round"] == number
+		return err == nil && reads.Get(t.Context(), client.ObjectKey{Name: "distant"}, node) == nil && node.Labels["round"] == number
 	})
 	return time.Since(start)
 }
 
-// readWithin reads from the server until it answers.
-func readWithin(t *testing.T, c *Connections, limit time.Duration) time.Duration {
+// awaitRead reads from the server until it answers.
+func awaitRead(t *testing.T, c *Connections) time.Duration {
 	t.Helper()
 	start := time.Now()
-	var err error
-	if !waitFor(contextWithTimeout(t, limit), func() bool {
-		var reads client.Reader
-		if reads, err = c.Reader(t.Context(), demo); err == nil {
-			err = reads.Get(t.Context(), client.ObjectKey{Name: metav1.NamespaceSystem}, &corev1.Namespace{})
+	eventually.NoError(t, "a read succeeds", func() error {
+		reads, err := c.Reader(t.Context(), demo)
+		if err != nil {
+			return err
 		}
-		return err == nil
-	}) {
-		t.Fatalf("no successful read within %s: %v", limit, err)
-	}
+		return reads.Get(t.Context(), client.ObjectKey{Name: metav1.NamespaceSystem}, &corev1.Namespace{})
+	})
 	return time.Since(start)
 }
 
 // Connections must work with a delay of 300 ms and with connections that break every few seconds, and must
 // detect half-open ones.
 func TestBadNetwork(t *testing.T) {
-	server, store := workloadtest.Start(t), &secretStore{}
+	t.Parallel()
+	server, store := realServer.Get(t), &secretStore{}
 	nodes := directClient(t, server)
-	if err := nodes.Create(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a"}}); err != nil {
-		t.Fatal(err)
-	}
+	createUntilCleanup(t, nodes, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "distant"}})
 	bad := startBadNetwork(t, server.Address(), networkDelay)
-	store.set("demo-kubeconfig", server.KubeconfigFor(bad.address()))
+	store.set("demo-kubeconfig", server.Kubeconfig(t, bad.address()))
 	c, events := startConnections(t, store, defaultTiming)
 	start := time.Now()
-	eventuallyWithin(t, 20*time.Second, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 	t.Logf("connected after %s", time.Since(start))
-	t.Logf("delay: update visible after %s, read took %s", checkNodeUpdate(t, c, events, nodes, "delayed", 5*time.Second), readWithin(t, c, 10*time.Second))
+	t.Logf("delay: update visible after %s, read took %s", checkNodeUpdate(t, c, events, nodes, "delayed"), awaitRead(t, c))
 
 	const seed = 3
 	bad.limitLifetime(seed, time.Second, 6*time.Second)
@@ -99,43 +76,45 @@ func TestBadNetwork(t *testing.T) {
 	var slowestChange, slowestRead time.Duration
 	before := bad.connectionCount()
 	for i := range 12 {
-		slowestChange = max(slowestChange, checkNodeUpdate(t, c, events, nodes, fmt.Sprint(i), 20*time.Second))
-		slowestRead = max(slowestRead, readWithin(t, c, 20*time.Second))
+		slowestChange = max(slowestChange, checkNodeUpdate(t, c, events, nodes, fmt.Sprint(i)))
+		slowestRead = max(slowestRead, awaitRead(t, c))
 	}
 	bad.limitLifetime(0, 0, 1)
 	t.Logf("breaks with seed %d, %d connections: slowest update visible after %s, slowest read took %s", seed, bad.connectionCount()-before, slowestChange, slowestRead)
 
 	bad.takeAll((*proxiedConn).close)
-	readWithin(t, c, 20*time.Second)
-	checkNodeUpdate(t, c, events, nodes, "mended", 40*time.Second)
+	awaitRead(t, c)
+	checkNodeUpdate(t, c, events, nodes, "mended")
 	bad.freeze()
 	start = time.Now()
-	eventuallyWithin(t, 20*time.Second, events, "the half-open connection is detected", func() bool { return !c.Probe(demo).Connected })
+	awaitEvent(t, events, "a probe detects the half-open connection", func() bool {
+		probe := c.Probe(demo)
+		return !probe.Connected && strings.Contains(probe.Err, "no answer within")
+	})
 	t.Logf("half open: detected after %s", time.Since(start))
-	eventuallyWithin(t, 20*time.Second, events, "reconnected", isConnected(c))
+	awaitEvent(t, events, "reconnected", isConnected(c))
 	t.Logf("half open: reconnected after %s", time.Since(start))
-	t.Logf("half open: update visible after another %s", checkNodeUpdate(t, c, events, nodes, "thawed", 40*time.Second))
+	t.Logf("half open: update visible after another %s", checkNodeUpdate(t, c, events, nodes, "thawed"))
 }
 
 // A probe that times out closes its TCP connection, so that the next probe uses another. The link stays.
 func TestHalfOpenConnectionIsClosed(t *testing.T) {
+	t.Setenv("HTTP2_READ_IDLE_TIMEOUT_SECONDS", "0") // the pings of client-go would close it too, after 45 seconds
 	server, store := startFakeAPIServer(t, true), &secretStore{}
 	bad := startBadNetwork(t, server.Listener.Addr().String(), 0)
 	store.set("demo-kubeconfig", bytes.ReplaceAll(server.kubeconfig(t, nil), []byte(server.URL), []byte("https://"+bad.address())))
 	server.putNode(newNode("a", "docker:////a"))
 	patient := fastTiming
-	patient.maxProbeFailures, patient.reconnectAfterFailures = 1<<30, 1<<30
+	patient.probeTimeout, patient.maxProbeFailures, patient.reconnectAfterFailures = 200*time.Millisecond, 1<<30, 1<<30
 	c, events := startConnections(t, store, patient)
-	eventually(t, events, "connected", isConnected(c))
-	before := c.connection(demo).link
+	awaitEvent(t, events, "connected", isConnected(c))
+	before := linkOf(c)
 	for range 3 {
 		crossings := bad.connectionCount()
 		bad.freeze()
-		if !waitFor(contextWithTimeout(t, 20*time.Second), func() bool { return bad.connectionCount() > crossings && isConnected(c)() }) {
-			t.Fatalf("no new TCP connection: %+v", c.Probe(demo))
-		}
+		eventually.True(t, "a new TCP connection", func() bool { return bad.connectionCount() > crossings && isConnected(c)() })
 	}
-	if c.connection(demo).link != before {
+	if linkOf(c) != before {
 		t.Error("the link was replaced")
 	}
 }
@@ -148,42 +127,45 @@ func TestUnreachableClusterDoesNotSlowOthers(t *testing.T) {
 	hanging.setBlockUntil(hang)
 	store.set("demo-kubeconfig", server.kubeconfig(t, nil))
 	store.set("hanging-kubeconfig", hanging.kubeconfig(t, nil))
-	c, events := startConnections(t, store, defaultTiming)
+	endless := defaultTiming // a call that waits for the hanging cluster never returns
+	endless.probeTimeout, endless.requestTimeout, endless.syncTimeout, endless.etcdViewTimeout = time.Hour, time.Hour, time.Hour, time.Hour
+	c, events := startConnections(t, store, endless)
 	other := engine.Key{Namespace: "default", Name: "hanging"}
-	start := time.Now()
 	for range 100 {
 		_, err := c.Reader(t.Context(), other)
+		_, writerErr := c.Writer(t.Context(), other)
 		_, etcdErr := c.Etcd(t.Context(), other, []string{"a"})
 		_, expiryErr := c.CertificateExpiry(t.Context(), other, "a")
-		if err == nil || etcdErr == nil || expiryErr == nil {
-			t.Fatalf("connected to a hanging cluster: %v, %v, %v", err, etcdErr, expiryErr)
+		if err == nil || writerErr == nil || etcdErr == nil || expiryErr == nil {
+			t.Fatalf("connected to a hanging cluster: %v, %v, %v, %v", err, writerErr, etcdErr, expiryErr)
 		}
 	}
-	if took := time.Since(start); took > time.Second {
-		t.Errorf("300 calls took %s", took)
-	}
-	eventually(t, events, "connected to the other cluster", isConnected(c))
-	if took := time.Since(start); took > 10*time.Second {
-		t.Errorf("connecting to the other cluster took %s", took)
-	}
+	awaitEvent(t, events, "connected to the other cluster", isConnected(c))
 }
 
 // A view stays within its timeout with a delay of 300 ms, and replaces closed and half-open sessions.
 func TestEtcdOverBadNetwork(t *testing.T) {
-	server, store := workloadtest.Start(t), &secretStore{}
-	m := startEtcdMembers(t, "a")
-	k := startFakeKubelet(t, map[string]string{"etcd-a:2379": fmt.Sprintf("127.0.0.1:%d", m.byName["a"].clientPort)})
-	createPods(t, directClient(t, server), k, map[string][]string{"etcd-a": nil})
-	bad := startBadNetwork(t, server.Address(), networkDelay)
+	t.Parallel()
+	server, store := realServer.Get(t), &secretStore{}
+	m := startEtcdMembers(t, "far")
+	k := startFakeKubelet(t, map[string]string{"etcd-far:2379": fmt.Sprintf("127.0.0.1:%d", m.byName["far"].clientPort)})
+	createPods(t, directClient(t, server), k, map[string][]string{"etcd-far": nil})
+	// The delay and the timeouts grow alike, so that their ratio decides and not the speed of this machine.
+	const stretch = 2
+	times := defaultTiming
+	for _, limit := range []*time.Duration{&times.etcdDialTimeout, &times.etcdCallTimeout, &times.etcdViewTimeout, &times.probeTimeout, &times.probeInterval} {
+		*limit *= stretch
+	}
+	bad := startBadNetwork(t, server.Address(), stretch*networkDelay)
 	store.setPair("demo-etcd", m.ca)
-	store.set("demo-kubeconfig", server.KubeconfigFor(bad.address()))
-	c, events := startConnections(t, store, defaultTiming)
-	eventuallyWithin(t, 20*time.Second, events, "connected", isConnected(c))
+	store.set("demo-kubeconfig", server.Kubeconfig(t, bad.address()))
+	c, events := startConnections(t, store, times)
+	awaitEvent(t, events, "connected", isConnected(c))
 	look := func(what string) {
 		t.Helper()
 		start := time.Now()
-		view, err := c.Etcd(t.Context(), demo, []string{"a"})
-		if err != nil || len(view.HealthyVoters()) != 1 || time.Since(start) > 8*time.Second {
+		view, err := c.Etcd(t.Context(), demo, []string{"far"})
+		if err != nil || len(view.HealthyVoters()) != 1 {
 			t.Errorf("%s, after %s: %+v, %v", what, time.Since(start), view, err)
 		}
 		t.Logf("%s: %s", what, time.Since(start))

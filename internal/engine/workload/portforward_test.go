@@ -23,7 +23,7 @@ import (
 	"k8s.io/cri-streaming/pkg/streaming/portforward"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // fakeKubelet forwards ports with the library that container runtimes use.
@@ -186,7 +186,7 @@ func TestPortForward(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			conn, err := dial(contextWithTimeout(t, 20*time.Second), "etcd-a", 2379)
+			conn, err := dial(contextWithTimeout(t, eventually.Limit), "etcd-a", 2379)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -199,7 +199,7 @@ func TestPortForward(t *testing.T) {
 			}
 			k.checkMethods(t, run.first)
 			// The refused protocol is not tried again.
-			if conn, err = dial(contextWithTimeout(t, 20*time.Second), "etcd-b", 2379); err == nil {
+			if conn, err = dial(contextWithTimeout(t, eventually.Limit), "etcd-b", 2379); err == nil {
 				_, err = conn.Read(make([]byte, 1))
 			}
 			if got := portErrorMessage(err, "b", "etcd-b", 2379); got != "nothing listens at port 2379 of Pod kube-system/etcd-b" {
@@ -207,7 +207,7 @@ func TestPortForward(t *testing.T) {
 			}
 			k.checkMethods(t, run.then)
 			// The server closes the connection.
-			conn, err = dial(contextWithTimeout(t, 20*time.Second), "etcd-a", 2379)
+			conn, err = dial(contextWithTimeout(t, eventually.Limit), "etcd-a", 2379)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -263,12 +263,13 @@ func TestPortErrorMessage(t *testing.T) {
 // A real API server forwards ports over WebSockets to a fake kubelet, with etcd members and the API server
 // itself behind the ports.
 func TestPortForwardThroughRealServer(t *testing.T) {
-	server, store := workloadtest.Start(t), &secretStore{}
+	t.Parallel()
+	server, store := realServer.Get(t), &secretStore{}
 	m := startEtcdMembers(t, "a")
 	store.setPair("demo-etcd", m.ca)
-	store.set("demo-kubeconfig", server.Kubeconfig())
+	store.set("demo-kubeconfig", server.Kubeconfig(t, server.Address()))
 	c, events := startConnections(t, store, defaultTiming)
-	eventuallyWithin(t, 2*time.Minute, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 	k := startFakeKubelet(t, map[string]string{
 		"etcd-a:2379":           fmt.Sprintf("127.0.0.1:%d", m.byName["a"].clientPort),
 		"kube-apiserver-a:7443": server.Address(),
@@ -276,7 +277,7 @@ func TestPortForwardThroughRealServer(t *testing.T) {
 	})
 	createPods(t, directClient(t, server), k, map[string][]string{"etcd-a": nil, "etcd-gone": nil, "kube-apiserver-a": {"kube-apiserver", "--secure-port=7443"}, "kube-apiserver-b": nil})
 
-	ctx := contextWithTimeout(t, time.Minute)
+	ctx := contextWithTimeout(t, eventually.Limit)
 	view, err := c.Etcd(ctx, demo, []string{"a", "b", "gone"})
 	if err != nil || len(view.HealthyVoters()) != 1 {
 		t.Errorf("seen: %+v, %v", view, err)
@@ -318,19 +319,18 @@ func createPods(t *testing.T, writes client.Client, k *fakeKubelet, commands map
 	if err != nil {
 		t.Fatal(err)
 	}
-	on := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node"}, Status: corev1.NodeStatus{
+	on := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node-" + port}, Status: corev1.NodeStatus{
 		Addresses:       []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: host}},
 		DaemonEndpoints: corev1.NodeDaemonEndpoints{KubeletEndpoint: corev1.DaemonEndpoint{Port: int32(number)}},
 	}}
-	objects := []client.Object{on, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: "default"}}}
+	createUntilCleanup(t, writes, on)
+	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: "default"}}
+	if err := writes.Create(t.Context(), account); client.IgnoreAlreadyExists(err) != nil {
+		t.Fatal(err)
+	}
 	for name, command := range commands {
-		objects = append(objects, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: name}, Spec: corev1.PodSpec{
+		createUntilCleanup(t, writes, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: name}, Spec: corev1.PodSpec{
 			NodeName: on.Name, Containers: []corev1.Container{{Name: "c", Image: "none", Command: command}},
 		}})
-	}
-	for _, object := range objects {
-		if !waitFor(contextWithTimeout(t, time.Minute), func() bool { err = writes.Create(t.Context(), object); return err == nil }) {
-			t.Fatal(err)
-		}
 	}
 }

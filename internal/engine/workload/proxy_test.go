@@ -80,7 +80,7 @@ func TestConnectionThroughProxy(t *testing.T) {
 			c := New(Options{Secrets: store, Log: logr.Discard()})
 			c.timing = fastTiming
 			t.Cleanup(c.close)
-			eventually(t, c.Subscribe(t.Context()), "connected through the proxy", isConnected(c))
+			awaitEvent(t, c.Subscribe(t.Context()), "connected through the proxy", isConnected(c))
 			if proxy.requests.Load() == 0 {
 				t.Error("the proxy got no request")
 			}

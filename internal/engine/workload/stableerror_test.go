@@ -20,6 +20,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 func TestStableError(t *testing.T) {
@@ -78,7 +80,7 @@ func TestReaderErrorsAreStable(t *testing.T) {
 	short := fastTiming
 	short.requestTimeout = 100 * time.Millisecond
 	c, events := startConnections(t, store, short)
-	eventually(t, events, "connected", isConnected(c))
+	awaitEvent(t, events, "connected", isConnected(c))
 	reads, err := c.Reader(t.Context(), demo)
 	if err != nil {
 		t.Fatal(err)
@@ -91,11 +93,15 @@ func TestReaderErrorsAreStable(t *testing.T) {
 	for _, cut := range []string{"before", "within"} {
 		server.setCutMode(cut)
 		for _, reader := range []client.Reader{reads, writes} {
-			err := reader.Get(t.Context(), key, &corev1.ConfigMap{})
+			var err error
+			eventually.True(t, "a read reports the reset", func() bool { // on a slow machine the timeout may come first
+				err = reader.Get(t.Context(), key, &corev1.ConfigMap{})
+				return err == nil || strings.Contains(err.Error(), "reset by peer")
+			})
 			if err == nil {
 				t.Fatal("a read over a closed connection succeeded")
 			}
-			if !strings.Contains(err.Error(), "reset by peer") || strings.Contains(err.Error(), "->") {
+			if strings.Contains(err.Error(), "->") {
 				t.Errorf("connection closed %s the response: error = %v", cut, err)
 			}
 		}
