@@ -64,9 +64,9 @@ func (env *testEnv) restart() {
 }
 
 func (env *testEnv) sync() {
-	env.cached = nil
+	env.cached = make([]clusterv1.Machine, 0, len(env.machines))
 	for _, name := range slices.Sorted(maps.Keys(env.machines)) {
-		env.cached = append(env.cached, *env.machines[name].DeepCopy())
+		env.cached = append(env.cached, *env.machines[name]) // a deletion replaces a field, and changes no shared value
 	}
 }
 
@@ -101,12 +101,15 @@ func hasRole(role string, kind schema.GroupKind) bool {
 
 // creates returns actions that create Machines of the set.
 func (env *testEnv) creates(count int) []plan.Action {
+	machine := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{Namespace: "default"}, Spec: clusterv1.MachineSpec{ClusterName: "demo"}}
+	machine.OwnerReferences = []metav1.OwnerReference{*plan.OwnerReference(setKind, env.set, true)}
+	unnamed := plan.Intent(machineKind, machine) // converting it takes much longer than copying it
 	var actions []plan.Action
 	for range count {
 		env.created++
-		machine := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: fmt.Sprintf("machine-%d", env.created)}, Spec: clusterv1.MachineSpec{ClusterName: "demo"}}
-		machine.OwnerReferences = []metav1.OwnerReference{*plan.OwnerReference(setKind, env.set, true)}
-		actions = append(actions, plan.Create{Object: plan.Intent(machineKind, machine), Reason: "test"})
+		object := unnamed.DeepCopy()
+		object.SetName(fmt.Sprint("machine-", env.created))
+		actions = append(actions, plan.Create{Object: object, Reason: "test"})
 	}
 	return actions
 }
