@@ -16,13 +16,14 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/install"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
-// The log has all changes by users, but only creations and deletions by the controllers. It never has
-// contents of objects, also not in error messages.
-func TestAuditLogOfRunningCluster(t *testing.T) {
-	home := t.TempDir()
-	strict := widgets("v1")
+// auditedObjects are a kind whose errors quote values, and rights for the controllers.
+func auditedObjects() []client.Object {
+	strict := kindLike("test.slipway.dev", "gadgets", "Gadget", "v1")
 	strict.Spec.Versions[0].Schema.OpenAPIV3Schema.XPreserveUnknownFields = nil
 	strict.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties = map[string]apiextensionsv1.JSONSchemaProps{"word": {Type: "string", Pattern: "^[0-9]+$"}}
 	controllersAreAdministrators := &rbacv1.ClusterRoleBinding{
@@ -30,11 +31,21 @@ func TestAuditLogOfRunningCluster(t *testing.T) {
 		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "cluster-admin"},
 		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: ControllersUser}},
 	}
-	m := startCluster(t, Options{Home: home, Objects: []client.Object{strict, controllersAreAdministrators}})
+	return []client.Object{strict, controllersAreAdministrators}
+}
+
+// The log has all changes by users, but only creations and deletions by the controllers. It never has
+// contents of objects, also not in error messages.
+func testAuditLog(t *testing.T, m *ManagementCluster) {
+	home := string(m.home)
+	if err := install.Objects(t.Context(), m.AdminConfig(), auditedObjects()); err != nil {
+		t.Fatal(err)
+	}
 	controllers, err := client.New(m.ControllersConfig(), client.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
+	eventually.NoError(t, "the controllers have their rights", func() error { return controllers.List(t.Context(), &corev1.ConfigMapList{}) })
 	for who, c := range map[string]client.Client{"user": clientOf(t, m), "controller": controllers} {
 		made := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "of-" + who}, Data: map[string]string{"word": "open-sesame"}}
 		if err := c.Create(t.Context(), made); err != nil {
@@ -48,7 +59,7 @@ func TestAuditLogOfRunningCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	wrong := writeTemp(t, "apiVersion: test.slipway.dev/v1\nkind: Widget\nmetadata: {name: wrong, namespace: default}\nword: open-sesame\n")
+	wrong := writeTemp(t, "apiVersion: test.slipway.dev/v1\nkind: Gadget\nmetadata: {name: wrong, namespace: default}\nword: open-sesame\n")
 	if out, err := tryKubectl(t, m, "create", "-f", wrong); err == nil || !strings.Contains(out, "open-sesame") {
 		t.Fatalf("the API server does not quote the value, so this test proves less: %s", out)
 	}
@@ -67,7 +78,7 @@ func TestAuditLogOfRunningCluster(t *testing.T) {
 	}
 	slices.Sort(got)
 	want := []string{
-		"slipway:admin  create configmaps of-user ", "slipway:admin  create widgets wrong Invalid", "slipway:admin  delete configmaps of-user ",
+		"slipway:admin  create configmaps of-user ", "slipway:admin  create gadgets wrong Invalid", "slipway:admin  delete configmaps of-user ",
 		"slipway:admin  update configmaps of-user ", "slipway:admin mallory delete secrets missing Forbidden",
 		"slipway:controllers  create configmaps of-controller ", "slipway:controllers  delete configmaps of-controller ",
 	}
@@ -80,31 +91,29 @@ func TestAuditLogOfRunningCluster(t *testing.T) {
 	if state, err := Status(t.Context(), home); err != nil || state.AuditLog == nil || state.AuditLog.Path != path || state.AuditLog.Problem != "" {
 		t.Errorf("status: %+v %v", state.AuditLog, err)
 	}
-	if err := m.Stop(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	checkUnwritableAuditLog(t, home, path)
 }
 
-// checkUnwritableAuditLog starts a management cluster whose log is a folder, and then without a log.
-func checkUnwritableAuditLog(t *testing.T, home, path string) {
+// blockAuditLog replaces the log of a stopped management cluster by a folder.
+func blockAuditLog(t *testing.T, home dataDir) {
 	t.Helper()
-	remove(t, path)
-	if err := os.Mkdir(path, 0o700); err != nil {
+	remove(t, home.logPath(auditLogName))
+	if err := os.Mkdir(home.logPath(auditLogName), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	m := startCluster(t, Options{Home: home})
+}
+
+func testUnwritableAuditLog(t *testing.T, m *ManagementCluster) {
+	home := string(m.home)
 	if err := clientOf(t, m).Create(t.Context(), secret("without-log")); err != nil {
 		t.Error(err)
 	}
 	if state, err := Status(t.Context(), home); err != nil || !state.Healthy || state.AuditLog == nil || state.AuditLog.Problem == "" {
 		t.Errorf("status: %+v %v", state, err)
 	}
-	if err := m.Stop(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	remove(t, path)
-	m = startCluster(t, Options{Home: home, AuditPolicy: AuditPolicyNone})
+}
+
+func testWithoutAuditLog(t *testing.T, m *ManagementCluster) {
+	home, path := string(m.home), m.home.logPath(auditLogName)
 	if err := clientOf(t, m).Create(t.Context(), secret("log-off")); err != nil {
 		t.Error(err)
 	}

@@ -19,6 +19,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/management/backup"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 func keyPair(t *testing.T) (string, backup.Recipients, backup.Key) {
@@ -39,7 +41,7 @@ func backUp(t *testing.T, home string, recipients backup.Recipients) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "one.age")
 	_, err := Backup(t.Context(), BackupOptions{Home: home, Path: path, Recipients: recipients, Now: time.Now(),
-		BinariesDir: func(string) (string, error) { return binaries(t), nil }})
+		BinariesDir: func(string) (string, error) { return programs.Binaries(t), nil }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +51,8 @@ func backUp(t *testing.T, home string, recipients backup.Recipients) string {
 // This test needs only etcd. It restores a backup, backs up the stopped cluster, and restores that
 // backup again.
 func TestEtcdContinuesAfterRestore(t *testing.T) {
-	_ = binaries(t)
+	t.Parallel()
+	programs.Binaries(t)
 	made := newTestBackup(t, nil)
 	_, recipients, key := keyPair(t)
 	var last int64
@@ -89,12 +92,11 @@ func revisionOf(t *testing.T, made testBackup) int64 {
 	return revision
 }
 
-// TestBackupAndRestore restores a deleted data directory.
-func TestBackupAndRestore(t *testing.T) {
-	home := t.TempDir()
-	m := startCluster(t, Options{Home: home, Objects: []client.Object{widgets("v1")}})
-	c := clientOf(t, m)
-	kept := secret("kept")
+// restoreDeletedDirectory backs up the cluster, stops it, and restores its deleted data directory. It returns a Secret in the backup,
+// and one that was created afterwards.
+func restoreDeletedDirectory(t *testing.T, m *ManagementCluster) (kept, lost *corev1.Secret) {
+	home, c := string(m.home), clientOf(t, m)
+	kept, lost = secret("saved"), secret("lost")
 	if err := c.Create(t.Context(), kept); err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +106,6 @@ func TestBackupAndRestore(t *testing.T) {
 	if _, err := CheckBackup(path, key); err != nil {
 		t.Error(err)
 	}
-	lost := secret("lost")
 	if err := c.Create(t.Context(), lost); err != nil { // not in the backup
 		t.Fatal(err)
 	}
@@ -122,11 +123,11 @@ func TestBackupAndRestore(t *testing.T) {
 	if err != nil || len(restored.Notes) > 0 {
 		t.Fatalf("%+v, %v", restored, err)
 	}
-	again := startCluster(t, Options{Home: home, Objects: []client.Object{widgets("v1")}})
-	if again.ID() != m.ID() || again.URL() != m.URL() {
-		t.Errorf("ID %s at %s, want %s at %s", again.ID(), again.URL(), m.ID(), m.URL())
-	}
-	c = clientOf(t, again)
+	return kept, lost
+}
+
+func testRestored(t *testing.T, m *ManagementCluster, kept, lost *corev1.Secret) {
+	home, c := string(m.home), clientOf(t, m)
 	found := &corev1.Secret{}
 	if err := c.Get(t.Context(), client.ObjectKeyFromObject(kept), found); err != nil || found.UID != kept.UID || string(found.Data["word"]) != "open-sesame" || found.ResourceVersion != kept.ResourceVersion {
 		t.Errorf("%+v, %v; was %+v", found, err, kept)
@@ -134,7 +135,7 @@ func TestBackupAndRestore(t *testing.T) {
 	if err := c.Get(t.Context(), client.ObjectKeyFromObject(lost), found); !apierrors.IsNotFound(err) {
 		t.Errorf("object created after the backup: %v", err)
 	}
-	checkWatchExpires(t, again, lost.ResourceVersion)
+	checkWatchExpires(t, m, lost.ResourceVersion)
 	changed := secret("new")
 	if err := c.Create(t.Context(), changed); err != nil {
 		t.Fatal(err)
@@ -167,7 +168,7 @@ func checkAllFilesListed(t *testing.T, home dataDir) {
 // again, so that it misses no changes.
 func checkWatchExpires(t *testing.T, m *ManagementCluster, version string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
 	defer cancel()
 	watching, err := client.NewWithWatch(m.AdminConfig(), client.Options{})
 	if err != nil {
@@ -184,9 +185,8 @@ func checkWatchExpires(t *testing.T, m *ManagementCluster, version string) {
 	}
 }
 
-func TestScheduledBackups(t *testing.T) {
-	home, folder := t.TempDir(), t.TempDir()
-	m := startCluster(t, Options{Home: home})
+func testScheduledBackups(t *testing.T, m *ManagementCluster) {
+	home, folder := string(m.home), t.TempDir()
 	recipient, _, key := keyPair(t)
 	schedule := &Schedule{Folder: folder, Every: Duration(time.Hour), Keep: 2, Series: backup.NewSeriesID()}
 	if err := WriteBackupSettings(home, BackupSettings{Recipients: []string{recipient}, Schedule: schedule}); err != nil {
@@ -230,8 +230,5 @@ func TestScheduledBackups(t *testing.T) {
 	}
 	if state := due(now.Add(5 * time.Hour)); state.Result.Problem != "" || !strings.Contains(state.Result.Warning, "mounted") {
 		t.Errorf("empty folder: %+v", state.Result)
-	}
-	if err := m.Stop(t.Context()); err != nil {
-		t.Fatal(err)
 	}
 }

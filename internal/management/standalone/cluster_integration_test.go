@@ -19,10 +19,8 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
-	"github.com/go-logr/logr/testr"
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
-	rbacv1 "k8s.io/api/rbac/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -32,24 +30,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/programs"
 )
-
-// binariesVariable is a directory with the binaries of etcd and Kubernetes. Without it, the tests that
-// need them are skipped.
-const binariesVariable = "SLIPWAY_TEST_BINARIES"
-
-func binaries(t *testing.T) string {
-	t.Helper()
-	dir := os.Getenv(binariesVariable)
-	if dir == "" {
-		t.Skipf("set %s to a directory with etcd, kube-apiserver, kube-controller-manager and kubectl", binariesVariable)
-	}
-	return dir
-}
 
 func startCluster(t *testing.T, options Options) *ManagementCluster {
 	t.Helper()
-	options.BinariesDir = binaries(t)
+	options.BinariesDir = programs.Binaries(t)
 	if options.Log.GetSink() == nil {
 		options.Log = logr.Discard()
 	}
@@ -65,6 +52,31 @@ func startCluster(t *testing.T, options Options) *ManagementCluster {
 	})
 	t.Logf("started in %s", time.Since(began).Round(time.Millisecond))
 	return m
+}
+
+// startError starts the data directory of m again, which has to fail.
+func startError(t *testing.T, m *ManagementCluster) error {
+	t.Helper()
+	started, err := Start(t.Context(), Options{Home: string(m.home), BinariesDir: programs.Binaries(t)})
+	if err == nil {
+		t.Fatal("the start succeeded", started.Stop(t.Context()))
+	}
+	return err
+}
+
+// keepFile returns the content of a file, and writes it back when the test ends.
+func keepFile(t *testing.T, path string) []byte {
+	t.Helper()
+	intact, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := os.WriteFile(path, intact, 0o600); err != nil {
+			t.Error(err)
+		}
+	})
+	return intact
 }
 
 func clientOf(t *testing.T, m *ManagementCluster) client.Client {
@@ -91,7 +103,7 @@ func kubectl(t *testing.T, m *ManagementCluster, arguments ...string) string {
 
 func tryKubectl(t *testing.T, m *ManagementCluster, arguments ...string) (string, error) {
 	t.Helper()
-	command := exec.Command(filepath.Join(binaries(t), "kubectl"), append([]string{"--kubeconfig", m.KubeconfigPath()}, arguments...)...)
+	command := exec.Command(filepath.Join(programs.Binaries(t), "kubectl"), append([]string{"--kubeconfig", m.KubeconfigPath()}, arguments...)...)
 	command.Args[0] = "kubectl"
 	output, err := command.CombinedOutput()
 	return string(output), err
@@ -118,29 +130,16 @@ func kindLike(group, plural, kind, stored string) *apiextensionsv1.CustomResourc
 	}
 }
 
-func TestClusterKeepsDataAfterRestart(t *testing.T) {
-	home := t.TempDir()
-	var phases []string
-	m := startCluster(t, Options{Home: home, Objects: []client.Object{widgets("v1")}, Log: testr.New(t), Progress: func(phase string, done bool, detail string) {
-		if done {
-			phases = append(phases, phase)
-		}
-	}})
-	if got := strings.Join(phases, " "); got != "credentials etcd kube-apiserver objects kube-controller-manager" {
-		t.Errorf("phases: %s", got)
-	}
+func testRunningCluster(t *testing.T, m *ManagementCluster) {
+	home := string(m.home)
 	if out := kubectl(t, m, "get", "namespaces", "-o", "name"); !strings.Contains(out, "namespace/kube-system") {
 		t.Errorf("kubectl get namespaces: %s", out)
-	}
-	c := clientOf(t, m)
-	if err := c.Create(t.Context(), secret("kept")); err != nil {
-		t.Fatal(err)
 	}
 	assertEncrypted(t, m, "/registry/secrets/default/kept")
 	assertAnonymousSeesHealthOnly(t, m)
 	assertHealthyWhilePolicyLoads(t, m)
 
-	if _, err := Start(t.Context(), Options{Home: home, BinariesDir: binaries(t)}); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), strconv.Itoa(os.Getpid())) {
+	if err := startError(t, m); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), strconv.Itoa(os.Getpid())) {
 		t.Errorf("second start: %v", err)
 	}
 	state, err := Status(t.Context(), home)
@@ -156,29 +155,25 @@ func TestClusterKeepsDataAfterRestart(t *testing.T) {
 	if recorded, err := m.home.readSettings(); err != nil || recorded.KubernetesVersion == "" || recorded.KubernetesVersion != state.KubernetesVersion {
 		t.Errorf("recorded settings: %+v %v", recorded, err)
 	}
-	id, url := m.ID(), m.URL()
-	stopping := time.Now()
-	if err := m.Stop(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	t.Logf("stopped in %s", time.Since(stopping).Round(time.Millisecond))
+}
+
+func testStoppedCluster(t *testing.T, m *ManagementCluster) {
+	home := string(m.home)
 	if left, _ := findLeftovers(dataDir(home)); len(left) != 0 {
 		t.Errorf("remaining processes after stop: %v", left)
 	}
 	if state, _ := Status(t.Context(), home); state.Running || !strings.Contains(state.Message, "slipway up") {
 		t.Errorf("status after stop: %+v", state)
 	}
+}
 
-	again := startCluster(t, Options{Home: home, Objects: []client.Object{widgets("v1")}})
-	if again.ID() != id || again.URL() != url {
-		t.Errorf("restart changed ID or URL: %s %s, %s %s", id, again.ID(), url, again.URL())
-	}
+func testDataIsKept(t *testing.T, again *ManagementCluster) {
 	var kept corev1.Secret
 	if err := clientOf(t, again).Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "kept"}, &kept); err != nil || string(kept.Data["word"]) != "open-sesame" {
 		t.Errorf("secret after restart: %v %v", kept.Data, err)
 	}
 	// A CRD that does not know the stored version must not be installed.
-	err = install.Objects(t.Context(), again.AdminConfig(), []client.Object{widgets("v0")})
+	err := install.Objects(t.Context(), again.AdminConfig(), []client.Object{widgets("v0")})
 	if err == nil || !strings.Contains(err.Error(), "newer slipway") {
 		t.Errorf("downgrade: %v", err)
 	}
@@ -234,11 +229,7 @@ func assertHealthyWhilePolicyLoads(t *testing.T, m *ManagementCluster) {
 	}
 }
 
-func TestGarbageCollectionAndNamespaceDeletion(t *testing.T) {
-	m := startCluster(t, Options{Home: t.TempDir(), Objects: []client.Object{
-		widgets("v1"),
-		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: "test:secrets"}, Rules: []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"}}}},
-	}})
+func testGarbageCollectionAndNamespaceDeletion(t *testing.T, m *ManagementCluster) {
 	c := clientOf(t, m)
 	ctx := t.Context()
 	if out := kubectl(t, m, "apply", "-f", writeTemp(t, "apiVersion: test.slipway.dev/v1\nkind: Widget\nmetadata: {name: owner, namespace: default}\n")); !strings.Contains(out, "created") {
@@ -253,7 +244,7 @@ func TestGarbageCollectionAndNamespaceDeletion(t *testing.T) {
 	}
 	deleting := time.Now()
 	kubectl(t, m, "delete", "widget", "owner")
-	eventually(t, 40*time.Second, "garbage collection of the owned secret", func() bool {
+	eventually.True(t, "garbage collection of the owned secret", func() bool {
 		return apierrors.IsNotFound(c.Get(ctx, client.ObjectKeyFromObject(owned), &corev1.Secret{}))
 	})
 	t.Logf("owned object was deleted after %s", time.Since(deleting).Round(time.Millisecond))
@@ -261,7 +252,7 @@ func TestGarbageCollectionAndNamespaceDeletion(t *testing.T) {
 	kubectl(t, m, "create", "namespace", "short")
 	kubectl(t, m, "-n", "short", "create", "configmap", "inside")
 	deleting = time.Now()
-	kubectl(t, m, "delete", "namespace", "short", "--timeout=60s")
+	kubectl(t, m, "delete", "namespace", "short", "--timeout="+eventually.Limit.String())
 	t.Logf("namespace was deleted after %s", time.Since(deleting).Round(time.Millisecond))
 
 	// The controllers have only the permissions of their role.
@@ -274,27 +265,23 @@ func TestGarbageCollectionAndNamespaceDeletion(t *testing.T) {
 	}
 }
 
-func TestChildIsRestarted(t *testing.T) {
-	m := startCluster(t, Options{Home: t.TempDir(), Log: testr.New(t)})
+func testChildIsRestarted(t *testing.T, m *ManagementCluster) {
 	c := clientOf(t, m)
-	if err := c.Create(t.Context(), secret("kept")); err != nil {
-		t.Fatal(err)
-	}
 	kill := func(victim *child) {
 		before := victim.record()
 		if err := before.Signal(syscall.SIGKILL); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, 30*time.Second, victim.name+" restarts", func() bool {
+		eventually.True(t, victim.name+" restarts", func() bool {
 			now := victim.record()
 			return now.Restarts == before.Restarts+1 && now.IsAlive()
 		})
 	}
 	awaitRecovery := func(from string, restarted *child, restarts int, lastExit string) {
-		eventually(t, 40*time.Second, "the secret is readable after "+from, func() bool {
+		eventually.True(t, "the secret is readable after "+from, func() bool {
 			return c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "kept"}, &corev1.Secret{}) == nil
 		})
-		eventually(t, 20*time.Second, "status is healthy after "+from, func() bool {
+		eventually.True(t, "status is healthy after "+from, func() bool {
 			state, err := Status(t.Context(), string(m.home))
 			return err == nil && state.Healthy && slices.ContainsFunc(state.Processes, func(p Process) bool {
 				return p.Name == restarted.name && p.Restarts == restarts && strings.Contains(p.LastExit, lastExit)
@@ -311,7 +298,7 @@ func TestChildIsRestarted(t *testing.T) {
 		t.Fatal(err)
 	}
 	kill(m.apiServerChild)
-	for deadline := time.Now().Add(time.Minute); !probe.isStarting(t.Context()); time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(eventually.Limit); !probe.isStarting(t.Context()); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("kube-apiserver never reported an unfinished start")
 		}
@@ -320,16 +307,10 @@ func TestChildIsRestarted(t *testing.T) {
 	awaitRecovery("the end of etcd during the start of kube-apiserver", m.apiServerChild, 3, "etcd ended during its start")
 }
 
-// A remaining child process must not block the next start.
-func TestLeftoverChildIsStopped(t *testing.T) {
-	dir := binaries(t)
-	home := t.TempDir()
-	m := startCluster(t, Options{Home: home})
-	port := m.settings.EtcdPort
-	if err := m.Stop(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	stray := exec.Command(filepath.Join(dir, etcdName), etcdArguments(port)...)
+// startLeftoverEtcd starts a child process like one that remained after a crash. The channel receives its end.
+func startLeftoverEtcd(t *testing.T, stopped *ManagementCluster) <-chan error {
+	home, port := string(stopped.home), stopped.settings.EtcdPort
+	stray := exec.CommandContext(t.Context(), filepath.Join(programs.Binaries(t), etcdName), etcdArguments(port)...)
 	stray.Args[0], stray.Dir = etcdName, home
 	if err := stray.Start(); err != nil {
 		t.Fatal(err)
@@ -337,18 +318,15 @@ func TestLeftoverChildIsStopped(t *testing.T) {
 	gone := make(chan error, 1)
 	go func() { gone <- stray.Wait() }()
 	// A listener of the test could take the port at the moment at which etcd wants it.
-	eventually(t, time.Minute, "etcd listens", func() bool {
+	eventually.True(t, "etcd listens", func() bool {
 		connection, err := net.Dial("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 		return err == nil && connection.Close() == nil
 	})
-	again := startCluster(t, Options{Home: home})
-	<-gone
-	if again.settings.EtcdPort != port {
-		t.Errorf("etcd's port changed from %d to %d", port, again.settings.EtcdPort)
-	}
+	return gone
 }
 
-func TestStartReportsCause(t *testing.T) {
+func TestBusyPortIsReported(t *testing.T) {
+	t.Parallel()
 	home := t.TempDir()
 	busy, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -356,19 +334,15 @@ func TestStartReportsCause(t *testing.T) {
 	}
 	defer func() { _ = busy.Close() }()
 	port := busy.Addr().(*net.TCPAddr).Port
-	_, err = Start(t.Context(), Options{Home: home, BinariesDir: binaries(t), APIServerPort: port})
+	_, err = Start(t.Context(), Options{Home: home, BinariesDir: programs.Binaries(t), APIServerPort: port})
 	if err == nil || !strings.Contains(err.Error(), strconv.Itoa(port)) || !strings.Contains(err.Error(), "--api-server-port") || !strings.Contains(err.Error(), strconv.Itoa(os.Getpid())) {
 		t.Errorf("port in use: %v", err)
 	}
+}
+
+func testStartReportsCause(t *testing.T, m *ManagementCluster) {
 	// kube-apiserver exits at once because of this file, and the error must explain why.
-	m := startCluster(t, Options{Home: home})
-	if err := m.Stop(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	intact, err := os.ReadFile(m.home.encryptionPath())
-	if err != nil {
-		t.Fatal(err)
-	}
+	intact := keepFile(t, m.home.encryptionPath())
 	broken := bytes.Replace(intact, []byte("apiVersion: apiserver.config.k8s.io/v1"), []byte("apiVersion: nonsense"), 1)
 	if bytes.Equal(broken, intact) {
 		t.Fatalf("unexpected apiVersion in %s", intact)
@@ -376,10 +350,9 @@ func TestStartReportsCause(t *testing.T) {
 	if err := os.WriteFile(m.home.encryptionPath(), broken, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	began := time.Now()
-	_, err = Start(t.Context(), Options{Home: home, BinariesDir: binaries(t)})
-	if err == nil || !strings.Contains(err.Error(), "encryption") || !strings.Contains(err.Error(), "kube-apiserver.log") || time.Since(began) > 20*time.Second {
-		t.Errorf("invalid configuration after %s: %v", time.Since(began), err)
+	err := startError(t, m)
+	if text := err.Error(); !strings.Contains(text, "encryption") || !strings.Contains(text, "kube-apiserver.log") || strings.Contains(text, "not ready within") {
+		t.Errorf("invalid configuration: %v", err)
 	}
 	if left, _ := findLeftovers(m.home); len(left) != 0 {
 		t.Errorf("remaining processes after a failed start: %v", left)
@@ -388,10 +361,10 @@ func TestStartReportsCause(t *testing.T) {
 	if err := os.Remove(m.home.encryptionPath()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err = Start(t.Context(), Options{Home: home, BinariesDir: binaries(t)}); err == nil || !strings.Contains(err.Error(), "backup") {
+	if err := startError(t, m); !strings.Contains(err.Error(), "backup") {
 		t.Errorf("missing key: %v", err)
 	}
-	state, err := Status(t.Context(), home)
+	state, err := Status(t.Context(), string(m.home))
 	if err != nil || !strings.Contains(state.Message, "backup") {
 		t.Errorf("status after failed start: %+v %v", state, err)
 	}

@@ -25,7 +25,7 @@ func TestInvalidOptions(t *testing.T) {
 
 func TestListenAddressIsKept(t *testing.T) {
 	home := newHome(t)
-	working := programs(t, nil)
+	working := fakeBinaries(t, nil)
 	for _, step := range []struct{ recorded, given, want string }{
 		{"", "", "127.0.0.1"}, {"0.0.0.0", "", "0.0.0.0"}, {"0.0.0.0", "127.0.0.2", "127.0.0.2"},
 	} {
@@ -56,7 +56,7 @@ func TestFailedStartKeepsSettings(t *testing.T) {
 		}
 	}
 	_, err = Start(t.Context(), Options{
-		Home: string(home), BinariesDir: programs(t, map[string]string{etcdName: "exit 1"}),
+		Home: string(home), BinariesDir: fakeBinaries(t, map[string]string{etcdName: "exit 1"}),
 		ListenAddress: "127.0.0.2", APIServerPort: port, Disabled: []string{}, Progress: check,
 	})
 	if err == nil || !strings.Contains(err.Error(), "etcd: exit status 1") {

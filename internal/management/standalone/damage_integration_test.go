@@ -12,17 +12,19 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 // withEtcd returns a directory with the real etcd, and an API server that exits at once.
 func withEtcd(t *testing.T) string {
 	t.Helper()
-	etcd := filepath.Join(binaries(t), etcdName)
-	dir := programs(t, map[string]string{apiServerName: `[ "$1" = --version ] && echo Kubernetes v1.37.1 || echo Error: no API server here`})
+	etcd := filepath.Join(programs.BinariesWithoutFsync(t), etcdName)
+	dir := fakeBinaries(t, map[string]string{apiServerName: `[ "$1" = --version ] && echo Kubernetes v1.37.1 || echo Error: no API server here`})
 	if err := errors.Join(os.Remove(filepath.Join(dir, etcdName)), os.Symlink(etcd, filepath.Join(dir, etcdName))); err != nil {
 		t.Fatal(err)
 	}
@@ -30,9 +32,9 @@ func withEtcd(t *testing.T) string {
 }
 
 // startWithoutAPIServer returns nil if etcd started and only the API server failed.
-func startWithoutAPIServer(t *testing.T, home dataDir, programs string) error {
+func startWithoutAPIServer(t *testing.T, home dataDir, binaries string) error {
 	t.Helper()
-	_, err := Start(t.Context(), Options{Home: string(home), BinariesDir: programs})
+	_, err := Start(t.Context(), Options{Home: string(home), BinariesDir: binaries})
 	if err == nil {
 		t.Fatal("start succeeded without an API server")
 	}
@@ -42,14 +44,14 @@ func startWithoutAPIServer(t *testing.T, home dataDir, programs string) error {
 	return err
 }
 
-// fill writes enough data to etcd that it creates snapshots.
-func fill(t *testing.T, home dataDir, programs string) {
+// useEtcd runs the steps of a start up to etcd, and stops it after use has returned.
+func useEtcd(t *testing.T, home dataDir, binaries string, use func(*ManagementCluster)) {
 	t.Helper()
-	m, err := prepare(Options{Home: string(home), BinariesDir: programs})
+	m, err := prepare(Options{Home: string(home), BinariesDir: binaries})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m.lock, err = lockForCluster(t.Context(), m.home, 0); err != nil {
+	if m.lock, err = lockForCluster(t.Context(), m.home, lockTimeout); err != nil {
 		t.Fatal(err)
 	}
 	defer m.lock.release()
@@ -70,6 +72,12 @@ func fill(t *testing.T, home dataDir, programs string) {
 	if _, err := m.startEtcd(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+	use(m)
+}
+
+// fill writes enough data to etcd that it creates snapshots.
+func fill(t *testing.T, m *ManagementCluster) {
+	t.Helper()
 	for i := range 4200 {
 		if _, err := m.etcd.Put(t.Context(), fmt.Sprintf("/registry/configmaps/%04d", i%1500), strings.Repeat("v", 300)); err != nil {
 			t.Fatal(err)
@@ -87,12 +95,13 @@ func sums(t *testing.T, dir string) map[string]string {
 }
 
 func TestDamagedDatabaseIsReportedAndUnchanged(t *testing.T) {
-	programs := withEtcd(t)
+	t.Parallel()
+	binaries := withEtcd(t)
 	home := newHome(t)
-	if err := startWithoutAPIServer(t, home, programs); err != nil {
+	if err := startWithoutAPIServer(t, home, binaries); err != nil {
 		t.Fatal(err)
 	}
-	fill(t, home, programs)
+	useEtcd(t, home, binaries, func(m *ManagementCluster) { fill(t, m) })
 	saved := filepath.Join(t.TempDir(), "etcd")
 	run(t, "cp", "-a", home.path("etcd"), saved)
 
@@ -142,7 +151,7 @@ func TestDamagedDatabaseIsReportedAndUnchanged(t *testing.T) {
 				t.Fatal(err)
 			}
 			before := sums(t, home.path("etcd"))
-			err := startWithoutAPIServer(t, home, programs)
+			err := startWithoutAPIServer(t, home, binaries)
 			if !errors.As(err, new(*DamageError)) || !strings.Contains(err.Error(), "slipway restore FILE") || strings.Contains(err.Error(), "goroutine") {
 				t.Errorf("start: %v", err)
 			}
@@ -156,14 +165,15 @@ func TestDamagedDatabaseIsReportedAndUnchanged(t *testing.T) {
 	}
 	run(t, "cp", "-a", saved, home.path("etcd"))
 	// After a power failure, the log may end with a partial record, which etcd drops.
-	if err := startWithoutAPIServer(t, home, programs); err != nil {
+	if err := startWithoutAPIServer(t, home, binaries); err != nil {
 		t.Errorf("undamaged database: %v", err)
 	}
 }
 
 // A full disk blocks writes of a running cluster. It recovers when there is space again.
 func TestFullDiskRecovery(t *testing.T) {
-	binaries(t)
+	t.Parallel()
+	programs.Binaries(t)
 	home := t.TempDir()
 	if err := syscall.Mount("none", home, "tmpfs", 0, "size=420m,mode=0700"); err != nil {
 		t.Skipf("mounting a file system needs root: %v", err)
@@ -193,18 +203,18 @@ func TestFullDiskRecovery(t *testing.T) {
 	m.etcdChild.mu.Lock()
 	_ = m.etcdChild.process.Kill() // its restart needs space
 	m.etcdChild.mu.Unlock()
-	eventually(t, time.Minute, "the status reports the full disk", func() bool {
+	eventually.True(t, "the status reports the full disk", func() bool {
 		state, err := Status(t.Context(), home)
 		return err == nil && !state.Healthy && strings.Contains(state.Message, "the disk of "+home+" is full: free some space")
 	})
 	if err := os.Remove(rest); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 2*time.Minute, "the cluster recovers", func() bool {
+	eventually.True(t, "the cluster recovers", func() bool {
 		state, err := Status(t.Context(), home)
 		return err == nil && state.Healthy
 	})
-	eventually(t, time.Minute, "the cluster accepts writes and has the old data", func() bool {
+	eventually.True(t, "the cluster accepts writes and has the old data", func() bool {
 		return client.IgnoreAlreadyExists(c.Create(t.Context(), secret("after"))) == nil &&
 			c.Get(t.Context(), client.ObjectKeyFromObject(secret("before")), secret("before")) == nil
 	})

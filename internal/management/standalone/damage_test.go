@@ -23,7 +23,7 @@ func TestKnownCausesInOutput(t *testing.T) {
 		`{"level":"fatal","error":"read etcd/member/snap/db: input/output error"}`:                                "dmesg",
 	} {
 		home := newHome(t)
-		dir := programs(t, map[string]string{apiServerName: "echo Kubernetes v1.37.1", etcdName: "echo '" + printed + "'" + trace})
+		dir := fakeBinaries(t, map[string]string{apiServerName: "echo Kubernetes v1.37.1", etcdName: "echo '" + printed + "'" + trace})
 		_, err := Start(t.Context(), Options{Home: string(home), BinariesDir: dir})
 		if !errors.As(err, new(*DamageError)) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "some.go") {
 			t.Errorf("%s: %v", printed, err)
@@ -36,7 +36,7 @@ func TestKnownCausesInOutput(t *testing.T) {
 
 func TestDamagedFilesAreReportedAndUnchanged(t *testing.T) {
 	whole := newHome(t)
-	dir := programs(t, map[string]string{apiServerName: "echo Kubernetes v1.37.1", etcdName: "exit 1"})
+	dir := fakeBinaries(t, map[string]string{apiServerName: "echo Kubernetes v1.37.1", etcdName: "exit 1"})
 	start := func(home dataDir) error {
 		_, err := Start(t.Context(), Options{Home: string(home), BinariesDir: dir})
 		return err

@@ -37,7 +37,7 @@ func TestTemporaryFilesAreRemoved(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	broken := programs(t, map[string]string{apiServerName: "exit 1"})
+	broken := fakeBinaries(t, map[string]string{apiServerName: "exit 1"})
 	if _, err := Start(t.Context(), Options{Home: string(home), BinariesDir: broken}); err == nil {
 		t.Fatal("start succeeded")
 	}

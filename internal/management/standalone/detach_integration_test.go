@@ -8,21 +8,23 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
+
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 func TestKillDetachedProcess(t *testing.T) {
-	dir := binaries(t)
+	t.Parallel()
+	dir := withEtcd(t)
 	home := t.TempDir()
-	t.Setenv(parentVariable, "run")
-	t.Setenv(parentHomeVariable, home)
+	arguments := []string{asProcess, "run", home}
 	var phases []string
 	progress := func(phase string, done bool, _ string) {
 		if done {
 			phases = append(phases, phase)
 		}
 	}
-	state, err := Detach(t.Context(), Options{Home: home, Progress: progress}, nil)
+	state, err := Detach(t.Context(), Options{Home: home, Progress: progress}, arguments)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,43 +36,37 @@ func TestKillDetachedProcess(t *testing.T) {
 	if !state.Ready || !state.Detached || !state.Healthy || len(phases) != 6 {
 		t.Fatalf("Detach: %+v, phases %v", state, phases)
 	}
-	if _, err := Detach(t.Context(), Options{Home: home}, nil); !errors.Is(err, ErrLocked) {
+	if _, err := Detach(t.Context(), Options{Home: home}, arguments); !errors.Is(err, ErrLocked) {
 		t.Errorf("second Detach: %v", err)
 	}
-	t.Setenv(parentVariable, "")
 	killed, _ := findRunningCluster(dataDir(home))
 	if err := killed.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	// The child processes may still be ending.
-	m, err := Start(t.Context(), Options{Home: home, BinariesDir: dir})
-	if err != nil {
+	// The lock and the ports may still be in use. A start has dealt with them when it reaches the API server.
+	if err := startWithoutAPIServer(t, dataDir(home), dir); err != nil {
 		t.Fatalf("start after SIGKILL: %v", err)
 	}
-	if m.ID() != state.ManagementClusterID || m.URL() != state.URL {
-		t.Errorf("after SIGKILL: ID %s, want %s; URL %s, want %s", m.ID(), state.ManagementClusterID, m.URL(), state.URL)
-	}
-	if err := m.Stop(t.Context()); err != nil {
+	again, err := Detach(t.Context(), Options{Home: home}, arguments)
+	if err != nil {
 		t.Fatal(err)
 	}
-
-	t.Setenv(parentVariable, "run")
-	if _, err := Detach(t.Context(), Options{Home: home}, nil); err != nil {
-		t.Fatal(err)
+	if again.ManagementClusterID != state.ManagementClusterID || again.URL != state.URL {
+		t.Errorf("after SIGKILL: ID %s, want %s; URL %s, want %s", again.ManagementClusterID, state.ManagementClusterID, again.URL, state.URL)
 	}
 	// The kernel kills the child processes when their parent ends.
 	killed, _ = findRunningCluster(dataDir(home))
 	if err := killed.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 10*time.Second, "the child processes end with their parent", func() bool {
+	eventually.True(t, "the child processes end with their parent", func() bool {
 		left, err := findLeftovers(dataDir(home))
 		return err == nil && len(left) == 0 && !killed.IsAlive()
 	})
 	if state, err := Status(t.Context(), home); err != nil || state.Running || !strings.Contains(state.Message, "without a clean stop") {
 		t.Errorf("status after SIGKILL: %+v %v", state, err)
 	}
-	if _, err := Detach(t.Context(), Options{Home: home}, nil); err != nil {
+	if _, err := Detach(t.Context(), Options{Home: home}, arguments); err != nil {
 		t.Fatal(err)
 	}
 	stopped, err := Down(t.Context(), home)
@@ -84,17 +80,17 @@ func TestKillDetachedProcess(t *testing.T) {
 
 // Ctrl-C during a detached start stops all processes.
 func TestCanceledDetach(t *testing.T) {
-	binaries(t)
+	t.Parallel()
+	programs.Binaries(t)
 	home := t.TempDir()
-	t.Setenv(parentVariable, "run")
-	t.Setenv(parentHomeVariable, home)
+	arguments := []string{asProcess, "run", home}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	_, err := Detach(ctx, Options{Home: home, Progress: func(phase string, done bool, _ string) {
 		if phase == PhaseAPIServer && !done {
 			cancel()
 		}
-	}}, nil)
+	}}, arguments)
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("canceled Detach: %v", err)
 	}

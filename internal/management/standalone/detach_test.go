@@ -8,8 +8,7 @@ import (
 )
 
 func TestDetachReturnsOutputOfFailedProcess(t *testing.T) {
-	t.Setenv(parentVariable, "broken")
-	_, err := Detach(t.Context(), Options{Home: t.TempDir()}, nil)
+	_, err := Detach(t.Context(), Options{Home: t.TempDir()}, []string{asProcess, "broken"})
 	if err == nil || !strings.Contains(err.Error(), "broken on purpose") || !strings.Contains(err.Error(), "exit status 3") {
 		t.Errorf("detach: %v", err)
 	}

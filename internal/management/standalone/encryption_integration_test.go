@@ -7,12 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/go-logr/logr/testr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 // Objects that an older slipway stored without encryption are encrypted by a start, also after an
@@ -60,6 +61,7 @@ func TestObjectsOfOlderVersionsAreEncrypted(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	t.Parallel() // only now, because startLikeOlderVersion changes a variable of the package
 	m = startCluster(t, Options{Home: home, Objects: []client.Object{definition}, Log: testr.New(t)})
 	revisions := map[string]int64{}
 	for _, key := range []string{config, first, last} {
@@ -79,12 +81,13 @@ func TestObjectsOfOlderVersionsAreEncrypted(t *testing.T) {
 	if database, err := os.ReadFile(dir.path("etcd", "member", "snap", "db")); err != nil || bytes.Contains(database, []byte("open-sesame")) {
 		t.Errorf("the database still contains the plain text (%v)", err)
 	}
-	m = startCluster(t, Options{Home: home, Objects: []client.Object{definition}})
-	for key, revision := range revisions {
-		if again := assertEncrypted(t, m, key); again != revision {
-			t.Errorf("%s was encrypted again", key)
+	useEtcd(t, dir, programs.Binaries(t), func(m *ManagementCluster) { // a start encrypts in this step
+		for key, revision := range revisions {
+			if again := assertEncrypted(t, m, key); again != revision {
+				t.Errorf("%s was encrypted again", key)
+			}
 		}
-	}
+	})
 }
 
 // startLikeOlderVersion encrypts Secrets only.
@@ -110,28 +113,13 @@ func assertEncrypted(t *testing.T, m *ManagementCluster, key string) int64 {
 }
 
 // kube-apiserver also starts with a wrong key, but cannot read any Secret.
-func TestWrongEncryptionKeyIsReported(t *testing.T) {
-	home := t.TempDir()
-	m := startCluster(t, Options{Home: home})
-	if err := clientOf(t, m).Create(t.Context(), secret("sesame")); err != nil {
-		t.Fatal(err)
-	}
-	if err := m.Stop(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	path := filepath.Join(home, "encryption.yaml")
-	right, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+func testWrongEncryptionKeyIsReported(t *testing.T, stopped *ManagementCluster) {
+	path := stopped.home.encryptionPath()
+	keepFile(t, path)
 	if err := writeEncryption(path, newEncryptionConfiguration(make([]byte, 32))); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Start(t.Context(), Options{Home: home, BinariesDir: binaries(t)}); !errors.As(err, new(*DamageError)) || !strings.Contains(err.Error(), path) {
+	if err := startError(t, stopped); !errors.As(err, new(*DamageError)) || !strings.Contains(err.Error(), path) {
 		t.Errorf("start with a wrong key: %v", err)
 	}
-	if err := os.WriteFile(path, right, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	startCluster(t, Options{Home: home})
 }

@@ -10,8 +10,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-func TestMaintainEtcd(t *testing.T) {
-	m := startCluster(t, Options{Home: t.TempDir()})
+func testMaintainEtcd(t *testing.T, m *ManagementCluster) {
 	ctx := t.Context()
 	value := strings.Repeat("x", 1<<20)
 	for range 100 { // revisions of one key; compaction keeps the last

@@ -20,7 +20,7 @@ func TestNewerFormatIsRejectedAndUnchanged(t *testing.T) {
 		}
 	}
 	before := content(t, string(home))
-	programs := programs(t, map[string]string{apiServerName: "echo Kubernetes v1.37.1"})
+	programs := fakeBinaries(t, map[string]string{apiServerName: "echo Kubernetes v1.37.1"})
 	for name, use := range map[string]func() error{
 		"start": func() error {
 			_, err := Start(t.Context(), Options{Home: string(home), BinariesDir: programs})

@@ -7,7 +7,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
-	"time"
+
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 func newHome(t *testing.T) dataDir {
@@ -51,25 +52,14 @@ func content(t *testing.T, dir string) map[string]string {
 	return found
 }
 
-// programs creates the three binaries as shell scripts with one line each.
-func programs(t *testing.T, lines map[string]string) string {
+// fakeBinaries creates the three binaries as shell scripts with one line each.
+func fakeBinaries(t *testing.T, lines map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for _, name := range []string{etcdName, apiServerName, controllerManagerName} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+lines[name]+"\n"), 0o700); err != nil {
-			t.Fatal(err)
-		}
+		programs.WriteScript(t, filepath.Join(dir, name), lines[name])
 	}
 	return dir
-}
-
-func eventually(t *testing.T, limit time.Duration, what string, condition func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(limit); !condition(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timeout after %s: %s", limit, what)
-		}
-	}
 }
 
 func copyFile(t *testing.T, from, to string) {

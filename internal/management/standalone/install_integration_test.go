@@ -5,7 +5,6 @@ package standalone
 import (
 	"slices"
 	"testing"
-	"time"
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -13,11 +12,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
-// Every start installs the same objects.
-func TestRepeatedInstallChangesNothing(t *testing.T) {
-	objects := []client.Object{
+func installedObjects() []client.Object {
+	return []client.Object{
 		widgets("v1"),
 		&rbacv1.ClusterRole{
 			ObjectMeta: metav1.ObjectMeta{Name: "test:all"},
@@ -30,7 +29,10 @@ func TestRepeatedInstallChangesNothing(t *testing.T) {
 			Rules:      []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"}}},
 		},
 	}
-	m := startCluster(t, Options{Home: t.TempDir(), Objects: objects})
+}
+
+// Every start installs the same objects.
+func testRepeatedInstallChangesNothing(t *testing.T, m *ManagementCluster) {
 	c := clientOf(t, m)
 	read := func() []string {
 		var seen []string
@@ -43,12 +45,12 @@ func TestRepeatedInstallChangesNothing(t *testing.T) {
 		}
 		return seen
 	}
-	eventually(t, 40*time.Second, "the role has the aggregated rules", func() bool {
+	eventually.True(t, "the role has the aggregated rules", func() bool {
 		role := &rbacv1.ClusterRole{}
 		return c.Get(t.Context(), client.ObjectKey{Name: "test:all"}, role) == nil && len(role.Rules) == 1
 	})
 	before := read()
-	if err := install.Objects(t.Context(), m.AdminConfig(), objects); err != nil {
+	if err := install.Objects(t.Context(), m.AdminConfig(), installedObjects()); err != nil {
 		t.Fatal(err)
 	}
 	if after := read(); !slices.Equal(before, after) {

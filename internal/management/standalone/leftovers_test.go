@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/management/standalone/process"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 func TestIsClusterChild(t *testing.T) {
@@ -52,7 +53,7 @@ func TestStopLeftovers(t *testing.T) {
 		go func() { ended <- command.Wait() }()
 		t.Cleanup(func() { _ = stdin.Close() })
 		// The arguments become readable shortly after Start returns.
-		eventually(t, 10*time.Second, "the arguments are readable", func() bool {
+		eventually.True(t, "the arguments are readable", func() bool {
 			return isClusterChild(dir, process.CommandLine(command.Process.Pid), process.WorkingDirectory(command.Process.Pid))
 		})
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -42,6 +43,10 @@ func TestLockIsHeldOnce(t *testing.T) {
 
 // Down also locks the directory, but does not run the cluster.
 func TestAcquiredLockHasNoHolder(t *testing.T) {
+	synctest.Test(t, testAcquiredLockHasNoHolder) // it waits for the lock
+}
+
+func testAcquiredLockHasNoHolder(t *testing.T) {
 	home := newHome(t)
 	held, err := acquireLock(t.Context(), home, 0)
 	if err != nil {

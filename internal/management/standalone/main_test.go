@@ -9,36 +9,36 @@ import (
 	"os/signal"
 	"syscall"
 	"testing"
+
+	"github.com/slipway-project/slipway/test/programs"
 )
 
-// parentVariable makes the test binary run a management cluster, which tests can kill.
-const parentVariable = "SLIPWAY_TEST_PARENT"
-
-// parentHomeVariable is the data directory of that process.
-const parentHomeVariable = "SLIPWAY_TEST_PARENT_HOME"
+// asProcess is the first argument that makes the test binary a process which tests can kill. The second is its task: run, restore
+// or broken. The third is the data directory to run.
+const asProcess = "as-process"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(parentVariable) != "" {
-		os.Exit(parent())
+	if len(os.Args) > 2 && os.Args[1] == asProcess {
+		os.Exit(runProcess(os.Args[2]))
 	}
 	os.Exit(m.Run())
 }
 
-func parent() int {
+func runProcess(task string) int {
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer cancel()
-	if os.Getenv(parentVariable) == "broken" {
+	if task == "broken" {
 		fmt.Println("Error: broken on purpose")
 		return 3
 	}
-	if os.Getenv(parentVariable) == "restore" {
+	if task == "restore" {
 		if err := restoreFromEnvironment(ctx); err != nil {
 			fmt.Println("Error:", err)
 			return 1
 		}
 		return 0
 	}
-	m, err := Start(ctx, Options{Home: os.Getenv(parentHomeVariable), BinariesDir: os.Getenv(binariesVariable)})
+	m, err := Start(ctx, Options{Home: os.Args[3], BinariesDir: os.Getenv(programs.BinariesVariable)})
 	if err != nil {
 		fmt.Println("Error:", err)
 		return 1

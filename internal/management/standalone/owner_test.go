@@ -42,7 +42,7 @@ func checkRejected(t *testing.T, home dataDir, parts ...string) {
 	before := content(t, string(home))
 	for name, use := range map[string]func() error{
 		"start": func() error {
-			_, err := Start(t.Context(), Options{Home: string(home), BinariesDir: programs(t, map[string]string{apiServerName: "exit 1"})})
+			_, err := Start(t.Context(), Options{Home: string(home), BinariesDir: fakeBinaries(t, map[string]string{apiServerName: "exit 1"})})
 			return err
 		},
 		"detach": func() error { _, err := Detach(t.Context(), Options{Home: string(home)}, nil); return err },

@@ -10,8 +10,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/slipway-project/slipway/internal/management/standalone/process"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 func homeToRemove(t *testing.T, names ...string) dataDir {
@@ -101,6 +103,10 @@ func TestRemoveKeepsTheTargetOfALink(t *testing.T) {
 }
 
 func TestRemoveExcludesOtherCommands(t *testing.T) {
+	synctest.Test(t, testRemoveExcludesOtherCommands) // it waits for the lock
+}
+
+func testRemoveExcludesOtherCommands(t *testing.T) {
 	d := homeToRemove(t)
 	restore, err := acquireLock(t.Context(), d, 0)
 	if err != nil {
@@ -117,7 +123,7 @@ func TestRemoveExcludesOtherCommands(t *testing.T) {
 			_, err := lockForCluster(t.Context(), d, etcdReadyTimeout)
 			started <- err
 		}()
-		eventually(t, etcdReadyTimeout, "the start waits for the lock", func() bool {
+		eventually.True(t, "the start waits for the lock", func() bool {
 			return len(slices.DeleteFunc(process.OpenFiles(os.Getpid()), func(path string) bool { return path != d.lockPath() })) == 2
 		})
 		return nil

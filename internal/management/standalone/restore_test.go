@@ -14,7 +14,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -27,6 +26,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/system/etcdfiles"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // smallSnapshot returns an etcd snapshot with a few keys.
@@ -243,10 +243,11 @@ func TestRestoreAfterInterruption(t *testing.T) {
 
 // TestRestoreKilled kills a restore at random moments and repeats it.
 func TestRestoreKilled(t *testing.T) {
+	t.Parallel()
 	made := newTestBackup(t, nil)
 	restore := func(home dataDir) *exec.Cmd {
-		command := exec.Command(os.Args[0])
-		command.Env = append(os.Environ(), parentVariable+"=restore", HomeVariable+"="+string(home), "BACKUP="+made.path, "KEY="+made.keyFile)
+		command := exec.Command(os.Args[0], asProcess, "restore")
+		command.Env = append(os.Environ(), HomeVariable+"="+string(home), "BACKUP="+made.path, "KEY="+made.keyFile)
 		if err := command.Start(); err != nil {
 			t.Fatal(err)
 		}
@@ -265,8 +266,9 @@ func TestRestoreKilled(t *testing.T) {
 		if turn%3 == 0 {
 			time.Sleep(time.Duration(random.Int64N(int64(whole))))
 		} else { // activating the data takes only a moment
-			for deadline := time.Now().Add(10 * time.Second); !exists(home.path(unfinishedRestoreFile)) && !exists(home.path(restoreRecordFile)) && time.Now().Before(deadline); {
-				runtime.Gosched()
+			deadline := time.Now().Add(eventually.Limit)
+			for !exists(home.path(unfinishedRestoreFile)) && !exists(home.path(restoreRecordFile)) && time.Now().Before(deadline) {
+				time.Sleep(200 * time.Microsecond)
 			}
 			time.Sleep(time.Duration(random.Int64N(int64(8 * time.Millisecond))))
 		}
@@ -280,7 +282,9 @@ func TestRestoreKilled(t *testing.T) {
 			t.Error("partly restored directory can be started")
 		}
 		seen[state]++
-		if err := restore(home).Wait(); err != nil {
+		again := made.options(string(home))
+		again.Replace = true
+		if _, err := Restore(t.Context(), again); err != nil {
 			t.Errorf("repeated restore: %v", err)
 		}
 		checkRestored(t, home)

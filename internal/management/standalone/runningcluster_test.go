@@ -7,9 +7,9 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/slipway-project/slipway/internal/management/standalone/process"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // The process of a deleted directory would restart its child processes in a new directory at the same
@@ -24,7 +24,7 @@ func TestDirectoryDeletedWhileClusterRuns(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { ended <- holder.Wait() }()
 	t.Cleanup(func() { _ = holder.Process.Kill() })
-	eventually(t, 10*time.Second, "the lock file is open", func() bool { return identityOf(t, holder.Process.Pid).HasOpen(home.lockPath()) })
+	eventually.True(t, "the lock file is open", func() bool { return identityOf(t, holder.Process.Pid).HasOpen(home.lockPath()) })
 	if err := os.RemoveAll(string(home)); err != nil {
 		t.Fatal(err)
 	}

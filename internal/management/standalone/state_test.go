@@ -5,11 +5,13 @@ package standalone
 import (
 	"os"
 	"testing"
-	"time"
+
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // A failed write, for example on a full disk, is retried without another change.
 func TestStateWriteIsRetried(t *testing.T) {
+	t.Parallel()
 	home := newHome(t)
 	r, err := newStateReporter(home, nil)
 	if err != nil {
@@ -28,7 +30,7 @@ func TestStateWriteIsRetried(t *testing.T) {
 	if err := os.RemoveAll(home.statePath()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, time.Minute, "the state file is written", func() bool {
+	eventually.True(t, "the state file is written", func() bool {
 		var record runState
 		return readJSON(home.statePath(), &record) == nil && record.Ready
 	})

@@ -15,7 +15,7 @@ func TestFailedUpgradeKeepsVersion(t *testing.T) {
 	if err := home.writeSettings(settings{KubernetesVersion: "v1.98.0"}); err != nil {
 		t.Fatal(err)
 	}
-	newer := programs(t, map[string]string{etcdName: "echo no memory; exit 1", apiServerName: "echo Kubernetes v1.99.0"})
+	newer := fakeBinaries(t, map[string]string{etcdName: "echo no memory; exit 1", apiServerName: "echo Kubernetes v1.99.0"})
 	if _, err := Start(t.Context(), Options{Home: string(home), BinariesDir: newer}); err == nil || !strings.Contains(err.Error(), "no memory") {
 		t.Fatalf("start: %v", err)
 	}
@@ -43,7 +43,7 @@ func TestCheckBinaries(t *testing.T) {
 			t.Fatal(err)
 		}
 		before := content(t, home.path("etcd"))
-		dir := programs(t, map[string]string{etcdName: "echo etcd Version: " + c.etcd, apiServerName: "echo Kubernetes " + c.kubernetes})
+		dir := fakeBinaries(t, map[string]string{etcdName: "echo etcd Version: " + c.etcd, apiServerName: "echo Kubernetes " + c.kubernetes})
 		err := CheckBinaries(t.Context(), string(home), dir)
 		if (err == nil) != (c.refused == "") || err != nil && !strings.Contains(err.Error(), c.refused) {
 			t.Errorf("Kubernetes %s with etcd %s: %v", c.kubernetes, c.etcd, err)

@@ -4,6 +4,7 @@ package install
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -22,6 +23,21 @@ func TestOnlyChangedCRDsAreApplied(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	definitions, _, err := split(scheme, shipped)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var unchanged []crd
+	if text, err := json.Marshal(definitions); err != nil || json.Unmarshal(text, &unchanged) != nil {
+		t.Fatalf("convert the CRDs: %v", err)
+	}
+	for i := range unchanged {
+		apiextensionsv1.SetObjectDefaults_CustomResourceDefinition(&unchanged[i])
+		unchanged[i].ManagedFields = []metav1.ManagedFieldsEntry{{Manager: FieldManager}}
+		unchanged[i].Status.Conditions = []apiextensionsv1.CustomResourceDefinitionCondition{
+			{Type: apiextensionsv1.Established, Status: apiextensionsv1.ConditionTrue},
+		}
+	}
 	for name, change := range map[string]func(*crd){
 		"":                nil,
 		"missing":         func(c *crd) { c.Name = "other" },
@@ -32,27 +48,14 @@ func TestOnlyChangedCRDsAreApplied(t *testing.T) {
 		"other installer": func(c *crd) { c.ManagedFields[0].Manager = "helm" },
 		"not established": func(c *crd) { c.Status.Conditions = nil },
 	} {
-		definitions, _, err := split(scheme, shipped)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var installed []crd
-		if text, err := json.Marshal(definitions); err != nil || json.Unmarshal(text, &installed) != nil {
-			t.Fatalf("convert the CRDs: %v", err)
-		}
-		for i := range installed {
-			apiextensionsv1.SetObjectDefaults_CustomResourceDefinition(&installed[i])
-			installed[i].ManagedFields = []metav1.ManagedFieldsEntry{{Manager: FieldManager}}
-			installed[i].Status.Conditions = []apiextensionsv1.CustomResourceDefinitionCondition{
-				{Type: apiextensionsv1.Established, Status: apiextensionsv1.ConditionTrue},
-			}
-		}
+		installed := slices.Clone(unchanged)
+		installed[0] = *unchanged[0].DeepCopy()
 		want := 0
 		if change != nil {
 			change(&installed[0])
 			want = 1
 		}
-		if applied := withoutUnchanged(installed, definitions); len(applied) != want || want == 1 && applied[0].GetName() != shipped[0].Name {
+		if applied := withoutUnchanged(installed, slices.Clone(definitions)); len(applied) != want || want == 1 && applied[0].GetName() != shipped[0].Name {
 			t.Errorf("change %q: %d CRDs are applied, want %d", name, len(applied), want)
 		}
 	}
