@@ -19,7 +19,7 @@ import (
 // Creating a cluster again completes an interrupted creation. It does not add repairs to a cluster of an earlier version, or to one
 // whose user has removed them.
 func TestCreateAgainKeepsRepairs(t *testing.T) {
-	_, m := startManagementCluster(t)
+	_, m := useManagementCluster(t)
 	create := func(name string) {
 		t.Helper()
 		tool, _, output := newTool()

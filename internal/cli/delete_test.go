@@ -16,7 +16,7 @@ import (
 
 // The command refuses a protected Cluster, and deletes another even if the wait times out at once.
 func TestDeleteIgnoresWaitTimeout(t *testing.T) {
-	running, m := startManagementCluster(t)
+	running, m := useManagementCluster(t)
 	cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "brief", Finalizers: []string{"example.com/held"}}}
 	cluster.Annotations = map[string]string{clusterv1.DeletionProtectionAnnotation: "true"}
 	cluster.Spec.InfrastructureRef = clusterv1.ContractVersionedObjectReference{APIGroup: "infrastructure.cluster.x-k8s.io", Kind: "DockerCluster", Name: "brief"}
@@ -45,7 +45,7 @@ func TestDeleteIgnoresWaitTimeout(t *testing.T) {
 }
 
 func TestPausedClusterIsReported(t *testing.T) {
-	running, m := startManagementCluster(t)
+	running, m := useManagementCluster(t)
 	cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "held"}}
 	cluster.Spec.Paused = new(true)
 	cluster.Spec.InfrastructureRef = clusterv1.ContractVersionedObjectReference{APIGroup: "infrastructure.cluster.x-k8s.io", Kind: "DockerCluster", Name: "held"}

@@ -40,7 +40,7 @@ func (c commandLine) addHost(name, address, architecture string) {
 
 func testHosts(c commandLine) {
 	c.Setenv("SLIPWAY_CACHE", c.TempDir())
-	if err := c.m.client.Create(c.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "metal"}}); err != nil {
+	if err := c.m.client.Create(c.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "metal"}}); client.IgnoreAlreadyExists(err) != nil {
 		c.Fatal(err)
 	}
 	const create = "create cluster a -n metal --provider hosts --endpoint "

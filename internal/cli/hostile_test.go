@@ -18,6 +18,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations/remedy"
 	"github.com/slipway-project/slipway/internal/system/terminal"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // commandsWithoutObjects print no objects of a management cluster, or change this machine first.
@@ -77,13 +78,8 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway host remove":        {{hostileName}, {hostileText}},
 		"slipway move":               hostileMoves(t),
 		"slipway pivot":              {{hostileName, "--dry-run"}, {"other", "--dry-run"}, {hostileName, "--image", hostileText}, {hostileText, "--dry-run"}},
-		"slipway why":                {{"cluster", "other"}, {hostileText, hostileName}, {"Machine", hostileName}},
+		"slipway why":                {{"cluster", "other"}, {hostileText, hostileName}, {"Machine", hostileName}, {"Machine", hostileName, "-o", "json"}},
 		"slipway ui":                 {{"--context", hostileText}, {"--kubeconfig", hostileText}}, // it prints no objects; the tests in web/ cover the page
-	}
-	for _, kind := range server.kinds {
-		if kind.hasConditions() {
-			lines["slipway why"] = append(lines["slipway why"], []string{kind.Kind, hostileName, "-o", "json"})
-		}
 	}
 	tool, _, _ := newTool()
 	forEachCommand(tool.rootCommand(), func(command *cobra.Command) {
@@ -101,6 +97,11 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		for path, tries := range lines {
 			for _, arguments := range tries {
 				runWithHostileText(t, state, append(strings.Fields(path)[1:], arguments...))
+			}
+		}
+		for _, kind := range server.kinds {
+			if kind.hasConditions() {
+				explainWithHostileText(t, state, kind.Kind)
 			}
 		}
 	}
@@ -122,7 +123,7 @@ func runWithHostileText(t *testing.T, state hostileState, arguments []string) {
 	tool, out, failures := newTool()
 	tool.wiring.SimulatedControllers = planningControllers
 	tool.wiring.InstalledObjects = func(Installation) ([]client.Object, error) { return nil, nil }
-	ctx, done := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, done := context.WithTimeout(t.Context(), eventually.Limit)
 	defer done()
 	code := tool.run(ctx, arguments)
 	if arguments[1] == "kubeconfig" && code == 0 { // a file for programs
@@ -133,16 +134,26 @@ func runWithHostileText(t *testing.T, state hostileState, arguments []string) {
 	if out.Len()+failures.Len() == 0 {
 		t.Errorf("%s, slipway %q prints nothing (exit code %d)", state, arguments, code)
 	}
-	if arguments[0] == "why" && arguments[len(arguments)-1] == "json" && code == 0 {
-		found, err := tool.explain(ctx, targetFlags{namespace: "default"}, arguments[1], arguments[2])
-		if err != nil {
-			t.Fatalf("%s, slipway %q: %v", state, arguments, err)
-		}
-		for _, width := range []int{0, 60} {
-			checkPrinted(t, state, arguments, explanationText(found, time.Now(), width))
-		}
-		runSuggestions(t, state, found.Next)
+}
+
+// explainWithHostileText checks all formats of slipway why with one explanation, because reading the objects takes most of the time.
+func explainWithHostileText(t *testing.T, state hostileState, kind string) {
+	t.Helper()
+	arguments := []string{"why", kind, hostileName, "-o", "json"}
+	tool, out, _ := newTool()
+	found, err := tool.explain(t.Context(), targetFlags{namespace: "default"}, kind, hostileName)
+	if err != nil {
+		runWithHostileText(t, state, arguments) // it prints the error
+		return
 	}
+	asJSON := formatJSON
+	if err := asJSON.print(out, found); err != nil || out.Len() == 0 {
+		t.Errorf("%s, slipway %q prints nothing: %v", state, arguments, err)
+	}
+	for _, printed := range []string{out.String(), explanationText(found, time.Now(), 0), explanationText(found, time.Now(), 60)} {
+		checkPrinted(t, state, arguments, printed)
+	}
+	runSuggestions(t, state, found.Next)
 }
 
 // checkPrinted fails on control characters, and on foreign lines before the margin.

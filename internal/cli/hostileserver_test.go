@@ -11,7 +11,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -42,6 +44,13 @@ type hostileServer struct {
 	kinds   map[string]hostileKind // by "group/version/plural"
 	state   hostileState
 	address string
+	// answers are by state and request. Filling and encoding an object takes longer than most commands.
+	answers sync.Map
+}
+
+type encodedAnswer struct {
+	code int
+	body []byte
 }
 
 // hostileState is the condition status and reason that all objects report.
@@ -95,12 +104,21 @@ func newHostileServer(t *testing.T) *hostileServer {
 }
 
 func (s *hostileServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	code, answer := s.answer(r)
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(code)
-	if err := json.NewEncoder(w).Encode(answer); err != nil {
-		s.t.Errorf("%s %s: %v", r.Method, r.URL, err)
+	key := s.state.name + " " + r.Method + " " + r.URL.Path
+	stored, found := s.answers.Load(key)
+	if !found {
+		code, answer := s.answer(r)
+		body, err := json.Marshal(answer)
+		if err != nil {
+			s.t.Errorf("%s %s: %v", r.Method, r.URL, err)
+		}
+		stored, _ = s.answers.LoadOrStore(key, encodedAnswer{code, body})
 	}
+	answer := stored.(encodedAnswer)
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Content-Length", strconv.Itoa(len(answer.body)))
+	w.WriteHeader(answer.code)
+	_, _ = w.Write(answer.body) // the command reports a lost answer
 }
 
 func (s *hostileServer) answer(r *http.Request) (code int, answer any) {

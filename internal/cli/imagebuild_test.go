@@ -83,7 +83,7 @@ func TestBuildImages(t *testing.T) {
 
 // The objects are written when the images exist, and not at all after a failed build.
 func TestCreateBuildsMissingImages(t *testing.T) {
-	running, m := startManagementCluster(t)
+	running, m := useManagementCluster(t)
 	t.Setenv("SLIPWAY_SOURCE", "../..")
 	version := olderVersion(t)
 	startFakeContainerEngine(t)

@@ -10,14 +10,18 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/klog/v2"
+	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -26,7 +30,9 @@ import (
 // Golden files contain a fixed default version, so that they stay the same when the real one changes.
 func TestMain(m *testing.M) {
 	operations.DefaultVersion = "v1.37.1"
-	os.Exit(m.Run())
+	klog.SetLogger(logr.Discard())
+	ctrllog.SetLogger(logr.Discard())
+	os.Exit(sharedServer.Run(m, runtime.GOMAXPROCS(0)))
 }
 
 func newTool() (t *tool, out, failures *bytes.Buffer) {

@@ -63,9 +63,8 @@ func (c commandLine) file(text string) string {
 	return path
 }
 
-// TestCommandLines shares a management cluster without controllers, which takes seconds to start.
 func TestCommandLines(t *testing.T) {
-	running, m := startManagementCluster(t)
+	running, m := useManagementCluster(t)
 	// Plans include the other clusters of their namespace, so they come first.
 	for i, test := range []func(commandLine){testPlanExitCodes, testNamespaces, testSecretVariables, testTwins, testHosts} {
 		t.Run([]string{"plan", "namespaces", "secrets", "twins", "hosts"}[i], func(t *testing.T) { test(commandLine{t, m, running.KubeconfigPath()}) })
@@ -73,7 +72,7 @@ func TestCommandLines(t *testing.T) {
 }
 
 func (c commandLine) inContextNamespace(namespace string) commandLine {
-	if err := c.m.client.Create(c.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}); err != nil {
+	if err := c.m.client.Create(c.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}); client.IgnoreAlreadyExists(err) != nil {
 		c.Fatal(err)
 	}
 	config, err := clientcmd.LoadFromFile(c.kubeconfig)

@@ -84,7 +84,7 @@ func applyManifests(t *testing.T, m *managementCluster, names ...string) {
 
 // On a real API server: forecasts, validation errors, and no writes.
 func TestPlanOnManagementCluster(t *testing.T) {
-	running, direct := startManagementCluster(t)
+	running, direct := useManagementCluster(t)
 	controlPlane, _, err := readFiles(nil, []string{talkFiles + "3-control-plane.yaml"})
 	if err != nil {
 		t.Fatal(err)

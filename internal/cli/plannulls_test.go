@@ -87,7 +87,7 @@ status: null
 
 // slipway plan accepts and refuses the same nulls as the API server.
 func TestPlanNulls(t *testing.T) {
-	_, m := startManagementCluster(t)
+	_, m := useManagementCluster(t)
 	content, err := manifest.Read([]byte(nullManifests))
 	if err != nil {
 		t.Fatal(err)

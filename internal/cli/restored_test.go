@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -44,8 +45,10 @@ func (w slowWorkloads) Reader(_ context.Context, cluster engine.Key) (client.Rea
 	return w.nodes, nil
 }
 
-func TestRestoreFindsUpdatesInPlace(t *testing.T) {
-	t.Parallel()
+// The clock is simulated, because the comparison waits for the cluster that is down.
+func TestRestoreFindsUpdatesInPlace(t *testing.T) { synctest.Test(t, testRestoreFindsUpdatesInPlace) }
+
+func testRestoreFindsUpdatesInPlace(t *testing.T) {
 	var machines []*unstructured.Unstructured
 	for name, version := range map[string]string{"down": "v1.36.0", "same": "v1.37.0", "upgraded": "v1.36.0", "updating": "v1.37.0"} {
 		machine := newObject("cluster.x-k8s.io/v1beta2", "Machine", "default", name+"-a", nil)

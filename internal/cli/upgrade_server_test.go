@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/outline"
 	"github.com/slipway-project/slipway/internal/operations/upgrade"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // fakeControllers replaces machines with an outdated version, for a cluster with one control-plane machine and one
@@ -158,17 +159,20 @@ func (c fakeControllers) createCluster(ctx context.Context, change func(*creatio
 // An upgrade starts with the control plane, resumes after an interruption, and ends with the same objects as create
 // cluster.
 func TestUpgradeOnAPIServer(t *testing.T) {
-	running, m := startManagementCluster(t)
+	running, m := useManagementCluster(t)
 	c := fakeControllers{t: t, management: m}
 	stop := c.createCluster(t.Context(), func(*creation.Request) {})
 	key := client.ObjectKey{Namespace: "default", Name: "demo"}
-	flags := upgradeFlags{target: targetFlags{namespace: "default"}, request: upgrade.Request{Version: "v1.37.1"}, wait: time.Minute}
+	flags := upgradeFlags{target: targetFlags{namespace: "default"}, request: upgrade.Request{Version: "v1.37.1"}, wait: eventually.Limit}
 	var output outputBuffer
 	tool := &tool{out: &output, err: &output, now: time.Now}
 	settle := func() {
 		t.Helper()
 		p := newProgress(&output, time.Now)
-		at := clusterWait{key: key, timeout: time.Minute, operation: "creation", targetState: "ready", kinds: clustertree.Kinds(), problems: diagnosis.Problems, steps: func(tree clustertree.Tree) []diagnosis.Step { return upgrade.Steps(tree, "v1.36.3") }}
+		at := clusterWait{
+			key: key, timeout: eventually.Limit, operation: "creation", targetState: "ready", kinds: clustertree.Kinds(), problems: diagnosis.Problems,
+			steps: func(tree clustertree.Tree) []diagnosis.Step { return upgrade.Steps(tree, "v1.36.3") },
+		}
 		if err := tool.waitFor(t.Context(), m, at, p); err != nil {
 			t.Fatal(err)
 		}
@@ -254,7 +258,7 @@ func TestUpgradeOnAPIServer(t *testing.T) {
 
 // The control plane passes each minor version, and the workers only the last one.
 func TestUpgradeOverSeveralMinorVersions(t *testing.T) {
-	running, m := startManagementCluster(t)
+	running, m := useManagementCluster(t)
 	known, err := nodeimage.Versions("")
 	if err != nil || len(known) < 3 {
 		t.Fatalf("versions %v, %v", known, err)
@@ -270,19 +274,17 @@ func TestUpgradeOverSeveralMinorVersions(t *testing.T) {
 	}
 	reader, _, _ := newTool()
 	upgrading := reader.newUpgrader(m, client.ObjectKey{Namespace: "default", Name: "demo"}, newProgress(io.Discard, time.Now))
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+	eventually.NoError(t, "the machines exist", func() error {
 		edits, err := upgrading.Plan(t.Context(), upgrade.Request{Version: between})
-		if err == nil && len(edits.Workers) == 1 {
-			break
+		if err == nil && len(edits.Workers) != 1 {
+			return fmt.Errorf("the plan has %d edits of workers", len(edits.Workers))
 		}
-		if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-	}
+		return err
+	})
 	if printed := runCommand("--dry-run"); !strings.Contains(printed, "version: "+between) || !strings.Contains(printed, "run the command again for "+to) || strings.Contains(printed, "kind: MachineDeployment") {
 		t.Errorf("--dry-run:\n%s", printed)
 	}
-	output := runCommand("--wait=1m")
+	output := runCommand("--wait=" + eventually.Limit.String())
 	for _, want := range []string{
 		"KubeadmControlPlane default/demo-control-plane: upgrading from " + from + " to " + between + ".", "next is " + to + ".",
 		"KubeadmControlPlane default/demo-control-plane: upgrading from " + between + " to " + to + ".",
@@ -302,7 +304,7 @@ func minorBefore(of string) string {
 
 // Commands for single objects, and describe --watch, on a real API server.
 func TestCommandsOnAPIServer(t *testing.T) {
-	running, m := startManagementCluster(t)
+	running, m := useManagementCluster(t)
 	target := targetFlags{kubeconfig: running.KubeconfigPath(), namespace: "default"}
 	if _, err := m.applyObjects(t.Context(), creation.Manifests(newClusterSpec(t, func(*creation.Request) {}))); err != nil {
 		t.Fatal(err)

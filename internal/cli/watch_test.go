@@ -15,22 +15,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
-	"k8s.io/klog/v2"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/deploy"
-	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // Users without the right to list see that, and not that the management cluster is gone.
@@ -133,39 +129,6 @@ func TestLivenessProbe(t *testing.T) {
 	}
 }
 
-// startManagementCluster starts a management cluster without controllers.
-func startManagementCluster(t *testing.T) (*standalone.ManagementCluster, *managementCluster) {
-	t.Helper()
-	const binaries = "SLIPWAY_TEST_BINARIES"
-	if os.Getenv(binaries) == "" {
-		t.Skipf("set %s to a directory with etcd, kube-apiserver and kube-controller-manager", binaries)
-	}
-	klog.SetLogger(logr.Discard())
-	ctrllog.SetLogger(logr.Discard())
-	definitions, err := deploy.CRDs()
-	if err != nil {
-		t.Fatal(err)
-	}
-	var objects []client.Object
-	for _, definition := range definitions {
-		objects = append(objects, definition)
-	}
-	running, err := standalone.Start(t.Context(), standalone.Options{Home: t.TempDir(), BinariesDir: os.Getenv(binaries), Objects: objects})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := running.Stop(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
-	m, err := connectTo(t.Context(), running.AdminConfig(), originUp)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return running, m
-}
-
 func newClusterSpec(t *testing.T, change func(*creation.Request)) creation.Spec {
 	t.Helper()
 	request := validRequest()
@@ -191,22 +154,21 @@ func (h *outputBuffer) Write(text []byte) (int, error) {
 
 func (h *outputBuffer) waitFor(t *testing.T, want string) {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+	eventually.NoProblem(t, want, func() string {
 		h.mu.Lock()
-		text := h.text.String()
-		h.mu.Unlock()
-		if strings.Contains(text, want) {
-			return
+		defer h.mu.Unlock()
+		if text := h.text.String(); !strings.Contains(text, want) {
+			return "it is missing in:\n" + text
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%q is missing in:\n%s", want, text)
-		}
-	}
+		return ""
+	})
 }
 
 // Waiting commands fail when the management cluster stops.
 func TestWaitEndsWhenManagementClusterStops(t *testing.T) {
-	running, m := startManagementCluster(t)
+	t.Parallel() // it then runs after the other tests of the shared server
+	running := sharedServer.Take(t)
+	m := connectAsAdmin(t, running)
 	began := time.Now()
 	quick := func() time.Time { return began.Add(10 * time.Since(began)) }
 	held := newClusterSpec(t, func(r *creation.Request) { r.Name = "held" })
@@ -242,7 +204,7 @@ func TestWaitEndsWhenManagementClusterStops(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), "no longer answers") || !strings.Contains(err.Error(), "The "+operation+" of Cluster") {
 				t.Errorf("%s: %v", operation, err)
 			}
-		case <-time.After(30 * time.Second):
+		case <-time.After(eventually.Limit):
 			t.Errorf("the %s wait did not end", operation)
 		}
 	}
@@ -250,7 +212,7 @@ func TestWaitEndsWhenManagementClusterStops(t *testing.T) {
 
 // Creating a cluster again does not undo scaling.
 func TestCreateAgainKeepsReplicas(t *testing.T) {
-	running, m := startManagementCluster(t)
+	running, m := useManagementCluster(t)
 	usable := func() string {
 		tool, output, _ := newTool()
 		tool.printNextSteps(t.Context(), "", running.KubeconfigPath(), "unknown")
