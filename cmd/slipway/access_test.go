@@ -10,11 +10,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // kubectl runs with the user's kubeconfig.
 func (u *testUser) kubectl(input, arguments string) (string, error) {
-	command := exec.CommandContext(u.Context(), filepath.Join(os.Getenv(binariesVariable), "kubectl"), strings.Fields(arguments)...)
+	command := exec.CommandContext(u.Context(), filepath.Join(u.binaries, "kubectl"), strings.Fields(arguments)...)
 	command.Env, command.Stdin = append(append(os.Environ(), u.environment...), "KUBECACHEDIR="+u.folder), strings.NewReader(input)
 	output, err := command.CombinedOutput()
 	return string(output), err
@@ -42,6 +44,7 @@ func clusterOfClass(apiVersion, class string) string {
 }
 
 func TestTeammates(t *testing.T) {
+	t.Parallel()
 	admin := newTestUser(t)
 	admin.environment = append(admin.environment, "KUBECONFIG="+filepath.Join(admin.folder, "home", "kubeconfig"))
 	t.Cleanup(func() { admin.expect(0, "down") })
@@ -78,7 +81,7 @@ func TestTeammates(t *testing.T) {
 
 	admin.expect(0, "access revoke alice")
 	admin.expect(1, "access revoke alice", "there is no user alice")
-	admin.waitFor("alice has no rights", func() bool {
+	eventually.True(t, "alice has no rights", func() bool {
 		_, err := alice.kubectl("", "get clusters")
 		return err != nil
 	})

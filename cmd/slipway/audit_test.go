@@ -22,6 +22,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine/shards"
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 // auditPolicy logs writes to the objects of clusters, the table of shards, and leases.
@@ -50,26 +51,12 @@ rules:
 // withAuditLog returns a directory with the same binaries, whose kube-apiserver writes an audit log.
 func withAuditLog(t *testing.T, binaries string) (folder, log string) {
 	t.Helper()
-	folder = t.TempDir()
-	log = filepath.Join(folder, "audit.log")
-	entries, err := os.ReadDir(binaries)
-	if err != nil {
+	logs := t.TempDir()
+	log, policy := filepath.Join(logs, "audit.log"), filepath.Join(logs, "audit.yaml")
+	if err := os.WriteFile(policy, []byte(auditPolicy), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	const server = "kube-apiserver"
-	for _, entry := range entries {
-		if entry.Name() != server {
-			err = cmp.Or(err, os.Symlink(filepath.Join(binaries, entry.Name()), filepath.Join(folder, entry.Name())))
-		}
-	}
-	policy := filepath.Join(folder, "audit.yaml")
-	script := fmt.Sprintf("#!/bin/sh\nexec '%s' \"$@\" --audit-policy-file='%s' --audit-log-path='%s' --audit-log-maxsize=10000\n", filepath.Join(binaries, server), policy, log)
-	for _, err := range []error{err, os.WriteFile(policy, []byte(auditPolicy), 0o600), os.WriteFile(filepath.Join(folder, server), []byte(script), 0o700)} {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	return folder, log
+	return programs.WithFlags(t, binaries, "kube-apiserver", "--audit-policy-file="+policy, "--audit-log-path="+log, "--audit-log-maxsize=10000"), log
 }
 
 // auditEvent is an entry of the API server's audit log.

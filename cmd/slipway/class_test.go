@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -19,9 +18,10 @@ import (
 
 // A pool of a class is created, upgraded, changed by a template and removed, with all controllers.
 func TestPoolOfClass(t *testing.T) {
+	t.Parallel()
 	f := startTestManagement(t)
-	f.applyChanged("../../examples/class/memory.yaml", func(object *unstructured.Unstructured) { object.SetNamespace("default") })
-	cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "memory"}, Spec: clusterv1.ClusterSpec{Topology: clusterv1.Topology{
+	f.apply("../../examples/class/memory.yaml")
+	cluster := &clusterv1.Cluster{ObjectMeta: f.meta("memory"), Spec: clusterv1.ClusterSpec{Topology: clusterv1.Topology{
 		ClassRef: clusterv1.ClusterClassRef{Name: "memory"}, Version: "v1.37.1",
 		Workers: clusterv1.WorkersTopology{MachinePools: []clusterv1.MachinePoolTopology{{Class: "pool", Name: "a"}}},
 	}}}
@@ -57,7 +57,7 @@ func (f *testManagement) objectsOfPool() []string {
 	} {
 		list := &metav1.PartialObjectMetadataList{}
 		list.SetGroupVersionKind(kind)
-		if err := f.client.List(f.Context(), list, client.HasLabels{clusterv1.ClusterTopologyMachinePoolNameLabel}); err != nil {
+		if err := f.list(list, client.HasLabels{clusterv1.ClusterTopologyMachinePoolNameLabel}); err != nil {
 			f.Fatal(err)
 		}
 		for i := range list.Items {

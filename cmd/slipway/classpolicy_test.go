@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -18,6 +17,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 const policyClass = `
@@ -95,9 +95,9 @@ func (c *classPolicyTest) store(object *unstructured.Unstructured, patch string)
 }
 
 // expect repeats a dry run until the server has seen the last change of the class. An empty want means neither error nor warning.
-func (c *classPolicyTest) expect(want string, timeout time.Duration, request func() error) {
+func (c *classPolicyTest) expect(want string, request func() error) {
 	c.Helper()
-	for deadline := time.Now().Add(timeout); ; time.Sleep(50 * time.Millisecond) {
+	eventually.NoProblem(c, fmt.Sprintf("the answer %q", want), func() string {
 		c.warnings = nil
 		got := ""
 		if err := request(); err != nil {
@@ -107,18 +107,15 @@ func (c *classPolicyTest) expect(want string, timeout time.Duration, request fun
 		}
 		verdict, text, _ := strings.Cut(want, ": ")
 		if (got == "") == (want == "") && strings.HasPrefix(got, verdict) && strings.Contains(got, text) {
-			return
+			return ""
 		}
-		if time.Now().After(deadline) {
-			c.Errorf("got %q, want %q", got, want)
-			return
-		}
-	}
+		return fmt.Sprintf("got %q", got)
+	})
 }
 
 func (c *classPolicyTest) edit(object *unstructured.Unstructured, patch, want string) {
 	c.Helper()
-	c.expect(want, 5*time.Second, func() error {
+	c.expect(want, func() error {
 		return c.user.Patch(c.Context(), object.DeepCopy(), c.merge(patch), client.DryRunAll, client.FieldOwner("kubectl-edit"))
 	})
 }
@@ -131,7 +128,7 @@ func (c *classPolicyTest) editTopology(fields, want string) {
 // apply applies a new Cluster. A server needs up to 30 seconds to discover the kind of a policy's parameters.
 func (c *classPolicyTest) apply(want string, replacements ...string) {
 	c.Helper()
-	c.expect(want, time.Minute, func() error {
+	c.expect(want, func() error {
 		cluster := c.parse(policyCluster, append(replacements, "name: one", "name: two")...)
 		return c.user.Apply(c.Context(), client.ApplyConfigurationFromUnstructured(cluster), client.DryRunAll, client.FieldOwner("gitops"))
 	})

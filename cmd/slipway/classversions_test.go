@@ -32,7 +32,7 @@ spec:
 const siteClass = `
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: ClusterClass
-metadata: {namespace: default, name: site}
+metadata: {name: site}
 spec:
   infrastructure: {templateRef: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta1, kind: SiteClusterTemplate, name: site}, naming: {template: site}}
   controlPlane:
@@ -47,14 +47,14 @@ spec:
 
 // testClassOfOtherProvider keeps a default, lets a user replace it without a conflict, and survives an upgrade of the provider.
 func testClassOfOtherProvider(f *testManagement) {
-	const cluster = `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {namespace: default, name: site}, spec: {topology: {classRef: {name: site}, version: 1.37.1%s}}}`
+	const cluster = `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {name: site}, spec: {topology: {classRef: {name: site}, version: 1.37.1%s}}}`
 	install := func(moreLabels string) {
 		for _, kind := range []string{"SiteCluster", "SiteClusterTemplate"} {
 			f.applyWhenAccepted(fmt.Sprintf(siteCRD, kind, strings.ToLower(kind), moreLabels))
 		}
 	}
 	install("")
-	f.applyWhenAccepted(`{apiVersion: infrastructure.cluster.x-k8s.io/v1beta1, kind: SiteClusterTemplate, metadata: {namespace: default, name: site}}`)
+	f.applyWhenAccepted(`{apiVersion: infrastructure.cluster.x-k8s.io/v1beta1, kind: SiteClusterTemplate, metadata: {name: site}}`)
 	f.applyWhenAccepted(siteClass)
 	f.applyWhenAccepted(fmt.Sprintf(cluster, ""))
 	f.waitUntil("created with the default", func() string { return f.siteProblem("north") })
@@ -63,7 +63,7 @@ func testClassOfOtherProvider(f *testManagement) {
 	f.applyWhenAccepted(strings.Replace(siteClass, "north", "south", 1))
 	f.waitUntil("the class notices the provider's new version", func() string {
 		class := &clusterv1.ClusterClass{}
-		err := f.client.Get(f.Context(), client.ObjectKey{Namespace: "default", Name: "site"}, class)
+		err := f.client.Get(f.Context(), f.key("site"), class)
 		if err != nil || !conditions.HasStatus(class.Status.Conditions, clusterv1.RefVersionsUpToDateCondition, metav1.ConditionFalse) || len(topology.RecordedRevisions(class)) != 1 {
 			return fmt.Sprint(err, class.Status.Conditions)
 		}
@@ -80,6 +80,9 @@ func (f *testManagement) applyWhenAccepted(text string) {
 	if err := yaml.Unmarshal([]byte(text), object); err != nil {
 		f.Fatal(err)
 	}
+	if object.GetKind() != "CustomResourceDefinition" {
+		object.SetNamespace(f.namespace)
+	}
 	f.waitUntil("applied "+object.GetKind(), func() string {
 		if err := f.client.Apply(f.Context(), client.ApplyConfigurationFromUnstructured(object.DeepCopy()), client.FieldOwner("test")); err != nil {
 			return err.Error()
@@ -89,7 +92,7 @@ func (f *testManagement) applyWhenAccepted(text string) {
 }
 
 func (f *testManagement) siteProblem(want string) string {
-	key, cluster, infrastructure := client.ObjectKey{Namespace: "default", Name: "site"}, &clusterv1.Cluster{}, &unstructured.Unstructured{}
+	key, cluster, infrastructure := f.key("site"), &clusterv1.Cluster{}, &unstructured.Unstructured{}
 	infrastructure.SetAPIVersion("infrastructure.cluster.x-k8s.io/v1beta2")
 	infrastructure.SetKind("SiteCluster")
 	err := f.client.Get(f.Context(), key, cluster)

@@ -3,16 +3,11 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/go-logr/logr"
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -27,10 +22,10 @@ import (
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
-	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/conversion"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
 // convertingManagement has one process that reconciles, and another that only converts, because it stands by.
@@ -43,26 +38,10 @@ type convertingManagement struct {
 
 func startConvertingManagement(t *testing.T) *convertingManagement {
 	t.Helper()
-	binaries := os.Getenv(binariesVariable)
-	if binaries == "" {
-		t.Skipf("set %s to a folder with etcd and the Kubernetes programs", binariesVariable)
-	}
 	m := &convertingManagement{address: fmt.Sprintf("127.0.0.1:%d", workloadtest.FreePort(t))}
-	objects, err := objectsFor(cli.Installation{Conversion: &webhook.Endpoint{URL: "https://" + m.address}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	server, err := standalone.Start(t.Context(), standalone.Options{Home: filepath.Join(t.TempDir(), "home"), BinariesDir: binaries, Objects: objects, Log: logr.Discard()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := server.Stop(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
-	m.processes = &sharingProcesses{T: t, server: server, client: newTestClient(t, server.AdminConfig()), credentials: map[string]bool{}}
-	m.testManagement = &testManagement{T: t, client: m.processes.client, step: func() { time.Sleep(100 * time.Millisecond) }}
+	objects := installedObjects(t, cli.Installation{Conversion: &webhook.Endpoint{URL: "https://" + m.address}})
+	m.processes = newProcesses(t, servers.StartManagement(t, objects...))
+	m.testManagement = m.processes.inNamespace("default")
 	leader := m.processes.startController("controllers --in-memory-clusters")
 	m.waitUntil("the leader runs", func() string {
 		if text := leader.readOutput(); !strings.Contains(text, "Starting workers") {
@@ -137,6 +116,7 @@ func (m *convertingManagement) waitForConversion() {
 
 // TestConversion tests v1beta1 on a management cluster whose controllers keep the certificate in a Secret.
 func TestConversion(t *testing.T) {
+	t.Parallel()
 	m := startConvertingManagement(t)
 	m.startConverter()
 	m.waitForConversion()

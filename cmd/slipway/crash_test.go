@@ -22,6 +22,8 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/cluster"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
 // defectLabel on a Cluster overflows the stack of the test binary when it runs as slipway.
@@ -51,17 +53,18 @@ func addDefect() {
 // crashLoop restarts the controllers like a kubelet.
 type crashLoop struct {
 	*sharingProcesses
-	process *controllerProcess
-	ended   chan error
-	crashes int
+	namespace string
+	process   *controllerProcess
+	ended     chan error
+	crashes   int
 }
 
 // runUntil keeps the controllers running until a Cluster is in a state; found is nil if it does not exist.
 func (l *crashLoop) runUntil(name, state string, reached func(found *clusterv1.Cluster) bool) {
 	l.Helper()
-	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline) && l.crashes < 12; {
+	for deadline := time.Now().Add(eventually.Limit); time.Now().Before(deadline) && l.crashes < 12; {
 		if l.process == nil {
-			process := l.startController("controllers --leader-elect=false")
+			process := l.startController("controllers --leader-elect=false --namespace " + l.namespace)
 			l.process, l.ended = process, make(chan error, 1)
 			go func() { l.ended <- process.command.Wait() }()
 		}
@@ -70,12 +73,12 @@ func (l *crashLoop) runUntil(name, state string, reached func(found *clusterv1.C
 			if output := l.process.readOutput(); !strings.Contains(output, "stack overflow") {
 				l.Fatalf("the process ended: %s", output)
 			}
-			l.process, deadline = nil, time.Now().Add(waitTimeout)
+			l.process, deadline = nil, time.Now().Add(eventually.Limit)
 			l.crashes++
 		case <-time.After(50 * time.Millisecond):
 		}
 		found := &clusterv1.Cluster{}
-		if err := l.client.Get(l.Context(), client.ObjectKey{Namespace: "default", Name: name}, found); apierrors.IsNotFound(err) {
+		if err := l.client.Get(l.Context(), client.ObjectKey{Namespace: l.namespace, Name: name}, found); apierrors.IsNotFound(err) {
 			found = nil
 		} else if err != nil {
 			l.Fatal(err)
@@ -89,12 +92,10 @@ func (l *crashLoop) runUntil(name, state string, reached func(found *clusterv1.C
 }
 
 func TestCrashingObjectIsSetAside(t *testing.T) {
-	binaries := os.Getenv(binariesVariable)
-	if binaries == "" {
-		t.Skipf("set %s to a folder with etcd and the Kubernetes programs", binariesVariable)
-	}
-	l := &crashLoop{sharingProcesses: startSharingManagement(t, binaries)}
-	f := &testManagement{T: t, client: l.client}
+	t.Parallel()
+	l := &crashLoop{sharingProcesses: newProcesses(t, sharedServer.Get(t))}
+	l.namespace = servers.Namespace(t, l.client)
+	f := l.inNamespace(l.namespace)
 	system := &corev1.Namespace{}
 	if err := l.client.Get(t.Context(), client.ObjectKey{Name: metav1.NamespaceSystem}, system); err != nil {
 		t.Fatal(err)
@@ -103,13 +104,13 @@ func TestCrashingObjectIsSetAside(t *testing.T) {
 		if l.process != nil && l.process.command.Process.Signal(syscall.SIGTERM) == nil {
 			<-l.ended
 		}
-		records, _ := filepath.Glob("/dev/shm/slipway-*" + string(system.UID))
+		records, _ := filepath.Glob("/dev/shm/slipway-*" + string(system.UID) + l.namespace)
 		for _, record := range records {
 			_ = os.Remove(record) // only a failed test leaves one
 		}
 	}()
 	for name, defect := range map[string]string{"guilty": "yes", "innocent": ""} {
-		object := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, Labels: map[string]string{defectLabel: defect}}}
+		object := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: l.namespace, Name: name, Labels: map[string]string{defectLabel: defect}}}
 		object.Spec.InfrastructureRef = clusterv1.ContractVersionedObjectReference{APIGroup: "infrastructure.cluster.x-k8s.io", Kind: "DevCluster", Name: name}
 		if err := l.client.Create(t.Context(), object); err != nil {
 			t.Fatal(err)
@@ -128,7 +129,7 @@ func TestCrashingObjectIsSetAside(t *testing.T) {
 	l.runUntil("innocent", "not set aside", has(clusterv1.SetAsideCondition, false))
 
 	why := exec.Command(os.Args[0])
-	why.Env = append(os.Environ(), argumentsVariable+"=why cluster/guilty --kubeconfig "+l.server.KubeconfigPath())
+	why.Env = append(os.Environ(), argumentsVariable+"=why cluster/guilty -n "+l.namespace+" --kubeconfig "+l.server.KubeconfigPath())
 	if output, _ := why.CombinedOutput(); !strings.Contains(strings.Join(strings.Fields(string(output)), " "), "crashed repeatedly while controller cluster") {
 		t.Errorf("why prints:\n%s", output)
 	}
@@ -137,7 +138,7 @@ func TestCrashingObjectIsSetAside(t *testing.T) {
 	l.runUntil("guilty", "resumed", has(clusterv1.SetAsideCondition, false))
 	setDefect("again")
 	l.runUntil("guilty", "set aside", has(clusterv1.SetAsideCondition, true))
-	if err := l.client.Delete(t.Context(), &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "guilty"}}); err != nil {
+	if err := l.client.Delete(t.Context(), &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: l.namespace, Name: "guilty"}}); err != nil {
 		t.Fatal(err)
 	}
 	l.runUntil("guilty", "deleted", func(found *clusterv1.Cluster) bool { return found == nil })

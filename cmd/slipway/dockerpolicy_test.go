@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -20,6 +19,7 @@ import (
 
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/providers/docker/policy"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // dockerPolicyTest changes the administrator's lists on a real server, and creates objects as a user.
@@ -43,17 +43,14 @@ func (d dockerPolicyTest) setLists(data map[string]string) {
 // expect creates an object without storing it. The server learns of new lists by a watch, so the result may follow later.
 func (d dockerPolicyTest) expect(what string, object client.Object, allowed bool) {
 	d.Helper()
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+	eventually.NoProblem(d, what, func() string {
 		err := d.user.Create(d.Context(), object.DeepCopyObject().(client.Object), client.DryRunAll)
 		refused := err != nil && strings.Contains(err.Error(), "an administrator can add it to ConfigMap kube-system/slipway-docker-policy")
 		if allowed && err == nil || !allowed && refused {
-			return
+			return ""
 		}
-		if time.Now().After(deadline) {
-			d.Errorf("%s: want allowed %t, got %v", what, allowed, err)
-			return
-		}
-	}
+		return fmt.Sprintf("want allowed %t, got %v", allowed, err)
+	})
 }
 
 func machineTemplate(spec infrav1.DockerMachineSpec) *infrav1.DockerMachineTemplate {
@@ -99,12 +96,12 @@ func testDockerPolicyMistakes(t *testing.T, admin client.Client) {
 	} {
 		lists := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: policy.ConfigMapName}, Data: data}
 		// The server loads each policy in the background.
-		err := admin.Create(t.Context(), lists.DeepCopy(), client.DryRunAll)
-		for deadline := time.Now().Add(time.Minute); (err == nil || apierrors.IsAlreadyExists(err)) && time.Now().Before(deadline); {
-			time.Sleep(50 * time.Millisecond)
+		var err error
+		eventually.True(t, "the lists are refused for: "+want, func() bool {
 			err = admin.Create(t.Context(), lists.DeepCopy(), client.DryRunAll)
-		}
-		if err == nil || !strings.Contains(err.Error(), want) {
+			return client.IgnoreAlreadyExists(err) != nil
+		})
+		if !strings.Contains(err.Error(), want) {
 			t.Errorf("lists %v: got %v, want %q", data, err, want)
 		}
 	}

@@ -5,7 +5,6 @@ package main
 import (
 	"context"
 	"net/http"
-	"os"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -23,6 +22,9 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine/shards"
+	"github.com/slipway-project/slipway/internal/management/standalone/install"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
 // interruptibleTransport can simulate a lost connection to the server.
@@ -56,15 +58,16 @@ func (p *sharingProcesses) clientFor(account string, off *atomic.Bool) client.Cl
 // On a real API server, a process that has lost a cluster without noticing cannot write to it. Without the policy that
 // rejects such writes, no process shares clusters.
 func TestServerRefusesStaleWrites(t *testing.T) {
-	binaries := os.Getenv(binariesVariable)
-	if binaries == "" {
-		t.Skipf("set %s to a folder with etcd and the Kubernetes programs", binariesVariable)
+	t.Parallel()
+	p := newProcesses(t, sharedServer.Get(t))
+	// The policy concerns only processes that share clusters, which no other test of this server runs.
+	if err := install.Objects(t.Context(), p.server.AdminConfig(), sharingObjects()); err != nil {
+		t.Fatal(err)
 	}
-	p := startSharingManagement(t, binaries)
-	(&testManagement{T: t, client: p.client}).apply("../../deploy/controllers/controllers.yaml") // no node runs the Deployment; the server validates its fields
+	p.inNamespace(metav1.NamespaceSystem).apply("../../deploy/controllers/controllers.yaml") // no node runs the Deployment; the server validates its fields
 	t.Run("a stale write", func(t *testing.T) { testStaleWriteRefused(t, p) })
 
-	stranger := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: "stranger"}}
+	stranger := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, GenerateName: "stranger-"}}
 	if err := p.client.Create(t.Context(), stranger); err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +81,7 @@ func TestServerRefusesStaleWrites(t *testing.T) {
 	p.waitUntilPolicyInactive()
 	before := p.shardsByHolder()
 	alone := p.start()
-	tooLong := time.AfterFunc(waitTimeout, func() { _ = alone.command.Process.Kill() })
+	tooLong := time.AfterFunc(eventually.Limit, func() { _ = alone.command.Process.Kill() })
 	_ = alone.command.Wait() // the exit code is checked below
 	tooLong.Stop()
 	if output := alone.readOutput(); alone.command.ProcessState.ExitCode() != 1 || !strings.Contains(output, "cannot share the clusters") || !strings.Contains(output, "slipway controllers --install --share") {
@@ -96,24 +99,18 @@ func TestServerRefusesStaleWrites(t *testing.T) {
 // earlier would still take free shards.
 func (p *sharingProcesses) waitUntilPolicyInactive() {
 	p.Helper()
-	for deadline := time.Now().Add(waitTimeout); ; {
+	eventually.True(p, "the server accepts stale writes without the policy", func() bool {
 		// Start fails after 15 seconds, because the server may not have seen a new policy yet.
 		ctx, stop := context.WithTimeout(p.Context(), 20*time.Second)
+		defer stop()
 		manager := shards.NewManager(shards.Options{Client: p.clientFor(roleName, &atomic.Bool{}), Name: roleName, Host: "early", Log: logr.Discard()})
-		err := manager.Start(ctx)
-		stop()
-		if err != nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			p.Fatal("without the policy, the server still rejects stale writes")
-		}
-	}
+		return manager.Start(ctx) != nil
+	})
 }
 
 func testStaleWriteRefused(t *testing.T, p *sharingProcesses) {
 	t.Helper()
-	cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo"}, Spec: clusterv1.ClusterSpec{
+	cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: servers.Namespace(t, p.client), Name: "demo"}, Spec: clusterv1.ClusterSpec{
 		InfrastructureRef: clusterv1.ContractVersionedObjectReference{APIGroup: "infrastructure.cluster.x-k8s.io", Kind: "DevCluster", Name: "demo"},
 	}}
 	if err := p.client.Create(t.Context(), cluster); err != nil {
@@ -126,7 +123,7 @@ func testStaleWriteRefused(t *testing.T, p *sharingProcesses) {
 	ended := make(chan error, 1)
 	go func() { ended <- manager.Start(ctx) }()
 	reconcile, end, owned := manager.Begin(t.Context(), cluster)
-	for deadline := time.Now().Add(waitTimeout); !owned; reconcile, end, owned = manager.Begin(t.Context(), cluster) {
+	for deadline := time.Now().Add(eventually.Limit); !owned; reconcile, end, owned = manager.Begin(t.Context(), cluster) {
 		select {
 		case err := <-ended:
 			t.Fatalf("sharing ended: %v", err)
@@ -148,7 +145,7 @@ func testStaleWriteRefused(t *testing.T, p *sharingProcesses) {
 	if err := p.client.Get(t.Context(), client.ObjectKey{Namespace: metav1.NamespaceSystem, Name: shards.TableName(roleName)}, table); err != nil {
 		t.Fatal(err)
 	}
-	shard := strconv.Itoa(shards.ForCluster("default", "demo"))
+	shard := strconv.Itoa(shards.ForCluster(cluster.Namespace, cluster.Name))
 	epoch, _, _ := strings.Cut(table.Data[shard], ".")
 	number, err := strconv.Atoi(epoch)
 	if err != nil {

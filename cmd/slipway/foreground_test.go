@@ -16,11 +16,11 @@ import (
 
 // With Kubernetes' own garbage collector, foreground deletion deletes all dependents and leaves nothing.
 func TestForegroundDeletion(t *testing.T) {
+	t.Parallel()
 	f := startTestManagement(t)
-	in := func(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "default", Name: name} }
-	cluster := &clusterv1.Cluster{ObjectMeta: in("memory")}
-	controlPlane := &controlplanev1.KubeadmControlPlane{ObjectMeta: in("memory-control-plane")}
-	workers := &clusterv1.MachineDeployment{ObjectMeta: in("memory-workers")}
+	cluster := &clusterv1.Cluster{ObjectMeta: f.meta("memory")}
+	controlPlane := &controlplanev1.KubeadmControlPlane{ObjectMeta: f.meta("memory-control-plane")}
+	workers := &clusterv1.MachineDeployment{ObjectMeta: f.meta("memory-workers")}
 
 	version := f.applyExample()
 	f.waitUntil("made", func() string { return f.availabilityProblem(3, 2, version) })

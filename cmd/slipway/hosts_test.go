@@ -3,14 +3,10 @@
 package main
 
 import (
-	"context"
 	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/go-logr/logr"
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -24,18 +20,14 @@ import (
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
 // TestInstallationWithoutHosts starts the controllers with the kinds and rights of a version that had no provider for hosts.
 func TestInstallationWithoutHosts(t *testing.T) {
-	binaries := os.Getenv(binariesVariable)
-	if binaries == "" {
-		t.Skipf("set %s to a folder with etcd and the Kubernetes programs", binariesVariable)
-	}
-	objects, err := objectsFor(cli.Installation{Disabled: cli.Disabled{cli.PartHosts}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	t.Parallel()
+	objects := installedObjects(t, cli.Installation{Disabled: cli.Disabled{cli.PartHosts}})
 	for _, object := range objects {
 		if role, ok := object.(*rbacv1.ClusterRole); ok {
 			role.Rules = slices.DeleteFunc(role.Rules, func(rule rbacv1.PolicyRule) bool {
@@ -44,21 +36,10 @@ func TestInstallationWithoutHosts(t *testing.T) {
 			})
 		}
 	}
-	server, err := standalone.Start(t.Context(), standalone.Options{
-		Home: filepath.Join(t.TempDir(), "home"), BinariesDir: binaries, Log: logr.Discard(), Objects: objects,
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := server.Stop(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
-	p := &sharingProcesses{T: t, server: server, client: newTestClient(t, server.AdminConfig()), credentials: map[string]bool{}}
-	f := &testManagement{T: t, client: p.client, step: func() { time.Sleep(100 * time.Millisecond) }}
+	p := newProcesses(t, servers.StartManagement(t, objects...))
+	f := p.inNamespace("default")
 	running := p.startController("controllers --in-memory-clusters")
-	f.applyInNamespace("default")
+	f.applyExample()
 	f.waitUntil("the controllers create Machines", func() string {
 		if text := running.readOutput(); strings.Contains(text, "slipway: run controllers") {
 			t.Fatal(text)
@@ -74,7 +55,7 @@ func TestInstallationWithoutHosts(t *testing.T) {
 		t.Errorf("the process does not report the missing kinds:\n%s", text)
 	}
 	running.kill()
-	testKindsWithoutRights(t, server, p.client)
+	testKindsWithoutRights(t, p.server, p.client)
 }
 
 func testKindsWithoutRights(t *testing.T, server *standalone.ManagementCluster, admin client.Client) {
@@ -91,13 +72,7 @@ func testKindsWithoutRights(t *testing.T, server *standalone.ManagementCluster, 
 			t.Fatal(err)
 		}
 	}
-	f := &testManagement{T: t, client: admin, step: func() { time.Sleep(100 * time.Millisecond) }}
-	f.waitUntil("Hosts are served", func() string {
-		if err := admin.List(t.Context(), &hostsv1.HostList{}); err != nil {
-			return err.Error()
-		}
-		return ""
-	})
+	eventually.NoError(t, "Hosts are served", func() error { return admin.List(t.Context(), &hostsv1.HostList{}) })
 	with, without := cli.ControllerOptions{Config: server.AdminConfig()}, cli.ControllerOptions{Config: server.ControllersConfig(), Log: logr.Discard()}
 	if err := errors.Join(disableMissingHosts(t.Context(), admin.Scheme(), &with), disableMissingHosts(t.Context(), admin.Scheme(), &without)); err != nil {
 		t.Fatal(err)

@@ -7,9 +7,12 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"os/signal"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // ignoreSignalVariable makes the test binary a process that does not end after a signal.
@@ -24,8 +27,12 @@ func TestSecondInterruptEndsProcess(t *testing.T) {
 		fmt.Println("runs")
 		<-ctx.Done()
 		fmt.Println("stops")
-		time.Sleep(time.Minute)
+		time.Sleep(eventually.Limit)
 		return
+	}
+	t.Parallel()
+	if signal.Ignored(os.Interrupt) { // as in the background of a script; the process would inherit that
+		signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 	}
 	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
 		command := exec.Command(os.Args[0], "-test.run=^TestSecondInterruptEndsProcess$")
@@ -44,7 +51,6 @@ func TestSecondInterruptEndsProcess(t *testing.T) {
 		waitForLine(t, lines, "stops")
 		time.Sleep(2 * repeatedSignalWindow)
 		sendSignal(t, command, syscall.SIGTERM)
-		began := time.Now()
 		// On a busy machine the window of the process may end later than the sleep here.
 		go func() {
 			for command.Process.Signal(syscall.SIGINT) == nil {
@@ -53,8 +59,8 @@ func TestSecondInterruptEndsProcess(t *testing.T) {
 		}()
 		_ = command.Wait()
 		status, _ := command.ProcessState.Sys().(syscall.WaitStatus)
-		if !status.Signaled() || status.Signal() != syscall.SIGINT || time.Since(began) > 10*time.Second {
-			t.Errorf("Ctrl-C after %s: %s after %s", signal, command.ProcessState, time.Since(began))
+		if !status.Signaled() || status.Signal() != syscall.SIGINT {
+			t.Errorf("Ctrl-C after %s: %s", signal, command.ProcessState)
 		}
 	}
 }

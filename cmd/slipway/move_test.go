@@ -20,16 +20,21 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/protection"
 	"github.com/slipway-project/slipway/internal/operations/move"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
 // moveTest has a cluster in memory in one of two management clusters. The simulation has the faults; this test has the real API server.
 type moveTest struct {
 	*testing.T
 	source, target *testManagement
-	version        string
+	// shared is the side that also has the clusters of other tests.
+	shared  *testManagement
+	version string
 	// machines are the first UIDs of the cluster's Machines.
 	machines map[string]types.UID
 }
@@ -37,7 +42,10 @@ type moveTest struct {
 var errLost = errors.New("the connection is lost")
 
 func TestMove(t *testing.T) {
-	m := &moveTest{T: t, source: startTestManagement(t), target: startTestManagement(t)}
+	t.Parallel()
+	shared := startTestManagement(t)
+	objects := append(installedObjects(t, cli.Installation{}), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: shared.namespace}})
+	m := &moveTest{T: t, source: manageNamespace(t, servers.StartManagement(t, objects...), shared.namespace), target: shared, shared: shared}
 	m.version = m.source.applyExample()
 	m.source.waitUntil("created", func() string { return m.source.availabilityProblem(3, 2, m.version) })
 	m.machines = m.source.firstUIDs()
@@ -60,7 +68,7 @@ func (m *moveTest) testBackup() {
 	if err != nil {
 		m.Fatal(err)
 	}
-	m.expect(move.Moved, "")(move.Import(m.Context(), move.Options{Target: m.target.client, Patience: waitTimeout}, saved))
+	m.expect(move.Moved, "")(move.Import(m.Context(), move.Options{Target: m.target.client, Patience: eventually.Limit}, saved))
 	if original, copied := m.source.cluster().Spec.Paused, m.target.cluster().Spec.Paused; original != nil || copied == nil || !*copied {
 		m.Fatal("want only the copy paused")
 	}
@@ -69,10 +77,11 @@ func (m *moveTest) testBackup() {
 	}
 
 	// A cluster that manages itself can leave, but not be deleted.
-	for _, object := range protection.OwnClusterObjects("default", "memory") {
+	for _, object := range protection.OwnClusterObjects(m.target.namespace, "memory") {
 		if err := m.target.client.Create(m.Context(), object); err != nil {
 			m.Fatal(err)
 		}
+		defer m.target.deleteObjects(object)
 	}
 	m.target.waitUntil("protected", func() string {
 		if err := m.target.client.Delete(m.Context(), m.target.cluster(), client.DryRunAll); !strings.Contains(fmt.Sprint(err), "cannot delete itself") {
@@ -80,11 +89,19 @@ func (m *moveTest) testBackup() {
 		}
 		return ""
 	})
-	m.expect(move.Moved, "")(move.Export(m.Context(), move.Options{Source: m.target.client}, func([]*unstructured.Unstructured) error { return nil }))
+	leave := move.Options{Source: m.target.client, Selection: m.everythingIn(m.target), Patience: eventually.Limit}
+	m.expect(move.Moved, "")(move.Export(m.Context(), leave, func([]*unstructured.Unstructured) error { return nil }))
 }
 
 func (m *moveTest) options() move.Options {
-	return move.Options{Source: m.source.client, Target: m.target.client, Patience: waitTimeout}
+	return move.Options{Source: m.source.client, Target: m.target.client, Selection: m.everythingIn(m.source), Patience: eventually.Limit}
+}
+
+func (m *moveTest) everythingIn(side *testManagement) move.Selection {
+	if side == m.shared {
+		return move.Selection{Namespace: side.namespace}
+	}
+	return move.Selection{}
 }
 
 // expect checks the result for the cluster.
@@ -127,11 +144,11 @@ func (m *moveTest) testChecks() {
 	dry.DryRun = true
 	m.expect(move.Movable, "")(move.Run(m.Context(), dry))
 
-	taken := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "memory-ca"}, StringData: map[string]string{"tls.key": "other"}}
+	taken := &corev1.Secret{ObjectMeta: m.target.meta("memory-ca"), StringData: map[string]string{"tls.key": "other"}}
 	if err := m.target.client.Create(m.Context(), taken); err != nil {
 		m.Fatal(err)
 	}
-	m.expect(move.Stayed, "Secret default/memory-ca with other content")(move.Run(m.Context(), m.options()))
+	m.expect(move.Stayed, "Secret "+taken.Namespace+"/memory-ca with other content")(move.Run(m.Context(), m.options()))
 	if err := m.target.client.Delete(m.Context(), taken); err != nil {
 		m.Fatal(err)
 	}
@@ -192,8 +209,8 @@ func (m *moveTest) testResumption() {
 	m.expect(move.Moved, "")(move.Run(m.Context(), m.options()))
 	m.managedBy(m.target, m.source)
 
-	again := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "memory"}, Spec: spec}
-	if err := m.source.client.Create(m.Context(), again); !strings.Contains(fmt.Sprint(err), "remove the key default_memory") {
+	again := &clusterv1.Cluster{ObjectMeta: m.source.meta("memory"), Spec: spec}
+	if err := m.source.client.Create(m.Context(), again); !strings.Contains(fmt.Sprint(err), "remove the key "+again.Namespace+"_memory") {
 		m.Fatalf("creating the Cluster in the source again: %v", err)
 	}
 
@@ -235,7 +252,7 @@ func (m *moveTest) testFile() {
 func (f *testManagement) cluster() *clusterv1.Cluster {
 	f.Helper()
 	cluster := &clusterv1.Cluster{}
-	if err := f.client.Get(f.Context(), client.ObjectKey{Namespace: "default", Name: "memory"}, cluster); err != nil {
+	if err := f.client.Get(f.Context(), f.key("memory"), cluster); err != nil {
 		f.Fatal(err)
 	}
 	return cluster
@@ -244,7 +261,7 @@ func (f *testManagement) cluster() *clusterv1.Cluster {
 func (f *testManagement) firstUIDs() map[string]types.UID {
 	f.Helper()
 	machines := &clusterv1.MachineList{}
-	if err := f.client.List(f.Context(), machines); err != nil {
+	if err := f.list(machines); err != nil {
 		f.Fatal(err)
 	}
 	uids := map[string]types.UID{}

@@ -22,6 +22,7 @@ import (
 // With Kubernetes' own garbage collector, owners that were deleted with --cascade=orphan and created again adopt their
 // machines.
 func TestOrphanedMachinesAreAdopted(t *testing.T) {
+	t.Parallel()
 	f := startTestManagement(t)
 	version := f.applyExample()
 	f.waitUntil("made", func() string { return f.availabilityProblem(3, 2, version) })
@@ -36,7 +37,7 @@ func TestOrphanedMachinesAreAdopted(t *testing.T) {
 		&controlplanev1.KubeadmControlPlane{ObjectMeta: metav1.ObjectMeta{Name: "memory-control-plane"}},
 	} {
 		name := fmt.Sprintf("%T", owner)
-		owner.SetNamespace("default")
+		owner.SetNamespace(f.namespace)
 		if err := f.client.Delete(t.Context(), owner, client.PropagationPolicy(metav1.DeletePropagationOrphan)); err != nil {
 			t.Fatal(err)
 		}
@@ -49,7 +50,7 @@ func TestOrphanedMachinesAreAdopted(t *testing.T) {
 		f.apply("../../examples/memory.yaml")
 		f.waitUntil(name+" adopts its machines", func() string {
 			workers := &clusterv1.MachineDeployment{}
-			if err := f.client.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "memory-workers"}, workers); err != nil {
+			if err := f.client.Get(t.Context(), f.key("memory-workers"), workers); err != nil {
 				return err.Error()
 			}
 			if upToDate := workers.Status.UpToDateReplicas; upToDate == nil || *upToDate != 2 {
@@ -71,7 +72,7 @@ func (f *testManagement) machineUIDs() map[string]types.UID {
 	f.Helper()
 	uids := map[string]types.UID{}
 	for _, list := range []client.ObjectList{&clusterv1.MachineSetList{}, &clusterv1.MachineList{}, &infrav1.DevMachineList{}, &infrav1.DevClusterList{}} {
-		if err := f.client.List(f.Context(), list); err != nil {
+		if err := f.list(list); err != nil {
 			f.Fatal(err)
 		}
 		err := meta.EachListItem(list, func(item runtime.Object) error {

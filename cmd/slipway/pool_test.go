@@ -36,7 +36,7 @@ func testPoolInMemory(f *testManagement) {
 	f.patch(&clusterv1.MachinePool{}, poolName, fmt.Sprintf(`{"spec":{"replicas":2,"template":{"spec":{"version":%q}}}}`, version))
 	upgraded := f.waitForPool("scaled up and upgraded", 2, version, first...)
 
-	check := &clusterv1.MachineHealthCheck{ObjectMeta: poolMeta(), Spec: clusterv1.MachineHealthCheckSpec{
+	check := &clusterv1.MachineHealthCheck{ObjectMeta: f.meta(poolName), Spec: clusterv1.MachineHealthCheckSpec{
 		ClusterName: "memory", Selector: metav1.LabelSelector{MatchLabels: map[string]string{clusterv1.MachinePoolNameLabel: poolName}},
 	}}
 	if err := f.client.Create(f.Context(), check); err != nil {
@@ -53,11 +53,9 @@ func testPoolInMemory(f *testManagement) {
 		return cmp.Diff(before, f.poolResourceVersions())
 	})
 
-	f.deleteObjects(&clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "memory"}})
+	f.deleteObjects(&clusterv1.Cluster{ObjectMeta: f.meta("memory")})
 	f.waitUntil("deleted", f.remainingObjects)
 }
-
-func poolMeta() metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "default", Name: poolName} }
 
 func (f *testManagement) deleteObjects(objects ...client.Object) {
 	f.Helper()
@@ -73,12 +71,13 @@ func (f *testManagement) deleteObjects(objects ...client.Object) {
 func (f *testManagement) replacePoolObjects() {
 	f.Helper()
 	f.patch(&clusterv1.MachinePool{}, poolName, `{"spec":{"template":{"spec":{"bootstrap":{"configRef":{"name":"next"}},"infrastructureRef":{"name":"next"}}}}}`)
-	f.deleteObjects(&bootstrapv1.KubeadmConfig{ObjectMeta: poolMeta()}, &corev1.Secret{ObjectMeta: poolMeta()}, &infrav1.DevMachinePool{ObjectMeta: poolMeta()})
+	old := f.meta(poolName)
+	f.deleteObjects(&bootstrapv1.KubeadmConfig{ObjectMeta: old}, &corev1.Secret{ObjectMeta: old}, &infrav1.DevMachinePool{ObjectMeta: old})
 	f.restartControllers()
 	config := &bootstrapv1.KubeadmConfig{Spec: bootstrapv1.KubeadmConfigSpec{PreKubeadmCommands: []string{"true"}}}
 	pool := &infrav1.DevMachinePool{Spec: infrav1.DevMachinePoolSpec{Backend: infrav1.DevMachinePoolBackendSpec{InMemory: &infrav1.InMemoryMachineBackendSpec{}}}}
 	for _, object := range []client.Object{config, pool} {
-		object.SetNamespace("default")
+		object.SetNamespace(f.namespace)
 		object.SetName("next")
 		if err := f.client.Create(f.Context(), object); err != nil {
 			f.Fatal(err)
@@ -91,8 +90,8 @@ func (f *testManagement) waitForPool(state string, replicas int, version string,
 	f.Helper()
 	const otherNodes = 5
 	f.waitUntil(state, func() string {
-		pool, list := &clusterv1.MachinePool{ObjectMeta: poolMeta()}, &clusterv1.MachineList{}
-		if err := f.client.List(f.Context(), list, client.MatchingLabels{clusterv1.MachinePoolNameLabel: poolName}); err != nil {
+		pool, list := &clusterv1.MachinePool{ObjectMeta: f.meta(poolName)}, &clusterv1.MachineList{}
+		if err := f.list(list, client.MatchingLabels{clusterv1.MachinePoolNameLabel: poolName}); err != nil {
 			return err.Error()
 		}
 		if err := f.client.Get(f.Context(), client.ObjectKeyFromObject(pool), pool); err != nil {
@@ -124,7 +123,7 @@ func (f *testManagement) poolResourceVersions() map[string]string {
 	for _, list := range []client.ObjectList{
 		&clusterv1.MachinePoolList{}, &infrav1.DevMachinePoolList{}, &clusterv1.MachineList{}, &infrav1.DevMachineList{}, &bootstrapv1.KubeadmConfigList{}, &corev1.SecretList{},
 	} {
-		if err := f.client.List(f.Context(), list); err != nil {
+		if err := f.list(list); err != nil {
 			f.Fatal(err)
 		}
 		_ = meta.EachListItem(list, func(item runtime.Object) error { // only the function returns errors

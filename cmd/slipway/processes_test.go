@@ -3,7 +3,6 @@
 package main
 
 import (
-	"context"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -21,19 +20,16 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/engine/shards"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 )
 
 const (
-	binariesVariable = "SLIPWAY_TEST_BINARIES"
 	// argumentsVariable makes the test binary run slipway with these arguments.
 	argumentsVariable = "SLIPWAY_TEST_AS_SLIPWAY"
 	// programVariable makes it run slipway with its own arguments, also in the background process of slipway up.
@@ -52,7 +48,7 @@ func TestMain(m *testing.M) {
 		return
 	}
 	log.SetLogger(logr.Discard())
-	os.Exit(m.Run())
+	os.Exit(sharedServer.Run(m, 4))
 }
 
 // controllerProcess runs the controllers with --share.
@@ -82,35 +78,14 @@ type sharingProcesses struct {
 	events      []processEvent
 }
 
-// startSharingManagement starts a management cluster that is ready for --share, without controllers.
-func startSharingManagement(t *testing.T, binaries string) *sharingProcesses {
+// newProcesses has no running process yet.
+func newProcesses(t *testing.T, server *standalone.ManagementCluster) *sharingProcesses {
 	t.Helper()
-	objects, err := objectsFor(cli.Installation{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	server, err := standalone.Start(t.Context(), standalone.Options{
-		Home: filepath.Join(t.TempDir(), "home"), BinariesDir: binaries, Objects: append(objects, sharingObjects()...), Log: logr.Discard(),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := server.Stop(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
-	known, err := newScheme()
-	if err != nil {
-		t.Fatal(err)
-	}
-	config := rest.CopyConfig(server.AdminConfig())
-	config.QPS = -1
-	admin, err := client.New(config, client.Options{Scheme: known})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &sharingProcesses{T: t, server: server, client: admin, credentials: map[string]bool{}}
+	return &sharingProcesses{T: t, server: server, client: newTestClient(t, server.AdminConfig()), credentials: map[string]bool{}}
+}
+
+func (p *sharingProcesses) inNamespace(namespace string) *testManagement {
+	return &testManagement{T: p.T, client: p.client, namespace: namespace}
 }
 
 // newToken creates a token for a service account, and returns its id in the audit log.

@@ -18,12 +18,16 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 func TestReset(t *testing.T) {
+	t.Parallel()
 	u := newTestUser(t)
+	u.binaries = programs.Binaries(t) // with fsync, because the test reads the files of a crash
 	service, socket := u.startService()
-	_ = socket.SetReadDeadline(time.Now().Add(5 * time.Minute))
+	_ = socket.SetReadDeadline(time.Now().Add(eventually.Limit))
 	if _, _, err := socket.ReadFrom(make([]byte, 100)); err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +77,7 @@ func testResetAfterCrash(u *testUser) {
 	if err := syscall.Kill(etcd, syscall.SIGSTOP); err != nil {
 		u.Fatal(err)
 	}
-	u.waitFor("etcd is suspended", func() bool {
+	eventually.True(u, "etcd is suspended", func() bool {
 		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", etcd))
 		return strings.Contains(string(stat), "(etcd) T")
 	})

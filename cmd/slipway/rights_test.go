@@ -3,55 +3,30 @@
 package main
 
 import (
-	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/cli"
-	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
 // TestRightsInOneNamespace starts the controllers with rights in namespace team only. A cluster in memory becomes Available there,
 // and the credentials of the controllers give no access to other Secrets. A second namespace without a RoleBinding is reported.
 func TestRightsInOneNamespace(t *testing.T) {
-	binaries := os.Getenv(binariesVariable)
-	if binaries == "" {
-		t.Skipf("set %s to a folder with etcd and the Kubernetes programs", binariesVariable)
-	}
-	objects, err := objectsFor(cli.Installation{Namespaces: []string{"team"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	server, err := standalone.Start(t.Context(), standalone.Options{
-		Home: filepath.Join(t.TempDir(), "home"), BinariesDir: binaries, Log: logr.Discard(),
-		Objects: append([]client.Object{
-			&corev1.Namespace{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: "team"}},
-			&corev1.Namespace{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: "late"}},
-		}, objects...),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := server.Stop(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
-	p := &sharingProcesses{T: t, server: server, client: newTestClient(t, server.AdminConfig()), credentials: map[string]bool{}}
+	t.Parallel()
+	server := servers.StartManagement(t, append([]client.Object{
+		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "team"}}, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "late"}},
+	}, installedObjects(t, cli.Installation{Namespaces: []string{"team"}})...)...)
+	p := newProcesses(t, server)
 
 	t.Run("DockerPolicy", func(t *testing.T) { testDockerPolicy(t, p.client) })
 	t.Run("DockerPolicyMistakes", func(t *testing.T) { testDockerPolicyMistakes(t, p.client) })
@@ -68,8 +43,8 @@ func TestRightsInOneNamespace(t *testing.T) {
 	}
 
 	running := p.startController("controllers --in-memory-clusters --namespaces team,late")
-	f := &testManagement{T: t, client: p.client, step: func() { time.Sleep(200 * time.Millisecond) }}
-	f.applyInNamespace("team")
+	f := p.inNamespace("team")
+	f.applyExample()
 	f.waitUntil("Available with rights in one namespace", func() string {
 		cluster := &clusterv1.Cluster{}
 		if err := p.client.Get(t.Context(), client.ObjectKey{Namespace: "team", Name: "memory"}, cluster); err != nil {
@@ -98,21 +73,6 @@ func TestRightsInOneNamespace(t *testing.T) {
 		t.Errorf("the process ended without naming the namespace:\n%s", text)
 	}
 	t.Run("ClassPolicy", func(t *testing.T) { testClassPolicy(t, server.AdminConfig()) }) // last, because it waits for the server
-}
-
-func newTestClient(t *testing.T, config *rest.Config) client.Client {
-	t.Helper()
-	known, err := newScheme()
-	if err != nil {
-		t.Fatal(err)
-	}
-	config = rest.CopyConfig(config)
-	config.QPS = -1
-	c, err := client.New(config, client.Options{Scheme: known})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
 }
 
 // checkLimitedAccess tries what stolen credentials of the controllers could be used for.

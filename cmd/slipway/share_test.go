@@ -21,8 +21,11 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/engine/shards"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/test/programs"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
 // faultsVariable is the number of times that a process is killed, paused or stopped, in turn.
@@ -130,17 +133,17 @@ func (h *clusterUser) mismatch() string {
 // clusters. No process writes to a cluster of another one, every cluster has a process again within the lease duration,
 // and the final state is the requested one. The API server's audit log has the writes of the processes.
 func TestProcessesShareClusters(t *testing.T) {
-	binaries, given := os.Getenv(binariesVariable), os.Getenv(faultsVariable)
-	if binaries == "" || given == "" {
-		t.Skipf("takes 20 seconds for each fault: set %s to their number, and %s to a folder with etcd and the Kubernetes programs", faultsVariable, binariesVariable)
+	given := os.Getenv(faultsVariable)
+	if given == "" {
+		t.Skipf("takes 20 seconds for each fault: set %s to their number", faultsVariable)
 	}
 	faults, err := strconv.Atoi(given)
 	if err != nil {
 		t.Fatalf("%s: %v", faultsVariable, err)
 	}
-	binaries, log := withAuditLog(t, binaries)
-	p := startSharingManagement(t, binaries)
-	h := &clusterUser{testManagement: &testManagement{T: t, client: p.client, step: func() { time.Sleep(200 * time.Millisecond) }}, desiredWorkers: map[string]int32{}}
+	binaries, log := withAuditLog(t, programs.BinariesWithoutFsync(t))
+	p := newProcesses(t, servers.StartManagementFrom(t, binaries, append(installedObjects(t, cli.Installation{}), sharingObjects()...)...))
+	h := &clusterUser{testManagement: p.inNamespace("default"), desiredWorkers: map[string]int32{}}
 	for range 3 {
 		p.start()
 	}

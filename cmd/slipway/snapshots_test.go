@@ -6,18 +6,17 @@ import (
 	"strings"
 	"time"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
 	"github.com/slipway-project/slipway/internal/operations/snapshotting"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // testSnapshotsInMemory follows a request to etcd and back, with the rights of the controllers.
 func testSnapshotsInMemory(f *testManagement) {
-	key, cluster := client.ObjectKey{Namespace: "default", Name: "memory"}, &clusterv1.Cluster{}
+	key, cluster := f.key("memory"), &clusterv1.Cluster{}
 	policy := &etcdv1.EtcdSnapshotPolicy{Spec: etcdv1.EtcdSnapshotPolicySpec{Store: etcdv1.Store{Folder: f.TempDir()}, Recipients: []string{"age1"}}}
 	policy.Namespace, policy.Name = key.Namespace, "all"
 	if err := f.client.Create(f.Context(), policy); err != nil {
@@ -38,7 +37,7 @@ func testSnapshotsInMemory(f *testManagement) {
 	if err := snapshotting.Request(f.Context(), f.client, cluster, time.Now()); err != nil {
 		f.Fatal(err)
 	}
-	if _, err := snapshotting.Await(f.Context(), f.client, key, time.Minute); err == nil || !strings.Contains(err.Error(), "cluster in memory") {
+	if _, err := snapshotting.Await(f.Context(), f.client, key, eventually.Limit); err == nil || !strings.Contains(err.Error(), "cluster in memory") {
 		f.Errorf("the request ends with: %v", err)
 	}
 	f.patch(policy, "all", `{"spec":{"clusterSelector":{"matchLabels":{"tier":"other"}}}}`)

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/workload"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/memory/clusters"
 	memory "github.com/slipway-project/slipway/internal/providers/memory/operations"
 )
@@ -48,6 +49,7 @@ func newSteppedManagement(t *testing.T) *steppedManagement {
 	if err != nil {
 		t.Fatal(err)
 	}
+	store.ShareObjects() // copies would take half of the time
 	s := &steppedManagement{T: t, store: &lockedStore{Client: store, store: store}}
 	s.start()
 	t.Cleanup(func() { s.stop() })
@@ -77,14 +79,32 @@ func (s *steppedManagement) start() {
 	}
 }
 
-// stepAll runs every controller once for each of its objects.
+// stepAll runs the controllers until they wait. Most objects have converged at any time, and reconciling them in each round would take
+// most of the time. So they are skipped until they change, or until no other object makes progress.
 func (s *steppedManagement) stepAll() {
+	s.Helper()
+	idle := map[string]string{} // resource versions
+	for range 100 {             // then the caller checks its timeout
+		complete := len(idle) == 0
+		if s.round(idle) {
+			continue
+		}
+		if complete {
+			return
+		}
+		clear(idle)
+	}
+}
+
+// round runs every controller once for each of its objects that is not idle, and reports whether one has written.
+func (s *steppedManagement) round(idle map[string]string) (progress bool) {
 	s.Helper()
 	s.store.collectGarbage()
 	for _, stepper := range s.steppers {
-		for _, key := range s.store.keys(stepper) {
+		for _, object := range s.store.objectsOf(stepper) {
+			key := client.ObjectKeyFromObject(object)
 			at := stepper.Name() + " " + key.String()
-			if time.Now().Before(s.nextStep[at]) {
+			if idle[at] == object.GetResourceVersion() || time.Now().Before(s.nextStep[at]) {
 				continue
 			}
 			pass, err := stepper.Reconcile(s.Context(), key)
@@ -101,15 +121,20 @@ func (s *steppedManagement) stepAll() {
 				s.Logf("%s failed: %s", at, pass.Failure.Message)
 				s.nextStep[at] = time.Now().Add(100 * time.Millisecond)
 			}
+			if progress = progress || len(pass.Applied) > 0; len(pass.Applied) == 0 && pass.Outcome.Kind == plan.Converged {
+				idle[at] = object.GetResourceVersion()
+			}
 		}
 	}
+	return progress
 }
 
 // TestClusterInMemoryStepped is TestClusterInMemory without kube-apiserver. It needs no binaries, and logs the actions
 // of each controller.
 func TestClusterInMemoryStepped(t *testing.T) {
+	t.Parallel()
 	s := newSteppedManagement(t)
-	testClusterInMemory(&testManagement{T: t, client: s.store, step: s.stepAll, restartControllers: func() { s.stop(); s.start() }})
+	testClusterInMemory(&testManagement{T: t, client: s.store, namespace: "default", step: s.stepAll, restartControllers: func() { s.stop(); s.start() }})
 }
 
 // lockedStore makes the store safe for concurrent use: connections read Secrets at any time.
@@ -119,14 +144,10 @@ type lockedStore struct {
 	mu    sync.Mutex
 }
 
-func (l *lockedStore) keys(stepper *engine.Stepper) []types.NamespacedName {
+func (l *lockedStore) objectsOf(stepper *engine.Stepper) []*unstructured.Unstructured {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var keys []types.NamespacedName
-	for _, object := range l.store.All(stepper.Kind().GroupKind()) {
-		keys = append(keys, client.ObjectKeyFromObject(object))
-	}
-	return keys
+	return l.store.All(stepper.Kind().GroupKind())
 }
 
 // collectGarbage deletes objects whose owners are gone.

@@ -16,22 +16,22 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 // testUser runs slipway with a data directory of its own and without a container engine.
 type testUser struct {
 	*testing.T
+	binaries    string
 	folder      string
 	environment []string
 }
 
 func newTestUser(t *testing.T) *testUser {
 	t.Helper()
-	if os.Getenv(binariesVariable) == "" {
-		t.Skipf("set %s to a directory with etcd, kube-apiserver, kube-controller-manager and kubectl", binariesVariable)
-	}
 	folder := t.TempDir()
-	return &testUser{T: t, folder: folder, environment: []string{
+	return &testUser{T: t, binaries: programs.BinariesWithoutFsync(t), folder: folder, environment: []string{
 		programVariable + "=1", "SLIPWAY_HOME=" + filepath.Join(folder, "home"), "KUBECONFIG=", "DOCKER_HOST=unix://" + filepath.Join(folder, "none.sock"),
 	}}
 }
@@ -43,7 +43,7 @@ func (u *testUser) command(ctx context.Context, arguments string) *exec.Cmd {
 	}
 	words := strings.Fields(arguments)
 	if words[0] == "up" {
-		words = append(words, "--binaries", os.Getenv(binariesVariable))
+		words = append(words, "--binaries", u.binaries)
 	}
 	command := exec.CommandContext(ctx, self, words...)
 	command.Env, command.Dir = append(os.Environ(), u.environment...), u.folder
@@ -53,7 +53,7 @@ func (u *testUser) command(ctx context.Context, arguments string) *exec.Cmd {
 // expect runs a command, and checks its exit code and parts of its output.
 func (u *testUser) expect(code int, arguments string, parts ...string) string {
 	u.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute) // also in a cleanup
+	ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit) // also in a cleanup
 	defer cancel()
 	command := u.command(ctx, arguments)
 	output, err := command.CombinedOutput()
@@ -75,15 +75,6 @@ func (u *testUser) state() standalone.State {
 		u.Fatal(err)
 	}
 	return report.ManagementCluster
-}
-
-func (u *testUser) waitFor(what string, condition func() bool) {
-	u.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !condition(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			u.Fatalf("timeout: %s", what)
-		}
-	}
 }
 
 // startService starts slipway up like the systemd unit, and returns the socket for its notifications.
@@ -109,6 +100,7 @@ func (u *testUser) startService() (*exec.Cmd, net.PacketConn) {
 
 // One data directory serves all steps, because each start takes seconds.
 func TestUpStatusAndDown(t *testing.T) {
+	t.Parallel()
 	u := newTestUser(t)
 	t.Cleanup(func() { u.expect(0, "down") })
 
@@ -125,7 +117,7 @@ func TestUpStatusAndDown(t *testing.T) {
 			t.Fatal(err)
 		}
 		name := fmt.Sprintf("%s (process %d)", p.Name, p.PID)
-		u.waitFor(name+" is suspended", func() bool { return strings.Contains(u.state().Message, name) })
+		eventually.True(u, name+" is suspended", func() bool { return strings.Contains(u.state().Message, name) })
 		u.expect(0, "status", "Management cluster: suspended", "kill -CONT")
 	}
 	u.expect(1, "up --detach", "has suspended", "kill -CONT")
@@ -136,7 +128,7 @@ func TestUpStatusAndDown(t *testing.T) {
 
 	// systemd restarts a service unless it ends with exit code 0.
 	service, _ := u.startService()
-	u.waitFor("the start has begun", func() bool {
+	eventually.True(u, "the start has begun", func() bool {
 		state, err := standalone.Status(t.Context(), filepath.Join(u.folder, "home"))
 		return err == nil && state.Running
 	})
@@ -149,7 +141,7 @@ func TestUpStatusAndDown(t *testing.T) {
 
 	service, socket := u.startService()
 	message := make([]byte, 100)
-	_ = socket.SetReadDeadline(time.Now().Add(5 * time.Minute))
+	_ = socket.SetReadDeadline(time.Now().Add(eventually.Limit))
 	if size, _, err := socket.ReadFrom(message); err != nil || string(message[:size]) != "READY=1" {
 		t.Fatalf("notification: %q, %v", message[:size], err)
 	}
