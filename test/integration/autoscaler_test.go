@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // scaleAs sets the replicas through the scale subresource, as kubectl scale and the autoscaler do.
@@ -37,6 +38,7 @@ func (f *fixture) specReplicas() int32 {
 // With the annotations of the autoscaler, the last requested number of replicas counts, whatever client
 // and kind of request set it, including zero.
 func TestAutoscalerBounds(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 2)
 	stop := startControllers(t, &transport{}, f.namespace)
 	f.finishDeletions()
@@ -47,7 +49,7 @@ func TestAutoscalerBounds(t *testing.T) {
 	f.patchDeployment(bounds(0, 4))
 	stays := func(replicas int32) {
 		t.Helper()
-		eventually(t, 20*time.Second, func() string {
+		eventually.NoProblem(t, "scaled", func() string {
 			if problem := f.replicasProblem(int(replicas)); problem != "" {
 				return fmt.Sprintf("spec.replicas is %d, want %d: %s", f.specReplicas(), replicas, problem)
 			}
@@ -78,6 +80,7 @@ func TestAutoscalerBounds(t *testing.T) {
 // If a manifest no longer contains spec.replicas, the autoscaler controls it: the value stays, within
 // the bounds. A new object starts with the lower bound.
 func TestReplicasRemovedFromManifest(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 1)
 	startControllers(t, &transport{}, f.namespace)
 	f.finishDeletions()
@@ -108,7 +111,7 @@ func TestReplicasRemovedFromManifest(t *testing.T) {
 	}
 	reaches := func(what string, replicas int32) {
 		t.Helper()
-		eventually(t, 20*time.Second, func() string {
+		eventually.NoProblem(t, "scaled", func() string {
 			if got := f.specReplicas(); got != replicas {
 				return fmt.Sprintf("%s: spec.replicas is %d, want %d", what, got, replicas)
 			}

@@ -16,11 +16,13 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/defaultnetwork"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // A Cluster without a control plane object gets a kubeconfig, once, as soon as its certificate
 // authority exists. The kubeconfig is deleted with the Cluster.
 func TestKubeconfigWithoutControlPlane(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 0)
 	pair, err := credentials.NewPair(credentials.ClusterCA, credentials.ECDSAP256, 0, time.Now(), rand.Reader)
 	if err != nil {
@@ -32,7 +34,7 @@ func TestKubeconfigWithoutControlPlane(t *testing.T) {
 	f.waitForClusterClaim()
 	kubeconfig := &corev1.Secret{}
 	key := client.ObjectKey{Namespace: f.namespace, Name: "demo-kubeconfig"}
-	eventually(t, 10*time.Second, func() string {
+	eventually.NoProblem(t, "the kubeconfig exists", func() string {
 		if err := f.client.Get(t.Context(), key, kubeconfig); err != nil {
 			return err.Error()
 		}
@@ -54,12 +56,13 @@ func TestKubeconfigWithoutControlPlane(t *testing.T) {
 // The ConfigMap is owned by one Cluster of the namespace at a time, and by another one after its
 // deletion.
 func TestDefaultNetworkGoesWithTheLastCluster(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 0)
 	startControllers(t, &transport{}, f.namespace, func(e *engine.Engine) error { return engine.Add(e, defaultnetwork.Controller()) })
 	configMap := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "default-network"}}
 	owned := func(by string) {
 		t.Helper()
-		eventually(t, 20*time.Second, func() string {
+		eventually.NoProblem(t, "the ConfigMap has its owner", func() string {
 			if err := f.client.Get(t.Context(), client.ObjectKeyFromObject(configMap), configMap); err != nil {
 				return err.Error()
 			}

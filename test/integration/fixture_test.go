@@ -8,7 +8,6 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -18,6 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
 // fixture is a namespace with a Cluster and a MachineDeployment. The provider and the Machine
@@ -30,7 +31,7 @@ type fixture struct {
 
 func newFixture(t *testing.T, replicas int32) *fixture {
 	c := adminClient(t)
-	f := &fixture{T: t, client: c, namespace: newNamespace(t, c)}
+	f := &fixture{T: t, client: c, namespace: servers.Namespace(t, c)}
 	infra := f.providerObject("MemoryCluster", "demo", map[string]any{"controlPlaneEndpoint": map[string]any{"host": "192.0.2.1", "port": int64(6443)}})
 	f.create(infra)
 	infra.Object["status"] = map[string]any{"initialization": map[string]any{"provisioned": true}}
@@ -112,7 +113,7 @@ func (f *fixture) scale(replicas int32) {
 // object, and all statuses agree.
 func (f *fixture) waitForReplicas(replicas int) {
 	f.Helper()
-	eventually(f.T, time.Minute, func() string { return f.replicasProblem(replicas) })
+	eventually.NoProblem(f, "scaled", func() string { return f.replicasProblem(replicas) })
 }
 
 func (f *fixture) replicasProblem(replicas int) string {
@@ -198,7 +199,7 @@ func (f *fixture) countMachines() (created func() int, most func() int) {
 
 func (f *fixture) waitForClusterClaim() {
 	f.Helper()
-	eventually(f.T, 10*time.Second, func() string {
+	eventually.NoProblem(f, "the Cluster has its infrastructure", func() string {
 		cluster := &clusterv1.Cluster{}
 		if err := f.client.Get(f.Context(), client.ObjectKey{Namespace: f.namespace, Name: "demo"}, cluster); err != nil {
 			return err.Error()
@@ -219,7 +220,7 @@ func (f *fixture) activeMachines() []clusterv1.Machine {
 // waitForWorkers waits until the status of the Cluster counts the given number of workers.
 func (f *fixture) waitForWorkers(count int32) {
 	f.Helper()
-	eventually(f.T, 10*time.Second, func() string {
+	eventually.NoProblem(f, "the workers are counted", func() string {
 		cluster := &clusterv1.Cluster{}
 		if err := f.client.Get(f.Context(), client.ObjectKey{Namespace: f.namespace, Name: "demo"}, cluster); err != nil {
 			return err.Error()
@@ -271,7 +272,7 @@ func (f *fixture) deleteCluster(name string) {
 // waitForDeletion waits until an object is gone.
 func (f *fixture) waitForDeletion(object client.Object) {
 	f.Helper()
-	eventually(f.T, 20*time.Second, func() string {
+	eventually.NoProblem(f, "deleted", func() string {
 		if err := f.client.Get(f.Context(), client.ObjectKeyFromObject(object), object); !apierrors.IsNotFound(err) {
 			return fmt.Sprintf("%T %s still exists: %v", object, object.GetName(), err)
 		}

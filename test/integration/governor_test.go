@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	eventsv1 "k8s.io/api/events/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -17,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/governor"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // runawayController creates Machines for a Cluster without counting the existing ones.
@@ -58,13 +58,14 @@ func runawayController() engine.Controller[*clusterv1.Cluster, clusterv1.Cluster
 // The governor permits a large set of machines at once, but stops a controller that creates Machines
 // without end. It reports that once and does not affect other controllers.
 func TestRunawayIsStopped(t *testing.T) {
+	t.Parallel()
 	const wanted = 120
 	f := newFixture(t, wanted)
 	limited := func(m manager.Manager) engine.Options {
 		return engine.Options{Governor: governor.New(governor.Options{Reader: m.GetCache(), Scale: 1})}
 	}
 	stop := startControllersWith(t, &transport{}, f.namespace, limited)
-	eventually(t, time.Minute, func() string {
+	eventually.NoProblem(t, "scaled", func() string {
 		if machines := len(f.listMachines()); machines != wanted {
 			return fmt.Sprintf("%d of %d Machines exist", machines, wanted)
 		}
@@ -74,7 +75,7 @@ func TestRunawayIsStopped(t *testing.T) {
 	startControllersWith(t, &transport{}, f.namespace, limited, func(e *engine.Engine) error { return engine.Add(e, runawayController()) })
 	limit := wanted + 30 + 2*wanted
 	events := &eventsv1.EventList{}
-	eventually(t, 2*time.Minute, func() string {
+	eventually.NoProblem(t, "the runaway is stopped", func() string {
 		if err := f.client.List(t.Context(), events, client.InNamespace(f.namespace)); err != nil {
 			return err.Error()
 		}

@@ -28,6 +28,8 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/hosts/hostcluster"
 	"github.com/slipway-project/slipway/internal/providers/hosts/hostmachine"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
 const hostCount = 100
@@ -99,8 +101,9 @@ func (s *slowHosts) Operate(ctx context.Context, operation plan.Operation) error
 
 // Machines that all choose at the same moment, among as many Hosts, must install at the same time and rarely want the same Host.
 func TestHundredHostsJoinInParallel(t *testing.T) {
+	t.Parallel()
 	c, conn := adminClient(t), &transport{}
-	f := &fixture{T: t, client: c, namespace: newNamespace(t, c)}
+	f := &fixture{T: t, client: c, namespace: servers.Namespace(t, c)}
 	f.createHostsAndMachines()
 	remote := &slowHosts{progress: map[string]operations.Progress{}, allInstall: make(chan struct{})}
 	startControllersWith(t, conn, f.namespace,
@@ -110,7 +113,7 @@ func TestHundredHostsJoinInParallel(t *testing.T) {
 		func(e *engine.Engine) error { return engine.Add(e, host.Controller(remote)) },
 		func(e *engine.Engine) error { return engine.Add(e, hostcluster.Controller()) },
 		func(e *engine.Engine) error { return engine.Add(e, hostmachine.Controller(remote)) })
-	eventually(t, 3*time.Minute, func() string {
+	eventually.NoProblem(t, "all Hosts are checked", func() string {
 		list := &hostsv1.HostList{}
 		if err := c.List(t.Context(), list, client.InNamespace(f.namespace)); err != nil {
 			return err.Error()
@@ -130,17 +133,14 @@ func TestHundredHostsJoinInParallel(t *testing.T) {
 		ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "demo"},
 		Spec:       hostsv1.HostClusterSpec{ControlPlaneEndpoint: clusterv1.APIEndpoint{Host: "192.0.2.200"}},
 	})
-	for begun := 0; begun < hostCount; { // a busy machine may be slow, but does not stand still
-		before := begun
-		eventually(t, time.Minute, func() string {
-			remote.mu.Lock()
-			defer remote.mu.Unlock()
-			if begun = remote.installations; begun == before {
-				return fmt.Sprintf("only %d of %d hosts install at the same time", begun, hostCount)
-			}
-			return ""
-		})
-	}
+	eventually.NoProblem(t, "all hosts install", func() string {
+		remote.mu.Lock()
+		defer remote.mu.Unlock()
+		if remote.installations < hostCount {
+			return fmt.Sprintf("only %d of %d hosts install at the same time", remote.installations, hostCount)
+		}
+		return ""
+	})
 	choices := f.waitForHostMachines()
 	byResource := map[string]int{}
 	for _, write := range conn.takeWrites(f.namespace) {
@@ -187,7 +187,7 @@ func (f *fixture) createHostsAndMachines() {
 
 // waitForHostMachines waits until all are Ready, and returns how often each chose a Host.
 func (f *fixture) waitForHostMachines() (choices []int64) {
-	eventually(f.T, 3*time.Minute, func() string {
+	eventually.NoProblem(f, "all HostMachines are Ready", func() string {
 		time.Sleep(200 * time.Millisecond)
 		list := &hostsv1.HostMachineList{}
 		if err := f.client.List(f.Context(), list, client.InNamespace(f.namespace)); err != nil {

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // inPlaceFields prints the fields of a Machine that change in place, without the labels that its
@@ -41,7 +42,7 @@ func inPlaceFields(meta clusterv1.ObjectMeta, spec clusterv1.MachineSpec) string
 // Machines with different ones.
 func (f *fixture) waitForInPlaceFields(want string, own map[string]string) {
 	f.Helper()
-	eventually(f.T, 20*time.Second, func() string {
+	eventually.NoProblem(f, "changed in place", func() string {
 		set := f.machineSet()
 		if diff := cmp.Diff(want, inPlaceFields(set.Spec.Template.ObjectMeta, set.Spec.Template.Spec)); diff != "" {
 			return "the MachineSet's template (-want +got):\n" + diff
@@ -70,6 +71,7 @@ func (f *fixture) waitForInPlaceFields(want string, own map[string]string) {
 // Changes of fields that need no new Machines must reach existing and future Machines, keep the fields
 // of other managers, and settle.
 func TestInPlaceChanges(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 2)
 	conn := &transport{resync: time.Second}
 	startControllers(t, conn, f.namespace)
@@ -123,6 +125,7 @@ func TestInPlaceChanges(t *testing.T) {
 // Removal of fields that the Machines were created with: the creation and later changes must count as
 // one field manager.
 func TestInPlaceRemovalOfInitialFields(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 2)
 	f.patchDeployment(`{"spec":{"template":{"metadata":{"labels":{"extra":"one"},"annotations":{"note":"one"}},"spec":{"minReadySeconds":1,
 		"readinessGates":[{"conditionType":"Checked"}],"deletion":{"nodeDrainTimeoutSeconds":60,"nodeVolumeDetachTimeoutSeconds":5},
@@ -148,13 +151,14 @@ func TestInPlaceRemovalOfInitialFields(t *testing.T) {
 // The server rejects a label of the template. A condition must report that, replicas must still be
 // followed, and another value must end the problem.
 func TestRefusedLabel(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 2)
 	startControllers(t, &transport{}, f.namespace)
 	f.finishDeletions()
 	f.waitForReplicas(2)
 	f.refuseLabel("extra", "secret")
 	f.patchDeployment(`{"spec":{"replicas":1,"template":{"metadata":{"labels":{"extra":"secret"}}}}}`)
-	eventually(t, 20*time.Second, func() string {
+	eventually.NoProblem(t, "the refusal is reported", func() string {
 		deployment := &clusterv1.MachineDeployment{}
 		if err := f.client.Get(t.Context(), client.ObjectKey{Namespace: f.namespace, Name: "workers"}, deployment); err != nil {
 			return err.Error()
@@ -204,7 +208,7 @@ func (f *fixture) refuseLabel(key, value string) {
 		})
 	}
 	attempt := client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"metadata":{"labels":{%q:%q}}}`, key, value))
-	eventually(f.T, 30*time.Second, func() string {
+	eventually.NoProblem(f, "the policy is loaded", func() string {
 		if err := f.client.Patch(f.Context(), f.machineSet(), attempt, client.DryRunAll); err == nil || !strings.Contains(err.Error(), refusalMessage) {
 			return fmt.Sprintf("the policy has no effect yet: %v", err)
 		}
@@ -215,6 +219,7 @@ func (f *fixture) refuseLabel(key, value string) {
 // If a user deletes the MachineSet of a MachineDeployment, it is left alone until it is gone. Then a
 // MachineSet of the same name replaces it, with new Machines.
 func TestDeletedMachineSetIsRecreated(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 2)
 	startControllers(t, &transport{}, f.namespace)
 	f.waitForReplicas(2)
@@ -233,14 +238,14 @@ func TestDeletedMachineSetIsRecreated(t *testing.T) {
 		}
 		return strings.Join(all, ", ")
 	}
-	eventually(t, 10*time.Second, func() string {
+	eventually.NoProblem(t, "the deletion begins", func() string {
 		if machines := f.listMachines(); machines[0].DeletionTimestamp == nil || machines[1].DeletionTimestamp == nil {
 			return "the Machines are not terminating"
 		}
 		return ""
 	})
 	f.scale(3)
-	eventually(t, 10*time.Second, func() string {
+	eventually.NoProblem(t, "the wait is reported", func() string {
 		if messages := message(); !strings.Contains(messages, "waiting for the deletion of MachineSet "+before.Name) {
 			return "the MachineDeployment has the messages " + messages
 		}

@@ -14,13 +14,15 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
 // After each applied status or set of fields, plan.NeedsApply must predict whether another apply
 // changes the object. A false negative leaves it outdated, a false positive causes endless writes.
 func TestNeedsApplyAgreesWithTheServer(t *testing.T) {
+	t.Parallel()
 	c := adminClient(t)
-	namespace := newNamespace(t, c)
+	namespace := servers.Namespace(t, c)
 	kind := clusterv1.GroupVersion.WithKind("Machine")
 	secret := "none"
 	machine := &clusterv1.Machine{

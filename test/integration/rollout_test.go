@@ -19,6 +19,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // machineObserver makes new Machines available. It records the highest number of Machines and the
@@ -111,7 +112,7 @@ func (o *machineObserver) makeAvailable(machine *clusterv1.Machine) {
 // startCounting resets the records as soon as the given number of Machines is available.
 func (o *machineObserver) startCounting(available int) {
 	o.Helper()
-	eventually(o.T, 20*time.Second, func() string {
+	eventually.NoProblem(o, "available", func() string {
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		if got := o.countAvailable(); got != available {
@@ -137,7 +138,7 @@ func (o *machineObserver) checkLimits(most, fewest, sets int) {
 // waitForVersion waits until there are count Machines, all of the given version.
 func (f *fixture) waitForVersion(count int, version string) {
 	f.Helper()
-	eventually(f.T, time.Minute, func() string {
+	eventually.NoProblem(f, "rolled out", func() string {
 		machines := f.listMachines()
 		for _, machine := range machines {
 			if machine.Spec.Version != version {
@@ -155,6 +156,7 @@ func (f *fixture) waitForVersion(count int, version string) {
 // A rollout must respect maxSurge and maxUnavailable at all times and create one MachineSet per
 // template, with current and with lagging caches.
 func TestRollout(t *testing.T) {
+	t.Parallel()
 	for name, conn := range map[string]*transport{
 		"fresh":            {},
 		"machine sets lag": {watchDelay: 300 * time.Millisecond, delayedResources: []string{"machinesets"}},
@@ -185,6 +187,7 @@ func TestRollout(t *testing.T) {
 // A rollout whose new Machines never become available is rolled back. The old Machines and their
 // MachineSet must stay.
 func TestRollback(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 2)
 	o := f.observe("v1.37.9")
 	startControllers(t, &transport{}, f.namespace)
@@ -192,7 +195,7 @@ func TestRollback(t *testing.T) {
 	o.startCounting(2)
 	before := f.machineSet()
 	f.patchDeployment(`{"spec":{"template":{"spec":{"version":"v1.37.9"}}}}`)
-	eventually(t, 20*time.Second, func() string {
+	eventually.NoProblem(t, "the rollout begins", func() string {
 		if machines := f.listMachines(); !slices.ContainsFunc(machines, func(m clusterv1.Machine) bool { return m.Spec.Version == "v1.37.9" }) {
 			return "no new Machine was created"
 		}
@@ -214,6 +217,7 @@ func TestRollback(t *testing.T) {
 
 // spec.rollout.after replaces all Machines once, without any other change.
 func TestRolloutAfter(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 2)
 	o := f.observe("")
 	startControllers(t, &transport{}, f.namespace)
@@ -221,7 +225,7 @@ func TestRolloutAfter(t *testing.T) {
 	o.startCounting(2)
 	before := f.machineSet()
 	f.patchDeployment(fmt.Sprintf(`{"spec":{"rollout":{"after":%q}}}`, time.Now().Add(2*time.Second).UTC().Format(time.RFC3339)))
-	eventually(t, 40*time.Second, func() string {
+	eventually.NoProblem(t, "the rollout begins", func() string {
 		if set := f.machineSet(); set.UID == "" || set.UID == before.UID {
 			return "the MachineSet was not replaced"
 		}
@@ -233,13 +237,14 @@ func TestRolloutAfter(t *testing.T) {
 
 // An outdated Machine is replaced only when a user deletes it.
 func TestOnDelete(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 2)
 	o := f.observe("")
 	startControllers(t, &transport{}, f.namespace)
 	f.finishDeletions()
 	o.startCounting(2)
 	f.patchDeployment(`{"spec":{"rollout":{"strategy":{"type":"OnDelete","rollingUpdate":null}},"template":{"spec":{"version":"v1.37.2"}}}}`)
-	eventually(t, 20*time.Second, func() string {
+	eventually.NoProblem(t, "the rollout begins", func() string {
 		sets := &clusterv1.MachineSetList{}
 		if err := f.client.List(t.Context(), sets, client.InNamespace(f.namespace)); err != nil {
 			return err.Error()
@@ -260,7 +265,7 @@ func TestOnDelete(t *testing.T) {
 		if err := f.client.Delete(t.Context(), &machines[at]); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, 20*time.Second, func() string {
+		eventually.NoProblem(t, "the Machine is replaced", func() string {
 			outdated, fresh := 0, 0
 			for _, machine := range f.listMachines() {
 				if machine.Spec.Version == "v1.37.1" {
@@ -281,13 +286,14 @@ func TestOnDelete(t *testing.T) {
 
 // Labels of the template are added to and removed from the objects of a Machine.
 func TestLabelsPropagateToMachineObjects(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 1)
 	startControllers(t, &transport{}, f.namespace)
 	f.finishDeletions()
 	f.waitForReplicas(1)
 	reach := func(want string) {
 		t.Helper()
-		eventually(t, 20*time.Second, func() string {
+		eventually.NoProblem(t, "the label is copied", func() string {
 			object := &unstructured.Unstructured{}
 			object.SetAPIVersion(providerGroup + "/v1")
 			object.SetKind("MemoryMachine")
@@ -308,6 +314,7 @@ func TestLabelsPropagateToMachineObjects(t *testing.T) {
 
 // The conditions of a health check make the MachineSet replace an unhealthy Machine.
 func TestUnhealthyMachineIsReplaced(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 2)
 	o := f.observe("")
 	startControllers(t, &transport{}, f.namespace)
@@ -321,7 +328,7 @@ func TestUnhealthyMachineIsReplaced(t *testing.T) {
 		map[string]any{"type": clusterv1.OwnerRemediatedCondition, "status": "False", "reason": clusterv1.WaitingForRemediationReason, "message": "", "lastTransitionTime": now},
 	}}
 	apply(t, f.client, intent, "status")
-	eventually(t, 20*time.Second, func() string {
+	eventually.NoProblem(t, "the Machine is replaced", func() string {
 		if machines := f.listMachines(); len(machines) != 2 || slices.ContainsFunc(machines, func(m clusterv1.Machine) bool { return m.Name == sick.Name }) {
 			return fmt.Sprintf("%d Machines exist, or %s was not replaced", len(machines), sick.Name)
 		}

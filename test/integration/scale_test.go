@@ -17,9 +17,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 func TestScaling(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 3)
 	startControllers(t, &transport{}, f.namespace)
 	f.finishDeletions()
@@ -34,44 +36,49 @@ func TestScaling(t *testing.T) {
 	f.waitForClusterClaim()
 }
 
-// The replicas change 20 times, faster than the controllers can follow, with current caches and with
-// caches that lag behind the writes of the controllers. There must never be more Machines than the
+// The replicas change 20 times, faster than the controllers can follow. There must never be more Machines than the
 // highest number of replicas, and no leftovers.
 func TestRapidScaling(t *testing.T) {
-	for name, conn := range map[string]*transport{
-		"live":    {},
-		"lagging": {watchDelay: 400 * time.Millisecond, delayedResources: []string{"machines", "machinesets", "memorymachines"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			const most = 8
-			f := newFixture(t, 1)
-			startControllers(t, conn, f.namespace)
-			f.finishDeletions()
-			_, highest := f.countMachines()
-			waits := barrierWaits(t)
-			random := rand.New(rand.NewPCG(1, 2))
-			replicas := int32(0)
-			for range 20 {
-				replicas = random.Int32N(most + 1)
-				f.scale(replicas)
-				time.Sleep(time.Duration(random.IntN(100)) * time.Millisecond)
-			}
-			f.waitForReplicas(int(replicas))
-			f.scale(most)
-			f.waitForReplicas(most)
-			if highest() > most {
-				t.Errorf("up to %d Machines existed at once, want at most %d", highest(), most)
-			}
-			if conn.watchDelay > 0 && barrierWaits(t) == waits {
-				t.Error("no reconcile waited for its cache although the caches lagged: the test proves nothing")
-			}
-		})
+	t.Parallel()
+	testRapidScaling(t, &transport{}, func() {})
+}
+
+// The caches lag behind the writes of the controllers.
+func TestRapidScalingWithLag(t *testing.T) {
+	conn := &transport{watchDelay: 400 * time.Millisecond, delayedResources: []string{"machines", "machinesets", "memorymachines"}}
+	waits := barrierWaits(t)
+	testRapidScaling(t, conn, func() {
+		eventually.True(t, "a reconcile waits for its cache, without which the test proves nothing", func() bool { return barrierWaits(t) > waits })
+		t.Parallel() // only now, because other tests would add to the metric
+	})
+}
+
+func testRapidScaling(t *testing.T, conn *transport, afterChanges func()) {
+	const most = 8
+	f := newFixture(t, 1)
+	startControllers(t, conn, f.namespace)
+	f.finishDeletions()
+	_, highest := f.countMachines()
+	random := rand.New(rand.NewPCG(1, 2))
+	replicas := int32(0)
+	for range 20 {
+		replicas = random.Int32N(most + 1)
+		f.scale(replicas)
+		time.Sleep(time.Duration(random.IntN(100)) * time.Millisecond)
+	}
+	afterChanges()
+	f.waitForReplicas(int(replicas))
+	f.scale(most)
+	f.waitForReplicas(most)
+	if highest() > most {
+		t.Errorf("up to %d Machines existed at once, want at most %d", highest(), most)
 	}
 }
 
 // Machines whose deletion is stuck are not replaced before they are gone, however many there are, and
 // every status counts them.
 func TestStuckDeletions(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 3)
 	conn := &transport{}
 	startControllers(t, conn, f.namespace)
@@ -128,6 +135,7 @@ func barrierWaits(t *testing.T) (total float64) {
 }
 
 func TestClusterDeletion(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 2)
 	startControllers(t, &transport{}, f.namespace)
 	f.finishDeletions()
@@ -137,7 +145,7 @@ func TestClusterDeletion(t *testing.T) {
 	if err := f.client.Delete(t.Context(), cluster); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, time.Minute, func() string {
+	eventually.NoProblem(t, "the Cluster is deleted", func() string {
 		remaining := f.resourceVersions()
 		delete(remaining, "MemoryMachineTemplate/workers")
 		if len(remaining) > 0 {
@@ -150,6 +158,7 @@ func TestClusterDeletion(t *testing.T) {
 // A MachineSet whose infrastructure kind is not installed must report that, and continue once the
 // provider is installed.
 func TestProviderInstalledLater(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 0)
 	const kind = "LateMachineTemplate"
 	replicas := int32(1)
@@ -185,7 +194,7 @@ func TestProviderInstalledLater(t *testing.T) {
 		}
 		return made, ""
 	}
-	eventually(t, 10*time.Second, func() string {
+	eventually.NoProblem(t, "the missing provider is reported", func() string {
 		if _, message := late(); !strings.Contains(message, kind) || !strings.Contains(message, "install the provider") {
 			return "the MachineSet has the message: " + message
 		}
@@ -197,14 +206,14 @@ func TestProviderInstalledLater(t *testing.T) {
 	for _, late := range []string{"LateMachine", kind} {
 		f.create(providerCRD(late))
 	}
-	eventually(t, 20*time.Second, func() string {
+	eventually.NoProblem(t, "the kind is served", func() string {
 		err := f.client.Create(t.Context(), f.providerObject(kind, "late", map[string]any{"template": map[string]any{"spec": map[string]any{}}}))
 		if err != nil && !apierrors.IsAlreadyExists(err) {
 			return err.Error()
 		}
 		return ""
 	})
-	eventually(t, 30*time.Second, func() string {
+	eventually.NoProblem(t, "a Machine is created", func() string {
 		if made, message := late(); made != "1" {
 			return fmt.Sprintf("%s Machines exist: %s", made, message)
 		}
@@ -215,6 +224,7 @@ func TestProviderInstalledLater(t *testing.T) {
 // A reference may contain the plural of a kind, which leads to the same CRD. The Cluster must report
 // the mistake and remain deletable.
 func TestMisspelledKind(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 0)
 	f.create(&clusterv1.Cluster{
 		ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "typo"},
@@ -224,7 +234,7 @@ func TestMisspelledKind(t *testing.T) {
 	})
 	startControllers(t, &transport{}, f.namespace)
 	key := client.ObjectKey{Namespace: f.namespace, Name: "typo"}
-	eventually(t, 10*time.Second, func() string {
+	eventually.NoProblem(t, "the wrong kind is reported", func() string {
 		cluster := &clusterv1.Cluster{}
 		if err := f.client.Get(t.Context(), key, cluster); err != nil {
 			return err.Error()
@@ -239,7 +249,7 @@ func TestMisspelledKind(t *testing.T) {
 	if err := f.client.Delete(t.Context(), &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 10*time.Second, func() string {
+	eventually.NoProblem(t, "the Cluster is deleted", func() string {
 		if err := f.client.Get(t.Context(), key, &clusterv1.Cluster{}); !apierrors.IsNotFound(err) {
 			return fmt.Sprintf("the Cluster still exists: %v", err)
 		}

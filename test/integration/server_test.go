@@ -4,16 +4,12 @@ package integration
 
 import (
 	"context"
-	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/go-logr/logr"
-	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -37,52 +33,24 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/hosts/host"
 	"github.com/slipway-project/slipway/internal/providers/hosts/hostcluster"
 	"github.com/slipway-project/slipway/internal/providers/hosts/hostmachine"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
-// binariesVariable is the environment variable for the folder with etcd and the Kubernetes binaries.
-const binariesVariable = "SLIPWAY_TEST_BINARIES"
-
-// managementCluster is shared by all tests; nil without binaries.
-var managementCluster *standalone.ManagementCluster
+var managementCluster = servers.Shared[standalone.ManagementCluster]{Start: func(t testing.TB) *standalone.ManagementCluster {
+	objects, err := installedObjects()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return servers.StartManagement(t, objects...)
+}}
 
 func TestMain(m *testing.M) {
 	log.SetLogger(logr.Discard())
-	os.Exit(runWithServer(m))
-}
-
-func runWithServer(m *testing.M) int {
-	folder := os.Getenv(binariesVariable)
-	if folder == "" {
-		return m.Run()
-	}
-	home, err := os.MkdirTemp("", "slipway-wiring-")
-	if err != nil {
-		return fail(err)
-	}
-	defer os.RemoveAll(home)
-	objects, err := installedObjects()
-	if err != nil {
-		return fail(err)
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
-	defer cancel()
-	managementCluster, err = standalone.Start(ctx, standalone.Options{Home: filepath.Join(home, "home"), BinariesDir: folder, Objects: objects, Log: logr.Discard()})
-	if err != nil {
-		return fail(err)
-	}
-	code := m.Run()
-	if err := managementCluster.Stop(context.Background()); err != nil {
-		return fail(err)
-	}
-	return code
-}
-
-func fail(err error) int {
-	fmt.Fprintln(os.Stderr, "start the management cluster of the tests:", err)
-	return 1
+	os.Exit(managementCluster.Run(m, 8))
 }
 
 func newScheme() *runtime.Scheme {
@@ -164,7 +132,7 @@ func startControllersWith(t *testing.T, conn *transport, namespace string, engin
 	if conn.resync > 0 {
 		options.SyncPeriod = &conn.resync
 	}
-	mgr, err := manager.New(conn.wrapConfig(managementCluster.ControllersConfig()), manager.Options{
+	mgr, err := manager.New(conn.wrapConfig(managementCluster.Get(t).ControllersConfig()), manager.Options{
 		Scheme: newScheme(), Logger: logr.Discard(),
 		Cache:      options,
 		Metrics:    server.Options{BindAddress: "0"},
@@ -176,7 +144,12 @@ func startControllersWith(t *testing.T, conn *transport, namespace string, engin
 	configured := engineOptions(mgr)
 	configured.Indexes = indexes.All()
 	e := engine.New(mgr, configured)
-	for _, err := range []error{engine.Add(e, cluster.Controller()), engine.Add(e, machinedeployment.Controller()), engine.Add(e, machineset.Controller())} {
+	counted := cluster.Controller()
+	counted.Plan = func(s cluster.Snapshot) plan.Plan[clusterv1.ClusterStatus] {
+		conn.plans.Add(1)
+		return cluster.Plan(s)
+	}
+	for _, err := range []error{engine.Add(e, counted), engine.Add(e, machinedeployment.Controller()), engine.Add(e, machineset.Controller())} {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -205,37 +178,11 @@ func startControllersWith(t *testing.T, conn *transport, namespace string, engin
 // adminClient returns a client with all permissions.
 func adminClient(t *testing.T) client.WithWatch {
 	t.Helper()
-	if os.Getenv(binariesVariable) == "" { // Go's test cache does not see the variables that TestMain reads
-		t.Skipf("set %s to a folder with etcd and the Kubernetes binaries", binariesVariable)
-	}
-	config := rest.CopyConfig(managementCluster.AdminConfig())
+	config := rest.CopyConfig(managementCluster.Get(t).AdminConfig())
 	config.QPS = -1
 	c, err := client.NewWithWatch(config, client.Options{Scheme: newScheme()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return c
-}
-
-func newNamespace(t *testing.T, c client.Client) string {
-	t.Helper()
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "wiring-"}}
-	if err := c.Create(t.Context(), namespace); err != nil {
-		t.Fatal(err)
-	}
-	return namespace.Name
-}
-
-// eventually polls until check returns "", and fails with its last result.
-func eventually(t *testing.T, limit time.Duration, check func() string) {
-	t.Helper()
-	for deadline := time.Now().Add(limit); ; time.Sleep(50 * time.Millisecond) {
-		problem := check()
-		if problem == "" {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %s: %s", limit, problem)
-		}
-	}
 }

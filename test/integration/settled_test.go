@@ -11,11 +11,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // A settled namespace causes no writes, neither through several resyncs nor through a restart of the
 // controllers.
 func TestNoWritesWhenSettled(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, 3)
 	conn := &transport{resync: time.Second}
 	stop := startControllers(t, conn, f.namespace)
@@ -45,7 +47,7 @@ const maxStatusDelay = 10 * time.Second
 func (f *fixture) waitUntilQuiet() map[string]string {
 	f.Helper()
 	last, since := f.resourceVersions(), time.Now()
-	eventually(f.T, time.Minute, func() string {
+	eventually.NoProblem(f, "settled", func() string {
 		now := f.resourceVersions()
 		if diff := cmp.Diff(last, now); diff != "" {
 			last, since = now, time.Now()
@@ -61,6 +63,10 @@ func (f *fixture) waitUntilQuiet() map[string]string {
 
 func (f *fixture) checkNoWrites(before map[string]string, conn *transport, duration time.Duration) {
 	f.Helper()
+	if conn.resync > 0 { // on a slow machine, the controllers may not even have started within the duration
+		planned := conn.plans.Load()
+		eventually.True(f, "the Cluster is reconciled twice", func() bool { return conn.plans.Load() >= planned+2 })
+	}
 	time.Sleep(duration) // no event signals the absence of writes
 	if diff := cmp.Diff(before, f.resourceVersions()); diff != "" {
 		f.Errorf("objects changed while settled (-before +after):\n%s", diff)

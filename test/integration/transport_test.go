@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -23,6 +24,8 @@ type transport struct {
 
 	mu     sync.Mutex
 	writes []string
+	// plans counts the plans of the Cluster controller.
+	plans atomic.Int64
 }
 
 // wrapConfig returns a configuration that uses the transport.
