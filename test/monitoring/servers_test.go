@@ -17,25 +17,17 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/programs"
 )
 
-const (
-	shipped = "../../deploy/monitoring/"
-	// timeout is for busy hosts, and longer than the rules look back.
-	timeout = 5 * time.Minute
-)
-
-func require(t *testing.T, variable, meaning string) string {
-	t.Helper()
-	if os.Getenv(variable) == "" {
-		t.Skipf("set %s to %s", variable, meaning)
-	}
-	return os.Getenv(variable)
-}
+const shipped = "../../deploy/monitoring/"
 
 func requirePrometheus(t *testing.T) {
 	t.Helper()
-	require(t, "SLIPWAY_TEST_PROMETHEUS", "1, with prometheus and promtool in PATH")
+	if os.Getenv("SLIPWAY_TEST_PROMETHEUS") == "" {
+		t.Skip("set SLIPWAY_TEST_PROMETHEUS to 1, with prometheus and promtool in PATH")
+	}
 }
 
 func check(t *testing.T, err error) {
@@ -61,9 +53,10 @@ type servers struct {
 
 func startSlipway(t *testing.T) *servers {
 	t.Helper()
-	program := require(t, "SLIPWAY_TEST_PROGRAM", "the absolute path of bin/slipway")
-	binaries := require(t, "SLIPWAY_TEST_BINARIES", "a folder with etcd and the Kubernetes programs")
+	binaries := programs.BinariesWithoutFsync(t)
 	s := &servers{T: t, folder: t.TempDir(), metrics: freeAddress(t)}
+	program, err := programs.Slipway(s.folder)
+	check(t, err)
 	s.programs = map[string]string{"slipway": program, "kubectl": filepath.Join(binaries, "kubectl")}
 	t.Cleanup(func() { s.run("slipway down") })
 	s.run("slipway up --detach --metrics-bind-address", s.metrics, "--binaries", binaries)
@@ -75,7 +68,7 @@ func freeAddress(t *testing.T) string { return fmt.Sprint("127.0.0.1:", workload
 // run splits the line at blanks, and passes further arguments unchanged.
 func (s *servers) run(line string, arguments ...string) string {
 	s.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), timeout) // also in a cleanup
+	ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit) // also in a cleanup
 	defer cancel()
 	words, home := strings.Fields(line), filepath.Join(s.folder, "home")
 	command := exec.CommandContext(ctx, s.programs[words[0]], append(words[1:], arguments...)...)
@@ -129,11 +122,6 @@ func (s *servers) get(path string, parameters url.Values, data any) error {
 func (s *servers) waitFor(state string, problem func() error) {
 	s.Helper()
 	began := time.Now()
-	for err := problem(); err != nil; err = problem() {
-		if time.Since(began) > timeout {
-			s.Fatalf("timeout: %s:\n%v", state, err)
-		}
-		time.Sleep(500 * time.Millisecond)
-	}
+	eventually.NoError(s, state, problem)
 	s.Logf("%s after %s", state, time.Since(began).Round(100*time.Millisecond))
 }

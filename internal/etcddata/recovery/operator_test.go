@@ -26,6 +26,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/providers/access"
+	"github.com/slipway-project/slipway/test/programs"
 )
 
 // folders has a folder for each machine, in which the scripts run with a real etcd's files. Its ctr and systemctl do nothing; the tests on
@@ -44,9 +45,7 @@ func must(t *testing.T, err error) {
 }
 
 func newFolders(t *testing.T) (folders, Operator) {
-	if os.Getenv("SLIPWAY_TEST_BINARIES") == "" {
-		t.Skip("needs etcd: set SLIPWAY_TEST_BINARIES")
-	}
+	programs.Binaries(t)
 	f := folders{t: t, root: t.TempDir()}
 	f.put("ctr", "#!/bin/sh\n")
 	f.put("systemctl", "#!/bin/sh\n")
@@ -88,7 +87,7 @@ func (f folders) withEtcd(machine string, use func(context.Context, *clientv3.Cl
 	url := freeURL(f.t)
 	ctx, cancel := context.WithTimeout(f.t.Context(), time.Minute)
 	defer cancel()
-	server := exec.CommandContext(ctx, filepath.Join(os.Getenv("SLIPWAY_TEST_BINARIES"), "etcd"), "--data-dir", filepath.Join(f.root, machine, "my data"),
+	server := exec.CommandContext(ctx, filepath.Join(programs.Binaries(f.t), "etcd"), "--data-dir", filepath.Join(f.root, machine, "my data"),
 		"--listen-client-urls", url, "--advertise-client-urls", url, "--listen-peer-urls", freeURL(f.t))
 	must(f.t, server.Start())
 	c, err := clientv3.New(clientv3.Config{Endpoints: []string{url}, Logger: zap.NewNop()})

@@ -26,28 +26,22 @@ import (
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/management/components/program"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/servers"
 )
 
 // server is a real API server with one Node, on which no Pod runs.
 type server struct {
 	Installer
 	cluster *standalone.ManagementCluster
-	home    string
 }
 
 func startServer(t *testing.T) server {
 	t.Helper()
-	binaries := os.Getenv("SLIPWAY_TEST_BINARIES")
-	if binaries == "" {
-		t.Skip("set SLIPWAY_TEST_BINARIES to a folder with etcd and the Kubernetes binaries")
-	}
 	log.SetLogger(logr.Discard())
 	inventory, err := deploy.InventoryCRD()
 	must(t, err)
-	s := server{home: filepath.Join(t.TempDir(), "home")}
-	s.cluster, err = standalone.Start(t.Context(), standalone.Options{Home: s.home, BinariesDir: binaries, Objects: []client.Object{inventory}, Log: logr.Discard()})
-	must(t, err)
-	t.Cleanup(func() { must(t, s.cluster.Stop(context.Background())) })
+	s := server{cluster: servers.StartManagement(t, inventory)}
 	s.Config = s.cluster.AdminConfig()
 	s.Config.QPS = -1
 	s.Client, err = client.New(s.Config, client.Options{})
@@ -67,18 +61,6 @@ func expectError(t *testing.T, err error, want string) {
 	t.Helper()
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %q", err, want)
-	}
-}
-
-// eventually polls until check returns nil.
-func eventually(t *testing.T, check func() error) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
-		if err := check(); err == nil {
-			return
-		} else if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
 	}
 }
 
@@ -103,7 +85,7 @@ func (s server) deployment(t *testing.T, name string) *appsv1.Deployment {
 // expectListed waits until the line of the only provider contains a text.
 func (s server) expectListed(t *testing.T, want string) {
 	t.Helper()
-	eventually(t, func() error {
+	eventually.NoError(t, "the list", func() error {
 		all, err := List(t.Context(), s.Client, time.Now())
 		if got := fmt.Sprint(all); err != nil || !strings.Contains(got, want) {
 			return errors.Join(err, fmt.Errorf("the providers are %s, want %q", got, want))
@@ -157,7 +139,7 @@ func (s server) checkAuthority(t *testing.T, object *unstructured.Unstructured, 
 func (s server) expectInjection(t *testing.T, wantURL string) {
 	t.Helper()
 	for _, text := range []string{laterCRD, laterWebhook} {
-		eventually(t, func() error {
+		eventually.NoError(t, "the policy injects the authority", func() error {
 			object := parseObject(t, strings.ReplaceAll(text, "shelves", "boards"))
 			return errors.Join(s.Client.Create(t.Context(), object, client.DryRunAll), s.checkAuthority(t, object, wantURL))
 		})
@@ -211,7 +193,7 @@ func (s server) testHealth(t *testing.T, _ string) {
 		d := s.deployment(t, step.available)
 		d.Status = appsv1.DeploymentStatus{ObservedGeneration: d.Generation, Replicas: 1, UpdatedReplicas: 1, ReadyReplicas: 1, AvailableReplicas: 1}
 		must(t, s.Client.Status().Update(t.Context(), d))
-		eventually(t, func() error {
+		eventually.NoError(t, "the monitor follows the Deployments", func() error {
 			if got := monitor.Problem("infrastructure-rack"); !strings.Contains(got, step.problem) || step.problem == "" && got != "" {
 				return fmt.Errorf("the problem is %q, want %q", got, step.problem)
 			}
@@ -266,9 +248,10 @@ exit 3
 func (s server) testProgram(t *testing.T, text string) {
 	path := filepath.Join(t.TempDir(), "manager")
 	must(t, os.WriteFile(path, []byte(script), 0o700))
+	home := filepath.Dir(s.cluster.KubeconfigPath())
 	s.Store = &program.Store{
 		Dir: t.TempDir(), Others: func() ([]appsv1.Deployment, error) { return nil, nil },
-		FreePort: func(wanted int, taken ...int) (int, error) { return standalone.FreePort(s.home, wanted, taken...) },
+		FreePort: func(wanted int, taken ...int) (int, error) { return standalone.FreePort(home, wanted, taken...) },
 	}
 	expectError(t, s.install(t, text, Source{}, Request{Program: path}), "has 2 Deployments")
 	text = strings.TrimPrefix(text, operator)
