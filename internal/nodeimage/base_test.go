@@ -105,8 +105,8 @@ func TestStripRemovesMirrors(t *testing.T) {
 	}
 }
 
-// TestInstallBase installs the base as the current user, with access to the engine only.
-func TestInstallBase(t *testing.T) {
+// TestInstallBaseInDocker installs the base as the current user, with access to the engine only.
+func TestInstallBaseInDocker(t *testing.T) {
 	if os.Getenv(dockerVariable) == "" {
 		t.Skipf("needs a container engine and Debian's mirrors: set %s=1", dockerVariable)
 	}

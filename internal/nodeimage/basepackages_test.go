@@ -21,8 +21,8 @@ import (
 // architectureVariable selects another architecture than the host's for the comparison with apt.
 const architectureVariable = "SLIPWAY_TEST_DEBIAN_ARCHITECTURE"
 
-// TestPackagesEqualApts compares the packages of the images with the choice of the real apt, on the real mirror.
-func TestPackagesEqualApts(t *testing.T) {
+// TestPackagesEqualAptsInDocker compares the packages of the images with the choice of the real apt, on the real mirror.
+func TestPackagesEqualAptsInDocker(t *testing.T) {
 	if _, err := exec.LookPath("apt-get"); err != nil || os.Getenv(dockerVariable) == "" {
 		t.Skipf("needs apt and Debian's mirrors: set %s=1", dockerVariable)
 	}

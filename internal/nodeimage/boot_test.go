@@ -9,7 +9,8 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // dockerVariable enables tests that build images and run containers.
@@ -68,16 +69,13 @@ func (n testNode) write(path, content string) {
 	}
 }
 
-// eventually repeats a command in the node until it succeeds.
-func (n testNode) eventually(limit time.Duration, args ...string) {
+// await repeats a command in the node until it succeeds.
+func (n testNode) await(args ...string) {
 	n.t.Helper()
-	var err error
-	for end := time.Now().Add(limit); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
-		if _, err = n.docker("", append([]string{"exec", n.name}, args...)...); err == nil {
-			return
-		}
-	}
-	n.t.Fatalf("%v did not succeed within %s: %v", args, limit, err)
+	eventually.NoError(n.t, strings.Join(args, " "), func() error {
+		_, err := n.docker("", append([]string{"exec", n.name}, args...)...)
+		return err
+	})
 }
 
 func (n testNode) kubectl(args ...string) []string {
@@ -87,8 +85,8 @@ func (n testNode) kubectl(args ...string) []string {
 // expectReady waits for the node and for DNS, which needs pods, kube-proxy and the API server.
 func (n testNode) expectReady() {
 	n.t.Helper()
-	n.eventually(2*time.Minute, n.kubectl("wait", "--for=condition=Ready", "node/"+n.name, "--timeout=1s")...)
-	n.eventually(4*time.Minute, n.kubectl("-n", "kube-system", "wait", "--for=condition=Available", "deployment/coredns", "--timeout=1s")...)
+	n.await(n.kubectl("wait", "--for=condition=Ready", "node/"+n.name, "--timeout=1s")...)
+	n.await(n.kubectl("-n", "kube-system", "wait", "--for=condition=Available", "deployment/coredns", "--timeout=1s")...)
 }
 
 // removeLater removes the container or network of the node after the test.
@@ -148,12 +146,12 @@ func startNode(t *testing.T, image string) testNode {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.eventually(2*time.Minute, "ctr", "version")
+	n.await("ctr", "version")
 	return n
 }
 
-// TestNodeBoots builds the newest node image and starts a single-node cluster with it.
-func TestNodeBoots(t *testing.T) {
+// TestNodeBootsInDocker builds the newest node image and starts a single-node cluster with it.
+func TestNodeBootsInDocker(t *testing.T) {
 	if os.Getenv(dockerVariable) == "" {
 		t.Skipf("needs a container engine: set %s=1", dockerVariable)
 	}
@@ -199,7 +197,7 @@ func TestNodeBoots(t *testing.T) {
 	if _, err := n.docker("", "restart", n.name); err != nil {
 		t.Fatal(err)
 	}
-	n.eventually(2*time.Minute, "ctr", "version")
+	n.await("ctr", "version")
 	if after := n.run("cat", "/etc/machine-id"); len(identity) != 33 || after != identity {
 		t.Errorf("machine-id changed from %q to %q in a restart", identity, after)
 	}

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/test/cputime"
 )
 
 // TestTooManyReplicas checks that spec.replicas above the maximum, stored by an earlier version, scales no MachineSet, also
@@ -55,9 +56,8 @@ func TestMachineSetWithTooManyReplicas(t *testing.T) {
 		for _, set := range s.Sets {
 			set.Spec.Replicas = new(int32(2_000_000_000))
 		}
-		start := time.Now()
-		decided := Plan(s)
-		if took := time.Since(start); took > time.Second {
+		var decided plan.Plan[clusterv1.MachineDeploymentStatus]
+		if took := cputime.Of(func() { decided = Plan(s) }); took > time.Second {
 			t.Fatalf("seed %d: the plan took %s", seed, took)
 		}
 		for _, violation := range invariants(s, decided) {

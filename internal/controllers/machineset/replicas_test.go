@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/test/cputime"
 	"github.com/slipway-project/slipway/test/plantest"
 )
 
@@ -87,12 +88,12 @@ func TestLargeSetsScaleInBatches(t *testing.T) {
 	}
 	s = withReplicas(s, 0)
 	s.Machines = healthyMachines(s, clusterv1.MaxReplicas)
-	start := time.Now()
-	down := Plan(s)
+	var down plan.Plan[clusterv1.MachineSetStatus]
+	took := cputime.Of(func() { down = Plan(s) })
 	if len(down.Actions) != maxActions || down.Outcome.Reason != clusterv1.ScalingDownReason {
 		t.Errorf("from %d to 0: %s with %d actions; want %d", clusterv1.MaxReplicas, down.Outcome, len(down.Actions), maxActions)
 	}
-	if took := time.Since(start); took > 5*time.Second {
+	if took > 5*time.Second {
 		t.Errorf("the plan for %d Machines took %s", clusterv1.MaxReplicas, took)
 	}
 }

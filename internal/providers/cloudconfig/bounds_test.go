@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/slipway-project/slipway/test/cputime"
 )
 
 // gzipZeros returns size MiB of zeros, compressed and base64-encoded.
@@ -53,9 +55,9 @@ func TestBootstrapDataLimits(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
-			began := time.Now()
-			steps, err := Parse([]byte(test.text), Metadata{LocalHostname: strings.Repeat("h", 63)})
-			took := time.Since(began)
+			var steps []Step
+			var err error
+			took := cputime.Of(func() { steps, err = Parse([]byte(test.text), Metadata{LocalHostname: strings.Repeat("h", 63)}) })
 			runtime.ReadMemStats(&after)
 			used := (after.TotalAlloc - before.TotalAlloc) >> 20
 			t.Logf("%s, %d MiB, %d steps, %.200v", took, used, len(steps), err)

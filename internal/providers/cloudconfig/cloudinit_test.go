@@ -252,7 +252,7 @@ func nodeImage() string {
 	return containers.NodeImage(nodeimage.PinnedVersions()[0])
 }
 
-func TestSameResultAsCloudInit(t *testing.T) {
+func TestSameResultAsCloudInitInDocker(t *testing.T) {
 	image := cloudInitImage(t)
 	for _, test := range comparisons(t) {
 		t.Run(test.name, func(t *testing.T) {

@@ -11,9 +11,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // Commands share their shell state with later commands of the same section only.
@@ -178,12 +179,7 @@ func TestBackgroundProcesses(t *testing.T) {
 	if err := run.Start(); err != nil {
 		t.Fatal(err)
 	}
-	for waited := 0; node.read("data") == ""; waited++ {
-		if waited > 500 {
-			t.Fatal("the run does not reach its command")
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
+	eventually.True(t, "the run reaches its command", func() bool { return node.read("data") != "" })
 	if err := run.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // These tests run bootstraps in real nodes. They need SLIPWAY_TEST_DOCKER and a node image: SLIPWAY_TEST_NODE_IMAGE
@@ -135,7 +136,7 @@ func TestBootstrapSurvivesCallerInDocker(t *testing.T) {
 	if state.Phase != cloudconfig.Succeeded || state.Sentinel {
 		t.Errorf("state is %+v", state)
 	}
-	if late := time.Since(state.Finished); late > 5*time.Second {
+	if late := time.Since(state.Finished); late > 50*time.Second { // a Wait that misses the end returns after a minute
 		t.Errorf("the end was reported after %s", late)
 	}
 	start(t, node, 0, "echo x >> /etc/count")
@@ -159,25 +160,17 @@ func TestBootstrapSurvivesCallerInDocker(t *testing.T) {
 // restart waits for the container to stop, starts it, and waits for it to boot.
 func restart(t *testing.T, client *containers.Client, machine containers.Machine) {
 	t.Helper()
-	for range 1200 {
+	eventually.True(t, "the container stops", func() bool {
 		seen, err := client.Machine(t.Context(), machine.Key)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !seen.Running() || seen.Started.After(machine.Started) {
-			break
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
+		return !seen.Running() || seen.Started.After(machine.Started)
+	})
 	if err := client.StartMachine(t.Context(), machine.Key); err != nil {
 		t.Fatal(err)
 	}
-	for range 20 {
-		if err := client.WaitForBoot(t.Context(), machine.Key); err == nil {
-			break
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
+	eventually.NoError(t, "the node boots", func() error { return client.WaitForBoot(t.Context(), machine.Key) })
 	seen, err := client.Machine(t.Context(), machine.Key)
 	if err != nil || !seen.Running() || seen.Address != machine.Address || !seen.Started.After(machine.Started) {
 		t.Fatalf("after the restart the machine is %+v, %v", seen, err)
@@ -188,12 +181,7 @@ func TestInterruptedBootstrapInDocker(t *testing.T) {
 	client, machine := newNode(t, containers.RoleWorker)
 	node := client.Node(machine.Key)
 	start(t, node, 0, "echo begun", "sleep 600")
-	for range 1200 {
-		if strings.HasPrefix(readState(t, node).Step, "runcmd[1]") {
-			break
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
+	eventually.True(t, "the second command runs", func() bool { return strings.HasPrefix(readState(t, node).Step, "runcmd[1]") })
 	if _, _, _, err := node.Exec(t.Context(), []string{"systemctl", "reboot", "--force", "--force"}, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -225,12 +213,7 @@ func TestBootstrapTimeLimitInDocker(t *testing.T) {
 	}
 	t.Log(state)
 	for _, file := range []string{"/etc/left", "/etc/shell"} {
-		for waited := 0; isAlive(t, node, file); waited++ {
-			if waited > 50 {
-				t.Fatalf("after the timeout the process in %s still runs", file)
-			}
-			time.Sleep(100 * time.Millisecond)
-		}
+		eventually.True(t, "the process in "+file+" ends", func() bool { return !isAlive(t, node, file) })
 	}
 }
 
@@ -339,17 +322,14 @@ runcmd:
 func TestKubeletRestartLoopInDocker(t *testing.T) {
 	client, machine := newNode(t, containers.RoleWorker)
 	node := client.Node(machine.Key)
-	start(t, node, time.Minute,
+	start(t, node, time.Hour,
 		"mkdir -p /var/lib/kubelet", "touch /var/lib/kubelet/config.yaml",
 		"echo KUBELET_EXTRA_ARGS=--max-pods=hunter2 > /etc/default/kubelet", "systemctl restart kubelet",
-		"until [ $(systemctl show -p NRestarts --value kubelet) -ge 2 ]; do sleep 0.1; done", "touch /etc/loops", "sleep 60")
-	for end := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
-		if _, found := readFile(t, node, "/etc/loops"); found {
-			break
-		} else if time.Now().After(end) {
-			t.Fatalf("the kubelet does not restart: %+v", readState(t, node))
-		}
-	}
+		"until [ $(systemctl show -p NRestarts --value kubelet) -ge 2 ]; do sleep 0.1; done", "touch /etc/loops", "sleep 3600")
+	eventually.True(t, "the kubelet restarts", func() bool {
+		_, found := readFile(t, node, "/etc/loops")
+		return found
+	})
 	configuredAt := func(when string) cloudconfig.State {
 		if _, stderr, code, err := node.Exec(t.Context(), []string{"touch", "--date", when, "/var/lib/kubelet/config.yaml"}, nil); err != nil || code != 0 {
 			t.Fatalf("%s, %v", stderr, err)

@@ -5,6 +5,8 @@ package cloudconfig
 import (
 	"testing"
 	"time"
+
+	"github.com/slipway-project/slipway/test/cputime"
 )
 
 // FuzzParse checks that any input is parsed or rejected quickly and within the limits.
@@ -24,9 +26,12 @@ func FuzzParse(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		began := time.Now()
-		steps, err := Parse(text, Metadata{LocalHostname: "node", InstanceID: "id", Address: "10.0.0.1"})
-		if took := time.Since(began); took > 5*time.Second {
+		var steps []Step
+		var err error
+		took := cputime.Of(func() {
+			steps, err = Parse(text, Metadata{LocalHostname: "node", InstanceID: "id", Address: "10.0.0.1"})
+		})
+		if took > 5*time.Second {
 			t.Errorf("it took %s", took)
 		}
 		if err == nil {

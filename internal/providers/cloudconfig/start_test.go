@@ -9,7 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // A truncated script does not run, and a retry succeeds.
@@ -48,15 +49,10 @@ func TestConcurrentSlowStart(t *testing.T) {
 	if err := slow.Start(); err != nil {
 		t.Fatal(err)
 	}
-	for waited := 0; ; waited++ {
-		if begun, _ := filepath.Glob(filepath.Join(node.root, scriptPath+".*")); len(begun) > 0 {
-			break
-		}
-		if waited > 500 {
-			t.Fatal("the slow start does not start writing")
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
+	eventually.True(t, "the slow start begins to write", func() bool {
+		begun, _ := filepath.Glob(filepath.Join(node.root, scriptPath+".*"))
+		return len(begun) > 0
+	})
 	node.start(Command{Origin: "runcmd[0]", Shell: "echo fast >> /data"})
 	if _, err := io.WriteString(input, script); err != nil {
 		t.Fatal(err)

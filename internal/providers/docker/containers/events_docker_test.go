@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/moby/moby/client"
+
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 func TestOrphansAndEventsInDocker(t *testing.T) {
@@ -21,8 +23,8 @@ func TestOrphansAndEventsInDocker(t *testing.T) {
 		select {
 		case event := <-stream:
 			return event
-		case <-time.After(10 * time.Second):
-			t.Fatal("no event within ten seconds")
+		case <-time.After(eventually.Limit):
+			t.Fatal("no event")
 			return Event{}
 		}
 	}
@@ -77,7 +79,7 @@ func TestImageEventInDocker(t *testing.T) {
 		if event.Action != ActionImage {
 			t.Errorf("the event is %+v", event)
 		}
-	case <-time.After(20 * time.Second):
+	case <-time.After(eventually.Limit):
 		t.Error("no event")
 	}
 }

@@ -40,7 +40,7 @@ func TestExecInDocker(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	if _, err := c.Exec(ctx, spec.Key, []string{"sleep", "5"}, nil); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := c.Exec(ctx, spec.Key, []string{"sleep", "600"}, nil); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("a command that exceeds its deadline: %v", err)
 	}
 }

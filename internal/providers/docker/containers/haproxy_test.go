@@ -63,7 +63,7 @@ func TestHAProxyConfig(t *testing.T) {
 const haproxyEnv = "SLIPWAY_TEST_HAPROXY"
 
 // Each program checks the default configurations without serving them.
-func TestHAProxyAcceptsConfig(t *testing.T) {
+func TestHAProxyAcceptsConfigInDocker(t *testing.T) {
 	var programs [][]string
 	for _, program := range filepath.SplitList(os.Getenv(haproxyEnv)) {
 		programs = append(programs, []string{program})

@@ -4,28 +4,29 @@ package containers
 
 import (
 	"crypto/tls"
-	"errors"
 	"io"
 	"log"
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // A busy API server needs longer for a TLS handshake than HAProxy waits for a connection. Its clients must stay
 // connected, unlike those of a server that does not answer at all.
 func TestHealthCheckInDocker(t *testing.T) {
+	t.Parallel()
 	c, network := setUpRealLoadBalancer(t)
-	var frozen atomic.Bool
-	port := serveWithSlowHandshakes(t, network.Gateway.String(), func() {
-		time.Sleep(800 * time.Millisecond)
-		if frozen.Load() {
+	var answered, toIgnore atomic.Int32
+	port := serveWithSlowHandshakes(t, network.Gateway.String(), func() { answered.Add(1) }, func() {
+		if toIgnore.Add(-1) >= 0 {
 			<-t.Context().Done()
 		}
+		time.Sleep(800 * time.Millisecond)
 	})
 	config, err := HAProxyConfig([]Backend{{Name: "host", Address: network.Gateway.String(), Port: port}})
 	if err != nil {
@@ -35,32 +36,37 @@ func TestHealthCheckInDocker(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var connection net.Conn
-	if err := eventually(func() bool {
-		connection, err = net.Dial("tcp", net.JoinHostPort(balancer.Address.String(), "6443"))
-		return err == nil
-	}); err != nil {
-		t.Fatalf("the load balancer does not listen: %v", err)
-	}
-	defer connection.Close()
-	closedWithin := func(limit time.Duration) bool {
-		_ = connection.SetReadDeadline(time.Now().Add(limit))
-		_, err := connection.Read(make([]byte, 1))
-		return !errors.Is(err, os.ErrDeadlineExceeded)
-	}
-	if closedWithin(5 * time.Second) {
-		t.Fatal("the load balancer closed a connection to a busy server")
-	}
-	frozen.Store(true)
-	began := time.Now()
-	if !closedWithin(15 * time.Second) {
-		t.Fatal("the load balancer keeps a connection to a frozen server")
-	}
-	t.Logf("closed %s after the server froze", time.Since(began).Round(100*time.Millisecond))
+	// If this machine stalls, a check rightly fails, and the next connection tries again. With too short a timeout, none is answered.
+	var closed *atomic.Bool
+	var before int32
+	eventually.True(t, "a connection to a busy server outlasts two checks", func() bool {
+		if closed == nil || closed.Load() {
+			closed, before = holdConnection(t, net.JoinHostPort(balancer.Address.String(), "6443")), answered.Load()
+		}
+		return answered.Load() >= before+2 && !closed.Load()
+	})
+	toIgnore.Store(3) // later checks pass again, so a load balancer with more patience would never close it
+	eventually.True(t, "three checks without an answer close the connection", closed.Load)
 }
 
-// serveWithSlowHandshakes starts an HTTPS server that calls delay in each handshake, and returns its port.
-func serveWithSlowHandshakes(t *testing.T, address string, delay func()) int {
+// holdConnection opens an idle connection, and returns whether it has failed or was closed.
+func holdConnection(t *testing.T, address string) *atomic.Bool {
+	closed := &atomic.Bool{}
+	connection, err := net.Dial("tcp", address)
+	if err != nil {
+		closed.Store(true)
+		return closed
+	}
+	t.Cleanup(func() { connection.Close() })
+	go func() {
+		_, _ = connection.Read(make([]byte, 1)) // the server sends nothing
+		closed.Store(true)
+	}()
+	return closed
+}
+
+// serveWithSlowHandshakes starts an HTTPS server that calls delay in each handshake and answer in each request, and returns its port.
+func serveWithSlowHandshakes(t *testing.T, address string, answer, delay func()) int {
 	t.Helper()
 	listener, err := net.Listen("tcp", net.JoinHostPort(address, "0"))
 	if err != nil {
@@ -68,7 +74,7 @@ func serveWithSlowHandshakes(t *testing.T, address string, delay func()) int {
 	}
 	server := &httptest.Server{
 		Listener: listener,
-		Config:   &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), ErrorLog: log.New(io.Discard, "", 0)},
+		Config:   &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) { answer() }), ErrorLog: log.New(io.Discard, "", 0)},
 		TLS: &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 			delay()
 			return nil, nil

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/moby/moby/client"
+
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 func TestLoadBalancerInDocker(t *testing.T) {
@@ -29,16 +31,22 @@ func TestLoadBalancerInDocker(t *testing.T) {
 	if !balancer.Running() || balancer.ConfigDigest != ConfigDigest(one) || balancer.Role != RoleLoadBalancer || !balancer.Address.IsValid() || balancer.Port != 6443 {
 		t.Errorf("load balancer is %+v", balancer)
 	}
-	reloads := func() int {
-		content, err := c.readFile(t.Context(), balancer.ID, "/reloads")
-		if err != nil && !isNotFound(err) {
-			t.Fatal(err)
+	awaitReloads := func(want int, why string) {
+		t.Helper()
+		var reloads int
+		eventually.True(t, "HAProxy reloads", func() bool {
+			content, err := c.readFile(t.Context(), balancer.ID, "/reloads")
+			if err != nil && !isNotFound(err) {
+				t.Fatal(err)
+			}
+			reloads = strings.Count(string(content), "reloaded")
+			return reloads >= want
+		})
+		if reloads != want {
+			t.Errorf("%d reloads, want %d: %s", reloads, want, why)
 		}
-		return strings.Count(string(content), "reloaded")
 	}
-	if err := eventually(func() bool { return reloads() == 1 }); err != nil {
-		t.Errorf("%d reloads after creation", reloads())
-	}
+	awaitReloads(1, "after the creation")
 	if again, err := c.CreateLoadBalancer(t.Context(), spec); err != nil || again.ID != balancer.ID {
 		t.Errorf("second creation: %+v, %v", again, err)
 	}
@@ -54,9 +62,7 @@ func TestLoadBalancerInDocker(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := eventually(func() bool { return reloads() == 2 }); err != nil {
-		t.Errorf("%d reloads, want 2: the same configuration must not reload", reloads())
-	}
+	awaitReloads(2, "the same configuration must not reload")
 	if err := c.DeleteLoadBalancer(t.Context(), cluster, "another"); err != nil {
 		t.Fatal(err)
 	}
@@ -95,17 +101,6 @@ func publishedAddress(t *testing.T, c *Client, id string) string {
 	}
 	t.Fatal("the load balancer's port is not published")
 	return ""
-}
-
-// eventually polls a condition for five seconds.
-func eventually(answer func() bool) error {
-	for range 100 {
-		if answer() {
-			return nil
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
-	return errors.New("not within five seconds")
 }
 
 // setUpRealLoadBalancer returns a client and its network. It skips the test if the image of HAProxy is missing.
@@ -165,7 +160,7 @@ func TestRealLoadBalancerInDocker(t *testing.T) {
 		t.Fatal(err)
 	}
 	echo := func(connection net.Conn, text string) error {
-		_ = connection.SetDeadline(time.Now().Add(2 * time.Second))
+		_ = connection.SetDeadline(time.Now().Add(eventually.Limit))
 		if _, err := io.WriteString(connection, text); err != nil {
 			return err
 		}
@@ -179,16 +174,14 @@ func TestRealLoadBalancerInDocker(t *testing.T) {
 		return nil
 	}
 	for _, address := range []string{net.JoinHostPort(balancer.Address.String(), "6443"), publishedAddress(t, c, balancer.ID)} {
-		if err := eventually(func() bool {
+		eventually.NoError(t, address+" serves", func() error {
 			connection, err := net.Dial("tcp", address)
 			if err != nil {
-				return false
+				return err
 			}
 			defer connection.Close()
-			return echo(connection, "hello") == nil
-		}); err != nil {
-			t.Fatalf("%s does not serve: %v", address, err)
-		}
+			return echo(connection, "hello")
+		})
 	}
 	address := net.JoinHostPort(balancer.Address.String(), "6443")
 	long, err := net.Dial("tcp", address)

@@ -13,6 +13,8 @@ import (
 
 	"github.com/go-logr/logr/funcr"
 	"github.com/moby/moby/client"
+
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 func TestMachineLifecycleInDocker(t *testing.T) {
@@ -42,12 +44,10 @@ func TestMachineLifecycleInDocker(t *testing.T) {
 	}
 
 	// A stopped machine keeps its exit code and address. CreateMachine does not start it, StartMachine does.
-	if err := eventually(func() bool { // its init now handles signals
+	eventually.True(t, "its init handles signals", func() bool {
 		diagnosis, err := c.Diagnose(t.Context(), spec.Key)
 		return err == nil && diagnosis.LastLine == "booted"
-	}); err != nil {
-		t.Fatalf("the machine does not boot: %v", err)
-	}
+	})
 	patience := 10
 	if _, err := c.api.ContainerStop(t.Context(), machine.ID, client.ContainerStopOptions{Timeout: &patience}); err != nil {
 		t.Fatal(err)
@@ -324,7 +324,7 @@ func TestPausedMachineInDocker(t *testing.T) {
 				if event.Action == action {
 					return
 				}
-			case <-time.After(20 * time.Second):
+			case <-time.After(eventually.Limit):
 				t.Fatalf("no event %s", action)
 			}
 		}

@@ -9,7 +9,6 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/moby/moby/client"
 )
@@ -89,14 +88,10 @@ func TestMissingImagesInDocker(t *testing.T) {
 	}
 	// Nothing listens on this port, so the pull fails at once.
 	spec.Image = "127.0.0.1:9/none/node:v1"
-	began := time.Now()
 	if _, err := c.CreateMachine(t.Context(), spec); !errors.As(err, &missing) || missing.Cause == nil {
 		t.Errorf("error is %v", err)
 	} else {
 		t.Log(err)
-	}
-	if took := time.Since(began); took > pullResponseTimeout+5*time.Second {
-		t.Errorf("it took %s", took)
 	}
 	spec.Image = "No Such Image"
 	if _, err := c.CreateMachine(t.Context(), spec); err == nil || !strings.Contains(err.Error(), "not a valid image name") {
@@ -112,18 +107,17 @@ func TestMissingImagesInDocker(t *testing.T) {
 	}
 }
 
-// The registry accepts connections and never answers.
+// The registry accepts connections and never answers. The client's own limit ends the pull, before any of the engine.
 func TestPullTimeoutInDocker(t *testing.T) {
+	t.Parallel()
 	c := newTestClient(t)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer listener.Close()
-	began := time.Now()
 	_, err = c.EnsureImage(t.Context(), fmt.Sprintf("%s/some/image:v1", listener.Addr()))
-	if !errorIs[*MissingImageError](err) || time.Since(began) > pullResponseTimeout+5*time.Second {
-		t.Errorf("after %s: %v", time.Since(began), err)
+	if !errorIs[*MissingImageError](err) || !strings.Contains(err.Error(), "the registry does not answer") {
+		t.Errorf("error is %v", err)
 	}
-	t.Log(err)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-project/slipway/internal/system/files"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // readRecordFile returns the file's content; "" if it does not exist.
@@ -200,9 +201,7 @@ func TestEngineReplacedAtSameAddress(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	stream := c.Events(ctx)
-	if err := eventually(func() bool { return c.engineUnverified.Load() }); err != nil {
-		t.Fatal("a broken event stream does not trigger verification")
-	}
+	eventually.True(t, "the engine is marked as unverified", c.engineUnverified.Load)
 	cancel()
 	for range stream { // until it closes
 	}

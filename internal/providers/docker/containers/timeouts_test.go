@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/moby/moby/client"
+
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // hangingClient returns a client of an engine that accepts every connection and answers only paths that end with a
@@ -93,9 +95,16 @@ func expectTimeouts(t *testing.T, who string, calls map[string]func(context.Cont
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var silent *TimeoutError
-			if err := call(t.Context()); !errors.As(err, &silent) || !strings.Contains(silent.Target, who) || !strings.Contains(err.Error(), "did not answer within 50ms") {
-				t.Errorf("error is %v", err)
-			}
+			eventually.NoProblem(t, who+" times out", func() string { // on a slow machine, a call before the hanging one may time out
+				err := call(t.Context())
+				if !errors.As(err, &silent) || !strings.Contains(err.Error(), "did not answer within 50ms") {
+					t.Fatalf("error is %v", err)
+				}
+				if !strings.Contains(silent.Target, who) {
+					return err.Error()
+				}
+				return ""
+			})
 			over, cancel := context.WithCancel(t.Context())
 			cancel()
 			if err := call(over); !errors.Is(err, context.Canceled) || errors.As(err, &silent) {

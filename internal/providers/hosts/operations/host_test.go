@@ -211,12 +211,3 @@ func killedAt(point int) string {
 	}
 	return preamble
 }
-
-func (h *testHost) eventually(what string, condition func() bool) {
-	h.Helper()
-	for deadline := time.Now().Add(time.Minute); !condition(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			h.Fatalf("gave up waiting until %s", what)
-		}
-	}
-}

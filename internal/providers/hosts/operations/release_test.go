@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 func TestReleaseAfterEachPartOfTheInstallation(t *testing.T) {
@@ -87,10 +88,10 @@ func TestReleasesWaitForEarlierCommands(t *testing.T) {
 	h.do(steps[:3]...)
 	h.write(h.control+"/slow-install", "")
 	go func() { results <- h.try(steps[3]) }()
-	h.eventually("the installation runs", func() bool { return contentOf(h.control+"/log") != "" })
+	eventually.True(h, "the installation runs", func() bool { return contentOf(h.control+"/log") != "" })
 	for count := 2; count <= 4; count++ {
 		go func() { results <- h.try(Clean{claimed("a")}) }()
-		h.eventually("the release waits", func() bool { return len(contentOf(h.control+"/locking")) == count })
+		eventually.True(h, "the release waits", func() bool { return len(contentOf(h.control+"/locking")) == count })
 	}
 	h.check(os.Remove(h.control + "/slow-install"))
 	h.check(errors.Join(<-results, <-results, <-results, <-results))

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/sshtest"
 )
 
@@ -79,7 +80,7 @@ func TestServerThatHangsInTheHandshake(t *testing.T) {
 	wantProblem(t, ping(t, pool.Node(target)), hostsv1.HostUnreachableReason, "does not answer")
 	_, err := pool.HostKey(t.Context(), target)
 	wantProblem(t, err, hostsv1.HostUnreachableReason, "does not answer")
-	eventually(t, "the connections are closed", func() bool { return server.Open.Load() == 0 })
+	eventually.True(t, "the connections are closed", func() bool { return server.Open.Load() == 0 })
 
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()

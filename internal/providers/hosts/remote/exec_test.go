@@ -18,6 +18,7 @@ import (
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/sshtest"
 )
 
@@ -49,15 +50,6 @@ func mustPing(t *testing.T, node Node) {
 	t.Helper()
 	if err := ping(t, node); err != nil {
 		t.Fatal(err)
-	}
-}
-
-func eventually(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !condition(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("gave up waiting until %s", what)
-		}
 	}
 }
 
@@ -166,12 +158,12 @@ func whileRunning(ctx context.Context, t *testing.T, node Node, fault func()) er
 		_, _, _, err := node.Exec(ctx, []string{"sh", "-c", `: > "$0"; exec cat`, started}, input)
 		result <- err
 	}()
-	eventually(t, "the command starts", func() bool {
+	eventually.True(t, "the command starts", func() bool {
 		_, err := os.Stat(started)
 		return err == nil || len(result) > 0
 	})
 	fault()
-	eventually(t, "the command ends", func() bool { return len(result) > 0 })
+	eventually.True(t, "the command ends", func() bool { return len(result) > 0 })
 	return <-result
 }
 

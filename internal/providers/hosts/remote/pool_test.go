@@ -9,6 +9,7 @@ import (
 	"time"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/sshtest"
 )
 
@@ -19,13 +20,13 @@ func TestServerThatFallsSilent(t *testing.T) {
 	t.Parallel()
 	server := sshtest.Start(t, sshtest.Options{})
 	node := newPool(t, watchful).Node(Target{Server: account(server)})
-	eventually(t, "a command without output outlasts the limit of silence", func() bool {
+	eventually.True(t, "a command without output outlasts the limit of silence", func() bool {
 		_, _, _, err := node.Exec(t.Context(), []string{"sleep", "0.5"}, nil)
 		return err == nil
 	})
 	wantProblem(t, whileRunning(t.Context(), t, node, server.Silence), hostsv1.HostUnreachableReason)
 	server.Drop()
-	eventually(t, "the host answers again", func() bool { return ping(t, node) == nil })
+	eventually.True(t, "the host answers again", func() bool { return ping(t, node) == nil })
 }
 
 func TestFirstCommandAfterARebootSucceeds(t *testing.T) {
@@ -73,7 +74,7 @@ func TestHostsShareTheirJumpHost(t *testing.T) {
 		if logins := server.Logins.Load(); logins != 1 {
 			t.Errorf("server %d had %d logins", i, logins)
 		}
-		eventually(t, "Close has closed the connection", func() bool { return server.Open.Load() == 0 })
+		eventually.True(t, "Close has closed the connection", func() bool { return server.Open.Load() == 0 })
 	}
 }
 
@@ -106,7 +107,7 @@ func TestClosingDoesNotWaitForTheJumpHost(t *testing.T) {
 		}()
 	}
 	_ = conn.Close()
-	eventually(t, "both calls end", func() bool { return len(ended) == 2 })
+	eventually.True(t, "both calls end", func() bool { return len(ended) == 2 })
 }
 
 func TestIdleConnectionsEnd(t *testing.T) {
@@ -117,6 +118,6 @@ func TestIdleConnectionsEnd(t *testing.T) {
 		if _, _, _, err := node.Exec(t.Context(), []string{"sleep", "0.05"}, nil); err != nil {
 			t.Fatalf("a connection in use is not idle: %v", err)
 		}
-		eventually(t, "both connections are closed", func() bool { return host.Open.Load()+jump.Open.Load() == 0 })
+		eventually.True(t, "both connections are closed", func() bool { return host.Open.Load()+jump.Open.Load() == 0 })
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/workload"
 	kubeadm "github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // fixture is a server with one cluster, the cluster's Secrets in the management cluster, and the
@@ -123,22 +124,10 @@ func (w *fixture) start(name string, step kubeadm.Step, version, token string, p
 	return w.server.StartComponents(w.cluster.Key, testMachine(name, version), parts, w.bootstrapDataFor(step, version, token), time.Now())
 }
 
-// waitFor retries until the condition holds, as connections are established in the background.
-func (w *fixture) waitFor(what string, holds func() error) {
-	w.Helper()
-	var last error
-	for deadline := time.Now().Add(3 * time.Minute); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-		if last = holds(); last == nil {
-			return
-		}
-	}
-	w.Fatalf("timeout after three minutes: %s: %v", what, last)
-}
-
 func (w *fixture) newClient() client.Client {
 	w.Helper()
 	var found client.Client
-	w.waitFor("a connection", func() (err error) {
+	eventually.NoError(w, "a connection", func() (err error) {
 		found, err = w.connections.Writer(w.Context(), w.cluster.Key)
 		return err
 	})
@@ -155,7 +144,7 @@ func (w *fixture) createToken(c client.Client) string {
 		w.Fatal(err)
 	}
 	// On a busy host the first write may take longer than the client's timeout.
-	w.waitFor("a token", func() error {
+	eventually.NoError(w, "a token", func() error {
 		err := c.Create(w.Context(), credentials.TokenSecret(token, time.Now().Add(time.Hour), "test"))
 		if apierrors.IsAlreadyExists(err) {
 			return nil
@@ -200,7 +189,7 @@ func TestClusterOverRealConnections(t *testing.T) {
 		t.Fatal(err)
 	}
 	list := &corev1.NodeList{}
-	w.waitFor("four Nodes", func() error {
+	eventually.NoError(w, "four Nodes", func() error {
 		if err := c.List(t.Context(), list); err != nil || len(list.Items) != 4 {
 			return fmt.Errorf("%d Nodes, %s", len(list.Items), fmt.Sprint(err))
 		}
@@ -254,7 +243,7 @@ func TestRestoreCluster(t *testing.T) {
 	if err := w.server.OpenCluster(t.Context(), w.cluster, machines, time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	w.waitFor("the same Node", func() error {
+	eventually.NoError(w, "the same Node", func() error {
 		after := &corev1.Node{}
 		if err := w.newClient().Get(t.Context(), client.ObjectKey{Name: "cp-b"}, after); err != nil || after.UID != before.UID {
 			return fmt.Errorf("UID %s, not %s: %s", after.UID, before.UID, fmt.Sprint(err))
@@ -275,7 +264,7 @@ func TestDryRunDeletesNothing(t *testing.T) {
 	}
 	c := w.newClient()
 	kept := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "kept"}}
-	w.waitFor("a ConfigMap", func() error {
+	eventually.NoError(w, "a ConfigMap", func() error {
 		err := c.Create(t.Context(), kept.DeepCopy())
 		if apierrors.IsAlreadyExists(err) {
 			return nil
@@ -308,7 +297,7 @@ func TestOrphanDependents(t *testing.T) {
 	c := w.newClient()
 	created := func(name string, owners ...metav1.OwnerReference) *corev1.ConfigMap {
 		object := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, OwnerReferences: owners}}
-		w.waitFor("a ConfigMap", func() error { return client.IgnoreAlreadyExists(c.Create(t.Context(), object)) })
+		eventually.NoError(w, "a ConfigMap", func() error { return client.IgnoreAlreadyExists(c.Create(t.Context(), object)) })
 		return object
 	}
 	for policy, stays := range map[metav1.DeletionPropagation]bool{metav1.DeletePropagationOrphan: true, metav1.DeletePropagationBackground: false} {
@@ -434,12 +423,12 @@ func TestCacheFollowsReopenedCluster(t *testing.T) {
 			return nil
 		}
 	}
-	w.waitFor("two Nodes", cached(2))
+	eventually.NoError(w, "two Nodes", cached(2))
 	state := w.server.Machine(w.cluster.Key, "cp-a")
 	w.server.CloseCluster(w.cluster.Key, w.cluster.UID)
 	restored := RestoredMachine{Machine: testMachine("cp-a", "v1.37.1"), Data: w.bootstrapDataFor(kubeadm.Init, "v1.37.1", ""), ReadySince: state.ReadySince}
 	if err := w.server.OpenCluster(t.Context(), w.cluster, []RestoredMachine{restored}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	w.waitFor("only the restored Node", cached(1))
+	eventually.NoError(w, "only the restored Node", cached(1))
 }
