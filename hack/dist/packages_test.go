@@ -4,7 +4,9 @@ package main
 
 import (
 	"archive/tar"
+	"bytes"
 	"compress/gzip"
+	"debug/elf"
 	"encoding/json"
 	"errors"
 	"io"
@@ -22,19 +24,11 @@ func testBuild(t *testing.T) build {
 	t.Helper()
 	t.Chdir("../..") // dist runs in the root of the checkout
 	folder := t.TempDir()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	program, err := os.ReadFile(self)
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, f := range []struct {
 		name    string
 		content []byte
 		mode    os.FileMode
-	}{{"bin/slipway", program, 0o755}, {"lib/slipway/parts.json", []byte("{}\n"), 0o644}} {
+	}{{"bin/slipway", hollowProgram(t), 0o755}, {"lib/slipway/parts.json", []byte("{}\n"), 0o644}} {
 		path := filepath.Join(folder, f.name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, f.content, f.mode)); err != nil {
 			t.Fatal(err)
@@ -42,10 +36,31 @@ func testBuild(t *testing.T) build {
 	}
 	b := build{release: release{program: "v1.2.3", packages: "1.2.3", commit: "0123456789ab", date: time.Unix(1e9, 0).UTC()}, arch: "amd64", folder: folder}
 	b.tracked = []string{"README.md", "docs/reference/kinds.md", "examples/memory.yaml"}
+	var err error
 	if b.programs, err = executables(folder); err != nil || !slices.Equal(b.programs, []string{"bin/slipway"}) {
 		t.Fatalf("programs: %q, %v", b.programs, err)
 	}
 	return b
+}
+
+// hollowProgram returns this test's binary with zeros for code and data, whose compression would take most of the time. The list of
+// its modules stays.
+func hollowProgram(t *testing.T) []byte {
+	t.Helper()
+	program, err := os.ReadFile("/proc/self/exe")
+	if err != nil {
+		t.Fatal(err)
+	}
+	parsed, err := elf.NewFile(bytes.NewReader(program))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, section := range parsed.Sections {
+		if section.Type == elf.SHT_PROGBITS && section.Name != ".go.buildinfo" {
+			clear(program[section.Offset:][:section.FileSize])
+		}
+	}
+	return program
 }
 
 func TestPackages(t *testing.T) {
