@@ -9,6 +9,7 @@ import (
 	"go/token"
 	"path"
 	"regexp"
+	"regexp/syntax"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,6 +27,7 @@ const minWords = 200
 type phrase struct {
 	pattern *regexp.Regexp
 	instead string
+	parsed  *syntax.Regexp
 }
 
 // passage is a comment, a string literal with a sentence, or a page.
@@ -47,7 +49,12 @@ func readPhrases(t *testing.T) []phrase {
 		if !ok {
 			t.Fatalf("phrases.txt: no tab and no plain wording after %q", pattern)
 		}
-		phrases = append(phrases, phrase{regexp.MustCompile("(?i)" + strings.ReplaceAll(pattern, " ", `\s+`)), instead})
+		pattern = strings.ReplaceAll(pattern, " ", `\s+`)
+		parsed, err := syntax.Parse(pattern, syntax.Perl)
+		if err != nil {
+			t.Fatal(err)
+		}
+		phrases = append(phrases, phrase{regexp.MustCompile("(?i)" + pattern), instead, parsed})
 	}
 	return phrases
 }
@@ -75,7 +82,11 @@ func TestPlainWords(t *testing.T) {
 func matches(p passage, phrases []phrase) []string {
 	var places []string
 	var taken [][]int
+	lower := strings.ToLower(p.text)
 	for _, phrase := range phrases {
+		if !mayMatch(phrase.parsed, lower) {
+			continue
+		}
 		for _, at := range phrase.pattern.FindAllStringIndex(p.text, -1) {
 			if slices.ContainsFunc(taken, func(other []int) bool { return at[0] < other[1] && other[0] < at[1] }) {
 				continue
@@ -86,6 +97,19 @@ func matches(p passage, phrases []phrase) []string {
 		}
 	}
 	return places
+}
+
+// mayMatch reports whether a text in lower case has the literals that a pattern requires. This is many times faster than the pattern.
+func mayMatch(pattern *syntax.Regexp, text string) bool {
+	switch pattern.Op {
+	case syntax.OpLiteral:
+		return strings.Contains(text, strings.ToLower(string(pattern.Rune)))
+	case syntax.OpAlternate:
+		return slices.ContainsFunc(pattern.Sub, func(choice *syntax.Regexp) bool { return mayMatch(choice, text) })
+	case syntax.OpConcat, syntax.OpCapture, syntax.OpPlus:
+		return !slices.ContainsFunc(pattern.Sub, func(part *syntax.Regexp) bool { return !mayMatch(part, text) })
+	}
+	return true
 }
 
 func passages(t *testing.T) []passage {

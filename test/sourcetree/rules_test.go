@@ -57,6 +57,10 @@ func files(t *testing.T, matches func(path string) bool) []string {
 	return found
 }
 
+func containsAny(text string, parts []string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
+}
+
 func isGo(path string) bool { return strings.HasSuffix(path, ".go") }
 
 func read(t *testing.T, path string) string {
@@ -68,14 +72,22 @@ func read(t *testing.T, path string) string {
 	return string(text)
 }
 
+// Several tests read all Go files, so each is parsed once.
+var (
+	positions   = token.NewFileSet()
+	parsedFiles = map[string]*ast.File{}
+)
+
 func parse(t *testing.T, path string) (*token.FileSet, *ast.File) {
 	t.Helper()
-	set := token.NewFileSet()
-	file, err := parser.ParseFile(set, filepath.Join(root, path), nil, parser.ParseComments)
-	if err != nil {
-		t.Fatal(err)
+	if parsedFiles[path] == nil {
+		file, err := parser.ParseFile(positions, filepath.Join(root, path), nil, parser.ParseComments|parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		parsedFiles[path] = file
 	}
-	return set, file
+	return positions, parsedFiles[path]
 }
 
 // layout returns the folders in the first column of the table under "Layout".
@@ -142,8 +154,10 @@ func TestPackageNamesAndDepth(t *testing.T) {
 	}
 }
 
+var generatedLine = regexp.MustCompile(`(?m)^// Code generated .* DO NOT EDIT\.$`)
+
 func generated(text string) bool {
-	return regexp.MustCompile(`(?m)^// Code generated .* DO NOT EDIT\.$`).MatchString(text)
+	return strings.Contains(text, "DO NOT EDIT") && generatedLine.MatchString(text) // the first search is many times faster
 }
 
 func TestLicenceLine(t *testing.T) {
@@ -307,10 +321,11 @@ func TestPlacesOfThisMachine(t *testing.T) {
 
 // TestNothingIsLeftForLater finds marks of unfinished work, which belongs in the documentation.
 func TestNothingIsLeftForLater(t *testing.T) {
-	marks := regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|X` + `XX)\b`)
+	words := []string{"TO" + "DO", "FIX" + "ME", "X" + "XX"}
+	marks := regexp.MustCompile(`\b(` + strings.Join(words, "|") + `)\b`)
 	for _, file := range files(t, func(name string) bool { return filepath.Base(name) != "go.sum" }) {
 		text := read(t, file)
-		if !utf8.ValidString(text) {
+		if !containsAny(text, words) || !utf8.ValidString(text) {
 			continue // archives may contain any three letters
 		}
 		for number, line := range slices.Collect(strings.Lines(text)) {
