@@ -21,10 +21,10 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/cli"
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/conversion"
+	"github.com/slipway-project/slipway/test/ports"
 	"github.com/slipway-project/slipway/test/servers"
 )
 
@@ -38,7 +38,7 @@ type convertingManagement struct {
 
 func startConvertingManagement(t *testing.T) *convertingManagement {
 	t.Helper()
-	m := &convertingManagement{address: fmt.Sprintf("127.0.0.1:%d", workloadtest.FreePort(t))}
+	m := &convertingManagement{address: fmt.Sprintf("127.0.0.1:%d", ports.Free(t))}
 	objects := installedObjects(t, cli.Installation{Conversion: &webhook.Endpoint{URL: "https://" + m.address}})
 	m.processes = newProcesses(t, servers.StartManagement(t, objects...))
 	m.testManagement = m.processes.inNamespace("default")
@@ -54,7 +54,7 @@ func startConvertingManagement(t *testing.T) *convertingManagement {
 
 func (m *convertingManagement) startConverter() {
 	m.Helper()
-	probes := fmt.Sprintf("127.0.0.1:%d", workloadtest.FreePort(m.T))
+	probes := fmt.Sprintf("127.0.0.1:%d", ports.Free(m.T))
 	m.converter = m.processes.startController("controllers", "--conversion-bind-address", m.address, "--conversion-url", "https://"+m.address,
 		"--health-probe-bind-address", probes)
 	m.waitUntil("the converter is ready", func() string {

@@ -96,7 +96,7 @@ const controllersVariable = "SLIPWAY_TEST_CONTROLLERS"
 func TestControllersProcess(t *testing.T) {
 	namespace, path, _ := strings.Cut(os.Getenv(controllersVariable), ":")
 	if path == "" {
-		t.Skip("only for TestClusterInMemory")
+		t.Skip("another test starts this one in a process of its own")
 	}
 	go func() { // the input also ends if the tests are killed
 		_, _ = io.Copy(io.Discard, os.Stdin)

@@ -23,7 +23,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
+	"github.com/slipway-project/slipway/test/ports"
 	"github.com/slipway-project/slipway/test/sshtest"
 )
 
@@ -60,7 +60,7 @@ func (m *management) addHosts() {
 		} {
 			m.write(filepath.Join(m.rootOf(name), path), content+"\n")
 		}
-		port := strconv.Itoa(workloadtest.FreePort(m.T))
+		port := strconv.Itoa(ports.Free(m.T))
 		m.serveHost(name, net.JoinHostPort(hostsAddress, port))
 		values = append(values, "PORT-OF-"+name, port, "KEY-OF-"+name, m.sshKey(name).Public)
 	}

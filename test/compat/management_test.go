@@ -29,8 +29,8 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/test/ports"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
@@ -89,7 +89,7 @@ func (m *management) up(flags ...string) {
 	m.Helper()
 	arguments := append([]string{"up", "--detach"}, flags...)
 	if port := m.settings().APIServerPort; port != 0 && !isFree(port) {
-		arguments = append(arguments, "--"+standalone.FlagAPIServerPort, strconv.Itoa(workloadtest.FreePort(m.T)))
+		arguments = append(arguments, "--"+standalone.FlagAPIServerPort, strconv.Itoa(ports.Free(m.T)))
 	}
 	m.Cleanup(func() {
 		if _, err := m.try("down"); err != nil {

@@ -25,7 +25,6 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 	"github.com/slipway-project/slipway/internal/etcddata/saver"
 	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
@@ -33,6 +32,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/operations/restoration"
 	"github.com/slipway-project/slipway/internal/operations/snapshotting"
+	"github.com/slipway-project/slipway/test/ports"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
@@ -153,7 +153,7 @@ func (s streaming) EtcdSnapshot(ctx context.Context, _ engine.Key, _ string, use
 
 // startEtcd starts a member with one key, which keeps its snapshot small.
 func (p *photographer) startEtcd() *clientv3.Client {
-	url := func() string { return fmt.Sprintf("http://127.0.0.1:%d", workloadtest.FreePort(p.T)) }
+	url := func() string { return fmt.Sprintf("http://127.0.0.1:%d", ports.Free(p.T)) }
 	clients := url()
 	command := exec.CommandContext(p.Context(), filepath.Join(programs.Binaries(p.T), "etcd"), "--data-dir", p.TempDir(),
 		"--listen-client-urls", clients, "--advertise-client-urls", clients, "--listen-peer-urls", url())

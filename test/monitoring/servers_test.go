@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/ports"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
@@ -63,7 +63,7 @@ func startSlipway(t *testing.T) *servers {
 	return s
 }
 
-func freeAddress(t *testing.T) string { return fmt.Sprint("127.0.0.1:", workloadtest.FreePort(t)) }
+func freeAddress(t *testing.T) string { return fmt.Sprint("127.0.0.1:", ports.Free(t)) }
 
 // run splits the line at blanks, and passes further arguments unchanged.
 func (s *servers) run(line string, arguments ...string) string {

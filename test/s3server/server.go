@@ -19,7 +19,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
+	"github.com/slipway-project/slipway/test/ports"
 )
 
 // Server has one empty bucket. Endpoint is a URL, as a policy needs it.
@@ -30,7 +30,7 @@ type Server struct {
 // Start returns when the bucket accepts objects, and stops the server with the test. It skips the test without the program weed.
 func Start(t *testing.T) Server {
 	t.Helper()
-	program, dir, port := findProgram(t), t.TempDir(), workloadtest.FreePort(t)
+	program, dir, port := findProgram(t), t.TempDir(), ports.Free(t)
 	s := Server{Endpoint: fmt.Sprintf("http://127.0.0.1:%d", port), Bucket: "snapshots", AccessKey: rand.Text(), SecretKey: rand.Text()}
 	users := fmt.Appendf(nil, `{"identities": [{"name": "test", "credentials": [{"accessKey": %q, "secretKey": %q}], "actions": ["Admin"]}]}`,
 		s.AccessKey, s.SecretKey)
@@ -41,7 +41,7 @@ func Start(t *testing.T) Server {
 		"-master.peers=none", "-master.volumeSizeLimitMB=1024", "-volume.max=100", "-volume.minFreeSpace=100MiB", "-filer.localSocket=filer.sock",
 		"-s3", "-s3.ip.bind=127.0.0.1", "-s3.config=s3.json", "-s3.localSocket=s3.sock", "-s3.port.iceberg=0", fmt.Sprint("-s3.port=", port))
 	for _, flag := range []string{"master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc", "s3.port.grpc"} {
-		port := workloadtest.FreePort(t)
+		port := ports.Free(t)
 		command.Args = append(command.Args, fmt.Sprintf("-%s=%d", flag, port))
 		if part, ok := strings.CutSuffix(flag, ".port.grpc"); ok {
 			t.Cleanup(func() { _ = os.Remove(fmt.Sprintf("/tmp/seaweedfs-%s-grpc-%d.sock", part, port)) }) // no flag moves it

@@ -26,9 +26,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/ports"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
@@ -46,8 +46,8 @@ type Bare struct {
 func StartBare(t testing.TB, etcdFlags ...string) *Bare {
 	t.Helper()
 	ctrllog.SetLogger(logr.Discard()) // without a logger, clients print a stack trace after 30 seconds
-	url := func() string { return fmt.Sprint("http://127.0.0.1:", workloadtest.FreePort(t)) }
-	s := &Bare{binaries: programs.Binaries(t), dir: t.TempDir(), etcdURL: url(), port: workloadtest.FreePort(t), processes: map[string]*exec.Cmd{}}
+	url := func() string { return fmt.Sprint("http://127.0.0.1:", ports.Free(t)) }
+	s := &Bare{binaries: programs.Binaries(t), dir: t.TempDir(), etcdURL: url(), port: ports.Free(t), processes: map[string]*exec.Cmd{}}
 	s.writeCredentials(t)
 	t.Cleanup(func() {
 		for name, process := range s.processes {

@@ -19,10 +19,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 
-	"github.com/slipway-project/slipway/internal/engine/workload/workloadtest"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/ports"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
@@ -57,7 +57,7 @@ func startEtcdMembersWith(t *testing.T, flags []string, names ...string) *etcdMe
 	m := &etcdMembers{t: t, flags: flags, ca: newEtcdCA(t), byName: map[string]*etcdMember{}, dials: map[string]int{}}
 	var initial []string
 	for _, name := range names {
-		one := &etcdMember{name: name, dir: t.TempDir(), clientPort: workloadtest.FreePort(t), peerPort: workloadtest.FreePort(t)}
+		one := &etcdMember{name: name, dir: t.TempDir(), clientPort: ports.Free(t), peerPort: ports.Free(t)}
 		m.byName[name] = one
 		m.createServingCertificate(one)
 		initial = append(initial, fmt.Sprintf("%s=http://127.0.0.1:%d", name, one.peerPort))

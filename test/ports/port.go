@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package workloadtest finds ports for the servers that tests start.
-package workloadtest
+// Package ports finds ports for the servers that tests start.
+package ports
 
 import (
 	"fmt"
@@ -11,12 +11,12 @@ import (
 	"testing"
 )
 
-// givenPorts are the results of FreePort, whose servers may not listen yet.
+// givenPorts are the results of Free, whose servers may not listen yet.
 var givenPorts sync.Map
 
-// FreePort returns a currently unused TCP port. It is below the ports that the kernel assigns, so that no connection takes it
+// Free returns a currently unused TCP port. It is below the ports that the kernel assigns, so that no connection takes it
 // before the server starts.
-func FreePort(t testing.TB) int {
+func Free(t testing.TB) int {
 	t.Helper()
 	for range 100 {
 		port := 10000 + rand.IntN(10000)
