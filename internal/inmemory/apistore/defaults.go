@@ -52,7 +52,7 @@ func setDefaults(value any, valueSchema map[string]any) {
 			}
 			current, exists := value[name]
 			if defaultValue, hasDefault := property["default"]; hasDefault && (!exists || current == nil && property["nullable"] != true) {
-				value[name] = runtime.DeepCopyJSONValue(floatsToInts(defaultValue))
+				value[name] = floatsToInts(runtime.DeepCopyJSONValue(defaultValue))
 			}
 			if value[name] != nil {
 				setDefaults(value[name], property)

@@ -3,13 +3,13 @@
 package apistore
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -107,6 +107,7 @@ const maxFieldSets = 10_000
 // fieldSetCache converts sets of owned fields between text and JSON values. Most objects of a kind have
 // the same sets. The values are shared and never changed.
 type fieldSetCache struct {
+	mu     sync.Mutex
 	values map[string]map[string]any
 	// texts are by the address of a value. values keeps the value alive, so the address stays unique.
 	texts  map[uintptr]string
@@ -118,28 +119,25 @@ func newFieldSetCache() *fieldSetCache {
 }
 
 // parse returns a shared set, which must not be changed.
-func (f *fieldSetCache) parse(text []byte) (*fieldpath.Set, error) {
-	if known, ok := f.parsed[string(text)]; ok {
+func (f *fieldSetCache) parse(text string) (*fieldpath.Set, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if known, ok := f.parsed[text]; ok {
 		return known, nil
 	}
 	set := &fieldpath.Set{}
-	if err := set.FromJSON(bytes.NewReader(text)); err != nil {
+	if err := set.FromJSON(strings.NewReader(text)); err != nil {
 		return nil, err
 	}
 	if len(f.parsed) >= maxFieldSets {
 		clear(f.parsed)
 	}
-	f.parsed[string(text)] = set
+	f.parsed[text] = set
 	return set, nil
 }
 
 // setOf returns the shared set of a JSON value.
 func (f *fieldSetCache) setOf(value map[string]any) (*fieldpath.Set, error) {
-	if text, ok := f.texts[reflect.ValueOf(value).Pointer()]; ok {
-		if known, ok := f.parsed[text]; ok {
-			return known, nil
-		}
-	}
 	text, err := f.encode(value)
 	if err != nil {
 		return nil, err
@@ -147,14 +145,20 @@ func (f *fieldSetCache) setOf(value map[string]any) (*fieldpath.Set, error) {
 	return f.parse(text)
 }
 
-func (f *fieldSetCache) encode(value map[string]any) ([]byte, error) {
-	if text, ok := f.texts[reflect.ValueOf(value).Pointer()]; ok {
-		return []byte(text), nil
+func (f *fieldSetCache) encode(value map[string]any) (string, error) {
+	f.mu.Lock()
+	text, known := f.texts[reflect.ValueOf(value).Pointer()]
+	f.mu.Unlock()
+	if known {
+		return text, nil
 	}
-	return json.Marshal(value)
+	raw, err := json.Marshal(value)
+	return string(raw), err
 }
 
 func (f *fieldSetCache) decode(text []byte) (map[string]any, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	if value, ok := f.values[string(text)]; ok {
 		return value, nil
 	}
@@ -202,7 +206,7 @@ func (f *fieldSetCache) decodeEntries(held []any) ([]metav1.ManagedFieldsEntry, 
 			if err != nil {
 				return nil, err
 			}
-			entry.FieldsV1 = metav1.NewFieldsV1(string(text))
+			entry.FieldsV1 = metav1.NewFieldsV1(text)
 		}
 		entries = append(entries, entry)
 	}
@@ -264,7 +268,7 @@ func (s *schemas) takeUnchangedEntry(existing *managedObject, stated *unstructur
 	if err != nil {
 		return nil
 	}
-	before, err := s.fieldSets.parse(existing.entries[at].FieldsV1.GetRawBytes())
+	before, err := s.fieldSets.parse(existing.entries[at].FieldsV1.GetRawString())
 	if err != nil || !before.Difference(now).Empty() {
 		return nil
 	}

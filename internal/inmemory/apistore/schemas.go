@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"sync"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -35,13 +36,14 @@ func (s *schemas) hasGeneration(kind schema.GroupKind) bool {
 	return kind.Group != "" || slices.Contains([]string{"Pod", "PodTemplate", "ReplicationController"}, kind.Kind)
 }
 
-// schemas merge objects and set their defaults by the schemas of their kinds.
+// schemas merge objects and set their defaults by the schemas of their kinds. Stores in several goroutines may share them.
 type schemas struct {
 	kinds map[schema.GroupKind]customKind
 	// ofCRDs knows only the kinds that CRDs define, and refuses their unknown fields.
-	ofCRDs        managedfields.TypeConverter
-	converter     managedfields.TypeConverter
-	fieldManagers map[managerKey]*managedfields.FieldManager
+	ofCRDs    managedfields.TypeConverter
+	converter managedfields.TypeConverter
+	// fieldManagers holds a *managedfields.FieldManager for each managerKey.
+	fieldManagers sync.Map
 	fieldSets     *fieldSetCache
 }
 
@@ -75,7 +77,7 @@ const metadataSchema = `{"type":"object","properties":{
 "managedFields":{"type":"array","items":{"type":"object","x-kubernetes-preserve-unknown-fields":true},"x-kubernetes-list-type":"atomic"}}}`
 
 func newSchemas(scheme *runtime.Scheme, crds []*apiextensionsv1.CustomResourceDefinition) (*schemas, error) {
-	s := &schemas{kinds: map[schema.GroupKind]customKind{}, fieldManagers: map[managerKey]*managedfields.FieldManager{}, fieldSets: newFieldSetCache()}
+	s := &schemas{kinds: map[schema.GroupKind]customKind{}, fieldSets: newFieldSetCache()}
 	metadata := &spec.Schema{}
 	if err := json.Unmarshal([]byte(metadataSchema), metadata); err != nil {
 		return nil, fmt.Errorf("read the schema of metadata: %w", err)
@@ -95,7 +97,6 @@ func newSchemas(scheme *runtime.Scheme, crds []*apiextensionsv1.CustomResourceDe
 	// manifests, are merged with atomic lists.
 	s.converter = &converterChain{
 		converters: []managedfields.TypeConverter{s.ofCRDs, applyconfigurations.NewTypeConverter(clientgoscheme.Scheme), managedfields.NewDeducedTypeConverter()},
-		builtIn:    map[schema.GroupVersionKind]bool{},
 	}
 	return s, nil
 }
@@ -214,8 +215,8 @@ func floatsToInts(value any) any {
 
 func (s *schemas) fieldManager(kind schema.GroupVersionKind, subresource string) (*managedfields.FieldManager, error) {
 	key := managerKey{kind, subresource}
-	if exists := s.fieldManagers[key]; exists != nil {
-		return exists, nil
+	if known, ok := s.fieldManagers.Load(key); ok {
+		return known.(*managedfields.FieldManager), nil
 	}
 	// A write to one subresource does not own the fields of another.
 	var resets map[fieldpath.APIVersion]fieldpath.Filter
@@ -232,7 +233,7 @@ func (s *schemas) fieldManager(kind schema.GroupVersionKind, subresource string)
 	if err != nil {
 		return nil, fmt.Errorf("manage the fields of %s: %w", kind.Kind, err)
 	}
-	s.fieldManagers[key] = created
+	s.fieldManagers.Store(key, created)
 	return created, nil
 }
 
@@ -298,7 +299,7 @@ func (s *schemas) apply(live, stated *unstructured.Unstructured, manager string,
 type converterChain struct {
 	converters []managedfields.TypeConverter
 	// builtIn are kinds that the first converter, which knows the CRDs, can be skipped for.
-	builtIn map[schema.GroupVersionKind]bool
+	builtIn sync.Map
 }
 
 func (c *converterChain) ObjectToTyped(object runtime.Object, options ...typed.ValidationOptions) (*typed.TypedValue, error) {
@@ -306,15 +307,16 @@ func (c *converterChain) ObjectToTyped(object runtime.Object, options ...typed.V
 		object = exists.Unstructured
 	}
 	kind, all := object.GetObjectKind().GroupVersionKind(), c.converters
-	if c.builtIn[kind] {
+	_, builtIn := c.builtIn.Load(kind)
+	if builtIn {
 		all = all[1:]
 	}
 	var last error
 	for _, converter := range all {
 		value, err := converter.ObjectToTyped(object, options...)
 		if err == nil {
-			if converter == c.converters[1] {
-				c.builtIn[kind] = true
+			if !builtIn && converter == c.converters[1] {
+				c.builtIn.Store(kind, true)
 			}
 			return value, nil
 		}

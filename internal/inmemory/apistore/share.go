@@ -17,20 +17,27 @@ import (
 )
 
 // Fork returns an independent store with the same objects. It is cheap, as stored objects are never
-// changed in place. The forks share the schemas, so they must not be used concurrently.
+// changed in place. Several goroutines may fork a store that no longer changes, and each use its fork.
 func (s *Store) Fork(now func() time.Time) *Store {
 	fork := *s
 	fork.now, fork.OnChange, fork.sharedTyped, fork.sharedMetadata, fork.tracker = now, nil, nil, nil, nil
-	fork.creations, fork.generatedUIDs, fork.sorted = maps.Clone(s.creations), maps.Clone(s.generatedUIDs), maps.Clone(s.sorted)
-	for kind := range s.sorted {
-		s.returned[kind] = true // both stores use it now
-	}
-	fork.returned = maps.Clone(s.returned)
+	fork.creations, fork.generatedUIDs = maps.Clone(s.creations), maps.Clone(s.generatedUIDs)
+	fork.sorted, fork.returned = map[schema.GroupKind][]*unstructured.Unstructured{}, map[schema.GroupKind]bool{}
 	fork.objects = make(map[schema.GroupKind]map[types.NamespacedName]*unstructured.Unstructured, len(s.objects))
 	for kind, objects := range s.objects {
 		fork.objects[kind] = maps.Clone(objects)
 	}
 	return &fork
+}
+
+// CopyObjects replaces the objects by copies, so that a reader that changes a shared object by mistake reaches no other fork.
+func (s *Store) CopyObjects() {
+	clear(s.sorted)
+	for _, objects := range s.objects {
+		for key, object := range objects {
+			objects[key] = copyForChange(object)
+		}
+	}
 }
 
 // NewWithSameSchemas returns an empty store.
