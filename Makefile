@@ -108,29 +108,16 @@ guard: ## compare the writes and allocations for one cluster with the committed 
 fuzz:
 	@cd $(DIR) && GOWORK=$$([ "$$(GOWORK=off go env GOMOD)" = $(CURDIR)/go.mod ] || echo off) $(FAST_GO) test -run '^$$' -fuzz '^$(RUN)$$' -fuzztime $(or $(TIME),1m)
 
-# SEED runs one seed and prints its log, SHRINK=1 with as few steps as violate the same invariant. SEEDS is the number of seeds,
-# FROM the first one. The provider for hosts has runs of its own: HOST_SEED is SEED for them, and HOST_SEEDS their number.
-# MOVE_SEED and MOVE_SEEDS are the same for moves between two management clusters, RESTORE_SEED and RESTORE_SEEDS for lost quorums,
-# UPDATE_SEED and UPDATE_SEEDS for updates in place.
-sim: ## run the controllers in seeded simulations with faults, in memory (SEEDS=1000, or SEED=42 for one with its log)
-	@go build -o bin/sim ./test/simulation/run
-	$(if $(SEED)$(HOST_SEED),exec bin/sim $(if $(SEED),-seed $(SEED),-hosts -seed $(HOST_SEED)) $(if $(SHRINK),-shrink))
-	$(if $(EXTENSION_SEED),exec bin/sim -extensions -seed $(EXTENSION_SEED) $(if $(SHRINK),-shrink))
-	$(if $(MOVE_SEED),exec bin/sim -moves -seed $(MOVE_SEED) $(if $(SHRINK),-shrink))
-	$(if $(RESTORE_SEED),exec bin/sim -restores -seed $(RESTORE_SEED) $(if $(SHRINK),-shrink))
-	$(if $(UPDATE_SEED),exec bin/sim -updates -seed $(UPDATE_SEED) $(if $(SHRINK),-shrink))
-	from=$(if $(filter command line,$(origin FROM)),$(FROM),1)
-	bin/sim -seeds $(or $(SEEDS),1000) -from $$from
-	bin/sim -extensions -seeds $(or $(EXTENSION_SEEDS),20) -from $$from
-	bin/sim -hosts -seeds $(or $(HOST_SEEDS),$(SEEDS),1000) -from $$from
-	bin/sim -moves -seeds $(or $(MOVE_SEEDS),$(SEEDS),1000) -from $$from
-	bin/sim -restores -seeds $(or $(RESTORE_SEEDS),$(SEEDS),1000) -from $$from
-	bin/sim -updates -seeds $(or $(UPDATE_SEEDS),$(SEEDS),1000) -from $$from
+# KIND is a row of test/simulation/kinds.go (default: all). SEEDS is a number, a range such as 501-1000, or ci (default: 1,000 and the
+# regressions). SEED runs one seed and prints its log, SHRINK=1 with as few steps as violate the same invariant.
+sim sim-mutants: SIM_FLAGS = -kind=$(KIND) -seeds=$(SEEDS) $(if $(SEED),-seed=$(SEED)) $(if $(SHRINK),-shrink)
+sim: ## run the controllers in seeded simulations with faults, in memory (KIND=moves, SEEDS=1-300, or SEED=42 for one with its log)
+	@go run ./test/simulation/run $(SIM_FLAGS)
 
-# Each mutant is tried with the first SEEDS seeds, the most promising first, and at most TRIES of them. ONLY names some mutants;
-# go run ./test/mutants -list shows all.
+# Each mutant is tried with at most TRIES seeds, the most promising first. ONLY names some mutants, or one for SEED; go run ./test/mutants -list
+# shows all. SEEDS first runs these seeds as make sim does, in the same process, so that the mutants repeat none of them.
 sim-mutants: ## run mutation tests: add known defects to the controllers, which simulations must detect
-	@go run ./test/mutants -seeds $(or $(SEEDS),1000) $(if $(TRIES),-tries $(TRIES)) $(if $(ONLY),-only $(ONLY))
+	@go run ./test/mutants $(SIM_FLAGS) -only=$(ONLY) $(if $(TRIES),-tries=$(TRIES))
 
 compare-classes: checks build ## compare generated ClusterClasses with Cluster API's core manager (SEEDS=500, or SEED=42 with its inputs)
 	@$(WITH_PROGRAMS)

@@ -5,14 +5,10 @@ package main
 import (
 	"go/parser"
 	"go/token"
-	"os"
-	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/slipway-project/slipway/test/mutants/mutant"
-	"github.com/slipway-project/slipway/test/simulation"
 )
 
 const root = "../.."
@@ -29,36 +25,6 @@ func TestMutantsApply(t *testing.T) {
 				t.Errorf("the mutated file is not valid Go: %v", err)
 			}
 		})
-	}
-}
-
-// Each mutant needs a unique name, a description, and an existing invariant, step and scenario.
-func TestMutantsAreDocumented(t *testing.T) {
-	invariants, err := os.ReadFile(root + "/test/simulation/invariants.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	names := map[string]bool{}
-	for _, m := range mutant.All() {
-		if names[m.Name] {
-			t.Errorf("two mutants have the name %q", m.Name)
-		}
-		names[m.Name] = true
-		if m.Name == "" || m.Description == "" || strings.TrimSpace(m.Old) == strings.TrimSpace(m.New) {
-			t.Errorf("mutant %q has no name or description, or changes nothing", m.Name)
-		}
-		if !strings.Contains(string(invariants), "= "+strconv.Quote(m.Invariant)) {
-			t.Errorf("mutant %s: unknown invariant %q", m.Name, m.Invariant)
-		}
-		if !slices.ContainsFunc(simulation.StepNames(), func(step string) bool { return strings.Contains(step, m.Step) }) {
-			t.Errorf("mutant %s: unknown step %q", m.Name, m.Step)
-		}
-		if m.Scenario != "" && !slices.Contains(simulation.ScenarioNames(), m.Scenario) {
-			t.Errorf("mutant %s: unknown scenario %q", m.Name, m.Scenario)
-		}
-	}
-	if len(names) < 40 {
-		t.Errorf("only %d mutants; fewer than 40 do not test the invariants well", len(names))
 	}
 }
 

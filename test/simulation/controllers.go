@@ -3,7 +3,6 @@
 package simulation
 
 import (
-	"context"
 	"fmt"
 	"reflect"
 	"slices"
@@ -21,7 +20,6 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
-	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/controllers/authorityrotation"
 	"github.com/slipway-project/slipway/internal/controllers/cluster"
 	"github.com/slipway-project/slipway/internal/controllers/clusterclass"
@@ -99,9 +97,8 @@ func hostControllers(next bool, remote operations.Reader) []simulate.Controller 
 	return []simulate.Controller{adapt(next, host.Controller(remote)), adapt(next, hostmachine.Controller(remote)), adapt(next, hostcluster.Controller())}
 }
 
-// NewShippedRunner returns a Runner for the controllers that Slipway ships, without
-// infrastructure providers.
-func NewShippedRunner(ctx context.Context) (*Runner, error) {
+// newScheme returns the Go types that the controllers read.
+func newScheme() (*runtime.Scheme, error) {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		clientgoscheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme,
@@ -111,9 +108,5 @@ func NewShippedRunner(ctx context.Context) (*Runner, error) {
 			return nil, fmt.Errorf("create scheme: %w", err)
 		}
 	}
-	crds, err := deploy.CRDs()
-	if err != nil {
-		return nil, err
-	}
-	return NewRunner(ctx, Options{Scheme: scheme, CRDs: crds, Controllers: shippedControllers, ClassControllers: classControllers})
+	return scheme, nil
 }

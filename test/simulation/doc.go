@@ -11,17 +11,16 @@
 // cache of the acting process, never against the reasoning of a plan. When the last fault is over, the
 // clusters must converge to the state that the user requested and then cause no more writes.
 //
-// The runs of Runner.ForHosts have the controllers of the provider for hosts instead (files hosts_*.go): one or two
-// management clusters share simulated hosts, and a model of the core controllers keeps their Machines.
+// Kinds is the table of the kinds of runs, and command run is their driver. Besides the main kind there are:
 //
-// The runs of Runner.ForExtensions (files extension_*.go) have a class with a runtime extension that blocks, hangs, answers
-// garbage or disappears.
-//
-// The runs of Runner.ForMoves (files move_*.go) have a second management cluster for the same instances and workload
-// cluster. Package move takes the clusters from one to the other, and other events run between its requests.
-//
-// The runs of Runner.ForRestores (files restore_*.go) add the controller etcdrestore, the data on the machines, a store of
-// snapshots, and a user who requests recoveries. Only in them does etcd lose its quorum permanently, or need defragmentation.
+//   - hosts (files hosts_*.go), with the controllers of the provider for hosts instead: one or two management clusters
+//     share simulated hosts, and a model of the core controllers keeps their Machines.
+//   - extensions (files extension_*.go), with a class whose runtime extension blocks, hangs, answers garbage or disappears.
+//   - moves (files move_*.go), with a second management cluster for the same instances and workload cluster. Package move
+//     takes the clusters from one to the other, and other events run between its requests.
+//   - restores (files restore_*.go), with the controller etcdrestore, the data on the machines, a store of snapshots, and
+//     a user who requests recoveries. Only in them does etcd lose its quorum permanently, or need defragmentation.
+//   - updates (files update_*.go), with the controller machineupdate, the unit on each node, and an updating extension.
 //
 // Package apistore is the Kubernetes API, and package etcdmodel the membership of etcd. This package holds
 // no logic of any controller.

@@ -16,13 +16,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hooks"
 )
 
-// ForExtensions returns a Runner whose seeds create, upgrade and delete a cluster of a class with a runtime extension.
-func (r *Runner) ForExtensions() *Runner {
-	copied := *r
-	copied.extensions = true
-	return &copied
-}
-
 const (
 	hangStep      = "the extension hangs"
 	garbageStep   = "the extension answers garbage"
@@ -48,8 +41,8 @@ var extensionFault = stepType{maxDuration: 5 * time.Minute, do: func(sim *simula
 
 var extensionSteps = map[string]stepType{hangStep: extensionFault, garbageStep: extensionFault, disappearStep: extensionFault, forgetStep: extensionFault}
 
-// drawExtensionScenario has faults near each action of the user.
-func drawExtensionScenario(seed uint64) (initialCluster, []Step) {
+// drawExtensionSteps has faults near each action of the user.
+func drawExtensionSteps(seed uint64) (initialCluster, []Step) {
 	random := rand.New(rand.NewPCG(seed, 0x686f6f6b))
 	own := []string{hangStep, garbageStep, disappearStep, forgetStep}
 	others := []string{
@@ -73,7 +66,8 @@ func drawExtensionScenario(seed uint64) (initialCluster, []Step) {
 	return initialCluster{controlPlanes: 1, workers: 1, createdInRun: true, ofClass: true}, steps
 }
 
-func (sim *simulation) runWithExtension(start initialCluster, steps []Step) {
+// runWithExtension creates, upgrades and deletes a cluster of a class with a runtime extension.
+func (sim *simulation) runWithExtension(_ uint64, start initialCluster, steps []Step) {
 	sim.extension = &extension{sim: sim, asked: map[hooks.Hook]time.Time{}, allowed: map[hooks.Hook]bool{}}
 	sim.extension.register()
 	sim.applyManifests(start)

@@ -77,7 +77,10 @@ func (s *site) validate(before, after *unstructured.Unstructured, subresource st
 	if s.actor.process == nil || after.GroupVersionKind().Group != hosts.HostKind.Group || s.writes%16 != 0 {
 		return nil
 	}
-	err := s.runner.hostRules.Validate(before, after, subresource)
+	compiled, err := s.runner.hostRules()
+	if err == nil {
+		err = compiled.Validate(before, after, subresource)
+	}
 	if err != nil {
 		s.reportViolation(invariantPlanRules, "%s: %v", s.actor, err)
 	}

@@ -20,14 +20,15 @@ import (
 
 const serverCount = 4
 
-// ForHosts returns a Runner whose seeds run the controllers of the provider for hosts. It must not run at the same time as r.
-func (r *Runner) ForHosts() (*Runner, error) {
-	forHosts := *r
-	var err error
-	forHosts.hostRules, err = rules.New(slices.DeleteFunc(slices.Clone(r.options.CRDs), func(crd *apiextensionsv1.CustomResourceDefinition) bool {
+// runWithHosts runs the controllers of the provider for hosts.
+func (sim *simulation) runWithHosts(seed uint64, start initialCluster, steps []Step) {
+	newDatacenter(sim, start).run(seed, steps)
+}
+
+func compileHostRules(crds []*apiextensionsv1.CustomResourceDefinition) (*rules.Rules, error) {
+	return rules.New(slices.DeleteFunc(slices.Clone(crds), func(crd *apiextensionsv1.CustomResourceDefinition) bool {
 		return crd.Spec.Group != hosts.HostKind.Group
 	}))
-	return &forHosts, err
 }
 
 // datacenter is a run with hosts, and the management clusters that all have Hosts for them.
@@ -101,13 +102,8 @@ func (d *datacenter) run(seed uint64, steps []Step) {
 		s.scheduleMachines()
 	}
 	d.converge("after the deletion of all Machines", 0)
-	for _, s := range d.sites {
-		if sim.log == nil {
-			break // as slow as a part of the run
-		}
-		if altered := s.store.FindMutated(); altered != "" {
-			sim.reportViolation(invariantCacheUnmodified, "%s was modified in a cache", altered)
-		}
+	for _, s := range d.sites[1:] { // the Runner checks the first
+		s.checkCachesUnmodified()
 	}
 }
 

@@ -111,11 +111,8 @@ func hostSteps() map[string]stepType {
 	return types
 }
 
-// drawHostScenario draws steps in bursts, because a host's work takes seconds and faults matter most in the middle of it.
-func drawHostScenario(seed uint64) (initialCluster, []Step) {
-	if name := pickScenario(seed, hostScenarios); name != "" {
-		return hostScenarios[name].start, hostScenarios[name].steps
-	}
+// drawHostSteps draws steps in bursts, because a host's work takes seconds and faults matter most in the middle of it.
+func drawHostSteps(seed uint64) (initialCluster, []Step) {
 	random := rand.New(rand.NewPCG(seed, 0x686f737473))
 	start := onHosts(1+random.IntN(2), random.IntN(2), 1+random.IntN(2))
 	names := map[string]string{}

@@ -3,61 +3,23 @@
 package simulation
 
 import (
-	"strings"
 	"testing"
 	"time"
-
-	"github.com/google/go-cmp/cmp"
 )
 
-func hostsRunner(t *testing.T) *Runner {
-	t.Helper()
-	r, err := testRunner(t).ForHosts()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return r
-}
-
-func TestHostSeeds(t *testing.T) {
-	r := hostsRunner(t)
-	// In 877, a command that arrives after a release creates the claim file again.
-	for _, seed := range []uint64{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 877} {
-		if result, err := r.Run(seed, false); err != nil || result.Violation != nil {
-			t.Errorf("run make sim HOST_SEED=%d for the log: %v\n%s", seed, err, result)
-		}
-	}
-}
-
 func TestHostScenarios(t *testing.T) {
-	r := hostsRunner(t)
+	r, kind := setUp(t, "hosts")
 	for name, scenario := range hostScenarios {
-		if result, err := r.run(1, scenario.start, scenario.steps, true); err != nil || result.Violation != nil {
-			t.Errorf("%s: %v\n%s", name, err, result)
+		if result := r.run(kind, 1, scenario, true); result.Violation != nil {
+			t.Errorf("%s:\n%s", name, result)
 		}
-	}
-}
-
-func TestHostRunsAreDeterministic(t *testing.T) {
-	r := hostsRunner(t)
-	var logs [2]string
-	for i := range logs {
-		for _, seed := range []uint64{2, 3} {
-			result, err := r.Run(seed, true)
-			if err != nil {
-				t.Fatal(err)
-			}
-			logs[i] += result.String()
-		}
-	}
-	if diff := cmp.Diff(logs[0], logs[1]); diff != "" || !strings.Contains(logs[0], "bootstrap: Succeeded") {
-		t.Errorf("two runs of one seed differ, or have no bootstrap:\n%s", diff)
 	}
 }
 
 // Each change of a field that the controllers for hosts read must trigger them.
 func TestHostReadersAreWoken(t *testing.T) {
-	r, tried := hostsRunner(t), map[string]bool{}
+	r, _ := setUp(t, "hosts")
+	tried := map[string]bool{}
 	once := func(what string) bool {
 		first := !tried[what]
 		tried[what] = true

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"strings"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -187,30 +188,37 @@ func manifestObjects(start initialCluster) []*unstructured.Unstructured {
 	return all
 }
 
-// prepare returns a simulation that starts with the given cluster.
-func (r *Runner) prepare(seed uint64, start initialCluster) (*simulation, error) {
+// prepare returns a simulation that starts with the given cluster. It has a violation if the cluster does not settle.
+func (r *Runner) prepare(seed uint64, start initialCluster) *simulation {
 	if start.createdInRun {
 		created := r.newSimulation(seed)
 		created.ofClass, created.withPool = start.ofClass, start.withPool
-		return created, nil
+		return created
 	}
-	settled, cached := r.settled[start]
-	if !cached {
-		settled = r.newSimulation(0)
-		settled.ofClass, settled.withPool = start.ofClass, start.withPool
-		settled.applyManifests(start)
-		settled.startProcess()
-		ready := settled.runUntilSettled(settled.now.Add(time.Hour))
-		if violation := settled.violation; violation != nil {
-			return nil, fmt.Errorf("%s violates an invariant without any fault: %s: %s", start, violation.Invariant, violation.Message)
-		}
-		if !ready {
-			return nil, fmt.Errorf("%s does not become ready without any fault: %s", start, strings.Join(settled.unmetGoals(), "; ")+settled.conditionMessages())
-		}
-		r.settled[start] = settled
+	settle, _ := r.settled.LoadOrStore(start, sync.OnceValue(func() *simulation { return r.settle(start) }))
+	settled := settle.(func() *simulation)()
+	sim := settled.fork(seed)
+	sim.runner = r // copies of a Runner share their settled clusters
+	sim.store.CopyObjects()
+	sim.workload.store.CopyObjects()
+	if violation := settled.violation; violation != nil {
+		sim.reportViolation(violation.Invariant, "during the creation of the cluster, without any fault: %s", violation.Message)
 	}
-	settled.runner = r // copies of a Runner share their settled clusters
-	return settled.fork(seed), nil
+	return sim
+}
+
+// settle creates a cluster without any fault.
+func (r *Runner) settle(start initialCluster) *simulation {
+	sim := r.newSimulation(0)
+	sim.ofClass, sim.withPool = start.ofClass, start.withPool
+	sim.catchPanic(func() {
+		sim.applyManifests(start)
+		sim.startProcess()
+		if !sim.runUntilSettled(sim.now.Add(time.Hour)) {
+			sim.reportViolation(invariantConvergence, "%s%s", strings.Join(sim.unmetGoals(), "; "), sim.conditionMessages())
+		}
+	})
+	return sim
 }
 
 // fork copies a simulation without its pending events. A settled simulation has none that matter.

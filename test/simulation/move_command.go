@@ -85,7 +85,7 @@ func (p *pair) execute(c command) (problems []string) {
 	sim.logf("%s: of %v, from %s to %s", name, c.selection, c.source.side, target.side)
 	from, to := &commandClient{Client: c.source.store, command: &c, side: c.source}, &commandClient{Client: target.store, command: &c, side: target}
 	report, err := run(sim.runner.ctx, move.Options{
-		Source: from, Target: to, Fence: from, TargetFence: to, Selection: c.selection, Kinds: movedKinds(sim.runner.options.CRDs), Workers: 1,
+		Source: from, Target: to, Fence: from, TargetFence: to, Selection: c.selection, Kinds: movedKinds(sim.runner.crds), Workers: 1,
 		Progress: func(line string) { sim.logf("%s: %s", name, line) },
 		Sleep:    func(_ context.Context, pause time.Duration) error { return c.wait(pause) },
 	})

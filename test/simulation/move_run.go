@@ -14,11 +14,9 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/move"
 )
 
-// ForMoves returns a Runner whose seeds move clusters between two management clusters. It must not run at the same time as r.
-func (r *Runner) ForMoves() *Runner {
-	forMoves := *r
-	forMoves.moves = true
-	return &forMoves
+// runWithMoves moves clusters between two management clusters.
+func (sim *simulation) runWithMoves(seed uint64, start initialCluster, steps []Step) {
+	newPair(sim, start).run(seed, steps)
 }
 
 // pair is a run with two management clusters, which share the instances and the workload cluster.

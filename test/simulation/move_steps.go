@@ -185,11 +185,8 @@ func (p *pair) play(step Step) {
 	stepTypes[step.Name].do(side, step)
 }
 
-// drawMoveScenario draws up to three moves. Changes and faults begin shortly before them, because a move takes seconds.
-func drawMoveScenario(seed uint64) (initialCluster, []Step) {
-	if name := pickScenario(seed, moveScenarios); name != "" {
-		return moveScenarios[name].start, moveScenarios[name].steps
-	}
+// drawMoveSteps draws up to three moves. Changes and faults begin shortly before them, because a move takes seconds.
+func drawMoveSteps(seed uint64) (initialCluster, []Step) {
 	random := rand.New(rand.NewPCG(seed, 0x6d6f7665))
 	start := []initialCluster{small, small, large, large, withPool, inFleet}[random.IntN(6)]
 	var drawn []Step

@@ -76,7 +76,7 @@ func (sim *simulation) startProcess() *process {
 	}
 	governor := newGovernor(p)
 	bench := engine.StepperOptions{
-		Scheme: sim.runner.options.Scheme, Cache: p.cache, APIReader: &apiClient{Client: sim.store, process: p}, Writer: &apiClient{Client: sim.store, process: p},
+		Scheme: sim.store.Scheme(), Cache: p.cache, APIReader: &apiClient{Client: sim.store, process: p}, Writer: &apiClient{Client: sim.store, process: p},
 		Now: p.localNow, Workloads: workloads{p}, Operators: map[string]engine.Operator{etcd.System: etcdOperator{p}}, Governor: governor, OmitText: true,
 		EventRecorder: &secretScanner{sim: sim}, Log: &secretScanner{sim: sim},
 	}
@@ -117,9 +117,9 @@ func (sim *simulation) controllers(next bool) []simulate.Controller {
 	if sim.site != nil {
 		return hostControllers(next, sim.site)
 	}
-	controllers := sim.runner.options.Controllers(next)
+	controllers := sim.runner.controllers(next)
 	if sim.ofClass { // the other runs stay as they are without these controllers
-		controllers = append(controllers, sim.runner.options.ClassControllers(next)...)
+		controllers = append(controllers, classControllers(next)...)
 	}
 	if sim.extension != nil {
 		controllers = append(controllers, adapt(next, extensionconfig.Controller()))

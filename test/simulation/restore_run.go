@@ -9,14 +9,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
-// ForRestores returns a Runner whose seeds are runs in which etcd loses its quorum, is restored, or is defragmented.
-func (r *Runner) ForRestores() *Runner {
-	copied := *r
-	copied.restores = true
-	return &copied
-}
-
-// recovery is the additional state of such a run. It is also the etcdrestore.Systems of all processes.
+// recovery is the additional state of a run in which etcd loses its quorum, is restored, or is defragmented.
+// It is also the etcdrestore.Systems of all processes.
 type recovery struct {
 	sim *simulation
 	// hosts are by provider ID. A host boots before its instance gets bootstrap data.
@@ -42,7 +36,7 @@ type recovery struct {
 const userDelay = 5 * time.Minute
 
 // runWithRestores plays the steps, after which the cluster must converge with a user who follows its conditions.
-func (sim *simulation) runWithRestores(seed uint64, steps []Step) {
+func (sim *simulation) runWithRestores(seed uint64, _ initialCluster, steps []Step) {
 	r := &recovery{sim: sim, hosts: map[string]*etcdHost{}, onStep: map[restore.Step][]func(){}}
 	sim.recovery = r
 	r.takeSnapshot()

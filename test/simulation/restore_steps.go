@@ -129,7 +129,7 @@ func (r *recovery) destroyWhenItExists(machine string) {
 	}
 }
 
-// The steps that drawRestoreScenario chooses from. A repeated entry is more frequent.
+// The steps that drawRestoreSteps chooses from. A repeated entry is more frequent.
 var (
 	changesBeforeLoss = []string{
 		snapshotStep, snapshotStep, damageStep, fragmentStep, "the user scales the workers", "the user scales the control plane",
@@ -147,11 +147,8 @@ var (
 	}
 )
 
-// drawRestoreScenario returns changes, a loss that may interrupt them, the start of a recovery, and faults around it.
-func drawRestoreScenario(seed uint64) (initialCluster, []Step) {
-	if name := pickScenario(seed, restoreScenarios); name != "" {
-		return restoreScenarios[name].start, restoreScenarios[name].steps
-	}
+// drawRestoreSteps returns changes, a loss that may interrupt them, the start of a recovery, and faults around it.
+func drawRestoreSteps(seed uint64) (initialCluster, []Step) {
 	random := rand.New(rand.NewPCG(seed, 0x65746364))
 	var steps []Step
 	draw := func(count, fromSecond, seconds int, names ...string) {

@@ -10,6 +10,7 @@ import (
 
 // Result describes one simulation run.
 type Result struct {
+	Kind *Kind
 	Seed uint64
 	// InitialCluster describes the cluster at the start; Steps are the user actions and faults of the
 	// run.
@@ -23,6 +24,11 @@ type Result struct {
 	Duration time.Duration
 	// Log is empty unless it was requested.
 	Log string
+}
+
+// Violates reports whether the run has ended with a violation of this invariant.
+func (r Result) Violates(invariant string) bool {
+	return r.Violation != nil && r.Violation.Invariant == invariant
 }
 
 func (r Result) String() string {

@@ -13,12 +13,12 @@ var rotationSeeds = flag.Uint64("rotation-seeds", 0, "number of seeds to whose s
 
 // A rotation takes as long as several other runs, so random steps do not include it, and only one scenario does.
 func TestRotation(t *testing.T) {
-	r := testRunner(t)
+	r, kind := setUp(t, "main")
 	check := func(name string, seed uint64, start initialCluster, steps ...Step) {
 		t.Run(name, func(t *testing.T) {
-			result, err := r.run(seed, start, append([]Step{at(5, "the user rotates the authorities", 0, 0)}, steps...), false)
-			if err != nil || result.Violation != nil {
-				t.Errorf("error %v, violation %+v, steps %v", err, result.Violation, steps)
+			rotating := scenario{start: start, steps: append([]Step{at(5, "the user rotates the authorities", 0, 0)}, steps...)}
+			if result := r.run(kind, seed, rotating, false); result.Violation != nil {
+				t.Error(result)
 			}
 		})
 	}
@@ -29,7 +29,7 @@ func TestRotation(t *testing.T) {
 	check("crashes", 1, small, crashes...)
 	check("class", 1, ofClass, at(60, "the user upgrades the topology", 0, 0), at(200, "the user pauses the Cluster", time.Minute, 0))
 	for seed := range *rotationSeeds {
-		start, steps := drawScenario(seed + 1)
-		check(fmt.Sprint("seed ", seed+1), seed+1, start, steps...)
+		drawn := kind.draw(seed + 1)
+		check(fmt.Sprint("seed ", seed+1), seed+1, drawn.start, drawn.steps...)
 	}
 }

@@ -3,7 +3,9 @@
 package simulation
 
 import (
+	"errors"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -17,94 +19,94 @@ import (
 )
 
 // sharedRunner is used by all tests, because its settled clusters are expensive to create.
-var sharedRunner *Runner
+var sharedRunner = sync.OnceValues(NewRunner)
 
-func testRunner(t *testing.T) *Runner {
+// setUp lets a test run beside the others, and returns the Runner and a kind of runs.
+func setUp(t *testing.T, name string) (*Runner, *Kind) {
 	t.Helper()
-	if sharedRunner == nil {
-		runner, err := NewShippedRunner(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		sharedRunner = runner
+	t.Parallel()
+	r, errRunner := sharedRunner()
+	kind, errKind := KindNamed(name)
+	if err := errors.Join(errRunner, errKind); err != nil {
+		t.Fatal(err)
 	}
-	sharedRunner.ctx = t.Context()
-	return sharedRunner
+	return r, kind
 }
 
-// seedCount is the number of seeds in each go test; .ci/run runs 300, and make sim a thousand.
-const seedCount = 8
-
-func TestSeeds(t *testing.T) {
-	r := testRunner(t)
-	seeds := []uint64{
-		65,   // an invariant blamed a leader for reverting writes of another one
-		437,  // a former leader kept writing about deleted Machines
-		438,  // a KubeadmConfig that waited for its Machine missed the return of its Secret
-		463,  // two leaders replaced one Machine, because the next name was recorded before both saw the new Machine
-		624,  // a KubeadmConfig whose host had read its data depended on the owner of the Secret
-		719,  // a KubeadmConfig that waited for a connection missed a change of the authority
-		777,  // a Node that could not be read once was never read again
-		1476, // a delayed request deleted a MachineSet that was in use again
-		2694, // a deleted Machine whose cloud never responded left its Node
-		3107, // new Machines without a host counted as possibly available
-		3513, // a new Machine was created before the surplus ones were gone
-		5253, // a control plane of one got a third Machine while a failed one still existed
-		6527, // two members joined at once, because the timeout of one started long before its turn
-	}
-	for seed := uint64(1); seed <= seedCount; seed++ {
-		seeds = append(seeds, seed)
-	}
-	for _, seed := range seeds {
-		result, err := r.Run(seed, false)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if result.Violation != nil {
-			t.Errorf("run make sim SEED=%d for the log:\n%s", seed, result)
-		}
-	}
-}
-
-// The same seed must give the same log, also after other runs.
+// The same seed must give the same log, also after and beside other runs. The seeds are above the ones of make sim.
 func TestRunsAreDeterministic(t *testing.T) {
-	r := testRunner(t)
+	// A log with this line shows that the run did the work of its kind.
+	lines := map[string]string{
+		"hosts": "bootstrap: Succeeded", "extensions": "allows AfterClusterUpgrade", "moves": "B is responsible now", "restores": "at step Done",
+		"updates": "at step Done",
+	}
+	seeds := map[string][]uint64{"main": {1003, 1004}, "hosts": {1002, 1003}, "moves": {1001, 1002}}
+	t.Parallel()
+	for _, kind := range Kinds {
+		t.Run(kind.Name, func(t *testing.T) {
+			r, _ := setUp(t, kind.Name)
+			if len(seeds[kind.Name]) == 0 {
+				checkDeterministic(t, r, kind, lines[kind.Name], 1003)
+			} else {
+				checkDeterministic(t, r, kind, lines[kind.Name], seeds[kind.Name]...)
+			}
+		})
+	}
+}
+
+func checkDeterministic(t *testing.T, r *Runner, kind *Kind, line string, seeds ...uint64) {
+	t.Helper()
 	var logs [2]string
 	for i := range logs {
-		for _, seed := range []uint64{3, 4} {
-			result, err := r.Run(seed, true)
-			if err != nil {
-				t.Fatal(err)
+		for _, seed := range seeds {
+			result := r.Run(kind, seed, true)
+			if result.Violation != nil {
+				t.Fatal(result)
 			}
 			logs[i] += result.String()
 		}
 	}
-	if diff := cmp.Diff(logs[0], logs[1]); diff != "" {
-		t.Errorf("two runs of one seed differ:\n%s", diff)
+	if logs[0] != logs[1] {
+		t.Errorf("two runs of one seed differ:\n%s", cmp.Diff(logs[0], logs[1]))
 	}
-	if !strings.Contains(logs[0], "p1: starts") {
-		t.Errorf("the log is missing:\n%s", logs[0])
+	if !strings.Contains(logs[0], "p1: starts") || !strings.Contains(logs[0], line) {
+		t.Errorf("the log lacks the start of a process, or %q:\n%s", line, logs[0])
 	}
 }
 
 // Scenarios that broke clusters before must pass.
 func TestScenarios(t *testing.T) {
+	t.Parallel()
 	for name, scenario := range scenarios {
 		t.Run(name, func(t *testing.T) {
+			r, kind := setUp(t, "main")
 			for _, d := range scenario.steps {
 				if _, exists := stepTypes[d.Name]; !exists {
 					t.Fatalf("unknown step %q", d.Name)
 				}
 			}
-			result, err := testRunner(t).run(1, scenario.start, scenario.steps, false)
-			if err != nil {
-				t.Fatal(err)
+			seeds := []uint64{1}
+			// Only scenarios have classes, so they get more orders of events. Fleets take longer, and make sim has them.
+			if scenario.start.ofClass && !scenario.start.inFleet {
+				seeds = append(seeds, 0, 2)
 			}
-			if result.Violation != nil {
-				failed, _ := testRunner(t).run(1, scenario.start, scenario.steps, true)
-				t.Error(failed)
+			for _, seed := range seeds {
+				if r.run(kind, seed, scenario, false).Violation != nil {
+					t.Error(r.run(kind, seed, scenario, true))
+				}
 			}
 		})
+	}
+}
+
+// Controllers that cannot create a cluster fail each run that starts with it.
+func TestClusterThatDoesNotSettle(t *testing.T) {
+	shipped, kind := setUp(t, "main")
+	r := *shipped
+	r.settled, r.controllers = &sync.Map{}, func(bool) []simulate.Controller { return nil }
+	result := r.run(kind, 1, scenario{start: small}, false)
+	if !result.Violates(invariantConvergence) || !strings.Contains(result.Violation.Message, "without any fault") {
+		t.Error(result)
 	}
 }
 
@@ -131,27 +133,17 @@ func TestDefectIsFound(t *testing.T) {
 		controllers[3] = adapt(next, c)
 		return controllers
 	}
-	r := testRunner(t)
-	correct := r.options.Controllers
-	defer func() { r.options.Controllers = correct }()
-	start := initialCluster{controlPlanes: 1, workers: 2}
-	if _, err := r.prepare(1, start); err != nil { // with correct controllers
-		t.Fatal(err)
-	}
-	r.options.Controllers = defective
-	found, err := r.run(1, start, []Step{
-		{At: time.Second, Name: "the clock jumps"}, {At: 5 * time.Second, Name: "the user scales the workers", Choice: 3}, {At: time.Minute, Name: "the cloud is slow", Duration: time.Second},
-	}, false)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if found.Violation == nil || found.Violation.Invariant != invariantMaxMachines {
+	shipped, kind := setUp(t, "main")
+	shipped.prepare(1, small) // with correct controllers
+	r := *shipped
+	r.controllers = defective
+	found := r.run(kind, 1, scenario{start: small, steps: []Step{
+		at(1, "the clock jumps", 0, 0), at(5, "the user scales the workers", 0, 3), at(60, "the cloud is slow", time.Second, 0),
+	}}, false)
+	if !found.Violates(invariantMaxMachines) {
 		t.Fatalf("a MachineSet controller that creates Machines twice is not detected:\n%s", found)
 	}
-	shrunk, err := r.shrink(found, start)
-	if err != nil {
-		t.Fatal(err)
-	}
+	shrunk := r.shrink(found, small)
 	if len(shrunk.Steps) != 1 || !strings.Contains(shrunk.Log, "INVARIANT VIOLATED") {
 		t.Errorf("want one step:\n%s", shrunk)
 	}

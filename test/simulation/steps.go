@@ -67,48 +67,11 @@ func pickName[T any](seed, turn uint64, entries map[string]T, draw func(T) (draw
 // StepNames returns the names of all user actions and faults, sorted.
 func StepNames() []string { return slices.Sorted(maps.Keys(stepTypes)) }
 
-// ScenarioNames returns the names of all scenarios.
-func ScenarioNames() []string {
-	return slices.Concat(slices.Sorted(maps.Keys(scenarios)), slices.Sorted(maps.Keys(hostScenarios)), slices.Sorted(maps.Keys(moveScenarios)),
-		slices.Sorted(maps.Keys(restoreScenarios)), slices.Sorted(maps.Keys(updateScenarios)))
-}
-
-// ScenarioOfSeed returns the name of the scenario that a seed runs: every fourth seed has one. It is
-// empty for seeds with random steps.
-func (r *Runner) ScenarioOfSeed(seed uint64) string {
-	if r.extensions {
-		return ""
-	}
-	if r.hostRules != nil {
-		return pickScenario(seed, hostScenarios)
-	}
-	if r.moves {
-		return pickScenario(seed, moveScenarios)
-	}
-	if r.updates {
-		return pickScenario(seed, updateScenarios)
-	}
-	if r.restores {
-		return pickScenario(seed, restoreScenarios)
-	}
-	return pickScenario(seed, scenarios)
-}
-
-func pickScenario(seed uint64, scenarios map[string]scenario) string {
-	if seed%4 != 0 {
-		return ""
-	}
-	return pickName(seed, 0, scenarios, func(s scenario) (uint64, int) { return s.drawSeed, 1 })
-}
-
 // stepPeriod is the time in which random steps begin.
 const stepPeriod = 12 * time.Minute
 
-// drawScenario returns the initial cluster and the steps of a seed.
-func drawScenario(seed uint64) (initialCluster, []Step) {
-	if name := pickScenario(seed, scenarios); name != "" {
-		return scenarios[name].start, scenarios[name].steps
-	}
+// drawMainSteps returns the initial cluster and the steps of a seed.
+func drawMainSteps(seed uint64) (initialCluster, []Step) {
 	random := rand.New(rand.NewPCG(seed, 0x776179))
 	start := initialCluster{controlPlanes: 3, workers: 2}
 	switch random.IntN(10) {
@@ -138,12 +101,6 @@ func drawScenario(seed uint64) (initialCluster, []Step) {
 	}
 	slices.SortFunc(drawn, func(a, b Step) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Name, b.Name)) })
 	return start, drawn
-}
-
-// StepsOfSeed returns the steps of a seed without running it.
-func (r *Runner) StepsOfSeed(seed uint64) []Step {
-	_, steps := r.draw(seed)
-	return steps
 }
 
 // scheduleSteps schedules all steps and returns the time at which the last one is over.

@@ -16,14 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
-// ForUpdates returns a Runner whose seeds are runs in which Machines are updated in place.
-func (r *Runner) ForUpdates() *Runner {
-	copied := *r
-	copied.updates = true
-	return &copied
-}
-
-// updates is the additional state of such a run. It is also the machineupdate.Nodes of all processes.
+// updates is the additional state of a run with updates in place. It is also the machineupdate.Nodes of all processes.
 type updates struct {
 	sim       *simulation
 	nodes     map[*instance]*updatedNode
@@ -68,7 +61,7 @@ func groupOf(machine metav1.Object) *group {
 }
 
 // runWithUpdates plays the steps, after which the cluster must converge with a user who follows its conditions.
-func (sim *simulation) runWithUpdates(seed uint64, steps []Step) {
+func (sim *simulation) runWithUpdates(seed uint64, _ initialCluster, steps []Step) {
 	u := &updates{
 		sim: sim, nodes: map[*instance]*updatedNode{}, cordoned: map[string]bool{}, onStep: map[inplace.Step][]func(*updatedNode){},
 		wanted: map[*group]settings{controlPlaneGroup: {version: oldVersion}, workerGroup: {version: oldVersion}}, expiries: map[string]time.Time{},

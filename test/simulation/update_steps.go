@@ -212,7 +212,7 @@ func (u *updates) loseStatuses() {
 	}
 }
 
-// The steps that drawUpdateScenario chooses from. A repeated entry is more frequent.
+// The steps that drawUpdateSteps chooses from. A repeated entry is more frequent.
 var (
 	changesInPlace = []string{patchStep, minorStep, minorStep, minorStep, flagStep, fileStep, wrongFlagStep, fatalFlagStep}
 
@@ -233,11 +233,8 @@ var (
 	}
 )
 
-// drawUpdateScenario returns a strategy, a change, and actions and faults around its rollout.
-func drawUpdateScenario(seed uint64) (initialCluster, []Step) {
-	if name := pickScenario(seed, updateScenarios); name != "" {
-		return updateScenarios[name].start, updateScenarios[name].steps
-	}
+// drawUpdateSteps returns a strategy, a change, and actions and faults around its rollout.
+func drawUpdateSteps(seed uint64) (initialCluster, []Step) {
 	random := rand.New(rand.NewPCG(seed, 0x757064617465))
 	steps := []Step{at(0, []string{onlyStep, ifPossibleStep}[random.IntN(2)], 0, inBoth)}
 	draw := func(count, fromSecond, seconds int, names ...string) {

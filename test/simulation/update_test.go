@@ -3,7 +3,6 @@
 package simulation
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -36,41 +35,25 @@ func TestUpdateScenarios(t *testing.T) {
 		"a change that needs new Machines":                 {"is InPlaceIfPossible", newMachine},
 		"an unreliable extension updates":                  {"at step Done: preKubeadmCommands", ""},
 	}
-	r := testRunner(t).ForUpdates()
+	r, kind := setUp(t, "updates")
 	for name, scenario := range updateScenarios {
 		want := expected[name]
-		result, err := r.run(1, scenario.start, scenario.steps, true)
+		result := r.run(kind, 1, scenario, true)
 		wrongRemedy := slices.ContainsFunc([]string{newMachine, retry, "by hand"}, func(remedy string) bool {
 			return strings.Contains(result.Log, remedy) != (remedy == want.remedy)
 		})
 		wrongRemedy = wrongRemedy || want.remedy == "" && strings.Contains(result.Log, "took more than")
 		wrongRemedy = wrongRemedy || want.remedy == "" && strings.Contains(result.Log, "at step Failed") != strings.Contains(want.line, "at step Failed")
-		if err != nil || result.Violation != nil || want.line == "" || !strings.Contains(result.Log, want.line) || wrongRemedy {
-			t.Errorf("%s: want %+v: %v\n%s", name, want, err, result)
+		if result.Violation != nil || want.line == "" || !strings.Contains(result.Log, want.line) || wrongRemedy {
+			t.Errorf("%s: want %+v:\n%s", name, want, result)
 		}
 	}
 }
 
-func TestUpdateSeeds(t *testing.T) {
-	for _, seed := range []uint64{
-		13,  // an update began while its rollout ended
-		27,  // a process with a stale cache lifted the cordon after the drain
-		181, // the simulated disruption budget ignored a change while the API was down
-		231, // a worker that an extension had failed to update was replaced, and still ran
-		391, // a replacement deleted a Machine whose conditions still showed its canceled update
-		867, // a worker without a status was deleted without a drain while the cluster was unreachable
-	} {
-		if result, err := testRunner(t).ForUpdates().Run(seed, false); err != nil || result.Violation != nil {
-			t.Errorf("%v\n%s", err, result)
-		}
-	}
-}
-
-func TestUpdateRunsAreDeterministic(t *testing.T) {
-	r, scenario := testRunner(t).ForUpdates(), updateScenarios["an unreliable extension updates"]
-	first, errFirst := r.run(3, scenario.start, scenario.steps, true)
-	second, errSecond := r.run(3, scenario.start, scenario.steps, true)
-	if err := errors.Join(errFirst, errSecond); err != nil || first.String() != second.String() {
-		t.Errorf("two runs of one seed differ: %v\n%s\n%s", err, first, second)
+func TestUpdatesByExtensionAreDeterministic(t *testing.T) {
+	r, kind := setUp(t, "updates")
+	scenario := updateScenarios["an unreliable extension updates"]
+	if first, second := r.run(kind, 3, scenario, true), r.run(kind, 3, scenario, true); first.String() != second.String() {
+		t.Errorf("two runs of one seed differ:\n%s\n%s", first, second)
 	}
 }

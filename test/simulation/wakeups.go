@@ -96,7 +96,7 @@ func (sim *simulation) newWakeupChecker(selected func(what string) bool) (*wakeu
 		}
 	}
 	options := engine.StepperOptions{
-		Scheme: sim.runner.options.Scheme, Cache: c.cacheReads, APIReader: c.apiReads, Now: p.localNow,
+		Scheme: sim.store.Scheme(), Cache: c.cacheReads, APIReader: c.apiReads, Now: p.localNow,
 		Workloads: recordingWorkloads{workloads{p}, c.workloadReads}, OmitText: true,
 	}
 	for _, controller := range sim.controllers(false) {
@@ -307,7 +307,7 @@ func (c *wakeupChecker) requeues(change planChange, object *unstructured.Unstruc
 
 func (c *wakeupChecker) schemaOf(object *unstructured.Unstructured) *apiextensionsv1.JSONSchemaProps {
 	kind := object.GroupVersionKind()
-	for _, crd := range c.sim.runner.options.CRDs {
+	for _, crd := range c.sim.runner.crds {
 		if crd.Spec.Group != kind.Group || crd.Spec.Names.Kind != kind.Kind {
 			continue
 		}

@@ -17,7 +17,7 @@ import (
 // Objects that were deleted with the policy Orphan and applied again adopt all their former dependents
 // and replace no machine, whether the process runs in the meantime or not.
 func TestOrphanedObjectsAreAdopted(t *testing.T) {
-	r := testRunner(t)
+	r, _ := setUp(t, "main")
 	kinds := []schema.GroupVersionKind{machineKind, infraMachineKind, kubeadmConfigKind, clusterv1.GroupVersion.WithKind(clusterv1.MachineSetKind), infraClusterKind}
 	for _, what := range []string{
 		"the user deletes the Cluster with --cascade=orphan and applies it again",
@@ -26,10 +26,7 @@ func TestOrphanedObjectsAreAdopted(t *testing.T) {
 	} {
 		for _, down := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, process down %t", what, down), func(t *testing.T) {
-				sim, err := r.prepare(1, large)
-				if err != nil {
-					t.Fatal(err)
-				}
+				sim := r.prepare(1, large)
 				sim.log = &strings.Builder{}
 				objects := func() string {
 					var all strings.Builder
@@ -66,7 +63,7 @@ func TestOrphanedObjectsAreAdopted(t *testing.T) {
 // Each change of a field that a controller reads must trigger it, in settled clusters and in the middle
 // of changes.
 func TestReadersAreWoken(t *testing.T) {
-	r := testRunner(t)
+	r, _ := setUp(t, "main")
 	tried := map[string]bool{}
 	once := func(what string) bool {
 		if tried[what] {
@@ -94,9 +91,9 @@ func TestReadersAreWoken(t *testing.T) {
 		{name: "terminating Cluster, later", start: small, steps: []Step{at(1, "the user deletes the Cluster", 0, 0)}, at: 25 * time.Second},
 		{name: "rollout of a pool", start: withPool, steps: []Step{at(1, "the user changes the image of the pool", 0, 1)}, at: 10 * time.Second},
 	} {
-		sim, err := r.prepare(1, state.start)
-		if err != nil {
-			t.Fatal(err)
+		sim := r.prepare(1, state.start)
+		if sim.violation != nil {
+			t.Fatal(sim.violation)
 		}
 		if state.start.createdInRun {
 			sim.applyManifests(state.start)

@@ -2,13 +2,6 @@
 
 package mutant
 
-import (
-	"strings"
-)
-
-// OfExtensions reports whether the mutant needs the runs with a runtime extension.
-func (m Mutant) OfExtensions() bool { return strings.HasPrefix(m.Name, "extension-") }
-
 var extensionMutants = []Mutant{
 	{
 		Name: "extension-holds-nothing", Invariant: "each step follows its hook",

@@ -19,7 +19,7 @@ type Mutant struct {
 	// File is a path from the root of the repository. Old must occur in it exactly once, inside one
 	// function. New replaces it.
 	File, Old, New string
-	// Invariant is the one that should detect the mutant. A violation of another one counts as well.
+	// Invariant is the one that must detect the mutant. A violation of another one does not count.
 	Invariant string
 	// Step is a part of the name of a step without which the mutant has no effect. It may be empty.
 	Step string
@@ -28,21 +28,9 @@ type Mutant struct {
 	Scenario string
 	// Seed is tried before all others, for mutants that few seeds detect. It may be 0.
 	Seed uint64
+	// Kind is the name of the kind of runs that detects the mutant. All sets it.
+	Kind string
 }
-
-// OfHosts reports whether the mutant needs the runs of the provider for hosts.
-func (m Mutant) OfHosts() bool { return strings.Contains(m.File, "/hosts/") }
-
-// OfMoves reports whether the mutant needs the runs with two management clusters.
-func (m Mutant) OfMoves() bool { return strings.HasPrefix(m.Name, "move-") }
-
-// OfRestores reports whether the mutant needs the runs in which etcd is restored or defragmented.
-func (m Mutant) OfRestores() bool {
-	return strings.HasPrefix(m.Name, "restore-") || strings.HasPrefix(m.Name, "defragment-")
-}
-
-// OfUpdates reports whether the mutant needs the runs with updates in place.
-func (m Mutant) OfUpdates() bool { return strings.HasPrefix(m.Name, "update-") }
 
 // Named returns the mutants with the given comma-separated names, or all if there are none.
 func Named(names string) ([]Mutant, error) {
@@ -54,7 +42,7 @@ func Named(names string) ([]Mutant, error) {
 	for name := range strings.SplitSeq(names, ",") {
 		at := slices.IndexFunc(all, func(m Mutant) bool { return m.Name == strings.TrimSpace(name) })
 		if at < 0 {
-			return nil, fmt.Errorf("there is no mutant %q; -list shows all", name)
+			return nil, fmt.Errorf("there is no mutant %q; go run ./test/mutants -list shows all", name)
 		}
 		some = append(some, all[at])
 	}
@@ -63,12 +51,17 @@ func Named(names string) ([]Mutant, error) {
 
 // All returns all mutants, grouped by area.
 func All() []Mutant {
-	var mutants []Mutant
-	for _, group := range [][]Mutant{
-		engineMutants, controlPlaneMutants, workerMutants, poolMutants, machineMutants, clusterMutants, classMutants, authorityMutants, hostMutants,
-		extensionMutants, moveMutants, restoreMutants, updateMutants,
-	} {
-		mutants = append(mutants, group...)
+	return slices.Concat(
+		ofKind("main", engineMutants, controlPlaneMutants, workerMutants, poolMutants, machineMutants, clusterMutants, classMutants, authorityMutants),
+		ofKind("hosts", hostMutants), ofKind("extensions", extensionMutants), ofKind("moves", moveMutants),
+		ofKind("restores", restoreMutants), ofKind("updates", updateMutants),
+	)
+}
+
+func ofKind(kind string, groups ...[]Mutant) []Mutant {
+	mutants := slices.Concat(groups...)
+	for i := range mutants {
+		mutants[i].Kind = kind
 	}
 	return mutants
 }

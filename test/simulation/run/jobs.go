@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slipway-project/slipway/test/simulation"
+)
+
+// longSeeds is the number of seeds of each kind in the set "all".
+const longSeeds = 1000
+
+// job is one run.
+type job struct {
+	kind *simulation.Kind
+	seed uint64
+}
+
+// selectJobs returns each selected run once, ordered by kind. An empty name selects all kinds.
+func selectJobs(kindName, seeds string) ([]job, error) {
+	kinds := simulation.Kinds
+	if kindName != "" {
+		kind, err := simulation.KindNamed(kindName)
+		if err != nil {
+			return nil, err
+		}
+		kinds = []*simulation.Kind{kind}
+	}
+	var jobs []job
+	for _, kind := range kinds {
+		selected, err := selectSeeds(kind, seeds)
+		if err != nil {
+			return nil, err
+		}
+		for _, seed := range selected {
+			jobs = append(jobs, job{kind, seed})
+		}
+	}
+	return jobs, nil
+}
+
+func selectSeeds(kind *simulation.Kind, text string) ([]uint64, error) {
+	if count, named := map[string]uint64{"ci": kind.SeedsInCI, "all": longSeeds}[text]; named {
+		seeds := append(seedRange(1, count), kind.Regressions...)
+		slices.Sort(seeds)
+		return slices.Compact(seeds), nil
+	}
+	from, to, isRange := strings.Cut(text, "-")
+	if !isRange {
+		from, to = "1", text
+	}
+	first, errFirst := strconv.ParseUint(from, 10, 32)
+	last, errLast := strconv.ParseUint(to, 10, 32)
+	if errFirst != nil || errLast != nil || first < 1 || last < first {
+		return nil, fmt.Errorf("%q selects no seeds; give a number such as 300, a range such as 501-1000, ci, or all", text)
+	}
+	return seedRange(first, last), nil
+}
+
+func seedRange(first, last uint64) (seeds []uint64) {
+	for seed := first; seed <= last; seed++ {
+		seeds = append(seeds, seed)
+	}
+	return seeds
+}
