@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -143,7 +144,11 @@ func (s *Store) patch(obj client.Object, patch client.Patch, manager, subresourc
 	if err != nil {
 		return fmt.Errorf("encode patch: %w", err)
 	}
-	before, err := json.Marshal(existing)
+	document := existing
+	if patch.Type() == types.JSONPatchType && ignoresManagedFields(raw) {
+		document = withoutManagedFields(existing) // an update without them keeps them
+	}
+	before, err := json.Marshal(document.Object)
 	if err != nil {
 		return fmt.Errorf("encode %s: %w", kind.Kind, err)
 	}
@@ -164,6 +169,19 @@ func (s *Store) patch(obj client.Object, patch client.Patch, manager, subresourc
 		return err
 	}
 	return s.respond(stored, kind, obj)
+}
+
+// ignoresManagedFields reports whether a JSON patch neither reads nor changes the managed fields, which are half of most objects.
+func ignoresManagedFields(patch []byte) bool {
+	type operation struct {
+		Path string  `json:"path"`
+		From *string `json:"from"`
+	}
+	var operations []operation
+	return utiljson.Unmarshal(patch, &operations) == nil && !slices.ContainsFunc(operations, func(o operation) bool {
+		const path = "/metadata/managedFields"
+		return o.From != nil || strings.HasPrefix(o.Path, path) || strings.HasPrefix(path, o.Path)
+	})
 }
 
 func applyPatch(document, patch []byte, patchType types.PatchType) ([]byte, error) {

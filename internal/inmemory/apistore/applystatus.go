@@ -22,10 +22,14 @@ func (s *schemas) applyStatus(live, stated *unstructured.Unstructured, manager s
 	status, _ := stated.Object["status"].(map[string]any)
 	current, _ := live.Object["status"].(map[string]any)
 	entries := managedFields(live)
-	if !s.hasCRD(stated.GroupVersionKind().GroupKind()) || !identifiesOnly(stated) || len(entries) == 0 || len(status) == 0 || hasEmptyValue(status) || hasEmptyValue(current) {
+	custom, _ := s.ofCRD(stated.GroupVersionKind()) // the FieldManager returns the error
+	if custom.converter == nil || !identifiesOnly(stated) || len(entries) == 0 || len(status) == 0 || hasEmptyValue(status) || hasEmptyValue(current) {
 		return nil
 	}
-	config, err := s.ofCRDs.ObjectToTyped(withStatus(stated, status))
+	if merged := s.applyStatusValues(custom, live, stated, manager); merged != nil {
+		return merged
+	}
+	config, err := custom.converter.ObjectToTyped(withStatus(stated, status))
 	if err != nil {
 		return nil
 	}
@@ -111,21 +115,18 @@ func (s *schemas) withStatusFields(entries []any, fields *fieldpath.Set, object 
 			return nil, false
 		}
 		owned, err := s.fieldSets.setOf(content)
-		if err != nil {
-			return nil, false
-		}
-		if reconciled, err := typed.ReconcileFieldSetWithSchema(owned, object); err != nil || reconciled != nil {
+		if err != nil || !s.fieldSets.fitsSchema(owned, object) {
 			return nil, false
 		}
 		switch {
-		case entry["manager"] != manager || entry["operation"] != string(metav1.ManagedFieldsOperationApply) || entry["subresource"] != statusSubresource:
+		case !isStatusApplyOf(entry, manager):
 			if !owned.Intersection(fields).Empty() {
 				return nil, false
 			}
-		case entry["time"] == nil || !owned.Difference(fields).Empty():
+		case entry["time"] == nil || owned != fields && !owned.Difference(fields).Empty():
 			return nil, false
 		default:
-			own, same = i, owned.Equals(fields)
+			own, same = i, owned == fields || owned.Equals(fields)
 		}
 	}
 	if same {

@@ -37,8 +37,8 @@ func onlyDefaults(valueSchema any) map[string]any {
 
 // setDefaults sets the defaults of the object's schema.
 func (s *schemas) setDefaults(object *unstructured.Unstructured) {
-	kind := object.GroupVersionKind()
-	setDefaults(object.Object, s.kinds[kind.GroupKind()].defaults[kind.Version])
+	custom, _ := s.ofCRD(object.GroupVersionKind()) // normalize and the FieldManager return the error
+	setDefaults(object.Object, custom.defaults)
 }
 
 func setDefaults(value any, valueSchema map[string]any) {

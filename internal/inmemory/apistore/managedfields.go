@@ -3,6 +3,7 @@
 package apistore
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -17,6 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+	mergeschema "sigs.k8s.io/structured-merge-diff/v6/schema"
+	"sigs.k8s.io/structured-merge-diff/v6/typed"
 )
 
 // managedFields and setManagedFields avoid the Go type, whose conversion is expensive.
@@ -48,7 +51,7 @@ func (s *Store) setManagedFieldTimes(before, after *unstructured.Unstructured) {
 		entry = maps.Clone(entry)
 		entry["time"] = now
 		for _, one := range earlier {
-			if old, _ := one.(map[string]any); old["time"] != nil && compareManagers(old, entry) == 0 && equalJSON(old["fieldsV1"], entry["fieldsV1"]) {
+			if old, _ := one.(map[string]any); old["time"] != nil && compareManagers(old, entry) == 0 && EqualJSON(old["fieldsV1"], entry["fieldsV1"]) {
 				entry["time"] = old["time"]
 			}
 		}
@@ -105,35 +108,59 @@ func (c *managedObject) DeepCopyObject() runtime.Object {
 const maxFieldSets = 10_000
 
 // fieldSetCache converts sets of owned fields between text and JSON values. Most objects of a kind have
-// the same sets. The values are shared and never changed.
+// the same sets. Values and texts are shared and never changed.
 type fieldSetCache struct {
 	mu     sync.Mutex
 	values map[string]map[string]any
 	// texts are by the address of a value. values keeps the value alive, so the address stays unique.
-	texts  map[uintptr]string
+	texts  map[uintptr]*metav1.FieldsV1
 	parsed map[string]*fieldpath.Set
+	// fitting holds the results of fitsSchema.
+	fitting map[setInSchema]bool
+}
+
+type setInSchema struct {
+	set    *fieldpath.Set
+	schema *mergeschema.Schema
 }
 
 func newFieldSetCache() *fieldSetCache {
-	return &fieldSetCache{values: map[string]map[string]any{}, texts: map[uintptr]string{}, parsed: map[string]*fieldpath.Set{}}
+	return &fieldSetCache{
+		values: map[string]map[string]any{}, texts: map[uintptr]*metav1.FieldsV1{}, parsed: map[string]*fieldpath.Set{}, fitting: map[setInSchema]bool{},
+	}
 }
 
 // parse returns a shared set, which must not be changed.
-func (f *fieldSetCache) parse(text string) (*fieldpath.Set, error) {
+func (f *fieldSetCache) parse(text []byte) (*fieldpath.Set, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if known, ok := f.parsed[text]; ok {
+	if known, ok := f.parsed[string(text)]; ok {
 		return known, nil
 	}
 	set := &fieldpath.Set{}
-	if err := set.FromJSON(strings.NewReader(text)); err != nil {
+	if err := set.FromJSON(bytes.NewReader(text)); err != nil {
 		return nil, err
 	}
 	if len(f.parsed) >= maxFieldSets {
 		clear(f.parsed)
+		clear(f.fitting)
 	}
-	f.parsed[text] = set
+	f.parsed[string(text)] = set
 	return set, nil
+}
+
+// fitsSchema reports whether a shared set agrees with the schema of a custom object on which lists and maps are atomic.
+func (f *fieldSetCache) fitsSchema(set *fieldpath.Set, object *typed.TypedValue) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	key := setInSchema{set, object.Schema()}
+	fits, known := f.fitting[key]
+	if !known {
+		reconciled, err := typed.ReconcileFieldSetWithSchema(set, object)
+		fits = err == nil && reconciled == nil
+		f.fitting[key] = fits
+	}
+	return fits
 }
 
 // setOf returns the shared set of a JSON value.
@@ -142,10 +169,10 @@ func (f *fieldSetCache) setOf(value map[string]any) (*fieldpath.Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	return f.parse(text)
+	return f.parse(text.GetRawBytes())
 }
 
-func (f *fieldSetCache) encode(value map[string]any) (string, error) {
+func (f *fieldSetCache) encode(value map[string]any) (*metav1.FieldsV1, error) {
 	f.mu.Lock()
 	text, known := f.texts[reflect.ValueOf(value).Pointer()]
 	f.mu.Unlock()
@@ -153,7 +180,7 @@ func (f *fieldSetCache) encode(value map[string]any) (string, error) {
 		return text, nil
 	}
 	raw, err := json.Marshal(value)
-	return string(raw), err
+	return metav1.NewFieldsV1(string(raw)), err
 }
 
 func (f *fieldSetCache) decode(text []byte) (map[string]any, error) {
@@ -170,7 +197,7 @@ func (f *fieldSetCache) decode(text []byte) (map[string]any, error) {
 		clear(f.values)
 		clear(f.texts)
 	}
-	f.values[string(text)], f.texts[reflect.ValueOf(value).Pointer()] = value, string(text)
+	f.values[string(text)], f.texts[reflect.ValueOf(value).Pointer()] = value, metav1.NewFieldsV1(string(text))
 	return value, nil
 }
 
@@ -186,7 +213,7 @@ func (f *fieldSetCache) split(object *unstructured.Unstructured, held []any) (*m
 
 // decodeEntries converts managed fields into their Go type.
 func (f *fieldSetCache) decodeEntries(held []any) ([]metav1.ManagedFieldsEntry, error) {
-	entries := make([]metav1.ManagedFieldsEntry, 0, len(held))
+	entries := slices.Grow([]metav1.ManagedFieldsEntry(nil), len(held))
 	for _, one := range held {
 		existing, _ := one.(map[string]any)
 		said := func(field string) string { text, _ := existing[field].(string); return text }
@@ -206,7 +233,7 @@ func (f *fieldSetCache) decodeEntries(held []any) ([]metav1.ManagedFieldsEntry, 
 			if err != nil {
 				return nil, err
 			}
-			entry.FieldsV1 = metav1.NewFieldsV1(text)
+			entry.FieldsV1 = text
 		}
 		entries = append(entries, entry)
 	}
@@ -268,7 +295,7 @@ func (s *schemas) takeUnchangedEntry(existing *managedObject, stated *unstructur
 	if err != nil {
 		return nil
 	}
-	before, err := s.fieldSets.parse(existing.entries[at].FieldsV1.GetRawString())
+	before, err := s.fieldSets.parse(existing.entries[at].FieldsV1.GetRawBytes())
 	if err != nil || !before.Difference(now).Empty() {
 		return nil
 	}

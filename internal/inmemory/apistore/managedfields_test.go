@@ -84,11 +84,13 @@ func applyDemo(t *testing.T, s *Store) {
 	}
 }
 
-// The shortcuts for applies do not change the result.
-func TestApplyShortcuts(t *testing.T) {
+type statusApply struct{ what, manager, status string }
+
+// statusApplies returns applies to one Machine, of which most are random.
+func statusApplies() []statusApply {
 	const condition = "{type: %s, status: %q, reason: Tried, message: %q, lastTransitionTime: '2026-01-02T03:04:05Z'}"
 	ready, other := fmt.Sprintf(condition, "Ready", "True", "a"), fmt.Sprintf(condition, "Other", "True", "b")
-	states := []struct{ what, manager, status string }{
+	states := []statusApply{
 		{"first", "a", "{phase: Pending, conditions: [" + ready + "]}"},
 		{"another manager", "b", "{conditions: [" + other + "]}"},
 		{"other values", "a", "{phase: Running, conditions: [" + fmt.Sprintf(condition, "Ready", "False", "c") + "]}"},
@@ -112,13 +114,25 @@ func TestApplyShortcuts(t *testing.T) {
 			}
 		}
 		manager := string(rune('a' + random.IntN(3)))
-		states = append(states, struct{ what, manager, status string }{"random", manager, "{" + strings.Join(fields, ", ") + "}"})
+		status := "{" + strings.Join(fields, ", ") + "}"
+		states = append(states, statusApply{"random", manager, status})
+		if random.IntN(2) == 0 {
+			values := strings.NewReplacer("Pending", "Running", "True", "False", "Generation: 1", "Generation: 3", "name: a", "name: c")
+			states = append(states, statusApply{"other values", manager, values.Replace(status)})
+		}
 	}
+	return states
+}
+
+// The shortcuts for applies do not change the result.
+func TestApplyShortcuts(t *testing.T) {
+	states := statusApplies()
 	s := newStore(t)
 	if err := s.Create(t.Context(), testMachine()); err != nil {
 		t.Fatal(err)
 	}
-	shortcuts := 0
+	shortcuts, ofValues := 0, 0
+	custom, _ := s.schemas.ofCRD(machineKind)
 	kind, key := machineKind, client.ObjectKeyFromObject(testMachine())
 	plain, err := s.schemas.fieldManager(kind, statusSubresource)
 	if err != nil {
@@ -143,6 +157,9 @@ func TestApplyShortcuts(t *testing.T) {
 		if s.schemas.applyStatus(s.writablePart(statusSubresource, live), stated, state.manager) != nil {
 			shortcuts++
 		}
+		if s.schemas.applyStatusValues(custom, s.writablePart(statusSubresource, live), stated, state.manager) != nil {
+			ofValues++
+		}
 		got, err := s.schemas.apply(s.writablePart(statusSubresource, live), stated, state.manager, true, statusSubresource)
 		if err != nil {
 			t.Fatal(err)
@@ -159,8 +176,8 @@ func TestApplyShortcuts(t *testing.T) {
 	if _, err := s.ApplyObject(unknown, "a", true, statusSubresource); err == nil || apierrors.IsInvalid(err) {
 		t.Errorf("an unknown field returns %v, want the internal error of a FieldManager", err)
 	}
-	if shortcuts < 30 {
-		t.Errorf("only %d of %d applies took the shortcut", shortcuts, len(states))
+	if shortcuts < 30 || ofValues < 30 {
+		t.Errorf("only %d of %d applies took a shortcut, and %d that for values", shortcuts, len(states), ofValues)
 	}
 }
 
@@ -180,4 +197,19 @@ func withoutEntryTimes(object *unstructured.Unstructured) map[string]any {
 		return compareManagers(left, right)
 	})
 	return object.Object
+}
+
+func TestPatchesThatNeedManagedFields(t *testing.T) {
+	for patch, want := range map[string]bool{
+		`[{"op":"add","path":"/metadata/labels/a"},{"op":"remove","path":"/spec"}]`:           true,
+		`[{"op":"remove","path":"/spec"},{"op":"remove","path":"/metadata/managedFields/0"}]`: false,
+		`[{"op":"test","path":"/metadata"}]`:                                                  false,
+		`[{"op":"test","path":""}]`:                                                           false,
+		`[{"op":"copy","from":"/metadata","path":"/spec"}]`:                                   false,
+		`no patch`: false,
+	} {
+		if got := ignoresManagedFields([]byte(patch)); got != want {
+			t.Errorf("%s ignores them: %t", patch, got)
+		}
+	}
 }

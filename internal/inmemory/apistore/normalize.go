@@ -27,10 +27,14 @@ func (s *Store) generateName(object *unstructured.Unstructured) {
 // sets defaults. Custom kinds have a CRD for that, built-in ones a Go type.
 func (s *Store) normalize(object *unstructured.Unstructured) error {
 	kind := object.GroupVersionKind()
-	if known, ok := s.schemas.kinds[kind.GroupKind()]; ok {
+	if s.schemas.hasCRD(kind.GroupKind()) {
+		custom, err := s.schemas.ofCRD(kind)
+		if err != nil {
+			return err
+		}
 		metadata, _ := object.Object["metadata"].(map[string]any)
 		pruneMetadata(metadata)
-		if pruned, changed := prune(object.Object, known.versions[kind.Version], true); changed {
+		if pruned, changed := prune(object.Object, custom.fields, true); changed {
 			object.Object, _ = pruned.(map[string]any)
 		}
 		s.schemas.setDefaults(object)
@@ -54,8 +58,8 @@ func (s *Store) normalize(object *unstructured.Unstructured) error {
 }
 
 func (s *Store) dropNulls(object *unstructured.Unstructured) {
-	kind := object.GroupVersionKind()
-	dropNulls(object.Object, s.schemas.kinds[kind.GroupKind()].versions[kind.Version])
+	custom, _ := s.schemas.ofCRD(object.GroupVersionKind()) // normalize returns the error
+	dropNulls(object.Object, custom.fields)
 }
 
 // emptyObject returns an object with nothing but a name.

@@ -5,6 +5,7 @@ package apistore
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"sync"
@@ -19,7 +20,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	applyconfigurations "k8s.io/client-go/applyconfigurations"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
-	"k8s.io/kube-openapi/pkg/validation/spec"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 	"sigs.k8s.io/structured-merge-diff/v6/typed"
 )
@@ -38,9 +38,7 @@ func (s *schemas) hasGeneration(kind schema.GroupKind) bool {
 
 // schemas merge objects and set their defaults by the schemas of their kinds. Stores in several goroutines may share them.
 type schemas struct {
-	kinds map[schema.GroupKind]customKind
-	// ofCRDs knows only the kinds that CRDs define, and refuses their unknown fields.
-	ofCRDs    managedfields.TypeConverter
+	kinds     map[schema.GroupKind]customKind
 	converter managedfields.TypeConverter
 	// fieldManagers holds a *managedfields.FieldManager for each managerKey.
 	fieldManagers sync.Map
@@ -50,10 +48,8 @@ type schemas struct {
 // customKind is a kind that a CRD defines.
 type customKind struct {
 	namespaced, hasStatus bool
-	// versions holds the schema of each version as in the CRD.
-	versions map[string]map[string]any
-	// defaults holds the parts of these schemas that contain defaults.
-	defaults map[string]map[string]any
+	// versions parse the schema of each version at its first use, because most stores write few of their kinds.
+	versions map[string]func() (crdSchema, error)
 }
 
 type managerKey struct {
@@ -61,79 +57,39 @@ type managerKey struct {
 	subresource string
 }
 
-// metadataModel names the schema of metadata, which CRDs do not contain.
-const metadataModel = "metadata"
-
-// metadataSchema makes finalizers a set and merges owner references by UID, as the API server does.
-const metadataSchema = `{"type":"object","properties":{
-"name":{"type":"string"},"generateName":{"type":"string"},"namespace":{"type":"string"},"selfLink":{"type":"string"},"uid":{"type":"string"},
-"resourceVersion":{"type":"string"},"generation":{"type":"integer","format":"int64"},"creationTimestamp":{"type":"string"},
-"deletionTimestamp":{"type":"string"},"deletionGracePeriodSeconds":{"type":"integer","format":"int64"},
-"labels":{"type":"object","additionalProperties":{"type":"string"}},"annotations":{"type":"object","additionalProperties":{"type":"string"}},
-"finalizers":{"type":"array","items":{"type":"string"},"x-kubernetes-list-type":"set"},
-"ownerReferences":{"type":"array","x-kubernetes-list-type":"map","x-kubernetes-list-map-keys":["uid"],"items":{"type":"object","x-kubernetes-map-type":"atomic",
-"properties":{"apiVersion":{"type":"string"},"kind":{"type":"string"},"name":{"type":"string"},"uid":{"type":"string"},
-"controller":{"type":"boolean"},"blockOwnerDeletion":{"type":"boolean"}}}},
-"managedFields":{"type":"array","items":{"type":"object","x-kubernetes-preserve-unknown-fields":true},"x-kubernetes-list-type":"atomic"}}}`
-
-func newSchemas(scheme *runtime.Scheme, crds []*apiextensionsv1.CustomResourceDefinition) (*schemas, error) {
+func newSchemas(crds []*apiextensionsv1.CustomResourceDefinition) *schemas {
 	s := &schemas{kinds: map[schema.GroupKind]customKind{}, fieldSets: newFieldSetCache()}
-	metadata := &spec.Schema{}
-	if err := json.Unmarshal([]byte(metadataSchema), metadata); err != nil {
-		return nil, fmt.Errorf("read the schema of metadata: %w", err)
-	}
-	models := map[string]*spec.Schema{metadataModel: metadata}
-	for _, crd := range crds {
-		if err := s.addCRD(crd, models); err != nil {
-			return nil, fmt.Errorf("read CRD %s: %w", crd.Name, err)
-		}
-	}
-	var err error
-	s.ofCRDs, err = managedfields.NewTypeConverter(models, false)
-	if err != nil {
-		return nil, fmt.Errorf("read the schemas of CRDs: %w", err)
-	}
-	// client-go has the schemas of built-in kinds. Other kinds without a CRD, as they occur in
-	// manifests, are merged with atomic lists.
 	s.converter = &converterChain{
-		converters: []managedfields.TypeConverter{s.ofCRDs, applyconfigurations.NewTypeConverter(clientgoscheme.Scheme), managedfields.NewDeducedTypeConverter()},
+		schemas: s, builtIn: applyconfigurations.NewTypeConverter(clientgoscheme.Scheme), deduced: managedfields.NewDeducedTypeConverter(),
 	}
-	return s, nil
+	for _, crd := range crds {
+		name := schema.GroupKind{Group: crd.Spec.Group, Kind: crd.Spec.Names.Kind}
+		kind := customKind{namespaced: crd.Spec.Scope == apiextensionsv1.NamespaceScoped, versions: map[string]func() (crdSchema, error){}}
+		for _, version := range crd.Spec.Versions {
+			if version.Schema == nil || version.Schema.OpenAPIV3Schema == nil {
+				continue
+			}
+			kind.hasStatus = kind.hasStatus || (version.Subresources != nil && version.Subresources.Status != nil)
+			kind.versions[version.Name] = sync.OnceValues(func() (crdSchema, error) {
+				return parseSchema(name.WithVersion(version.Name), version.Schema.OpenAPIV3Schema)
+			})
+		}
+		s.kinds[name] = kind
+	}
+	return s
 }
 
-func (s *schemas) addCRD(crd *apiextensionsv1.CustomResourceDefinition, models map[string]*spec.Schema) error {
-	kind := customKind{namespaced: crd.Spec.Scope == apiextensionsv1.NamespaceScoped, versions: map[string]map[string]any{}, defaults: map[string]map[string]any{}}
-	for _, version := range crd.Spec.Versions {
-		if version.Schema == nil || version.Schema.OpenAPIV3Schema == nil {
-			continue
-		}
-		kind.hasStatus = kind.hasStatus || (version.Subresources != nil && version.Subresources.Status != nil)
-		raw, err := json.Marshal(version.Schema.OpenAPIV3Schema)
-		if err != nil {
-			return err
-		}
-		if kind.versions[version.Name], err = schemaAsMap(version.Schema.OpenAPIV3Schema); err != nil {
-			return err
-		}
-		kind.defaults[version.Name] = onlyDefaults(kind.versions[version.Name])
-		model := &spec.Schema{}
-		if err := json.Unmarshal(raw, model); err != nil {
-			return err
-		}
-		if model.Properties == nil {
-			model.Properties = map[string]spec.Schema{}
-		}
-		model.Properties["metadata"] = *spec.RefSchema("#/definitions/" + metadataModel)
-		for _, field := range []string{"apiVersion", "kind"} {
-			model.Properties[field] = *spec.StringProperty()
-		}
-		model.AddExtension("x-kubernetes-group-version-kind", []any{map[string]any{
-			"group": crd.Spec.Group, "version": version.Name, "kind": crd.Spec.Names.Kind,
-		}})
-		models[fmt.Sprintf("%s.%s.%s", crd.Spec.Group, version.Name, crd.Spec.Names.Kind)] = model
+// ofCRD returns the zero value if no CRD has a schema for the kind.
+func (s *schemas) ofCRD(kind schema.GroupVersionKind) (crdSchema, error) {
+	parse := s.kinds[kind.GroupKind()].versions[kind.Version]
+	if parse == nil {
+		return crdSchema{}, nil
 	}
-	s.kinds[schema.GroupKind{Group: crd.Spec.Group, Kind: crd.Spec.Names.Kind}] = kind
-	return nil
+	parsed, err := parse()
+	if err != nil {
+		return crdSchema{}, fmt.Errorf("read the schema of %s: %w", kind.GroupKind(), err)
+	}
+	return parsed, nil
 }
 
 // hasStatusSubresource reports whether the status of a kind is written separately.
@@ -256,7 +212,17 @@ func (s *schemas) recordUpdate(before, after *unstructured.Unstructured, manager
 	if err != nil {
 		return nil, err
 	}
+	// The FieldManager would validate and compare these parts, and find no change.
+	unchanged := map[string]any{}
+	for _, part := range []string{"spec", "status"} {
+		if value := changed.Object[part]; value != nil && EqualJSON(old.Object[part], value) {
+			unchanged[part] = value
+			delete(old.Object, part)
+			delete(changed.Object, part)
+		}
+	}
 	noted, err := fields.Update(old, changed, manager)
+	maps.Copy(changed.Object, unchanged)
 	if err != nil {
 		return nil, apierrors.NewInvalid(after.GroupVersionKind().GroupKind(), after.GetName(), field.ErrorList{field.Invalid(nil, nil, err.Error())})
 	}
@@ -295,38 +261,34 @@ func (s *schemas) apply(live, stated *unstructured.Unstructured, manager string,
 	return s.fieldSets.join(merged)
 }
 
-// converterChain uses the first converter that knows a kind.
+// converterChain uses the first converter that accepts an object: that of its CRD, that of client-go for built-in kinds, and one that
+// merges other kinds, as they occur in manifests, with atomic lists.
 type converterChain struct {
-	converters []managedfields.TypeConverter
-	// builtIn are kinds that the first converter, which knows the CRDs, can be skipped for.
-	builtIn sync.Map
+	schemas          *schemas
+	builtIn, deduced managedfields.TypeConverter
 }
 
-func (c *converterChain) ObjectToTyped(object runtime.Object, options ...typed.ValidationOptions) (*typed.TypedValue, error) {
+func (c *converterChain) ObjectToTyped(object runtime.Object, options ...typed.ValidationOptions) (value *typed.TypedValue, err error) {
 	if exists, ok := object.(*managedObject); ok {
 		object = exists.Unstructured
 	}
-	kind, all := object.GetObjectKind().GroupVersionKind(), c.converters
-	_, builtIn := c.builtIn.Load(kind)
-	if builtIn {
-		all = all[1:]
+	custom, err := c.schemas.ofCRD(object.GetObjectKind().GroupVersionKind())
+	if err != nil {
+		return nil, err
 	}
-	var last error
-	for _, converter := range all {
-		value, err := converter.ObjectToTyped(object, options...)
-		if err == nil {
-			if !builtIn && converter == c.converters[1] {
-				c.builtIn.Store(kind, true)
-			}
-			return value, nil
+	for _, converter := range []managedfields.TypeConverter{custom.converter, c.builtIn, c.deduced} {
+		if converter == nil {
+			continue
 		}
-		last = err
+		if value, err = converter.ObjectToTyped(object, options...); err == nil {
+			break
+		}
 	}
-	return nil, last
+	return value, err
 }
 
 func (c *converterChain) TypedToObject(value *typed.TypedValue) (runtime.Object, error) {
-	object, err := c.converters[0].TypedToObject(value)
+	object, err := c.deduced.TypedToObject(value)
 	if plain, ok := object.(*unstructured.Unstructured); ok {
 		return &managedObject{Unstructured: plain}, err
 	}

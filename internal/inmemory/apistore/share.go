@@ -20,7 +20,7 @@ import (
 // changed in place. Several goroutines may fork a store that no longer changes, and each use its fork.
 func (s *Store) Fork(now func() time.Time) *Store {
 	fork := *s
-	fork.now, fork.OnChange, fork.sharedTyped, fork.sharedMetadata, fork.tracker = now, nil, nil, nil, nil
+	fork.now, fork.OnChange, fork.sharedTyped, fork.sharedMetadata, fork.lastConversions, fork.tracker = now, nil, nil, nil, nil, nil
 	fork.creations, fork.generatedUIDs = maps.Clone(s.creations), maps.Clone(s.generatedUIDs)
 	fork.sorted, fork.returned = map[schema.GroupKind][]*unstructured.Unstructured{}, map[schema.GroupKind]bool{}
 	fork.objects = make(map[schema.GroupKind]map[types.NamespacedName]*unstructured.Unstructured, len(s.objects))
@@ -35,7 +35,7 @@ func (s *Store) CopyObjects() {
 	clear(s.sorted)
 	for _, objects := range s.objects {
 		for key, object := range objects {
-			objects[key] = copyForChange(object)
+			objects[key] = CopyForChange(object)
 		}
 	}
 }
@@ -44,8 +44,9 @@ func (s *Store) CopyObjects() {
 func (s *Store) NewWithSameSchemas(name string) *Store {
 	return &Store{
 		scheme: s.scheme, now: s.now, schemas: s.schemas, name: name, sharedTyped: s.sharedTyped, sharedMetadata: s.sharedMetadata,
-		objects:   map[schema.GroupKind]map[types.NamespacedName]*unstructured.Unstructured{},
-		creations: map[string]int{}, generatedUIDs: map[types.UID]bool{}, sorted: map[schema.GroupKind][]*unstructured.Unstructured{},
+		lastConversions: s.lastConversions,
+		objects:         map[schema.GroupKind]map[types.NamespacedName]*unstructured.Unstructured{},
+		creations:       map[string]int{}, generatedUIDs: map[types.UID]bool{}, sorted: map[schema.GroupKind][]*unstructured.Unstructured{},
 		returned: map[schema.GroupKind]bool{},
 	}
 }
@@ -56,6 +57,7 @@ func (s *Store) NewWithSameSchemas(name string) *Store {
 func (s *Store) ShareObjects() {
 	s.sharedTyped = map[*unstructured.Unstructured]client.Object{}
 	s.sharedMetadata = map[*unstructured.Unstructured]*metav1.PartialObjectMetadata{}
+	s.lastConversions = map[objectID]conversion{}
 }
 
 // FindMutated returns the name of a shared object that a reader has changed; empty if there is none.
@@ -89,16 +91,14 @@ func (s *Store) Typed(existing *unstructured.Unstructured) client.Object {
 	if !ok {
 		return nil
 	}
-	bare := withoutManagedFields(existing)
+	bare, id := withoutManagedFields(existing), idOf(existing)
 	entries, err := s.schemas.fieldSets.decodeEntries(managedFields(existing))
-	if err != nil || runtime.DefaultUnstructuredConverter.FromUnstructured(bare.Object, typed) != nil {
+	if err != nil || convert(bare.Object, s.lastConversions[id], typed) != nil {
 		return nil
 	}
-	if len(entries) > 0 {
-		typed.SetManagedFields(entries)
-	}
+	typed.SetManagedFields(entries)
 	if s.sharedTyped != nil {
-		s.sharedTyped[existing] = typed
+		s.sharedTyped[existing], s.lastConversions[id] = typed, conversion{bare.Object, typed}
 	}
 	return typed
 }

@@ -52,6 +52,8 @@ type Store struct {
 	sharedTyped map[*unstructured.Unstructured]client.Object
 	// sharedMetadata is the same for reads of metadata alone.
 	sharedMetadata map[*unstructured.Unstructured]*metav1.PartialObjectMetadata
+	// lastConversions holds the latest result of Typed for each object if readers share them.
+	lastConversions map[objectID]conversion
 	// tracker counts changes; nil unless TrackChanges was called.
 	tracker *changeTracker
 	// OnChange is called after each change, with before nil for a created object and after nil for a
@@ -65,14 +67,10 @@ type Store struct {
 var _ client.Client = (*Store)(nil)
 
 // New returns a store that contains only the CRDs. The scheme has the Go types; the name makes the
-// UIDs of several stores differ.
+// UIDs of several stores differ. The CRDs must not change afterwards.
 func New(name string, scheme *runtime.Scheme, now func() time.Time, crds []*apiextensionsv1.CustomResourceDefinition) (*Store, error) {
-	known, err := newSchemas(scheme, crds)
-	if err != nil {
-		return nil, err
-	}
 	s := &Store{
-		scheme: scheme, now: now, schemas: known, name: name,
+		scheme: scheme, now: now, schemas: newSchemas(crds), name: name,
 		objects:   map[schema.GroupKind]map[types.NamespacedName]*unstructured.Unstructured{},
 		creations: map[string]int{}, generatedUIDs: map[types.UID]bool{}, sorted: map[schema.GroupKind][]*unstructured.Unstructured{},
 		returned: map[schema.GroupKind]bool{},
@@ -146,8 +144,10 @@ func (s *Store) notify(kind schema.GroupKind, key types.NamespacedName, before, 
 	if s.tracker != nil {
 		s.tracker.record(kind, key, before, after)
 		// No reader needs the previous state any more.
-		delete(s.sharedTyped, before)
-		delete(s.sharedMetadata, before)
+		s.DropShared(before)
+		if after == nil {
+			delete(s.lastConversions, idOf(before))
+		}
 	}
 	if s.OnChange != nil {
 		s.OnChange(before, after)

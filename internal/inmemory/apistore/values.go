@@ -10,15 +10,15 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// equalJSON compares JSON values. Two states of an object share most of their maps, which need no comparison.
-func equalJSON(a, b any) bool {
+// EqualJSON compares JSON values. Two states of an object share most of their maps, which need no comparison.
+func EqualJSON(a, b any) bool {
 	switch a := a.(type) {
 	case map[string]any:
 		b, ok := b.(map[string]any)
-		return ok && (reflect.ValueOf(a).Pointer() == reflect.ValueOf(b).Pointer() || maps.EqualFunc(a, b, equalJSON))
+		return ok && (reflect.ValueOf(a).Pointer() == reflect.ValueOf(b).Pointer() || maps.EqualFunc(a, b, EqualJSON))
 	case []any:
 		b, ok := b.([]any)
-		return ok && slices.EqualFunc(a, b, equalJSON)
+		return ok && slices.EqualFunc(a, b, EqualJSON)
 	case nil, string, bool, int64, float64:
 		return a == b
 	default:
@@ -33,8 +33,8 @@ func withoutManagedFields(object *unstructured.Unstructured) *unstructured.Unstr
 	return bare
 }
 
-// copyForChange returns a deep copy that shares the managed fields, so that fieldSetCache still knows them.
-func copyForChange(object *unstructured.Unstructured) *unstructured.Unstructured {
+// CopyForChange returns a deep copy that shares the managed fields, so that fieldSetCache still knows them.
+func CopyForChange(object *unstructured.Unstructured) *unstructured.Unstructured {
 	changeable := withoutManagedFields(object).DeepCopy()
 	setManagedFields(changeable, managedFields(object))
 	return changeable

@@ -96,7 +96,7 @@ func (s *Store) replace(before, after *unstructured.Unstructured, subresource st
 	after.SetGeneration(before.GetGeneration())
 	after.SetResourceVersion(before.GetResourceVersion())
 	s.setManagedFieldTimes(before, after)
-	if equalJSON(before.Object, after.Object) {
+	if EqualJSON(before.Object, after.Object) {
 		return before, nil
 	}
 	if s.schemas.hasGeneration(kind) && specChanged(before, after) {
@@ -124,7 +124,7 @@ func specChanged(before, after *unstructured.Unstructured) bool {
 		}
 		return rest
 	}
-	return !equalJSON(strip(before), strip(after))
+	return !EqualJSON(strip(before), strip(after))
 }
 
 func setOrDelete(content map[string]any, field string, value any) {
@@ -258,7 +258,7 @@ func (s *Store) validate(before, after *unstructured.Unstructured, subresource s
 // controller applies. The function must leave other fields alone. It panics if Validate refuses the
 // result, which is a mistake in the caller.
 func (s *Store) MustModify(object *unstructured.Unstructured, subresource string, change func(content map[string]any)) *unstructured.Unstructured {
-	after := copyForChange(object)
+	after := CopyForChange(object)
 	change(after.Object)
 	s.schemas.setDefaults(after)
 	stored, err := s.replace(object, after, subresource)
@@ -270,7 +270,7 @@ func (s *Store) MustModify(object *unstructured.Unstructured, subresource string
 
 // Modify changes an object on behalf of a manager, as an update or a write to a subresource does.
 func (s *Store) Modify(object *unstructured.Unstructured, manager, subresource string, change func(content map[string]any)) (*unstructured.Unstructured, error) {
-	after := copyForChange(object)
+	after := CopyForChange(object)
 	change(after.Object)
 	s.schemas.setDefaults(after)
 	managed, err := s.schemas.recordUpdate(object, after, manager, subresource)
