@@ -123,11 +123,19 @@ func (f managedFields) statedBy(object any) bool {
 
 // listItem finds the item of a list that an element such as `k:{"type":"Ready"}` or `v:"a"` names.
 func listItem(list any, element string) (any, bool) {
+	items, _ := list.([]any)
+	if name, text, ok := singleTextKey(element); ok {
+		for _, item := range items {
+			if fields, _ := item.(map[string]any); fields[name] == text {
+				return item, true
+			}
+		}
+		return nil, false
+	}
 	parsed, err := fieldpath.DeserializePathElement(element)
 	if err != nil {
 		return nil, false
 	}
-	items, _ := list.([]any)
 	found := slices.IndexFunc(items, func(item any) bool {
 		switch {
 		case parsed.Key != nil:
@@ -142,6 +150,14 @@ func listItem(list any, element string) (any, bool) {
 		return nil, false
 	}
 	return items[found], true
+}
+
+// singleTextKey reads the most frequent elements, such as `k:{"type":"Ready"}`, without a parser.
+func singleTextKey(element string) (name, text string, ok bool) {
+	rest, begins := strings.CutPrefix(element, `k:{"`)
+	rest, ends := strings.CutSuffix(rest, `"}`)
+	name, text, ok = strings.Cut(rest, `":"`)
+	return name, text, ok && begins && ends && strings.Count(rest, `"`) == 2 && !strings.Contains(rest, `\`)
 }
 
 // stringEnd returns the index after the JSON string that text begins with; -1 when there is none.

@@ -12,7 +12,7 @@ import (
 func TestStatedBy(t *testing.T) {
 	object := map[string]any{
 		"spec":   map[string]any{"a": int64(1), `quoted "name"`: nil, "finalizers": []any{"ours", "other"}},
-		"status": map[string]any{"conditions": []any{map[string]any{"type": "Ready", "status": "True"}}},
+		"status": map[string]any{"conditions": []any{map[string]any{"type": "Ready", "status": "True", "a": `"`}}},
 	}
 	for fields, want := range map[string]bool{
 		`{}`:                                            true,
@@ -26,6 +26,8 @@ func TestStatedBy(t *testing.T) {
 		`{"f:status":{"f:conditions":{"k:{\"type\":\"Ready\"}":{".":{},"f:reason":{}}}}}`:       false,
 		`{"f:status":{"f:conditions":{"k:{\"type\":\"Available\"}":{".":{},"f:status":{}}}}}`:   false,
 		" {\n \"f:spec\" : { \"f:a\" : { } } ,\n \"f:status\" : { \"f:conditions\" : { } } }\n": true,
+		`{"f:status":{"f:conditions":{"k:{\"status\":\"True\",\"type\":\"Ready\"}":{}}}}`:       true,
+		`{"f:status":{"f:conditions":{"k:{\"a\":\"\\u0022\"}":{}}}}`:                            true,
 		`{"f:spec":{"f:a":{}}`:         false,
 		`{"f:spec":{"f:a"}}`:           false,
 		`{"f:spec":{"k:nonsense":{}}}`: false,
