@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/structured-merge-diff/v6/value"
 )
@@ -30,7 +29,7 @@ func LiveObject(kind schema.GroupVersionKind, object Object, fields ...string) *
 		part.SetManagedFields(nil)
 		object = part
 	}
-	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)
+	content, err := toUnstructured(object)
 	if err != nil {
 		panic(fmt.Sprintf("convert %s: %v", kind.Kind, err))
 	}

@@ -9,7 +9,6 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
@@ -17,7 +16,7 @@ import (
 // maps and the fields that the server sets. It panics when the object cannot be converted, which does
 // not happen for API types.
 func Intent(kind schema.GroupVersionKind, object Object) *unstructured.Unstructured {
-	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)
+	content, err := toUnstructured(object)
 	if err != nil {
 		panic(fmt.Sprintf("convert %s: %v", kind.Kind, err))
 	}
@@ -45,7 +44,7 @@ func IntentFor(kind schema.GroupVersionKind, object metav1.Object) *unstructured
 
 // StatusIntent returns the intent that states the whole status of an object.
 func StatusIntent(kind schema.GroupVersionKind, object metav1.Object, status any) (*unstructured.Unstructured, error) {
-	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(status)
+	fields, err := toUnstructured(status)
 	if err != nil {
 		return nil, fmt.Errorf("convert status of %s: %w", kind.Kind, err)
 	}
