@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
+	"unicode/utf8"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -45,13 +47,11 @@ func (o *Object) conditionAt(path []string, conditionType string) (condition *me
 		if !ok || fields["type"] != conditionType {
 			continue
 		}
-		raw, err := json.Marshal(fields)
-		if err != nil {
-			return nil, err.Error()
-		}
-		var read metav1.Condition
-		if err := json.Unmarshal(raw, &read); err != nil {
-			return nil, fmt.Sprintf("condition %s: %v", conditionType, err)
+		read, plain := plainCondition(fields)
+		if !plain {
+			if read, malformed = decodeCondition(fields); malformed != "" {
+				return nil, malformed
+			}
 		}
 		switch read.Status {
 		case metav1.ConditionTrue, metav1.ConditionFalse, metav1.ConditionUnknown:
@@ -175,4 +175,44 @@ func defaultReason(conditionType string, status metav1.ConditionStatus) string {
 	default:
 		return conditionType + "Unknown"
 	}
+}
+
+// plainCondition reads a condition that has only the usual fields and types. Each reconcile reads many, and JSON is slow.
+func plainCondition(fields map[string]any) (read metav1.Condition, ok bool) {
+	for name, field := range fields {
+		text, isText := field.(string)
+		ok = isText && utf8.ValidString(text)
+		switch name {
+		case "type":
+			read.Type = text
+		case "status":
+			read.Status = metav1.ConditionStatus(text)
+		case "reason":
+			read.Reason = text
+		case "message":
+			read.Message = text
+		case "lastTransitionTime":
+			at, err := time.Parse(time.RFC3339, text)
+			read.LastTransitionTime, ok = metav1.NewTime(at.Local()), err == nil
+		case "observedGeneration":
+			read.ObservedGeneration, ok = field.(int64)
+		default:
+			ok = false
+		}
+		if !ok {
+			break
+		}
+	}
+	return read, ok
+}
+
+func decodeCondition(fields map[string]any) (read metav1.Condition, malformed string) {
+	raw, err := json.Marshal(fields)
+	if err != nil {
+		return read, err.Error()
+	}
+	if err := json.Unmarshal(raw, &read); err != nil {
+		return read, fmt.Sprintf("condition %s: %v", fields["type"], err)
+	}
+	return read, ""
 }
