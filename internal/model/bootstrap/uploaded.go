@@ -16,26 +16,34 @@ import (
 	"sigs.k8s.io/yaml"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/parsed"
 )
 
 // UploadedConfig is the ClusterConfiguration that kubeadm init uploads to the workload cluster (ConfigMap
 // kube-system/kubeadm-config, key ClusterConfiguration) and that kubeadm join reads.
 type UploadedConfig struct {
 	text string
+	// tree is shared with other callers, and never changed.
 	tree map[string]any
 }
 
 // ParseUploadedConfig does not name the ConfigMap in errors; the caller does.
 func ParseUploadedConfig(text string) (UploadedConfig, error) {
+	return uploadedConfigs.GetOrParse([]byte(text), parseUploadedConfig)
+}
+
+var uploadedConfigs parsed.Cache[UploadedConfig]
+
+func parseUploadedConfig(text []byte) (UploadedConfig, error) {
 	tree := map[string]any{}
-	if err := yaml.Unmarshal([]byte(text), &tree); err != nil {
+	if err := yaml.Unmarshal(text, &tree); err != nil {
 		return UploadedConfig{}, fmt.Errorf("it is not YAML: %w", err)
 	}
 	apiVersion, kind := tree["apiVersion"], tree["kind"]
 	if kind != "ClusterConfiguration" || (apiVersion != "kubeadm.k8s.io/v1beta3" && apiVersion != "kubeadm.k8s.io/v1beta4") {
 		return UploadedConfig{}, fmt.Errorf("it is of kind %v, version %v, and not a ClusterConfiguration of kubeadm.k8s.io/v1beta3 or v1beta4", kind, apiVersion)
 	}
-	uploaded := UploadedConfig{text: text, tree: tree}
+	uploaded := UploadedConfig{text: string(text), tree: tree}
 	if _, err := version.ParseSemantic(uploaded.KubernetesVersion()); err != nil {
 		return UploadedConfig{}, errors.New("its kubernetesVersion is not a Kubernetes version such as v1.37.1")
 	}

@@ -123,7 +123,7 @@ func CACertHashes(certPEM []byte) ([]string, error) {
 // parseCertificates returns at least one certificate. It refuses other PEM blocks: a private key in tls.crt
 // would be copied, world-readable, to every node.
 func parseCertificates(text []byte) ([]*x509.Certificate, error) {
-	return certificateCache.getOrParse(text, decodeCertificates)
+	return certificateCache.GetOrParse(text, decodeCertificates)
 }
 
 func decodeCertificates(text []byte) ([]*x509.Certificate, error) {
@@ -181,7 +181,7 @@ func parsePublicKey(text []byte) (crypto.PublicKey, error) {
 
 // publicKeyOf returns the public half of a private key.
 func publicKeyOf(private []byte) (crypto.PublicKey, error) {
-	return publicKeyCache.getOrParse(private, func(text []byte) (crypto.PublicKey, error) {
+	return publicKeyCache.GetOrParse(private, func(text []byte) (crypto.PublicKey, error) {
 		key, err := parseKey(text)
 		if err != nil {
 			return nil, err

@@ -108,7 +108,7 @@ type Kubeconfig struct {
 // server has a host, and the client certificate, if any, matches its key. It refuses paths to files, which
 // would be on another machine.
 func ParseKubeconfig(text []byte) (Kubeconfig, error) {
-	return kubeconfigCache.getOrParse(text, decodeKubeconfig)
+	return kubeconfigCache.GetOrParse(text, decodeKubeconfig)
 }
 
 func decodeKubeconfig(text []byte) (Kubeconfig, error) {
@@ -179,7 +179,7 @@ func NeedsRenewal(kubeconfig Kubeconfig, server string, ca Pair, now time.Time) 
 		return false, "", nil
 	}
 	signed := func([]byte) (struct{}, error) { return struct{}{}, cert.CheckSignatureFrom(caCerts[0]) }
-	if _, err := signatureCache.getOrParse(slices.Concat(cert.Raw, caCerts[0].Raw), signed); err != nil {
+	if _, err := signatureCache.GetOrParse(slices.Concat(cert.Raw, caCerts[0].Raw), signed); err != nil {
 		return true, "the client certificate is not signed by the cluster's CA", nil
 	}
 	if cert.NotAfter.Sub(now) < renewBefore && cert.NotAfter.Before(caCerts[0].NotAfter) {
