@@ -4,6 +4,7 @@ package bootstrap
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,7 +16,8 @@ import (
 // SameEffect reports whether two configurations make the same node. A default equals its stated value, and the order of
 // different flags, names and phases has no effect.
 func SameEffect(a, b bootstrapv1.KubeadmConfigSpec) bool {
-	return equality.Semantic.DeepEqual(a, b) || equality.Semantic.DeepEqual(normalized(a), normalized(b))
+	// Most calls compare equal specs, for which the first comparison is the fastest.
+	return reflect.DeepEqual(&a, &b) || equality.Semantic.DeepEqual(normalized(a), normalized(b))
 }
 
 func normalized(stated bootstrapv1.KubeadmConfigSpec) *bootstrapv1.KubeadmConfigSpec {
