@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -115,4 +117,18 @@ func TestKeysWaitForCRD(t *testing.T) {
 			t.Errorf("%s enqueues %v, want %v", step.what, got, step.want)
 		}
 	}
+}
+
+// A process that was stopped during a read must not blame its permissions.
+func TestLateNotFoundIsNoTimeout(t *testing.T) {
+	env := newTestEnv(t, Options{}, nil, nil, testMachine())
+	ref := contract.Ref{APIGroup: "example.org", Kind: "Host", Name: "m"}
+	env.reconciler.engine.providerKinds = &providerKinds{reader: labeledCRDs{}, roles: map[kindRole]bool{}}
+	env.reconciler.watchedRoles["InfraMachine/"+ref.GroupKind().WithVersion("v1").String()] = true
+	synctest.Test(t, func(t *testing.T) {
+		slow := &reader{Reader: readerFunc(func() { time.Sleep(2 * listTimeout) }), reconciler: env.reconciler, key: subjectKey}
+		if _, err := slow.Contract(t.Context(), "InfraMachine", ref, "default"); !apierrors.IsNotFound(err) {
+			t.Errorf("the read returns %v", err)
+		}
+	})
 }

@@ -104,7 +104,8 @@ func (r *reader) Contract(ctx context.Context, role string, ref contract.Ref, na
 	listing, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	if err := r.Get(listing, client.ObjectKey{Namespace: namespace, Name: ref.Name}, object); err != nil {
-		if listing.Err() != nil && ctx.Err() == nil {
+		// NotFound is an answer, even if the process was stopped for longer than the timeout.
+		if listing.Err() != nil && ctx.Err() == nil && !apierrors.IsNotFound(err) {
 			return nil, fmt.Errorf("%w: objects of kind %s.%s; the provider must give the controllers access by a ClusterRole with the label cluster.x-k8s.io/aggregate-to-manager=true",
 				ErrNotListed, kind.Kind, kind.Group)
 		}
