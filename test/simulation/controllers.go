@@ -52,7 +52,13 @@ func adapt[Snapshot, Status any](next bool, c engine.Controller[Snapshot, Status
 			return decided
 		}
 	}
-	return func(options engine.StepperOptions) *engine.Stepper { return engine.NewStepper(options, c) }
+	return func(options engine.StepperOptions) *engine.Stepper {
+		c := c
+		if options.Writer == nil {
+			c.Invariants = nil // the check of wakeups only compares plans
+		}
+		return engine.NewStepper(options, c)
+	}
 }
 
 // rewordConditions changes the condition messages, as the next version of the controllers may.

@@ -144,7 +144,7 @@ func condition(object *unstructured.Unstructured, which string) (status, message
 }
 
 func conditionFields(object *unstructured.Unstructured, which string) map[string]any {
-	list, _, _ := unstructured.NestedSlice(object.Object, "status", "conditions")
+	list, _ := statusOf(object)["conditions"].([]any)
 	for _, element := range list {
 		if fields, _ := element.(map[string]any); fields["type"] == which {
 			return fields

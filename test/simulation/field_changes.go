@@ -17,6 +17,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 )
 
 // fieldChange changes one field of an object.
@@ -30,7 +31,7 @@ type fieldChange struct {
 // applyTo returns a changed copy as an API server would return it: with a new resource version, and
 // with a new generation if the spec changed or the deletion started.
 func (v fieldChange) applyTo(object *unstructured.Unstructured) *unstructured.Unstructured {
-	after := object.DeepCopy()
+	after := apistore.CopyForChange(object)
 	v.edit(after)
 	if version, err := strconv.ParseUint(object.GetResourceVersion(), 10, 64); err == nil {
 		after.SetResourceVersion(strconv.FormatUint(version+1, 10))

@@ -19,12 +19,7 @@ func TestHostScenarios(t *testing.T) {
 // Each change of a field that the controllers for hosts read must trigger them.
 func TestHostReadersAreWoken(t *testing.T) {
 	r, _ := setUp(t, "hosts")
-	tried := map[string]bool{}
-	once := func(what string) bool {
-		first := !tried[what]
-		tried[what] = true
-		return first
-	}
+	once := onceEach()
 	deleted := at(30, "the user deletes a Machine", 0, 0)
 	for _, state := range []struct {
 		name  string

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -183,6 +184,9 @@ func (r *rewording) copy(value reflect.Value) reflect.Value {
 		if value.IsNil() {
 			return value
 		}
+		if fields, ok := value.Interface().(map[string]any); ok {
+			return reflect.ValueOf(rewordJSON(fields))
+		}
 		copied := reflect.MakeMapWithSize(value.Type(), value.Len())
 		for _, key := range value.MapKeys() {
 			field := r.copy(value.MapIndex(key))
@@ -194,6 +198,29 @@ func (r *rewording) copy(value reflect.Value) reflect.Value {
 		return copied
 	case reflect.Struct:
 		return r.copyStruct(value)
+	}
+	return value
+}
+
+// rewordJSON copies an unstructured object without reflection. Its largest part, the managed fields, has no messages.
+func rewordJSON(value any) any {
+	switch value := value.(type) {
+	case map[string]any:
+		copied := maps.Clone(value)
+		for name, field := range value {
+			if text, ok := field.(string); ok && name == "message" {
+				copied[name] = reword(text)
+			} else if !ok && name != "managedFields" {
+				copied[name] = rewordJSON(field)
+			}
+		}
+		return copied
+	case []any:
+		copied := slices.Clone(value)
+		for i, item := range value {
+			copied[i] = rewordJSON(item)
+		}
+		return copied
 	}
 	return value
 }
@@ -261,23 +288,31 @@ var messageTypes sync.Map
 
 // holdsMessages reports whether a value of a type may contain a message.
 func holdsMessages(t reflect.Type) bool {
-	if cached, done := messageTypes.Load(t); done {
-		return cached == true
+	cached, done := messageTypes.Load(t)
+	if !done {
+		cached, _ = messageTypes.LoadOrStore(t, reachesMessages(t, map[reflect.Type]bool{}))
 	}
-	messageTypes.Store(t, false) // for types that contain themselves
+	return cached == true
+}
+
+// reachesMessages visits each type once, because types can contain themselves.
+func reachesMessages(t reflect.Type, visited map[reflect.Type]bool) bool {
+	if visited[t] {
+		return false
+	}
+	visited[t] = true
 	holds := false
 	switch t.Kind() {
 	case reflect.Interface:
 		holds = true
 	case reflect.Pointer, reflect.Slice, reflect.Map:
-		holds = holdsMessages(t.Elem())
+		holds = reachesMessages(t.Elem(), visited)
 	case reflect.Struct:
 		holds = t == reflect.TypeFor[metav1.Condition]() || t == reflect.TypeFor[plan.Failure]()
 		for i := range t.NumField() {
 			field := t.Field(i)
-			holds = holds || field.IsExported() && (field.Name == "Err" && field.Type.Kind() == reflect.String || holdsMessages(field.Type))
+			holds = holds || field.IsExported() && (field.Name == "Err" && field.Type.Kind() == reflect.String || reachesMessages(field.Type, visited))
 		}
 	}
-	messageTypes.Store(t, holds)
 	return holds
 }

@@ -50,11 +50,12 @@ func (sim *simulation) checkWakeups(seed uint64, end time.Time) {
 	if sim.violation != nil {
 		return
 	}
-	checker, err := sim.newWakeupChecker(func(string) bool { return random.IntN(wakeupSampleRate) == 0 })
+	checker, err := sim.newWakeupChecker(func(trial) bool { return random.IntN(wakeupSampleRate) == 0 })
 	if err != nil {
 		sim.logf("wakeups are not checked: %v", err)
 		return
 	}
+	checker.skipsWoken = true
 	if missed := checker.checkAll(); len(missed) > 0 {
 		sim.reportViolation(invariantWakeup, "%s", missed[0])
 	}
@@ -67,10 +68,15 @@ type wakeupChecker struct {
 	// These record the reads from the caches, the API server and the workload cluster.
 	cacheReads, apiReads, workloadReads *recordingReader
 	baselines                           []*baseline
-	// selected decides whether to test a change. Its argument is equal for equivalent changes.
-	selected func(what string) bool
-	missed   []MissedWakeup
+	// selected decides whether to test a change.
+	selected func(trial) bool
+	// skipsWoken saves the plans of readers that a change and its reversal trigger anyway. They cannot miss a wakeup, but might panic.
+	skipsWoken bool
+	missed     []MissedWakeup
 }
+
+// trial is equal for equivalent changes: of a field in a kind, for a controller whose plan has a reason.
+type trial struct{ controller, reason, kind, field string }
 
 // baseline is the plan of one controller for one object, with the objects it was made from.
 type baseline struct {
@@ -80,7 +86,7 @@ type baseline struct {
 }
 
 // newWakeupChecker makes the baselines of all controllers for the current state.
-func (sim *simulation) newWakeupChecker(selected func(what string) bool) (*wakeupChecker, error) {
+func (sim *simulation) newWakeupChecker(selected func(trial) bool) (*wakeupChecker, error) {
 	copied := sim.fork(0)
 	copied.store.OnChange, copied.workload.store.OnChange = nil, nil
 	p := &process{sim: copied, name: "wakeup checker", cache: copied.store.NewWithSameSchemas("cache"), startedAt: copied.now.Add(-time.Hour)}
@@ -166,10 +172,14 @@ func (c *wakeupChecker) checkObject(object *unstructured.Unstructured, server *a
 	if len(readers) == 0 {
 		return
 	}
+	kind := object.GetKind()
 	for _, change := range append(fieldChanges(object, c.schemaOf(object)), fieldChange{description: "deleted"}) {
-		selected := slices.DeleteFunc(slices.Clone(readers), func(b *baseline) bool {
-			return !c.selected(fmt.Sprint(c.steppers[b.stepper].Name(), " ", b.plan.Outcome.Reason, " ", object.GetKind(), " ", change.description))
-		})
+		var selected []*baseline
+		for _, b := range readers {
+			if c.selected(trial{c.steppers[b.stepper].Name(), b.plan.Outcome.Reason, kind, change.description}) {
+				selected = append(selected, b)
+			}
+		}
 		if len(selected) == 0 {
 			continue
 		}
@@ -185,17 +195,34 @@ func (c *wakeupChecker) checkObject(object *unstructured.Unstructured, server *a
 
 // checkChange replaces an object and then reverts the change. changed is nil for a deletion.
 func (c *wakeupChecker) checkChange(object, changed *unstructured.Unstructured, description string, server *apistore.Store, readers []*baseline, woken wokenKeysFunc) {
+	unwoken := func(before, after *unstructured.Unstructured) (found []*baseline) {
+		keys := map[int][]engine.Key{}
+		for _, b := range readers {
+			if _, cached := keys[b.stepper]; !cached {
+				keys[b.stepper] = woken(c.steppers[b.stepper], before, after) // the caches must show the state after the change
+			}
+			if !slices.Contains(keys[b.stepper], b.key) {
+				found = append(found, b)
+			}
+		}
+		return found
+	}
+	byReversal := unwoken(changed, object)
 	c.replace(object, changed, server)
+	byChange := unwoken(object, changed)
 	var changes, reverts []planChange
 	for _, b := range readers {
+		if c.skipsWoken && !slices.Contains(byChange, b) && !slices.Contains(byReversal, b) {
+			continue
+		}
 		result, err := c.steppers[b.stepper].Plan(c.sim.runner.ctx, b.key)
 		if err == nil && planDifference(b.plan, result) != "" { // a failed observation is retried anyway
 			changes, reverts = append(changes, planChange{b, b.plan, result}), append(reverts, planChange{b, result, b.plan})
 		}
 	}
-	c.checkWoken(changes, woken, object, changed, kindAndName(object), description)
+	c.reportMissed(changes, byChange, object, description)
 	c.replace(object, object, server)
-	c.checkWoken(reverts, woken, changed, object, kindAndName(object), description+", then reverted")
+	c.reportMissed(reverts, byReversal, object, description+", then reverted")
 	if changed != nil {
 		server.DropShared(changed)
 	}
@@ -222,20 +249,16 @@ type planChange struct {
 	before, after engine.ReconcileResult
 }
 
-// checkWoken checks that a change triggers the controllers whose plans it alters. The caches must show
-// the state after the change.
-func (c *wakeupChecker) checkWoken(changes []planChange, woken wokenKeysFunc, before, after *unstructured.Unstructured, changed, field string) {
-	keys := map[int][]engine.Key{}
+// reportMissed records the altered plans that neither an event nor a recheck follows.
+func (c *wakeupChecker) reportMissed(changes []planChange, unwoken []*baseline, object *unstructured.Unstructured, field string) {
 	for _, change := range changes {
-		stepper := c.steppers[change.stepper]
-		if _, cached := keys[change.stepper]; !cached {
-			keys[change.stepper] = woken(stepper, before, after)
-		}
-		if slices.Contains(keys[change.stepper], change.key) || c.requeues(change, cmp.Or(before, after)) {
+		if !slices.Contains(unwoken, change.baseline) || c.requeues(change, object) {
 			continue
 		}
+		stepper := c.steppers[change.stepper]
 		c.missed = append(c.missed, MissedWakeup{
-			Controller: stepper.Name(), Object: stepper.Kind().Kind + " " + change.key.Name, Changed: changed, Field: field, Difference: planDifference(change.before, change.after),
+			Controller: stepper.Name(), Object: stepper.Kind().Kind + " " + change.key.Name, Changed: kindAndName(object), Field: field,
+			Difference: planDifference(change.before, change.after),
 		})
 	}
 }
@@ -330,7 +353,8 @@ func planDifference(before, after engine.ReconcileResult) string {
 		return fmt.Sprintf("actions %s instead of %s", cmp.Or(actionsAfter, "none"), cmp.Or(actionsBefore, "none"))
 	case (before.Status == nil) != (after.Status == nil):
 		return "only one of the plans has a status"
-	case before.Status != nil && !equality.Semantic.DeepEqual(before.Status.Object, after.Status.Object):
+	case before.Status == nil || apistore.EqualJSON(before.Status.Object, after.Status.Object): // much faster than the next
+	case !equality.Semantic.DeepEqual(before.Status.Object, after.Status.Object):
 		return "status " + strings.Join(differingPaths(before.Status.Object["status"], after.Status.Object["status"], ""), ", ")
 	}
 	return ""

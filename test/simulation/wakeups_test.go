@@ -64,14 +64,7 @@ func TestOrphanedObjectsAreAdopted(t *testing.T) {
 // of changes.
 func TestReadersAreWoken(t *testing.T) {
 	r, _ := setUp(t, "main")
-	tried := map[string]bool{}
-	once := func(what string) bool {
-		if tried[what] {
-			return false
-		}
-		tried[what] = true
-		return true
-	}
+	once := onceEach()
 	for _, state := range []struct {
 		name  string
 		start initialCluster
@@ -103,7 +96,6 @@ func TestReadersAreWoken(t *testing.T) {
 			sim.scheduleSteps(state.steps)
 			sim.runUntil(sim.now.Add(state.at))
 		}
-		began, before := time.Now(), len(tried)
 		c, err := sim.newWakeupChecker(once)
 		if err != nil {
 			t.Fatal(err)
@@ -111,6 +103,15 @@ func TestReadersAreWoken(t *testing.T) {
 		for _, unheard := range c.checkAll() {
 			t.Errorf("%s: %s", state.name, unheard)
 		}
-		t.Logf("%s: %d changes in %s", state.name, len(tried)-before, time.Since(began))
+	}
+}
+
+// onceEach selects the first of all equivalent changes.
+func onceEach() func(trial) bool {
+	tried := map[trial]bool{}
+	return func(what trial) bool {
+		first := !tried[what]
+		tried[what] = true
+		return first
 	}
 }
