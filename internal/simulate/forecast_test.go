@@ -5,20 +5,20 @@ package simulate
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
-	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -27,8 +27,16 @@ import (
 // values of Secrets, except for updates in place.
 type fakeManagementCluster struct {
 	simulator *Simulator
-	crds      []*apiextensionsv1.CustomResourceDefinition
 }
+
+// listedCRDs are converted once for all forecasts, which only read them.
+var listedCRDs = sync.OnceValues(func() (items []unstructured.Unstructured, err error) {
+	crds, err := sharedCRDs()
+	for _, crd := range crds {
+		items = append(items, unstructured.Unstructured{Object: toJSONValue(crd).(map[string]any)})
+	}
+	return items, err
+})
 
 func (m fakeManagementCluster) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
 	if err := refuseSecretValues(object.GetObjectKind().GroupVersionKind().Kind, object); err != nil && !strings.Contains(key.Name, "-update-") {
@@ -45,12 +53,9 @@ func (m fakeManagementCluster) List(ctx context.Context, list client.ObjectList,
 	if kind != "CustomResourceDefinitionList" {
 		return m.simulator.Store.List(ctx, list, options...)
 	}
-	for _, crd := range m.crds {
-		object := unstructured.Unstructured{Object: toJSONValue(crd).(map[string]any)}
-		into := list.(*unstructured.UnstructuredList)
-		into.Items = append(into.Items, object)
-	}
-	return nil
+	items, err := listedCRDs()
+	list.(*unstructured.UnstructuredList).Items = slices.Clone(items)
+	return err
 }
 
 func refuseSecretValues(kind string, object any) error {
@@ -79,11 +84,7 @@ func (m fakeManagementCluster) dryRun(t testing.TB, text string) DryRunResult {
 
 func forecastOptions(t testing.TB, source *Simulator, workloads engine.Workloads, texts ...string) ForecastOptions {
 	t.Helper()
-	crds, err := deploy.CRDs()
-	if err != nil {
-		t.Fatal(err)
-	}
-	m := fakeManagementCluster{source, crds}
+	m := fakeManagementCluster{source}
 	question := ForecastOptions{
 		Source: Source{Reader: m, Workloads: workloads}, Scheme: testScheme(t), Controllers: shippedControllers(), Start: source.Now(),
 	}
@@ -178,12 +179,9 @@ func endlessController() Controller {
 func TestForecastNotSettled(t *testing.T) {
 	source := newSimulator(t)
 	source.applyFiles(t, demoManifests+"1-cluster.yaml")
-	crds, err := deploy.CRDs()
-	if err != nil {
-		t.Fatal(err)
-	}
 	forecast, err := RunForecast(t.Context(), ForecastOptions{
-		Source: Source{Reader: fakeManagementCluster{source, crds}, Namespaces: []string{"default"}}, Scheme: testScheme(t), Controllers: []Controller{endlessController()}, Start: source.Now(), Details: true,
+		Source: Source{Reader: fakeManagementCluster{source}, Namespaces: []string{"default"}}, Scheme: testScheme(t),
+		Controllers: []Controller{endlessController()}, Start: source.Now(), Details: true,
 	})
 	if err != nil {
 		t.Fatal(err)

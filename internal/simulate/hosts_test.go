@@ -37,6 +37,7 @@ metadata: {namespace: default, name: demo}
 spec:
   replicas: 3
   version: v1.36.0
+  kubeadmConfigSpec: {clusterConfiguration: {encryptionAlgorithm: ECDSA-P256}}
   machineTemplate: {spec: {infrastructureRef: {apiGroup: infrastructure.slipway.dev, kind: HostMachineTemplate, name: demo}}}
 `
 

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -77,6 +78,9 @@ func testScheme(t testing.TB) *runtime.Scheme {
 	return known
 }
 
+// sharedCRDs saves a copy for each simulator. No test changes them.
+var sharedCRDs = sync.OnceValues(deploy.CRDs)
+
 func newSimulator(t testing.TB) *Simulator {
 	t.Helper()
 	return newSimulatorWith(t, Options{Controllers: shippedControllers()})
@@ -84,7 +88,7 @@ func newSimulator(t testing.TB) *Simulator {
 
 func newSimulatorWith(t testing.TB, options Options) *Simulator {
 	t.Helper()
-	crds, err := deploy.CRDs()
+	crds, err := sharedCRDs()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,10 +123,22 @@ func (s *Simulator) applyFiles(t testing.TB, paths ...string) {
 	t.Helper()
 	for _, path := range paths {
 		for _, object := range readManifests(t, path) {
+			useFastKeys(object)
 			if err := s.Apply(object, "kubectl", false); err != nil {
 				t.Fatal(err)
 			}
 		}
+	}
+}
+
+// useFastKeys avoids RSA, whose keys take longer than all else in the creation of a cluster. TestGuard has the default.
+func useFastKeys(object *unstructured.Unstructured) {
+	inSpec := []string{"spec", "kubeadmConfigSpec", "clusterConfiguration", "encryptionAlgorithm"}
+	switch object.GetKind() {
+	case controlplanev1.KubeadmControlPlaneKind:
+		set("ECDSA-P256", inSpec...)(object.Object)
+	case controlplanev1.KubeadmControlPlaneKind + "Template":
+		set("ECDSA-P256", append([]string{"spec", "template"}, inSpec...)...)(object.Object)
 	}
 }
 

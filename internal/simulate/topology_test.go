@@ -23,6 +23,7 @@ func topologySimulator(t *testing.T) *Simulator {
 	}, shippedControllers()...)})
 	for _, object := range readManifests(t, "../model/topology/testdata/class.yaml") {
 		object.SetUID("") // the API server sets it
+		useFastKeys(object)
 		if err := s.Apply(object, "kubectl", false); err != nil {
 			t.Fatal(err)
 		}
