@@ -27,7 +27,7 @@ var engineMutants = []Mutant{
 	},
 	{
 		Name: "failure-not-retried", Invariant: "the clusters converge", Step: "requests time out, some", Scenario: "failing requests during worker creation",
-		Seed:        69,
+		Seed:        644,
 		Description: "a failed action is not retried until the next event",
 		File:        "internal/engine/apply.go",
 		Old:         "return r.recordFailure(key, state, decided, action, err), nil",
