@@ -108,17 +108,12 @@ guard: ## compare the writes and allocations for one cluster with the committed 
 fuzz:
 	@cd $(DIR) && GOWORK=$$([ "$$(GOWORK=off go env GOMOD)" = $(CURDIR)/go.mod ] || echo off) $(FAST_GO) test -run '^$$' -fuzz '^$(RUN)$$' -fuzztime $(or $(TIME),1m)
 
-# KIND is a row of test/simulation/kinds.go (default: all). SEEDS is a number, a range such as 501-1000, or ci (default: 1,000 and the
-# regressions). SEED runs one seed and prints its log, SHRINK=1 with as few steps as violate the same invariant.
-sim sim-mutants: SIM_FLAGS = -kind=$(KIND) -seeds=$(SEEDS) $(if $(SEED),-seed=$(SEED)) $(if $(SHRINK),-shrink)
-sim: ## run the controllers in seeded simulations with faults, in memory (KIND=moves, SEEDS=1-300, or SEED=42 for one with its log)
+# docs/reliability.md describes KIND, SEED, SEEDS, SHRINK, TRIES and ONLY.
+SIM_FLAGS = -kind=$(KIND) -seeds=$(SEEDS) $(if $(SEED),-seed=$(SEED)) $(if $(SHRINK),-shrink)
+sim: ## run the controllers in seeded simulations with faults (KIND=moves, SEEDS=1-300, or SEED=42 for one with its log)
 	@go run ./test/simulation/run $(SIM_FLAGS)
-
-# Each mutant is tried with at most TRIES seeds, the most promising first. ONLY names some mutants, or one for SEED; go run ./test/mutants -list
-# shows all. SEEDS first runs these seeds as make sim does, in the same process, so that the mutants repeat none of them.
-sim-mutants: ## run mutation tests: add known defects to the controllers, which simulations must detect
+sim-mutants: ## add known defects to the controllers, which the simulations must detect
 	@go run ./test/mutants $(SIM_FLAGS) -only=$(ONLY) $(if $(TRIES),-tries=$(TRIES))
-
 compare-classes: checks build ## compare generated ClusterClasses with Cluster API's core manager (SEEDS=500, or SEED=42 with its inputs)
 	@$(WITH_PROGRAMS)
 	test/upstream/classes/run $(if $(SEED),-run TestClasses -seed $(SEED),-seeds $(or $(SEEDS),500))

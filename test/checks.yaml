@@ -11,7 +11,7 @@ ci:
 - {name: build, run: make build, required: true}
 - {name: check, run: make check check-page}
 - {name: images, run: make images, required: true}
-- {name: simulation, run: SIMULATION, beside: true}
+- {name: simulation, run: make sim-mutants SEEDS=ci TRIES=5, beside: true}
 - {name: install, run: hack/module try-install, beside: true}
 - {name: test, run: make test WITH=all}
 - {name: page, run: make test-page}
@@ -95,6 +95,19 @@ shards:
   steps:
   - {name: same checksums, run: make test-dist}
   - {name: install, run: make test-install, tests: [test/install TestInstalledPackage, test/install TestEmptyRoot]}
+- name: sim
+  steps:
+  - {name: main, run: make sim KIND=main}
+  - {name: hosts, run: make sim KIND=hosts}
+  - {name: moves, run: make sim KIND=moves}
+  - {name: mutants, run: make sim-mutants}
+- name: sim-recovery
+  steps:
+  - {name: restores, run: make sim KIND=restores}
+  - {name: updates, run: make sim KIND=updates}
+- name: sim-extensions
+  steps:
+  - {name: extensions, run: make sim KIND=extensions}
 # This has a step for each fuzz target of the tree.
 - name: fuzz
   fuzzTime: 20s
