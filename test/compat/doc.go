@@ -24,6 +24,4 @@
 // To record a version, run in its checkout, with SLIPWAY_TEST_BINARIES:
 //
 //	go test ./test/compat -timeout 30m -record v1.2
-//
-// For an earlier commit, first copy this package and test/programs into its checkout, and afterwards copy testdata back.
 package compat

@@ -126,24 +126,24 @@ func (p *photographer) take(api *apistore.Store, kind string, object *unstructur
 // simulate runs the scenarios, and returns a function for benches with the cluster of the last one.
 func (p *photographer) simulate(empty *apistore.Store) (healthy func() *bench) {
 	var s spy
-	definitions, err := deploy.CRDs()
-	must(p.T, err)
-	runner, err := simulation.NewRunner(p.Context(), simulation.Options{Scheme: empty.Scheme(), CRDs: definitions, Controllers: s.controllers(p)})
+	runner, err := simulation.NewRunnerOf(s.controllers(p))
 	must(p.T, err)
 	p.scene = func() (moment, *apistore.Store) { return s.scene(p.T) }
 	for _, runs := range []struct {
-		*simulation.Runner
+		kind  string
 		names []string
-	}{{runner.ForUpdates(), recordedUpdates}, {runner.ForRestores(), recordedRestores}} {
+	}{{"updates", recordedUpdates}, {"restores", recordedRestores}} {
+		kind, err := simulation.KindNamed(runs.kind)
+		must(p.T, err)
 		for _, name := range runs.names {
 			seed := uint64(0)
-			for ; runs.ScenarioOfSeed(seed) != name; seed++ {
+			for ; kind.ScenarioOfSeed(seed) != name; seed++ {
 				if seed > 10_000 {
 					p.Fatalf("the simulation has no scenario %q", name)
 				}
 			}
-			if result, err := runs.Run(seed, false); err != nil || result.Violation != nil {
-				p.Fatalf("%s: %v\n%s", name, err, result)
+			if result := runner.Run(kind, seed, false); result.Violation != nil {
+				p.Fatalf("%s:\n%s", name, result)
 			}
 		}
 	}
