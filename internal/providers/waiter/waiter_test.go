@@ -29,6 +29,7 @@ func TestWaiterInterval(t *testing.T) {
 		})
 		waiter.Start(key, "boot", func(context.Context) error { waits.Add(1); return nil })
 		time.Sleep(10*time.Second + time.Millisecond)
+		synctest.Wait()
 		if first != 0 || waits.Load() != 11 {
 			t.Errorf("the first wait was reported after %s, and there were %d waits in 10 s", first, waits.Load())
 		}

@@ -201,7 +201,13 @@ func TestEngineReplacedAtSameAddress(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	stream := c.Events(ctx)
-	eventually.True(t, "the engine is marked as unverified", c.engineUnverified.Load)
+	eventually.True(t, "the engine is marked as unverified", func() bool {
+		select {
+		case <-stream: // a resync can come before the error
+		default:
+		}
+		return c.engineUnverified.Load()
+	})
 	cancel()
 	for range stream { // until it closes
 	}
