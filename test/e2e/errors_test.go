@@ -124,7 +124,8 @@ func (m *managementCluster) deleteCluster(key client.ObjectKey) {
 	m.t.Helper()
 	m.recordVolumes()
 	m.mustSlipway("delete", "cluster", key.Name, "-n", key.Namespace, "--wait=4m")
-	m.kubectl("", "delete", "dockerclusters,kubeadmcontrolplanes,machinedeployments,dockermachinetemplates,kubeadmconfigtemplates", "--all", "-n", key.Namespace, "--timeout=4m")
+	const unowned = "dockerclusters,kubeadmcontrolplanes,machinedeployments,dockermachinetemplates,kubeadmconfigtemplates"
+	m.kubectl("", "delete", unowned, "--all", "-n", key.Namespace, "--timeout=4m")
 }
 
 // testNameTaken gives the name of a load balancer to a foreign container, and later removes that container.

@@ -31,7 +31,9 @@ func (w *workloadCluster) testOutage(t *testing.T) {
 	// A new pod needs the API server, the scheduler and a node.
 	pod := fmt.Sprintf(`{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "outage"}, "spec": {"terminationGracePeriodSeconds": 1, "containers": [{"name": "pause", "image": %q}]}}`,
 		w.imageInNodes(t, "registry.k8s.io/pause:"))
-	for _, arguments := range [][]string{{"apply", "-f", "-"}, {"wait", "--for=condition=Ready", "pod/outage", "--timeout=4m"}, {"delete", "pod/outage", "--timeout=4m"}} {
+	for _, arguments := range [][]string{
+		{"apply", "-f", "-"}, {"wait", "--for=condition=Ready", "pod/outage", "--timeout=4m"}, {"delete", "pod/outage", "--timeout=4m"},
+	} {
 		if got := w.kubectl(pod, arguments...); got.exitCode != 0 {
 			t.Errorf("without the management cluster, kubectl %s: %s", strings.Join(arguments, " "), got)
 		}

@@ -77,5 +77,6 @@ func (m *managementCluster) actionLines(t *testing.T) []string {
 	if len(foreground)+len(background) == 0 {
 		t.Fatal("the management cluster has no log")
 	}
-	return slices.DeleteFunc(strings.Split(string(foreground)+string(background), "\n"), func(line string) bool { return !strings.Contains(line, "msg="+string(plan.Acting)) })
+	lines := strings.Split(string(foreground)+string(background), "\n")
+	return slices.DeleteFunc(lines, func(line string) bool { return !strings.Contains(line, "msg="+string(plan.Acting)) })
 }

@@ -18,7 +18,7 @@ check_space() {
 
 remove_unit() {
   [ -e "$units/$unit" ] || return 0
-  systemctl stop $unit || true
+  systemctl stop "$unit" || true
   rm -f "$units/multi-user.target.wants/$unit" "$units/$unit"
 }
 
@@ -78,7 +78,7 @@ start_unit() {
   ln -sfn "../$unit" "$units/multi-user.target.wants/$unit"
   sync "$units/multi-user.target.wants"
   systemctl daemon-reload
-  systemctl "$1" $unit 9>&-
+  systemctl "$1" "$unit" 9>&-
   for _ in $(seq 200); do
     [ "$(state)" = "$before" ] || return 0
     sleep 0.05
@@ -98,14 +98,14 @@ do_rollback() {
   case $(state) in
   "") if [ -e "$old/dirty" ]; then set_state Failed; else set_state RolledBack; fi ;;
   Prepared | Running | Succeeded) : >"$new/cancel"; start_unit restart ;;
-  RollingBack) systemctl start $unit ;;
+  RollingBack) systemctl start "$unit" ;;
   esac
 }
 
 # do_abort is for a restore of etcd, which stops the control plane itself.
 do_abort() {
   runs || return 0
-  systemctl stop $unit
+  systemctl stop "$unit"
   end_handover
   store "$new/backward" "a restore of etcd has stopped the update"
   set_state Failed
