@@ -76,9 +76,8 @@ func testVersion(t *testing.T, version string) {
 		for _, message := range lostSince(t, filepath.Join(dataFolder, version+".txt"), m.shapeFacts()) {
 			t.Errorf("programs can read it from an earlier version and not any more: %s", message)
 		}
-		changed := m.acceptsChanges()
-		m.continuesWaves(changed)
-		m.startsAgain(changed)
+		m.startsAgain(m.acceptsChanges())
+		m.continuesWaves(m.objects())
 		if version == oldest {
 			m.importsMoves()
 		}

@@ -14,7 +14,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/controllers/cluster"
 	"github.com/slipway-project/slipway/internal/controllers/kubeadmconfig"
 	"github.com/slipway-project/slipway/internal/controllers/kubeadmcontrolplane"

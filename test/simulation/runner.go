@@ -32,7 +32,10 @@ type Runner struct {
 }
 
 // NewRunner returns a Runner for the controllers that Slipway ships.
-func NewRunner() (*Runner, error) {
+func NewRunner() (*Runner, error) { return NewRunnerOf(shippedControllers) }
+
+// NewRunnerOf takes a function that returns new core controllers for one process, of the next version if next is true.
+func NewRunnerOf(controllers func(next bool) []simulate.Controller) (*Runner, error) {
 	scheme, err := newScheme()
 	if err != nil {
 		return nil, err
@@ -46,7 +49,7 @@ func NewRunner() (*Runner, error) {
 		return nil, err
 	}
 	return &Runner{
-		ctx: context.Background(), crds: crds, controllers: shippedControllers, emptyStore: empty, settled: &sync.Map{},
+		ctx: context.Background(), crds: crds, controllers: controllers, emptyStore: empty, settled: &sync.Map{},
 		hostRules: sync.OnceValues(func() (*rules.Rules, error) { return compileHostRules(crds) }),
 	}, nil
 }
