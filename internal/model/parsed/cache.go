@@ -16,8 +16,9 @@ type Cache[T any] struct {
 	count   atomic.Int64
 }
 
-// maxEntries is enough for some Secrets of each of a thousand clusters. A full cache is cleared.
-const maxEntries = 8192
+// maxEntries is enough for some Secrets of each of a thousand clusters. A full cache is cleared. A long text counts as several
+// entries, because users and workload clusters choose its length.
+const maxEntries, bytesPerEntry = 8192, 8192
 
 // GetOrParse does not cache errors.
 func (r *Cache[T]) GetOrParse(text []byte, parse func([]byte) (T, error)) (T, error) {
@@ -29,9 +30,9 @@ func (r *Cache[T]) GetOrParse(text []byte, parse func([]byte) (T, error)) (T, er
 	if err != nil {
 		return parsed, err
 	}
-	if r.count.Add(1) > maxEntries {
+	if weight := int64(1 + len(text)/bytesPerEntry); r.count.Add(weight) > maxEntries {
 		r.entries.Clear()
-		r.count.Store(1)
+		r.count.Store(weight)
 	}
 	r.entries.Store(hash, parsed)
 	return parsed, nil
