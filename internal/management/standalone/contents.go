@@ -96,5 +96,8 @@ func (d dataDir) isOwnFile(name, id string) bool {
 	// A restore may have replaced another management cluster, whose clusters still need this data.
 	previous := dataDir(d.path(name))
 	recorded, _ := previous.readSettings()
-	return !isLocked(previous) && (recorded.ManagementClusterID == "" || recorded.ManagementClusterID == id)
+	if recorded.ManagementClusterID == "" { // old or damaged settings leave the owner unknown
+		return !isLocked(previous) && !previous.hasData()
+	}
+	return !isLocked(previous) && recorded.ManagementClusterID == id
 }

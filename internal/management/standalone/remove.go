@@ -69,6 +69,12 @@ func (d dataDir) removeFiles(id string, remove func(path string) error) error {
 	last := []string{ownerFile, "settings.json", "lock"}
 	slices.SortStableFunc(names, func(a, b string) int { return slices.Index(last, a) - slices.Index(last, b) })
 	for _, name := range names {
+		// Earlier data that has lost its settings in an interrupted removal would count as foreign.
+		if info, err := os.Lstat(d.path(name)); err == nil && info.IsDir() && previousDataName.MatchString(name) {
+			if err := remove(d.path(name, "etcd")); err != nil {
+				return err
+			}
+		}
 		if err := remove(d.path(name)); err != nil {
 			return err
 		}

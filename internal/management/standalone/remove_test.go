@@ -81,13 +81,14 @@ func TestRemoveAfterEachInterruption(t *testing.T) {
 }
 
 func TestRemoveKeepsOtherFiles(t *testing.T) {
-	const previous = "replaced-20261201T000000Z"
-	d := homeToRemove(t, ".kubeconfig.swp", "backup.age", previous+"/format", "replaced-parts", "slipway.key")
+	const previous, unknown = "replaced-20261201T000000Z", "replaced-20261202T000000Z"
+	d := homeToRemove(t, ".kubeconfig.swp", "backup.age", previous+"/format", unknown+"/etcd/member/snap/db", "replaced-parts", "slipway.key")
 	if err := errors.Join(dataDir(d.path(previous)).writeSettings(settings{ManagementClusterID: "two"}), Remove(t.Context(), string(d), proceed)); err != nil {
 		t.Fatal(err)
 	}
 	left, err := ReadContents(string(d))
-	if want := []string{".kubeconfig.swp", "backup.age", previous, "replaced-parts", "slipway.key"}; left.Exists() || !slices.Equal(left.OtherFiles, want) {
+	want := []string{".kubeconfig.swp", "backup.age", previous, unknown, "replaced-parts", "slipway.key"}
+	if left.Exists() || !slices.Equal(left.OtherFiles, want) {
 		t.Errorf("left %+v, %v", left, err)
 	}
 }
