@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The steps of CI and the shards of long tests, which hack/checks runs. CI fails for a test that no step has run, unless a shard
-# names it or its reason is excused.
+# names it or it is excused.
 
 # Quick checks go first. The run ends if a required step fails. Steps beside the others get only spare processor time, so they
 # must have no deadlines in real time.
@@ -112,9 +112,12 @@ shards:
 - name: fuzz
   fuzzTime: 20s
 
-# Skipped tests whose message contains a reason, if its command succeeds.
+# Tests by their name, and skipped tests whose message contains a reason, if the command succeeds.
 excused:
-- {reason: "make bench-scale BASE=COMMIT UPSTREAM=1 runs this test"}
+- {test: test/upstream/adopt TestFleet} # a benchmark: make bench-scale BASE=COMMIT UPSTREAM=1
+- {reason: SeaweedFS, if: '! command -v micromamba'}
+- {reason: groff is not installed}
+- {reason: systemd-analyze is not installed}
 - {reason: another test starts this one}
 - {reason: root can write everywhere}
 - {reason: needs root, if: '[ "$(id -u)" != 0 ]'}

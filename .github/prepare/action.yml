@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 name: Prepare
 description: Installs Go, Node.js and micromamba, keeps built images, and allows the user namespaces that tests create.
+inputs:
+  shard:
+    description: The shard, which has its own cache, because some need two versions of Kubernetes.
 runs:
   using: composite
   steps:
     - uses: actions/setup-go@v6
       with:
-        go-version: stable
+        go-version: "1.26" # as in go.mod: TestGuard counts allocations for that one
+        check-latest: true
         cache-dependency-path: "**/go.sum"
     - uses: actions/setup-node@v5
       with:
@@ -15,6 +19,6 @@ runs:
     - uses: actions/cache@v4
       with:
         path: ~/.cache/slipway
-        key: slipway-${{ github.job }}-${{ hashFiles('internal/nodeimage/**') }}
+        key: slipway-${{ inputs.shard || github.job }}-${{ hashFiles('internal/nodeimage/**') }}
     - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       shell: bash

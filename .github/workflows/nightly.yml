@@ -37,6 +37,8 @@ jobs:
           fetch-depth: 0 # packages take their version from the history
           persist-credentials: false
       - uses: ./.github/prepare
+        with:
+          shard: ${{ matrix.shard }}
       - run: ${{ matrix.shard == 'engines' && 'sudo --preserve-env env "PATH=$PATH"' || '' }} make e2e-long SHARD=${{ matrix.shard }}
   govulncheck:
     runs-on: ubuntu-24.04

@@ -65,7 +65,7 @@ func (r runner) runSteps(ctx context.Context, steps []step) (outcomes []outcome)
 	return outcomes
 }
 
-// findUnaccounted fails for the tests and subtests that no step has run, unless a shard names them or their reason is excused.
+// findUnaccounted fails for the tests and subtests that no step has run, unless a shard names them or they are excused.
 func (r runner) findUnaccounted(l *list, outcomes []outcome) outcome {
 	reasons, covered := map[string]string{}, map[string]bool{}
 	for _, name := range r.tree.tests {
@@ -77,10 +77,13 @@ func (r runner) findUnaccounted(l *list, outcomes []outcome) outcome {
 		}
 	}
 	excused := slices.DeleteFunc(slices.Clone(l.Excused), func(e excuse) bool { return e.If != "" && exec.Command("bash", "-c", e.If).Run() != nil })
+	for _, e := range excused {
+		covered[e.Test] = true
+	}
 	for _, o := range outcomes {
 		for _, test := range o.results {
 			reasons[test.name()] = test.Reason
-			if !test.Skipped || slices.ContainsFunc(excused, func(e excuse) bool { return strings.Contains(test.Reason, e.Reason) }) {
+			if !test.Skipped || slices.ContainsFunc(excused, func(e excuse) bool { return e.hasReason(test) }) {
 				covered[test.name()] = true
 			}
 		}

@@ -34,7 +34,11 @@ type shard struct {
 	FuzzTime      string
 }
 
-type excuse struct{ Reason, If string }
+type excuse struct{ Test, Reason, If string }
+
+func (e excuse) hasReason(skipped result) bool {
+	return e.Reason != "" && strings.Contains(skipped.Reason, e.Reason)
+}
 
 func readList(t *tree) (*list, error) {
 	text, err := t.read(listFile)

@@ -127,6 +127,8 @@ func TestEveryTestRunsSomewhere(t *testing.T) {
 		"skipped subtest": {skipped, "a TestOne/sub: needs root"},
 		"excused":         {skipped + "\nexcused: [{reason: root, if: 'true'}]", "PASS"},
 		"not excused":     {skipped + "\nexcused: [{reason: root, if: 'false'}]", "a TestOne/sub: needs root"},
+		"excused by name": {ci(`{"Test": "TestOne"}`) + "\nexcused: [{test: a TestLong}]", "PASS"},
+		"another name":    {skipped + "\nexcused: [{test: a TestLong}]", "a TestOne/sub: needs root"},
 		"renamed":         {strings.Replace(shard, "TestLong", "TestGone", 1), `"a TestGone", which does not exist`},
 	} {
 		t.Run(name, func(t *testing.T) { newCheckout(t, test.list).expect("ci", test.want == "PASS", test.want) })
@@ -151,12 +153,35 @@ shards:
 	c.expect("shards none", false, "the shards are: skips slow last")
 }
 
+func TestInterruptedTestCleansUp(t *testing.T) {
+	c := newCheckout(t, `shards: [{name: long, steps: [{name: a, run: 'cd b; GOWORK=off go test -vet=off -v'}]}]`)
+	c.write("b/b_test.go", `package b
+
+import ("os"; "os/signal"; "syscall"; "testing"; "time")
+
+func init() {
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	os.Stdout.WriteString("interrupt\n")
+	<-signals
+	time.Sleep(200 * time.Millisecond)
+	os.Stdout.WriteString("removed the containers\n")
+	os.Exit(1)
+}
+
+var _ testing.T`)
+	c.expect("shards", false, "removed the containers", "long interrupted 0/1")
+}
+
 func TestCommittedList(t *testing.T) {
 	tree, err := readTree("../..")
 	if err != nil {
 		t.Skipf("needs a Git checkout: %v", err)
 	}
 	if _, err := readList(tree); err != nil {
+		t.Error(err)
+	}
+	if _, err := tree.hash(); err != nil {
 		t.Error(err)
 	}
 }

@@ -61,7 +61,8 @@ func (r runner) runStep(ctx context.Context, s step) (o outcome) {
 	command := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
 	command.Dir, command.Env = r.tree.root, append(os.Environ(), resultsVariable+"="+results)
 	command.Stdout, command.Stderr, command.SysProcAttr = output, output, &syscall.SysProcAttr{Setsid: true}
-	command.Cancel = func() error { return syscall.Kill(-command.Process.Pid, syscall.SIGTERM) }
+	// After SIGTERM, go test would not wait for its tests to clean up.
+	command.Cancel = func() error { return syscall.Kill(-command.Process.Pid, syscall.SIGINT) }
 	command.WaitDelay = cleanupTime
 
 	start, busy := time.Now(), busyTime()

@@ -55,8 +55,11 @@ func readTree(root string) (*tree, error) {
 	return t, nil
 }
 
-// read returns nothing for a deleted file, which Git lists until the commit.
+// read returns the target of a link, and nothing for a deleted file, which Git lists until the commit.
 func (t *tree) read(file string) ([]byte, error) {
+	if target, err := os.Readlink(filepath.Join(t.root, file)); err == nil {
+		return []byte(target), nil
+	}
 	text, err := os.ReadFile(filepath.Join(t.root, file))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
