@@ -53,7 +53,8 @@ check_lint() {
 	# Unlike go build, go run keeps the linked program in the build cache.
 	GOWORK=off go run -modfile=hack/lint/go.mod -exec cp github.com/golangci/golangci-lint/v2/cmd/golangci-lint "$scratch/golangci-lint" || return 1
 	for module in $(modules_with_code); do
-		(cd "$module" && GOWORK=$([ "$module" = . ] || echo off) "$scratch/golangci-lint" run --config "$root/.golangci.yml" ./...) || { echo "in module $module"; code=1; }
+		(cd "$module" && GOWORK=$([ "$module" = . ] || echo off) "$scratch/golangci-lint" run --show-stats=false --config "$root/.golangci.yml" ./...) ||
+			{ echo "in module $module"; code=1; }
 	done
 	return $code
 }
@@ -102,7 +103,8 @@ check_rules() { go test -vet=off ./test/sourcetree; }
 
 check_shell() {
 	hack/prerequisites shellcheck || return 1
-	git grep -lIzE '^#!.*[/ ](ba)?sh$' -- ':!*.go' ':!*.md' ':!*.yaml' ':!*testdata/*' | xargs -0 shellcheck --external-sources --source-path=SCRIPTDIR
+	git grep -lIzE '^#!.*[/ ](ba)?sh$|^# shellcheck shell=' -- ':!*.go' ':!*.md' ':!*.yaml' ':!*testdata/*' |
+		xargs -0 shellcheck --external-sources --source-path=SCRIPTDIR
 }
 
 # check_page needs web/node_modules, which make check-page installs.
@@ -121,7 +123,8 @@ for step in "${steps[@]}"; do
 		printf 'ok    %-10s %4ds\n' "$step" $((SECONDS - began))
 	else
 		printf 'FAIL  %-10s %4ds\n%s\n' "$step" $((SECONDS - began)) "$output"
-		failed+=("$step")
+		failed+=("failed: $step" "$(grep -m 6 . <<<"$output")")
 	fi
 done
-[ ${#failed[@]} = 0 ] || { echo "failed: ${failed[*]}"; exit 1; }
+# CI shows the end of a failed step, so that repeats the first findings.
+[ ${#failed[@]} = 0 ] || { printf '%s\n' "${failed[@]}"; exit 1; }
