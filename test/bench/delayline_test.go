@@ -31,13 +31,13 @@ func TestDelayLine(t *testing.T) {
 	}
 	defer listener.Close()
 	endpoint := netip.MustParseAddrPort(listener.Addr().String())
-	for _, loss := range []float64{1, 0} {
+	for loss, timeout := range map[float64]time.Duration{1: 2 * time.Second, 0: time.Minute} {
 		line, err := startDelayLine(t.Context(), endpoint, 200*time.Millisecond, loss)
 		if err != nil {
 			t.Fatal(err)
 		}
 		began := time.Now()
-		connection, err := net.DialTimeout("tcp", endpoint.String(), 2*time.Second)
+		connection, err := net.DialTimeout("tcp", endpoint.String(), timeout)
 		if took := time.Since(began); (err != nil) != (loss == 1) || took < 200*time.Millisecond || (line.dropped.Load() > 0) != (loss == 1) {
 			t.Errorf("with a loss of %v, connecting took %s, with error %v and %d dropped packets", loss, took, err, line.dropped.Load())
 		}

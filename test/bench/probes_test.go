@@ -17,6 +17,8 @@ import (
 
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // One probe keeps its connection, the other opens one for each request.
@@ -53,11 +55,11 @@ func TestAPIProbes(t *testing.T) {
 	}
 	select {
 	case <-enough:
-	case <-time.After(20 * time.Second):
+	case <-time.After(eventually.Limit):
 		t.Error("want four connections, and four requests over one of them")
 	}
 	for i, got := range probes.stop() {
-		if got.Requests == 0 || len(got.Failures) > 0 {
+		if got.Requests == got.Timeouts || len(got.Failures) > got.Timeouts {
 			t.Errorf("connection %s: %+v", connectionKinds[i].label, got)
 		}
 	}

@@ -301,7 +301,7 @@ test("a lost connection shows, and the page recovers", async () => {
     .finally(() => server.child.kill("SIGCONT"));
   await line(page, "default/plain").waitFor();
   await m.slipway("down");
-  await page.getByText("management cluster cannot be read").waitFor({ timeout: 15_000 });
+  await page.getByText("management cluster cannot be read").waitFor();
   await inspect();
   // The following tests write statuses themselves.
   await m.up("--no-controllers");

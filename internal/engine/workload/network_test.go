@@ -148,6 +148,7 @@ func TestEtcdOverBadNetwork(t *testing.T) {
 	t.Parallel()
 	server, store := realServer.Get(t), &secretStore{}
 	m := startEtcdMembers(t, "far")
+	m.waitForView(m.connect(), "etcd has started", hasHealthyMembers(1), "far")
 	k := startFakeKubelet(t, map[string]string{"etcd-far:2379": fmt.Sprintf("127.0.0.1:%d", m.byName["far"].clientPort)})
 	createPods(t, directClient(t, server), k, map[string][]string{"etcd-far": nil})
 	// The delay and the timeouts grow alike, so that their ratio decides and not the speed of this machine.

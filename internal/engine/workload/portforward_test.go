@@ -266,9 +266,12 @@ func TestPortForwardThroughRealServer(t *testing.T) {
 	t.Parallel()
 	server, store := realServer.Get(t), &secretStore{}
 	m := startEtcdMembers(t, "a")
+	m.waitForView(m.connect(), "etcd has started", hasHealthyMembers(1), "a")
 	store.setPair("demo-etcd", m.ca)
 	store.set("demo-kubeconfig", server.Kubeconfig(t, server.Address()))
-	c, events := startConnections(t, store, defaultTiming)
+	times := fastTiming
+	times.probeInterval = defaultTiming.probeInterval
+	c, events := startConnections(t, store, times)
 	awaitEvent(t, events, "connected", isConnected(c))
 	k := startFakeKubelet(t, map[string]string{
 		"etcd-a:2379":           fmt.Sprintf("127.0.0.1:%d", m.byName["a"].clientPort),

@@ -107,8 +107,8 @@ func testUnwritableAuditLog(t *testing.T, m *ManagementCluster) {
 	if err := clientOf(t, m).Create(t.Context(), secret("without-log")); err != nil {
 		t.Error(err)
 	}
-	if state, err := Status(t.Context(), home); err != nil || !state.Healthy || state.AuditLog == nil || state.AuditLog.Problem == "" {
-		t.Errorf("status: %+v %v", state, err)
+	if state := healthyStatus(t, home); state.AuditLog == nil || state.AuditLog.Problem == "" {
+		t.Errorf("status: %+v", state)
 	}
 }
 

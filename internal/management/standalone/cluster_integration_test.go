@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"os"
@@ -142,11 +143,8 @@ func testRunningCluster(t *testing.T, m *ManagementCluster) {
 	if err := startError(t, m); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), strconv.Itoa(os.Getpid())) {
 		t.Errorf("second start: %v", err)
 	}
-	state, err := Status(t.Context(), home)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !state.Running || !state.Healthy || state.Database == nil || len(state.Processes) != 4 || state.ManagementClusterID != m.ID() {
+	state := healthyStatus(t, home)
+	if !state.Running || len(state.Processes) != 4 || state.ManagementClusterID != m.ID() {
 		t.Errorf("status: %+v", state)
 	}
 	for _, p := range state.Processes {
@@ -377,4 +375,16 @@ func writeTemp(t *testing.T, text string) string {
 		t.Fatal(err)
 	}
 	return path
+}
+
+// healthyStatus asks repeatedly, because Status gives the servers only seconds.
+func healthyStatus(t *testing.T, home string) (state State) {
+	t.Helper()
+	eventually.NoError(t, "the status is healthy", func() (err error) {
+		if state, err = Status(t.Context(), home); err == nil && (!state.Healthy || state.Database == nil) {
+			err = fmt.Errorf("%+v", state)
+		}
+		return err
+	})
+	return state
 }

@@ -33,9 +33,10 @@ func TestKillDetachedProcess(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if !state.Ready || !state.Detached || !state.Healthy || len(phases) != 6 {
+	if !state.Ready || !state.Detached || len(phases) != 6 {
 		t.Fatalf("Detach: %+v, phases %v", state, phases)
 	}
+	healthyStatus(t, home)
 	if _, err := Detach(t.Context(), Options{Home: home}, arguments); !errors.Is(err, ErrLocked) {
 		t.Errorf("second Detach: %v", err)
 	}

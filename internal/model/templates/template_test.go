@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/slipway-project/slipway/test/cputime"
 )
 
 var testFunctions = map[string]func(a, b string) string{"JoinHostPort": net.JoinHostPort}
@@ -72,9 +74,8 @@ func TestExpensiveTemplates(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
-			began := time.Now()
-			_, err := render(text, nil)
-			took := time.Since(began)
+			var err error
+			took := cputime.Of(func() { _, err = render(text, nil) })
 			runtime.ReadMemStats(&after)
 			if err == nil {
 				t.Error("accepted, want an error")
@@ -101,9 +102,9 @@ func FuzzExecute(f *testing.F) {
 	f.Add(`{{ range $name, $at := .servers }}server {{ $name }} {{ JoinHostPort $at "6443" }}{{ end }}`)
 	f.Add(`{{ define "x" }}{{ . }}{{ end }}{{ with .servers }}{{ template "x" .a }}{{ else }}{{ end }}{{ if and true (not false) }}{{ end }}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		began := time.Now()
-		out, err := render(text, map[string]any{"servers": map[string]string{"a": "10.0.0.1"}})
-		if took := time.Since(began); took > 5*time.Second {
+		var out string
+		var err error
+		if took := cputime.Of(func() { out, err = render(text, map[string]any{"servers": map[string]string{"a": "10.0.0.1"}}) }); took > 5*time.Second {
 			t.Errorf("took %s", took)
 		}
 		if len(out) > MaxTextBytes || err != nil && out != "" {

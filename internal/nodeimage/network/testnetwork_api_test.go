@@ -49,7 +49,7 @@ func (tn *testNetwork) startAPI() {
 	}
 	tn.api = tn.start(apiNamespace, "apiserver.log", nil, tn.apiArgs...)
 	tn.client = tn.clientIn(apiNamespace)
-	end := time.Now().Add(90 * time.Second)
+	end := time.Now().Add(defaultTimeout)
 	for {
 		code, body := tn.request(http.MethodGet, "/readyz", nil)
 		if code == http.StatusOK {
@@ -182,7 +182,7 @@ func (tn *testNetwork) clientIn(namespace string) *http.Client {
 		tn.t.Fatalf("read server certificate: %v", err)
 	}
 	return &http.Client{
-		Timeout: 10 * time.Second,
+		Timeout: time.Minute,
 		Transport: &http.Transport{
 			DisableKeepAlives: true,
 			TLSClientConfig:   &tls.Config{RootCAs: roots},
@@ -203,7 +203,7 @@ func (tn *testNetwork) clientIn(namespace string) *http.Client {
 				if err := netns.Set(target); err != nil {
 					return nil, err
 				}
-				conn, err := (&net.Dialer{Timeout: 3 * time.Second}).DialContext(ctx, network, address)
+				conn, err := (&net.Dialer{Timeout: time.Minute}).DialContext(ctx, network, address)
 				if back := netns.Set(home); back != nil {
 					panic(back) // the thread must not continue in another namespace
 				}

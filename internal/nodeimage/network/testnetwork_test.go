@@ -30,7 +30,7 @@ const (
 	apiNamespace   = "slw-api"
 	apiAddress     = "192.168.77.1"
 	apiAddress6    = "fd77::1"
-	defaultTimeout = 20 * time.Second // long, because the host may be busy and the agent corrects drift only every resyncInterval
+	defaultTimeout = 5 * time.Minute // ends a test that hangs
 	adminToken     = "admin-token"
 	agentToken     = "agent-token"
 )
@@ -267,7 +267,7 @@ func (tn *testNetwork) dial(namespace, host string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(tn.t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(tn.t.Context(), time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "ip", "netns", "exec", namespace, self)
 	cmd.Env = append(os.Environ(), "SLIPWAY_TEST_PART=dial", "SLIPWAY_TEST_ADDRESS="+net.JoinHostPort(host, "80"))

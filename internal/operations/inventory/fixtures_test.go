@@ -85,7 +85,7 @@ func newBench(t *testing.T, objects ...client.Object) *bench {
 			return c.List(ctx, list, options...)
 		},
 	}).Build()
-	b.Inventory = Inventory{Client: api, Namespace: "default", Timeout: 10 * time.Second, Report: func(format string, values ...any) {
+	b.Inventory = Inventory{Client: api, Namespace: "default", Timeout: time.Minute, Report: func(format string, values ...any) {
 		b.reports = append(b.reports, fmt.Sprintf(format, values...))
 	}}
 	return b

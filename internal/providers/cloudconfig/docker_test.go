@@ -204,10 +204,15 @@ func isAlive(t *testing.T, node cloudconfig.Node, file string) bool {
 }
 
 func TestBootstrapTimeLimitInDocker(t *testing.T) {
-	client, machine := newNode(t, containers.RoleWorker)
-	node := client.Node(machine.Key)
-	start(t, node, 2*time.Second, "sleep 600 & echo $! > /etc/left", "sh -c 'echo $PPID' > /etc/shell; trap '' TERM; sleep 600")
-	state := waitForEnd(t, node)
+	var node cloudconfig.Node
+	var state cloudconfig.State
+	// On a slow machine, the first limit may end before the command that hangs.
+	for limit := 2 * time.Second; limit < time.Minute && !strings.HasPrefix(state.Step, "runcmd[1]"); limit *= 5 {
+		client, machine := newNode(t, containers.RoleWorker)
+		node = client.Node(machine.Key)
+		start(t, node, limit, "sleep 600 & echo $! > /etc/left", "sh -c 'echo $PPID' > /etc/shell; trap '' TERM; sleep 600")
+		state = waitForEnd(t, node)
+	}
 	if state.Phase != cloudconfig.Failed || state.Failure != cloudconfig.TimedOut || !strings.HasPrefix(state.Step, "runcmd[1]") {
 		t.Errorf("state is %+v", state)
 	}

@@ -32,7 +32,7 @@ func ask(client *http.Client) (string, error) {
 	return string(name), err
 }
 
-// measure sends ten requests a second during a change, and returns the failures. It fails the test after a gap of five seconds.
+// measure sends ten requests a second during a change, and returns the failures. Package endpoint limits the gaps, in simulated time.
 func measure(t *testing.T, what string, client *http.Client, change func()) (failures []error) {
 	t.Helper()
 	var mutex sync.Mutex
@@ -63,9 +63,7 @@ func measure(t *testing.T, what string, client *http.Client, change func()) (fai
 	close(done)
 	request()
 	requests.Wait()
-	if t.Logf("%s: longest gap %.2f s, %d failures", what, gap.Seconds(), len(failures)); gap > 5*time.Second {
-		t.Errorf("%s: the gap is too long", what)
-	}
+	t.Logf("%s: longest gap %.2f s, %d failures", what, gap.Seconds(), len(failures))
 	return failures
 }
 

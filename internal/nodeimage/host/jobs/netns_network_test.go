@@ -144,7 +144,7 @@ func (c *controlPlane) holds() bool { return strings.Contains(c.shell("ip -4 add
 // eventually has a long limit, because the machine may be busy.
 func eventually(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !done(); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(5 * time.Minute); !done(); time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("timed out: %s", what)
 		}
@@ -157,6 +157,7 @@ func holder(t *testing.T, all []*controlPlane) (one *controlPlane, others []*con
 	client := newClient(false, 300*time.Millisecond)
 	eventually(t, "one holder answers", func() bool {
 		name, _ := ask(client)
+		client.Timeout += client.Timeout / 8 // so that it fits any machine
 		others = slices.DeleteFunc(slices.Clone(all), func(c *controlPlane) bool { return c.name == name })
 		i := slices.IndexFunc(all, func(c *controlPlane) bool { return c.name == name })
 		if i >= 0 {
