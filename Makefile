@@ -16,8 +16,9 @@ export CGO_ENABLED := 0
 SHARED_FLAGS := -trimpath -gcflags=all=-dwarf=false
 export GOFLAGS := $(SHARED_FLAGS) $(filter-out $(SHARED_FLAGS),$(shell go env GOFLAGS 2>/dev/null)) \
 	$(shell git describe --always >/dev/null 2>&1 || echo -buildvcs=false)
-# Less garbage collection saves about a fifth of the compiler's time. It is not exported, because benchmarks measure memory.
-FAST_GO := GOGC=$${GOGC:-400} GOMEMLIMIT=$${GOMEMLIMIT:-2GiB} go
+# Less garbage collection saves about a fifth of the compiler's time, and helps the API servers of tests. It is not exported, because benchmarks measure memory.
+LESS_GC := GOGC=$${GOGC:-400}
+FAST_GO := $(LESS_GC) GOMEMLIMIT=$${GOMEMLIMIT:-2GiB} go
 
 # Tests upgrade FROM the minor version before the newest. Only the command line changes VERSION, because many environments set it.
 KUBERNETES := $(shell sed -n 's/^\tk8s\.io\/kubernetes \(v[0-9.]*\)$$/\1/p' internal/nodeimage/v1.*/go.mod | sort -V)
@@ -122,15 +123,15 @@ e2e: images checks ## run the stories on containers, or any test or step (RUN=Te
 	@hack/prerequisites tests
 	$(WITH_PROGRAMS) SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_VERSION=$(VERSION) $(if $(RUN),SLIPWAY_E2E_LONG=1)
 	run='$(or $(RUN),.*)' && test=$${run%%/*}
-	bin/checks test -count=1 -timeout 4h -v -run "^($$test)\$$$${run#"$$test"}" ./test/e2e
+	$(LESS_GC) bin/checks test -count=1 -timeout 4h -parallel 2 -v -run "^($$test)\$$$${run#"$$test"}" ./test/e2e
 
 # test/checks.yaml has the shards. The other targets here are names of some.
 e2e-long: checks ## run the long tests, or those of SHARD=name; continues after a failure or an interruption
 	@bin/checks shards $(SHARD)
 e2e-hosts: SHARD = hosts hosts-faults
-e2e-hosts: $(if $(RUN),e2e,e2e-long) ## the shards on hosts
+e2e-hosts: $(if $(RUN),from-images e2e,e2e-long) ## the shards on hosts
 e2e-pivot: SHARD = pivot pivot-hosts pivot-in-place
-e2e-pivot: $(if $(RUN),e2e,e2e-long) ## the shards of clusters that manage themselves
+e2e-pivot: $(if $(RUN),from-images e2e,e2e-long) ## the shards of clusters that manage themselves
 e2e-vm: SHARD = vm vm-host
 e2e-vm: $(if $(RUN),test-vm,e2e-long) ## the shards in an emulated Debian 12
 
@@ -169,7 +170,7 @@ page: $(WEB) ## build the page of slipway ui from web/ into internal/page/assets
 check-page: $(WEB) ## lint and type-check web/, and compare its build with the committed one
 	@hack/lint/check.sh page
 test-page: build $(WEB) ## test the page in Chromium, with clusters in memory
-	@$(IN_BROWSER) --test --test-reporter=spec test/page.test.ts
+	@export $(LESS_GC); $(IN_BROWSER) --test --test-reporter=spec test/page.test.ts
 screenshots: build $(WEB) ## take the pictures of the page in docs/images
 	@$(IN_BROWSER) test/screenshots.ts
 
@@ -196,7 +197,7 @@ bench-page: build $(WEB) ## measure the page with N clusters
 clean: ## remove the clusters, the management cluster, its data and bin/
 	@reset() {
 		[ -e "$$1/settings.json" ] || return 0
-		[ ! -e "$$1/container-engine.json" ] || hack/prerequisites engine
+		if [ -e "$$1/container-engine.json" ] || [ $$# = 2 ]; then hack/prerequisites engine; fi
 		bin/slipway reset --help 2>/dev/null | grep -- --orphan >/dev/null || $(FAST_GO) build -o bin/slipway ./cmd/slipway
 		bin/slipway reset --yes --home "$$@"
 	}

@@ -12,6 +12,38 @@ import (
 	"github.com/slipway-project/slipway/test/clients"
 )
 
+// TestSurvival takes one cluster through kills of the management process and of its machines, a recovery and an update in place.
+// It is the longest story, so it stands in the first file, and starts first.
+func TestSurvival(t *testing.T) {
+	t.Parallel()
+	k := newKillTest(t)
+	// A step that runs alone creates the cluster without kills.
+	cluster := lazily(func() *workloadCluster {
+		if _, err := k.getObject("Cluster", k.key); err != nil {
+			k.createCluster()
+		}
+		return k.waitForCluster(k.key, 1, 1)
+	})
+	withSnapshots := lazily(func() *recoveryTest {
+		k.mustKubectl(fmt.Sprintf(healthChecks, k.key.Name), "apply", "-f", "-")
+		return cluster().addSnapshots(k.folderStore(), 1)
+	})
+	var retained []string
+
+	k.stage("killed during the creation", k.testCreation)
+	k.stage("killed while scaling", func(*testing.T) { k.testScaling(cluster()) })
+	k.stopWatching() // it would take processor time from the other steps
+	k.stage("availability", func(t *testing.T) { cluster().testAvailability(t) })
+	k.step("settled", func(t *testing.T) { cluster().testSettled(t) })
+	k.stage("recovery", func(t *testing.T) { withSnapshots().testRecover(t) })
+	k.stage("update in place", func(t *testing.T) {
+		withSnapshots().testInPlace(t)
+		retained = []string{"KubeadmConfigTemplate default/mistake", "KubeadmConfigTemplate default/corrected"}
+	})
+	cluster()
+	k.testDeletion(retained)
+}
+
 // stalledFor is the time without an answer after which a server counts as down. Shorter gaps depend on the machine, so tests only
 // log them; make bench-upgrade measures them.
 const stalledFor = time.Minute

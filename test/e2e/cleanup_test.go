@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -145,16 +144,12 @@ func (m *managementCluster) removeResources() error {
 		_, err := m.engine.VolumeRemove(ctx, marker.Name, dockerclient.VolumeRemoveOptions{Force: true})
 		errs = append(errs, err)
 	}
-	home := m.home
-	if target, _ := os.Readlink(m.leftovers); target == "" {
-		home = m.leftovers
-	}
 	reset := exec.CommandContext(ctx, slipwayPath, "reset", "--yes", "--orphan")
-	reset.Env = commandEnv(home)
+	reset.Env = commandEnv(m.leftovers)
 	if output, err := reset.CombinedOutput(); err != nil {
 		return errors.Join(append(errs, fmt.Errorf("slipway reset: %w\n%s", err, output))...)
 	}
-	return errors.Join(append(errs, os.RemoveAll(m.leftovers))...)
+	return errors.Join(append(errs, os.RemoveAll(m.leftovers), os.RemoveAll(m.home), os.RemoveAll(m.foregroundLog()))...)
 }
 
 // homesFolder has an entry for each management cluster that runs. make clean resets those of killed tests.
@@ -167,13 +162,14 @@ func homesFolder(t *testing.T) string {
 	return folder
 }
 
-func recordHome(t *testing.T, home string) (entry string) {
+// newHome is no temporary folder, because containers outlast a restart of the machine.
+func newHome(t *testing.T) string {
 	t.Helper()
-	entry = filepath.Join(homesFolder(t), rand.Text())
-	if err := os.Symlink(home, entry); err != nil {
+	home, err := os.MkdirTemp(homesFolder(t), "")
+	if err != nil {
 		t.Fatal(err)
 	}
-	return entry
+	return home
 }
 
 // recordID writes a data directory for containers that have none: hosts, and the machines of controllers that run as Pods.

@@ -21,6 +21,7 @@ preKubeadmCommands:
 
 // TestHosts turns two empty hosts into a cluster and back. One has no tools, and is reached through the other.
 func TestHosts(t *testing.T) {
+	t.Parallel()
 	first := &testhosts.Host{Name: "first"}
 	second := &testhosts.Host{Name: "second", Bare: true, Jump: first}
 	p := newHostPool(t, first, second)

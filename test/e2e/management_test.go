@@ -64,8 +64,8 @@ type managementCluster struct {
 func newManagementCluster(t *testing.T) *managementCluster {
 	t.Helper()
 	skipUnlessEnabled(t)
-	m := &managementCluster{t: t, test: t, home: t.TempDir()}
-	m.leftovers = recordHome(t, m.home)
+	m := &managementCluster{t: t, test: t, home: newHome(t)}
+	m.leftovers = m.home
 	engine, err := dockerclient.New(dockerclient.FromEnv)
 	if err != nil {
 		t.Fatal(err)
@@ -108,7 +108,6 @@ func (m *managementCluster) connectTo(kubeconfig, id string) {
 			m.t.Fatal(err)
 		}
 		id = string(namespace.UID)
-		m.must(os.Remove(m.leftovers))
 		m.leftovers = recordID(m.test, id)
 	}
 	m.id = id

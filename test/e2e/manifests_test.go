@@ -11,6 +11,7 @@ import (
 // TestManifests gives one management cluster wrong commands and objects, early deletions, a cluster in v1beta1, and one of a class
 // with the same name.
 func TestManifests(t *testing.T) {
+	t.Parallel()
 	m := newManagementCluster(t)
 	m.step("errors before the start", m.testErrorsBeforeStart)
 	m.mustSlipway("up", "--detach", "--kubernetes-version", version)

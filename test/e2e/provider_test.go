@@ -82,6 +82,7 @@ func (m *managementCluster) expectProvisionedRack(name string) {
 
 // TestProvider takes a provider beside slipway up from its installation through its faults to its removal.
 func TestProvider(t *testing.T) {
+	t.Parallel()
 	m := startManagementCluster(t)
 	program := buildRackProvider(t)
 	m.step("refusals", func(t *testing.T) { m.refuseProviders(program) })

@@ -12,12 +12,11 @@ import (
 // testAvailability scales a control plane to three machines, kills one of them and the worker, and scales it down again.
 func (w *workloadCluster) testAvailability(t *testing.T) {
 	m, controlPlane := w.management, w.controlPlane(t).Name
-	newConnections, oneConnection := w.probeAPI(t), w.probeAPIConnection(t)
+	stopRequests := w.expectAllAnswered(t)
 	m.mustKubectl("", "scale", "kubeadmcontrolplane", controlPlane, "--replicas=3")
 	m.waitForCluster(w.key, 3, 1)
 	w.expectVoters(t, 3)
-	newConnections.expectAvailable()
-	oneConnection.expectAvailable()
+	stopRequests()
 
 	m.mustKubectl(fmt.Sprintf(healthChecks, w.key.Name), "apply", "-f", "-")
 	leader, worker := w.etcdLeader(t), w.machineNames(t, false)[0]
@@ -26,11 +25,11 @@ func (w *workloadCluster) testAvailability(t *testing.T) {
 	w.waitForReplacement(t, 3, 1, leader, worker)
 	w.expectVoters(t, 3)
 
-	probe := w.probeAPI(t)
+	stopRequests = w.expectAllAnswered(t)
 	m.mustKubectl("", "scale", "kubeadmcontrolplane", controlPlane, "--replicas=1")
 	m.waitForCluster(w.key, 1, 1)
 	w.expectVoters(t, 1)
-	probe.expectAvailable()
+	stopRequests()
 }
 
 // TestRestartRollout replaces all control-plane machines with new ones of the same version.

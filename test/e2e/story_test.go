@@ -13,6 +13,11 @@ func (m *managementCluster) step(name string, run func(*testing.T)) {
 	defer func() { m.t = parent }()
 	parent.Run(name, func(t *testing.T) {
 		m.t = t
+		defer func() {
+			if t.Failed() {
+				m.logDiagnostics() // later steps change the state
+			}
+		}()
 		run(t)
 	})
 }

@@ -55,6 +55,7 @@ func unownedObjects(objects []string) []string {
 // TestTalk follows examples/talk until the upgrade, and takes its cluster through the loss of its management cluster and a move.
 // It applies the files in random order.
 func TestTalk(t *testing.T) {
+	t.Parallel()
 	m := startInForeground(t)
 	before := m.mustListObjects()
 	manifests := talkManifests(t, envOr("SLIPWAY_E2E_TALK_VERSION", version))

@@ -119,7 +119,7 @@ func TestClean(t *testing.T) {
 		t.Errorf("clean has continued after a refusal: %q %s", asked, said)
 	}
 	said, asked, err = s.run([]string{"SLIPWAY_HOME=home"}, "make", "clean")
-	const want = "engine; reset --yes --home home; reset --yes --home .cache/homes/killed --orphan; stop-engine"
+	const want = "engine; reset --yes --home home; engine; reset --yes --home .cache/homes/killed --orphan; stop-engine"
 	if got := strings.Join(asked, "; "); err != nil || got != want {
 		t.Errorf("calls: %s\nwant: %s\n%v %s", got, want, err, said)
 	}

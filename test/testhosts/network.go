@@ -53,6 +53,15 @@ func (n *Network) Create(ctx context.Context, repository, folder string) error {
 	if err := n.inspectEngine(ctx); err != nil {
 		return err
 	}
+	// Another test can take the subnet in between.
+	for attempt := 1; ; attempt++ {
+		if err := n.createInFreeSubnet(ctx); err == nil || attempt == 3 || !strings.Contains(err.Error(), "overlaps") {
+			return err
+		}
+	}
+}
+
+func (n *Network) createInFreeSubnet(ctx context.Context) error {
 	// Only the engine knows a free subnet.
 	if _, err := docker(ctx, nil, "network", "create", "--label", n.label(), n.ID); err != nil {
 		return err
