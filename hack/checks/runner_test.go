@@ -21,6 +21,12 @@ func TestOne(t *testing.T) {
 }
 
 func TestLong(t *testing.T) {}
+
+func TestMain(m *testing.M) {}
+
+/*
+func TestInComment(t *testing.T) {}
+*/
 `
 
 // checkout is a repository with two tests and a list.

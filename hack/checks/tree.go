@@ -6,6 +6,9 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -27,8 +30,8 @@ type tree struct {
 }
 
 var (
-	moduleLine   = regexp.MustCompile(`(?m)^module (\S+)`)
-	testFunction = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w*)\(\w+ \*testing\.[TF]\)`)
+	moduleLine = regexp.MustCompile(`(?m)^module (\S+)`)
+	testName   = regexp.MustCompile(`^(Test|Fuzz)($|[^a-z])`)
 )
 
 func readTree(root string) (*tree, error) {
@@ -45,14 +48,22 @@ func readTree(root string) (*tree, error) {
 		if err != nil {
 			return nil, err
 		}
-		if match := moduleLine.FindSubmatch(text); match != nil && path.Base(file) == "go.mod" {
+		if path.Base(file) != "go.mod" {
+			t.addTests(file, text)
+		} else if match := moduleLine.FindSubmatch(text); match != nil {
 			t.modules[string(match[1])] = path.Dir(file)
-		}
-		for _, match := range testFunction.FindAllSubmatch(text, -1) {
-			t.tests = append(t.tests, path.Dir(file)+" "+string(match[1]))
 		}
 	}
 	return t, nil
+}
+
+func (t *tree) addTests(file string, text []byte) {
+	source, _ := parser.ParseFile(token.NewFileSet(), file, text, parser.SkipObjectResolution) // the compiler reports errors
+	for _, declaration := range source.Decls {
+		if f, ok := declaration.(*ast.FuncDecl); ok && f.Recv == nil && testName.MatchString(f.Name.Name) && f.Name.Name != "TestMain" {
+			t.tests = append(t.tests, path.Dir(file)+" "+f.Name.Name)
+		}
+	}
 }
 
 // read returns the target of a link, and nothing for a deleted file, which Git lists until the commit.
