@@ -123,6 +123,20 @@ cleanup: {name: clean, run: seq 1000; touch cleaned.out}`)
 	}
 }
 
+func TestLogsOfHelpersHideNoAssertion(t *testing.T) {
+	const assertion = `    a_test.go:5: the assertion\n`
+	loop, sequence := strings.Repeat(`    a_test.go:3: waited\n`, 50), ""
+	for line := range 50 {
+		sequence += fmt.Sprintf(`    b_test.go:%d: waited\n`, line)
+	}
+	for name, failure := range map[string]string{"in a loop": loop + assertion + loop, "at the end": sequence + assertion} {
+		t.Run(name, func(t *testing.T) {
+			c := newCheckout(t, "ci: [{name: test, run: "+record(`{"Test": "TestOne", "Failure": "`+failure+`"}`)+"false'}]")
+			c.expect("ci", false, "FAILED test", "5: the assertion")
+		})
+	}
+}
+
 func TestEveryTestRunsSomewhere(t *testing.T) {
 	const shard = "\nshards: [{name: long, steps: [{name: a, tests: [a TestLong]}]}]"
 	ci := func(results string) string { return "ci: [{name: test, run: " + record(results) + "'}]" }

@@ -59,7 +59,7 @@ func (r runner) runShards(ctx context.Context, l *list, names []string) error {
 		rows += s.row(outcomes, done, hash, len(s.Steps)-len(missing))
 	}
 	fmt.Fprintln(r.out, "\n== summary")
-	failure := r.printFailures(all)
+	failure := r.printFailures(slices.DeleteFunc(all, func(o outcome) bool { return o.interrupted }))
 	table := tabwriter.NewWriter(r.out, 0, 0, 3, ' ', 0)
 	fmt.Fprint(table, rows)
 	if failure == nil && ctx.Err() != nil {

@@ -77,7 +77,7 @@ func (r runner) printFailures(outcomes []outcome) error {
 	return errReported
 }
 
-// excerpt returns the first assertions of the failed tests, or else the end of the log.
+// excerpt returns the first and last assertions of the failed tests, or else the end of the log.
 func (r runner) excerpt(o outcome, most int) (lines []string) {
 	for _, test := range o.results {
 		if assertions := r.assertions(test); len(assertions) > 0 {
@@ -85,6 +85,9 @@ func (r runner) excerpt(o outcome, most int) (lines []string) {
 		}
 	}
 	if len(lines) > 0 && !o.interrupted {
+		if len(lines) > most && most > 2 { // t.Fatal comes last
+			return slices.Replace(lines, most/2, len(lines)-(most-1)/2, "...")
+		}
 		return lines[:min(len(lines), most)]
 	}
 	lines = strings.FieldsFunc(o.log, func(r rune) bool { return r == '\n' })
@@ -96,17 +99,20 @@ var (
 	logCall    = regexp.MustCompile(`\.Logf?\(|\blogf\(`)
 )
 
-// assertions returns the output of a failed test without its logs. Go prints both alike, so the source decides.
+// assertions returns the output of a failed test without its logs. Go prints both alike, so the source decides. Logs of a helper
+// function have the position of its call and look like assertions, so only the first and last entry of a position count.
 func (r runner) assertions(test result) []string {
 	var kept, lastLog []string
-	isLog := false
+	isLog, seen := false, map[string]int{}
 	for line := range strings.Lines(test.Failure) {
 		line = strings.TrimRight(line, "\n")
 		if match := entryStart.FindStringSubmatch(line); match != nil {
 			text, _ := r.tree.read(path.Join(test.Package, match[1]))
 			source := strings.Split(string(text), "\n")
 			number, _ := strconv.Atoi(match[2])
-			if isLog = number > 0 && number <= len(source) && logCall.MatchString(source[number-1]); isLog {
+			seen[match[0]]++
+			repeated := seen[match[0]] > 1 && seen[match[0]] < strings.Count(test.Failure, match[0])
+			if isLog = repeated || number > 0 && number <= len(source) && logCall.MatchString(source[number-1]); isLog {
 				lastLog = nil
 			}
 		} else if !strings.HasPrefix(line, "    ") {
