@@ -94,8 +94,11 @@ func (r auditEvent) resourceVersion() uint64 {
 func (r auditEvent) shard() string {
 	object := r.ResponseObject
 	name := cmp.Or(object.Spec.ClusterName, object.Labels[clusterv1.ClusterNameLabel])
-	if object.Kind == "Cluster" {
+	switch object.Kind {
+	case "Cluster":
 		name = object.Name
+	case "DevMachineTemplate": // it can serve many clusters, so it has its own shard
+		name = "/" + object.Name
 	}
 	for _, owner := range object.OwnerReferences {
 		if name == "" && owner.Kind == "Cluster" {
