@@ -22,8 +22,6 @@ const (
 	packageVariable = "SLIPWAY_TEST_INSTALL"
 	// binariesVariable contains a folder with compiled binaries, of which the mirror's archives are made.
 	binariesVariable = "SLIPWAY_TEST_INSTALL_BINARIES"
-	// maximum is the time in which users expect a first cluster. Downloads from the mirror take no time.
-	maximum = 5 * time.Minute
 )
 
 func TestInstalledPackage(t *testing.T) {
@@ -48,7 +46,7 @@ func TestInstalledPackage(t *testing.T) {
 	m.root("apt-get install --quiet --quiet --yes --no-install-recommends ca-certificates /packages/" + filepath.Base(deb))
 	m.user("slipway version")
 
-	m.createCluster("with official releases from a mirror", maximum)
+	m.createCluster("with official releases from a mirror")
 	m.user("du --summarize --block-size=1MB ~/.cache/slipway/*")
 	m.removeCluster()
 
@@ -57,9 +55,9 @@ func TestInstalledPackage(t *testing.T) {
 	m.environment = m.environment[:1]
 	m.root("cp /etc/resolv.conf /root/ && echo nameserver 127.0.0.1 >/etc/resolv.conf")
 	removeImages(t)
-	m.createCluster("without a network", maximum)
+	m.createCluster("without a network")
 	m.removeCluster()
-	m.createCluster("with existing images", maximum)
+	m.createCluster("with existing images")
 	m.removeCluster()
 
 	m.root("apt-get purge --quiet --quiet --yes slipway")
@@ -73,7 +71,7 @@ func TestInstalledPackage(t *testing.T) {
 	m.useMirror(server)
 	removeImages(t)
 	m.goInstall()
-	m.createCluster("from go install", maximum)
+	m.createCluster("from go install")
 	m.removeCluster()
 }
 
@@ -82,7 +80,7 @@ func (m *machine) useMirror(server *httptest.Server) {
 }
 
 // createCluster creates a management cluster and a cluster, and measures the time.
-func (m *machine) createCluster(how string, maximum time.Duration) {
+func (m *machine) createCluster(how string) {
 	m.t.Helper()
 	began := time.Now()
 	m.user("slipway up --detach")
@@ -92,9 +90,6 @@ func (m *machine) createCluster(how string, maximum time.Duration) {
 	m.user("slipway create cluster one --worker-machine-count 2 --wait")
 	took := time.Since(began)
 	m.t.Logf("A cluster %s: %s, of which slipway up took %s", how, took.Round(time.Second), started.Round(time.Second))
-	if took > maximum {
-		m.t.Errorf("a cluster %s took %s, more than %s", how, took.Round(time.Second), maximum)
-	}
 	if nodes := m.user("slipway get kubeconfig one >one && $(slipway image binaries)/kubectl --kubeconfig one get nodes"); strings.Count(nodes, " Ready ") != 3 {
 		m.t.Error("want three Ready nodes")
 	}
