@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # "make" prints the targets, and CONTRIBUTING.md explains their variables. They write to bin/, .cache/, $SLIPWAY_HOME (default
-# ~/.slipway) and $SLIPWAY_CACHE (default ~/.cache/slipway) only.
+# ~/.slipway), $SLIPWAY_CACHE (default ~/.cache/slipway) and ~/.cache/slipway-tests.
 
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
@@ -207,11 +207,11 @@ clean: ## remove the clusters, the management cluster, its data and bin/
 	rm -rf bin .cache web/node_modules
 	echo "Kept images and their cache; make clean-images removes them."
 
-clean-images: clean ## run clean, and remove the images, the bundles for hosts and their cache
+clean-images: clean ## run clean, and remove the images, the bundles for hosts, their cache and the programs of tests
 	@hack/prerequisites engine
 	docker images -q --filter=reference={slipway/{node,haproxy,test-host},slipway.dev/network,localhost/slipway-controllers} | sort -u | xargs -r docker rmi -f >/dev/null
 	hack/prerequisites stop-engine
 	# In caches of earlier versions, base belongs to root.
 	for part in "$(CACHE_DIR)"/{binaries,debian,images,hosts,controllers,debs,sources,build.lock,base}; do rm -rf "$$part" 2>/dev/null || sudo rm -rf "$$part"; done
-	rm -rf .cache
+	rm -rf .cache "$${XDG_CACHE_HOME:-$$HOME/.cache}/slipway-tests/programs"
 	rmdir "$(CACHE_DIR)" 2>/dev/null || true
