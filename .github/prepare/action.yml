@@ -19,6 +19,6 @@ runs:
     - uses: actions/cache@v4
       with:
         path: ~/.cache/slipway
-        key: slipway-${{ inputs.shard || github.job }}-${{ hashFiles('internal/nodeimage/**') }}
+        key: slipway-${{ inputs.shard || github.job }}-${{ hashFiles('internal/nodeimage/**', 'internal/nodeagent/**') }}
     - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       shell: bash

@@ -48,7 +48,7 @@ func newBundleFixture(t *testing.T) bundleFixture {
 	all, err := releasesIn(".")
 	succeed(t, err)
 	r := all[0]
-	source := writeTree(t, map[string]string{"host/main.go": "1", "network/version.txt": "v0.1.0\n"})
+	source := writeTree(t, map[string]string{"nodeagent/main.go": "1", "network/version.txt": "v0.1.0\n"})
 	for _, dir := range []string{"runtime", filepath.Base(r.dir)} {
 		succeed(t, os.CopyFS(filepath.Join(source, dir), os.DirFS(dir)))
 	}
@@ -251,7 +251,7 @@ func checkReplacement(t *testing.T, f bundleFixture) {
 	expectOutdated(false)
 
 	before, err := os.Stat(first.Addons.Path)
-	succeed(t, err, writeFile(f.options.SourceDir, "host/main.go", []byte("2"), 0o644))
+	succeed(t, err, writeFile(f.options.SourceDir, "nodeagent/main.go", []byte("2"), 0o644))
 	expectOutdated(true)
 	// These sources cannot be compiled.
 	if _, err := HostBundle(runtime.GOARCH)(t.Context(), f.options); err == nil {

@@ -45,7 +45,7 @@ type part struct {
 func (p part) String() string {
 	name := map[string]string{
 		"kubernetes": "Kubernetes", "coredns": "CoreDNS", "cni-plugins": "CNI plugins", "network": "the Pod network's agent",
-		"imagestore": "the writer of image stores", "pause": "the pause program", "host": "the agent of hosts",
+		"imagestore": "the writer of image stores", "pause": "the pause program", "host": "the agent of nodes",
 	}[p.name]
 	if name == "" {
 		name = p.name
@@ -175,7 +175,11 @@ func networkPart(source string) part {
 }
 
 func hostAgentPart(source string) part {
-	module := filepath.Join(source, "host")
+	// The module is among the others in the unpacked sources, and next to their folder in a checkout.
+	module := filepath.Join(source, "nodeagent")
+	if _, err := os.Stat(module); err != nil {
+		module = filepath.Join(source, "..", "nodeagent")
+	}
 	return part{name: "host", sources: []string{module}, programs: []program{{output: hostAgentProgram, module: module, pkgs: []string{"."}}}}
 }
 

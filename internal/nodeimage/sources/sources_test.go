@@ -19,16 +19,16 @@ import (
 
 var update = flag.Bool("update", false, "write the archive")
 
-// pack returns the archive of the modules below dir. It depends only on the names and the text of
+// pack returns the archive of the modules below dir and of those with the other go.mod files. It depends only on the names and the text of
 // source files.
-func pack(t *testing.T, dir string) []byte {
+func pack(t *testing.T, dir string, others ...string) []byte {
 	t.Helper()
 	modules, err := filepath.Glob(filepath.Join(dir, "*", "go.mod"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	archive := &txtar.Archive{Comment: []byte("Generated from the modules in nodeimage by make gen. Do not edit.\n\n")}
-	for _, module := range modules {
+	for _, module := range append(modules, others...) {
 		err := filepath.WalkDir(filepath.Dir(module), func(path string, entry fs.DirEntry, err error) error {
 			if err != nil || !entry.Type().IsRegular() || !IsSource(path) {
 				return err
@@ -37,7 +37,7 @@ func pack(t *testing.T, dir string) []byte {
 			if err != nil {
 				return err
 			}
-			name, err := filepath.Rel(dir, path)
+			name, err := filepath.Rel(filepath.Dir(filepath.Dir(module)), path)
 			archive.Files = append(archive.Files, txtar.File{Name: filepath.ToSlash(name), Data: data})
 			return err
 		})
@@ -55,7 +55,7 @@ func pack(t *testing.T, dir string) []byte {
 
 // TestArchive compares the archive in the program with the modules.
 func TestArchive(t *testing.T) {
-	packed := pack(t, "..")
+	packed := pack(t, "..", "../../nodeagent/go.mod")
 	if *update {
 		if err := os.WriteFile("sources.txtar", packed, 0o644); err != nil {
 			t.Fatal(err)

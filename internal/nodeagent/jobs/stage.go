@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-project/slipway/nodeimage/host/undo"
+	"github.com/slipway-project/slipway/nodeagent/undo"
 )
 
 const stageFolder = stateFolder + "/update/new"

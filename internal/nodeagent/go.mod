@@ -1,4 +1,4 @@
-module github.com/slipway-project/slipway/nodeimage/host
+module github.com/slipway-project/slipway/nodeagent
 
 go 1.26.0
 

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/slipway-project/slipway/nodeimage/host/endpoint"
-	"github.com/slipway-project/slipway/nodeimage/host/undo"
+	"github.com/slipway-project/slipway/nodeagent/endpoint"
+	"github.com/slipway-project/slipway/nodeagent/undo"
 )
 
 const (

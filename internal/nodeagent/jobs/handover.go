@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slipway-project/slipway/nodeimage/host/endpoint"
+	"github.com/slipway-project/slipway/nodeagent/endpoint"
 )
 
 const (

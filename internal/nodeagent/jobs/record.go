@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/slipway-project/slipway/nodeimage/host/netstate"
-	"github.com/slipway-project/slipway/nodeimage/host/undo"
+	"github.com/slipway-project/slipway/nodeagent/netstate"
+	"github.com/slipway-project/slipway/nodeagent/undo"
 )
 
 // kubernetesFolders are filled by kubeadm, the kubelet, containerd, Pod networks and the bootstrap.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/slipway-project/slipway/nodeimage/host/undo"
+	"github.com/slipway-project/slipway/nodeagent/undo"
 )
 
 const namespaceFolder = "/run/netns"
