@@ -74,6 +74,8 @@ type Install struct {
 	Survivors []plan.Ref
 	// Undo is that of the Proposal.
 	Undo string
+	// Revert first gives the machine the programs and files from before its unfinished or failed updates in place, if it has any.
+	Revert bool
 }
 
 // Target returns the Machine.

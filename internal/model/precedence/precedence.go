@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package precedence decides between operations that meet in one cluster (docs/adr/0057-operations-that-meet.md). A controller or
+// command collects what it sees running in a Set, and asks whether that holds its own operation.
+package precedence
+
+// Operation is a kind of work on a cluster.
+type Operation uint8
+
+// A Rollout, an Update and a Repair hold each other only in the control plane. Workers share a budget instead.
+const (
+	// Rollout creates or deletes Machines for a changed spec or number of replicas.
+	Rollout Operation = iota
+	// Update changes a Machine in place. It counts as running from the permission to restart, because it can be canceled until then.
+	Update
+	// Correction is the update of a control plane that a failed update has left broken.
+	Correction
+	// Repair replaces an unhealthy Machine.
+	Repair
+	Snapshot
+	// UpgradeSnapshot precedes a minor upgrade. It counts as running until it is saved.
+	UpgradeSnapshot
+	Restore
+	Defragmentation
+	// Reclaim frees the space of an etcd that refuses writes.
+	Reclaim
+	Rotation
+	// Move and Pivot count as running while they keep the Cluster paused.
+	Move
+	Pivot
+	count
+)
+
+var names = [count]string{
+	"a rollout", "an update in place", "the correction of a failed update", "the repair of a Machine", "a snapshot", "the snapshot before an upgrade",
+	"a restore", "a defragmentation", "the cleanup of a full etcd", "a rotation of the authorities", "a move", "a pivot",
+}
+
+func (o Operation) String() string { return names[o] }
+
+// Answer is the fate of an operation that meets a running one.
+type Answer uint8
+
+const (
+	// Beside lets both continue.
+	Beside Answer = iota + 1
+	// First makes the running operation wait, or ends it.
+	First
+	// Waits continues without a user when the running operation has ended.
+	Waits
+	// Refused needs a user, who ends the running operation first.
+	Refused
+)
+
+const b, f, w, r = Beside, First, Waits, Refused
+
+// answers has a row for the operation that wants to begin or continue. The columns are the running ones, in the same order.
+var answers = [count][count]Answer{
+	Rollout:         {b, w, w, w, b, w, w, w, b, b, w, w},
+	Update:          {w, w, w, w, b, w, w, w, b, b, w, w},
+	Correction:      {f, f, w, f, b, b, b, f, f, b, r, r},
+	Repair:          {f, w, w, w, b, b, w, w, b, b, w, w},
+	Snapshot:        {b, b, b, b, w, w, w, b, b, b, w, w},
+	UpgradeSnapshot: {b, b, b, b, w, w, w, b, b, b, w, w},
+	Restore:         {f, f, b, f, f, f, r, f, f, f, r, r},
+	Defragmentation: {w, w, w, w, w, w, w, w, w, w, w, w},
+	Reclaim:         {b, w, w, b, w, b, w, w, w, b, w, w},
+	Rotation:        {b, b, b, b, b, b, w, f, b, w, w, w},
+	Move:            {f, f, r, f, f, f, r, f, f, f, r, r},
+	Pivot:           {w, w, r, w, f, w, r, f, f, r, r, r},
+}
+
+// Decide answers for one pair.
+func Decide(next, running Operation) Answer { return answers[next][running] }
+
+// Set holds running operations.
+type Set uint16
+
+// With adds an operation if it runs.
+func (s Set) With(o Operation, runs bool) Set {
+	if runs {
+		return s | 1<<o
+	}
+	return s
+}
+
+// Has reports whether an operation runs.
+func (s Set) Has(o Operation) bool { return s&(1<<o) != 0 }
+
+// Decide returns the strictest answer, and the running operation that is the cause of Waits or Refused.
+func (s Set) Decide(next Operation) (answer Answer, cause Operation) {
+	answer = Beside
+	for running := range count {
+		if s.Has(running) && Decide(next, running) > answer {
+			answer, cause = Decide(next, running), running
+		}
+	}
+	return answer, cause
+}
+
+// Holds reports whether an operation waits or is refused.
+func (s Set) Holds(next Operation) bool {
+	answer, _ := s.Decide(next)
+	return answer >= Waits
+}
