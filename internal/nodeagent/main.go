@@ -13,7 +13,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/slipway-project/slipway/nodeagent/jobs"
+	"github.com/slipway-project/slipway/internal/nodeagent/jobs"
 )
 
 const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | stage | endpoint"

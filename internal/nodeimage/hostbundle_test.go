@@ -48,7 +48,7 @@ func newBundleFixture(t *testing.T) bundleFixture {
 	all, err := releasesIn(".")
 	succeed(t, err)
 	r := all[0]
-	source := writeTree(t, map[string]string{"nodeagent/main.go": "1", "network/version.txt": "v0.1.0\n"})
+	source := writeTree(t, map[string]string{"nodeagent/main.go": "1", "nodeagent/alone.mod": "", "nodeagent/alone.sum": "", "network/version.txt": "v0.1.0\n"})
 	for _, dir := range []string{"runtime", filepath.Base(r.dir)} {
 		succeed(t, os.CopyFS(filepath.Join(source, dir), os.DirFS(dir)))
 	}

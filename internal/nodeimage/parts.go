@@ -180,7 +180,7 @@ func hostAgentPart(source string) part {
 	if _, err := os.Stat(module); err != nil {
 		module = filepath.Join(source, "..", "nodeagent")
 	}
-	return part{name: "host", sources: []string{module}, programs: []program{{output: hostAgentProgram, module: module, pkgs: []string{"."}}}}
+	return part{name: "host", sources: []string{module}, programs: []program{{output: hostAgentProgram, module: module, alone: true, pkgs: []string{"."}}}}
 }
 
 // archivedIn returns the paths of programs in a folder of an archive.

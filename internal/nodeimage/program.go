@@ -3,7 +3,10 @@
 package nodeimage
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"os"
 	"path"
 	"path/filepath"
 )
@@ -13,6 +16,7 @@ type program struct {
 	output  string   // file name; empty if several packages are built, which name the files
 	module  string   // directory with go.mod
 	pkgs    []string // packages
+	alone   bool     // the directory is a part of the root module, and has alone.mod instead
 	tags    string
 	c       bool                                               // contains C code
 	version func(context.Context, toolchain) ([]string, error) // linker settings for -X
@@ -39,6 +43,15 @@ func (p program) build(ctx context.Context, o Options, t toolchain, part, dir st
 		if flags, err = p.version(ctx, t); err != nil {
 			return err
 		}
+	}
+	if p.alone {
+		module := filepath.Join(dir, ".module")
+		defer os.RemoveAll(module)
+		err := os.CopyFS(module, os.DirFS(p.module))
+		if err := cmp.Or(err, os.Rename(module+"/alone.mod", module+"/go.mod"), os.Rename(module+"/alone.sum", module+"/go.sum")); err != nil {
+			return fmt.Errorf("copy the sources of %s: %w", part, err)
+		}
+		p.module = module
 	}
 	t.amount, t.c = o.Amount, p.c
 	// With a trailing separator, go build writes one file for each package into the directory.

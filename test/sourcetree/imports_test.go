@@ -17,15 +17,15 @@ import (
 
 // imports lists the allowed imports of each area. "/..." includes the packages below a folder.
 var imports = map[string][]string{
-	"deploy": {}, "inmemory": {}, "system": {},
+	"deploy": {}, "inmemory": {}, "system": {}, "nodeagent": {},
 	"model":       {"api/...", "deploy", "system/shell"},
 	"nodeimage":   {"system/..."},
 	"engine":      {"api/...", "model/...", "system/..."},
 	"controllers": {"api/...", "model/...", "deploy/...", "engine", "engine/extensions", "engine/indexes", "engine/rotation"},
-	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/indexes", "nodeimage/bundles"},
+	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/indexes", "nodeimage/bundles", "nodeagent/protocol"},
 	"simulate":    {"api/...", "model/...", "inmemory/...", "engine", "engine/extensions"},
 	"management":  {"api/...", "model/...", "system/...", "inmemory/apistore/rules"},
-	"etcddata":    {"api/...", "model/...", "system/...", "engine", "management/backup", "providers/access"},
+	"etcddata":    {"api/...", "model/...", "system/...", "engine", "management/backup", "providers/access", "nodeagent/protocol"},
 	"operations": {
 		"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/...", "inmemory/apistore", "etcddata/...",
 		"engine/extensions", "management/standalone",
@@ -37,6 +37,7 @@ var imports = map[string][]string{
 	},
 	"cmd": {
 		"api/...", "model/...", "deploy/...", "engine/...", "controllers/...", "providers/...", "simulate", "management/...", "cli", "etcddata/...",
+		"nodeagent/commands", "nodeimage",
 	},
 	"hack": {"deploy/...", "nodeimage/...", "cli", "system/files"},
 	"test": {"..."},

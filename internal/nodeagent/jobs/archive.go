@@ -18,7 +18,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/sys/unix"
 
-	"github.com/slipway-project/slipway/nodeagent/undo"
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
 // expansion estimates the size of an archive's content from its own. Compiled Go compresses to between a third and a fourth.

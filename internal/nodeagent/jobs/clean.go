@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/slipway-project/slipway/nodeagent/undo"
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
 const namespaceFolder = "/run/netns"

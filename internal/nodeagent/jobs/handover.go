@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slipway-project/slipway/nodeagent/endpoint"
+	"github.com/slipway-project/slipway/internal/nodeagent/endpoint"
 )
 
 const (

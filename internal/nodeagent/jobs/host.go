@@ -13,8 +13,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/slipway-project/slipway/nodeagent/endpoint"
-	"github.com/slipway-project/slipway/nodeagent/undo"
+	"github.com/slipway-project/slipway/internal/nodeagent/endpoint"
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-project/slipway/nodeagent/netstate"
+	"github.com/slipway-project/slipway/internal/nodeagent/netstate"
 )
 
 func shell(t *testing.T, script string) string {

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/slipway-project/slipway/nodeagent/undo"
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
 // isolated runs the test again in new network and mount namespaces, and returns true there.

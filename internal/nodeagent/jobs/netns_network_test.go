@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-project/slipway/nodeagent/undo"
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
 const virtualIP = "192.0.2.100"

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slipway-project/slipway/nodeagent/undo"
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
 // killLimit is the time for killed processes to end.

@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/slipway-project/slipway/nodeagent/netstate"
-	"github.com/slipway-project/slipway/nodeagent/undo"
+	"github.com/slipway-project/slipway/internal/nodeagent/netstate"
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
 // kubernetesFolders are filled by kubeadm, the kubelet, containerd, Pod networks and the bootstrap.

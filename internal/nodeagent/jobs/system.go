@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/slipway-project/slipway/nodeagent/endpoint"
-	"github.com/slipway-project/slipway/nodeagent/netstate"
+	"github.com/slipway-project/slipway/internal/nodeagent/endpoint"
+	"github.com/slipway-project/slipway/internal/nodeagent/netstate"
 )
 
 // searchPath is the PATH of the units and of the programs that the agent runs. That of sudo may lack folders.

@@ -20,9 +20,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/slipway-project/slipway/nodeagent/endpoint"
-	"github.com/slipway-project/slipway/nodeagent/netstate"
-	"github.com/slipway-project/slipway/nodeagent/undo"
+	"github.com/slipway-project/slipway/internal/nodeagent/endpoint"
+	"github.com/slipway-project/slipway/internal/nodeagent/netstate"
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
 // testHost is a host below a temporary folder, with a fake /proc and a fake system.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-project/slipway/nodeagent/undo"
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
 var accountName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_.-]*\$?$`)

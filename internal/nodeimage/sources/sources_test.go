@@ -19,7 +19,7 @@ import (
 
 var update = flag.Bool("update", false, "write the archive")
 
-// pack returns the archive of the modules below dir and of those with the other go.mod files. It depends only on the names and the text of
+// pack returns the archive of the modules below dir and of the folders of other module files. It depends only on the names and the text of
 // source files.
 func pack(t *testing.T, dir string, others ...string) []byte {
 	t.Helper()
@@ -55,7 +55,7 @@ func pack(t *testing.T, dir string, others ...string) []byte {
 
 // TestArchive compares the archive in the program with the modules.
 func TestArchive(t *testing.T) {
-	packed := pack(t, "..", "../../nodeagent/go.mod")
+	packed := pack(t, "..", "../../nodeagent/alone.mod")
 	if *update {
 		if err := os.WriteFile("sources.txtar", packed, 0o644); err != nil {
 			t.Fatal(err)

@@ -1,12 +1,13 @@
-module github.com/slipway-project/slipway/nodeagent
+// The go.mod with which package nodeimage compiles the agent without the rest of slipway. It has the versions of the root module.
+module github.com/slipway-project/slipway/internal/nodeagent
 
 go 1.26.0
 
 require (
-	github.com/google/go-cmp v0.7.0
 	github.com/google/nftables v0.3.0
 	github.com/klauspost/compress v1.20.3
 	github.com/vishvananda/netlink v1.3.1
+	go.yaml.in/yaml/v3 v3.0.4
 	golang.org/x/sys v0.49.0
 )
 
