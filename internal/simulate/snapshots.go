@@ -19,8 +19,8 @@ import (
 
 // assumeSnapshot releases an upgrade that waits for a snapshot of etcd, because the simulation has no store.
 func (s *Simulator) assumeSnapshot(cluster *clusterv1.Cluster) error {
-	record, hasPolicy := snapshots.RecordOf(cluster)
-	if !hasPolicy || !s.awaitsSnapshot(cluster) {
+	record, _ := snapshots.RecordOf(cluster)
+	if !snapshots.HasPolicy(cluster) || !s.awaitsSnapshot(cluster) {
 		return nil
 	}
 	key := client.ObjectKeyFromObject(cluster)
@@ -32,8 +32,9 @@ func (s *Simulator) assumeSnapshot(cluster *clusterv1.Cluster) error {
 	s.ways.snapshots = append(s.ways.snapshots, cluster.UID)
 	slices.Sort(s.Notes)
 	object := s.Store.Find(clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind).GroupKind(), key)
+	record.Failed.Unsupported = true
 	_, err := s.Store.Modify(object, infrastructureManager, "", func(content map[string]any) {
-		unstructured.RemoveNestedField(content, "metadata", "annotations", etcdv1.SnapshotsAnnotation)
+		_ = unstructured.SetNestedField(content, record.String(), "metadata", "annotations", etcdv1.SnapshotsAnnotation) // its parents are maps
 	})
 	return err
 }

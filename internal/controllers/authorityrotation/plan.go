@@ -3,7 +3,6 @@
 package authorityrotation
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
@@ -39,7 +39,7 @@ var (
 
 // Plan decides the next action of a rotation.
 func Plan(s Snapshot) plan.Plan[Status] {
-	progress, _ := authorities.ProgressOf(s.Cluster) // the error is in s.Problem
+	progress, _ := authorities.ProgressOf(s.Cluster) // decide reports the error
 	decided := decide(s, progress)
 	return plan.New(decided, status(s, progress, decided.Outcome))
 }
@@ -47,6 +47,9 @@ func Plan(s Snapshot) plan.Plan[Status] {
 func decide(s Snapshot, progress authorities.Progress) plan.Decision {
 	if !authorities.Pending(s.Cluster) {
 		return plan.Converge("NoRotationPending")
+	}
+	if _, err := authorities.ProgressOf(s.Cluster); err != nil {
+		return block(s, err.Error()) // also during a pause, because the condition may be the only trace of the rotation
 	}
 	if waiting := suspended(s.Cluster); waiting != nil {
 		return *waiting
@@ -150,11 +153,10 @@ func finishStep(s Snapshot, progress authorities.Progress) plan.Decision {
 
 // record writes the progress. Its precondition keeps a delayed request from undoing later progress.
 func record(s Snapshot, progress authorities.Progress, reason string) plan.Action {
-	text, _ := json.Marshal(progress) // cannot fail for this type
 	return plan.Patch{Ref: plan.RefTo(kind, s.Cluster), Reason: reason, Operations: []plan.PatchOperation{
 		{Op: "test", Path: "/metadata/uid", Value: string(s.Cluster.UID)},
 		{Op: "test", Path: "/metadata/annotations", Value: s.Cluster.Annotations},
-		{Op: "add", Path: "/metadata/annotations/" + strings.ReplaceAll(clusterv1.AuthorityRotationAnnotation, "/", "~1"), Value: string(text)},
+		{Op: "add", Path: "/metadata/annotations/" + strings.ReplaceAll(clusterv1.AuthorityRotationAnnotation, "/", "~1"), Value: records.Encode(progress)},
 	}}
 }
 

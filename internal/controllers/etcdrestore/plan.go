@@ -56,6 +56,8 @@ func decide(s state) plan.Decision {
 		return dropRequest(s)
 	case s.awaitsAnswer():
 		return answer(s)
+	case s.lost != nil:
+		return withoutRecord(s)
 	case restore.InProgress(s.Cluster):
 		return continueRestore(s)
 	default:

@@ -34,8 +34,11 @@ func propose(s state, request restore.Request) (proposal restore.Proposal, refus
 	if undo := machineToUndo(s); request.Snapshot == "" && slices.Contains(proposal.Survivors, undo) {
 		proposal.Undo, proposal.Notes = undo, append(proposal.Notes, "The unfinished restore of a snapshot is undone: the data is that from before it.")
 	}
+	if s.lost != nil && request.Snapshot == "" {
+		proposal.Notes = append(proposal.Notes, "The record of the last restore is lost. If that restore has installed a snapshot, the snapshot's data stays.")
+	}
 	switch {
-	case s.Workload.OK() && request.Snapshot == "" && s.running == nil:
+	case s.Workload.OK() && request.Snapshot == "" && !restore.InProgress(s.Cluster):
 		return proposal, "its API answers, so etcd has a quorum; to return to an earlier state, use slipway snapshot restore"
 	case s.Workload.OK() && len(proposal.Survivors)+len(proposal.Unfenced) == 0:
 		return proposal, "its API answers, so a member of etcd still runs; stop all of them first"
@@ -119,7 +122,7 @@ func isBetterTarget(machine, best *clusterv1.Machine) bool {
 // mayBeBroken includes a running update in place, which the fence stops without a rollback.
 func mayBeBroken(machine *clusterv1.Machine) bool {
 	update := inplace.RecordOf(machine)
-	return machines.RemediationRequested(machine) || update.Restarts() || update.Damaged
+	return machines.RemediationRequested(machine) || update.Restarts() || update.Damaged || update.Step == inplace.Unknown
 }
 
 func changesSince(s state, source restore.Snapshot) []string {

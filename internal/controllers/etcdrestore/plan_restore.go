@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
@@ -31,8 +32,7 @@ func continueRestore(s state) plan.Decision {
 	for _, machine := range lostMachines(s) {
 		// No Machine joins during a restore, so the record has come back with an old manifest.
 		if machine.Status.NodeRef.IsDefined() && !slices.Contains(s.running.Lost, machine.Name) {
-			return plan.Block(clusterv1.RestoreBlockedReason, fmt.Sprintf(
-				"Machine %s has joined after this restore; remove the outdated annotation %s from the Cluster", machine.Name, clusterv1.EtcdRestoreAnnotation))
+			return plan.Block(clusterv1.RestoreBlockedReason, fmt.Sprintf("Machine %s has joined after this restore; %s", machine.Name, restore.RemoveOutdated))
 		}
 	}
 	if name := s.running.Target; name != "" && (s.target == nil || s.Members[name].State == restore.Gone) {
@@ -67,6 +67,15 @@ func continueRestore(s state) plan.Decision {
 	default:
 		return awaitNodes(s)
 	}
+}
+
+// withoutRecord waits for a user, because members may be fenced, and Nodes missing.
+func withoutRecord(s state) plan.Decision {
+	if restore.WasRemoved(s.Cluster) {
+		return act(s.lost.Error(), annotate(kind, s.Cluster, s.lost.Error(), map[string]string{clusterv1.EtcdRestoreAnnotation: records.Removed}))
+	}
+	return plan.Block(clusterv1.RestoreBlockedReason, fmt.Sprintf("a restore may be unfinished: %v; start over with slipway recover cluster %s or "+
+		"slipway snapshot restore. If no restore was running, run: %s", s.lost, s.Cluster.Name, restore.Dismissal(s.Cluster)))
 }
 
 func startAgain(s state, problem string) plan.Decision {

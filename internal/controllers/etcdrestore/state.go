@@ -27,6 +27,8 @@ type state struct {
 	request *restore.Request
 	// last is the record of the last restore, and running the same while it is unfinished.
 	last, running *restore.Record
+	// lost is set if the record is unreadable or removed.
+	lost          error
 	controlPlanes []*clusterv1.Machine
 	// target runs the restored member; nil while it does not exist.
 	target *clusterv1.Machine
@@ -35,7 +37,7 @@ type state struct {
 func newState(snapshot Snapshot) state {
 	s := state{Snapshot: snapshot}
 	s.request, _ = restore.RequestOf(s.Cluster)
-	if s.last, _ = restore.RecordOf(s.Cluster); restore.InProgress(s.Cluster) {
+	if s.last, s.lost = restore.RecordOf(s.Cluster); restore.InProgress(s.Cluster) {
 		s.running = s.last
 	}
 	for _, machine := range s.Machines {
@@ -100,9 +102,7 @@ func obstacle(s Snapshot) string {
 	if paused, cause := lifecycle.Paused(s.Cluster, s.Cluster); paused {
 		return cause + "; resume it first"
 	}
-	switch _, err := restore.RecordOf(s.Cluster); {
-	case err != nil:
-		return err.Error()
+	switch {
 	case s.ControlPlane == nil:
 		return "the Cluster has no KubeadmControlPlane; use the tools of its control plane"
 	case s.Cluster.DeletionTimestamp != nil || s.ControlPlane.DeletionTimestamp != nil:

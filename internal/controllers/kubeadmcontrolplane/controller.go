@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/snapshots"
 )
 
 // Controller returns the KubeadmControlPlane controller.
@@ -95,7 +96,7 @@ func watchedClusterFields(object client.Object) string {
 	if !ok {
 		return ""
 	}
-	text := fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, cluster.Annotations[clusterv1.EtcdRestoreAnnotation],
+	text := fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, cluster.Annotations[clusterv1.EtcdRestoreAnnotation], snapshots.HasPolicy(cluster),
 		ptr.Deref(cluster.Status.Initialization.InfrastructureProvisioned, false), ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false))
 	for _, domain := range cluster.Status.FailureDomains {
 		text += fmt.Sprint(" ", domain.Name, ptr.Deref(domain.ControlPlane, false))

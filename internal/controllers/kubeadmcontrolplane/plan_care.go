@@ -28,6 +28,9 @@ func withEtcdCare(s *state, forMachines plan.Decision) plan.Decision {
 		return forMachines
 	}
 	if member, busy := careState(s).Busy(); busy {
+		if problem := etcdcare.Unreadable(s.ControlPlane); problem != "" {
+			return plan.Block("WaitingForDefragmentation", problem).RecheckAt(s.Now.Add(recheckHealthy))
+		}
 		return plan.Wait("WaitingForDefragmentation", fmt.Sprintf("etcd member %s has not answered since its defragmentation began", member))
 	}
 	step, full := nextCare(s), etcdcare.Raised(s.Etcd.Value, etcdcare.NoSpace)

@@ -13,8 +13,8 @@ import (
 // waitForSnapshot delays a minor upgrade, which cannot be undone, until controller etcdsnapshot has saved the data for it. A failed
 // Machine is still replaced: a broken store must not cost the quorum.
 func waitForSnapshot(s *state) *plan.Decision {
-	record, hasPolicy := snapshots.RecordOf(s.Cluster)
-	if !hasPolicy || s.remediating && len(s.active) < s.replicas {
+	record, _ := snapshots.RecordOf(s.Cluster)
+	if !snapshots.HasPolicy(s.Cluster) || s.remediating && len(s.active) < s.replicas {
 		return nil
 	}
 	var versions []string

@@ -129,11 +129,11 @@ func forgetFailures(s state) *plan.Decision {
 	return nil
 }
 
-// resumeRollout follows an update that began while the rollout ended, by a late write or a former leader. Without a rollout, no Machine is
-// compared with the template.
+// resumeRollout follows an update that began while the rollout ended, by a late write or a former leader, and a rollout whose record was
+// removed. Without a rollout, no Machine is compared with the template.
 func resumeRollout(s state) *plan.Decision {
 	machine := updatingMachine(s)
-	if machine == nil || s.Update != nil {
+	if s.Update != nil || machine == nil && !hasLostRollout(s) {
 		return nil
 	}
 	if s.Deployment == nil || inplace.RolloutOf(s.MachineSet) != (inplace.Rollout{}) {
@@ -142,6 +142,21 @@ func resumeRollout(s state) *plan.Decision {
 	// The MachineDeployment may be replacing the Machines by now.
 	rollout := inplace.Rollout{Delegated: len(machines.OutdatedReasons(s.MachineSet, s.Deployment, s.Now)) == 0, Mixed: true}
 	return new(plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.WriteRollout(s.MachineSet, rollout, "one of its Machines is still being updated")))
+}
+
+// hasLostRollout needs a trace of updates in place, because adopted Machines may differ from the template too.
+func hasLostRollout(s state) bool {
+	if s.Deployment == nil || inplace.RolloutOf(s.MachineSet) != (inplace.Rollout{}) {
+		return false
+	}
+	if strategy, _ := inplace.StrategyOf(s.Deployment); strategy == inplace.Replace {
+		return false
+	}
+	reported := conditions.Find(s.MachineSet.Status.Conditions, clusterv1.MachinesUpToDateCondition)
+	began := reported != nil && slices.Contains(updateReasons, reported.Reason) || slices.ContainsFunc(s.active, func(machine *clusterv1.Machine) bool {
+		return machine.Annotations[inplace.EndedAnnotation] != "" || inplace.RecordOf(machine).Ended()
+	})
+	return began && slices.ContainsFunc(s.active, func(machine *clusterv1.Machine) bool { return differs(s, machine, s.MachineSet.Spec.Template) })
 }
 
 func changeOf(s state, machine *clusterv1.Machine) route.Change {
@@ -278,9 +293,11 @@ func withinBudget(s state, routes []route.Route) plan.Decision {
 		fmt.Sprintf("the next Machine is updated when it and %d others are available; %d of %d are", max(required, 0), available, s.replicas))
 }
 
+var updateReasons = []string{clusterv1.InPlaceUpdatingReason, clusterv1.InPlaceUpdateFailedReason, inplace.NotPossibleReason}
+
 // updateCondition passes the state of a rollout in place to the MachineDeployment; nil if there is nothing to report.
 func updateCondition(s state, outcome plan.Outcome) *metav1.Condition {
-	if !slices.Contains([]string{clusterv1.InPlaceUpdatingReason, clusterv1.InPlaceUpdateFailedReason, inplace.NotPossibleReason}, outcome.Reason) {
+	if !slices.Contains(updateReasons, outcome.Reason) {
 		return nil
 	}
 	message := cmp.Or(outcome.Message, "updating Machines in place")

@@ -56,7 +56,7 @@ func Controller(nodes Nodes) engine.Controller[Snapshot, Status] {
 }
 
 func watchedFields(machine client.Object) string {
-	if machine.GetAnnotations()[inplace.RecordAnnotation] == "" {
+	if inplace.RecordOf(machine).Step == "" {
 		return ""
 	}
 	return fmt.Sprint(machine.GetAnnotations(), machine.GetGeneration(), machine.GetDeletionTimestamp() != nil)

@@ -52,6 +52,8 @@ func decide(s state) plan.Decision {
 		return *held
 	}
 	switch step := s.record.Step; {
+	case step == inplace.Unknown:
+		return inplace.Resolve(s.Machine, s.Now)
 	case awaitsRecovery(s.record) && !isReady(s.Workload.Value.Node) && s.age < recoveryTimeout:
 		return s.stay("waiting for its Node to be Ready") // health checks would count the time of the update against it
 	case step == inplace.CleaningUp:

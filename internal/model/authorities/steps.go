@@ -3,13 +3,15 @@
 package authorities
 
 import (
-	"encoding/json"
 	"fmt"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/records"
 )
 
 // Step is one round of replacements.
@@ -44,15 +46,36 @@ type Progress struct {
 	Marked bool `json:"marked,omitempty"`
 }
 
+// Valid checks the step.
+func (p Progress) Valid() bool { return p.Step >= 0 && p.Step <= len(Steps()) }
+
+const removedMessage = "the annotations of an unfinished rotation were removed"
+
 // ProgressOf returns the progress of a Cluster's last rotation; the zero value if there was none.
 func ProgressOf(cluster metav1.Object) (Progress, error) {
-	var progress Progress
-	text, recorded := cluster.GetAnnotations()[clusterv1.AuthorityRotationAnnotation]
-	if recorded && (json.Unmarshal([]byte(text), &progress) != nil || progress.Step < 0 || progress.Step > len(Steps())) {
-		return Progress{}, fmt.Errorf("the annotation %s of Cluster %s is invalid; remove it, and the rotation starts again at its first step",
-			clusterv1.AuthorityRotationAnnotation, cluster.GetName())
+	const key, resource = clusterv1.AuthorityRotationAnnotation, "cluster.cluster.x-k8s.io"
+	text, recorded := cluster.GetAnnotations()[key]
+	if !recorded && wasRemoved(cluster) {
+		return Progress{}, fmt.Errorf("%s; start it again with: %s", removedMessage, records.Repair(resource, cluster, clusterv1.RotateAuthoritiesAnnotation+"=again"))
+	} else if !recorded {
+		return Progress{}, nil
 	}
-	return progress, nil
+	progress, err := records.Decode[Progress](text)
+	if err != nil {
+		err = fmt.Errorf("the annotation %s of Cluster %s %w; remove it, and the rotation starts again at its first step: %s",
+			key, cluster.GetName(), err, records.Repair(resource, cluster, key+"-"))
+	}
+	return progress, err
+}
+
+// wasRemoved is for a Cluster without a record. If the request is left, the rotation starts again by itself.
+func wasRemoved(object metav1.Object) bool {
+	cluster, typed := object.(*clusterv1.Cluster)
+	if !typed || cluster.Annotations[clusterv1.RotateAuthoritiesAnnotation] != "" {
+		return false
+	}
+	rotating := conditions.Find(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition)
+	return rotating != nil && (strings.HasPrefix(rotating.Message, "Step ") || strings.Contains(rotating.Message, removedMessage))
 }
 
 // Pending reports whether a rotation is requested or in progress.

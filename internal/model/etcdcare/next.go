@@ -47,9 +47,9 @@ type Step struct {
 
 // Busy returns the member whose defragmentation may have outlived its request.
 func (s State) Busy() (etcd.Member, bool) {
-	if last := s.Record.latest(); !last.Done && s.within(last.Started, busyLimit) {
+	if last, unknown := s.Record.latest(), s.Record.Problem != nil; unknown || !last.Done && s.within(last.Started, busyLimit) {
 		for _, member := range s.View.Members {
-			if hexID(member) == last.Member && s.status(member).ID != member.ID {
+			if (unknown || hexID(member) == last.Member) && s.status(member).ID != member.ID {
 				return member, true
 			}
 		}

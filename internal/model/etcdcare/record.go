@@ -3,12 +3,16 @@
 package etcdcare
 
 import (
-	"encoding/json"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/records"
 )
 
 // Record holds the last operations on an etcd cluster.
@@ -20,6 +24,8 @@ type Record struct {
 	Cleared time.Time `json:"cleared,omitzero"`
 	// Defragmentations has the last attempt for each member, the latest last.
 	Defragmentations []Attempt `json:"defragmentations,omitempty"`
+	// Problem is set if the text is unreadable. Any member may then be in a defragmentation.
+	Problem error `json:"-"`
 }
 
 // Attempt is one defragmentation.
@@ -31,22 +37,33 @@ type Attempt struct {
 	Done bool `json:"done"`
 }
 
-// ParseRecord returns an empty record for text that is none. The next operation then replaces it.
+// ParseRecord returns a record with only a Problem for an unreadable text. The next operation replaces it, when all members answer.
 func ParseRecord(text string) Record {
 	if text == "" {
 		return Record{}
 	}
-	var record Record
-	if json.Unmarshal([]byte(text), &record) != nil {
-		return Record{}
-	}
+	record, err := records.Decode[Record](text)
+	record.Problem = err
 	return record
 }
 
-func (r Record) String() string {
-	text, _ := json.Marshal(r) // fails only for years above 9999
-	return string(text)
+// Unreadable explains the Problem of a control plane's record; empty if it has none.
+func Unreadable(controlPlane metav1.Object) string {
+	const key = controlplanev1.EtcdCareAnnotation
+	problem := ParseRecord(controlPlane.GetAnnotations()[key]).Problem
+	if problem == nil {
+		return ""
+	}
+	return fmt.Sprintf("the annotation %s %v; a member of etcd that does not answer may be in a defragmentation, and is not repaired. If all answer, "+
+		"or after %.0f minutes, run: %s", key, problem, busyLimit.Minutes(), records.Repair("kubeadmcontrolplane", controlPlane, key+"-"))
 }
+
+// Valid requires that each attempt names its member.
+func (r Record) Valid() bool {
+	return !slices.ContainsFunc(r.Defragmentations, func(attempt Attempt) bool { return attempt.Member == "" })
+}
+
+func (r Record) String() string { return records.Encode(r) }
 
 func hexID(member etcd.Member) string { return strconv.FormatUint(member.ID, 16) }
 

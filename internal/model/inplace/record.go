@@ -3,7 +3,6 @@
 package inplace
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/records"
 )
 
 const (
@@ -53,6 +53,8 @@ const (
 	RolledBack Step = "RolledBack"
 	// Failed is the end of one that left the machine Damaged.
 	Failed Step = "Failed"
+	// Unknown is never written: the Record is unreadable or removed. The update counts as Active, and waits for a user.
+	Unknown Step = "Unknown"
 )
 
 var steps = []Step{Starting, Preparing, Draining, HandingOver, Updating, Verifying, RollingBack, Recording, CleaningUp, RolledBack, Failed}
@@ -88,17 +90,24 @@ type Record struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-// RecordOf returns the Record of a Machine. One that cannot be read stops the rollout, and replaces nothing.
+// RecordOf returns the Record of a Machine. An unreadable or removed one is at the step Unknown.
 func RecordOf(machine metav1.Object) Record {
 	text := machine.GetAnnotations()[RecordAnnotation]
-	if text == "" {
+	if text == "" && wasRemoved(machine) {
+		return unknown(records.ErrRemoved)
+	} else if text == "" {
 		return Record{}
 	}
-	var record Record
-	if json.Unmarshal([]byte(text), &record) != nil || !slices.Contains(steps, record.Step) || !isToken(record.ID) || !isToken(record.Change) {
-		return Record{ID: "unreadable", Step: RolledBack, Problem: "the annotation " + RecordAnnotation + " cannot be read"}
+	record, err := records.Decode[Record](text)
+	if err != nil {
+		return unknown(err)
 	}
 	return record
+}
+
+// Valid also checks the texts that reach nodes and the names of Secrets.
+func (r Record) Valid() bool {
+	return slices.Contains(steps, r.Step) && isToken(r.ID) && isToken(r.Change)
 }
 
 func isToken(text string) bool {
@@ -141,13 +150,15 @@ func (r Record) AfterDrain(machine metav1.Object, now time.Time) Record {
 
 // Message describes the update of a Machine, and after a failure the next step.
 func (r Record) Message(machine metav1.Object) string {
-	retry := fmt.Sprintf("correct the spec, or try again with: kubectl annotate machine %s -n %s --overwrite %s=%s",
-		machine.GetName(), machine.GetNamespace(), RetryAnnotation, r.ID)
+	command := fmt.Sprintf("kubectl annotate machine %s -n %s --overwrite %s=%s", machine.GetName(), machine.GetNamespace(), RetryAnnotation, r.ID)
+	retry := "correct the spec, or try again with: " + command
 	switch r.Step {
+	case Unknown:
+		return fmt.Sprintf("%s: %s; to update the machine again, without a drain, run: %s", unknownMessage, r.Problem, command)
 	case RolledBack:
 		return fmt.Sprintf("the update in place failed, and the machine is as before: %s; %s", r.Problem, retry)
 	case Failed:
-		return fmt.Sprintf("the update in place failed and was not rolled back: %s; delete the Machine if its host is lost, %s", r.Problem, retry)
+		return fmt.Sprintf("%s: %s; delete the Machine if its host is lost, %s", failedMessage, r.Problem, retry)
 	}
 	message := fmt.Sprintf("updating %s in place: %s", r.Fields, r.Step)
 	for _, more := range []string{r.Problem, r.Detail} {
@@ -165,20 +176,21 @@ var machineKind = clusterv1.GroupVersion.WithKind(clusterv1.MachineKind)
 
 // Write replaces the Record that a Machine had when it was read. The zero value removes it.
 func Write(machine metav1.Object, record Record, reason string) plan.Patch {
-	if record.Step == "" {
-		return plan.RemoveAnnotation(machineKind, machine, RecordAnnotation, reason)
+	patch := plan.RemoveAnnotation(machineKind, machine, RecordAnnotation, reason)
+	if record.Step != "" {
+		patch = swap(machineKind, machine, RecordAnnotation, records.Encode(record), reason)
 	}
-	return swap(machineKind, machine, RecordAnnotation, record, reason)
+	patch.Operations = append(patch.Operations, noteEnd(machine, record)...)
+	return patch
 }
 
-// swap sets an annotation to a value as JSON, unless another client has changed it.
-func swap(kind schema.GroupVersionKind, object metav1.Object, key string, value any, reason string) plan.Patch {
-	text, _ := json.Marshal(value) // plain structures
+// swap sets an annotation, unless another client has changed it.
+func swap(kind schema.GroupVersionKind, object metav1.Object, key, text, reason string) plan.Patch {
 	unchanged := plan.PatchOperation{Op: "test", Path: "/metadata/resourceVersion", Value: object.GetResourceVersion()}
 	if before, found := object.GetAnnotations()[key]; found {
 		unchanged.Path, unchanged.Value = AnnotationPath(key), before
 	}
-	operations := []plan.PatchOperation{{Op: "test", Path: "/metadata/uid", Value: string(object.GetUID())}, unchanged, SetAnnotation(object, key, string(text))}
+	operations := []plan.PatchOperation{{Op: "test", Path: "/metadata/uid", Value: string(object.GetUID())}, unchanged, SetAnnotation(object, key, text)}
 	return plan.Patch{Ref: plan.RefTo(kind, object), Operations: operations, Reason: reason}
 }
 

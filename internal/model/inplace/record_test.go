@@ -17,7 +17,7 @@ func FuzzRecordOf(f *testing.F) {
 	tokens := regexp.MustCompile(`^[a-z0-9]+ [a-z0-9]+$`)
 	f.Fuzz(func(t *testing.T, text string) {
 		record := RecordOf(&metav1.ObjectMeta{Annotations: map[string]string{RecordAnnotation: text}})
-		if (record.Step == "") != (text == "") || record.OutOfService() && !tokens.MatchString(record.ID+" "+record.Change) {
+		if (record.Step == "") != (text == "") || record.OutOfService() && record.Step != Unknown && !tokens.MatchString(record.ID+" "+record.Change) {
 			t.Errorf("%q is read as %+v", text, record)
 		}
 	})

@@ -3,12 +3,11 @@
 package inplace
 
 import (
-	"encoding/json"
-
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/records"
 )
 
 // RolloutAnnotation on a MachineSet holds a Rollout as JSON.
@@ -26,14 +25,17 @@ type Rollout struct {
 	Cause   string `json:"cause,omitempty"`
 }
 
+// Valid accepts all values.
+func (Rollout) Valid() bool { return true }
+
 // RolloutOf returns the Rollout of a MachineSet. If it cannot be read, the MachineSet compares its Machines again.
 func RolloutOf(set metav1.Object) Rollout {
 	text := set.GetAnnotations()[RolloutAnnotation]
 	if text == "" {
 		return Rollout{}
 	}
-	var rollout Rollout
-	if json.Unmarshal([]byte(text), &rollout) != nil {
+	rollout, err := records.Decode[Rollout](text)
+	if err != nil {
 		return Rollout{Delegated: true, Mixed: true}
 	}
 	return rollout
@@ -45,5 +47,5 @@ func WriteRollout(set metav1.Object, rollout Rollout, reason string) plan.Patch 
 	if rollout == (Rollout{}) {
 		return plan.RemoveAnnotation(kind, set, RolloutAnnotation, reason)
 	}
-	return swap(kind, set, RolloutAnnotation, rollout, reason)
+	return swap(kind, set, RolloutAnnotation, records.Encode(rollout), reason)
 }

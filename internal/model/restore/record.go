@@ -8,7 +8,6 @@
 package restore
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -16,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/records"
 )
 
 // Request is the value of clusterv1.EtcdRestoreRequestAnnotation.
@@ -130,37 +130,35 @@ func RequestOf(cluster *clusterv1.Cluster) (*Request, error) {
 	return decode[Request](cluster, clusterv1.EtcdRestoreRequestAnnotation)
 }
 
-// RecordOf returns the last restore of a Cluster; nil if it has had none.
+// RecordOf returns the last restore of a Cluster; nil if it has had none. After an error, one may be unfinished.
 func RecordOf(cluster *clusterv1.Cluster) (*Record, error) {
-	record, err := decode[Record](cluster, clusterv1.EtcdRestoreAnnotation)
-	if record != nil && (record.ID <= 0 || !slices.Contains(steps, record.Step)) {
-		return nil, invalid(clusterv1.EtcdRestoreAnnotation)
+	if WasRemoved(cluster) {
+		return nil, unreadable(clusterv1.EtcdRestoreAnnotation, records.ErrRemoved)
 	}
-	return record, err
+	return decode[Record](cluster, clusterv1.EtcdRestoreAnnotation)
 }
 
-func decode[T any](cluster *clusterv1.Cluster, annotation string) (*T, error) {
+// Valid accepts each Request, because the controller checks its fields and answers.
+func (Request) Valid() bool { return true }
+
+// Valid limits the ID to times whose microseconds fit into a revision.
+func (r Record) Valid() bool { return r.ID > 0 && r.ID < 1<<42 && slices.Contains(steps, r.Step) }
+
+func decode[T records.Record](cluster *clusterv1.Cluster, annotation string) (*T, error) {
 	if cluster == nil || cluster.Annotations[annotation] == "" {
 		return nil, nil
 	}
-	value := new(T)
-	if json.Unmarshal([]byte(cluster.Annotations[annotation]), value) != nil {
-		return nil, invalid(annotation)
+	value, err := records.Decode[T](cluster.Annotations[annotation])
+	if err != nil {
+		return nil, unreadable(annotation, err)
 	}
-	return value, nil
+	return &value, nil
 }
 
-func invalid(annotation string) error {
-	return fmt.Errorf("the annotation %s of the Cluster is not valid; remove it", annotation)
-}
+// Encode returns the value of the annotation for a Request or a Record.
+func Encode(value records.Record) string { return records.Encode(value) }
 
-// Encode returns the value of an annotation.
-func Encode[T Request | Record](value T) string {
-	text, _ := json.Marshal(value) // cannot fail for these types
-	return string(text)
-}
-
-// InProgress reports whether a Cluster, which may be nil, is being restored. A record that cannot be read counts.
+// InProgress reports whether a Cluster, which may be nil, is being restored. An unreadable or removed record counts.
 func InProgress(cluster *clusterv1.Cluster) bool {
 	record, err := RecordOf(cluster)
 	return err != nil || record != nil && record.Step != Done

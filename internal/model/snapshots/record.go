@@ -12,6 +12,7 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
@@ -49,20 +50,20 @@ type Demand struct {
 	Basis   string `json:"basis,omitempty"`
 }
 
-// RecordOf returns false if no policy applies to a Cluster. A damaged record is empty, which leads to a new snapshot.
+// RecordOf returns false if no policy applies to a Cluster. An unreadable record is empty: upgrades wait, and a new snapshot replaces it.
 func RecordOf(cluster metav1.Object) (record Record, found bool) {
 	text, found := cluster.GetAnnotations()[etcdv1.SnapshotsAnnotation]
-	if !found || json.Unmarshal([]byte(text), &record) != nil {
-		return Record{}, found
+	if found {
+		record, _ = records.Decode[Record](text)
 	}
-	return record, true
+	return record, found
 }
 
+// Valid checks the counters.
+func (r Record) Valid() bool { return r.Attempts >= 0 && r.Failures >= 0 }
+
 // String returns the value of the annotation.
-func (r Record) String() string {
-	text, _ := json.Marshal(r) // its times come from JSON or the clock
-	return string(text)
-}
+func (r Record) String() string { return records.Encode(r) }
 
 // With returns the record after an attempt.
 func (r Record) With(attempt Attempt) Record {
@@ -93,8 +94,8 @@ func PendingUpgrade(controlPlane *controlplanev1.KubeadmControlPlane, machineVer
 
 // DelaysUpgrade reports whether a control plane has to wait for a snapshot.
 func DelaysUpgrade(cluster metav1.Object, controlPlane *controlplanev1.KubeadmControlPlane, machineVersions []string) bool {
-	record, found := RecordOf(cluster)
+	record, _ := RecordOf(cluster)
 	waived := versions.Full(cluster.GetAnnotations()[etcdv1.UpgradeWithoutSnapshotAnnotation]) == controlPlane.Spec.Version
 	upgrade := PendingUpgrade(controlPlane, machineVersions)
-	return found && !waived && !record.Failed.Unsupported && upgrade != "" && record.Saved.Upgrade != upgrade
+	return HasPolicy(cluster) && !waived && !record.Failed.Unsupported && upgrade != "" && record.Saved.Upgrade != upgrade
 }

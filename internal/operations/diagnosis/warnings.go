@@ -9,6 +9,8 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -31,6 +33,9 @@ func controlPlaneWarnings(tree clustertree.Tree, object clustertree.Object) []Pr
 	}
 	controlPlane := clustertree.Of(tree.ControlPlane)
 	var warnings []Problem
+	if problem := etcdcare.Unreadable(controlPlane); problem != "" {
+		warnings = append(warnings, Problem{Object: controlPlane, Condition: conditions.False("RecordReadable", "RecordUnreadable", problem), NeedsAction: true})
+	}
 	for _, name := range []string{controlplanev1.EtcdSpaceLowCondition, clusterv1.CertificatesExpiringCondition} {
 		if found := withStatus(controlPlane, name, metav1.ConditionTrue); found != nil {
 			warnings = append(warnings, Problem{Object: controlPlane, Condition: *found, NeedsAction: true})

@@ -7,12 +7,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -27,6 +29,8 @@ const (
 	arriving phase = "Arriving"
 	// held is for objects with a pause of their own: Hosts, and in the target also shared objects and objects with finalizers.
 	held phase = "Held"
+	// unreadable is never written. See checkMarks.
+	unreadable phase = "Unreadable"
 
 	// fileID takes the place of the id of a management cluster.
 	fileID = "file"
@@ -48,19 +52,24 @@ type mark struct {
 
 // markOf returns the zero mark for an object that is in no move.
 func markOf(o *object) mark {
-	var m mark
-	if value := text(o.Object, "metadata", "annotations", clusterv1.MoveAnnotation); value == "" || json.Unmarshal([]byte(value), &m) != nil {
+	value := text(o.Object, "metadata", "annotations", clusterv1.MoveAnnotation)
+	if value == "" {
 		return mark{}
+	}
+	m, err := records.Decode[mark](value)
+	if err != nil {
+		return mark{Phase: unreadable, Paused: true}
 	}
 	return m
 }
 
-func (m mark) String() string {
-	data, _ := json.Marshal(m) // it has only strings and a boolean
-	return string(data)
-}
+func (m mark) Valid() bool { return m.isOfRoot() || m.Phase == held }
 
-func (m mark) isOfRoot() bool { return m.Phase != "" && m.Phase != held }
+func (m mark) String() string { return records.Encode(m) }
+
+func (m mark) isOfRoot() bool {
+	return slices.Contains([]phase{copying, committed, removing, arriving}, m.Phase)
+}
 
 func (m mark) isPastCommit() bool { return m.Phase == committed || m.Phase == removing }
 

@@ -94,7 +94,7 @@ func (m *mover) loadTarget(ctx context.Context) error {
 		return fmt.Errorf("target: %w", err)
 	}
 	m.target = g
-	return nil
+	return m.checkMarks("target", g)
 }
 
 // addJobs adds a job for each selected unit of the source that is accepted.
@@ -113,7 +113,7 @@ func (m *mover) addJobs(accept func(root *object) bool) []*job {
 	return added
 }
 
-// survey notes the objects for the report. It returns an error if the selected Cluster does not exist.
+// survey notes the objects for the report. It returns an error if the selected Cluster does not exist, or a mark is unreadable.
 func (m *mover) survey() error {
 	var units []*unit
 	for _, u := range m.source.units {
@@ -125,7 +125,7 @@ func (m *mover) survey() error {
 		return fmt.Errorf("the source has no Cluster %s/%s; it may have moved already", m.Selection.Namespace, m.Selection.Name)
 	}
 	m.left = m.source.bystanders(units)
-	return nil
+	return m.checkMarks("source", m.source)
 }
 
 // each runs a step for the jobs without a problem. A refusal becomes the problem of its job; other errors stop the move.

@@ -100,6 +100,9 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	if cause.Condition.Type == clusterv1.SetAsideCondition {
 		return []Suggestion{advice("a crash is a defect in Slipway: please report it, with the object and the end of the log before the crash"), a.edit(cause.Object)}
 	}
+	if steps := a.forLostRestore(cause); steps != nil {
+		return steps
+	}
 	if steps := a.forEtcd(cause); steps != nil {
 		return steps
 	}

@@ -16,8 +16,12 @@ import (
 func (a Advisor) forUpdate(cause diagnosis.Problem) []Suggestion {
 	namespace := operations.NamespaceFlag(cause.GetNamespace())
 	if machine := diagnosis.StoppedMachine(a.Tree, cause.Condition); machine != nil {
+		text := "correct the spec or undo the change, which reaches this Machine first; or remove the cause and try again:"
+		if inplace.RecordOf(machine).Step == inplace.Unknown {
+			text = "leave the spec as it is, and update the machine again; if the strategy is Replace, it is replaced:"
+		}
 		return []Suggestion{
-			advice("correct the spec or undo the change, which reaches this Machine first; or remove the cause and try again:"),
+			advice(text),
 			run("kubectl annotate machine.%s %s%s --overwrite %s", clusterv1.GroupVersion.Group, machine.Name, namespace,
 				inplace.RetryAnnotation+"="+inplace.RecordOf(machine).ID),
 		}

@@ -37,10 +37,10 @@ var errReplaced = errors.New("the request has expired, or another one has replac
 
 // Running returns the unfinished restore that a repeated command follows; nil if the command makes a new request.
 func Running(cluster *clusterv1.Cluster, request restore.Request, again bool) (*restore.Record, error) {
-	record, err := restore.RecordOf(cluster)
+	record, _ := restore.RecordOf(cluster) // a new restore replaces an unreadable record
 	switch {
 	case record == nil || record.Step == restore.Done || again:
-		return nil, err
+		return nil, nil
 	case request.Snapshot != "" && request.Snapshot != record.SnapshotName():
 		return nil, errors.New("a restore of other data is in progress; wait for its end, or replace it with --again")
 	default:

@@ -114,7 +114,7 @@ func Forget(machine *clusterv1.Machine) plan.Decision {
 func Report(machine *clusterv1.Machine) plan.Decision {
 	record := inplace.RecordOf(machine)
 	message := "Machine " + machine.Name + ": " + record.Message(machine)
-	if record.Ended() {
+	if record.Ended() || record.Step == inplace.Unknown {
 		return plan.Block(clusterv1.InPlaceUpdateFailedReason, message)
 	}
 	return plan.Wait(clusterv1.InPlaceUpdatingReason, message)

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package inplace
+
+import (
+	"fmt"
+	"regexp"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/records"
+)
+
+// EndedAnnotation on a Machine holds the ID of its last update in place, from its end to the start of the next one.
+const EndedAnnotation = "slipway.dev/update-ended"
+
+const (
+	unknownMessage = "the state of its update in place is unknown"
+	failedMessage  = "the update in place failed and was not rolled back"
+)
+
+// halfUpdated matches the messages of the steps in which a machine may be neither as before nor as wanted.
+var halfUpdated = regexp.MustCompile(fmt.Sprintf(`^(%s|%s|updating .* in place: (%s|%s|%s))`, unknownMessage, failedMessage, Updating, Verifying, RollingBack))
+
+// wasRemoved is for a Machine without a Record. Its condition also lags behind the regular end of an update, which EndedAnnotation proves.
+func wasRemoved(object metav1.Object) bool {
+	machine, typed := object.(*clusterv1.Machine)
+	if !typed || machine.Annotations[EndedAnnotation] != "" {
+		return false
+	}
+	updating := conditions.Find(machine.Status.Conditions, clusterv1.UpdatingCondition)
+	return updating != nil && updating.Status == metav1.ConditionTrue && halfUpdated.MatchString(updating.Message)
+}
+
+// noteEnd keeps EndedAnnotation in step with the next Record, in the same write.
+func noteEnd(machine metav1.Object, next Record) []plan.PatchOperation {
+	switch last := RecordOf(machine); {
+	case last.Step == CleaningUp && !next.OutOfService():
+		return []plan.PatchOperation{SetAnnotation(machine, EndedAnnotation, last.ID)}
+	case next.OutOfService() && machine.GetAnnotations()[EndedAnnotation] != "":
+		return []plan.PatchOperation{{Op: "remove", Path: AnnotationPath(EndedAnnotation)}}
+	}
+	return nil
+}
+
+func unknown(cause error) Record {
+	return Record{ID: "unreadable", Step: Unknown, Problem: fmt.Sprintf("the annotation %s %v", RecordAnnotation, cause)}
+}
+
+// Resolve decides on an update at the step Unknown. With the user's consent it becomes a failure that has damaged the machine, and that is
+// of no known change, so the owner starts another attempt.
+func Resolve(machine *clusterv1.Machine, now time.Time) plan.Decision {
+	record := RecordOf(machine)
+	switch {
+	case machine.Annotations[RecordAnnotation] == "":
+		return plan.Act(clusterv1.InPlaceUpdatingReason, "", swap(machineKind, machine, RecordAnnotation, records.Removed, record.Problem))
+	case machine.Annotations[RetryAnnotation] != record.ID:
+		return plan.Block(clusterv1.InPlaceUpdateFailedReason, record.Message(machine))
+	}
+	failed := Record{ID: "unknown", Change: "unknown", Damaged: true, Problem: record.Problem}
+	patch := Write(machine, failed.At(Failed, now), "a user asks for another attempt")
+	// The consent must not apply to the next loss.
+	patch.Operations = append(patch.Operations, plan.PatchOperation{Op: "remove", Path: AnnotationPath(RetryAnnotation)})
+	return plan.Act(clusterv1.InPlaceUpdatingReason, "", patch)
+}
