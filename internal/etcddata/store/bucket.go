@@ -117,6 +117,10 @@ func (b s3Bucket) get(ctx context.Context, name string, to io.Writer) error {
 // put sends MD5 sums, which all servers accept and buckets with locked objects require.
 func (b s3Bucket) put(ctx context.Context, name string, from io.Reader, size int64) error {
 	options := minio.PutObjectOptions{PartSize: partSize, SendContentMd5: true, DisableContentSha256: true}
+	if size < 0 && s3utils.IsGoogleEndpoint(*b.client.EndpointURL()) {
+		// The library sends Google one stream instead of parts, whose sum is unknown beforehand. Save reads the file back.
+		options.SendContentMd5 = false
+	}
 	_, err := b.client.Client.PutObject(ctx, b.name, b.prefix+name, from, size, options)
 	return explainS3Error(err)
 }
