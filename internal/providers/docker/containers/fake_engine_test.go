@@ -35,6 +35,8 @@ type fakeEngine struct {
 	mu         sync.Mutex
 	ID         string // returned by /info
 	Podman     bool
+	Security   []string
+	LoadAnswer string
 	networks   map[string]*fakeNetwork
 	containers map[string]*fakeContainer
 	volumes    map[string]map[string]string // labels by name
@@ -51,6 +53,7 @@ type fakeEngine struct {
 type fakeNetwork struct {
 	ID, Name string
 	Labels   map[string]string
+	Options  map[string]string
 	Subnet   string
 	Gateway  string
 	Aliases  map[string][]string // by the ID of containers connected later
@@ -142,7 +145,7 @@ func (e *fakeEngine) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 		}
 		e.respond(w, map[string]any{"Version": "29.0.0", "ApiVersion": "1.44", "Components": components})
 	case "info":
-		e.respond(w, map[string]string{"ID": e.ID})
+		e.respond(w, map[string]any{"ID": e.ID, "SecurityOptions": e.Security})
 	case "networks":
 		e.network(w, request, parts[1:])
 	case "containers":
@@ -152,6 +155,10 @@ func (e *fakeEngine) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	case "exec":
 		e.exec(w, request, parts[len(parts)-1])
 	case "images":
+		if parts[1] == "load" {
+			_, _ = io.WriteString(w, e.LoadAnswer)
+			return
+		}
 		if name := strings.Join(parts[1:len(parts)-1], "/"); !e.images[name] {
 			respondError(w, http.StatusNotFound, "No such image: "+name)
 			return
@@ -215,7 +222,8 @@ func (e *fakeEngine) network(w http.ResponseWriter, request *http.Request, parts
 			connected[id] = map[string]string{"Name": id, "IPv4Address": "172.18.0.2/16"}
 		}
 		return map[string]any{
-			"Id": n.ID, "Name": n.Name, "Labels": n.Labels, "IPAM": map[string]any{"Config": []any{map[string]string{"Subnet": n.Subnet, "Gateway": n.Gateway}}}, "Containers": connected,
+			"Options": n.Options,
+			"Id":      n.ID, "Name": n.Name, "Labels": n.Labels, "IPAM": map[string]any{"Config": []any{map[string]string{"Subnet": n.Subnet, "Gateway": n.Gateway}}}, "Containers": connected,
 		}
 	}
 	switch {
@@ -230,14 +238,15 @@ func (e *fakeEngine) network(w http.ResponseWriter, request *http.Request, parts
 		e.respond(w, list)
 	case parts[0] == "create":
 		var asked struct {
-			Name   string
-			Labels map[string]string
-			IPAM   struct {
+			Name    string
+			Labels  map[string]string
+			Options map[string]string
+			IPAM    struct {
 				Config []struct{ Subnet, Gateway string }
 			}
 		}
 		e.decode(request, &asked)
-		made := &fakeNetwork{ID: e.nextID("n"), Name: asked.Name, Labels: asked.Labels, Subnet: "172.18.0.0/16"}
+		made := &fakeNetwork{ID: e.nextID("n"), Name: asked.Name, Labels: asked.Labels, Options: asked.Options, Subnet: "172.18.0.0/16"}
 		if len(asked.IPAM.Config) > 0 {
 			made.Subnet, made.Gateway = asked.IPAM.Config[0].Subnet, asked.IPAM.Config[0].Gateway
 		}

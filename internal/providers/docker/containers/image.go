@@ -3,6 +3,7 @@
 package containers
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -167,10 +168,14 @@ func (c *Client) LoadArchive(ctx context.Context, archive io.Reader) error {
 		defer result.Close()
 		for messages := json.NewDecoder(result); messages.More(); {
 			var message struct {
-				Error string `json:"error"`
+				Error       string // deprecated by Docker
+				ErrorDetail *struct{ Message string }
 			}
 			if err := messages.Decode(&message); err != nil {
 				return fmt.Errorf("read the engine's answer: %w", err)
+			}
+			if message.ErrorDetail != nil {
+				message.Error = cmp.Or(message.ErrorDetail.Message, message.Error, "the engine names no cause")
 			}
 			if message.Error != "" {
 				return errors.New(firstLine(message.Error))

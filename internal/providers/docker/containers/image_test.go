@@ -40,3 +40,13 @@ func TestImages(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedLoadIsReported(t *testing.T) {
+	for _, answer := range []string{`{"error": "disk full"}`, `{"stream": "loading"} {"errorDetail": {"message": "disk full"}}`} {
+		engine := newFakeEngine(t)
+		engine.LoadAnswer = answer
+		if err := engine.client(Options{}).LoadArchive(t.Context(), strings.NewReader("")); err == nil || !strings.Contains(err.Error(), "disk full") {
+			t.Errorf("%s: %v", answer, err)
+		}
+	}
+}

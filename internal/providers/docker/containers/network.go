@@ -102,15 +102,40 @@ func (c *Client) findOrCreateNetwork(ctx context.Context) (Network, error) {
 	return c.createNetwork(ctx)
 }
 
+const mtuOption = "com.docker.network.driver.mtu"
+
+// ErrRootless reports an engine whose networks the controllers cannot reach, and in which kubelets lack rights.
+var ErrRootless = errors.New("a rootless container engine cannot run nodes; restart the controllers with DOCKER_HOST set to an engine that runs as root")
+
+// refuseRootless precedes the first container and not the connection, so that existing containers can still be deleted.
+func (c *Client) refuseRootless(ctx context.Context) error {
+	info, err := c.api.Info(ctx, client.InfoOptions{})
+	if err != nil {
+		return fmt.Errorf("read the container engine's settings: %w", withHint(err))
+	}
+	if slices.Contains(info.Info.SecurityOptions, "name=rootless") {
+		return fmt.Errorf("%s: %w", c.engine.Host, ErrRootless)
+	}
+	return nil
+}
+
 // createNetwork creates the network in a free subnet.
 func (c *Client) createNetwork(ctx context.Context) (Network, error) {
 	name := c.NetworkName()
+	if err := c.refuseRootless(ctx); err != nil {
+		return Network{}, err
+	}
+	// The engine's setting mtu, which hosts behind a VPN need, applies only to its default network. Podman has none of this name.
+	standard, err := c.api.NetworkInspect(ctx, "bridge", client.NetworkInspectOptions{})
+	if err != nil && !isNotFound(err) {
+		return Network{}, fmt.Errorf("read the MTU of network bridge: %w", withHint(err))
+	}
 	const attempts = 3 // another process may take the subnet or the name between the two steps
 	var lastErr error
 	for range attempts {
 		subnet, err := c.findFreeSubnet(ctx)
 		if err == nil {
-			_, err = c.api.NetworkCreate(ctx, name, c.networkOptions(subnet))
+			_, err = c.api.NetworkCreate(ctx, name, c.networkOptions(subnet, standard.Network.Options[mtuOption]))
 			if err == nil || isNetworkAlreadyExists(err) {
 				return c.removeDuplicateNetworks(ctx)
 			}
@@ -158,9 +183,13 @@ func (c *Client) removeDuplicateNetworks(ctx context.Context) (Network, error) {
 // "no route to host" after a moment. The engine's "internal" networks do not work: they have no default route, which
 // kubeadm needs to find the node's address, and on hosts with br_netfilter they drop packets between pods of
 // different nodes.
-func (c *Client) networkOptions(subnet netip.Prefix) client.NetworkCreateOptions {
+func (c *Client) networkOptions(subnet netip.Prefix, mtu string) client.NetworkCreateOptions {
 	ipam := network.IPAMConfig{Subnet: subnet, IPRange: lowerHalf(subnet), Gateway: subnet.Addr().Next()}
 	options := map[string]string{"com.docker.network.bridge.enable_icc": "true"}
+	// 1500 is the default, which must not override the engine's default-network-opts.
+	if mtu != "" && mtu != "1500" {
+		options[mtuOption] = mtu
+	}
 	if c.isolated {
 		ipam.AuxAddress = map[string]netip.Addr{"DefaultGatewayIPv4": lastHost(subnet)}
 		options["com.docker.network.bridge.enable_ip_masquerade"] = "false"

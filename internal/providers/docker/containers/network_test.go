@@ -141,3 +141,22 @@ func TestStuckThawContainerHoldsUpOnlyTheLastCluster(t *testing.T) {
 		t.Errorf("while it runs: deleted %t, %v; containers %v", gone, err, engine.containers)
 	}
 }
+
+func TestNetworkHasTheEnginesMTU(t *testing.T) {
+	const option = "com.docker.network.driver.mtu"
+	engine := newFakeEngine(t)
+	engine.networks["bridge"] = &fakeNetwork{ID: "bridge", Name: "bridge", Options: map[string]string{option: "1380"}}
+	created, err := ensureNetwork(t, engine.client(Options{}))
+	if err != nil || engine.networks[created.ID].Options[option] != "1380" {
+		t.Errorf("%+v, %v", engine.networks[created.ID], err)
+	}
+}
+
+func TestRootlessEngineIsRefused(t *testing.T) {
+	engine := newFakeEngine(t)
+	engine.Security = []string{"name=cgroupns", "name=rootless"}
+	_, err := engine.client(Options{}).CreateMachine(t.Context(), testSpec("one"))
+	if err == nil || !strings.Contains(err.Error(), "rootless") || len(engine.networks)+len(engine.containers) > 0 {
+		t.Errorf("%v; networks %v, containers %v", err, engine.networks, engine.containers)
+	}
+}

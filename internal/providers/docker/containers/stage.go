@@ -24,7 +24,7 @@ rm -rf "$to/image" "$to/originals"
 mkdir "$to/image" "$to/originals"
 for path; do [ ! -f "$path" ] || cp -L --preserve=mode --parents ".$path" "$to/originals"; done
 [ "$programs" = true ] || exit 0
-for path in usr/bin/kube* usr/local/bin usr/local/sbin opt/cni/bin usr/lib/slipway var/lib/containerd kind/version etc/containerd \
+for path in usr/bin/kube* usr/local/bin usr/local/sbin opt/cni/bin usr/lib/slipway var/lib/containerd kind/version etc/containerd etc/crictl.yaml \
   etc/kubernetes/kubelet.conf.d etc/systemd/system/containerd.service* etc/systemd/system/kubelet.service* etc/systemd/journald.conf.d; do
   [ ! -e "$path" ] || found="$found $path"
 done

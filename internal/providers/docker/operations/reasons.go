@@ -52,7 +52,7 @@ func Reason(err error) string {
 		return "NotAllowedByPolicy"
 	case errors.As(err, &unusable):
 		return "InvalidPolicy"
-	case errors.As(err, &unavailable), errors.As(err, &other), errors.As(err, &copied), errors.As(err, &silent):
+	case errors.As(err, &unavailable), errors.As(err, &other), errors.As(err, &copied), errors.As(err, &silent), errors.Is(err, containers.ErrRootless):
 		return "ContainerEngineUnavailable"
 	case errors.As(err, &image):
 		return "ImageNotAvailable"
