@@ -3,11 +3,13 @@
 package jobs
 
 import (
+	"net"
 	"os/exec"
 	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/vishvananda/netlink"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/netstate"
 )
@@ -78,5 +80,33 @@ func TestNetnsCleanKeepsTheAdministratorsNetwork(t *testing.T) {
 	shell(t, administratorRemoves) // fails if something is gone
 	if diff := cmp.Diff(before, shell(t, showNetwork)); diff != "" {
 		t.Errorf("(-before +after):\n%s", diff)
+	}
+}
+
+func TestNetnsCleanAfterCalicoWithBIRD(t *testing.T) {
+	if !isolated(t) {
+		return
+	}
+	const pools, show = "cali40all-ipam-pools", "ip -4 route show table all; ip -4 -brief address"
+	// With the module ipip, every namespace has tunl0.
+	shell(t, privateNamespaces+`ip link add eth0 type veth peer name eth1; ip addr add 192.0.2.1/24 dev eth0; ip link set eth0 up
+ip link show tunl0 || ip link add tunl0 type veth peer name other; ip link set tunl0 up; ip addr add 198.51.100.1/32 dev tunl0
+ip route add 10.1.9.0/24 via 192.0.2.9 proto bird`)
+	h := &testHost{t: t}
+	network, err := netstate.Take()
+	h.must(err)
+	shell(t, "for to in 203.0.113.0/24 10.0.0.0/8 default; do ip route add $to via 192.0.2.9 proto bird; done")
+	want := shell(t, show)
+	if err := netlink.IpsetCreate(pools, "hash:net", netlink.IpsetCreateOptions{}); err != nil {
+		t.Skip("the kernel has no IP sets: ", err)
+	}
+	h.must(netlink.IpsetAdd(pools, &netlink.IPSetEntry{IP: net.IP{10, 0, 0, 0}, CIDR: 15}))
+	shell(t, `ip addr add 10.1.0.1/32 dev tunl0; ip route add blackhole 10.1.0.0/26 proto bird
+ip route add 10.1.1.0/26 via 192.0.2.2 dev tunl0 onlink proto bird; ip route add 10.1.2.0/26 via 192.0.2.3 proto bird`)
+	for range 2 {
+		h.must(network.Restore(nil))
+	}
+	if diff := cmp.Diff(want, shell(t, show)); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

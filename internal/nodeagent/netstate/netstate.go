@@ -10,6 +10,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"sync"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
@@ -28,8 +29,8 @@ type Record struct {
 var podNetworkLink = regexp.MustCompile(`^(cni0|kube-(ipvs0|bridge|dummy-if)|nodelocaldns|flannel(\.\d+|-v6\.\d+|-wg(-v6)?)|` +
 	`cali[0-9a-f]{11}|vxlan(-v6)?\.calico|wireguard\.cali|cilium_\w+|lxc_health)$`)
 
-// routeProtocols mark the routes of Slipway's Pod network and of Calico.
-var routeProtocols = []netlink.RouteProtocol{83, 80}
+// routeProtocols mark the routes of Slipway's Pod network and of Calico, which shares that of BIRD with the host's own routing.
+var routeProtocols = []netlink.RouteProtocol{83, 80, unix.RTPROT_BIRD}
 
 // Take records the network namespace of the caller.
 func Take() (Record, error) {
@@ -53,7 +54,7 @@ func Take() (Record, error) {
 
 // Restore removes Kubernetes' additions. podNamespaces are the files of the Pods' network namespaces.
 func (r Record) Restore(podNamespaces []string) error {
-	return errors.Join(r.removeLinks(podNamespaces), r.removeRoutes(), r.removeFilter())
+	return errors.Join(r.removeLinks(podNamespaces), r.removeRoutes(), removeTunnelAddress(), r.removeFilter())
 }
 
 // removeLinks also removes the routes and addresses of the interfaces.
@@ -88,8 +89,9 @@ func (r Record) removeLinks(podNamespaces []string) error {
 
 func (r Record) removeRoutes() error {
 	routes, err := podRoutes()
+	pools := sync.OnceValue(calicoPools)
 	for _, route := range routes {
-		if slices.Contains(r.Routes, routeKey(route)) {
+		if route.Protocol == unix.RTPROT_BIRD && !pools().contain(route.Dst) || slices.Contains(r.Routes, routeKey(route)) {
 			continue
 		}
 		route.Flags = 0 // the kernel refuses its own flags, such as linkdown
