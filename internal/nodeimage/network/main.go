@@ -121,17 +121,21 @@ func run(ctx context.Context, args []string, getenv func(string) string, out io.
 
 	log.Info("starting", "version", version, "node", o.nodeName, "server", servers[0].Host)
 	trigger := make(chan struct{}, 1)
-	store, controller := watchNodes(client, func() {
+	changed := func() {
 		select {
 		case trigger <- struct{}{}:
 		default: // a trigger is already pending
 		}
-	})
+	}
+	store, controller := watchNodes(client, changed)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go controller.RunWithContext(ctx)
 	if !cache.WaitForCacheSync(ctx.Done(), controller.HasSynced) {
 		return nil // stopped before the API server responded
+	}
+	if err := watchDeletedRoutes(ctx, changed); err != nil {
+		log.Warn("deleted routes return only with the periodic check", "error", err)
 	}
 	a := &agent{
 		self: o.nodeName, confDir: o.confDir, log: log, health: status,

@@ -3,10 +3,12 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
 	"net/netip"
+	"time"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
@@ -33,6 +35,25 @@ func currentRoutes() ([]route, error) {
 		}
 	}
 	return out, nil
+}
+
+// watchDeletedRoutes calls deleted after a network manager, for example, has removed routes of the agent.
+func watchDeletedRoutes(ctx context.Context, deleted func()) error {
+	updates := make(chan netlink.RouteUpdate, 256)
+	if err := netlink.RouteSubscribe(updates, ctx.Done()); err != nil {
+		return err
+	}
+	go func() {
+		// The delay joins the deletions of one cleanup, and slows a conflict with a program that deletes each new route.
+		delay := time.AfterFunc(time.Hour, deleted)
+		delay.Stop()
+		for update := range updates {
+			if update.Type == unix.RTM_DELROUTE && update.Protocol == routeProtocol {
+				delay.Reset(200 * time.Millisecond)
+			}
+		}
+	}()
+	return nil
 }
 
 func listRoutes(fam int) ([]netlink.Route, error) {
