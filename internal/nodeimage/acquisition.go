@@ -113,6 +113,9 @@ func (a *acquisition) missing(set binarySet) ([]part, error) {
 
 // fits reports whether programs in the cache or in the installed package can be used for a part.
 func (a *acquisition) fits(p part, record partRecord) (bool, error) {
+	if !p.isComplete(record) {
+		return false, nil
+	}
 	official, released := a.official(p)
 	// Later patch releases fit, because another slipway or the user's own checksums can have selected them.
 	version := record.Version == p.version || (released && record.Version == official.version) ||

@@ -21,8 +21,8 @@ const debianSuite = debian.Suite
 
 // nodePackages are the Debian packages of a node, in addition to the minimal system.
 var nodePackages = []string{
-	"bash", "ca-certificates", "conntrack", "dbus", "ebtables", "ethtool", "iproute2", "iptables", "jq", "kmod",
-	"mount", "nftables", "procps", "runc", "socat", "systemd", "systemd-sysv", "udev", "util-linux",
+	"bash", "ca-certificates", "conntrack", "dbus", "ebtables", "ethtool", "iproute2", "ipset", "iptables", "jq", "kmod",
+	"mount", "netbase", "nfs-common", "nftables", "procps", "runc", "socat", "systemd", "systemd-sysv", "udev", "util-linux",
 }
 
 // loadBalancerPackage is downloaded with nodePackages, but not installed on nodes.

@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeimage/debian"
 )
 
-// netfilterPackages contain the programs that kube-proxy runs.
-var netfilterPackages = []string{"iptables", "nftables", "conntrack"}
+// netfilterPackages contain the programs that kube-proxy runs, and the files in /etc that they and CoreDNS read.
+var netfilterPackages = []string{"iptables", "nftables", "conntrack", "ipset", "netbase", authoritiesPackage}
 
 // programPackages contain the programs that are copied into other images.
 var programPackages = append([]string{loadBalancerPackage}, netfilterPackages...)

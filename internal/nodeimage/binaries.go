@@ -21,21 +21,21 @@ var componentNames = []string{
 
 // Binaries returns the directory of the Kubernetes binaries of a version, <cache>/binaries/<version>, and
 // obtains the missing ones: from the installed package, from official releases or by compiling them. The
-// directory holds the static binaries etcd and coredns, and kube-apiserver, kube-controller-manager,
+// directory holds the static binaries etcd, etcdctl, etcdutl and coredns, and kube-apiserver, kube-controller-manager,
 // kube-scheduler, kube-proxy, kubelet, kubeadm and kubectl, which are symbolic links to the binary
 // kubernetes if they are compiled. Compiling a minor version for the first time takes about ten minutes on
 // two cores.
 func Binaries(ctx context.Context, o Options) (string, error) {
-	return o.binaries(ctx, nil)
+	return o.binaries(ctx, kubernetesSet)
 }
 
 // ManagementBinaries is like Binaries, but obtains only etcd and Kubernetes. That is all that a management
 // cluster needs.
 func ManagementBinaries(ctx context.Context, o Options) (string, error) {
-	return o.binaries(ctx, managementParts)
+	return o.binaries(ctx, managementSet)
 }
 
-func (o Options) binaries(ctx context.Context, needed []string) (string, error) {
+func (o Options) binaries(ctx context.Context, setOf func(release) binarySet) (string, error) {
 	found, err := o.release()
 	if err != nil {
 		return "", err
@@ -44,8 +44,7 @@ func (o Options) binaries(ctx context.Context, needed []string) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	set := kubernetesSet(found)
-	set.needed = needed
+	set := setOf(found)
 	missing, err := a.missing(set)
 	if err != nil || len(missing) == 0 {
 		return a.dir(set), err
@@ -120,6 +119,16 @@ func kubernetesSet(r release) binarySet {
 	return binarySet{name: r.version, parts: []part{etcdPart(r), kubernetesPart(r), coreDNSPart(r)}}
 }
 
+// managementSet returns the parts of a kubernetesSet that a management cluster runs. It needs none of etcd's tools.
+func managementSet(r release) binarySet {
+	set := kubernetesSet(r)
+	set.needed = managementParts
+	for i := range set.parts {
+		set.parts[i].required = nil
+	}
+	return set
+}
+
 // networkSet returns the pod network's agent. It is a separate set because its image is also built
 // without a node image.
 func networkSet(source string) binarySet {
@@ -147,7 +156,11 @@ func runtimeSet(source string) (binarySet, error) {
 	if err != nil {
 		return binarySet{}, err
 	}
+	crictl, err := crictlPart(source)
+	if err != nil {
+		return binarySet{}, err
+	}
 	return binarySet{name: "runtime", parts: []part{
-		pausePart(source), imageStorePart(source), runcPart(source, runc), networkPluginsPart(source, plugins), containerdPart(source, containerd),
+		pausePart(source), imageStorePart(source), runcPart(source, runc), networkPluginsPart(source, plugins), containerdPart(source, containerd), crictl,
 	}}, nil
 }

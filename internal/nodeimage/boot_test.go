@@ -193,6 +193,13 @@ func TestNodeBootsInDocker(t *testing.T) {
 	n.run("kubeadm", "init", "--config=/kind/kubeadm.yaml", "--ignore-preflight-errors="+ignoredChecks)
 	n.expectReady()
 
+	// IPVS mode adds such entries, and CoreDNS reads the authorities to forward with TLS.
+	n.run("sh", "-ec", `proxy=$(crictl --timeout 1m ps --quiet --name kube-proxy)
+crictl --timeout 1m exec "$proxy" ipset create test hash:ip,port
+crictl --timeout 1m exec "$proxy" ipset add test 10.96.0.1,tcp:443
+test "$(grep -c BEGIN "/proc/$(pgrep -o coredns)/root/etc/ssl/certs/ca-certificates.crt")" -gt 50
+mount.nfs -V`)
+
 	identity := n.run("cat", "/etc/machine-id")
 	if _, err := n.docker("", "restart", n.name); err != nil {
 		t.Fatal(err)

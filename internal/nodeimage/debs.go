@@ -164,14 +164,23 @@ func (w installLayer) unpack(header *tar.Header, content io.Reader) error {
 	return err
 }
 
+// isForImages reports whether the small images can need a file of a package.
+func isForImages(name string) bool {
+	library := strings.HasPrefix(name, "usr/lib") && strings.Contains(path.Base(name), ".so")
+	return library || strings.HasPrefix(name, "usr/sbin/") || name == protocolsFile || path.Dir(name) == authoritiesFolder
+}
+
 // unpackPrograms writes the programs and shared libraries of packages to a directory and returns the
 // package of each file, by its path in the directory.
 func unpackPrograms(ctx context.Context, packages []archivedPackage, dir string) (owners map[string]debianPackage, err error) {
 	owners = map[string]debianPackage{}
 	for _, p := range packages {
+		if p.Name == authoritiesPackage {
+			owners[authoritiesFile] = p.debianPackage
+		}
 		err := p.readFiles(ctx, func(header *tar.Header, content io.Reader) error {
 			name := mergedPath(header.Name)
-			if !strings.HasPrefix(name, "usr/sbin/") && !(strings.HasPrefix(name, "usr/lib") && strings.Contains(path.Base(name), ".so")) {
+			if !isForImages(name) {
 				return nil
 			}
 			target := filepath.Join(dir, name)

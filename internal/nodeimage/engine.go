@@ -4,12 +4,14 @@ package nodeimage
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,8 +26,9 @@ const contentLabel = "slipway.dev/content"
 
 // engine is a connection to the Docker engine, or a compatible one, that stores the images.
 type engine struct {
-	api     *client.Client
-	dataDir string // the engine's data directory; empty if the engine runs on another host
+	api      *client.Client
+	dataDir  string // the engine's data directory; empty if the engine runs on another host
+	rootless bool
 }
 
 func connect(ctx context.Context, host string) (engine, error) {
@@ -38,13 +41,24 @@ func connect(ctx context.Context, host string) (engine, error) {
 		_ = api.Close()
 		return engine{}, fmt.Errorf("get information about the container engine at %s: %w", api.DaemonHost(), err)
 	}
-	e := engine{api: api}
+	e := engine{api: api, rootless: slices.Contains(info.Info.SecurityOptions, "name=rootless")}
 	if strings.HasPrefix(api.DaemonHost(), "unix://") {
 		if _, err := os.Stat(info.Info.DockerRootDir); err == nil {
 			e.dataDir = info.Info.DockerRootDir
 		}
 	}
 	return e, nil
+}
+
+// connectForNodes refuses an engine that cannot run clusters, before their images are built.
+func connectForNodes(ctx context.Context, host string) (engine, error) {
+	e, err := connect(ctx, host)
+	if err == nil && e.rootless {
+		e.close()
+		return engine{}, fmt.Errorf("the container engine at %s is rootless, and cannot run nodes; set DOCKER_HOST to an engine that runs as root",
+			e.api.DaemonHost())
+	}
+	return e, err
 }
 
 // answerTimeout limits the wait for the first response of an engine.
@@ -177,9 +191,16 @@ func loadFailure(messages io.Reader) error {
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
 		var message struct {
-			Error string `json:"error"`
+			Error       string // deprecated by Docker
+			ErrorDetail *struct{ Message string }
 		}
-		if err := json.Unmarshal(lines.Bytes(), &message); err == nil && message.Error != "" {
+		if err := json.Unmarshal(lines.Bytes(), &message); err != nil {
+			continue
+		}
+		if message.ErrorDetail != nil {
+			return errors.New(cmp.Or(message.ErrorDetail.Message, message.Error, "the engine names no cause"))
+		}
+		if message.Error != "" {
 			return errors.New(message.Error)
 		}
 	}

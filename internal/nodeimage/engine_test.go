@@ -84,7 +84,7 @@ func (f *fakeEngine) load(w io.Writer, body io.Reader) {
 		entries[header.Name], _ = io.ReadAll(archive)
 	}
 	if f.loadError != "" {
-		_ = json.NewEncoder(w).Encode(map[string]any{"error": f.loadError, "errorDetail": map[string]string{"message": f.loadError}})
+		_ = json.NewEncoder(w).Encode(map[string]any{"errorDetail": map[string]string{"message": f.loadError}})
 		return
 	}
 	var manifest []struct {
@@ -286,5 +286,18 @@ func TestImageConfigurationIsReproducible(t *testing.T) {
 	}
 	if diff := cmp.Diff([]string{"sha256:aa", "sha256:bb"}, got.RootFS.DiffIDs); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestRootlessEngineIsRefusedBeforeTheBuild(t *testing.T) {
+	noGo(t)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Api-Version", "1.47")
+		_, _ = io.WriteString(w, `{"SecurityOptions": ["name=seccomp,profile=builtin", "name=rootless"]}`)
+	}))
+	defer server.Close()
+	for _, build := range []Build{BuildNode, BuildLoadBalancer} {
+		_, err := build(t.Context(), Options{Docker: "tcp://" + server.Listener.Addr().String(), CacheDir: t.TempDir(), Version: PinnedVersions()[0]})
+		expectError(t, err, "rootless", "DOCKER_HOST")
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // compileMinutes are the times for which the larger parts are compiled for the first time on two cores.
-var compileMinutes = map[string]int{"etcd": 1, "kubernetes": 8, "coredns": 2, "containerd": 3, "cni-plugins": 1, "runc": 1}
+var compileMinutes = map[string]int{"etcd": 1, "kubernetes": 8, "coredns": 2, "containerd": 3, "cni-plugins": 1, "runc": 1, "crictl": 1}
 
 // ExpectedMinutes returns for how many minutes two cores may compile the missing programs of a management
 // cluster or, with node, of a node image. Official releases take less time, but only the build finds out
@@ -31,7 +31,7 @@ func ExpectedMinutes(o Options, node bool) int {
 		}
 		sets = append(sets, runtime)
 	} else {
-		sets[0].needed = managementParts
+		sets[0] = managementSet(found)
 	}
 	minutes := 0
 	for _, set := range sets {

@@ -5,6 +5,7 @@ package nodeimage
 import (
 	"context"
 	"debug/elf"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -15,11 +16,40 @@ import (
 	"strings"
 )
 
+const (
+	// protocolsFile has the names, such as tcp, that kube-proxy passes to ipset.
+	protocolsFile = "etc/protocols"
+
+	authoritiesPackage = "ca-certificates"
+	authoritiesFolder  = "usr/share/ca-certificates/mozilla"
+	authoritiesFile    = "etc/ssl/certs/ca-certificates.crt"
+)
+
+// joinAuthorities writes the file of public certificate authorities, which their package creates only when it is installed.
+func joinAuthorities(root, dir string) error {
+	entries, err := os.ReadDir(filepath.Join(root, authoritiesFolder))
+	if err != nil {
+		return err
+	}
+	var all []byte
+	for _, entry := range entries {
+		one, err := os.ReadFile(filepath.Join(root, authoritiesFolder, entry.Name()))
+		if err != nil {
+			return err
+		}
+		all = append(append(all, one...), '\n')
+	}
+	return writeFile(dir, authoritiesFile, all, 0o644)
+}
+
 // extractNetfilter copies the packet filter tools from the base for kube-proxy's image.
 func extractNetfilter(root, dir string) error {
-	programs := []string{"usr/sbin/xtables-nft-multi", "usr/sbin/xtables-legacy-multi", "usr/sbin/nft", "usr/sbin/conntrack"}
+	programs := []string{"usr/sbin/xtables-nft-multi", "usr/sbin/xtables-legacy-multi", "usr/sbin/nft", "usr/sbin/conntrack", "usr/sbin/ipset"}
 	if err := copyPrograms(root, dir, programs, []string{"xtables"}); err != nil {
 		return fmt.Errorf("copy netfilter tools: %w", err)
+	}
+	if err := errors.Join(copyFile(filepath.Join(root, protocolsFile), filepath.Join(dir, protocolsFile)), joinAuthorities(root, dir)); err != nil {
+		return fmt.Errorf("copy files of /etc: %w", err)
 	}
 	for _, family := range []string{"iptables", "ip6tables"} {
 		for _, suffix := range []string{"", "-save", "-restore"} {

@@ -53,7 +53,8 @@ func (c *nodeContent) placeHostPrograms(root string) error {
 		from, to string
 		names    []string
 	}{
-		{c.kubernetes, "bin", nodePrograms}, {c.runtime, "bin", containerdPrograms}, {c.runtime, "bin", []string{"runc"}}, {c.runtime, "cni", networkPlugins},
+		{c.kubernetes, "bin", nodePrograms}, {c.runtime, "bin", containerdPrograms}, {c.runtime, "bin", []string{"runc", "crictl"}},
+		{c.runtime, "cni", networkPlugins},
 	} {
 		for _, name := range group.names {
 			if err := placeProgram(group.from, name, filepath.Join(root, group.to)); err != nil {
@@ -61,7 +62,7 @@ func (c *nodeContent) placeHostPrograms(root string) error {
 			}
 		}
 	}
-	return nil
+	return c.placeHostTools(root)
 }
 
 // writeHostTree writes the two directories of the node archive. It leaves out their parents, whose modes are the host's own.

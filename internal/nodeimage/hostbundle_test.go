@@ -80,9 +80,9 @@ func (f bundleFixture) fill(t *testing.T, architecture, mark string) {
 			for _, name := range record.Files {
 				succeed(t, err, os.WriteFile(filepath.Join(stage, name), content, 0o755))
 			}
-			for _, name := range p.links["kubernetes"] {
+			for _, name := range p.links[p.name] {
 				record.Files = append(record.Files, name)
-				succeed(t, os.Symlink("kubernetes", filepath.Join(stage, name)))
+				succeed(t, os.Symlink(p.name, filepath.Join(stage, name)))
 			}
 			succeed(t, install(stage, b.target.dir(set), set, p.name, record))
 		}
@@ -93,6 +93,9 @@ func (f bundleFixture) fill(t *testing.T, architecture, mark string) {
 		succeed(t, os.Chmod(filepath.Join(b.kubernetes, "kubernetes"), 0o644)) // it cannot run here
 	}
 	netfilter := ownNetfilter(f.options.CacheDir, architecture)
+	for _, name := range []string{"usr/lib/ld-linux.so", "usr/lib/libc.so.6", authoritiesFile} {
+		succeed(t, writeFile(netfilter.netfilter(), name, nil, 0o755))
+	}
 	succeed(t, writeFile(netfilter.netfilter(), "usr/sbin/nft", []byte("nft"), 0o755),
 		os.WriteFile(netfilter.list(), []byte(`{"Node": [{"Name": "nftables", "Version": "1"}]}`), 0o644))
 }
@@ -168,8 +171,11 @@ func checkNodeArchive(t *testing.T, bundle bundles.Bundle) map[string][]byte {
 			programs = append(programs, program)
 		}
 	}
-	want := "bin/containerd bin/containerd-shim-runc-v2 bin/ctr bin/kubeadm bin/kubectl bin/kubelet bin/kubernetes bin/runc " +
-		"cni/bridge cni/host-local cni/loopback cni/portmap cni/ptp pause-image"
+	want := "bin/containerd bin/containerd-shim-runc-v2 bin/crictl bin/ctr bin/etcdctl bin/etcdutl bin/kubeadm bin/kubectl bin/kubelet bin/kubernetes bin/runc " +
+		"cni/bandwidth cni/bridge cni/dhcp cni/dummy cni/firewall cni/host-device cni/host-local cni/ipvlan cni/loopback cni/macvlan cni/portmap " +
+		"cni/ptp cni/sbr cni/static cni/tap cni/tuning cni/vlan cni/vrf pause-image tools/containerd/nft tools/etcd/etcd tools/etcd/etcdctl " +
+		"tools/etcd/etcdutl tools/kubelet/ip6tables tools/kubelet/ip6tables-restore tools/kubelet/iptables tools/kubelet/iptables-restore " +
+		"tools/netfilter/usr/lib/ld-linux.so tools/netfilter/usr/lib/libc.so.6 tools/netfilter/usr/sbin/nft"
 	if diff := cmp.Diff(strings.Fields(want), programs); diff != "" {
 		t.Error(diff)
 	}

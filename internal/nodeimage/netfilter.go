@@ -116,6 +116,9 @@ func (n netfilterCopy) toolPackages() ([]debianPackage, error) {
 	}
 	owners := map[string]debianPackage{}
 	for _, p := range packages {
+		if p.Name == authoritiesPackage {
+			owners[authoritiesFile] = p
+		}
 		info := dpkgDatabase + "/info/" + p.Name
 		for name := range strings.Lines(tree.text(info+".list") + tree.text(info+":"+p.Architecture+".list")) {
 			owners[mergedPath(strings.TrimSpace(name))] = p

@@ -61,7 +61,7 @@ func newNodeBuild(ctx context.Context, o Options) (*nodeBuild, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, err := connect(ctx, o.Docker)
+	e, err := connectForNodes(ctx, o.Docker)
 	if err != nil {
 		return nil, err
 	}

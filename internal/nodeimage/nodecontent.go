@@ -130,6 +130,15 @@ func placeProgram(from, name, to string) error {
 	return copyLinked(filepath.Join(from, name), filepath.Join(to, name))
 }
 
+func (c *nodeContent) placeEtcdTools(dir string) error {
+	for _, name := range etcdTools {
+		if err := placeProgram(c.kubernetes, name, dir); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // writeImageLayers writes the layers of the preloaded images under work and returns their directories by
 // the name of the image. Compiled components of Kubernetes are one binary and share a layer.
 func (c *nodeContent) writeImageLayers(work string) (map[string]string, error) {
@@ -149,6 +158,13 @@ func (c *nodeContent) writeImageLayers(work string) (map[string]string, error) {
 		if err := placeProgram(program.dir, program.name, filepath.Join(layers[program.layer], "usr/local/bin")); err != nil {
 			return nil, err
 		}
+	}
+	if err := c.placeEtcdTools(filepath.Join(layers["etcd"], "usr/local/bin")); err != nil {
+		return nil, err
+	}
+	// CoreDNS verifies resolvers to which it forwards with TLS.
+	if err := linkFile(filepath.Join(c.netfilter, authoritiesFile), filepath.Join(layers["coredns"], authoritiesFile)); err != nil {
+		return nil, err
 	}
 	// The usual images of these programs have them at these paths.
 	for _, name := range []string{"coredns", "pause"} {

@@ -19,14 +19,15 @@ const snapshotsPath = "/usr/lib/slipway/snapshots"
 var (
 	nodePrograms       = []string{"kubelet", "kubeadm", "kubectl"}
 	containerdPrograms = []string{"containerd", "containerd-shim-runc-v2", "ctr"}
+	etcdTools          = []string{"etcdctl", "etcdutl"}
 )
 
 // networkPlugins are the CNI plugins in /opt/cni/bin.
-var networkPlugins = []string{"bridge", "host-local", "loopback", "portmap", "ptp"}
+var networkPlugins = networkPluginsProgram().files()
 
 // writeRuntimeTree writes the layer that does not depend on the Kubernetes version.
 func (b *nodeBuild) writeRuntimeTree(tree string) error {
-	for _, name := range containerdPrograms {
+	for _, name := range append([]string{"crictl"}, containerdPrograms...) {
 		if err := linkFile(filepath.Join(b.runtime, name), filepath.Join(tree, "usr/local/bin", name)); err != nil {
 			return err
 		}
@@ -45,6 +46,7 @@ func (b *nodeBuild) writeRuntimeTree(tree string) error {
 		mode           os.FileMode
 	}{
 		{"usr/local/bin/entrypoint", "entrypoint", 0o755},
+		{"etc/crictl.yaml", "crictl.yaml", 0o644},
 		{"etc/systemd/system/containerd.service", "containerd.service", 0o644},
 		{"etc/systemd/system/kubelet.service", "kubelet.service", 0o644},
 		{"etc/systemd/system/kubelet.service.d/10-kubeadm.conf", "10-kubeadm.conf", 0o644},
@@ -74,6 +76,9 @@ func (b *nodeBuild) writeVersionTree(ctx context.Context, tree, work string) err
 		if err := placeProgram(b.kubernetes, name, filepath.Join(tree, "usr/bin")); err != nil {
 			return err
 		}
+	}
+	if err := b.placeEtcdTools(filepath.Join(tree, "usr/local/bin")); err != nil {
+		return err
 	}
 	if err := writeFile(tree, "kind/version", []byte(b.release.version), 0o644); err != nil {
 		return err

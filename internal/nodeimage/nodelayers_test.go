@@ -24,9 +24,12 @@ func testNodeBuild(t *testing.T) *nodeBuild {
 	dir := writeTree(t, map[string]string{
 		"n/slipway-network": "n", "k/kubernetes": "k", "k/etcd": "e", "k/coredns": "c",
 		"r/pause": "p", "r/runc": "r", "r/containerd": "c", "r/containerd-shim-runc-v2": "s", "r/ctr": "c",
-		"r/bridge": "", "r/host-local": "", "r/loopback": "", "r/portmap": "", "r/ptp": "", "r/imagestore": "i",
+		"r/crictl": "c", "k/etcdctl": "c", "k/etcdutl": "u", "base/netfilter/" + authoritiesFile: "a", "r/imagestore": "i",
 		"base/netfilter/usr/sbin/nft": "nft", "source/network/version.txt": "v0.1.0\n",
 	})
+	for _, name := range networkPlugins {
+		succeed(t, writeFile(dir, "r/"+name, nil, 0o755))
+	}
 	for _, name := range componentNames {
 		if err := os.Symlink("kubernetes", filepath.Join(dir, "k", name)); err != nil {
 			t.Fatal(err)
@@ -72,7 +75,10 @@ func TestPlanImages(t *testing.T) {
 		t.Error(diff)
 	}
 	// Each entry point exists in the layers, under /usr/local/bin or at its absolute path.
-	for _, path := range []string{"kubernetes/usr/local/bin/kube-proxy", "coredns/coredns", "pause/pause", "etcd/usr/local/bin/etcd", "network/usr/local/bin/slipway-network", "users/etc/passwd"} {
+	for _, path := range []string{
+		"kubernetes/usr/local/bin/kube-proxy", "coredns/coredns", "pause/pause", "etcd/usr/local/bin/etcd", "network/usr/local/bin/slipway-network",
+		"users/etc/passwd", "etcd/usr/local/bin/etcdctl", "etcd/usr/local/bin/etcdutl", "coredns/etc/ssl/certs/ca-certificates.crt",
+	} {
 		if _, err := os.Stat(filepath.Join(work, path)); err != nil {
 			t.Error(err)
 		}
@@ -159,6 +165,7 @@ func TestRuntimeTree(t *testing.T) {
 	}
 	for path, executable := range map[string]bool{
 		"usr/local/bin/entrypoint": true, "usr/local/bin/containerd": false, "usr/local/sbin/runc": false, "opt/cni/bin/ptp": false,
+		"usr/local/bin/crictl": false, "etc/crictl.yaml": false, "opt/cni/bin/macvlan": true, "opt/cni/bin/bandwidth": true,
 		"etc/systemd/system/kubelet.service.d/10-kubeadm.conf": false, "etc/kubernetes/kubelet.conf.d/10-node-container.conf": false,
 	} {
 		info, err := os.Stat(filepath.Join(tree, path))

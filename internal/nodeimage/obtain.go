@@ -24,6 +24,9 @@ func (a *acquisition) ensure(ctx context.Context, sets ...binarySet) error {
 		if missing[i], err = a.missing(set); err != nil {
 			return err
 		}
+		for j, p := range missing[i] {
+			missing[i][j] = a.mirrored(ctx, p)
+		}
 	}
 	all := slices.Concat(missing...)
 	if len(all) == 0 {
@@ -54,6 +57,25 @@ func (a *acquisition) ensure(ctx context.Context, sets ...binarySet) error {
 		}
 	}
 	return nil
+}
+
+// mirrored returns a part with the variant of its release that the mirror has.
+func (a *acquisition) mirrored(ctx context.Context, p part) part {
+	if p.formerProject == "" || a.client.Mirror == "" || a.from == FromSource {
+		return p
+	}
+	available := func(p part) bool {
+		official, released := a.official(p)
+		return released && (a.client.Downloaded(official.file) || a.client.Probe(ctx, official.file) == nil)
+	}
+	former := p
+	former.project = p.formerProject
+	if available(p) || !available(former) {
+		return p
+	}
+	wanted, _ := a.official(p)
+	a.options.notice("Nodes get %s. For older hosts, add %s to the mirror, and build with --from release.", former.project, wanted.file.URL)
+	return former
 }
 
 // probe checks in a few seconds which of the needed release files can be downloaded.
@@ -181,7 +203,7 @@ func (a *acquisition) keep(set binarySet, p part, reason error) bool {
 	}
 	records, err := readRecords(a.dir(set), set.parts)
 	former := records[p.name]
-	if err != nil || minorOf(former.Version) != minorOf(p.version) {
+	if err != nil || minorOf(former.Version) != minorOf(p.version) || !p.isComplete(former) {
 		return false
 	}
 	a.options.notice("%s stays in use. To use %s: %v", part{name: p.name, version: former.Version}, p.version, reason)

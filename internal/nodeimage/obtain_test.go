@@ -120,7 +120,7 @@ func releasedSet(t *testing.T) (binarySet, *testMirror) {
 	etcd := releases.Etcd("v3.6.99", runtime.GOARCH)
 	m := startMirror(t, map[releases.File]map[string]string{
 		releases.Kubernetes(r.version, runtime.GOARCH): kubernetesArchive("1 "),
-		etcd: {"etcd-v3.6.99-linux-" + runtime.GOARCH + "/etcd": "etcd"},
+		etcd: archivedIn("etcd-v3.6.99-linux-"+runtime.GOARCH+"/", "etcd", "etcdctl", "etcdutl"),
 	})
 	return binarySet{name: r.version, parts: []part{etcdPart(r), kubernetesPart(r)}}, m
 }
@@ -330,5 +330,57 @@ func TestPackagedPart(t *testing.T) {
 				t.Errorf("%+v, %v, notices %q", record, err, notices)
 			}
 		})
+	}
+}
+
+func TestEarlierCacheGetsTheToolsOfEtcd(t *testing.T) {
+	t.Setenv(FromEnvironment, "")
+	noGo(t)
+	set, _ := releasedSet(t)
+	a := newTestAcquisition(t, Options{CacheDir: t.TempDir()})
+	earlier := partRecord{Version: "v3.6.99", Origin: fromRelease, Files: []string{"etcd"}}
+	succeed(t, install(writeTree(t, map[string]string{"etcd": "etcd"}), a.dir(set), set, "etcd", earlier))
+	if fits, err := a.fits(managementSet(release{etcd: earlier.Version}).parts[0], earlier); !fits || err != nil {
+		t.Errorf("a management cluster does not start with the server alone: %v", err)
+	}
+	succeed(t, a.ensure(t.Context(), set))
+	_, err := os.Stat(filepath.Join(a.dir(set), "etcdctl"))
+	succeed(t, err)
+}
+
+func TestManualListsReleasesThatDifferFromSources(t *testing.T) {
+	t.Setenv(releases.ChecksumsEnvironment, "")
+	page, pageErr := os.ReadFile("../../docs/networks.md")
+	set, setErr := runtimeSet(".")
+	all, err := releasesIn(".")
+	succeed(t, pageErr, setErr, err)
+	for _, r := range all {
+		set.parts = append(set.parts, etcdPart(r))
+	}
+	a := newTestAcquisition(t, Options{CacheDir: t.TempDir()})
+	for _, p := range set.parts {
+		official, released := a.official(p)
+		line := fmt.Sprintf("| %s | %s | %s |", p.name, p.version, official.version)
+		if released && official.version != p.version && !bytes.Contains(page, []byte(line)) {
+			t.Errorf("pin the checksums of %s, or add this to docs/networks.md: %s", p, line)
+		}
+	}
+}
+
+func TestContainerdIsStaticIfTheMirrorHasIt(t *testing.T) {
+	noGo(t)
+	set := binarySet{name: "runtime", parts: []part{containerdPart(".", "v2.4.2")}}
+	files := map[releases.File]map[string]string{}
+	for _, added := range []releases.Program{releases.ContainerdWithGlibc, releases.ContainerdRuntime} {
+		files[releases.Release(added, "v2.4.2", runtime.GOARCH)] = archivedIn("bin/", containerdPrograms...)
+		startMirror(t, files)
+		var notice string
+		a := newTestAcquisition(t, Options{CacheDir: t.TempDir(), From: FromRelease, Notice: func(text string) { notice = text }})
+		succeed(t, a.ensure(t.Context(), set))
+		record, err := a.record(set, "containerd")
+		static := added == releases.ContainerdRuntime
+		if err != nil || strings.Contains(record.URL, "containerd-static-") != static || strings.Contains(notice, "glibc") == static {
+			t.Errorf("with %s: %+v, %v, notice %q", added, record, err, notice)
+		}
 	}
 }

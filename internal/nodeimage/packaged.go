@@ -178,6 +178,11 @@ func packagedParts(source, arch string) ([]part, error) {
 		return nil, err
 	}
 	parts := []part{pausePart(source), imageStorePart(source), networkPart(source), hostAgentPart(source)}
+	crictl, err := crictlPart(source)
+	if err != nil {
+		return nil, err
+	}
+	parts = append(parts, crictl)
 	known := map[string]bool{}
 	for _, r := range kubernetes {
 		for _, p := range []part{etcdPart(r), coreDNSPart(r)} {

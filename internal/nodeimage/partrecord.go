@@ -102,7 +102,11 @@ func recognize(dir string, p part) (partRecord, bool) {
 		record.Inputs, _ = p.inputs() // without it, the part counts as outdated
 	}
 	for _, names := range p.links {
-		record.Files = append(record.Files, names...)
+		for _, name := range names {
+			if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
+				record.Files = append(record.Files, name)
+			}
+		}
 	}
 	return record, record.Version != ""
 }

@@ -34,9 +34,13 @@ type part struct {
 	otherPatch *release
 	// links are symbolic links to a compiled program.
 	links map[string][]string
+	// required are programs that the caches of earlier versions of slipway lack.
+	required []string
 
 	// project has official releases of the part; it is empty if there are none.
 	project releases.Program
+	// formerProject is the variant of the releases in mirrors that were filled for earlier versions of slipway.
+	formerProject releases.Program
 	// archived returns the paths of the programs in the archive of a release, with their file names.
 	archived func(version, arch string) map[string]string
 }
@@ -59,6 +63,11 @@ func (p part) String() string {
 // containsC reports whether compiling the part needs a C compiler.
 func (p part) containsC() bool {
 	return slices.ContainsFunc(p.programs, func(one program) bool { return one.c })
+}
+
+// isComplete reports whether a record has the required programs.
+func (p part) isComplete(record partRecord) bool {
+	return !slices.ContainsFunc(p.required, func(name string) bool { return !slices.Contains(record.Files, name) })
 }
 
 // compiledFrom adds the module and its folders from which the part is compiled.
@@ -99,9 +108,11 @@ func etcdPart(r release) part {
 	return part{
 		name: "etcd", version: r.etcd, module: etcdModule,
 		programs: []program{{output: "etcd", pkgs: []string{"."}}},
+		links:    map[string][]string{"etcd": etcdTools},
+		required: etcdTools,
 		project:  releases.EtcdServer,
 		archived: func(version, arch string) map[string]string {
-			return archivedIn("etcd-"+version+"-linux-"+arch+"/", "etcd")
+			return archivedIn("etcd-"+version+"-linux-"+arch+"/", append([]string{"etcd"}, etcdTools...)...)
 		},
 	}.compiledFrom(filepath.Join(r.dir, "etcd"), "main.go")
 }
@@ -131,7 +142,7 @@ func containerdPart(source, version string) part {
 				return []string{containerdModule + "/version.Version=" + facts.Version, containerdModule + "/version.Package=" + containerdModule}, nil
 			},
 		}},
-		project: releases.ContainerdRuntime,
+		project: releases.ContainerdRuntime, formerProject: releases.ContainerdWithGlibc,
 		archived: func(string, string) map[string]string {
 			return archivedIn("bin/", containerdPrograms...)
 		},
@@ -139,15 +150,36 @@ func containerdPart(source, version string) part {
 }
 
 func networkPluginsPart(source, version string) part {
-	const plugins = networkPluginsModule + "/plugins/"
 	return part{
 		name: "cni-plugins", version: version, module: networkPluginsModule,
-		programs: []program{{pkgs: []string{
-			plugins + "main/bridge", plugins + "ipam/host-local", plugins + "main/loopback", plugins + "meta/portmap", plugins + "main/ptp",
-		}}},
+		programs: []program{networkPluginsProgram()},
+		required: networkPlugins,
 		project:  releases.CNI,
 		archived: func(string, string) map[string]string { return archivedIn("", networkPlugins...) },
 	}.compiledFrom(filepath.Join(source, "runtime"))
+}
+
+// networkPluginsProgram builds all plugins of the official release, which Multus and other Pod networks expect on nodes.
+func networkPluginsProgram() (all program) {
+	for _, plugin := range []string{
+		"ipam/dhcp", "ipam/host-local", "ipam/static",
+		"main/bridge", "main/dummy", "main/host-device", "main/ipvlan", "main/loopback", "main/macvlan", "main/ptp", "main/tap", "main/vlan",
+		"meta/bandwidth", "meta/firewall", "meta/portmap", "meta/sbr", "meta/tuning", "meta/vrf",
+	} {
+		all.pkgs = append(all.pkgs, networkPluginsModule+"/plugins/"+plugin)
+	}
+	return all
+}
+
+// crictlPart is compiled or comes from the package, so that existing mirrors of releases stay sufficient.
+func crictlPart(source string) (part, error) {
+	version, err := requiredVersion(os.DirFS(source), "runtime/go.mod", criToolsModule)
+	return part{
+		name: "crictl", version: version, module: criToolsModule,
+		programs: []program{{output: "crictl", pkgs: []string{criToolsModule + "/cmd/crictl"}, version: func(context.Context, toolchain) ([]string, error) {
+			return []string{criToolsModule + "/pkg/version.Version=" + version}, nil
+		}}},
+	}.compiledFrom(filepath.Join(source, "runtime")), err
 }
 
 // runcPart returns the program that starts containers. Pods with the default seccomp profile need libseccomp

@@ -31,6 +31,7 @@ const (
 	coreDNSModule        = "github.com/coredns/coredns"
 	containerdModule     = "github.com/containerd/containerd/v2"
 	networkPluginsModule = "github.com/containernetworking/plugins"
+	criToolsModule       = "sigs.k8s.io/cri-tools"
 	runcModule           = "github.com/opencontainers/runc"
 )
 

@@ -18,6 +18,8 @@ var strippedPaths = []string{
 	"usr/share/doc-base/*", "usr/share/bash-completion/*", "usr/share/zsh/*",
 	"usr/lib/udev/hwdb.bin", "usr/lib/udev/hwdb.d", "etc/udev/hwdb.bin",
 	"etc/hostname", "etc/hosts", "etc/resolv.conf", "var/lib/dbus/machine-id",
+	// nfs-common depends on Python, whose compiled files contain times.
+	"usr/*/python3*/__pycache__", "usr/*/python3*/*/__pycache__", "usr/*/python3*/*/*/__pycache__",
 	// These files reveal the host's mirrors.
 	"etc/apt/sources.list*",
 	// These links start services that a container does not need.

@@ -69,6 +69,8 @@ func TestTalk(t *testing.T) {
 
 	m.step("nodes", w.testNodes)
 	m.step("components", w.testComponents)
+	m.step("runtime", func(t *testing.T) { w.testRuntime(t, w.nodes(t)[1]) })
+	m.step("etcd tools", w.testEtcdTools)
 	m.stage("outage", w.testOutage)
 	m.stage("restore", w.testRestore)
 	m.stage("pods", func(t *testing.T) {

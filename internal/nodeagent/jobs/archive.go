@@ -27,7 +27,7 @@ const expansion = 4
 var (
 	checksum = regexp.MustCompile(`^[0-9a-f]{64}$`)
 	// programPaths are the parts of the node archive outside containerd's store.
-	programPaths = []string{binFolder, programFolder + "/cni", programFolder + "/snapshots", programFolder + "/pause-image"}
+	programPaths = []string{binFolder, toolsFolder, programFolder + "/cni", programFolder + "/snapshots", programFolder + "/pause-image"}
 )
 
 // verifyUpload returns the size of an upload. It deletes one with another checksum, so that the controllers upload it again.

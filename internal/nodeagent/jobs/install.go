@@ -125,7 +125,7 @@ func (h *Host) installedFiles(s settings) (files, links map[string]string, err e
 		return nil, nil, advice{errors.New("the node archive names no pause image"), `Run "slipway image build --hosts" again.`}
 	}
 	files, links = configuration(s, pauseImage), map[string]string{}
-	for from, to := range map[string]string{binFolder: "/usr/local/bin", programFolder + "/cni": "/opt/cni/bin"} {
+	for from, to := range map[string]string{binFolder: "/usr/local/bin", programFolder + "/cni": pluginFolder} {
 		for _, program := range h.tree.Glob(from + "/*") {
 			links[to+"/"+filepath.Base(program)] = program
 		}
@@ -141,7 +141,10 @@ func (h *Host) installedFiles(s settings) (files, links map[string]string, err e
 func (h *Host) writeAll(paths []string, files, links map[string]string) error {
 	for _, path := range paths {
 		var err error
-		if target, isLink := links[path]; isLink {
+		if target, isLink := links[path]; isLink && filepath.Dir(path) == pluginFolder {
+			// Multus and others mount this folder into their containers, where a symbolic link would lead nowhere.
+			err = h.tree.PlaceProgram(path, target)
+		} else if isLink {
 			err = h.tree.Link(path, target)
 		} else {
 			err = h.tree.Write(path, files[path])

@@ -49,7 +49,7 @@ func TestInstall(t *testing.T) {
 		"active units":                           "map[containerd.service:true slipway-endpoint.service:true]",
 		"/opt":                                   "drwxr-xr-x",
 		"/usr/local/bin/kubectl":                 binFolder + "/kubectl",
-		"/opt/cni/bin/ptp":                       programFolder + "/cni/ptp",
+		"/opt/cni/bin/ptp":                       "-rwxr-xr-x opt/slipway-host/cni/ptp",
 		programFolder + "/snapshots/1/fs/server": "-rwxr-xr-x opt/slipway-host/bin/kubelet",
 		wantsFolder + "/" + kubeletUnit:          unitFolder + "/" + kubeletUnit,
 		"/etc/containerd/config.toml":            `sandbox = "opt/slipway-host/pause-image"`,

@@ -79,7 +79,7 @@ func (h *Host) stageImage(r *record, s settings, image undo.Tree, agent, archive
 	}
 	paths := slices.Concat(slices.Sorted(maps.Keys(files)), slices.Sorted(maps.Keys(links)))
 	return inOrder(
-		func() error { return r.Files.Add(h.tree, undo.Replaced, paths...) },
+		func() error { return r.Files.Add(h.tree, undo.Replaced, slices.Concat(programPaths, paths)...) },
 		func() error { return h.saveRecord(r) },
 		func() error { return staged.writeAll(paths, files, links) },
 		func() error {

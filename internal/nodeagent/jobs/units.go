@@ -18,9 +18,21 @@ const (
 	bootCommandsUnit = "slipway-boot-commands.service"
 )
 
-// unitEnd completes the section Service. The agent's folder is first in PATH, so that containerd runs the matching runc.
-const unitEnd = `Environment=PATH=` + binFolder + `:` + searchPath + `
-Restart=always
+const (
+	// toolsFolder has programs that the host shares with images.
+	toolsFolder  = programFolder + "/tools"
+	pluginFolder = "/opt/cni/bin"
+
+	// unitPath begins with the agent's folder, so that containerd runs the matching runc.
+	unitPath = binFolder + ":" + searchPath
+	// containerdPath ends with an nft for the host ports of Pods, in case the host has neither nft nor iptables.
+	containerdPath = unitPath + ":" + toolsFolder + "/containerd"
+	// kubeletPath begins with kube-proxy's iptables, because Pod networks choose the backend in which they find the kubelet's chains.
+	kubeletPath = toolsFolder + "/kubelet:" + unitPath
+)
+
+// unitEnd completes the section Service.
+const unitEnd = `Restart=always
 
 [Install]
 WantedBy=multi-user.target
@@ -28,12 +40,13 @@ WantedBy=multi-user.target
 
 const containerdService = `[Unit]
 Description=containerd container runtime
-After=network.target local-fs.target
+After=network.target local-fs.target dbus.service
 StartLimitIntervalSec=0
 
 [Service]
 Type=notify
 ExecStart=` + binFolder + `/containerd
+Environment=PATH=` + containerdPath + `
 Delegate=yes
 KillMode=process
 RestartSec=1
@@ -52,6 +65,7 @@ ConditionPathExists=/var/lib/kubelet/config.yaml
 
 [Service]
 ExecStart=` + binFolder + `/kubelet
+Environment=PATH=` + kubeletPath + `
 RestartSec=1
 CPUAccounting=true
 MemoryAccounting=true
@@ -78,15 +92,21 @@ ExecStart=` + programFolder + `/slipway-host endpoint
 RestartSec=200ms
 TimeoutStopSec=5
 Nice=-10
-%s` + unitEnd
+%sEnvironment=PATH=` + unitPath + "\n" + unitEnd
 
 const kubeletConfig = `apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 failSwapOn: false
-makeIPTablesUtilChains: false
+`
+
+// networkdConfig keeps systemd-networkd from removing the routes and rules of Pod networks when it restarts, as in unattended upgrades.
+const networkdConfig = `[Network]
+ManageForeignRoutes=no
+ManageForeignRoutingPolicyRules=no
 `
 
 const containerdConfig = `version = 4
+imports = ["/etc/containerd/conf.d/*.toml"]
 
 # Unused plugins slow down the start, and one creates /opt/containerd.
 disabled_plugins = [
@@ -100,6 +120,8 @@ disabled_plugins = [
 
 [plugins."io.containerd.cri.v1.images"]
   snapshotter = "overlayfs"
+  # The transfer service ignores /etc/containerd/certs.d unless registry.config_path is set, which would forbid registry.mirrors.
+  use_local_image_pull = true
 
 [plugins."io.containerd.cri.v1.images".pinned_images]
   sandbox = %q
@@ -139,6 +161,8 @@ func configuration(s settings, pauseImage string) map[string]string {
 		unitFolder + "/kubelet.service.d/10-kubeadm.conf": kubeadmDropIn,
 		"/etc/kubernetes/kubelet.conf.d/10-slipway.conf":  kubelet,
 		"/etc/containerd/config.toml":                     fmt.Sprintf(containerdConfig, pauseImage, s.Container),
+		"/etc/crictl.yaml":                                "runtime-endpoint: unix:///run/containerd/containerd.sock\n",
+		"/etc/systemd/networkd.conf.d/10-slipway.conf":    networkdConfig,
 		// The name sorts last, because hardened hosts turn forwarding off in 99-sysctl.conf.
 		"/etc/sysctl.d/zz-slipway.conf": "net.ipv4.ip_forward = 1\n",
 	}

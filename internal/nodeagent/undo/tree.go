@@ -67,6 +67,22 @@ func (t Tree) Link(path, target string) error {
 	return t.replace(path, func(next string) error { return os.Symlink(target, next) })
 }
 
+// PlaceProgram replaces a path with a hard link to a program or, on another file system, with a copy.
+func (t Tree) PlaceProgram(path, program string) error {
+	err := t.replace(path, func(next string) error {
+		if os.Link(t.At(program), next) == nil {
+			return nil
+		}
+		content, err := os.Open(t.At(program))
+		if err != nil {
+			return err
+		}
+		defer content.Close()
+		return errors.Join(fill(next, content), os.Chmod(next, 0o755))
+	})
+	return errors.Join(err, t.Remove(path+nextSuffix)) // a rename between two links to one file keeps both
+}
+
 // Commit replaces a file atomically and durably. Only its owner can read it.
 func (t Tree) Commit(path string, content io.Reader) error {
 	if err := t.replace(path, func(next string) error { return fill(next, content) }); err != nil {

@@ -29,15 +29,18 @@ const (
 	ContainerdRuntime Program = "containerd"
 	RuncRuntime       Program = "runc"
 	CNI               Program = "CNI plugins"
+	// ContainerdWithGlibc does not start on older distributions, unlike the static ContainerdRuntime.
+	ContainerdWithGlibc Program = "containerd for glibc 2.35 or newer"
 )
 
 // addresses are the official addresses of all programs. VERSION has no leading v.
 var addresses = map[Program]string{
-	KubernetesServer:  "https://dl.k8s.io/vVERSION/kubernetes-server-linux-ARCH.tar.gz",
-	EtcdServer:        "https://github.com/etcd-io/etcd/releases/download/vVERSION/etcd-vVERSION-linux-ARCH.tar.gz",
-	ContainerdRuntime: "https://github.com/containerd/containerd/releases/download/vVERSION/containerd-VERSION-linux-ARCH.tar.gz",
-	RuncRuntime:       "https://github.com/opencontainers/runc/releases/download/vVERSION/runc.ARCH",
-	CNI:               "https://github.com/containernetworking/plugins/releases/download/vVERSION/cni-plugins-linux-ARCH-vVERSION.tgz",
+	KubernetesServer:    "https://dl.k8s.io/vVERSION/kubernetes-server-linux-ARCH.tar.gz",
+	EtcdServer:          "https://github.com/etcd-io/etcd/releases/download/vVERSION/etcd-vVERSION-linux-ARCH.tar.gz",
+	ContainerdRuntime:   "https://github.com/containerd/containerd/releases/download/vVERSION/containerd-static-VERSION-linux-ARCH.tar.gz",
+	ContainerdWithGlibc: "https://github.com/containerd/containerd/releases/download/vVERSION/containerd-VERSION-linux-ARCH.tar.gz",
+	RuncRuntime:         "https://github.com/opencontainers/runc/releases/download/vVERSION/runc.ARCH",
+	CNI:                 "https://github.com/containernetworking/plugins/releases/download/vVERSION/cni-plugins-linux-ARCH-vVERSION.tgz",
 }
 
 //go:embed pins.txt

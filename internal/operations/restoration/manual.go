@@ -27,7 +27,8 @@ func ManualSteps(tree clustertree.Tree, proposal restore.Proposal, begun bool) [
 		"     etcdutl snapshot restore etcd.db --skip-hash-check --data-dir "+restore.Folder+"/data --name $name --initial-cluster $name=$peer \\",
 		"       --initial-advertise-peer-urls $peer --initial-cluster-token restore-$now --bump-revision $((now * 1000000 - revision)) --mark-compacted &&",
 		"       touch "+restore.Folder+"/installed",
-		"   If etcd had an alarm, clear it with etcdctl alarm disarm as soon as etcd runs.",
+		"   If etcd had an alarm, clear it as soon as etcd runs; etcdctl is in the same release as etcdutl:",
+		"     pki=/etc/kubernetes/pki/etcd; etcdctl alarm disarm --cacert $pki/ca.crt --cert $pki/healthcheck-client.crt --key $pki/healthcheck-client.key",
 		"5. When the API answers, restart the kubelet within an hour on: "+describe(tree.WorkerMachines()),
 		"     systemctl restart kubelet",
 		"6. Delete the copies of etcd.db, which contain all Secrets.")

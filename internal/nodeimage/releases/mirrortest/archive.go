@@ -26,7 +26,10 @@ var officialNames = map[releases.Program][]string{
 	releases.EtcdServer:        {"etcd", "etcdctl", "etcdutl"},
 	releases.ContainerdRuntime: {"containerd", "containerd-shim-runc-v2", "ctr"},
 	releases.RuncRuntime:       {"runc"},
-	releases.CNI:               {"bridge", "host-local", "loopback", "portmap", "ptp"},
+	releases.CNI: {
+		"bandwidth", "bridge", "dhcp", "dummy", "firewall", "host-device", "host-local", "ipvlan", "loopback",
+		"macvlan", "portmap", "ptp", "sbr", "static", "tap", "tuning", "vlan", "vrf",
+	},
 }
 
 // content describes a release file.
