@@ -33,11 +33,12 @@ func linkedModules(programs []string) ([]string, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the modules of %s: %w", program, err)
 		}
-		for _, module := range info.Deps {
+		// The main module of crictl is another project's.
+		for _, module := range append(info.Deps, &info.Main) {
 			if module.Replace != nil {
 				module = module.Replace
 			}
-			if !strings.HasPrefix(module.Path, ownModules) && !strings.HasPrefix(module.Path, ".") {
+			if module.Path != "" && !strings.HasPrefix(module.Path, ownModules) && !strings.HasPrefix(module.Path, ".") {
 				found[module.Path+"@"+module.Version] = true
 			}
 		}

@@ -209,7 +209,13 @@ func (p part) pack(ctx context.Context, o Options, t toolchain, dir string) (pac
 	}
 	entry.Inputs = record.Inputs
 	for _, name := range record.Files {
-		if entry.Files[name], err = fileSum(filepath.Join(target, name)); err != nil {
+		path := filepath.Join(target, name)
+		if program, err := os.Readlink(path); err == nil { // packages have only regular files
+			if err := errors.Join(os.Remove(path), linkFile(filepath.Join(target, program), path)); err != nil {
+				return packagedPart{}, err
+			}
+		}
+		if entry.Files[name], err = fileSum(path); err != nil {
 			return packagedPart{}, err
 		}
 	}

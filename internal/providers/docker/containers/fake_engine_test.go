@@ -222,8 +222,8 @@ func (e *fakeEngine) network(w http.ResponseWriter, request *http.Request, parts
 			connected[id] = map[string]string{"Name": id, "IPv4Address": "172.18.0.2/16"}
 		}
 		return map[string]any{
-			"Options": n.Options,
-			"Id":      n.ID, "Name": n.Name, "Labels": n.Labels, "IPAM": map[string]any{"Config": []any{map[string]string{"Subnet": n.Subnet, "Gateway": n.Gateway}}}, "Containers": connected,
+			"Id": n.ID, "Name": n.Name, "Labels": n.Labels, "Options": n.Options,
+			"IPAM": map[string]any{"Config": []any{map[string]string{"Subnet": n.Subnet, "Gateway": n.Gateway}}}, "Containers": connected,
 		}
 	}
 	switch {
