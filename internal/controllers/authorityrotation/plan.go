@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/records"
-	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 const (
@@ -97,12 +97,10 @@ func suspended(cluster *clusterv1.Cluster) *plan.Decision {
 		return new(plan.Wait(clusterv1.PausedReason, cause))
 	case cluster.DeletionTimestamp != nil:
 		return new(plan.Wait(clusterv1.DeletingReason, "the Cluster is being deleted"))
-	case restore.InProgress(cluster):
-		return new(restore.Hold(cluster))
 	case !isInitialized(cluster):
 		return new(plan.Wait(clusterv1.WaitingForControlPlaneInitializedReason, "the control plane is not initialized yet"))
 	default:
-		return nil
+		return precedence.Hold(precedence.Rotation, cluster)
 	}
 }
 

@@ -53,6 +53,7 @@ func propose(s state, request restore.Request) (proposal restore.Proposal, refus
 	case !proposal.Manual && s.running == nil && quorumProblem(s) == "":
 		proposal.Notes = append(proposal.Notes, "etcd runs on most Machines. If only the network, the endpoint or the API servers fail, a recovery does not help.")
 	}
+	proposal.Notes = append(proposal.Notes, updateNotes(s, proposal)...)
 	return proposal, ""
 }
 
@@ -143,7 +144,7 @@ func changesSince(s state, source restore.Snapshot) []string {
 		notes = append(notes, "These Nodes of the snapshot have no Machine. If they had one, they are removed: "+plan.JoinFirst(gone, 10, ", "))
 	}
 	if version := s.ControlPlane.Spec.Version; source.KubernetesVersion != version {
-		notes = append(notes, fmt.Sprintf("The snapshot is from Kubernetes %s. The cluster stays at %s.", source.KubernetesVersion, version))
+		notes = append(notes, fmt.Sprintf("The snapshot is from Kubernetes %s. The spec stays at %s.", source.KubernetesVersion, version))
 	}
 	return notes
 }

@@ -12,8 +12,10 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
@@ -58,13 +60,22 @@ func quorumProblem(s state) string {
 	return cmp.Or(quorumProblemOf(s, voters(s)), quorumProblemOf(s, joined))
 }
 
+// quorumProblemOf leaves a member that an update in place has stopped to that update or its correction, which lose no write.
 func quorumProblemOf(s state, all []*clusterv1.Machine) string {
 	var down []string
+	broken := 0
 	for _, machine := range all {
 		problem := memberProblems[s.Members[machine.Name].State]
 		if s.Members[machine.Name].State == restore.Unsupported &&
 			conditions.HasStatus(machine.Status.Conditions, clusterv1.InfrastructureReadyCondition, metav1.ConditionFalse) {
 			problem = "is not ready at its provider"
+		}
+		if update := inplace.RecordOf(machine); s.Members[machine.Name].State == restore.Stopped && !machines.Deleting(machine) {
+			if precedence.Running(nil, machine) != 0 {
+				continue
+			} else if update.Damaged {
+				broken++
+			}
 		}
 		if problem != "" {
 			down = append(down, fmt.Sprintf("Machine %s %s", machine.Name, problem))
@@ -73,7 +84,7 @@ func quorumProblemOf(s state, all []*clusterv1.Machine) string {
 	switch needed := etcd.Quorum(len(all)); {
 	case len(s.controlPlanes) == 0:
 		return "the control plane has no Machine left"
-	case len(all) == 0 || len(all)-len(down) >= needed:
+	case len(down) == broken || len(all)-len(down) >= needed:
 		return ""
 	default:
 		return fmt.Sprintf("etcd needs %d of %s: %s", needed, plan.Pluralize(len(all), "member", "members"), plan.JoinFirst(down, 5, ", "))

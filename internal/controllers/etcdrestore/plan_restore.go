@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
@@ -51,6 +52,8 @@ func continueRestore(s state) plan.Decision {
 		return startAgain(s, "the record names no Machine")
 	case !s.Workload.OK() && s.running.Manual:
 		return wait(s, fmt.Sprintf("waiting for your step 4 on %s, and then for its API", restore.WithAddress(s.target)))
+	case !s.Workload.OK() && precedence.Running(s.Cluster, s.target).Has(precedence.Correction):
+		return wait(s, fmt.Sprintf("waiting for the update in place of Machine %s, and then for its API", s.target.Name))
 	case !s.Workload.OK() && s.Now.Sub(s.running.Since) > startTimeout:
 		return startAgain(s, fmt.Sprintf("the API on Machine %s does not answer (%s)", s.target.Name, s.Workload.Err))
 	case !s.Workload.OK():
@@ -62,6 +65,8 @@ func continueRestore(s state) plan.Decision {
 		return startAgain(s, fmt.Sprintf("the bootstrap of Machine %s does not end", s.target.Name))
 	case !isProvisioned(s.target):
 		return wait(s, "waiting for the bootstrap of Machine "+s.target.Name)
+	case isReverted(s):
+		return confirmRevert(s)
 	case s.running.Step == restore.Starting:
 		return removeOldNodes(s)
 	default:
@@ -140,7 +145,10 @@ func install(s state, operation restore.Install) plan.Decision {
 	case member.State == restore.Silent:
 		return wait(s, fmt.Sprintf("waiting for the new Machine %s to boot", s.target.Name))
 	}
-	operation.Machine, operation.New = plan.RefTo(machineKind, s.target), s.running.Target == ""
+	if end := endUpdate(s); end != nil {
+		return act("", end)
+	}
+	operation.Machine, operation.New, operation.Revert = plan.RefTo(machineKind, s.target), s.running.Target == "", isReverted(s)
 	return act("restoring the data on Machine "+s.target.Name, operate(operation, "all old members are fenced"), next)
 }
 

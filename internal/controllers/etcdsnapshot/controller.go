@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
@@ -106,7 +107,7 @@ func watchedMachineFields(object client.Object) string {
 	if !ok || !machines.IsControlPlane(machine) {
 		return ""
 	}
-	return fmt.Sprint(machine.Spec.Version, hasHealthyMember(machine))
+	return fmt.Sprint(inplace.DataVersion(machine), hasHealthyMember(machine))
 }
 
 func clustersOfNamespace(ctx context.Context, reader engine.Reader, policy client.Object) []engine.Key {

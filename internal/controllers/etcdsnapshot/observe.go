@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
 )
@@ -84,7 +85,7 @@ func observeControlPlane(ctx context.Context, reader engine.Reader, s *Snapshot)
 	var versions []string
 	for i := range list.Items {
 		if machine := &list.Items[i]; machines.IsControlPlane(machine) && metav1.IsControlledBy(machine, controlPlane) {
-			versions, s.MemberHealthy = append(versions, machine.Spec.Version), s.MemberHealthy || hasHealthyMember(machine)
+			versions, s.MemberHealthy = append(versions, inplace.DataVersion(machine)), s.MemberHealthy || hasHealthyMember(machine)
 		}
 	}
 	identity, err := snapshots.NewIdentity(s.Cluster.Name, controlPlane.Spec.KubeadmConfigSpec, func(name string) (map[string][]byte, error) {

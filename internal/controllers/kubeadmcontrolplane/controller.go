@@ -97,6 +97,7 @@ func watchedClusterFields(object client.Object) string {
 		return ""
 	}
 	text := fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, cluster.Annotations[clusterv1.EtcdRestoreAnnotation], snapshots.HasPolicy(cluster),
+		isProbeFailing(cluster),
 		ptr.Deref(cluster.Status.Initialization.InfrastructureProvisioned, false), ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false))
 	for _, domain := range cluster.Status.FailureDomains {
 		text += fmt.Sprint(" ", domain.Name, ptr.Deref(domain.ControlPlane, false))

@@ -18,6 +18,7 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
@@ -125,7 +126,7 @@ func unsupportedVersionChange(s *state) *plan.Decision {
 		return nil // specProblem reports it
 	}
 	for _, machine := range s.all {
-		runs := dataVersion(machine)
+		runs := inplace.DataVersion(machine.Machine)
 		current, err := version.ParseSemantic(runs)
 		if err != nil || !machine.Status.NodeRef.IsDefined() {
 			continue

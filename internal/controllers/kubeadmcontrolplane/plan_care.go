@@ -4,7 +4,6 @@ package kubeadmcontrolplane
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -16,7 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 )
 
 const etcdFull = "etcd is full and refuses writes (alarm NOSPACE); "
@@ -24,7 +23,7 @@ const etcdFull = "etcd is full and refuses writes (alarm NOSPACE); "
 // withEtcdCare chooses between the decision about the Machines and the care of etcd. Care waits until the cluster has settled, except
 // under NOSPACE: no Node can join or be drained then, so a rollout would wait for the care, and the care for the rollout.
 func withEtcdCare(s *state, forMachines plan.Decision) plan.Decision {
-	if !s.stackedEtcd || !s.Etcd.OK() || skipsEtcdCare(s) || restore.InProgress(s.Cluster) || slices.ContainsFunc(s.staying, isRestarting) {
+	if !s.stackedEtcd || !s.Etcd.OK() || skipsEtcdCare(s) || running(s).Holds(precedence.Reclaim) {
 		return forMachines
 	}
 	if member, busy := careState(s).Busy(); busy {
@@ -51,9 +50,12 @@ func withEtcdCare(s *state, forMachines plan.Decision) plan.Decision {
 
 // settledForCare reports whether all components run and no Machine of the cluster is being replaced, workers included.
 func settledForCare(s *state) bool {
-	return !rolloutPending(s) && !s.remediating && allComponentsHealthy(s) &&
-		!conditions.HasStatus(s.Cluster.Status.Conditions, clusterv1.RollingOutCondition, metav1.ConditionTrue) &&
-		!conditions.HasStatus(s.Cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition, metav1.ConditionTrue)
+	reported := func(condition string) bool {
+		return conditions.HasStatus(s.Cluster.Status.Conditions, condition, metav1.ConditionTrue)
+	}
+	others := running(s).With(precedence.Rollout, rolloutPending(s) || reported(clusterv1.RollingOutCondition)).
+		With(precedence.Rotation, reported(clusterv1.RotatingAuthoritiesCondition))
+	return allComponentsHealthy(s) && !others.Holds(precedence.Defragmentation)
 }
 
 func skipsEtcdCare(s *state) bool {

@@ -9,6 +9,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
@@ -22,10 +23,10 @@ func namesBeforeRestore(s Snapshot) []string {
 
 // holdForRestore changes no Machine while etcd is restored. It only creates one for the data, if none has survived.
 func holdForRestore(s *state) *plan.Decision {
-	if !restore.InProgress(s.Cluster) {
+	hold := precedence.Hold(precedence.Rollout, s.Cluster)
+	if hold == nil {
 		return nil
 	}
-	hold := new(restore.Hold(s.Cluster))
 	record, _ := restore.RecordOf(s.Cluster)
 	switch {
 	case record == nil || lacksCertificates(s):

@@ -6,7 +6,9 @@ import (
 	"fmt"
 
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
 )
 
@@ -14,12 +16,12 @@ import (
 // Machine is still replaced: a broken store must not cost the quorum.
 func waitForSnapshot(s *state) *plan.Decision {
 	record, _ := snapshots.RecordOf(s.Cluster)
-	if !snapshots.HasPolicy(s.Cluster) || s.remediating && len(s.active) < s.replicas {
+	if !snapshots.HasPolicy(s.Cluster) || precedence.Decide(nextOperation(s), precedence.UpgradeSnapshot) != precedence.Waits {
 		return nil
 	}
 	var versions []string
 	for _, machine := range s.all {
-		versions = append(versions, machine.Spec.Version)
+		versions = append(versions, inplace.DataVersion(machine.Machine))
 	}
 	if !snapshots.DelaysUpgrade(s.Cluster, s.ControlPlane, versions) {
 		return nil

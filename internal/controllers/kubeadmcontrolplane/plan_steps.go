@@ -22,6 +22,7 @@ type step struct {
 // machineSteps bring the Machines and the etcd members to the state in the spec. The first step that acts decides; see choice
 // for steps that wait or are blocked.
 var machineSteps = []step{
+	{decide: correctBrokenMachine, final: true},
 	{decide: holdForRestore, final: true},
 
 	// Repair the existing Machines, whatever else is wrong.

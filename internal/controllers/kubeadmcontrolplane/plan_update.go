@@ -15,24 +15,32 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/precedence"
+	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
 // followUpdate keeps the membership of etcd while a Machine restarts: its vote can disappear at any moment. Before that, it cancels an
 // update that is not wanted any more.
 func followUpdate(s *state) *plan.Decision {
 	for _, machine := range s.staying {
-		way := machine.route
-		switch {
-		case !machine.update.Active():
-		case machine.update.Interrupted:
-			return resumeUpdate(s, machine)
-		case !machine.update.Cancelable():
-			return new(route.Report(machine.Machine))
-		case !machine.differs || way == nil || way.Pending == "" && way.To.ID() != machine.update.Change:
-			return new(route.Cancel(machine.Machine, s.Now))
-		case machine.update.Step == inplace.Starting && way.To.ID() == machine.update.Change:
-			return new(way.Store(s.Now))
+		if decision := followUpdateOf(s, machine); decision != nil {
+			return decision
 		}
+	}
+	return nil
+}
+
+func followUpdateOf(s *state, machine *machineState) *plan.Decision {
+	switch way := machine.route; {
+	case !machine.update.Active():
+	case machine.update.Interrupted:
+		return resumeUpdate(s, machine)
+	case !machine.update.Cancelable():
+		return new(route.Report(machine.Machine))
+	case !machine.differs || way == nil || way.Pending == "" && way.To.ID() != machine.update.Change:
+		return new(route.Cancel(machine.Machine, s.Now))
+	case machine.update.Step == inplace.Starting && way.To.ID() == machine.update.Change:
+		return new(way.Store(s.Now))
 	}
 	return nil
 }
@@ -49,8 +57,6 @@ func resumeUpdate(s *state, machine *machineState) *plan.Decision {
 	}
 	return cmp.Or(moveLeader(s, machine), new(route.Resume(machine.Machine, s.Now)))
 }
-
-func isRestarting(machine *machineState) bool { return machine.update.Restarts() }
 
 // forgetFailure follows a change that was undone. New workers read the version from the configuration of kubeadm.
 func forgetFailure(s *state) *plan.Decision {
@@ -79,6 +85,10 @@ func updateNext(s *state) *plan.Decision {
 		return nil
 	}
 	machine := slices.MinFunc(sortedByAge(s.staying), func(a, b *machineState) int { return cmp.Compare(updatePriority(s, a), updatePriority(s, b)) })
+	return updateMachine(s, machine)
+}
+
+func updateMachine(s *state, machine *machineState) *plan.Decision {
 	if decision := refuseUpdate(s, machine); decision != nil {
 		return decision
 	}
@@ -96,7 +106,8 @@ func updateNext(s *state) *plan.Decision {
 	}
 	record, reason := machine.update.At(inplace.Updating, s.Now), "the control plane can spare it"
 	isBehind := func(other *machineState) bool { return route.OtherMinor(other.Spec.Version, record.Version) }
-	if isBehind(machine) && !slices.ContainsFunc(s.all, func(other *machineState) bool { return other != machine && isBehind(other) }) {
+	alone := restore.InProgress(s.Cluster) // the others are no members of the restored etcd
+	if isBehind(machine) && (alone || !slices.ContainsFunc(s.all, func(other *machineState) bool { return other != machine && isBehind(other) })) {
 		record.Irreversible, reason = true, "it is the last one with the old minor version; this is the point of no return"
 	}
 	return new(plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(machine.Machine, record, reason)))
@@ -147,7 +158,7 @@ func refuseUpdate(s *state, machine *machineState) *plan.Decision {
 func restartBlockers(s *state, machine *machineState) []string {
 	mayBeDown := machine.update.Damaged || machine.update.Interrupted
 	switch {
-	case mayBeDown && len(s.all) == 1:
+	case machine.needsCorrection, mayBeDown && len(s.all) == 1:
 		return nil
 	case s.unreachable != "":
 		return []string{s.unreachable}
@@ -155,7 +166,7 @@ func restartBlockers(s *state, machine *machineState) []string {
 		return []string{"it has not joined yet"}
 	case mayBeDown:
 		return quorumBlockers(s, machine)
-	case s.remediating || len(s.outdated) > 0 || len(s.active) != s.replicas:
+	case running(s).Holds(precedence.Update):
 		return []string{"other Machines are created, replaced or deleted first"}
 	}
 	var problems []string

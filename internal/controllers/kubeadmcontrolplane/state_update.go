@@ -23,6 +23,9 @@ func (s *state) deriveUpdate(machine *machineState) {
 	}
 	strategy, _ := inplace.StrategyOf(s.ControlPlane)
 	outside := machine.update.Step == "" && (s.holdsNoData || machine.joinHeld || machine.awaitsData || machine.failedToJoin)
+	if machine.needsCorrection = needsCorrection(s, machine); machine.needsCorrection {
+		strategy = inplace.Only
+	}
 	if strategy != inplace.Replace && !outside && s.observed {
 		machine.route = new(routeOf(s, machine))
 		machine.outdated = append(machine.outdated, machine.route.Way())
@@ -35,7 +38,7 @@ func (s *state) deriveUpdate(machine *machineState) {
 
 func routeOf(s *state, machine *machineState) route.Route {
 	change := route.Change{Machine: machine.Machine, Renew: expiryReason(s, machine) != ""}
-	if reasons := renewalReasons(s, machine); len(reasons) > 0 {
+	if reasons := renewalReasons(s, machine); len(reasons) > 0 && !machine.needsCorrection {
 		return route.Route{Change: change, Obstacle: reasons[0]}
 	}
 	if change.Renew && s.Certificates[credentials.ClusterCA].KeyMissing {
@@ -52,12 +55,4 @@ func routeOf(s *state, machine *machineState) route.Route {
 	change.From.Infrastructure, change.To.Infrastructure = route.Parts(machine.Infrastructure.Object, s.Template.Value,
 		contract.TemplateRevision(s.Template.Value))
 	return change.Route(s.Answers[machine.Name])
-}
-
-// dataVersion returns the version that may have written to the etcd of a Machine.
-func dataVersion(machine *machineState) string {
-	if machine.update.Irreversible && machine.update.OutOfService() {
-		return machine.update.Version
-	}
-	return machine.Spec.Version
 }

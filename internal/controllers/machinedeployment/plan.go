@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 )
 
 const (
@@ -75,8 +75,8 @@ func decide(s state) plan.Decision {
 	if _, _, err := machines.RolloutLimits(s.Deployment.Spec.Rollout.Strategy, s.replicas); err != nil {
 		return plan.Block(invalidStrategyReason, "spec.rollout.strategy.rollingUpdate: "+err.Error())
 	}
-	if restore.InProgress(s.Cluster) {
-		return restore.Hold(s.Cluster)
+	if hold := precedence.Hold(precedence.Rollout, s.Cluster); hold != nil {
+		return *hold
 	}
 	return reconcileSets(s)
 }

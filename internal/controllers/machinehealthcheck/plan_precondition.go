@@ -12,7 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 )
 
 // precondition is a state of the cluster that is required to check Machines.
@@ -79,10 +79,9 @@ func clusterReachable(s Snapshot) precondition {
 	const consequence = "; the last results of its Machines stay, and no other one is remediated until it answers"
 	cluster := s.HealthCheck.Spec.ClusterName
 	settled := s.Connection.ReachableSince.Add(reachableAfter)
-	switch {
-	case restore.InProgress(s.Cluster):
-		hold := restore.Hold(s.Cluster).Outcome
-		return precondition{reason: hold.Reason, message: hold.Message}
+	switch hold := precedence.Hold(precedence.Repair, s.Cluster); {
+	case hold != nil:
+		return precondition{reason: hold.Outcome.Reason, message: hold.Outcome.Message}
 	case !s.Connection.Connected:
 		cause := cmp.Or(s.Connection.Err, s.Nodes.Err, "not connected")
 		return precondition{reason: clusterv1.ConnectionDownReason, message: fmt.Sprintf("no answer from Cluster %s (%s): %s%s", cluster, lastAnswer, cause, consequence)}

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
@@ -82,8 +83,8 @@ func decide(s state) plan.Decision {
 	if adopted := adoptions(s.Snapshot); len(adopted) > 0 {
 		return plan.Act("Adopting", "", adopted...)
 	}
-	if restore.InProgress(s.Cluster) {
-		return restore.Hold(s.Cluster)
+	if hold := precedence.Hold(precedence.Rollout, s.Cluster); hold != nil {
+		return *hold
 	}
 	// The MachineDeployment has waited too, so spec.replicas may be from before a scale-down.
 	if last, _ := restore.RecordOf(s.Cluster); last != nil && s.Deployment != nil && s.Now.Sub(last.Since).Abs() < deploymentHeadStart {

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 )
 
 const name = "machineupdate"
@@ -41,10 +41,8 @@ func hold(s Snapshot) *plan.Decision {
 		return new(plan.Wait(clusterv1.PausedReason, why))
 	case s.Cluster == nil || s.Cluster.DeletionTimestamp != nil:
 		return new(plan.Wait("ClusterDeleting", fmt.Sprintf("Cluster %s does not exist or is being deleted", s.Machine.Spec.ClusterName)))
-	case restore.InProgress(s.Cluster):
-		return new(restore.Hold(s.Cluster))
 	}
-	return nil
+	return precedence.Hold(precedence.UpdateOf(s.Cluster, s.Machine), s.Cluster)
 }
 
 func decide(s state) plan.Decision {

@@ -22,6 +22,8 @@ func prepare(s state) plan.Decision {
 		return s.stay(s.Progress.Err)
 	case !s.record.Extension && s.Progress.Value.State == inplace.NodeUnprepared:
 		return sendFiles(s)
+	case s.Progress.Value.State == inplace.NodeRolledBack: // the new programs have refused their settings
+		return s.fail(cmp.Or(s.Progress.Value.Problem, "the node reports no cause"), s.record.Damaged)
 	case s.record.Drain && machines.IsControlPlane(s.Machine):
 		return s.advance(inplace.Draining, "a kubelet of another minor version can restart all containers")
 	default:

@@ -79,6 +79,8 @@ type Record struct {
 	Irreversible bool `json:"irreversible,omitempty"`
 	// Damaged is true from a failure without a rollback until another attempt succeeds.
 	Damaged bool `json:"damaged,omitempty"`
+	// RevertedBy is the ID of the restore of etcd that gives the machine its earlier programs and files back.
+	RevertedBy int64 `json:"revertedBy,omitempty"`
 	// Interrupted is true while the next call of an extension needs the owner's permission, and Resumed is the time of the last one.
 	// The extension may have changed the machine, so the step stays Updating.
 	Interrupted bool      `json:"interrupted,omitempty"`
@@ -132,6 +134,14 @@ func (r Record) Restarts() bool {
 
 // OutOfService reports whether the Machine counts as unavailable, and keeps its cordon.
 func (r Record) OutOfService() bool { return r.Active() || r.Damaged }
+
+// DataVersion returns the version that may have written to the etcd of a Machine.
+func DataVersion(machine *clusterv1.Machine) string {
+	if record := RecordOf(machine); record.Irreversible && record.OutOfService() {
+		return record.Version
+	}
+	return machine.Spec.Version
+}
 
 // At returns the Record at the start of a step.
 func (r Record) At(step Step, now time.Time) Record {

@@ -11,7 +11,7 @@ import (
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
-	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 )
 
 // Suspended explains why no snapshot of a Cluster may be saved or removed now; empty if it may.
@@ -21,8 +21,9 @@ func Suspended(cluster *clusterv1.Cluster) string {
 		return "the Cluster is being deleted"
 	case paused:
 		return "the Cluster is paused"
-	case restore.InProgress(cluster):
-		return "a restore is in progress"
+	}
+	if answer, cause := precedence.Running(cluster).Decide(precedence.Snapshot); answer >= precedence.Waits {
+		return cause.String() + " is in progress"
 	}
 	return ""
 }

@@ -37,6 +37,9 @@ func RootCause(tree clustertree.Tree, start clustertree.Object) Chain {
 	if condition == nil {
 		return Chain{AlsoNotReady: names(slices.DeleteFunc(a.children(start), isReady))}
 	}
+	if problems := outageChain(tree, Problem{Object: start, Condition: *condition}); problems != nil {
+		return Chain{Problems: problems}
+	}
 	var chain Chain
 	visited := map[string]bool{}
 	for object := start; ; {
@@ -73,6 +76,9 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 	}
 	if a.Cluster != nil && conditions.HasStatus(a.Cluster.Status.Conditions, clusterv1.EtcdQuorumLostCondition, metav1.ConditionTrue) {
 		return new(clustertree.OfCluster(a.Cluster)), nil
+	}
+	if a.refusesCorrection(object) {
+		return nil, nil
 	}
 	if owner := a.ControllerOf(object); owner != nil && !visited[owner.String()] && lacksObject(object) && failedWrite(a, *owner, condition) != nil && !isReady(*owner) {
 		return owner, nil

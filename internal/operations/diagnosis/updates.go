@@ -92,3 +92,14 @@ func StoppedMachine(tree clustertree.Tree, condition metav1.Condition) *clusterv
 	}
 	return nil
 }
+
+// refusesCorrection reports whether the owner of a failed update is blocked for another reason. The advice of the Machine has no effect then.
+func (a analysis) refusesCorrection(owner clustertree.Object) bool {
+	return owner.Kind != clustertree.ClusterKind.Kind && slices.ContainsFunc(problemsOf(a.Tree, owner), func(p Problem) bool {
+		return p.NeedsAction && p.Condition.Type == clusterv1.RollingOutCondition && StoppedMachine(a.Tree, p.Condition) == nil
+	}) && a.hasFailedUpdate(owner)
+}
+
+func (a analysis) hasFailedUpdate(object clustertree.Object) bool {
+	return inplace.RecordOf(object).Ended() || slices.ContainsFunc(a.children(object), a.hasFailedUpdate)
+}

@@ -16,12 +16,15 @@ import (
 
 // forEtcd returns nil unless a restore is the next step.
 func (a Advisor) forEtcd(cause diagnosis.Problem) []Suggestion {
+	if steps := a.forOutage(cause); steps != nil {
+		return steps
+	}
 	var text string
 	switch {
 	case a.Tree.Cluster == nil:
 		return nil
 	case cause.Condition.Type == clusterv1.RestoringEtcdCondition && cause.NeedsAction:
-		text = "follow the restore; if it cannot finish, add --again to start over:"
+		return []Suggestion{advice("the restore continues when the cause is removed. If it cannot finish, start over:"), a.recoverCommand()}
 	case cause.Condition.Type == clusterv1.RestoringEtcdCondition:
 		text = "follow the restore:"
 	case cause.Condition.Type == clusterv1.EtcdQuorumLostCondition:

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 )
 
 // batchSize limits the hosts that one plan creates, deletes or updates, so that the next plan follows the latest replicas. It
@@ -54,8 +54,8 @@ func decide(s state) plan.Decision {
 	if adopted := adoptions(s); len(adopted) > 0 {
 		return plan.Act("Adopting", "", adopted...)
 	}
-	if restore.InProgress(s.Cluster) {
-		return restore.Hold(s.Cluster)
+	if hold := precedence.Hold(precedence.Rollout, s.Cluster); hold != nil {
+		return *hold
 	}
 	decided := reconcileReplicas(s)
 	// The governor refuses whole plans, so these updates do not share one with creates and deletes.

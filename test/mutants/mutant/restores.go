@@ -65,7 +65,7 @@ var restoreMutants = []Mutant{
 		Scenario:    "a young worker misses the restart of its kubelet",
 		Description: "health checks continue during a restore",
 		File:        "internal/controllers/machinehealthcheck/plan_precondition.go",
-		Old:         "case restore.InProgress(s.Cluster):",
+		Old:         "case hold != nil:",
 		New:         "case false:",
 	},
 	{
