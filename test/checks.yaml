@@ -105,6 +105,9 @@ shards:
   steps:
   - {name: restores, run: make sim KIND=restores}
   - {name: updates, run: make sim KIND=updates}
+- name: sim-mixed
+  steps:
+  - {name: mixed, run: make sim KIND=mixed}
 - name: sim-extensions
   steps:
   - {name: extensions, run: make sim KIND=extensions}

@@ -251,7 +251,7 @@ func (c *cloud) createInstance(object, machine *unstructured.Unstructured, data 
 	version, _, _ := unstructured.NestedString(machine.Object, "spec", "version")
 	_, controlPlane := machine.GetLabels()[clusterv1.MachineControlPlaneLabel]
 	created := &instance{
-		name: machine.GetName(), version: version, controlPlane: controlPlane, providerID: "cloud:////" + string(object.GetUID()),
+		name: machine.GetName(), version: version, controlPlane: controlPlane, providerID: "cloud:////" + string(lifecycle.FirstUID(object)),
 		bootstrapData: data, running: true, neverJoins: c.instancesNeverJoin,
 	}
 	c.instances[lifecycle.FirstUID(object)] = created

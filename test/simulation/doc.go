@@ -21,6 +21,7 @@
 //   - restores (files restore_*.go), with the controller etcdrestore, the data on the machines, a store of snapshots, and
 //     a user who requests recoveries. Only in them does etcd lose its quorum permanently, or need defragmentation.
 //   - updates (files update_*.go), with the controller machineupdate, the unit on each node, and an updating extension.
+//   - mixed (files mixed_*.go), with the last three together, the controller etcdsnapshot, and a user who follows slipway why.
 //
 // Package apistore is the Kubernetes API, and package etcdmodel the membership of etcd. This package holds
 // no logic of any controller.

@@ -92,6 +92,8 @@ const (
 	invariantJustifiedRestore         = "no restore begins in vain"
 	invariantWorkersKept              = "a restore replaces no healthy worker"
 	invariantDefragmentation          = "defragmentation waits for its turn"
+	invariantAdviceWorks              = "advice works"
+	invariantCureFirst                = "the API returns without the API"
 )
 
 // maxReconciles limits the reconciles of all controllers in one run.

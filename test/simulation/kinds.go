@@ -30,6 +30,7 @@ var Kinds = []*Kind{
 	{"moves", 20, moveRegressions, moveScenarios, drawMoveSteps, (*simulation).runWithMoves},
 	{"restores", 20, restoreRegressions, restoreScenarios, drawRestoreSteps, (*simulation).runWithRestores},
 	{"updates", 20, updateRegressions, updateScenarios, drawUpdateSteps, (*simulation).runWithUpdates},
+	{"mixed", 20, mixedRegressions, mixedScenarios, drawMixedSteps, (*simulation).runMixed},
 }
 
 // KindNamed returns one of Kinds.

@@ -47,6 +47,7 @@ type pair struct {
 func newPair(first *simulation, start initialCluster) *pair {
 	second := first.runner.newSimulation(0)
 	second.timeline, second.workload, second.cloud.instances = first.timeline, first.workload, first.cloud.instances
+	second.recovery, second.updates, second.mixed = first.recovery, first.updates, first.mixed
 	second.ofClass, second.withPool = first.ofClass, first.withPool
 	second.invariants.instanceCount, second.invariants.cleanupBlocked = first.invariants.instanceCount, first.invariants.cleanupBlocked
 	second.store = first.store.NewWithSameSchemas("second")

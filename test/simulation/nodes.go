@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -54,6 +55,9 @@ func (c *workloadCluster) startKubelet(i *instance) {
 	if c.node(i) == nil {
 		return
 	}
+	if sim.mixed != nil && !mentions(statusOf(c.node(i)), i.version) { // a restore has brought an earlier Node back
+		c.forgetVersion(i)
+	}
 	if i.controlPlane {
 		for _, component := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd"} {
 			c.createStaticPod(i, component)
@@ -61,6 +65,16 @@ func (c *workloadCluster) startKubelet(i *instance) {
 	}
 	c.setNodeStatus(i, "True")
 	c.schedulePods()
+}
+
+// forgetVersion makes a kubelet report its version and new mirror Pods when it starts.
+func (c *workloadCluster) forgetVersion(i *instance) {
+	c.setNodeStatus(i, "False")
+	for _, pod := range slices.Clone(c.store.All(podKind.GroupKind())) {
+		if nodeNameOf(pod) == i.name && !isAppPod(pod) {
+			c.store.Remove(pod)
+		}
+	}
 }
 
 func (c *workloadCluster) node(i *instance) *unstructured.Unstructured {

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/slipway-project/slipway/internal/controllers/etcdrestore"
+	"github.com/slipway-project/slipway/internal/controllers/etcdsnapshot"
 	"github.com/slipway-project/slipway/internal/controllers/extensionconfig"
 	"github.com/slipway-project/slipway/internal/controllers/machineupdate"
 	"github.com/slipway-project/slipway/internal/engine"
@@ -20,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/snapshots"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
@@ -95,7 +97,12 @@ func (sim *simulation) startProcess() *process {
 	if sim.pair != nil {
 		p.name = sim.side + "/" + p.name
 	}
-	for i, controller := range sim.controllers(sim.nextVersion) {
+	controllers := sim.controllers(sim.nextVersion)
+	if sim.mixed != nil {
+		jobs := &snapshotJobs{process: p}
+		bench.Operators[snapshots.System], controllers = jobs, append(controllers, adapt(sim.nextVersion, etcdsnapshot.Controller(jobs)))
+	}
+	for i, controller := range controllers {
 		stepper := controller(bench)
 		p.steppers = append(p.steppers, stepper)
 		for _, object := range sim.store.All(stepper.Kind().GroupKind()) {
@@ -253,6 +260,10 @@ func (p *process) deliver(happened engine.WorkloadEvent) {
 		}
 	}
 	p.workloadEvents = nil
+}
+
+func (p *process) wake(controller string, key engine.Key) {
+	p.enqueue(slices.IndexFunc(p.steppers, func(stepper *engine.Stepper) bool { return stepper.Name() == controller }), key, 0)
 }
 
 // enqueue schedules a reconcile of an object, unless one is due earlier.

@@ -41,3 +41,8 @@ var updateRegressions = []uint64{
 	391, // a replacement deleted a Machine whose conditions still showed its canceled update
 	867, // a worker without a status was deleted without a drain while the cluster was unreachable
 }
+
+var mixedRegressions = []uint64{
+	34, // the only control plane was deleted without an API, and no advice led to its data
+	39, // a snapshot went to programs that did not start
+}

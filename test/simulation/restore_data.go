@@ -14,17 +14,21 @@ import (
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/inmemory/etcdmodel"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/snapshots"
 )
 
 // database is the content of the workload cluster at one time. A restore raises the revision.
 type database struct {
 	objects  *apistore.Store
 	revision uint64
+	// minor is the lowest minor version that can read it; 0 in runs without updates.
+	minor int
 }
 
 type storedSnapshot struct {
 	restore.Snapshot
 	*database
+	identity snapshots.Identity
 	// damagedAt is zero for an intact file.
 	damagedAt time.Time
 }
@@ -33,7 +37,11 @@ var errStore = errors.New("the store does not answer")
 
 func (r *recovery) currentDatabase() *database {
 	store := r.sim.workload.store
-	return &database{objects: store.Fork(nil), revision: store.ResourceVersion()}
+	data := &database{objects: store.Fork(nil), revision: store.ResourceVersion()}
+	if u := r.sim.updates; u != nil {
+		data.minor = u.dataMinor
+	}
+	return data
 }
 
 func (r *recovery) takeSnapshot() {
@@ -45,20 +53,21 @@ func (r *recovery) takeSnapshot() {
 	for _, node := range c.store.All(nodeKind.GroupKind()) {
 		taken.Nodes = append(taken.Nodes, node.GetName())
 	}
-	r.snapshots = append(r.snapshots, &storedSnapshot{Snapshot: taken, database: r.currentDatabase()})
+	r.snapshots = append(r.snapshots, &storedSnapshot{Snapshot: taken, database: r.currentDatabase(), identity: r.sim.identity()})
 }
 
 // FindSnapshot implements etcdrestore.Systems. It reads only descriptions, so it does not notice damage.
-func (r *recovery) FindSnapshot(_ context.Context, _ *clusterv1.Cluster, name, version string, _ bootstrapv1.KubeadmConfigSpec) (restore.Snapshot, error) {
+func (r *recovery) FindSnapshot(_ context.Context, _ *clusterv1.Cluster, name, version string, spec bootstrapv1.KubeadmConfigSpec) (restore.Snapshot, error) {
 	if r.storeFails {
 		return restore.Snapshot{}, errStore
 	}
 	for _, stored := range slices.Backward(r.snapshots) {
-		if (name == "" || name == stored.Name) && minorVersion(stored.KubernetesVersion) <= minorVersion(version) {
+		info := snapshots.Info{KubernetesVersion: stored.KubernetesVersion, Identity: stored.identity}
+		if (name == "" || name == stored.Name) && snapshots.Mismatch(info, version, r.sim.identity(), spec) == "" {
 			return stored.Snapshot, nil
 		}
 	}
-	return restore.Snapshot{}, errors.New("no snapshot fits the version")
+	return restore.Snapshot{}, errors.New("no snapshot fits the version and the authorities")
 }
 
 // Unattended implements etcdrestore.Systems.
@@ -99,6 +108,10 @@ func (r *recovery) replaceEtcd(i *instance, data *database) {
 	})
 	c.memberInstances[c.etcd.Members[0].ID] = i
 	r.replaceObjects(data.objects)
+	if u := sim.updates; u != nil {
+		u.dataMinor = data.minor
+		u.checkDataVersion(i)
+	}
 	h := r.host(i.providerID)
 	c.store.RaiseResourceVersion(uint64(time.Unix(h.installedBy, 0).UnixMicro()))
 	h.data, h.fragmented = r.currentDatabase(), false

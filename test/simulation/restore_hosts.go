@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
@@ -55,7 +56,7 @@ func (r *recovery) change(i *instance, change func(*etcdHost)) {
 	}
 	change(h)
 	h.mayRegister = h.mayRegister || h.off || h.fenced
-	r.sim.workload.setRunning(i, !h.off && !h.cutOff && !h.fenced && !h.starting)
+	r.sim.workload.setRunning(i, !h.off && !h.cutOff && !h.fenced && !h.starting && !r.sim.updates.stops(i))
 	r.checkOneWritable()
 }
 
@@ -96,7 +97,7 @@ func (r *recovery) reach(machine string) (restore.State, *etcdHost, *instance) {
 	if object == nil || i == nil && !slices.Contains(object.GetFinalizers(), infraMachineFinalizer) {
 		return restore.Silent, nil, nil
 	}
-	h := r.host("cloud:////" + string(object.GetUID()))
+	h := r.host("cloud:////" + string(lifecycle.FirstUID(object)))
 	switch m, _ := r.sim.workload.memberOn(i); {
 	case i == nil:
 		return restore.Empty, h, nil
@@ -106,7 +107,7 @@ func (r *recovery) reach(machine string) (restore.State, *etcdHost, *instance) {
 		return restore.Silent, nil, i
 	case !r.hasData(i):
 		return restore.Empty, h, i
-	case m.Running:
+	case m.Running, !h.fenced && r.sim.updates.runsOnlyEtcd(i):
 		return restore.Running, h, i
 	}
 	return restore.Stopped, h, i

@@ -40,6 +40,7 @@ func (r *recovery) operate(operation plan.Operation) error {
 		h, i, err := r.enter(operation.Machine, operation.ID)
 		if err == nil && i != nil && h.installedBy != operation.ID {
 			r.change(i, func(h *etcdHost) { h.fenced, h.fencedBy = true, operation.ID })
+			r.sim.updates.abort(i)
 		}
 		return err
 	case restore.Install:
@@ -83,6 +84,9 @@ func (r *recovery) install(operation restore.Install) error {
 	if h.installedBy = operation.ID; operation.New {
 		h.staged = data
 		return nil
+	}
+	if operation.Revert {
+		r.sim.updates.revert(i)
 	}
 	r.replaceEtcd(i, data)
 	r.change(i, func(h *etcdHost) { h.fenced, h.starting = false, true })

@@ -35,9 +35,13 @@ type recovery struct {
 // userDelay is the time after the last step at which the user notices a problem at the latest.
 const userDelay = 5 * time.Minute
 
+func newRecovery(sim *simulation) *recovery {
+	return &recovery{sim: sim, hosts: map[string]*etcdHost{}, onStep: map[restore.Step][]func(){}}
+}
+
 // runWithRestores plays the steps, after which the cluster must converge with a user who follows its conditions.
 func (sim *simulation) runWithRestores(seed uint64, _ initialCluster, steps []Step) {
-	r := &recovery{sim: sim, hosts: map[string]*etcdHost{}, onStep: map[restore.Step][]func(){}}
+	r := newRecovery(sim)
 	sim.recovery = r
 	r.takeSnapshot()
 	r.runUser()

@@ -28,14 +28,22 @@ func (r *recovery) runUser() {
 	needed := restoring != nil && restoring.Reason == clusterv1.RestoreBlockedReason ||
 		conditions.Find(cluster.Status.Conditions, clusterv1.EtcdQuorumLostCondition) != nil
 	switch request, _ := restore.RequestOf(cluster); {
-	case request == nil && (!needed || !user.watching || sim.now.Before(user.notBefore)):
-	case request == nil && user.refusals%3 == 2:
+	case request != nil:
+		r.answer(*request)
+	case !needed || !user.watching || sim.now.Before(user.notBefore):
+	case user.refusals%3 == 2:
 		r.request(r.snapshots[0].Name, nil) // never damaged, and fits each version
-	case request == nil:
+	default:
 		r.request("", nil)
+	}
+}
+
+// answer is the part of the commands after the request.
+func (r *recovery) answer(request restore.Request) {
+	switch sim := r.sim; {
 	case request.Refusal != "":
 		sim.logf("* the request is refused: %s", request.Refusal)
-		user.refusals++
+		r.user.refusals++
 		sim.removeField(clusterKind, clusterName, "metadata", "annotations", clusterv1.EtcdRestoreRequestAnnotation)
 	case request.Proposal == nil || request.Approved:
 	case len(request.Proposal.Unfenced) > 0:
@@ -43,7 +51,7 @@ func (r *recovery) runUser() {
 		r.request(request.Snapshot, append(request.Fenced, request.Proposal.Unfenced...))
 	default:
 		request.Approved = true
-		r.writeRequest(*request)
+		r.writeRequest(request)
 	}
 }
 

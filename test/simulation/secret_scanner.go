@@ -3,6 +3,8 @@
 package simulation
 
 import (
+	"fmt"
+
 	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -12,7 +14,8 @@ import (
 // secretScanner checks events and logs for secrets.
 type secretScanner struct{ sim *simulation }
 
-func (s *secretScanner) Eventf(_, _ runtime.Object, _, reason, _, note string, arguments ...any) {
+func (s *secretScanner) Eventf(object, _ runtime.Object, eventType, reason, action, note string, arguments ...any) {
+	s.sim.mixed.onEvent(object, eventType, reason, action, fmt.Sprintf(note, arguments...))
 	s.scan(note, arguments)
 }
 

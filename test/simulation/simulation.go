@@ -51,6 +51,8 @@ type simulation struct {
 	recovery *recovery
 	// updates is nil unless Machines are updated in place in the run.
 	updates *updates
+	// mixed is nil unless all operations meet in the run.
+	mixed *mixed
 	// fenced are the Clusters that only a move may create; nil until a move installs the fence.
 	fenced map[types.NamespacedName]bool
 	// clusterDeleted is true after the user deleted the cluster.
@@ -215,11 +217,14 @@ func (sim *simulation) onChange(before, after *unstructured.Unstructured) {
 	if sim.pair != nil {
 		sim.pair.checkWrite(sim, before, after)
 	}
+	sim.mixed.onChange(after)
 	const record = clusterv1.EtcdRestoreAnnotation
-	if sim.recovery != nil && before != nil && object.GetAnnotations()[record] != before.GetAnnotations()[record] {
+	if sim.recovery != nil && sim == sim.home() && before != nil && object.GetAnnotations()[record] != before.GetAnnotations()[record] {
 		sim.recovery.onRecord()
 	}
-	sim.updates.onChange(before, after)
+	if sim == sim.home() {
+		sim.updates.onChange(before, after)
+	}
 	sim.invariants.checkWrite(before, after)
 }
 

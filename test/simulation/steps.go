@@ -45,7 +45,7 @@ var stepTypes map[string]stepType
 
 func init() {
 	stepTypes = maps.Clone(extensionSteps)
-	for _, group := range []map[string]stepType{userActions, classActions, poolActions, faults, hostSteps(), moveSteps, restoreSteps, updateSteps} {
+	for _, group := range []map[string]stepType{userActions, classActions, poolActions, faults, hostSteps(), moveSteps, restoreSteps, updateSteps, mixedSteps} {
 		maps.Copy(stepTypes, group)
 	}
 }

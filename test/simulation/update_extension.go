@@ -5,7 +5,6 @@ package simulation
 import (
 	"context"
 	"encoding/json"
-	"slices"
 	"strings"
 	"time"
 
@@ -49,9 +48,7 @@ func (u *updates) connect(p *process, operators map[string]engine.Operator) {
 	}
 	calls := extensions.New(sim.runner.ctx, extensions.Options{Configs: &u.extension, Transport: u.extension.serve, Now: p.localNow, Start: start})
 	for _, name := range []string{"machineupdate", "machineset", "kubeadmcontrolplane"} {
-		calls.Subscribe(name, func(key engine.Key) {
-			p.enqueue(slices.IndexFunc(p.steppers, func(stepper *engine.Stepper) bool { return stepper.Name() == name }), key, 0)
-		})
+		calls.Subscribe(name, func(key engine.Key) { p.wake(name, key) })
 	}
 	operators[inplace.System], operators[hooks.System] = nodeOperator{p}, calls
 }

@@ -42,6 +42,9 @@ func (u *updates) limitsOf(g *group) limits {
 	changes := sim.history[g.kind.GroupKind()]
 	known := sort.Search(len(changes), func(i int) bool { return sim.now.Sub(changes[i].at) < noticeTime })
 	for _, state := range sim.statesSince(g.kind.GroupKind(), types.NamespacedName{Namespace: namespace, Name: g.name}, known) {
+		if state == nil { // a move has deleted it
+			continue
+		}
 		replicas, _, _ := unstructured.NestedInt64(state.Object, "spec", "replicas")
 		unavailable, _, _ := unstructured.NestedInt64(state.Object, maxUnavailableField...)
 		l.fewest, l.most, l.unavailable = min(l.fewest, int(replicas)), max(l.most, int(replicas)), max(l.unavailable, int(unavailable))
@@ -58,7 +61,7 @@ func (u *updates) checkKept(before, after *unstructured.Unstructured) {
 	}
 	l, others, i := u.limitsOf(groupOf(after)), len(u.peers(after)), sim.instanceOfMachine(after.GetName())
 	switch healthy, _ := condition(after, clusterv1.HealthCheckSucceededCondition); {
-	case !l.inPlaceOnly:
+	case !l.inPlaceOnly, sim.recovery.inProgress(): // the user has approved the proposal of the restore
 	case before == nil && others >= l.most:
 		sim.reportViolation(invariantMachinesKept, "%s creates %s as a successor", sim.actor, kindAndName(after))
 	case before != nil && others < l.fewest && healthy != "False" && i != nil && i.registered && sim.now.Sub(i.registeredAt) > longestFault:
@@ -149,7 +152,7 @@ func (u *updates) checkControlPlaneStart(n *updatedNode, record inplace.Record) 
 	switch own, _ := sim.workload.memberOn(n.instance); {
 	case !record.Damaged && !mentions(u.kubeadmConfig().Object, n.next.version):
 		sim.reportViolation(invariantRecordedSpec, "kubeadm on %s reads another version than %s from its ConfigMap", n.name, n.next.version)
-	case voters == 1:
+	case voters == 1, n.stopped:
 	case others < etcdmodel.Quorum(voters):
 		sim.reportViolation(invariantEtcdQuorum, "the update of %s leaves %d healthy of %d voters", n.name, others, voters)
 	case own.ID == sim.workload.etcd.Leader && sim.workload.leaderSince.Before(record.Since):

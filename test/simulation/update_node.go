@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -44,12 +43,24 @@ const (
 	changesNothing
 	restartsSlowly
 	unitHangs
+	// refused is found during the preparation.
+	refused
 )
 
 var faultDelays = map[unitFault]time.Duration{restartsSlowly: 4 * time.Minute, kubeletHangs: 4 * time.Minute, unitHangs: 33 * time.Minute}
 
-// flagFaults are values of the flag with which each update fails.
-var flagFaults = map[string]unitFault{"wrong": kubeletFails, "fatal": rollbackFails}
+// fault returns the way in which each update to these settings fails.
+func (s settings) fault() unitFault {
+	switch {
+	case s.flag == "wrong", s.flag == "removed" && s.version == newVersion:
+		return kubeletFails
+	case s.flag == "refused" && s.version == newVersion:
+		return refused
+	case s.flag == "fatal":
+		return rollbackFails
+	}
+	return noFault
+}
 
 // updatedNode is an instance with the unit that updates it. The instance counts as running while its components do.
 type updatedNode struct {
@@ -66,6 +77,8 @@ type updatedNode struct {
 	previousExpiry  time.Time
 	// killedUntil is the time at which a killed unit continues.
 	killedUntil, rolledBackAt time.Time
+	// aborts counts the fences that have ended the unit.
+	aborts int
 }
 
 // node returns nil for a Machine without an instance. The first call is before any update of the Machine's objects.
@@ -87,7 +100,9 @@ func (u *updates) recorded(name string) settings {
 	return settingsIn(version, config.Object["spec"])
 }
 
-func (n *updatedNode) answers() bool { return n != nil && !n.off && !n.terminated }
+func (n *updatedNode) answers() bool {
+	return n != nil && !n.off && !n.terminated && !n.host().off && !n.host().cutOff
+}
 
 func (n *updatedNode) busy() bool {
 	return n.progress.State == inplace.NodeRunning || n.progress.State == inplace.NodeRollingBack
@@ -127,6 +142,9 @@ func (n *updatedNode) operate(operation plan.Operation) error {
 		if n.attempt != operation.ID {
 			return errors.New("the update is not prepared")
 		}
+		if n.host().fenced {
+			return errors.New("a restore has fenced the machine")
+		}
 		n.start(!operation.Irreversible)
 	case inplace.RollBack:
 		if n.attempt == operation.ID && n.progress.State == inplace.NodeSucceeded {
@@ -154,6 +172,9 @@ func (n *updatedNode) prepare(id string, next settings, renews bool) error {
 		n.previous, n.previousExpiry = n.settings, n.updates.expiries[n.name]
 	}
 	n.attempt, n.next, n.renews, n.progress = id, next, renews, inplace.Progress{State: inplace.NodePrepared}
+	if next.fault() == refused {
+		n.progress = inplace.Progress{State: inplace.NodeRolledBack, Problem: "the new programs refuse a flag"}
+	}
 	return nil
 }
 
@@ -161,7 +182,7 @@ func (n *updatedNode) start(mayRollBack bool) {
 	if n.progress.State != inplace.NodePrepared {
 		return
 	}
-	u, fault := n.updates, flagFaults[n.next.flag]
+	u, fault := n.updates, n.next.fault()
 	if fault == noFault && len(u.nextFaults) > 0 {
 		fault, u.nextFaults = u.nextFaults[0], u.nextFaults[1:]
 	}
@@ -202,11 +223,11 @@ func (n *updatedNode) rollBack(fault unitFault) {
 
 // work is one step of the unit, which repeats it after an interruption.
 func (n *updatedNode) work(delay time.Duration, done func()) {
-	sim := n.updates.sim
+	sim, aborts := n.updates.sim, n.aborts
 	sim.after(delay+sim.randomDuration(time.Second, 8*time.Second), func() {
 		switch {
-		case n.terminated:
-		case n.off || sim.now.Before(n.killedUntil):
+		case n.terminated || n.aborts != aborts:
+		case n.off || n.host().off || sim.now.Before(n.killedUntil):
 			n.work(0, done)
 		default:
 			done()
@@ -220,19 +241,17 @@ func (n *updatedNode) install(installed settings) {
 	if n.settings = installed; n.version == installed.version {
 		return
 	}
-	// The kubelet reports the version and new mirror Pods when it starts.
-	c.setNodeStatus(n.instance, "False")
-	for _, pod := range slices.Clone(c.store.All(podKind.GroupKind())) {
-		if nodeNameOf(pod) == n.name && !isAppPod(pod) {
-			c.store.Remove(pod)
-		}
-	}
+	c.forgetVersion(n.instance)
 	n.version = installed.version
 	c.sim.invariants.checkVersionSkew(n.instance)
 }
 
 func (n *updatedNode) setStopped(stopped bool) {
 	n.stopped = stopped
+	if r := n.updates.sim.recovery; r != nil {
+		r.change(n.instance, func(*etcdHost) {})
+		return
+	}
 	n.updates.sim.workload.setRunning(n.instance, !n.stopped && !n.off)
 }
 

@@ -60,13 +60,19 @@ func groupOf(machine metav1.Object) *group {
 	return workerGroup
 }
 
-// runWithUpdates plays the steps, after which the cluster must converge with a user who follows its conditions.
-func (sim *simulation) runWithUpdates(seed uint64, _ initialCluster, steps []Step) {
+func newUpdates(sim *simulation) *updates {
 	u := &updates{
 		sim: sim, nodes: map[*instance]*updatedNode{}, cordoned: map[string]bool{}, onStep: map[inplace.Step][]func(*updatedNode){},
 		wanted: map[*group]settings{controlPlaneGroup: {version: oldVersion}, workerGroup: {version: oldVersion}}, expiries: map[string]time.Time{},
 	}
-	sim.updates, u.extension.updates = u, u
+	u.extension.updates = u
+	return u
+}
+
+// runWithUpdates plays the steps, after which the cluster must converge with a user who follows its conditions.
+func (sim *simulation) runWithUpdates(seed uint64, _ initialCluster, steps []Step) {
+	u := newUpdates(sim)
+	sim.updates = u
 	sim.startProcess()
 	end := sim.scheduleSteps(steps)
 	if seed%4 == 2 { // it is slow
@@ -101,7 +107,7 @@ func (u *updates) onChange(before, after *unstructured.Unstructured) {
 		return
 	}
 	u.sim.logf("the update of %s is at step %s: %s", n.name, cmp.Or(record.Step, "Done"), cmp.Or(record.Problem, record.Fields, last.Fields))
-	if record.Active() && !last.Active() {
+	if record.Active() && !last.Active() && record.RevertedBy == 0 {
 		u.checkBegin(n, before, record)
 		u.checkRenewal(n, record)
 	}
