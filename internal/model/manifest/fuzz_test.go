@@ -53,6 +53,9 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		content, err := Read(raw)
+		if wider, widerErr := ReadWithArrays(raw); err == nil && (widerErr != nil || len(wider.Objects) != len(content.Objects)) {
+			t.Errorf("with arrays: %d of %d objects, and the error %v", len(wider.Objects), len(content.Objects), widerErr)
+		}
 		if err != nil {
 			if message := err.Error(); message == "" || strings.Contains(message, "\n") || !utf8.ValidString(message) {
 				t.Errorf("got error %q", message)

@@ -40,7 +40,12 @@ type Content struct {
 }
 
 // Read returns all objects of a text in order, with the items of Lists instead of the Lists. The error is an *Error.
-func Read(raw []byte) (Content, error) {
+func Read(raw []byte) (Content, error) { return (&reader{}).read(raw) }
+
+// ReadWithArrays also takes arrays of objects, as Jsonnet and Terraform write them. ClusterResourceSets accept these, and kubectl does not.
+func ReadWithArrays(raw []byte) (Content, error) { return (&reader{arrays: true}).read(raw) }
+
+func (r *reader) read(raw []byte) (Content, error) {
 	text, err := Text(raw)
 	if err != nil {
 		return Content{}, err
@@ -49,7 +54,6 @@ func Read(raw []byte) (Content, error) {
 	if err != nil {
 		return Content{}, err
 	}
-	r := &reader{}
 	for _, one := range documents {
 		values, err := r.values(one)
 		if err != nil {
@@ -74,7 +78,8 @@ type value struct {
 }
 
 type reader struct {
-	found Content
+	arrays bool
+	found  Content
 	// documents counts the values so far.
 	documents, omittedWarnings int
 }
@@ -93,7 +98,7 @@ func (r *reader) values(d document) ([]value, error) {
 	}
 	*r = before
 	values, wrongYAML := r.yaml(d)
-	if inner := strings.TrimLeft(opening[1:], " \t\n"); wrongYAML != nil && inner != "" && inner[0] == '"' {
+	if inner := strings.TrimLeft(opening, "[{ \t\n"); wrongYAML != nil && inner != "" && inner[0] == '"' {
 		return nil, wrongJSON
 	}
 	return values, wrongYAML
@@ -103,6 +108,9 @@ func (r *reader) values(d document) ([]value, error) {
 func (r *reader) addObject(content any, at Object, inherited string) error {
 	wrong := func(format string, values ...any) error {
 		return &Error{Document: at.Document, Line: at.Line, Item: at.Item, Problem: fmt.Sprintf(format, values...)}
+	}
+	if items, isArray := content.([]any); isArray && r.arrays {
+		return r.addItems(items, at, inherited)
 	}
 	fields, ok := content.(map[string]any)
 	switch {
@@ -125,7 +133,7 @@ func (r *reader) addObject(content any, at Object, inherited string) error {
 		return wrong("apiVersion %q does not have the form GROUP/VERSION", object.GetAPIVersion())
 	}
 	if items, listed := fields["items"]; listed && (object.IsList() || items == nil && strings.HasSuffix(object.GetKind(), "List")) {
-		return r.addItems(object, at)
+		return r.addList(object, at)
 	}
 	if object.GetName() == "" {
 		return wrong("%s has no metadata.name", object.GetKind())
@@ -138,12 +146,16 @@ func (r *reader) addObject(content any, at Object, inherited string) error {
 	return nil
 }
 
-func (r *reader) addItems(list *unstructured.Unstructured, at Object) error {
+func (r *reader) addList(list *unstructured.Unstructured, at Object) error {
 	inherited := ""
 	if kind := strings.TrimSuffix(list.GetKind(), "List"); kind != "" {
 		inherited = list.GetAPIVersion() + " " + kind
 	}
 	items, _ := list.Object["items"].([]any)
+	return r.addItems(items, at, inherited)
+}
+
+func (r *reader) addItems(items []any, at Object, inherited string) error {
 	outer := at.Item
 	for i, item := range items {
 		at.Item = fmt.Sprintf("item %d", i+1)
