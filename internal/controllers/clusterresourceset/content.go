@@ -41,7 +41,7 @@ func parseContent(data map[string][]byte) Content {
 	for _, key := range slices.Sorted(maps.Keys(data)) {
 		fmt.Fprintf(hash, "%s\x00%d\x00", key, len(data[key]))
 		hash.Write(data[key])
-		read, err := manifest.Read(data[key])
+		read, err := manifest.ReadWithArrays(data[key])
 		if err != nil {
 			return Content{Reason: "InvalidManifest", Problem: fmt.Sprintf("key %q: %v", key, err)}
 		}

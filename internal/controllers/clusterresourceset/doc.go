@@ -9,5 +9,5 @@
 // summarizes the progress on each ClusterResourceSet.
 //
 // Neither deletes objects from a workload cluster or repairs changes there. With the strategy Reconcile, a
-// changed manifest is applied again.
+// changed manifest is applied again. With both strategies, so is one that a restore of etcd has undone.
 package clusterresourceset

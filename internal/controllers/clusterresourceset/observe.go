@@ -119,7 +119,7 @@ func observePending(ctx context.Context, reader engine.Reader, snapshot *Binding
 		}
 	}
 	state := newBindingState(*snapshot)
-	if len(state.pending) == 0 {
+	if len(state.pending) == 0 || dataIsReplaced(snapshot.Cluster) {
 		return nil
 	}
 	workloads := reader.Workloads()

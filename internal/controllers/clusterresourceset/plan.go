@@ -63,6 +63,12 @@ func decideBinding(s bindingState) plan.Decision {
 	if !ptr.Deref(s.Cluster.Status.Initialization.ControlPlaneInitialized, false) {
 		return plan.Wait(clusterv1.WaitingForControlPlaneInitializedReason, "the API server of the workload cluster has not answered yet")
 	}
+	if actions := forgetUndone(s); len(actions) > 0 {
+		return plan.Act("RecordingRestore", "", actions...)
+	}
+	if len(s.pending) > 0 && dataIsReplaced(s.Cluster) {
+		return plan.Wait(clusterv1.RestoringEtcdReason, "resources are applied when the restored API answers")
+	}
 	if len(s.pending) > 0 && s.ConnectionError != "" {
 		return waitForConnection(s)
 	}
@@ -78,7 +84,11 @@ func decideBinding(s bindingState) plan.Decision {
 	if len(cleanup) > 0 {
 		return plan.Act("TidyingRecord", "", cleanup...)
 	}
-	return progress(s)
+	decided := progress(s)
+	if decided.Outcome.Kind == plan.Blocked {
+		decided.Actions = recordContentProblems(s)
+	}
+	return decided
 }
 
 // waitForConnection records the connection error for all pending resources. An event announces a new
@@ -106,7 +116,7 @@ func progress(s bindingState) plan.Decision {
 	}
 	for _, r := range s.pending {
 		message := fmt.Sprintf("ClusterResourceSet %s, %s: %s", r.set.Name, resourceID(r.ref), r.reason.Cause)
-		if _, found := findConflict(s, r); found {
+		if r.reason.NeedsAction {
 			blocked = append(blocked, message)
 		} else {
 			waiting = append(waiting, message)
@@ -137,4 +147,18 @@ func contentProblems(s bindingState) []string {
 		}
 	}
 	return problems
+}
+
+// recordContentProblems puts the cause into the binding, because the set's condition names only its first problem, for any Cluster.
+func recordContentProblems(s bindingState) []plan.Action {
+	record := newBindingRecord(s)
+	for _, set := range s.Sets {
+		paused, _ := lifecycle.Paused(nil, set)
+		for _, ref := range set.Spec.Resources {
+			if problem := s.Contents[resourceID(ref)].Problem; problem != "" && !paused && !isApplied(resourceBinding(s.Binding, set.Name, ref)) {
+				record.markNotApplied(resource{set: set, ref: ref}, notApplied{Cause: problem, Since: s.Now, NeedsAction: true})
+			}
+		}
+	}
+	return writeBinding(s, record, "to record why resources are not applied")
 }

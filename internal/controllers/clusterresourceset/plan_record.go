@@ -36,6 +36,8 @@ type notApplied struct {
 	Hash string `json:"hash,omitempty"`
 	// UnservedKinds are the kinds that the workload cluster did not serve when all other objects were applied.
 	UnservedKinds []string `json:"kinds,omitempty"`
+	// NeedsAction is true if no further attempt can succeed until a user corrects the cause.
+	NeedsAction bool `json:"needsAction,omitempty"`
 }
 
 // failedWith reports whether the content with this hash failed.

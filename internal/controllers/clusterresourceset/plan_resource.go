@@ -26,17 +26,24 @@ func recordFailure(s bindingState, due []resource) []plan.Action {
 		record := newBindingRecord(s)
 		record.markNotApplied(r, notApplied{
 			Cause: s.LastFailure.Action + ": " + s.LastFailure.Message, Since: s.LastFailure.At, LastAttempt: s.LastFailure.At, Hash: r.content.Hash,
+			NeedsAction: refusesContent(s.LastFailure),
 		})
 		return writeBinding(s, record, "to record the failed attempt")
 	}
 	return nil
 }
 
+// refusesContent reports whether the workload cluster has found a mistake in an object. An apply with an unknown field has no reason of its own.
+func refusesContent(failure *plan.Failure) bool {
+	reason := metav1.StatusReason(failure.Reason)
+	return reason == metav1.StatusReasonInvalid || reason == metav1.StatusReasonBadRequest || strings.Contains(failure.Message, "failed to create typed patch")
+}
+
 // resourceActions returns the writes for one resource, followed by the update of the binding.
 func resourceActions(s bindingState, r resource) []plan.Action {
 	record := newBindingRecord(s)
 	if conflict, found := findConflict(s, r); found {
-		record.markNotApplied(r, notApplied{Cause: conflict.message(), Since: s.Now})
+		record.markNotApplied(r, notApplied{Cause: conflict.message(), Since: s.Now, NeedsAction: true})
 		return writeBinding(s, record, "to record why it is not applied")
 	}
 	if cause := s.LookupErrors[resourceID(r.ref)]; cause != "" {
@@ -48,14 +55,15 @@ func resourceActions(s bindingState, r resource) []plan.Action {
 	}
 	actions, unserved := workloadWrites(s, r)
 	if len(unserved) == 0 {
-		record.markApplied(r, s.Now)
+		record.markApplied(r, writeTime(s))
 		return append(actions, writeBinding(s, record, "to record that it is applied")...)
 	}
 	if reconciles(r.set) && r.reason.Hash == r.content.Hash && slices.Equal(r.reason.UnservedKinds, unserved) {
 		actions = nil // all served kinds are already applied
 	}
 	record.markNotApplied(r, notApplied{
-		Cause: "the workload cluster does not serve " + strings.Join(unserved, ", ") + " yet", Since: s.Now, Hash: r.content.Hash, UnservedKinds: unserved,
+		Cause: "the workload cluster does not serve " + strings.Join(unserved, ", ") + " yet", Since: writeTime(s),
+		Hash: r.content.Hash, UnservedKinds: unserved,
 	})
 	return append(actions, writeBinding(s, record, "to record why it is not applied")...)
 }

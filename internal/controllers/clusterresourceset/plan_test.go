@@ -89,3 +89,16 @@ func TestParseContentProblems(t *testing.T) {
 		})
 	}
 }
+
+func TestParseContentArrays(t *testing.T) {
+	const a, b = `{"apiVersion":"v1","kind":"Service","metadata":{"name":"a"}}`, `{"apiVersion":"v1","kind":"Service","metadata":{"name":"b"}}`
+	for _, form := range []string{"[A,\n B]", "\ufeff\r\n [A,B]\r\n", "[A]\n[B]", "[[A],[],[B]]", "- A\n- B", "# generated\n[A,B]", "[A]\n---\nB\n---\n[]"} {
+		content := parseContent(map[string][]byte{"x": []byte(strings.NewReplacer("A", a, "B", b).Replace(form))})
+		if len(content.Objects) != 2 {
+			t.Errorf("%q: got %d objects, and the problem %q", form, len(content.Objects), content.Problem)
+		}
+	}
+	if problem := parseContent(map[string][]byte{"x": []byte("[" + a + ", 1]")}).Problem; !strings.Contains(problem, "item 2: expected a Kubernetes object") {
+		t.Errorf("got %q", problem)
+	}
+}

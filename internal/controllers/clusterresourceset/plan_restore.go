@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package clusterresourceset
+
+import (
+	"time"
+
+	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
+)
+
+// applyDuration covers the writes of one resource, whose recorded time is their start.
+const applyDuration = 30 * time.Second
+
+// dataIsReplaced reports whether a write could still reach the etcd that a restore replaces. That ends before the restore waits for the
+// Nodes, which may need the Pod network of a set.
+func dataIsReplaced(cluster *clusterv1.Cluster) bool {
+	last, err := restore.RecordOf(cluster)
+	return err != nil || last != nil && !last.Step.After(restore.Starting)
+}
+
+// forgetUndone records the resources that the restored data may lack as not applied.
+func forgetUndone(s bindingState) []plan.Action {
+	last, _ := restore.RecordOf(s.Cluster) // dataIsReplaced covers the error
+	if last == nil {
+		return nil
+	}
+	record, found := newBindingRecord(s), false
+	for _, set := range s.Sets {
+		for _, ref := range set.Spec.Resources {
+			recorded, reason := resourceBinding(s.Binding, set.Name, ref), record.notApplied[recordKey(set.Name, ref)]
+			// A resource that waits for a kind has applied its other objects.
+			partly := len(reason.UnservedKinds) > 0 && precedes(reason.Since, *last)
+			if partly || isApplied(recorded) && undoes(*last, set, recorded.LastAppliedTime.Time) {
+				record.markNotApplied(resource{set: set, ref: ref}, notApplied{Cause: "it is applied again after the restore of etcd", Since: s.Now})
+				found = true
+			}
+		}
+	}
+	if !found {
+		return nil
+	}
+	return writeBinding(s, record, "the restored etcd may lack its resources")
+}
+
+// undoes spares the resources that the data has, because users may have deleted or changed their objects on purpose. Data that is not from a
+// snapshot has no known age; only the strategy Reconcile allows a second apply in doubt.
+func undoes(last restore.Record, set *addonsv1.ClusterResourceSet, applied time.Time) bool {
+	if last.Snapshot == nil {
+		return precedes(applied, last) && reconciles(set)
+	}
+	return precedes(applied, last) && applied.Add(applyDuration).After(last.Snapshot.Time)
+}
+
+// precedes reports whether a write has reached the data from before a restore, whose ID is the time of its start.
+func precedes(written time.Time, last restore.Record) bool {
+	return !last.Step.After(restore.Starting) || written.Unix() <= last.ID
+}
+
+// writeTime is the time to record for a write. It follows the last restore also if the clock was set back, or the write would be repeated.
+func writeTime(s bindingState) time.Time {
+	if last, _ := restore.RecordOf(s.Cluster); last != nil && s.Now.Unix() <= last.ID {
+		return time.Unix(last.ID+1, 0)
+	}
+	return s.Now
+}
