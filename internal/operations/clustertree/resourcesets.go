@@ -58,14 +58,15 @@ func (t Tree) forCluster(set addonsv1.ClusterResourceSet) addonsv1.ClusterResour
 	}
 	own := *summary
 	applied, last := t.AppliedResources(set)
+	changeIsInvalid := own.Reason != addonsv1.NotAppliedReason && set.Spec.Strategy == string(addonsv1.ClusterResourceSetStrategyReconcile)
 	switch all := len(set.Spec.Resources); {
-	case applied >= all:
+	case applied >= all && !changeIsInvalid:
 		own.Status, own.Reason, own.Message, own.LastTransitionTime = metav1.ConditionTrue, addonsv1.AppliedReason, "", last
 	case own.Reason != addonsv1.NotAppliedReason:
 		return set // an invalid resource affects all Clusters
 	default:
 		own.Message = fmt.Sprintf("%d of %s applied to Cluster %s", applied, plan.Pluralize(all, "resource", "resources"), t.Cluster.Name)
-		if causes := t.notAppliedCauses(set); len(causes) > 0 {
+		if causes := slices.Concat(t.notAppliedCauses(set)); len(causes) > 0 {
 			own.Message += ": " + strings.Join(causes, "; ")
 		}
 	}
@@ -78,20 +79,32 @@ func (t Tree) forCluster(set addonsv1.ClusterResourceSet) addonsv1.ClusterResour
 	return set
 }
 
+// ResourceSetNeedsAction reports whether an object is a set with a resource that the Cluster gets only after a correction.
+func (t Tree) ResourceSetNeedsAction(object Object) bool {
+	set, ok := object.Object.(*addonsv1.ClusterResourceSet)
+	if !ok {
+		return false
+	}
+	mistakes, _ := t.notAppliedCauses(*set)
+	return len(mistakes) > 0
+}
+
 // notAppliedCauses returns the causes that the controller recorded in the binding, by resource.
-func (t Tree) notAppliedCauses(set addonsv1.ClusterResourceSet) []string {
+func (t Tree) notAppliedCauses(set addonsv1.ClusterResourceSet) (mistakes, waits []string) {
 	var notes map[string]struct {
-		Cause string `json:"cause"`
+		Cause       string `json:"cause"`
+		NeedsAction bool   `json:"needsAction"`
 	}
 	if t.ResourceSetBinding == nil || json.Unmarshal([]byte(t.ResourceSetBinding.Annotations[addonsv1.NotAppliedAnnotation]), &notes) != nil {
-		return nil
+		return nil, nil
 	}
-	var causes []string
 	for _, resource := range set.Spec.Resources {
 		name := resource.Kind + "/" + resource.Name
-		if cause := notes[set.Name+"/"+name].Cause; cause != "" {
-			causes = append(causes, name+": "+cause)
+		if note := notes[set.Name+"/"+name]; note.NeedsAction {
+			mistakes = append(mistakes, name+": "+note.Cause)
+		} else if note.Cause != "" {
+			waits = append(waits, name+": "+note.Cause)
 		}
 	}
-	return causes
+	return mistakes, waits
 }

@@ -50,6 +50,7 @@ var conditionsNeedingAction = []metav1.Condition{
 	{Type: clusterv1.RestoringEtcdCondition, Status: metav1.ConditionTrue, Reason: clusterv1.RestoreBlockedReason},
 	{Type: infrav1.BootstrapCompletedCondition, Status: metav1.ConditionFalse, Reason: infrav1.FailedReason},
 	{Type: addonsv1.ResourcesAppliedCondition, Status: metav1.ConditionFalse, Reason: addonsv1.WrongSecretTypeReason},
+	{Type: addonsv1.ResourcesAppliedCondition, Status: metav1.ConditionFalse, Reason: "InvalidManifest"},
 }
 
 func conditionNeedsAction(condition metav1.Condition) bool {
@@ -193,6 +194,7 @@ func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 	var own, summaries []Problem
 	for _, condition := range object.Conditions {
 		needsAction := conditionNeedsAction(condition) || BlockedEvent(tree, object.GetUID(), condition) != nil
+		needsAction = needsAction || condition.Type == addonsv1.ResourcesAppliedCondition && tree.ResourceSetNeedsAction(object)
 		needsAction = needsAction && !hostMayFollow(tree, condition)
 		if AsksAboutUpdate(condition) {
 			needsAction = isCurrentStop(tree, object, condition)

@@ -77,6 +77,7 @@ var advisersByKind = map[string]adviser{
 	clustertree.DockerClusterKind.Kind:      Advisor.forLoadBalancer,
 	clustertree.DevClusterKind.Kind:         Advisor.forLoadBalancer,
 	clustertree.MachineHealthCheckKind.Kind: Advisor.forHealthCheck,
+	clustertree.ClusterResourceSetKind.Kind: Advisor.forResourceSet,
 	hostsv1.HostKind:                        Advisor.forHost,
 	hostsv1.HostMachineKind:                 Advisor.forHostMachine,
 	hostsv1.HostClusterKind:                 Advisor.forWrongField,

@@ -56,29 +56,36 @@ func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 }
 
 // Explain explains why an object is not ready. If the object itself is ready, as a usable Cluster is, it explains the
-// control plane or else the first child that is not ready.
+// worst of its children that are not ready.
 func (a Advisor) Explain(start clustertree.Object) Explanation {
 	chain := diagnosis.RootCause(a.Tree, start)
 	if len(chain.Problems) > 0 {
 		return a.explainProblem(start, chain)
 	}
 	e := Explanation{Object: start.String(), Ready: true, AlsoNotReady: chain.AlsoNotReady}
-	if len(chain.AlsoNotReady) == 0 {
-		return e
-	}
-	chosen := chain.AlsoNotReady[0]
-	if a.Tree.ControlPlane != nil {
-		if controlPlane := clustertree.Of(a.Tree.ControlPlane).String(); slices.Contains(chain.AlsoNotReady, controlPlane) {
-			chosen = controlPlane
-		}
-	}
-	kind, name, _ := strings.Cut(chosen, "/")
-	if object := a.Tree.Find(kind, name); object != nil {
-		child := a.Explain(*object)
-		e.Child, e.Ready = &child, false
-		e.AlsoNotReady = slices.DeleteFunc(chain.AlsoNotReady, func(other string) bool { return other == chosen || slices.Contains(child.AlsoNotReady, other) })
+	if child := a.worstOf(chain.AlsoNotReady); child != nil {
+		e.Child, e.Ready = child, false
+		e.AlsoNotReady = slices.DeleteFunc(chain.AlsoNotReady, func(other string) bool {
+			return other == child.Object || slices.Contains(child.AlsoNotReady, other)
+		})
 	}
 	return e
+}
+
+// worstOf prefers an object that needs action, then the control plane, then the first. It returns nil without objects.
+func (a Advisor) worstOf(objects []string) (worst *Explanation) {
+	for _, candidate := range objects {
+		kind, name, _ := strings.Cut(candidate, "/")
+		object := a.Tree.Find(kind, name)
+		if object == nil {
+			continue
+		}
+		e, isControlPlane := a.Explain(*object), a.Tree.ControlPlane != nil && candidate == clustertree.Of(a.Tree.ControlPlane).String()
+		if worst == nil || e.NeedsAction && !worst.NeedsAction || isControlPlane && e.NeedsAction == worst.NeedsAction {
+			worst = &e
+		}
+	}
+	return worst
 }
 
 func (a Advisor) explainProblem(start clustertree.Object, chain diagnosis.Chain) Explanation {
