@@ -49,7 +49,7 @@ each Cluster instead.
 The management cluster validates the files like "kubectl apply --server-side --dry-run=server". Then the
 controllers run in memory on a copy of its objects, with simulated infrastructure and nodes that always
 start. Nothing is written. Secrets are not read, except kubeconfigs, to connect to workload clusters,
-stored revisions of classes, and the approved changes of running updates in place.
+manifests of ClusterResourceSets, stored revisions of classes, and the approved changes of running updates in place.
 The plan does not show durations, or the work of infrastructure providers.
 Machines on Hosts get the real Hosts, so the plan shows if there are too few.`,
 		Example: `  slipway plan -f upgrade.yaml

@@ -46,7 +46,7 @@ func (s workloadConnections) Writer(_ context.Context, key engine.Key) (client.C
 	if err != nil {
 		return nil, err
 	}
-	return trackingClient{c.store, s.simulator}, nil
+	return workloadClient{trackingClient{c.store, s.simulator}, c}, nil
 }
 
 func (s workloadConnections) Probe(key engine.Key) engine.Probe {

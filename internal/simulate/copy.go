@@ -79,7 +79,8 @@ const clusterGroup = "cluster.x-k8s.io"
 
 // Copy fills an empty simulator from a management cluster. It writes nothing there and reads no values
 // of Secrets: the copies have the names, labels and owners of the Secrets, and placeholders for their
-// data. (Revisions of classes and the changes of running updates are read, and the Workloads of the source read kubeconfigs to connect.)
+// data. (Revisions of classes, the manifests of ClusterResourceSets and the changes of running updates are read,
+// and the Workloads of the source read kubeconfigs to connect.)
 func (s *Simulator) Copy(ctx context.Context, source Source) (CopyResult, error) {
 	var copied CopyResult
 	if err := s.useExtensions(ctx, source); err != nil {
@@ -94,6 +95,7 @@ func (s *Simulator) Copy(ctx context.Context, source Source) (CopyResult, error)
 	if err := s.copySecrets(ctx, source, &copied); err != nil {
 		return copied, err
 	}
+	s.copyAddonSecrets(ctx, source, &copied)
 	s.copyUpdates(ctx, source, &copied)
 	for _, cluster := range s.clusterObjects() {
 		initialized := cluster.Status.Initialization.ControlPlaneInitialized

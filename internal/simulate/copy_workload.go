@@ -14,12 +14,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/version"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/inmemory/etcdmodel"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -33,6 +35,7 @@ func (s *Simulator) copyWorkload(ctx context.Context, source engine.Workloads, c
 		return err
 	}
 	c.endpoint = cluster.Spec.ControlPlaneEndpoint
+	c.original = &original{scopes: map[schema.GroupVersionKind]scope{}, looked: map[apistore.Query]bool{}}
 	var clusterMachines []*clusterv1.Machine
 	for _, machine := range s.machineObjects() {
 		if machine.Namespace == cluster.Namespace && machine.Spec.ClusterName == cluster.Name {
@@ -46,6 +49,7 @@ func (s *Simulator) copyWorkload(ctx context.Context, source engine.Workloads, c
 			err = c.copyObjects(ctx, reader)
 		}
 		if err == nil {
+			c.original.client, _ = source.Writer(ctx, c.key) // without it, a note names each assumption
 			c.initialized = true
 			c.copyHosts(clusterMachines)
 			c.copyMembers(ctx, source, clusterMachines, copied)

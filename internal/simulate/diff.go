@@ -42,7 +42,8 @@ func (f FieldChange) String() string {
 	case f.To == nil:
 		return fmt.Sprintf("%s: removed (was %s)", f.Path, formatValue(f.From))
 	default:
-		return fmt.Sprintf("%s: %s -> %s", f.Path, formatValue(f.From), formatValue(f.To))
+		from, to := formatPair(f.From, f.To)
+		return fmt.Sprintf("%s: %s -> %s", f.Path, from, to)
 	}
 }
 

@@ -35,3 +35,27 @@ func TestDiffNamesSecretFields(t *testing.T) {
 		}
 	}
 }
+
+func TestDiffShowsTheChange(t *testing.T) {
+	long := strings.Repeat("x", 300)
+	for _, test := range []struct {
+		path     string
+		from, to any
+		want     string
+	}{
+		{"data.a", "a\nb\nc\nd\ne\n", "a\nnew\nb\nc\nD\ne\n", "data.a:|+ 2: new|- 4: d|+ 5: D|"},
+		{"data.a", "a\nb", "a", "data.a:|- 2: b|"},
+		{"data.a", "a\r\nb", "a\nb", "only line ends"},
+		{"data.a", "\n" + long + "old", "\n" + long + "new", "xold|+ 2: ...x"},
+		{"data.a", long + "old" + long, long + "new" + long, "xnewx"},
+		{"data.a", strings.Repeat("a\n", 50000), strings.Repeat("b\n", 50000), "- ... up to line 50001|+ 1: b"},
+		{"data.a", strings.Repeat("a\n-\n", 500), strings.Repeat("b\n-\n", 500), "more changes from line 101 on"},
+		{"binaryData.a", "YQpiCg==", "YQpjCg==", "- 2: b|+ 2: c|"},
+		{"spec.list", []any{long, "old"}, []any{long, "new"}, `"new"]`},
+	} {
+		text := changesText([]Change{{Fields: []FieldChange{{Path: test.path, From: test.from, To: test.to}}}})
+		if got := strings.NewReplacer("\n      ", "|", "\n", "|").Replace(text); !strings.Contains(got, test.want) {
+			t.Errorf("got %s, want %s", got, test.want)
+		}
+	}
+}

@@ -109,6 +109,7 @@ func RunForecast(ctx context.Context, options ForecastOptions) (Forecast, error)
 	for _, dryRun := range options.DryRuns {
 		simulator.Store.AcceptDryRun(dryRun.After)
 	}
+	simulator.copyAddonSecrets(ctx, options.Source, &result) // the changed sets may name others
 	simulator.validateClassWrites()
 	reason, err := simulator.runWithTimeout(ctx, options.Timeout)
 	if err != nil {
@@ -191,7 +192,7 @@ func changesText(changes []Change) string {
 			fmt.Fprintf(&out, "  %s\n", change.Object)
 		}
 		for _, field := range change.Fields {
-			fmt.Fprintf(&out, "    %s\n", field)
+			fmt.Fprintf(&out, "    %s\n", strings.Join(field.lines(), "\n      "))
 		}
 	}
 	return out.String()

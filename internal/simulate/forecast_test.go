@@ -24,7 +24,7 @@ import (
 )
 
 // fakeManagementCluster is a simulator that serves as the real management cluster. It refuses to return
-// values of Secrets, except for updates in place.
+// values of Secrets, except for updates in place and an add-on.
 type fakeManagementCluster struct {
 	simulator *Simulator
 }
@@ -39,7 +39,8 @@ var listedCRDs = sync.OnceValues(func() (items []unstructured.Unstructured, err 
 })
 
 func (m fakeManagementCluster) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
-	if err := refuseSecretValues(object.GetObjectKind().GroupVersionKind().Kind, object); err != nil && !strings.Contains(key.Name, "-update-") {
+	if err := refuseSecretValues(object.GetObjectKind().GroupVersionKind().Kind, object); err != nil && !strings.Contains(key.Name, "-update-") &&
+		key.Name != "addon" {
 		return err
 	}
 	return m.simulator.Store.Get(ctx, key, object, options...)

@@ -27,6 +27,8 @@ type workloadCluster struct {
 	// store is its API. It answers once the cluster is initialized.
 	store       *apistore.Store
 	initialized bool
+	// original is nil for a cluster that the simulation has created.
+	original *original
 	// endpoint is the first endpoint at which it answered.
 	endpoint clusterv1.APIEndpoint
 	// hosts are the booted hosts by provider ID.
