@@ -3,13 +3,16 @@
 package main
 
 import (
+	"context"
 	"fmt"
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/probe"
 )
@@ -31,11 +34,21 @@ func addProbe(mgr manager.Manager, docker *containers.Connector, options cli.Con
 		return fmt.Errorf("connect to answer slipway move: %w", err)
 	}
 	log := options.Log.WithName("probe")
-	checker := probe.Checker{Docker: docker, Enabled: map[probe.Provider]bool{
+	checker := probe.Checker{Docker: docker, CountSnapshots: countSnapshots, Enabled: map[probe.Provider]bool{
 		probe.Docker: !options.Disabled.Has(cli.PartDocker), probe.Hosts: !options.Disabled.Has(cli.PartHosts), probe.Memory: options.InMemory,
 	}}
 	if err := mgr.Add(&probe.Responder{Client: uncached, Namespaces: watchedNamespaces(options), Check: checker.Check, Log: log}); err != nil {
 		return fmt.Errorf("add the answers to slipway move: %w", err)
 	}
 	return nil
+}
+
+// countSnapshots opens a folder as a policy does, which needs the administrator's marker in it.
+func countSnapshots(ctx context.Context, folder string, cluster client.ObjectKey) (int, error) {
+	opened, err := store.Open(ctx, nil, &etcdv1.EtcdSnapshotPolicy{Spec: etcdv1.EtcdSnapshotPolicySpec{Store: etcdv1.Store{Folder: folder}}})
+	if err != nil {
+		return 0, err
+	}
+	list, err := opened.List(ctx, cluster)
+	return len(list), err
 }

@@ -3,14 +3,19 @@
 package probe
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptrace"
 	"sync/atomic"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/probe/needs"
 	"github.com/slipway-project/slipway/internal/system/proxies"
 )
 
@@ -21,6 +26,8 @@ const checkTimeout = 10 * time.Second
 type Checker struct {
 	Enabled map[Provider]bool
 	Docker  *containers.Connector
+	// CountSnapshots counts the snapshots of a cluster in the folder of a policy.
+	CountSnapshots func(ctx context.Context, folder string, cluster types.NamespacedName) (int, error)
 }
 
 // Check returns the reason why this process cannot take over a cluster.
@@ -38,6 +45,21 @@ func (c Checker) Check(ctx context.Context, question Question) error {
 			return fmt.Errorf("the target's controllers cannot manage its containers: %w", err)
 		}
 	}
+	if question.Listener != "" && dial(ctx, question.Listener) == nil {
+		return fmt.Errorf("its endpoint %s is in use, so %w", question.Listener, errManaged)
+	}
+	if err := checkEndpoint(ctx, question); err != nil || question.Needs == nil {
+		return err
+	}
+	if err := cmp.Or(c.checkStore(ctx, question), checkBundles(question.Needs.Bundles), checkServers(ctx, question.Needs.SSHServers)); err != nil {
+		return fmt.Errorf("%w; %s", err, needs.Override)
+	}
+	return nil
+}
+
+var errManaged = errors.New("another management cluster has it; move it from there, or, if that one is lost, import it paused with --force")
+
+func checkEndpoint(ctx context.Context, question Question) error {
 	if question.Endpoint == "" {
 		return nil
 	}
@@ -57,7 +79,14 @@ func (c Checker) checkEngine(ctx context.Context, question Question) error {
 	if err := own.CheckOwner(ctx); err != nil || !question.LoadBalancer {
 		return err
 	}
-	balancer, err := own.For(question.ManagementID).LoadBalancer(ctx, containers.Key{Namespace: question.Namespace, Name: question.Name})
+	creator, key := own.For(question.ManagementID), containers.Key{Namespace: question.Namespace, Name: question.Name}
+	balancer, err := creator.LoadBalancer(ctx, key)
+	if err == nil && balancer.Exists && question.Unmanaged {
+		var custody containers.Custody
+		if custody, err = creator.Custody(ctx, key); !custody.Moving && len(custody.Others) > 0 {
+			err = cmp.Or(err, errManaged)
+		}
+	}
 	if err != nil || balancer.Exists {
 		return err
 	}

@@ -7,6 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/slipway-project/slipway/internal/providers/probe/needs"
 )
 
 const (
@@ -42,6 +44,11 @@ type Question struct {
 	ManagementID string `json:"managementID,omitempty"`
 	// Endpoint is the HOST:PORT that must accept a connection; may be empty.
 	Endpoint string `json:"endpoint,omitempty"`
+	// Unmanaged is true if no other management cluster may have the cluster. For one in memory, nothing may then listen at Listener.
+	Unmanaged bool   `json:"unmanaged,omitempty"`
+	Listener  string `json:"listener,omitempty"`
+	// Needs may be nil.
+	Needs *needs.Needs `json:"needs,omitempty"`
 }
 
 // AnswerKey returns the key for the answer to the question with this index. Its value is the problem, or empty.
