@@ -188,6 +188,9 @@ func (m *moveTest) testRollback() {
 			})
 		}
 	}
+	if way := move.WayBack(m.Context(), m.source.client, m.source.key("memory")); !strings.HasSuffix(way, "memory -n "+m.source.namespace+" --rollback") {
+		m.Fatalf("the way back is %q", way)
+	}
 	m.expect(move.RolledBack, "")(move.Rollback(m.Context(), m.options()))
 	m.managedBy(m.source, m.target)
 }
@@ -246,6 +249,20 @@ func (m *moveTest) testFile() {
 	for range 2 {
 		m.expect(move.Moved, "")(move.Import(m.Context(), restore, saved))
 	}
+	m.managedBy(m.target, m.source)
+
+	// After the cluster has left again, the file no longer wakes it.
+	var newer []*unstructured.Unstructured
+	export = move.Options{Source: m.target.client, Selection: m.everythingIn(m.target), Patience: eventually.Limit}
+	m.expect(move.Moved, "")(move.Export(m.Context(), export, func(objects []*unstructured.Unstructured) error { newer = objects; return nil }))
+	m.expect(move.Stayed, "the file is outdated")(move.Import(m.Context(), restore, saved))
+	m.expect(move.Stayed, "the file is outdated")(move.Import(m.Context(), restore, saved)) // a refusal leaves the record
+	restore.Force = true
+	m.expect(move.Moved, "")(move.Import(m.Context(), restore, newer))
+	if paused := m.target.cluster().Spec.Paused; paused == nil || !*paused {
+		m.Fatal("a forced import has resumed the Cluster")
+	}
+	m.target.patch(&clusterv1.Cluster{}, "memory", `{"spec":{"paused":null}}`)
 	m.managedBy(m.target, m.source)
 }
 

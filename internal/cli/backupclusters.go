@@ -73,7 +73,7 @@ func (t *tool) compareImported(ctx context.Context, m *managementCluster, flags 
 	if err := m.client.List(ctx, clusters); err != nil {
 		return fmt.Errorf("list Clusters: %w", err)
 	}
-	fmt.Fprintln(t.out, "Clusters from a backup arrive paused. Resume them only if their former management cluster can never start again.")
+	fmt.Fprintln(t.out, "Clusters from a backup or a forced import arrive paused. Resume them only if their former management cluster can never start again.")
 	for _, cluster := range clusters.Items {
 		root := move.Ref{Kind: clustertree.ClusterKind.Kind, Namespace: cluster.Namespace, Name: cluster.Name}
 		imported := slices.ContainsFunc(report.Results, func(result move.Result) bool { return result.Root == root && result.State == move.Moved })

@@ -91,7 +91,8 @@ func (t *tool) move(ctx context.Context, flags moveFlags) error {
 		step, err = t.exportStep(m.id, flags)
 	case flags.fromFile != "":
 		imported, err = readMoveFile(flags.fromFile, flags.key) // it verifies the whole file first
-		if imported.Backup {                                    // the lost management cluster is among its clusters, and does not answer
+		options.ExportedBy = imported.ManagementClusterID
+		if imported.Backup { // the lost management cluster is among its clusters, and does not answer
 			options.Probe = nil
 		}
 		step = func(ctx context.Context, options move.Options) (move.Report, error) {
@@ -116,7 +117,7 @@ func (t *tool) move(ctx context.Context, flags moveFlags) error {
 	if err == nil && len(report.Results) == 0 {
 		fmt.Fprintln(t.out, nothingToMove(flags, report))
 	}
-	if moved, _ := countResults(report, move.Moved); imported.Backup && moved > 0 {
+	if moved, _ := countResults(report, move.Moved); (imported.Backup || flags.force && flags.fromFile != "") && moved > 0 {
 		err = errors.Join(err, t.compareImported(ctx, m, flags.targetFlags, report))
 	}
 	return err
@@ -124,7 +125,7 @@ func (t *tool) move(ctx context.Context, flags moveFlags) error {
 
 // moveOptions connects to both sides. m is the source, except with --from-file.
 func (t *tool) moveOptions(ctx context.Context, m *managementCluster, flags moveFlags) (options move.Options, err error) {
-	options = move.Options{DryRun: flags.dryRun, Force: flags.force, Patience: flags.timeout, Probe: moveprobe.Check}
+	options = move.Options{DryRun: flags.dryRun, Force: flags.force, AcceptChanges: flags.acceptChanges, Patience: flags.timeout, Probe: moveprobe.Check}
 	own, err := m.moveClient()
 	if err != nil {
 		return options, err
@@ -142,6 +143,9 @@ func (t *tool) moveOptions(ctx context.Context, m *managementCluster, flags move
 	options.Source = own
 	if flags.to != "" {
 		options.Target, err = connectMoveTarget(ctx, flags.to, flags.toContext)
+		if err != nil && flags.rollback {
+			err = withHint(err, "To roll back without the target: %s", flags.without("to").without("to-context").commandLine())
+		}
 	}
 	return options, err
 }

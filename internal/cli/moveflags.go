@@ -20,11 +20,14 @@ type moveFlags struct {
 	recipients                      []string
 	key                             string
 	dryRun, rollback, force, yes    bool
+	acceptChanges                   bool
 	timeout                         time.Duration
 	// name is the argument, and given are the flags that the user set.
 	name  string
 	given []*pflag.Flag
 }
+
+const acceptChangesHelp = "also move if that changes the add-ons, policies, rules or Hosts of a cluster, or the target lacks its snapshot store or bundles"
 
 func (f *moveFlags) addFlags(command *cobra.Command) {
 	f.targetFlags.addFlags(command)
@@ -40,7 +43,9 @@ func (f *moveFlags) addFlags(command *cobra.Command) {
 	set.BoolVar(&f.dryRun, "dry-run", false, "run the checks and list the objects, without changing anything")
 	set.BoolVar(&f.rollback, "rollback", false, "undo an interrupted move; without --to, if its target is gone or is a file")
 	set.BoolVar(&f.force, "force", false,
-		"after the hand-over: with --rollback, resume clusters whose target is lost; without, delete clusters that it no longer has")
+		"after the hand-over: with --rollback, resume clusters whose target is lost; without, delete clusters that it no longer has; "+
+			"with --from-file, import clusters paused, also from an outdated file")
+	set.BoolVar(&f.acceptChanges, "accept-changes", false, acceptChangesHelp)
 	set.BoolVar(&f.yes, "yes", false, "with --force, do not ask for confirmation")
 	set.DurationVar(&f.timeout, "timeout", move.DefaultPatience, "how long to wait without progress until controllers and providers have paused a cluster")
 	for _, name := range []string{"to", "to-file", "from-file", "key"} {
@@ -75,7 +80,7 @@ func (f *moveFlags) complete(set *pflag.FlagSet, arguments []string) error {
 		{f.key != "" && f.toFile == "" && f.fromFile == "", "--key has no effect without --from-file or --to-file"},
 		{f.key == "" && f.fromFile != "", "--from-file needs --key: the file that was created with: slipway backup key FILE"},
 		{f.rollback && f.fromFile != "", "to finish an import, omit --rollback; to delete its paused copies, run: slipway move --rollback --force"},
-		{f.force && !f.rollback && f.to == "", "--force has no effect without --rollback or --to"},
+		{f.force && !f.rollback && f.toFile != "", "--force has no effect without --rollback, --to or --from-file"},
 		{f.yes && !f.force, "--yes has no effect without --force"},
 		{f.timeout <= 0, "--timeout must be positive, such as 5m"},
 	} {

@@ -29,6 +29,7 @@ type pivotFlags struct {
 	target          targetFlags
 	file, image     string
 	dryRun, rollout bool
+	acceptChanges   bool
 	timeout         time.Duration
 }
 
@@ -61,6 +62,7 @@ version of Slipway, which replaces no machine.`,
 	f.StringVar(&flags.image, "image", "", "image of the controllers in a registry (default: made from this program, for Docker and hosts)")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "only run the checks")
 	f.BoolVar(&flags.rollout, "rollout", false, "replace machines of the control plane without asking, if they lack the engine's socket")
+	f.BoolVar(&flags.acceptChanges, "accept-changes", false, acceptChangesHelp)
 	f.DurationVar(&flags.timeout, "timeout", 20*time.Minute, "limit for each wait, such as that for a rollout")
 	_ = command.MarkFlagFilename("output-file")
 	return command
@@ -81,7 +83,7 @@ func (t *tool) pivot(ctx context.Context, flags pivotFlags, name string) error {
 	key := client.ObjectKey{Namespace: source.namespace, Name: name}
 	target, kubeconfig, err := connectPivotTarget(ctx, source, key, flags)
 	if err != nil {
-		return err
+		return withWayBack(ctx, err, source, key)
 	}
 	p := newProgress(t.err, t.now)
 	options, err := t.pivotOptions(source, target, key, flags, p)
@@ -105,12 +107,21 @@ func (t *tool) pivot(ctx context.Context, flags pivotFlags, name string) error {
 	}
 	printMoveReport(t.out, moveFlags{}, report)
 	if interrupted, _ := countResults(report, move.Interrupted); interrupted > 0 {
-		return withHint(err, "Repeat the command to continue. To undo the unfinished moves: %s", shell.Command("slipway move --to %s --rollback", flags.file))
+		err = withHint(err, "Repeat the command to continue. To undo the unfinished moves: %s", shell.Command("slipway move --to %s --rollback", flags.file))
+		return withWayBack(ctx, err, source, key)
 	}
 	if err == nil {
 		fmt.Fprintln(t.out, pivotResult(options, flags.file))
 	}
 	return err
+}
+
+// withWayBack is for a cluster that stops answering during its pivot. No controller repairs or restores it while it is paused.
+func withWayBack(ctx context.Context, failure error, source *managementCluster, key client.ObjectKey) error {
+	if way := move.WayBack(ctx, source.client, key); way != "" {
+		return withHint(failure, "If the API of Cluster %s does not return, %s", key.Name, way)
+	}
+	return failure
 }
 
 func pivotResult(options pivot.Options, file string) string {
@@ -127,7 +138,7 @@ func pivotResult(options pivot.Options, file string) string {
 func (t *tool) pivotOptions(source, target *managementCluster, key client.ObjectKey, flags pivotFlags, p *progress) (o pivot.Options, err error) {
 	o = pivot.Options{
 		Key: key, Update: source.id == target.id, Image: flags.image, Version: t.wiring.Version, Engine: source.containerEngine(flags.target),
-		DryRun: flags.dryRun, Patience: flags.timeout, ReadTree: t.newUpgrader(source, key, p).ReadTree,
+		DryRun: flags.dryRun, AcceptChanges: flags.acceptChanges, Patience: flags.timeout, ReadTree: t.newUpgrader(source, key, p).ReadTree,
 		Begin: p.start, Detail: p.setDetail, Note: func(text string) { p.println("Note: %s.", text) },
 		CheckTarget: func(ctx context.Context) error {
 			if err := install.Objects(ctx, target.config, nil); err != nil { // it checks the version of the server

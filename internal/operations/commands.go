@@ -30,7 +30,7 @@ func NamespaceFlag(namespace string) shell.Words {
 func ResumeCommand(cluster *clusterv1.Cluster) string {
 	namespace := NamespaceFlag(cluster.Namespace)
 	if _, moving := cluster.Annotations[clusterv1.MoveAnnotation]; moving { // the fence refuses other ways
-		return "repeat the slipway move or pivot that has paused it, or roll that back"
+		return "repeat the slipway move or pivot that has paused it, or roll that back, also without its target: " + RollbackCommand(cluster)
 	}
 	if ptr.Deref(cluster.Spec.Paused, false) {
 		return shell.Command(`kubectl patch cluster %s%s --type merge -p '{"spec":{"paused":null}}'`, cluster.Name, namespace)
@@ -39,6 +39,11 @@ func ResumeCommand(cluster *clusterv1.Cluster) string {
 		return shell.Command("kubectl annotate cluster %s%s %s-", cluster.Name, namespace, clusterv1.PausedAnnotation)
 	}
 	return ""
+}
+
+// RollbackCommand returns the command that ends the move of a Cluster without contacting the target.
+func RollbackCommand(cluster metav1.Object) string {
+	return shell.Command("slipway move %s%s --rollback", cluster.GetName(), NamespaceFlag(cluster.GetNamespace()))
 }
 
 // PausedBy returns the field or annotation that pauses an object, and the command to resume it; empty if it is not

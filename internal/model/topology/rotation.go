@@ -179,9 +179,13 @@ func inheritedMetadata(template *contract.Object) clusterv1.ObjectMeta {
 	return clusterv1.ObjectMeta{Labels: labels, Annotations: annotations}
 }
 
+// MovesAnnotation counts the moves of a Cluster. It orders its stays in management clusters, whose clocks may differ.
+const MovesAnnotation = "slipway.dev/moves"
+
 // moveAnnotations are set on an object because it moves to another management cluster. They have no meaning for other objects.
 var moveAnnotations = []string{
 	clusterv1.OriginAnnotation, clusterv1.MoveAnnotation, clusterv1.PausedAnnotation, clusterv1.BlockMoveAnnotation, clusterv1.DeleteForMoveAnnotation,
+	MovesAnnotation,
 }
 
 // conversionDataAnnotation has the fields that an object of a provider lacks in an older API version.

@@ -65,6 +65,7 @@ func TestRevisionsAreNotInBuiltins(t *testing.T) {
 	addPatch(input, "DockerMachineTemplate", `{{ keys .builtin.cluster.metadata.annotations | sortAlpha | join " " }}`)
 	input.Cluster.Annotations = map[string]string{"team": "a", RevisionAnnotation: "small-2", DoneRevisionAnnotation: "small-1"}
 	input.Cluster.Annotations[clusterv1.OriginAnnotation], input.Cluster.Annotations[clusterv1.MoveAnnotation] = "any", "any"
+	input.Cluster.Annotations[MovesAnnotation] = "1"
 	if got := probe(mustCompute(t, input).ControlPlaneMachines); got != "team" {
 		t.Errorf("patches see the annotations %q, want only team", got)
 	}

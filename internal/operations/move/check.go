@@ -3,6 +3,7 @@
 package move
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -15,7 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -29,9 +32,7 @@ func (m *mover) check(ctx context.Context, jobs []*job) error {
 	}
 	m.Progress("checking " + describe(jobs))
 	for _, j := range jobs {
-		if j.problem = j.tangled; j.root.GetDeletionTimestamp() != nil {
-			j.problem = refusal("it is being deleted; the source completes that")
-		}
+		j.problem = cmp.Or(m.checkTurn(j.unit), j.tangled)
 	}
 	if m.Target != nil {
 		if err := m.checkTarget(ctx, jobs); err != nil {
@@ -42,6 +43,26 @@ func (m *mover) check(ctx context.Context, jobs []*job) error {
 		if m.DryRun {
 			j.state = Movable
 		}
+	}
+	return nil
+}
+
+// checkTurn refuses a unit with an operation that a move must not interrupt. In a file, no operation can end.
+func (m *mover) checkTurn(u *unit) error {
+	if u.root.GetDeletionTimestamp() != nil {
+		return refusal("it is being deleted; the source completes that")
+	}
+	if m.Source == nil || !is(u.root, clusterKind) {
+		return nil
+	}
+	cluster := typed[clusterv1.Cluster](u.root)
+	delete(cluster.Annotations, clusterv1.MoveAnnotation) // refuseOtherMoves has left only this move
+	var machines []*clusterv1.Machine
+	for _, o := range ofKind(u.members, machineKind) {
+		machines = append(machines, typed[clusterv1.Machine](o))
+	}
+	if answer, cause := precedence.Running(cluster, machines...).Decide(precedence.Move); answer >= precedence.Waits {
+		return refusef("%s has to end first; see: slipway why cluster/%s%s", cause, cluster.Name, operations.NamespaceFlag(cluster.Namespace))
 	}
 	return nil
 }
@@ -68,7 +89,7 @@ func (m *mover) checkTarget(ctx context.Context, jobs []*job) error {
 				return err
 			}
 		}
-		return nil
+		return m.checkEffects(j.unit)
 	})
 	if err != nil {
 		return err
@@ -102,9 +123,9 @@ func (m *mover) checkObject(ctx context.Context, o *object) error {
 	existing := m.target.byKey[keyOf(o)]
 	switch {
 	case existing == nil:
-		return m.tryCreate(ctx, o)
+		return cmp.Or(m.tryCreate(ctx, o), m.checkResidents(o))
 	case m.isHeldCopy(existing):
-		return nil
+		return m.checkResidents(o)
 	case is(o, classKind) && strings.Contains(o.GetAnnotations()[topology.RecordedRevisionsAnnotation], ","):
 		// The class in the target would give its current revision to all these clusters at once.
 		return refusef("%s exists in the target, and its clusters in the source have different revisions; wait until its change is complete", refTo(o))
@@ -163,13 +184,7 @@ func (m *mover) probe(ctx context.Context, jobs []*job) error {
 	}
 	destinations := make([]Destination, len(jobs))
 	for i, j := range jobs {
-		destinations[i].Cluster = j.root
-		for _, o := range j.members {
-			if o.GetKind() == text(j.root.Object, "spec", "infrastructureRef", "kind") && o.GetName() == text(j.root.Object, "spec", "infrastructureRef", "name") {
-				destinations[i].Infrastructure = o.DeepCopy()
-				m.keepManagementID(destinations[i].Infrastructure)
-			}
-		}
+		destinations[i] = m.destinationOf(j.unit)
 	}
 	unreached, err := m.Probe(ctx, m.Target, destinations)
 	if err != nil {

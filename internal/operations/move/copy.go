@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -17,6 +18,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
 // strict keeps an older CRD in the target from dropping fields.
@@ -73,6 +75,9 @@ func (m *mover) copyShared(ctx context.Context, o *object, copies map[types.UID]
 		}
 		// Its copy may have been interrupted.
 		return m.restoreFields(ctx, o, existing, managersOfCopy(o, copies))
+	}
+	if err := m.checkResidents(o); err != nil {
+		return err
 	}
 	return m.create(ctx, o, copies, hold, false)
 }
@@ -135,6 +140,7 @@ func (m *mover) newCopy(o *object, copies map[types.UID]*object) *object {
 		created.Object["status"] = runtime.DeepCopyJSONValue(status)
 	}
 	if is(o, clusterKind) {
+		annotate(created, topology.MovesAnnotation, strconv.Itoa(movesOf(o)+1))
 		_ = unstructured.SetNestedField(created.Object, true, "spec", "paused") // the spec of a Cluster is an object
 	}
 	return created

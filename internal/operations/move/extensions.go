@@ -50,6 +50,31 @@ func (m *mover) checkExtensions(ctx context.Context, root *object) error {
 			}
 		}
 	}
+	return m.checkNewHooks(ctx, root)
+}
+
+// checkNewHooks refuses a Cluster for which the target would call further handlers. Patches and the like are called only if its class names them.
+func (m *mover) checkNewHooks(ctx context.Context, root *object) error {
+	for _, config := range m.target.objects {
+		if config.GetNamespace() != "" { // these are sorted last
+			break
+		}
+		if !is(config, extensionKind) {
+			continue
+		}
+		used, errSource := handlersFor(ctx, m.Source, m.source.byKey[keyOf(config)], root)
+		offered, errTarget := handlersFor(ctx, m.Target, config, root)
+		if err := cmp.Or(errSource, errTarget); err != nil {
+			return err
+		}
+		for _, handler := range typed[runtimev1.ExtensionConfig](config).Status.Handlers {
+			hook := handler.RequestHook.Hook
+			unasked := strings.HasPrefix(hook, "Before") || strings.HasPrefix(hook, "After") || strings.Contains(hook, string(hooks.UpdateMachine))
+			if unasked && slices.Contains(offered, handler.Name) && !slices.Contains(used, handler.Name) {
+				return m.refuseChange("the target would begin to call the handler %s for it; narrow the namespaceSelector of %s there", handler.Name, refTo(config))
+			}
+		}
+	}
 	return nil
 }
 

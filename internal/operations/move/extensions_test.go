@@ -32,6 +32,7 @@ func TestClustersKeepTheirHooks(t *testing.T) {
 		"missing":        {ofClass, "", "a", "a", true},
 		"not discovered": {ofClass, "ExtensionConfig /e", "a", "a", true},
 		"label missing":  {ofClass, config, "a", "", true},
+		"gained":         {ofClass, config, "b", "a", true},
 		"not selected":   {ofClass, "", "b", "", false},
 		"no class":       {"Cluster one", "", "a", "", false},
 	} {

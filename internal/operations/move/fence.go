@@ -29,7 +29,9 @@ type Fence interface {
 
 const (
 	// fenceName is the name of the policy, of its binding, and of the ConfigMap in kube-system with the fenced names.
-	fenceName     = "slipway-moved-clusters"
+	fenceName = "slipway-moved-clusters"
+	// fencedValue is the value of a name until its departure is recorded.
+	fencedValue   = "moved"
 	fenceInterval = 100 * time.Millisecond
 	fencePatience = 30 * time.Second
 )
@@ -58,7 +60,7 @@ func (f policyFence) Raise(ctx context.Context, clusters []types.NamespacedName)
 	if len(clusters) == 0 {
 		return nil
 	}
-	if err := f.set(ctx, clusters, "moved"); err != nil {
+	if err := f.set(ctx, clusters, fencedValue); err != nil {
 		return err
 	}
 	return f.await(ctx, clusters[len(clusters)-1])
@@ -74,13 +76,15 @@ func (f policyFence) Lower(ctx context.Context, clusters []types.NamespacedName)
 func (f policyFence) set(ctx context.Context, clusters []types.NamespacedName, value any) error {
 	data := map[string]any{}
 	for _, cluster := range clusters {
-		data[cluster.Namespace+"_"+cluster.Name] = value
+		data[fenceKey(cluster)] = value
 	}
 	if err := f.client.Patch(ctx, named(configMapKind, metav1.NamespaceSystem, fenceName), mergePatch{"data": data}, asMover); err != nil {
 		return fmt.Errorf("change the fence: %w", err)
 	}
 	return nil
 }
+
+func fenceKey(cluster types.NamespacedName) string { return cluster.Namespace + "_" + cluster.Name }
 
 // await returns when the API server refuses to create a Cluster again. It loads policies and their parameters with a delay.
 func (f policyFence) await(ctx context.Context, name types.NamespacedName) error {

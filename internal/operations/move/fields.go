@@ -3,7 +3,10 @@
 package move
 
 import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
@@ -62,4 +65,34 @@ func annotate(o *object, name, value string) {
 	}
 	annotations[name] = value
 	o.SetAnnotations(annotations)
+}
+
+// typed converts an object that an API server has validated.
+func typed[T any](o *object) *T {
+	converted := new(T)
+	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, converted)
+	return converted
+}
+
+func ofKind(objects []*object, kind schema.GroupVersionKind) (found []*object) {
+	for _, o := range objects {
+		if is(o, kind) {
+			found = append(found, o)
+		}
+	}
+	return found
+}
+
+// matches reports whether the label selector in a field selects an object. A missing one selects all.
+func matches(selector any, o *object) bool {
+	return parseSelector(selector).Matches(labels.Set(o.GetLabels()))
+}
+
+func parseSelector(selector any) labels.Selector {
+	fields, _ := selector.(map[string]any)
+	parsed, err := metav1.LabelSelectorAsSelector(typed[metav1.LabelSelector](&object{Object: fields}))
+	if err != nil {
+		return labels.Nothing()
+	}
+	return parsed
 }

@@ -132,7 +132,11 @@ func (m *mover) importAll(ctx context.Context, objects []*object) error {
 			m.Kinds[i].GroupVersionKind = objects[at].GroupVersionKind()
 		}
 	}
-	m.source = newGraph(m.Kinds, objects)
+	own := make([]*object, len(objects)) // Force changes their marks
+	for i, o := range objects {
+		own[i] = o.DeepCopy()
+	}
+	m.source = newGraph(m.Kinds, own)
 	if err := m.survey(); err != nil {
 		return err
 	}
@@ -149,10 +153,13 @@ func (m *mover) importAll(ctx context.Context, objects []*object) error {
 		}
 	}
 	fresh := where(healthy(m.jobs), func(j *job) bool { return j.state != Moved })
-	if err := m.check(ctx, fresh); err != nil {
+	if err := m.refuseOutdated(ctx, fresh); err != nil {
 		return err
 	}
-	if !m.DryRun {
+	if err := m.check(ctx, healthy(fresh)); err != nil {
+		return err
+	}
+	if m.keepSpareHosts(); !m.DryRun {
 		if err := m.arrive(ctx, healthy(fresh)); err != nil {
 			return err
 		}

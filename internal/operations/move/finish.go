@@ -24,6 +24,9 @@ func (m *mover) finish(ctx context.Context, jobs []*job) error {
 			return err
 		}
 	}
+	if err := m.each(ctx, unreleased, m.recordDeparture); err != nil {
+		return fmt.Errorf("source: %w", err)
+	}
 	// From here on the source is incomplete, and no rollback can use it.
 	if err := m.each(ctx, unreleased, func(ctx context.Context, j *job) error { return m.advance(ctx, j, removing) }); err != nil {
 		return err

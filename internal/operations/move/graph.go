@@ -29,6 +29,10 @@ type graph struct {
 	// unresolved are the references to objects that the graph lacks.
 	unresolved map[*object][]reference
 
+	// selecting are the objects that select Clusters.
+	selecting []*object
+	hosts     []*object
+
 	units  []*unit
 	unitOf map[*object]*unit
 }
@@ -91,6 +95,8 @@ func newGraph(kinds []Kind, objects []*object) *graph {
 			}
 		}
 	}
+	g.selecting = slices.DeleteFunc(slices.Clone(g.objects), func(o *object) bool { return !selectsClusters(o) })
+	g.hosts = ofKind(g.objects, hostKind)
 	g.findUnits()
 	return g
 }

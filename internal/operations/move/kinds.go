@@ -25,6 +25,8 @@ const clusterctlGroup = "clusterctl.cluster.x-k8s.io"
 var (
 	clusterKind        = clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind)
 	classKind          = clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind)
+	machineKind        = clusterv1.GroupVersion.WithKind("Machine")
+	hostMachineKind    = hostsv1.GroupVersion.WithKind(hostsv1.HostMachineKind)
 	drainRuleKind      = clusterv1.GroupVersion.WithKind("MachineDrainRule")
 	resourceSetKind    = addonsv1.GroupVersion.WithKind("ClusterResourceSet")
 	hostKind           = hostsv1.GroupVersion.WithKind("Host")

@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/providers/probe/needs"
 )
 
 const (
@@ -25,7 +27,13 @@ const (
 type Selection struct{ Namespace, Name string }
 
 // Destination is a Cluster and its infrastructure cluster, which may be nil, as they will be in the target.
-type Destination struct{ Cluster, Infrastructure *unstructured.Unstructured }
+type Destination struct {
+	Cluster, Infrastructure *unstructured.Unstructured
+	// Needs is nil if the user accepts their loss.
+	Needs *needs.Needs
+	// Unmanaged means that it comes from a file, so that no management cluster may have it.
+	Unmanaged bool
+}
 
 // Options describe a move.
 type Options struct {
@@ -35,8 +43,15 @@ type Options struct {
 	// DryRun stops after the checks.
 	DryRun bool
 	// Force is for a move whose other side is lost. Rollback then resumes a cluster after the commit, or removes the copy of a move to this
-	// side. Run deletes the originals of a committed cluster that the target no longer has.
+	// side. Run deletes the originals of a committed cluster that the target no longer has. Import takes clusters that another
+	// management cluster may have, and leaves them paused.
 	Force bool
+	// AcceptChanges skips the checks that all clusters keep their add-ons, policies and rules, and that the target can serve their Needs.
+	AcceptChanges bool
+	// HostsFollow means that this is one of several moves, which together take all free Hosts along.
+	HostsFollow bool
+	// ExportedBy is the id of the management cluster that wrote the file of an Import; may be empty.
+	ExportedBy string
 	// Saved are the objects in the file of an interrupted Export, which then continues without writing another file.
 	Saved []*unstructured.Unstructured
 	// Discard deletes the file of an Export that is rolled back after it was written. It may be nil.

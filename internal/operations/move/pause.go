@@ -79,8 +79,8 @@ func (m *mover) refresh(ctx context.Context, j *job) error {
 		return errTakenOver
 	}
 	j.unit, j.original = m.source.unitOf[root], root
-	if root.GetDeletionTimestamp() != nil {
-		return refusal("it is being deleted; the source completes that")
+	if err := m.checkTurn(j.unit); err != nil { // an operation may have begun since the checks
+		return err
 	}
 	for _, o := range j.members[1:] {
 		if needsHold(o) && markOf(o).Phase == "" {

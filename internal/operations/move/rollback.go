@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/operations"
 )
 
 // Rollback resumes the selected units of interrupted moves in the source, and removes their copies. Without a target it leaves the
@@ -74,6 +75,23 @@ func (m *mover) rollback(ctx context.Context) error {
 		return err
 	}
 	return m.settleShared(ctx)
+}
+
+// WayBack describes how the pivot of a Cluster ends without its API; empty if it is in no move, or cannot be read.
+func WayBack(ctx context.Context, source client.Client, cluster client.ObjectKey) string {
+	root, err := get(ctx, source, named(clusterKind, cluster.Namespace, cluster.Name))
+	if err != nil {
+		return ""
+	}
+	switch command := operations.RollbackCommand(root); markOf(root).Phase {
+	case copying:
+		return "resume it here with: " + command
+	case committed:
+		return "resume it here, and then run slipway recover, which removes the controllers in it: " + command + " --force"
+	case removing:
+		return "restore a backup of this management cluster, which has deleted a part of the cluster's objects"
+	}
+	return ""
 }
 
 // refuseSeveralLosses keeps Force, which declares one other side lost, from also resuming a cluster that a third one manages.

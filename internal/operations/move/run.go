@@ -59,7 +59,7 @@ func (m *mover) keepSpareHosts() {
 			continue
 		}
 		for _, j := range healthy(m.jobs) {
-			if is(j.root, hostKind) && j.state != Interrupted && j.root.GetNamespace() == stays.root.GetNamespace() {
+			if is(j.root, hostKind) && j.state != Interrupted && j.state != Moved && j.root.GetNamespace() == stays.root.GetNamespace() {
 				j.state, j.problem = Stayed, refusef("%s stays, and may need it", refTo(stays.root))
 			}
 		}

@@ -8,10 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime"
-
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
@@ -52,10 +48,9 @@ func (g *graph) findUnits() {
 		}
 	}
 	g.assignData()
-	general := slices.DeleteFunc(slices.Clone(g.objects), func(o *object) bool { return !selectsClusters(o) })
 	for _, u := range g.units {
 		u.members = append([]*object{u.root}, g.ownersFirst(u.members[1:])...)
-		applying := slices.DeleteFunc(slices.Clone(general), func(o *object) bool { return !appliesTo(o, u.root) })
+		applying := slices.DeleteFunc(slices.Clone(g.selecting), func(o *object) bool { return !appliesTo(o, u.root) })
 		u.shared = g.needs(u.members, append(applying, u.shared...))
 	}
 }
@@ -168,15 +163,11 @@ func appliesTo(o, root *object) bool {
 		return false
 	}
 	if is(o, drainRuleKind) {
-		return true
+		terms := objectsAt(o.Object, "spec", "machines")
+		return len(terms) == 0 || slices.ContainsFunc(terms, func(term map[string]any) bool { return matches(term["clusterSelector"], root) })
 	}
-	var selector metav1.LabelSelector
-	fields, _ := field(o.Object, "spec", "clusterSelector").(map[string]any)
-	if runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &selector) != nil {
-		return false
-	}
-	parsed, err := metav1.LabelSelectorAsSelector(&selector)
-	return err == nil && (!parsed.Empty() || is(o, snapshotPolicyKind)) && parsed.Matches(labels.Set(root.GetLabels()))
+	selector := field(o.Object, "spec", "clusterSelector")
+	return matches(selector, root) && (is(o, snapshotPolicyKind) || !parseSelector(selector).Empty())
 }
 
 func (s Selection) includes(o *object) bool {
@@ -186,7 +177,7 @@ func (s Selection) includes(o *object) bool {
 // extras returns the classes, templates and the like of the selected namespaces. They are copied even if no cluster uses them.
 func (g *graph) extras(s Selection) []*object {
 	return g.needs(nil, slices.DeleteFunc(slices.Clone(g.objects), func(o *object) bool {
-		return !s.includes(o) || o.GetDeletionTimestamp() != nil || !g.isLabelled(o) && !is(o, classKind) && !is(o, resourceSetKind)
+		return !s.includes(o) || o.GetDeletionTimestamp() != nil || !g.isLabelled(o) && !is(o, classKind) && !selectsClusters(o)
 	}))
 }
 

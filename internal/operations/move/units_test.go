@@ -19,7 +19,7 @@ func graphOf(t *testing.T, lines string) *graph {
 	t.Helper()
 	kinds := map[string]schema.GroupVersionKind{}
 	for _, kind := range []schema.GroupVersionKind{
-		clusterKind, classKind, drainRuleKind, snapshotPolicyKind, resourceSetKind, hostKind, secretKind, configMapKind, extensionKind,
+		clusterKind, classKind, drainRuleKind, snapshotPolicyKind, resourceSetKind, hostKind, secretKind, configMapKind, extensionKind, machineKind, hostMachineKind,
 	} {
 		kinds[kind.Kind] = kind
 	}

@@ -19,7 +19,8 @@ import (
 // questionFor asks only for the parts of a cluster that exist, so that it can move while it is created.
 func questionFor(destination move.Destination) probe.Question {
 	cluster, infrastructure := destination.Cluster, destination.Infrastructure
-	question := probe.Question{Namespace: cluster.GetNamespace(), Name: cluster.GetName(), Provider: providerOf(infrastructure)}
+	question := probe.Question{Namespace: cluster.GetNamespace(), Name: cluster.GetName(), Provider: ProviderOf(infrastructure)}
+	question.Needs, question.Unmanaged = destination.Needs, destination.Unmanaged
 	if question.Provider == probe.Docker {
 		question.ManagementID = infrastructure.GetAnnotations()[clusterv1.ManagementIDAnnotation]
 		question.LoadBalancer = hasReached(cluster, "infrastructureProvisioned") || hasReached(infrastructure, "provisioned")
@@ -28,8 +29,10 @@ func questionFor(destination move.Destination) probe.Question {
 	port, _, _ := unstructured.NestedInt64(cluster.Object, "spec", "controlPlaneEndpoint", "port")
 	serves := host != "" && port != 0 && hasReached(cluster, "controlPlaneInitialized")
 	// The listener of a cluster in memory moves with it.
-	if serves && question.Provider != probe.Memory {
-		question.Endpoint = net.JoinHostPort(host, strconv.FormatInt(port, 10))
+	if address := net.JoinHostPort(host, strconv.FormatInt(port, 10)); serves && question.Provider != probe.Memory {
+		question.Endpoint = address
+	} else if serves && question.Unmanaged {
+		question.Listener = address
 	}
 	return question
 }
@@ -39,8 +42,8 @@ func hasReached(object *unstructured.Unstructured, step string) bool {
 	return reached
 }
 
-// providerOf returns the built-in provider of an infrastructure cluster, which may be nil; empty for others.
-func providerOf(infrastructure *unstructured.Unstructured) probe.Provider {
+// ProviderOf returns the built-in provider of an infrastructure cluster, which may be nil; empty for others.
+func ProviderOf(infrastructure *unstructured.Unstructured) probe.Provider {
 	if infrastructure == nil {
 		return ""
 	}

@@ -50,6 +50,9 @@ func (o Options) check(ctx context.Context, cluster *clusterv1.Cluster) (provide
 		return nil, operations.UsageErrorf("slipway cannot deliver an image to the machines of a %s; push the controllers' image to a registry, "+
 			"and name it with --image", infrastructure.Kind)
 	}
+	if err := o.awaitTurn(ctx); err != nil {
+		return nil, err
+	}
 	if err := o.checkTarget(ctx); err != nil {
 		return nil, err
 	}
@@ -122,6 +125,9 @@ func (o Options) awaitControlPlane(ctx context.Context, pending func(clustertree
 	err = o.await(ctx, func() (string, error) {
 		if tree, err = o.readTree(ctx); err != nil {
 			return "", err
+		}
+		if cause, err := o.turnIn(tree); cause != "" || err != nil {
+			return cause, err
 		}
 		number := func(path ...string) int64 {
 			value, _, _ := unstructured.NestedInt64(tree.ControlPlane.Object, path...)

@@ -27,6 +27,8 @@ type Options struct {
 	Engine containers.Options
 	// DryRun stops after the checks.
 	DryRun bool
+	// AcceptChanges is as for a move.
+	AcceptChanges bool
 	// Patience limits each wait.
 	Patience time.Duration
 

@@ -37,7 +37,7 @@ func Run(ctx context.Context, o Options) (report move.Report, err error) {
 	if err != nil || o.Update || o.DryRun {
 		return report, err
 	}
-	options := move.Options{Source: o.Source, Target: o.Target, Probe: moveprobe.Check, Progress: o.Detail, Patience: o.Patience}
+	options := o.moveOptions()
 	// No other cluster may move to a management cluster that cannot manage its own machines.
 	if !moved {
 		o.Begin("Moving Cluster " + o.Key.Name)
@@ -59,6 +59,12 @@ func Run(ctx context.Context, o Options) (report move.Report, err error) {
 		}
 	}
 	return rest, err
+}
+
+func (o Options) moveOptions() move.Options {
+	return move.Options{
+		Source: o.Source, Target: o.Target, Probe: moveprobe.Check, Progress: o.Detail, Patience: o.Patience, AcceptChanges: o.AcceptChanges, HostsFollow: true,
+	}
 }
 
 // Complete reports whether everything in a report has moved.
@@ -86,6 +92,9 @@ func (o Options) prepare(ctx context.Context, cluster *clusterv1.Cluster) error 
 		return err
 	}
 	defer p.close()
+	if err := o.checkMoves(ctx, p); err != nil {
+		return err
+	}
 	if err := p.prepare(ctx); err != nil || o.DryRun {
 		return err
 	}

@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/protection"
@@ -64,9 +65,15 @@ func (w *world) run(t *testing.T) error {
 		return &contract.Object{Unstructured: object}
 	}
 	tree.Infrastructure, tree.ControlPlane = parse(w.infrastructure), parse(w.controlPlane)
-	if err := errors.Join(scheme.AddToScheme(known), clusterv1.AddToScheme(known), hostsv1.AddToScheme(known)); err != nil {
+	if err := errors.Join(scheme.AddToScheme(known), clusterv1.AddToScheme(known), hostsv1.AddToScheme(known), etcdv1.AddToScheme(known)); err != nil {
 		t.Fatal(err)
 	}
+	const definition = `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: %[1]s, labels: {clusterctl.cluster.x-k8s.io: ""}},
+  spec: {group: %[1]s, scope: Namespaced, names: {kind: %[3]s}, versions: [{name: %[2]s, storage: true}]}}`
+	w.source = append(w.source, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: metav1.NamespaceSystem, UID: "source"}},
+		parse(fmt.Sprintf(definition, "cluster.x-k8s.io", "v1beta2", "Cluster")).Unstructured,
+		parse(fmt.Sprintf(definition, "etcd.slipway.dev", "v1alpha1", "EtcdSnapshotPolicy")).Unstructured)
+	w.target = append(w.target, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: metav1.NamespaceSystem, UID: "target"}})
 	w.Source = fake.NewClientBuilder().WithScheme(known).WithObjects(w.cluster).WithObjects(w.source...).Build()
 	w.Target = fake.NewClientBuilder().WithScheme(known).WithObjects(w.node).WithObjects(w.target...).Build()
 	w.SaveKubeconfig = func() error { w.changed = true; return nil }
@@ -91,6 +98,10 @@ func (w *world) addMachineOnHost() {
 	w.source = append(w.source, machine, host)
 }
 
+func (w *world) addPolicy(store etcdv1.Store) {
+	w.source = append(w.source, &etcdv1.EtcdSnapshotPolicy{ObjectMeta: w.cluster.ObjectMeta, Spec: etcdv1.EtcdSnapshotPolicySpec{Store: store}})
+}
+
 func TestChecksComeFirst(t *testing.T) {
 	for want, change := range map[string]func(*world){
 		"is paused":        func(w *world) { w.cluster.Spec.Paused = new(true) },
@@ -109,6 +120,14 @@ func TestChecksComeFirst(t *testing.T) {
 			w.controlPlane = "{kind: KubeadmControlPlane, spec: {replicas: 3}, status: {upToDateReplicas: 2, readyReplicas: 3}}"
 		},
 		"--kubernetes-version v1.36.0 --architecture arm64": (*world).addMachineOnHost,
+		"saves to /snapshots":                               func(w *world) { w.addPolicy(etcdv1.Store{Folder: "/snapshots"}) },
+		"saves to http://[::1]:9000": func(w *world) {
+			w.DryRun = true
+			w.addPolicy(etcdv1.Store{S3: &etcdv1.S3Store{Endpoint: "http://[::1]:9000"}})
+		},
+		"a restore has to end first": func(w *world) {
+			w.cluster.Annotations = map[string]string{clusterv1.EtcdRestoreAnnotation: `{"id": 1, "step": "Registering"}`}
+		},
 		"complete that first": func(w *world) {
 			w.Update, w.cluster.Annotations = true, map[string]string{clusterv1.MoveAnnotation: "{}"}
 		},

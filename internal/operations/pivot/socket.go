@@ -14,11 +14,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/operations/upgrade"
 	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // socketInNodes is not in /run, over which a node mounts another file system.
@@ -43,6 +45,9 @@ func (d *docker) provideSocket(ctx context.Context, tree clustertree.Tree) (clus
 	if d.mounted != "" && (d.Update || d.lacksSocket(tree) == "") {
 		return tree, nil
 	}
+	if err := checkReplaceable(tree); err != nil {
+		return tree, fmt.Errorf("the control planes need the engine's socket, which only new machines can get, but %w", err)
+	}
 	if tree.Cluster.Spec.Topology.IsDefined() {
 		return tree, fmt.Errorf("the control planes need the engine's socket; add {hostPath: %s, containerPath: %s} to extraMounts of their template in "+
 			"ClusterClass %s, and repeat the command", d.socket, socketInNodes, tree.Cluster.Spec.Topology.ClassRef.Name)
@@ -64,6 +69,23 @@ func (d *docker) provideSocket(ctx context.Context, tree clustertree.Tree) (clus
 		return tree, err
 	}
 	return d.rollOut(ctx, tree, copied)
+}
+
+// checkReplaceable refuses a control plane whose rollout would not begin.
+func checkReplaceable(tree clustertree.Tree) error {
+	controlPlane := tree.ControlPlane.Unstructured
+	if cause, resume := operations.PausedBy(controlPlane, tree.Cluster); cause != "" {
+		return fmt.Errorf("the control plane is paused; resume it with: %s", resume)
+	}
+	if strategy, err := inplace.StrategyOf(controlPlane); err != nil || strategy != inplace.Only {
+		return err
+	}
+	allow := fmt.Sprintf("%s=%s", inplace.StrategyAnnotation, inplace.IfPossible)
+	if tree.Cluster.Spec.Topology.IsDefined() {
+		return fmt.Errorf("their strategy is %s; allow that with the annotation %s in spec.topology.controlPlane.metadata of the Cluster", inplace.Only, allow)
+	}
+	return fmt.Errorf("their strategy is %s; allow that with: %s", inplace.Only,
+		shell.Command("kubectl annotate kubeadmcontrolplane %s%s --overwrite %s", controlPlane.GetName(), operations.NamespaceFlag(tree.Cluster.Namespace), allow))
 }
 
 // lacksSocket describes a control plane without the socket; empty if there is none.

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package move
+
+import (
+	"testing"
+
+	"github.com/slipway-project/slipway/internal/model/records"
+)
+
+func TestOutdatedFiles(t *testing.T) {
+	m := &mover{to: "here", source: graphOf(t, "Cluster a")}
+	stays := m.source.objects
+	for range 3 {
+		stays = append(stays, m.newCopy(stays[len(stays)-1], nil))
+	}
+	left := func(moves int, to string) string { return records.Encode(departure{"Cluster/a", moves, to}) }
+	for name, test := range map[string]struct {
+		stay       int
+		by, fenced string
+		outdated   bool
+	}{
+		"never here":                    {0, "other", "", false},
+		"imported, and moved on":        {0, "other", left(1, "other"), true},
+		"imported, and exported":        {1, "here", left(2, fileID), true},
+		"rolled back, and moved":        {1, "here", left(1, "other"), true},
+		"exported from here":            {1, "here", left(1, fileID), false},
+		"exported by its next manager":  {3, "other", left(2, "other"), false},
+		"another cluster of the name":   {0, "other", records.Encode(departure{"another", 5, "other"}), false},
+		"an earlier version moved it":   {0, "other", "moved", true},
+		"an earlier version wrote it":   {0, "here", "moved", false},
+		"returns to an earlier version": {1, "other", "moved", false},
+		"an unreadable record":          {3, "other", "{", true},
+	} {
+		if m.ExportedBy = test.by; m.isOutdated(stays[test.stay], test.fenced) != test.outdated {
+			t.Errorf("%s: want %t", name, test.outdated)
+		}
+	}
+}

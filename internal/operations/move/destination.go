@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package move
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"slices"
+	"strconv"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/snapshots"
+	"github.com/slipway-project/slipway/internal/providers/probe/needs"
+)
+
+// Prospect is a cluster before a move to a target that is no management cluster yet.
+type Prospect struct {
+	Destination
+	// Problem keeps it in the source, and Extensions does so until they are installed in the target.
+	Problem, Extensions error
+}
+
+// Preview runs the checks that need neither kinds nor controllers in the target. It changes nothing.
+func Preview(ctx context.Context, options Options) (prospects []Prospect, err error) {
+	m, err := newMover(ctx, options)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.loadSource(ctx); err != nil {
+		return nil, err
+	}
+	if err := m.loadTarget(ctx); err != nil {
+		return nil, err
+	}
+	for _, j := range m.addJobs(func(root *object) bool { return is(root, clusterKind) }) {
+		prospects = append(prospects, Prospect{m.destinationOf(j.unit), cmp.Or(m.checkTurn(j.unit), j.tangled), m.checkExtensions(ctx, j.root)})
+	}
+	return prospects, nil
+}
+
+func (m *mover) destinationOf(u *unit) Destination {
+	destination := Destination{Cluster: u.root, Unmanaged: m.Source == nil && !wasPaused(u.root)}
+	if infrastructure := infrastructureOf(u); infrastructure != nil {
+		destination.Infrastructure = infrastructure.DeepCopy()
+		m.keepManagementID(destination.Infrastructure)
+	}
+	if !m.AcceptChanges {
+		destination.Needs = needsOf(u)
+	}
+	return destination
+}
+
+// infrastructureOf returns nil if a Cluster has none yet.
+func infrastructureOf(u *unit) *object {
+	ref, _ := field(u.root.Object, "spec", "infrastructureRef").(map[string]any)
+	for _, o := range u.members {
+		if o.GetKind() == ref["kind"] && o.GetName() == ref["name"] {
+			return o
+		}
+	}
+	return nil
+}
+
+func needsOf(u *unit) *needs.Needs {
+	found := &needs.Needs{}
+	record, _ := snapshots.RecordOf(u.root)
+	neverWorked := record.Saved.Name == "" && (record.Failures > 0 || record.Failed.Unsupported)
+	if policy := policyOf(u.root, u.shared); policy != nil && !neverWorked {
+		found.Policy, found.Folder, found.HasSnapshots = policy.Name, policy.Spec.Store.Folder, record.Saved.Name != ""
+		if bucket := policy.Spec.Store.S3; bucket != nil {
+			found.BucketServer = bucket.Endpoint
+		}
+	}
+	for _, machine := range ofKind(u.members, machineKind) {
+		o := hostOf(u, text(machine.Object, "spec", "infrastructureRef", "name"))
+		if o == nil || machine.GetDeletionTimestamp() != nil {
+			continue
+		}
+		host := typed[hostsv1.Host](o)
+		bundle := needs.Bundle{Version: text(machine.Object, "spec", "version"), Architecture: host.Status.System.Architecture}
+		if text(machine.Object, "spec", "providerID") != "" && bundle.Architecture != "" && !slices.Contains(found.Bundles, bundle) {
+			found.Bundles = append(found.Bundles, bundle)
+		}
+		server := cmp.Or(host.Spec.Jump, &host.Spec.SSHServer)
+		address := net.JoinHostPort(server.Address, strconv.Itoa(int(server.Port)))
+		if findCondition(o, hostsv1.ReachableCondition)["status"] == "True" && !slices.Contains(found.SSHServers, address) {
+			found.SSHServers = append(found.SSHServers, address)
+		}
+	}
+	return found
+}

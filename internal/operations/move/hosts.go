@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package move
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+)
+
+// checkHosts compares the Hosts of both sides, from which all clusters of a namespace choose.
+func (m *mover) checkHosts(u *unit) error {
+	for _, host := range ofKind(u.members, hostKind) {
+		for _, other := range m.target.hosts {
+			if keyOf(host) != keyOf(other) && isSameHost(host, other) {
+				return m.refuseChange("the target has %s already, as %s; remove that one", refTo(host), refTo(other))
+			}
+		}
+	}
+	switch {
+	case m.HostsFollow:
+		return nil
+	case is(u.root, hostKind):
+		return m.checkSpare(u.root)
+	}
+	for _, machine := range ofKind(u.members, hostMachineKind) {
+		fits := func(host *object) bool { return mayClaim(u, machine, host) }
+		here, there := slices.ContainsFunc(m.source.hosts, fits), slices.IndexFunc(m.target.hosts, fits)
+		if here && there < 0 && m.Selection.Name != "" {
+			return m.refuseChange("its free Hosts would stay, and the target has none for its rollouts and repairs; move the whole namespace, or add a Host there")
+		}
+		if there >= 0 && !here && hostOf(u, machine.GetName()) == nil {
+			return m.refuseChange("%s waits for a Host, and would take %s of the target; scale the cluster down", refTo(machine), refTo(m.target.hosts[there]))
+		}
+	}
+	return nil
+}
+
+// checkSpare refuses a free Host that a cluster of the target would claim at once.
+func (m *mover) checkSpare(host *object) error {
+	for _, resident := range m.residents(host.GetNamespace()) {
+		if slices.ContainsFunc(m.jobs, func(j *job) bool { return keyOf(j.root) == keyOf(resident.root) }) {
+			continue
+		}
+		for _, machine := range ofKind(resident.members, hostMachineKind) {
+			if mayClaim(resident, machine, host) && hostOf(resident, machine.GetName()) == nil {
+				return m.refuseChange("%s of the target waits for a Host, and would take this one; add another Host there", refTo(resident.root))
+			}
+		}
+	}
+	return nil
+}
+
+// isSameHost compares more than the keys, which clones of one image may share.
+func isSameHost(a, b *object) bool {
+	return !slices.ContainsFunc([]string{"address", "port", "hostKey"}, func(name string) bool {
+		return !equality.Semantic.DeepEqual(field(a.Object, "spec", name), field(b.Object, "spec", name))
+	})
+}
+
+// mayClaim reports whether a Host is free, and selected by a HostMachine and its HostCluster.
+func mayClaim(u *unit, machine, host *object) bool {
+	if host.GetNamespace() != machine.GetNamespace() || field(host.Object, "spec", "claim") != nil || machine.GetDeletionTimestamp() != nil {
+		return false
+	}
+	cluster := infrastructureOf(u)
+	return matches(field(machine.Object, "spec", "hostSelector"), host) && (cluster == nil || matches(field(cluster.Object, "spec", "hostSelector"), host))
+}
+
+// hostOf returns nil for a HostMachine without a Host.
+func hostOf(u *unit, machine string) *object {
+	for _, o := range u.members {
+		if is(o, hostKind) && text(o.Object, "spec", "claim", "machine") == machine {
+			return o
+		}
+	}
+	return nil
+}
