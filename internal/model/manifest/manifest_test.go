@@ -125,6 +125,7 @@ var invalidTexts = map[string]struct{ text, want string }{
 	"an unpaired surrogate":               {inUTF16(binary.LittleEndian, byteOrderMark+one) + "\x00\xd8a\x00", "document 1, line 5: the text is in UTF-16 with an incomplete character"},
 	"UTF-32":                              {"\xff\xfe\x00\x00a\x00\x00\x00", "the text is in UTF-32"},
 	"text":                                {"\n\njust words\n", "document 1, line 3: expected a Kubernetes object, found text"},
+	"a comment before JSON":               {"// generated\n" + three, "a comment begins with #"},
 	"a list of objects":                   {"[" + three + "]", "document 1, line 1: expected a Kubernetes object, found a list"},
 	"no kind":                             {one + "---\n\napiVersion: v1\nmetadata: {name: n}\n", "document 2, line 7: not a Kubernetes object: kind is missing"},
 	"no apiVersion":                       {"kind: ConfigMap\nmetadata: {name: n}\n", "document 1, line 1: apiVersion is missing"},

@@ -112,6 +112,9 @@ func syntaxHint(text string, number int) string {
 		}
 		break
 	}
+	if strings.HasPrefix(strings.TrimSpace(text), "//") { // the error is in a later line
+		return "; a comment begins with #"
+	}
 	if strings.Contains(text, ":\u00a0") {
 		return "; replace the no-break space (U+00A0) after the colon"
 	}
