@@ -225,14 +225,14 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	defer pool.Close()
 	machines := hosts.NewClient(pool, mgr.GetAPIReader())
 	saving, restoring := saver.New(ctx, mgr.GetAPIReader(), connections), newRecovery(mgr.GetAPIReader(), docker, machines, options)
-	updating := nodeupdate.Operator{Objects: restoring.Objects, Machines: restoring.Machines}
+	updating := nodeupdate.Operator{Objects: restoring.Objects, Machines: restoring.Machines, Agent: restoring.Agent}
 	operators := map[string]engine.Operator{
 		inplace.System:    updating,
 		restore.System:    restoring,
 		snapshots.System:  saving,
 		hosts.System:      machines,
 		memory.System:     memory.NewOperator(fleet, mgr.GetAPIReader()),
-		operations.System: operations.NewOperator(docker, mgr.GetAPIReader()),
+		operations.System: operations.NewOperator(docker, mgr.GetAPIReader(), dockermachine.StopAPIServer(restoring.Agent)),
 		etcd.System:       workload.NewEtcdOperator(connections),
 	}
 	providers, err := addProviders(ctx, mgr, options)

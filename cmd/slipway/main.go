@@ -41,7 +41,11 @@ func signalContext(parent context.Context) (context.Context, context.CancelFunc)
 	return ctx, stop
 }
 
+// runAsAgent does not return on a node.
+var runAsAgent = func() {}
+
 func main() {
+	runAsAgent()
 	ctx, stop := signalContext(context.Background())
 	defer stop()
 	os.Exit(cli.Main(ctx, cli.Wiring{

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/controllers/etcdrestore"
 	"github.com/slipway-project/slipway/internal/etcddata/recovery"
+	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/dockermachine"
@@ -32,5 +33,5 @@ func newRecovery(objects client.Reader, docker *containers.Connector, hosts acce
 	if !options.Disabled.Has(cli.PartHosts) {
 		providers = append(providers, hosts)
 	}
-	return recovery.Operator{Objects: objects, Machines: providers}
+	return recovery.Operator{Objects: objects, Machines: providers, Agent: access.Agent{Version: nodeimage.AgentVersion(), Find: nodeimage.FindAgent}}
 }

@@ -38,7 +38,14 @@ func (h contentHash) add(name string, values ...string) {
 // addSources hashes the source files under dir with their relative paths. The hash is the same for a
 // checkout and for the sources in the program.
 func (h contentHash) addSources(dir string) error {
-	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+	if err := h.addSourcesOf(os.DirFS(filepath.Dir(dir)), filepath.Base(dir)); err != nil {
+		return fmt.Errorf("hash sources in %s: %w", dir, err)
+	}
+	return nil
+}
+
+func (h contentHash) addSourcesOf(tree fs.FS, dir string) error {
+	return fs.WalkDir(tree, dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() || !sources.IsSource(path) {
 			return err
 		}
@@ -46,18 +53,14 @@ func (h contentHash) addSources(dir string) error {
 		if err != nil {
 			return err
 		}
-		data, err := sources.ReadFile(path)
+		data, err := fs.ReadFile(tree, path)
 		if err != nil {
 			return err
 		}
-		sum := sha256.Sum256(data)
+		sum := sha256.Sum256(sources.Normalize(data))
 		h.add("file", filepath.Base(dir), relative, hex.EncodeToString(sum[:]))
 		return nil
 	})
-	if err != nil {
-		return fmt.Errorf("hash sources in %s: %w", dir, err)
-	}
-	return nil
 }
 
 // sum returns the hash in hexadecimal.

@@ -110,7 +110,8 @@ func (b *nodeBuild) prepare(ctx context.Context) error {
 	if err := debian.CheckEnvironment(); err != nil {
 		return err
 	}
-	if err := b.parts.ensure(ctx, b.sets()...); err != nil {
+	// The agent is not in the image. The controllers send it, and else their own program, which is ten times as large.
+	if err := b.parts.ensure(ctx, append(b.sets(), hostAgentSet(b.source))...); err != nil {
 		return err
 	}
 	var err error

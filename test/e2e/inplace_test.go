@@ -37,6 +37,8 @@ clusterConfiguration:
   etcd: {local: {extraArgs: [{name: snapshot-count, value: "9000"}]}}
 `
 	badKubeletFlag = `joinConfiguration: {nodeRegistration: {kubeletExtraArgs: [{name: max-pods, value: hunter2}]}}`
+	// The kubelet reads this flag only after it has taken its lock, so a trial passes.
+	lateKubeletFailure = `joinConfiguration: {nodeRegistration: {kubeletExtraArgs: [{name: eviction-hard, value: "misspelled<1%"}]}}`
 )
 
 func (w *workloadCluster) chooseInPlace() {
@@ -180,7 +182,7 @@ func (r *recoveryTest) testInPlace(t *testing.T) {
 	expectSame, pods := r.w.markMachines(t), r.workerState()
 	r.w.chooseInPlace()
 	r.w.configureWorkers(t, "mistake", badKubeletFlag)
-	r.w.awaitStep(t, inplace.RolledBack, "kubelet", "--max-pods")
+	r.w.awaitStep(t, inplace.RolledBack, "the kubelet refuses", "--max-pods")
 	r.w.mustExec(t, r.w.nodes(t)[1].Name, "systemctl is-active kubelet && ! grep hunter2 /var/lib/kubelet/kubeadm-flags.env")
 	r.w.configureWorkers(t, "corrected", nodeSettings)
 	r.w.configureControlPlane(t, controlPlaneSettings)

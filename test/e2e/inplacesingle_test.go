@@ -23,7 +23,7 @@ ctr -n k8s.io images tag registry.k8s.io/kube-$name:%[1]s registry.k8s.io/kube-$
 LC_ALL=C sed -i --follow-symlinks 's/%[3]s/%[2]s/g' /usr/bin/kubelet
 LC_ALL=C sed -i '$a older' /usr/local/bin/containerd`
 
-// TestInPlaceSingle follows a single control plane through a patch version, a renewal, a rollback, and a failure after the point of no return.
+// TestInPlaceSingle follows a single control plane through a patch version, a renewal, refusals, a rollback, and a failure after the point of no return.
 func TestInPlaceSingle(t *testing.T) {
 	skipUnlessLongEnabled(t)
 	m := startManagementCluster(t)
@@ -33,9 +33,8 @@ func TestInPlaceSingle(t *testing.T) {
 	m.applyWithBootstrap(strings.ReplaceAll(manifests, "version: "+talkFrom, "version: "+earlier), commands)
 	w := m.waitForCluster(keyOf("demo"), 1, 1)
 	w.expectVersions(t, false, earlier)
-	w.startPods(t, 1)
 	w.chooseInPlace()
-	r, expectSame, node := &recoveryTest{managementCluster: m, w: w, controlPlanes: 1, workers: 1}, w.markMachines(t), w.nodes(t)[0].Name
+	r, expectSame, node := w.addSnapshots(m.folderStore(), 1), w.markMachines(t), w.nodes(t)[0].Name
 	r.write("before")
 	r.stage("a patch version restarts no Pod", func(t *testing.T) {
 		r.expectReturn("before", func() {
@@ -47,9 +46,12 @@ func TestInPlaceSingle(t *testing.T) {
 	r.stage("expiring certificates are renewed", func(t *testing.T) {
 		r.expectReturn("before", func() { w.renewInPlace(t, node) })
 	})
+	r.stage("files that override a change are named", r.testOverrides)
+	r.stage("a removed feature gate is refused", r.testRemovedGate)
 	r.stage("the new kubelet does not start", func(t *testing.T) {
-		w.upgradeControlPlane(t, badKubeletFlag)
-		w.awaitStep(t, inplace.RolledBack, "kubelet", "--max-pods")
+		w.configureControlPlane(t, lateKubeletFailure+"\nclusterConfiguration: {apiServer: {extraArgs: null}}")
+		w.awaitStep(t, inplace.Updating)
+		w.awaitStep(t, inplace.RolledBack, "the kubelet keeps exiting", "misspelled")
 		w.mustExec(t, node, hasKubelet(talkFrom))
 		m.waitForCluster(w.key, 1, 1)
 		eventually(t, reportTimeout, "the list of clusters shows the stop", func() string {
@@ -59,13 +61,7 @@ func TestInPlaceSingle(t *testing.T) {
 			return ""
 		})
 	})
-	r.stage("the new API server does not start", func(t *testing.T) {
-		w.configureControlPlane(t, nodeSettings+"clusterConfiguration: {apiServer: {extraArgs: [{name: misspelled, value: hunter2}]}}")
-		w.awaitStep(t, inplace.Failed, "kube-apiserver", "--misspelled", "the new etcd has started")
-		w.configureControlPlane(t, "{files: null, clusterConfiguration: {apiServer: {extraArgs: null}}}")
-		w.awaitUpdated(t, "test ! -e /etc/demo/name; grep Debian /etc/issue")
-		w.expectVersions(t, true, talkTo)
-	})
+	r.stage("the printed commands bring the API back", r.testAfterNoReturn)
 	r.stage("back to the copy of etcd", func(t *testing.T) {
 		r.write("after")
 		r.expectReturn("before", func() {

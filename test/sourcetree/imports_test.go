@@ -37,7 +37,7 @@ var imports = map[string][]string{
 	},
 	"cmd": {
 		"api/...", "model/...", "deploy/...", "engine/...", "controllers/...", "providers/...", "simulate", "management/...", "cli", "etcddata/...",
-		"nodeagent/commands", "nodeimage",
+		"nodeagent/commands", "nodeagent/protocol", "nodeimage",
 	},
 	"hack": {"deploy/...", "nodeimage/...", "cli", "system/files"},
 	"test": {"..."},

@@ -20,6 +20,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/system/etcdfiles"
 )
@@ -32,33 +33,33 @@ func (o Operator) install(ctx context.Context, install restore.Install) error {
 	if err != nil {
 		return err
 	}
-	facts, err := readFacts(ctx, node)
+	facts, err := o.readFacts(ctx, node)
 	if err != nil {
 		return err
 	}
-	id, mode := fmt.Sprint(install.ID), "fenced"
+	id, mode := install.ID, protocol.Fenced
 	if install.New {
-		mode = "new"
+		mode = protocol.New
 	} else if install.Undo == install.Machine.Name {
-		mode = "undo"
+		mode = protocol.Undo
 	}
-	if facts["installed"] != id {
-		peer, _, _ := strings.Cut(facts["peer"], ",")
+	if facts.InstalledBy != id {
+		peer, _, _ := strings.Cut(facts.PeerURLs, ",")
 		member := etcdfiles.Member{
-			Name: cmp.Or(facts["name"], node.Name), PeerURL: cmp.Or(peer, "https://"+net.JoinHostPort(node.Address, "2380")),
-			Token: "slipway-" + install.Machine.Name + "-" + id,
+			Name: cmp.Or(facts.Name, node.Name), PeerURL: cmp.Or(peer, "https://"+net.JoinHostPort(node.Address, "2380")),
+			Token: "slipway-" + install.Machine.Name + "-" + fmt.Sprint(id),
 		}
 		err := inTemporaryFolder(install.Cluster, func(folder string) error {
 			if err := o.build(ctx, install, member, folder); err != nil {
 				return err
 			}
-			return upload(ctx, node, filepath.Join(folder, "data", "member"), id, mode)
+			return o.upload(ctx, node, filepath.Join(folder, "data", "member"), id, mode)
 		})
 		if err != nil {
 			return err
 		}
 	}
-	return node.Run(ctx, prologue+installScript, nil, io.Discard, id, mode)
+	return o.Agent.Run(ctx, node, command("install", id, mode, fmt.Sprint(install.Revert)))
 }
 
 // inTemporaryFolder also removes the folders of killed attempts, which contain the cluster's Secrets.
@@ -123,7 +124,9 @@ func (o Operator) fetchBestSurvivor(ctx context.Context, install restore.Install
 		node, err := o.connect(ctx, machine)
 		if err == nil {
 			err = writeFile(candidate, func(file io.Writer) error {
-				return node.Run(ctx, prologue+downloadScript, nil, &limitedWriter{file, maxDatabaseBytes}, fmt.Sprint(install.ID), source)
+				call := command("download", install.ID, source)
+				call.Output = &access.LimitedWriter{To: file, Room: maxDatabaseBytes}
+				return o.Agent.Run(ctx, node, call)
 			})
 		}
 		if err != nil {
@@ -157,7 +160,7 @@ func writeFile(path string, write func(io.Writer) error) error {
 	return errors.Join(write(file), file.Close())
 }
 
-func upload(ctx context.Context, node access.Node, member, id, mode string) error {
+func (o Operator) upload(ctx context.Context, node access.Node, member string, id int64, mode string) error {
 	return fs.WalkDir(os.DirFS(member), ".", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
@@ -172,6 +175,8 @@ func upload(ctx context.Context, node access.Node, member, id, mode string) erro
 		if err != nil {
 			return err
 		}
-		return node.Run(ctx, prologue+uploadScript, io.NewSectionReader(file, 0, size), io.Discard, id, mode, path, fmt.Sprintf("%x", sum.Sum(nil)))
+		call := command("upload", id, mode, path, fmt.Sprintf("%x", sum.Sum(nil)))
+		call.Input = io.NewSectionReader(file, 0, size)
+		return o.Agent.Run(ctx, node, call)
 	})
 }

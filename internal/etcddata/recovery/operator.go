@@ -10,8 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -21,6 +19,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/access"
 )
 
@@ -37,6 +36,7 @@ type Operator struct {
 	// Objects reads the management cluster without a cache.
 	Objects  client.Reader
 	Machines access.Provider
+	Agent    access.Agent
 }
 
 // Operate performs one operation.
@@ -45,7 +45,7 @@ func (o Operator) Operate(ctx context.Context, operation plan.Operation) error {
 	case restore.Verify:
 		return o.verify(ctx, operation)
 	case restore.Fence:
-		return o.run(ctx, operation.Machine, fenceTimeout, fenceScript, operation.ID)
+		return o.fence(ctx, operation)
 	case restore.Install:
 		return o.install(ctx, operation)
 	case restore.RestartKubelets:
@@ -66,15 +66,23 @@ func (o Operator) connect(ctx context.Context, ref plan.Ref) (access.Node, error
 	return o.Machines.Connect(ctx, machine)
 }
 
-func (o Operator) run(ctx context.Context, machine plan.Ref, limit time.Duration, script string, id int64) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+func command(name string, id int64, args ...string) access.Call {
+	return access.Call{Args: append([]string{"restore", name, fmt.Sprint(id)}, args...)}
+}
+
+func (o Operator) fence(ctx context.Context, fence restore.Fence) error {
+	ctx, cancel := context.WithTimeout(ctx, fenceTimeout)
 	defer cancel()
-	node, err := o.connect(ctx, machine)
+	node, err := o.connect(ctx, fence.Machine)
 	if err != nil {
 		return err
 	}
-	return node.Run(ctx, prologue+script, nil, io.Discard, fmt.Sprint(id))
+	return o.Agent.Run(ctx, node, command("fence", fence.ID))
 }
+
+// restartOnce has the arguments folder and ID. It needs no agent, whose upload to all workers would delay the restore.
+const restartOnce = `[ "$(cat "$1/restarted")" -ge "$2" ] ||
+{ systemctl try-restart kubelet.service && umask 077 && mkdir -p "$1" && echo "$2" >"$1/restarted"; }`
 
 // restartKubelets ignores failures, because one dead worker must not stop a restore. The controller reports the Nodes that stay away.
 func (o Operator) restartKubelets(ctx context.Context, restart restore.RestartKubelets) error {
@@ -82,7 +90,11 @@ func (o Operator) restartKubelets(ctx context.Context, restart restore.RestartKu
 	group.SetLimit(parallelRestarts)
 	for _, machine := range restart.Machines {
 		group.Go(func() error {
-			_ = o.run(ctx, machine, restartTimeout, restartScript, restart.ID)
+			limited, cancel := context.WithTimeout(ctx, restartTimeout)
+			defer cancel()
+			if node, err := o.connect(limited, machine); err == nil {
+				_ = node.Run(limited, restartOnce, nil, io.Discard, protocol.RestoreFolder, fmt.Sprint(restart.ID))
+			}
 			return ctx.Err()
 		})
 	}
@@ -91,8 +103,6 @@ func (o Operator) restartKubelets(ctx context.Context, restart restore.RestartKu
 
 // Inspect looks for etcd on all machines at once.
 func (o Operator) Inspect(ctx context.Context, machines []*clusterv1.Machine) map[string]restore.Member {
-	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
-	defer cancel()
 	members := make([]restore.Member, len(machines))
 	var group sync.WaitGroup
 	for i, machine := range machines {
@@ -107,13 +117,14 @@ func (o Operator) Inspect(ctx context.Context, machines []*clusterv1.Machine) ma
 }
 
 func (o Operator) inspect(ctx context.Context, machine *clusterv1.Machine) restore.Member {
-	var facts map[string]string
-	node, err := o.Machines.Connect(ctx, machine)
+	connecting, cancel := context.WithTimeout(ctx, inspectTimeout)
+	defer cancel()
+	var facts protocol.Etcd
+	node, err := o.Machines.Connect(connecting, machine)
 	if err == nil {
-		facts, err = readFacts(ctx, node)
+		facts, err = o.readFacts(ctx, node)
 	}
-	fencedBy, _ := strconv.ParseInt(facts["fenced"], 10, 64)
-	installedBy, _ := strconv.ParseInt(facts["installed"], 10, 64)
+	fencedBy, installedBy := facts.FencedBy, facts.InstalledBy
 	switch {
 	case errors.Is(err, access.ErrUnsupported):
 		return restore.Member{State: restore.Unsupported}
@@ -121,39 +132,20 @@ func (o Operator) inspect(ctx context.Context, machine *clusterv1.Machine) resto
 		return restore.Member{State: restore.Gone}
 	case err != nil:
 		return restore.Member{State: restore.Silent, Problem: err.Error()}
-	case facts["data"] == "" && facts["running"] == "true":
+	case !facts.HasData && facts.Running:
 		return restore.Member{State: restore.Silent, Problem: "etcd runs there, but its database is not in its data directory on the machine"}
-	case facts["data"] == "":
+	case !facts.HasData:
 		return restore.Member{State: restore.Empty, FencedBy: fencedBy, InstalledBy: installedBy}
-	case facts["running"] == "":
+	case facts.Stopped:
 		return restore.Member{State: restore.Stopped, FencedBy: fencedBy, InstalledBy: installedBy}
 	default:
 		return restore.Member{State: restore.Running, FencedBy: fencedBy, InstalledBy: installedBy}
 	}
 }
 
-func readFacts(ctx context.Context, node access.Node) (map[string]string, error) {
-	var output strings.Builder
-	if err := node.Run(ctx, prologue+inspectScript, nil, &limitedWriter{&output, 1 << 16}, "0"); err != nil {
-		return nil, err
-	}
-	facts := map[string]string{}
-	for line := range strings.Lines(output.String()) {
-		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-		facts[key] = value
-	}
-	return facts, nil
-}
-
-// limitedWriter keeps a machine from filling the memory or the disk of the controllers.
-type limitedWriter struct {
-	to   io.Writer
-	room int64
-}
-
-func (w *limitedWriter) Write(data []byte) (int, error) {
-	if w.room -= int64(len(data)); w.room < 0 {
-		return 0, errors.New("the machine sends too much data")
-	}
-	return w.to.Write(data)
+func (o Operator) readFacts(ctx context.Context, node access.Node) (facts protocol.Etcd, err error) {
+	call := command("inspect", 0)
+	call.Limit = inspectTimeout
+	err = o.Agent.Ask(ctx, node, call, &facts)
+	return facts, err
 }

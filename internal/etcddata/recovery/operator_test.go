@@ -3,7 +3,6 @@
 package recovery
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -25,17 +25,24 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/nodeagent/node"
+	agent "github.com/slipway-project/slipway/internal/nodeagent/restore"
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
-// folders has a folder for each machine, in which the scripts run with a real etcd's files. Its ctr and systemctl do nothing; the tests on
+// folders has a folder for each machine, in which the agent works with a real etcd's files. Its ctr and systemctl do nothing; the tests on
 // containers cover them.
 type folders struct {
 	client.Reader
 	t    *testing.T
 	root string
 }
+
+type noPrograms struct{ node.Linux }
+
+func (noPrograms) Exec(context.Context, []string, ...string) (string, error) { return "", nil }
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -47,8 +54,6 @@ func must(t *testing.T, err error) {
 func newFolders(t *testing.T) (folders, Operator) {
 	programs.Binaries(t)
 	f := folders{t: t, root: t.TempDir()}
-	f.put("ctr", "#!/bin/sh\n")
-	f.put("systemctl", "#!/bin/sh\n")
 	return f, Operator{Objects: f, Machines: f}
 }
 
@@ -65,12 +70,11 @@ func (folders) Get(_ context.Context, key client.ObjectKey, object client.Object
 func (folders) List(context.Context, client.ObjectList, ...client.ListOption) error { return nil }
 
 func (f folders) Connect(_ context.Context, machine *clusterv1.Machine) (access.Node, error) {
-	stream := func(ctx context.Context, argv []string, stdin io.Reader, stdout io.Writer) ([]byte, int, error) {
-		command, stderr := exec.CommandContext(ctx, argv[0], argv[1:]...), &bytes.Buffer{}
-		command.Env = []string{"PATH=" + f.root + ":" + os.Getenv("PATH"), "SLIPWAY_ROOT=" + filepath.Join(f.root, machine.Name)}
-		command.Stdin, command.Stdout, command.Stderr = stdin, stdout, stderr
-		_ = command.Run() // the exit code reports it
-		return stderr.Bytes(), command.ProcessState.ExitCode(), nil
+	stream := func(_ context.Context, argv []string, stdin io.Reader, stdout io.Writer) ([]byte, int, error) {
+		n := &node.Node{Tree: undo.Tree{Root: filepath.Join(f.root, machine.Name)}, System: noPrograms{}}
+		args := argv[slices.Index(argv, "restore")+1:]
+		agent.Run(n, args[0], args[1], args[2:], stdin, stdout)
+		return nil, 0, n.Err
 	}
 	return access.Node{Name: machine.Name, Address: "127.0.0.1", Stream: stream}, nil
 }

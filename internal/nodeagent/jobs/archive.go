@@ -18,6 +18,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/sys/unix"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
@@ -155,7 +156,7 @@ func extract(root *os.Root, name, linked string, header *tar.Header, content io.
 		return err
 	}
 	if header.Typeflag == tar.TypeReg {
-		err = writePaced(file, content, buffer)
+		err = node.WritePaced(file, content, buffer)
 	}
 	if header.Uid != 0 || header.Gid != 0 {
 		err = errors.Join(err, file.Chown(header.Uid, header.Gid))
@@ -167,23 +168,4 @@ func extract(root *os.Root, name, linked string, header *tar.Header, content io.
 		}
 	}
 	return errors.Join(err, file.Close())
-}
-
-const writePart = 4 << 20
-
-// writePaced gives the disk one part at a time, while the next is decompressed. Behind a whole program in the disk's queue, the etcd of
-// a running control plane would wait up to a second for its log, and the API with it.
-func writePaced(file *os.File, content io.Reader, buffer []byte) error {
-	for {
-		// The file's own ReadFrom would use a small buffer.
-		written, err := io.CopyBuffer(struct{ io.Writer }{file}, io.LimitReader(content, writePart), buffer)
-		// The wait reports a failed write only once. Other errors mean that the file system lacks the call.
-		failed := unix.SyncFileRange(int(file.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WAIT_BEFORE|unix.SYNC_FILE_RANGE_WRITE)
-		if errors.Is(failed, unix.EIO) || errors.Is(failed, unix.ENOSPC) {
-			return failed
-		}
-		if err != nil || written < writePart {
-			return err
-		}
-	}
 }

@@ -4,21 +4,17 @@ package jobs
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/endpoint"
+	"github.com/slipway-project/slipway/internal/nodeagent/node"
 )
 
 const (
-	apiServerManifest = "/etc/kubernetes/manifests/kube-apiserver.yaml"
-	// shutdownLimit is the time for the API server's open requests. It would wait much longer for watches, which clients reopen anyway.
-	shutdownLimit = 3 * time.Second
+	apiServerManifest = node.Manifests + "/kube-apiserver.yaml"
 	// kubeletDelay is the time for the kubelet to notice that a manifest is gone. Until then it may start the server again.
 	kubeletDelay = 500 * time.Millisecond
 )
@@ -47,37 +43,37 @@ func (h *Host) Handover() error {
 			return err
 		}
 		if s.Endpoint == nil {
-			return inOrder(h.terminateAPIServer, h.removeAPIServer)
+			return h.stopAPIServer(process.isAPIServer, nil)
 		}
 		return inOrder(
 			// With this file, the agent leaves the address in place when it stops, and does not start again.
 			func() error { return h.tree.Commit(retiredFile, strings.NewReader("")) },
 			func() error { return h.stopUnits(endpointUnit) },
-			func() error { return endpoint.Handover(*s.endpoint(), h.terminateAPIServer) },
-			h.removeAPIServer,
+			func() error { return h.stopAPIServer(process.isAPIServer, s.endpoint()) },
 		)
 	})
 }
 
-func (h *Host) terminateAPIServer() error {
-	for _, pid := range h.processes(process.isAPIServer) {
-		h.system.signal(pid, syscall.SIGTERM)
-	}
-	return nil
-}
+// StopAPIServer is the handover of a container. It has no settings, and its image chooses the cgroups of Pods.
+func (h *Host) StopAPIServer() error { return h.stopAPIServer(process.servesAPI, nil) }
 
-// removeAPIServer removes the manifest only after the shutdown: the kubelet then sends a second SIGTERM, which ends the server at once.
-func (h *Host) removeAPIServer() error {
-	for deadline := time.Now().Add(shutdownLimit); len(h.processes(process.isAPIServer)) > 0 && time.Now().Before(deadline); {
-		time.Sleep(50 * time.Millisecond)
+// stopAPIServer removes the manifest only after the shutdown: the kubelet then sends a second SIGTERM, which ends the server at once.
+func (h *Host) stopAPIServer(match func(process) bool, virtualIP *endpoint.Config) error {
+	n, find := h.asNode(), func() []int { return h.processes(match) }
+	if virtualIP == nil {
+		n.Terminate(find)
+	} else {
+		n.Fail(endpoint.Handover(*virtualIP, func() error { n.Terminate(find); return nil }))
 	}
-	if h.tree.Exists(apiServerManifest) {
-		h.tree.Changing()
-		if err := os.Rename(h.tree.At(apiServerManifest), h.tree.At("/etc/kubernetes/kube-apiserver.yaml.ended")); err != nil {
-			return err
-		}
+	n.AwaitEnd(find, node.APIServerGrace)
+	if n.Has(apiServerManifest) {
+		n.Move(apiServerManifest, node.EndedManifest)
 	}
-	err := h.killAll(process.isAPIServer)
-	time.Sleep(kubeletDelay)
-	return errors.Join(err, h.killAll(process.isAPIServer), h.sync(filepath.Dir(apiServerManifest)))
+	for _, path := range n.Copies(node.APIServer) {
+		n.Move(path, node.EndedManifest+"."+filepath.Base(path))
+	}
+	n.Kill(find)
+	n.Sleep(kubeletDelay)
+	n.Kill(find)
+	return n.Err
 }

@@ -10,13 +10,10 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
-
-// killLimit is the time for killed processes to end.
-const killLimit = 30 * time.Second
 
 // process reads from /proc. The values of a process that has ended are empty.
 type process struct {
@@ -45,9 +42,11 @@ func (p process) shares(namespace string) bool {
 
 // isAPIServer is false for the API server of another cluster that runs in a Pod, which has a network namespace of its own, and for
 // that of a management cluster on this host, which is in no Pod.
-func (p process) isAPIServer() bool {
+func (p process) isAPIServer() bool { return p.servesAPI() && isInPodOfNode(p) }
+
+func (p process) servesAPI() bool {
 	program, _, _ := strings.Cut(p.tree.Text(p.path("cmdline")), "\x00")
-	return filepath.Base(program) == "kube-apiserver" && p.shares("net") && isInPodOfNode(p)
+	return filepath.Base(program) == "kube-apiserver" && p.shares("net")
 }
 
 // isInPodOfNode is replaced by tests that have no cgroups.
@@ -84,22 +83,20 @@ func (h *Host) processes(match func(process) bool) []int {
 
 // killAll kills the processes that match, and waits for their end.
 func (h *Host) killAll(match func(process) bool) error {
-	for deadline := time.Now().Add(killLimit); ; {
-		pids := h.processes(match)
-		if len(pids) == 0 {
-			return nil
-		}
-		if time.Now().After(deadline) {
-			return advice{fmt.Errorf("process %d does not end, and may be waiting for a disk or a file server", pids[0]), "Reboot the host."}
-		}
-		for _, pid := range pids {
-			h.system.signal(pid, syscall.SIGKILL)
-		}
-		if len(h.processes(match)) > 0 {
-			time.Sleep(20 * time.Millisecond)
-		}
-	}
+	n := h.asNode()
+	n.Kill(func() []int { return h.processes(match) })
+	return n.Err
 }
+
+func (h *Host) asNode() *node.Node { return &node.Node{Tree: h.tree, System: signals{to: h.system}} }
+
+// signals is a node.System with the signals of a Host.
+type signals struct {
+	node.Linux
+	to system
+}
+
+func (s signals) Signal(pid int, signal syscall.Signal) { s.to.signal(pid, signal) }
 
 // killContainers does not ask containerd, which may be broken. The shims end last, because they collect their children.
 func (h *Host) killContainers() error {

@@ -18,10 +18,11 @@ import (
 
 	"github.com/slipway-project/slipway/internal/nodeagent/endpoint"
 	"github.com/slipway-project/slipway/internal/nodeagent/netstate"
+	"github.com/slipway-project/slipway/internal/nodeagent/node"
+	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
-// searchPath is the PATH of the units and of the programs that the agent runs. That of sudo may lack folders.
-const searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+const searchPath = node.SearchPath
 
 // commandLimit ends a program that hangs.
 const commandLimit = 10 * time.Minute
@@ -45,13 +46,7 @@ type linux struct{}
 func (linux) run(input io.Reader, program string, args ...string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), commandLimit)
 	defer cancel()
-	path := program
-	for _, folder := range filepath.SplitList(searchPath) {
-		if found, err := exec.LookPath(filepath.Join(folder, program)); err == nil && !filepath.IsAbs(path) {
-			path = found
-		}
-	}
-	command := exec.CommandContext(ctx, path, args...)
+	command := exec.CommandContext(ctx, node.LookPath(undo.Tree{}, searchPath, program), args...)
 	command.Stdin, command.Env, command.WaitDelay = input, append(os.Environ(), "PATH="+searchPath, "LC_ALL=C"), time.Second
 	output, err := command.CombinedOutput()
 	if err != nil {

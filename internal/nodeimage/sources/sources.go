@@ -34,8 +34,11 @@ func IsSource(path string) bool {
 // them in a checkout.
 func ReadFile(path string) ([]byte, error) {
 	data, err := os.ReadFile(path)
-	return bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")), err
+	return Normalize(data), err
 }
+
+// Normalize returns a text with the line endings of the repository.
+func Normalize(data []byte) []byte { return bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")) }
 
 // Files returns the files of an archive by path.
 func Files(archive []byte) map[string][]byte {

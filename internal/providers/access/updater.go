@@ -5,15 +5,14 @@ package access
 import (
 	"context"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
+// The folder and the unit of an update.
 const (
-	// UpdateFolder has the files of the present attempt to update a machine. The release of a Host removes it.
-	UpdateFolder = "/var/lib/slipway/host/update/new"
-	// UpdateScript is the program of UpdateUnit.
-	UpdateScript = UpdateFolder + "/update.sh"
-	UpdateUnit   = "slipway-update.service"
+	UpdateFolder = protocol.UpdateFolder
+	UpdateUnit   = protocol.UpdateUnit
 )
 
 // Updater is the provider's part of an update in place.

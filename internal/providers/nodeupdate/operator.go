@@ -30,6 +30,7 @@ type Operator struct {
 	// Objects reads the management cluster without a cache.
 	Objects  client.Reader
 	Machines access.Provider
+	Agent    access.Agent
 }
 
 // target is a Machine with its node.
@@ -56,13 +57,17 @@ func (o Operator) Operate(ctx context.Context, operation plan.Operation) error {
 	case inplace.Start:
 		err = o.start(ctx, on, operation)
 	case inplace.RollBack:
-		_, err = run(ctx, on.node, nil, "rollback", operation.ID)
+		err = o.Agent.Run(ctx, on.node, command("rollback", operation.ID))
 	case inplace.CleanUp:
-		_, err = run(ctx, on.node, nil, "cleanup", operation.ID)
+		err = o.Agent.Run(ctx, on.node, command("cleanup", operation.ID))
 	default:
 		err = fmt.Errorf("perform %T: this is no operation of an update", operation)
 	}
 	return err
+}
+
+func command(args ...string) access.Call {
+	return access.Call{Args: append([]string{"update"}, args...)}
 }
 
 func (o Operator) connect(ctx context.Context, ref plan.Ref) (target, error) {
@@ -88,8 +93,7 @@ func (o Operator) start(ctx context.Context, on target, start inplace.Start) err
 			return err
 		}
 	}
-	_, err := run(ctx, on.node, nil, "start", start.ID, strconv.FormatBool(start.Irreversible))
-	return err
+	return o.Agent.Run(ctx, on.node, command("start", start.ID, strconv.FormatBool(start.Irreversible)))
 }
 
 func (o Operator) awaitEndpoint(ctx context.Context, on target) (moved bool, err error) {

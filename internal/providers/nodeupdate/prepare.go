@@ -3,14 +3,13 @@
 package nodeupdate
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"maps"
+	"io"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -20,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/versions"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/access"
 )
 
@@ -42,33 +42,23 @@ func (o Operator) prepare(ctx context.Context, on target, prepare inplace.Prepar
 		space = spaceForPrograms
 	}
 	base, _ := json.Marshal([]any{prepare.From, prepare.Old}) // plain structures
-	output, err := run(ctx, on.node, nil, "begin", prepare.ID, space, fmt.Sprintf("%x", sha256.Sum256(base)))
-	facts := parseFacts(output)
-	if err != nil || facts["state"] != "" {
+	var facts protocol.Facts
+	if err := o.Agent.Ask(ctx, on.node, command("begin", prepare.ID, space, fmt.Sprintf("%x", sha256.Sum256(base))), &facts); err != nil || facts.State != "" {
 		return err
 	}
 	work, err := render(on, prepare, in, facts)
 	if err != nil {
 		return err
 	}
-	staging.Written, staging.Removed = slices.Concat(work.written, unitPaths), work.removed
+	staging.Written, staging.Removed = append(slices.Clone(work.Written), protocol.UnitFile, protocol.UnitLink), work.Removed
 	if done, err := on.node.Updater.Stage(ctx, staging); !done {
 		return err
 	}
-	if staging.Programs {
-		if output, err = run(ctx, on.node, nil, "layers", prepare.ID); err != nil {
-			return err
-		}
-		if work.files["images.tar"], err = imageArchive(output); err != nil {
-			return err
-		}
-	}
-	var input strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(work.files)) {
-		fmt.Fprintln(&input, name, base64.StdEncoding.EncodeToString([]byte(work.files[name])))
-	}
-	_, err = run(ctx, on.node, strings.NewReader(input.String()), "finish", prepare.ID, fmt.Sprintf("%x", sha256.Sum256([]byte(input.String()))))
-	return err
+	work.Programs = staging.Programs
+	input, _ := json.Marshal(work) // only strings
+	finish := command("finish", prepare.ID)
+	finish.Input = io.NewSectionReader(bytes.NewReader(input), 0, int64(len(input)))
+	return o.Agent.Run(ctx, on.node, finish)
 }
 
 // readInput reads the objects that the bootstrap data of a new machine would depend on.

@@ -4,35 +4,36 @@ package nodeupdate
 
 import (
 	"context"
-	"encoding/base64"
 	"fmt"
 	"regexp"
 	"strings"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
 // Progress returns the state of an attempt on its node. The error is access.ErrGone if the machine does not exist.
 func (o Operator) Progress(ctx context.Context, machine *clusterv1.Machine, id string) (inplace.Progress, error) {
-	ctx, cancel := context.WithTimeout(ctx, progressTimeout)
+	connecting, cancel := context.WithTimeout(ctx, progressTimeout)
 	defer cancel()
-	node, err := o.Machines.Connect(ctx, machine)
+	node, err := o.Machines.Connect(connecting, machine)
 	if err != nil {
 		return inplace.Progress{}, err
 	}
-	output, err := run(ctx, node, nil, "progress", id)
-	if err != nil {
+	var report protocol.Progress
+	call := command("progress", id)
+	call.Limit = progressTimeout
+	if err := o.Agent.Ask(ctx, node, call, &report); err != nil {
 		return inplace.Progress{}, err
 	}
-	facts := parseFacts(output)
-	progress := inplace.Progress{State: inplace.NodeState(facts["state"]), Problem: describeFailure(decode(facts["forward"]))}
+	progress := inplace.Progress{State: inplace.NodeState(report.State), Problem: describeFailure(report.Forward)}
 	switch progress.State {
 	case inplace.NodeRunning, inplace.NodeRollingBack:
-		progress.Detail = shorten(facts["detail"], 100)
+		progress.Detail = shorten(report.Detail, 100)
 	case inplace.NodeFailed:
-		if cause := describeFailure(decode(facts["backward"])); cause != "" {
+		if cause := describeFailure(report.Backward); cause != "" {
 			progress.Problem = strings.TrimPrefix(progress.Problem+"; no rollback: "+cause, "; ")
 		}
 	case inplace.NodeUnprepared, inplace.NodePrepared, inplace.NodeSucceeded, inplace.NodeRolledBack:
@@ -42,22 +43,21 @@ func (o Operator) Progress(ctx context.Context, machine *clusterv1.Machine, id s
 	return progress, nil
 }
 
-func decode(text string) string {
-	data, _ := base64.StdEncoding.DecodeString(text) // a part serves too
-	return string(data)
-}
-
 var (
 	// errorLine matches the errors of klog, zap, logrus, command lines and Go, without time and process.
 	errorLine = regexp.MustCompile(`^[EF]\d{4} [^\]]*\] (.*)|^\{.*?("msg":.*"err(?:or)?":".*?")[,}]|level=(?:error|fatal) (.*)|` +
 		`^((?:[Ee]rror|panic|fatal error|containerd|flag provided but not defined|invalid (?:boolean )?value)[: ].*)`)
-	// refusedValue matches the refusal of a flag's value, which may be a secret.
-	refusedValue = regexp.MustCompile(`invalid (?:argument|(?:boolean )?value) .* for (?:flag |\\?"(?:-\w, )?)?(--?[\w-]+).*`)
+	// refusedValue matches the refusal of a flag's value, which may be a secret, and the name of a feature gate in it.
+	refusedValue = regexp.MustCompile(`invalid (?:argument|(?:boolean )?value) .* for (?:flag |\\?"(?:-\w, )?)?(--?[\w-]+)` +
+		`(?:.*(: (?:unrecognized feature gate: \w+|cannot set feature gate [\w ,]+)))?.*`)
+	// dumpedConfiguration follows the kubelet's refusal of its configuration.
+	dumpedConfiguration = regexp.MustCompile(`, path: &TypeMeta.*`)
 )
 
 // describeFailure reads a problem, followed by the lines of a log. It adds the last error in those, or else the last line.
 func describeFailure(report string) string {
 	problem, log, _ := strings.Cut(strings.TrimSpace(report), "\n")
+	log = strings.ReplaceAll(log, "\n\t", " ") // klog continues a long error like this
 	cause := log[strings.LastIndex(log, "\n")+1:]
 	for line := range strings.Lines(log) {
 		if found := errorLine.FindStringSubmatch(line); found != nil {
@@ -65,7 +65,7 @@ func describeFailure(report string) string {
 		}
 	}
 	if cause != "" {
-		problem += ": " + refusedValue.ReplaceAllString(cause, "invalid value for $1")
+		problem += ": " + refusedValue.ReplaceAllString(dumpedConfiguration.ReplaceAllString(cause, `"`), "invalid value for $1$2")
 	}
 	return shorten(problem, 400)
 }

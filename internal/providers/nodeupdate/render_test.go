@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
@@ -48,18 +49,18 @@ joinConfiguration: {nodeRegistration: {taints: [{key: a, effect: NoExecute}], ku
 	}
 	on := target{&clusterv1.Machine{}, access.Node{Address: "192.0.2.2", Updater: plainUpdater{}}}
 	encode := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
-	got, err := render(on, prepare, in, map[string]string{"shared": encode(`{"data":{"kubelet":"shared"}}`), "local": encode("local")})
-	if err != nil || !slices.Equal(got.written, []string{"/secret", "/changed"}) || !slices.Equal(got.removed, []string{"/one"}) {
-		t.Fatalf("writes %q and removes %q: %v", got.written, got.removed, err)
+	got, err := render(on, prepare, in, protocol.Facts{Kubelet: "shared"})
+	if err != nil || !slices.Equal(got.Written, []string{"/secret", "/changed"}) || !slices.Equal(got.Removed, []string{"/one"}) {
+		t.Fatalf("writes %q and removes %q: %v", got.Written, got.Removed, err)
 	}
-	text := got.files["kubeadm.yaml"] + got.files["files.sh"]
+	text := got.Kubeadm + got.Files
 	for _, want := range []string{"max-pods", "a:NoExecute,node.cluster.x-k8s.io/uninitialized", "192.0.2.2", "---\nshared", encode("one"), encode("secret")} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in:\n%s", want, text)
 		}
 	}
 	in.Secrets = nil
-	if _, err := render(on, prepare, in, nil); err == nil || !strings.Contains(err.Error(), "Secret s has no key") {
+	if _, err := render(on, prepare, in, protocol.Facts{}); err == nil || !strings.Contains(err.Error(), "Secret s has no key") {
 		t.Errorf("a missing Secret gives %v", err)
 	}
 }

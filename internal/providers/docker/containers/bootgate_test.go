@@ -67,9 +67,8 @@ func expectCommandsWait(t *testing.T, engine *fakeEngine, c *Client, key Key) {
 	t.Helper()
 	_, _ = c.Diagnose(t.Context(), key) // fails without logs
 	for name, call := range map[string]func(context.Context) error{
-		"WaitForBoot":   func(ctx context.Context) error { return c.WaitForBoot(ctx, key) },
-		"StopAPIServer": func(ctx context.Context) error { return c.StopAPIServer(ctx, key) },
-		"CopyImages":    func(ctx context.Context) error { return c.CopyImages(ctx, key, key, []string{"a"}) },
+		"WaitForBoot": func(ctx context.Context) error { return c.WaitForBoot(ctx, key) },
+		"CopyImages":  func(ctx context.Context) error { return c.CopyImages(ctx, key, key, []string{"a"}) },
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		if err := call(ctx); err == nil {

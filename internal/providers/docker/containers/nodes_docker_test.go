@@ -3,13 +3,17 @@
 package containers
 
 import (
+	"context"
 	"errors"
 	"os"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/providers/access"
 
 	"github.com/moby/moby/client"
 
@@ -128,7 +132,14 @@ kubernetesVersion: %s
 func TestStopAPIServerInDocker(t *testing.T) {
 	c := newTestClient(t)
 	node := newTestNode(t, c, "cp", RoleControlPlane)
-	if err := c.StopAPIServer(t.Context(), node.Key); err != nil {
+	agent := access.Agent{Version: "test", Find: func(ctx context.Context, _ string) (string, error) {
+		path := t.TempDir() + "/agent"
+		return path, exec.CommandContext(ctx, "env", "CGO_ENABLED=0", "go", "build", "-o", path, "../../../nodeagent").Run()
+	}}
+	stop := func() error {
+		return agent.Run(t.Context(), access.Node{Stream: c.Node(node.Key).Stream}, access.Call{Args: []string{"stop-apiserver"}})
+	}
+	if err := stop(); err != nil {
 		t.Errorf("without an API server: %v", err)
 	}
 	version := runInNode(t, c, node, "kubeadm version -o short")
@@ -145,7 +156,7 @@ func TestStopAPIServerInDocker(t *testing.T) {
 	const serves = "for _ in {1..60}; do kubectl --kubeconfig=/etc/kubernetes/admin.conf get --raw=/readyz && exit; sleep 1; done; exit 1"
 	runInNode(t, c, node, serves)
 	began := time.Now()
-	if err := c.StopAPIServer(t.Context(), node.Key); err != nil {
+	if err := stop(); err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("%s: %d inotify instances; the API server ended within %s", version, used, time.Since(began).Round(100*time.Millisecond))
@@ -158,7 +169,7 @@ func TestStopAPIServerInDocker(t *testing.T) {
 		runInNode(t, c, node, "pgrep -f '^etcd ' && pgrep -x kubelet")
 		time.Sleep(5 * time.Second)
 	}
-	if err := c.StopAPIServer(t.Context(), node.Key); err != nil {
+	if err := stop(); err != nil {
 		t.Errorf("second stop: %v", err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -50,6 +51,14 @@ func (a Access) Connect(ctx context.Context, machine *clusterv1.Machine) (access
 	node := docker.Node(container.Key)
 	snapshot.Machine = machine
 	return access.Node{Name: node.Name(), Address: container.Address.String(), Stream: node.Stream, Updater: updater{snapshot, docker, container}}, nil
+}
+
+// StopAPIServer returns the handover of a container. The API server finishes open requests and asks its clients to reconnect, which takes
+// up to four seconds, and does not start again.
+func StopAPIServer(agent access.Agent) func(context.Context, containers.Node) error {
+	return func(ctx context.Context, node containers.Node) error {
+		return agent.Run(ctx, access.Node{Name: node.Name(), Stream: node.Stream}, access.Call{Args: []string{"stop-apiserver"}, Limit: time.Minute})
+	}
 }
 
 func (a Access) read(ctx context.Context, machine *clusterv1.Machine) (Snapshot, error) {

@@ -19,11 +19,15 @@ import (
 type Operator struct {
 	engine  *containers.Connector
 	secrets client.Reader
+	stop    Stopper
 }
 
+// Stopper performs StopAPIServer.
+type Stopper func(context.Context, containers.Node) error
+
 // NewOperator returns an Operator. secrets reads Secrets of the management cluster without a cache.
-func NewOperator(engine *containers.Connector, secrets client.Reader) *Operator {
-	return &Operator{engine: engine, secrets: secrets}
+func NewOperator(engine *containers.Connector, secrets client.Reader, stop Stopper) *Operator {
+	return &Operator{engine: engine, secrets: secrets, stop: stop}
 }
 
 // Operate performs one operation. Errors that the user can fix have a FailureReason for conditions.
@@ -80,7 +84,7 @@ func (o *Operator) prepare(ctx context.Context, operation plan.Operation) (func(
 			return docker.CopyImages(ctx, operation.From, operation.To, operation.Images)
 		}, nil
 	case StopAPIServer:
-		return func(docker *containers.Client) error { return docker.StopAPIServer(ctx, operation.Machine) }, nil
+		return func(docker *containers.Client) error { return o.stop(ctx, docker.Node(operation.Machine)) }, nil
 	case StartMachine:
 		return func(docker *containers.Client) error { return docker.StartMachine(ctx, operation.Machine) }, nil
 	case DeleteMachine:

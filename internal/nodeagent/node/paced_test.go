@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package jobs
+package node
 
 import (
 	"bytes"
@@ -26,7 +26,7 @@ func TestWritePaced(t *testing.T) {
 			if end != nil {
 				content = io.MultiReader(content, iotest.ErrReader(end))
 			}
-			err = errors.Join(writePaced(file, content, make([]byte, 1<<20)), file.Close())
+			err = errors.Join(WritePaced(file, content, make([]byte, 1<<20)), file.Close())
 			if got, _ := os.ReadFile(file.Name()); !errors.Is(err, end) || !bytes.Equal(got, all[:size]) {
 				t.Errorf("%d bytes that end with %v: the file has %d, and the error is %v", size, end, len(got), err)
 			}

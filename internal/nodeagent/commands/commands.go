@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package commands is the command line of the agent, for the program slipway-host and for slipway under that name.
+package commands
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/slipway-project/slipway/internal/nodeagent/jobs"
+	"github.com/slipway-project/slipway/internal/nodeagent/node"
+	"github.com/slipway-project/slipway/internal/nodeagent/restore"
+	"github.com/slipway-project/slipway/internal/nodeagent/update"
+)
+
+const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | stage | endpoint |\n" +
+	"  stop-apiserver | update COMMAND ID ... | update-unit | restore COMMAND ID ..."
+
+// Main runs the command of the process, and ends it.
+func Main() {
+	log.SetFlags(0) // the journal adds the time
+	syscall.Umask(0o022)
+	if err := run(os.Args[1:]); err != nil {
+		fmt.Fprintln(os.Stderr, "slipway-host:", err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+func run(args []string) error {
+	host, n := jobs.Local(), &node.Node{System: node.Linux{}}
+	if len(args) >= 3 && (args[0] == "update" || args[0] == "restore") {
+		group := update.Run
+		if args[0] == "restore" {
+			group = restore.Run
+		}
+		group(n, args[1], args[2], args[3:], os.Stdin, os.Stdout)
+		return n.Err
+	}
+	if len(args) == 3 && args[0] == "import" {
+		return host.Import(args[1], args[2])
+	}
+	if len(args) != 1 {
+		return errors.New(usage)
+	}
+	switch args[0] {
+	case "install":
+		return host.Install()
+	case "handover":
+		return host.Handover()
+	case "stop-apiserver":
+		return host.StopAPIServer()
+	case "update-unit":
+		update.RunUnit(n)
+		return n.Err
+	case "stop":
+		return host.Stop()
+	case "clean":
+		return host.Clean()
+	case "record":
+		return host.Record(os.Stdin, os.Stdout)
+	case "stage":
+		return host.Stage(os.Stdin)
+	case "endpoint":
+		ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+		defer cancel()
+		return host.Endpoint(ctx)
+	}
+	return errors.New(usage)
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package update
+
+import (
+	"archive/tar"
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const (
+	stagedImages = attempt + "/images"
+	imageArchive = attempt + "/images.tar"
+	pinnedLabel  = "io.cri-containerd.pinned"
+)
+
+type image struct{ name, mediaType, digest string }
+
+var imageLine = regexp.MustCompile(`(?m)^([^\s@]+/[^\s@]+) +(\S+) +(sha256:[0-9a-f]+)`)
+
+// parseImages reads the images with tags in the list of ctr.
+func parseImages(list string) (images []image) {
+	for _, found := range imageLine.FindAllStringSubmatch(list, -1) {
+		images = append(images, image{found[1], found[2], found[3]})
+	}
+	return images
+}
+
+// digestOf allows a name without its registry.
+func digestOf(list, name string) string {
+	for _, one := range parseImages(list) {
+		if one.name == name || one.name == "docker.io/"+name {
+			return one.digest
+		}
+	}
+	return ""
+}
+
+// writeArchive writes the staged images in the OCI layout. It needs no layers: containerd does not read one whose snapshot exists.
+func (u *update) writeArchive() {
+	var content bytes.Buffer
+	archive := tar.NewWriter(&content)
+	add := func(name, text string) {
+		u.Fail(archive.WriteHeader(&tar.Header{Name: name, Size: int64(len(text)), Mode: 0o444}))
+		_, err := io.WriteString(archive, text)
+		u.Fail(err)
+	}
+	for _, blob := range u.Entries(stagedBlobs + "/sha256") {
+		if u.Size(blob) <= 1<<16 {
+			add("blobs/sha256/"+filepath.Base(blob), u.Tree.Text(blob))
+		}
+	}
+	var manifests []any
+	for _, one := range parseImages(u.Get(stagedImages)) {
+		size := u.Size(stagedBlob(one.digest))
+		if size == 0 {
+			u.Failf("the manifest of the image %.200q is missing; run slipway image build again", one.name)
+		}
+		manifests = append(manifests, map[string]any{
+			"mediaType": one.mediaType, "digest": one.digest, "size": size, "annotations": map[string]string{"io.containerd.image.name": one.name},
+		})
+	}
+	index, _ := json.Marshal(map[string]any{"schemaVersion": 2, "manifests": manifests}) // plain values
+	add("index.json", string(index))
+	add("oci-layout", `{"imageLayoutVersion":"1.0.0"}`)
+	u.Fail(archive.Close())
+	u.Do(func() error { return u.Tree.Commit(imageArchive, &content) })
+}
+
+// importImages keeps an image whose name gets another content under a second name, for a rollback.
+func (u *update) importImages() {
+	for _, one := range parseImages(u.Ctr("images", "list")) {
+		if next := digestOf(u.Get(stagedImages), one.name); next != "" && next != one.digest && !u.Listed(savedImages, one.name) {
+			u.Ctr("images", "tag", "--local", "--force", one.name, secondName(one.name))
+			u.Add(savedImages, one.name)
+		}
+	}
+	u.Ctr("images", "import", "--local", "--label="+pinnedLabel+"=pinned", "--label=io.cri-containerd.image=managed", imageArchive)
+}
+
+// secondName hashes a line, as earlier versions did.
+func secondName(name string) string {
+	return fmt.Sprintf("slipway.dev/before-update:%.8x", sha256.Sum256([]byte(name+"\n")))
+}
+
+func (u *update) restoreImages() {
+	for _, name := range u.Lines(savedImages) {
+		u.Ctr("images", "tag", "--local", "--force", secondName(name), name)
+	}
+}
+
+func (u *update) ensureImage(name string) {
+	if !strings.Contains(u.Ctr("images", "list", "--quiet"), name) {
+		u.runKubeadm("config images pull")
+	}
+}
+
+var kubernetesImage = regexp.MustCompile(`\S+/kube-(?:apiserver|controller-manager|scheduler|proxy):(v\S+)`)
+
+// unpinBefore allows the kubelet to collect the images of Kubernetes that are older than a version.
+func (u *update) unpinBefore(version string) {
+	numbers := func(version string) []int {
+		parts := make([]int, 3)
+		_, _ = fmt.Sscanf(version, "v%d.%d.%d", &parts[0], &parts[1], &parts[2])
+		return parts
+	}
+	for _, found := range kubernetesImage.FindAllStringSubmatch(u.Aside().Ctr("images", "list", "--quiet"), -1) {
+		if slices.Compare(numbers(found[1]), numbers(version)) < 0 {
+			u.Aside().Ctr("images", "label", found[0], pinnedLabel+"=")
+		}
+	}
+}

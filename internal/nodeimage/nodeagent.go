@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nodeimage
+
+import (
+	"context"
+	"debug/elf"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"sync"
+
+	"golang.org/x/tools/txtar"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/nodeimage/sources"
+)
+
+// ownProgram stays this program if an update has replaced its file.
+const ownProgram = "/proc/self/exe"
+
+// AgentVersion returns the hash of the agent's sources in this program. It writes nothing, because a Pod has no cache to write.
+var AgentVersion = sync.OnceValue(func() string {
+	hash := newContentHash("part/1")
+	tree, _ := txtar.FS(txtar.Parse(sources.Archive)) // a test reads the same archive
+	_ = hash.addSourcesOf(tree, "nodeagent")
+	return hash.sum()
+})
+
+// FindAgent returns a program that is the agent of AgentVersion on nodes of an architecture. It prefers a small one that is at hand to
+// this program, and compiles only if this program might not run there.
+func FindAgent(ctx context.Context, architecture string) (string, error) {
+	if path := builtAgent(architecture); path != "" {
+		return path, nil
+	}
+	native := runtime.GOOS == "linux" && architecture == runtime.GOARCH
+	if native && isStatic(ownProgram) {
+		return ownProgram, nil
+	}
+	path, err := compileAgent(ctx, architecture)
+	switch {
+	case err == nil:
+		return path, nil
+	case native:
+		return ownProgram, nil
+	}
+	return "", fmt.Errorf("the controllers have no agent of this version for %[1]s machines; run slipway image build --hosts --architecture %[1]s, "+
+		"and slipway pivot again if the cluster manages itself (%[2]w)", architecture, err)
+}
+
+// builtAgent looks in the installed package, the compiled programs, and the bundles of all versions of Kubernetes.
+func builtAgent(architecture string) string {
+	var paths []string
+	set, installed := hostAgentSet(""), installedPackage()
+	for _, p := range installed.parts {
+		if p.Inputs == AgentVersion() && architecture == runtime.GOARCH {
+			paths = append(paths, filepath.Join(installed.dir, p.folder(), hostAgentProgram))
+		}
+	}
+	cache, _ := bundles.CacheDir("") // without one, nothing is found
+	dir := (&acquisition{cache: cache, architecture: architecture}).dir(set)
+	if records, _ := readRecords(dir, set.parts); cache != "" && records[set.name].Inputs == AgentVersion() {
+		paths = append(paths, filepath.Join(dir, hostAgentProgram))
+	}
+	all, _ := bundles.List(cache)
+	for _, bundle := range all {
+		var manifest bundleManifest
+		data, _ := os.ReadFile(filepath.Join(filepath.Dir(bundle.Agent.Path), bundles.ManifestFile))
+		if json.Unmarshal(data, &manifest) == nil && bundle.Architecture == architecture && manifest.Inputs.AgentSources == AgentVersion() {
+			paths = append(paths, bundle.Agent.Path)
+		}
+	}
+	for _, path := range paths {
+		if isStatic(path) {
+			return path
+		}
+	}
+	return ""
+}
+
+// isStatic is false for a file that is missing or cut off.
+func isStatic(path string) bool {
+	file, err := elf.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	info, err := os.Stat(path)
+	for _, segment := range file.Progs {
+		if err != nil || segment.Type == elf.PT_INTERP || int64(segment.Off+segment.Filesz) > info.Size() {
+			return false
+		}
+	}
+	return true
+}
+
+func compileAgent(ctx context.Context, architecture string) (string, error) {
+	target, _, err := newAcquisitions(Options{}, architecture)
+	if err != nil {
+		return "", err
+	}
+	source, err := unpackSources(sources.Archive, target.cache)
+	if err != nil {
+		return "", err
+	}
+	unlock, err := lockCache(ctx, Options{}, target.cache)
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+	if err := target.ensure(ctx, hostAgentSet(source)); err != nil {
+		return "", err
+	}
+	if path := builtAgent(architecture); path != "" {
+		return path, nil
+	}
+	return "", fmt.Errorf("%s has another version, and Go cannot compile this one", target.dir(hostAgentSet(source)))
+}

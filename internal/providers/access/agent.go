@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package access
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
+)
+
+// callScript runs the agent of a version, its first argument. Without one it reports the architecture and the size of an unfinished upload.
+// Tests set SLIPWAY_ROOT.
+const callScript = `file=${SLIPWAY_ROOT:-}` + protocol.Program + `.$1; shift
+[ ! -x "$file" ] || exec "$file" "$@"
+echo "no agent: $(uname -m) $(stat -c %s "$file.part" 2>/dev/null || echo 0)" >&2; exit 1`
+
+var noAgent = regexp.MustCompile(`no agent: (\w+) (\d+)$`)
+
+// sendScript has the arguments version, offset, size and SHA-256. It writes in parts, because etcd would wait behind a whole program in the
+// disk's queue. The name of the version comes last, and units use the name without one.
+const sendScript = `link=${SLIPWAY_ROOT:-}` + protocol.Program + `; file=$link.$1
+umask 022; mkdir -p "${link%/*}" && exec 7<"${link%/*}" && flock -w 150 7 || exit
+[ ! -x "$file" ] || exec cat >/dev/null
+timeout 120 dd of="$file.part" bs=1M seek="$2" iflag=fullblock oflag=seek_bytes,dsync conv=notrunc status=none || exit
+[ "$(stat -c %s "$file.part")" -ge "$3" ] || { echo "it was cut off, and is continued" >&2; exit 1; }
+[ "$(sha256sum <"$file.part" | cut -c 1-64)" = "$4" ] || { rm "$file.part"; echo "it was damaged, and is sent again" >&2; exit 1; }
+! command -v restorecon >/dev/null || restorecon -R "${link%/*}"
+chmod 0755 "$file.part" && ln -f "$file.part" "$link" && mv "$file.part" "$file" && sync -d "${link%/*}" || exit
+for other in "$link".*; do [ "$other" = "$file" ] || rm -f "$other"; done`
+
+// sendTimeout limits one attempt to send the agent. The next one continues it.
+const sendTimeout = 2 * time.Minute
+
+// Agent runs slipway-host on nodes. A node that lacks this version gets it first, so the two sides never differ.
+type Agent struct {
+	Version string
+	// Find returns the path of the program for an architecture, by Go's names.
+	Find func(ctx context.Context, architecture string) (string, error)
+}
+
+// Call is a command of the agent.
+type Call struct {
+	Args []string
+	// Input and Output may be nil.
+	Input  *io.SectionReader
+	Output io.Writer
+	// Limit, if set, is the time for the command, without that for sending the agent.
+	Limit time.Duration
+}
+
+// Run runs a command.
+func (a Agent) Run(ctx context.Context, node Node, call Call) error {
+	err := a.run(ctx, node, call)
+	missing := noAgent.FindStringSubmatch(fmt.Sprint(err))
+	if missing == nil {
+		return err
+	}
+	offset, _ := strconv.ParseInt(missing[2], 10, 64)
+	if err := a.send(ctx, node, missing[1], offset); err != nil {
+		return fmt.Errorf("send the agent to %s: %w", protocol.Program, err)
+	}
+	return a.run(ctx, node, call)
+}
+
+// Ask runs a command that answers in JSON.
+func (a Agent) Ask(ctx context.Context, node Node, call Call, answer any) error {
+	var output strings.Builder
+	call.Output = &LimitedWriter{To: &output, Room: 8 << 20}
+	if err := a.Run(ctx, node, call); err != nil {
+		return err
+	}
+	// The files that a login shell reads can print lines before it.
+	text := strings.TrimSpace(output.String())
+	if err := json.Unmarshal([]byte(text[strings.LastIndex(text, "\n")+1:]), answer); err != nil {
+		return fmt.Errorf("read the answer of the agent on %s: %w", node.Name, err)
+	}
+	return nil
+}
+
+func (a Agent) run(ctx context.Context, node Node, call Call) error {
+	if call.Limit > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, call.Limit)
+		defer cancel()
+	}
+	var input io.Reader
+	if call.Input != nil {
+		input = io.NewSectionReader(call.Input.Outer())
+	}
+	if call.Output == nil {
+		call.Output = io.Discard
+	}
+	return node.Run(ctx, callScript, input, call.Output, append([]string{a.shortVersion()}, call.Args...)...)
+}
+
+func (a Agent) shortVersion() string { return fmt.Sprintf("%.12s", a.Version) }
+
+func (a Agent) send(ctx context.Context, node Node, machine string, offset int64) error {
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
+	defer cancel()
+	path, err := a.Find(ctx, strings.NewReplacer("x86_64", "amd64", "aarch64", "arm64").Replace(machine))
+	if err != nil {
+		return err
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	hash := sha256.New()
+	size, err := io.Copy(hash, file)
+	if err != nil {
+		return err
+	}
+	offset = min(offset, size)
+	return node.Run(ctx, sendScript, io.NewSectionReader(file, offset, size-offset), io.Discard,
+		a.shortVersion(), fmt.Sprint(offset), fmt.Sprint(size), fmt.Sprintf("%x", hash.Sum(nil)))
+}
+
+// LimitedWriter keeps a machine from filling the memory or the disk of the controllers.
+type LimitedWriter struct {
+	To   io.Writer
+	Room int64
+}
+
+func (w *LimitedWriter) Write(data []byte) (int, error) {
+	if w.Room -= int64(len(data)); w.Room < 0 {
+		return 0, errors.New("the machine sends too much data")
+	}
+	return w.To.Write(data)
+}
