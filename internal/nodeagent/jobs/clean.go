@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -77,6 +78,7 @@ func (h *Host) restore(r *record) error {
 	changed := r.Files.Names(h.tree, true)
 	return inOrder(
 		h.stop,
+		h.removeEtcdData,
 		func() error { return h.system.restoreNetwork(r.Network, namespaces) },
 		func() error { return h.removeNamespaces(r, namespaces) },
 		func() error { return h.unmountAll(r.Files.NewMounts) },
@@ -92,6 +94,29 @@ func (h *Host) restore(r *record) error {
 			return h.sync(append(changed, "/etc", "/opt", "/usr/local", "/var/lib")...)
 		},
 	)
+}
+
+var etcdDataFlag = regexp.MustCompile(`(?m)^ *- --data-dir=(/.*)$`)
+
+// removeEtcdData also finds the data in a folder of the user's choice, which the record lacks. The next control plane would refuse that folder.
+// The rest of it stays, such as the lost+found of a disk.
+func (h *Host) removeEtcdData() error {
+	found := etcdDataFlag.FindStringSubmatch(h.tree.Text("/etc/kubernetes/manifests/etcd.yaml"))
+	if found == nil || !h.isDone("install") {
+		return nil
+	}
+	mounts, err := h.tree.Mounts()
+	if err != nil {
+		return err
+	}
+	member := filepath.Join(h.tree.Resolve(found[1]), "member")
+	if mounts[member] > 0 { // a volume keeps its data
+		return nil
+	}
+	if err := h.tree.RemoveAll(member, mounts); err != nil {
+		return err
+	}
+	return h.sync(filepath.Dir(member))
 }
 
 // unmountAll unmounts until choose returns nothing. Mounts may be stacked, and one may hide or contain others.

@@ -291,7 +291,7 @@ func TestRedact(t *testing.T) {
 		{"--discovery-token-ca-cert-hash=sha256:abc", "--discovery-token-ca-cert-hash=sha256:abc"},
 		{"secret \"kubeadm-certs\" was not found", "secret \"kubeadm-certs\" was not found"},
 		{"Authorization: Bearer abc.def", "Authorization: Bearer [redacted]"},
-		{"\x1b[31mred\x07", "[31mred"},
+		{"\x1b[31mred\x07", "red"},
 		{"error: no tokens here", "error: no tokens here"},
 		{"[kubelet-start] Starting the kubelet", "[kubelet-start] Starting the kubelet"},
 	}

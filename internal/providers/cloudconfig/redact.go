@@ -38,6 +38,7 @@ var secretPatterns = []struct {
 // Redact replaces likely secrets (tokens, keys, passwords) and removes control characters, so that the text can be
 // used in conditions, events and logs.
 func Redact(text string) string {
+	text = PlainText(text) // first, because a colour code inside a secret would hide it from the patterns
 	for _, secret := range secretPatterns {
 		text = secret.pattern.ReplaceAllString(text, secret.with)
 	}
@@ -48,3 +49,9 @@ func Redact(text string) string {
 		return r
 	}, text)
 }
+
+// terminalCodes matches colours and cursor movements, titles and links, character sets, and colours that a logger has quoted.
+var terminalCodes = regexp.MustCompile(`\x1b(?:\[[0-?]*[ -/]*[@-~]?|\][^\a\x1b\n]*\a?|[ -/]*[0-~]?)|\\(?:x1b|u001b)\[[0-9;]*m`)
+
+// PlainText removes the codes for terminals from the output of a node.
+func PlainText(text string) string { return terminalCodes.ReplaceAllString(text, "") }

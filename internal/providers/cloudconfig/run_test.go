@@ -74,7 +74,10 @@ func (n *localNode) read(name string) string {
 
 // relocate moves the node's paths below root.
 func (n *localNode) relocate(text string) string {
-	for _, dir := range []string{"/var/lib/slipway", "/run/slipway", "/run/cluster-api", "/etc/default", "/etc/systemd", "/usr/local/bin", "/var/lib/cloud", "/var/lib/kubelet", "/data"} {
+	for _, dir := range []string{
+		"/var/lib/slipway", "/run/slipway", "/run/cluster-api", "/etc/default", "/etc/systemd", "/usr/local/bin", "/var/lib/cloud", "/var/lib/kubelet", "/data",
+		"/var/lib/etcd", "/proc/self/mounts",
+	} {
 		text = strings.ReplaceAll(text, dir, n.root+dir)
 	}
 	return text

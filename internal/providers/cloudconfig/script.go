@@ -165,7 +165,9 @@ func stepScript(step Step) string {
 	case CreateUser:
 		return createUserScript(s)
 	case KubeletArgument:
-		return kubeletArgumentScript(s)
+		return kubeletArgumentScript(shell.Literal("--" + s.Name + "=" + s.Value))
+	case KeepNodeName:
+		return keepNodeNameScript()
 	case KubeletRestart:
 		return kubeletRestartScript
 	case Skipped:
@@ -223,7 +225,8 @@ func commandText(s Command) string {
 // commandScript returns the shell code of a command in a shared shell. An incomplete text waits for the next command;
 // the last one always runs, so that the shell reports its syntax error.
 func commandScript(s Command, number int, isLast bool) string {
-	read := fmt.Sprintf("slipway_read %d %s %s\n", number, shell.Literal(s.Title()), shell.Literal(commandText(s)))
+	definitions, text := acceptEmptyDisks(commandText(s))
+	read := definitions + fmt.Sprintf("slipway_read %d %s %s\n", number, shell.Literal(s.Title()), shell.Literal(text))
 	const run = "slipway_command=\"$slipway_text\" slipway_text=\neval \"$slipway_command\"\nslipway_check \"$?\"\n"
 	if isLast {
 		return read + run
@@ -231,9 +234,9 @@ func commandScript(s Command, number int, isLast bool) string {
 	return read + "if slipway_complete; then\n" + run + "fi\n"
 }
 
-// kubeletArgumentScript appends to /etc/default/kubelet. systemd uses the last assignment in that file, so the new
+// kubeletArgumentScript appends a word of the shell to /etc/default/kubelet. systemd uses the last assignment in that file, so the new
 // line repeats the existing arguments, for example from kind's images.
-func kubeletArgumentScript(s KubeletArgument) string {
+func kubeletArgumentScript(word string) string {
 	return fmt.Sprintf(`file=/etc/default/kubelet
 argument=%[1]s
 mkdir -p /etc/default
@@ -243,7 +246,7 @@ case " $was " in *" $argument "*) exit 0 ;; esac
 # A file may lack its last line break.
 if [ -s "$file" ] && [ -n "$(tail -c 1 "$file")" ]; then echo >> "$file"; fi
 printf 'KUBELET_EXTRA_ARGS="%%s"\n' "${was:+$was }$argument" >> "$file"
-`, shell.Literal("--"+s.Name+"="+s.Value))
+`, word)
 }
 
 func oneLine(text string) string {

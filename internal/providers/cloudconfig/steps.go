@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Step is one action in the node: WriteFile, Command, CreateUser, KubeletArgument, KubeletRestart or Skipped.
+// Step is one action in the node: WriteFile, Command, CreateUser, KubeletArgument, KubeletRestart, KeepNodeName or Skipped.
 type Step interface {
 	// Title describes the step in a few words, without secrets.
 	Title() string

@@ -140,7 +140,13 @@ eval "$slipway_command"
 slipway_check "$?"
 fi
 : > /var/lib/slipway/bootstrap/last
-slipway_read 6 'runcmd[1]: kubeadm init --config /run/kubeadm/kubeadm.yaml && echo '\''success'\'' > /run/cluster-api/bootstrap-succe ...' 'kubeadm init --config /run/kubeadm/kubeadm.yaml && echo '\''success'\'' > /run/cluster-api/bootstrap-success.complete'
+slipway_empty_disks() {
+  for slipway_disk in /var/lib/etcd $(sed -n 's,^[^ ]* \([A-Za-z0-9/._-]*\) ext[234] .*,\1,p' /proc/self/mounts); do
+    [ "$(ls -A "$slipway_disk/" 2>/dev/null)" != lost+found ] ||
+      echo "--ignore-preflight-errors=DirAvailable-$slipway_disk,DirAvailable-$slipway_disk/" | tr / -
+  done
+}
+slipway_read 6 'runcmd[1]: kubeadm init --config /run/kubeadm/kubeadm.yaml && echo '\''success'\'' > /run/cluster-api/bootstrap-succe ...' 'kubeadm init $(slipway_empty_disks) --config /run/kubeadm/kubeadm.yaml && echo '\''success'\'' > /run/cluster-api/bootstrap-success.complete'
 slipway_command="$slipway_text" slipway_text=
 eval "$slipway_command"
 slipway_check "$?"

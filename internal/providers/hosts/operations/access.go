@@ -42,7 +42,7 @@ func (c *Client) Connect(ctx context.Context, machine *clusterv1.Machine) (acces
 	}
 	return access.Node{
 		Name: host.Status.System.Hostname, Address: hosts.NodeAddress(host.Status.System).Addr().String(),
-		Updater: updater{client: c, host: host, version: machine.Spec.Version, providerID: object.Spec.ProviderID},
+		Updater: updater{client: c, host: host, version: machine.Spec.Version, providerID: object.Spec.ProviderID, nodeName: machine.Status.NodeRef.Name},
 		Stream: func(ctx context.Context, argv []string, stdin io.Reader, stdout io.Writer) ([]byte, int, error) {
 			held := []string{"/bin/sh", "-c", prologue + installedScript, "sh", object.Spec.Claim.ID}
 			return c.pool.Node(target).Stream(ctx, append(held, argv...), stdin, stdout)

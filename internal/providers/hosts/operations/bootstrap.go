@@ -126,7 +126,7 @@ func adapt(steps []cloudconfig.Step, operation StartBootstrap, existingUsers []s
 			}
 		}
 	}
-	steps = cloudconfig.WithKubeletRestart(steps)
+	steps = append(cloudconfig.WithKubeletRestart(steps), cloudconfig.KeepNodeName{})
 	return cloudconfig.WithProviderID(cloudconfig.WithNodeAddress(steps, operation.Settings.NodeAddress), operation.ProviderID)
 }
 

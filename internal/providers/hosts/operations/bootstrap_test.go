@@ -11,6 +11,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
@@ -119,6 +120,27 @@ func TestBootstrapIsRecordedFirst(t *testing.T) {
 			if got := contentOf(h.control + "/" + file); !strings.Contains(got, part) {
 				t.Errorf("%s lacks %s:\n%s", file, part, got)
 			}
+		}
+	}
+}
+
+func TestNodeKeepsItsName(t *testing.T) {
+	steps := must(cloudconfig.Parse([]byte(render(t, bootstrap.JoinWorker, "v1.37.1", "")), cloudconfig.Metadata{}))
+	if adapted := adapt(steps, StartBootstrap{}, nil); adapted[len(adapted)-1] != (cloudconfig.KeepNodeName{}) {
+		t.Errorf("the bootstrap ends with %q", adapted[len(adapted)-1].Title())
+	}
+	renamed := &hostsv1.Host{Spec: hostsv1.HostSpec{Claim: &hostsv1.HostClaim{}}}
+	renamed.Status.System.Hostname = "a.example.com"
+	if got := describe(updater{host: renamed, nodeName: "a"}.Adapt(steps)); !strings.Contains(got, "{hostname-override a}") {
+		t.Errorf("the update does not name the Node: %s", got)
+	}
+}
+
+func TestControlPlanesAcceptAnEmptyDisk(t *testing.T) {
+	for _, step := range []bootstrap.Step{bootstrap.Init, bootstrap.JoinControlPlane} {
+		steps := must(cloudconfig.Parse([]byte(render(t, step, "v1.37.1", "")), cloudconfig.Metadata{}))
+		if !strings.Contains(cloudconfig.Script(adapt(steps, StartBootstrap{IgnoreSize: true}, nil)), " $(slipway_empty_disks) ") {
+			t.Errorf("%v: kubeadm would refuse lost+found", step)
 		}
 	}
 }

@@ -31,6 +31,7 @@ type updater struct {
 	client              *Client
 	host                *hostsv1.Host
 	version, providerID string
+	nodeName            string
 }
 
 func (u updater) Metadata() cloudconfig.Metadata {
@@ -48,6 +49,8 @@ func (u updater) Adapt(steps []cloudconfig.Step) []cloudconfig.Step {
 		remove := cloudconfig.Command{Shell: `[ ! -e /etc/default/kubelet ] || sed -i -E 's/--node-ip=` + address + `( |("))/\2/' /etc/default/kubelet`}
 		adapted = slices.Insert(adapted, 0, cloudconfig.Step(remove))
 	}
+	// The update may replace the file with the Node's name, and machines of earlier versions lack it.
+	adapted = cloudconfig.WithKubeletArgument(adapted, cloudconfig.KubeletArgument{Name: "hostname-override", Value: u.nodeName})
 	return cloudconfig.WithProviderID(adapted, u.providerID)
 }
 

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package jobs
+
+import (
+	"testing"
+)
+
+func TestCleanEmptiesTheDiskOfEtcd(t *testing.T) {
+	for _, disk := range []string{"/var/lib/etcd", "/mnt/fast"} {
+		h := newTestHost(t)
+		h.write(map[string]string{disk + "/lost+found/1": "", "/proc/self/mountinfo": h.tree.Text("/proc/self/mountinfo") + mountLine(disk)})
+		before := h.state()
+		h.must(h.Install())
+		h.write(map[string]string{"/etc/kubernetes/manifests/etcd.yaml": "    - etcd\n    - --data-dir=" + disk + "\n", disk + "/member/snap/db": "secrets"})
+		h.must(h.Clean())
+		h.expectState(before, "with etcd in "+disk)
+	}
+}
