@@ -144,6 +144,9 @@ func (t *tool) applyClusterOfClass(ctx context.Context, m *managementCluster, sp
 	p := newProgress(t.err, t.now)
 	p.println("Cluster %s/%s of class %s %s: %s, %s, Kubernetes %s.", spec.Namespace, spec.Name, cluster.Spec.Topology.ClassRef.Name, createdText(created),
 		phrase.Plural(int(spec.ControlPlanes), "control-plane machine"), phrase.Plural(int(spec.Workers), "worker"), spec.Version)
+	for _, note := range creation.PodNotes(spec, applied[0]) {
+		p.println("%s", note)
+	}
 	if flags.wait == 0 {
 		p.println("See its progress with: slipway describe cluster %s%s --watch", shell.Quote(spec.Name), operations.NamespaceFlag(spec.Namespace))
 		return nil

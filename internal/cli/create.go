@@ -67,7 +67,7 @@ create the machines; --wait shows their progress.
 The cluster repairs itself: MachineHealthChecks replace a machine whose node is not Ready for ten minutes,
 if the others are healthy, but never the only control-plane machine, which has all data. Your own
 MachineHealthChecks take precedence. Control-plane machines are also replaced 30 days before their
-certificates expire.
+certificates expire. A cluster that is created without workers runs pods on its control plane until it has some.
 
 With --provider memory there are no containers. The process of the controllers serves the API and etcd
 of the cluster, but runs no pods. Such a cluster is ready within seconds. When the process restarts, it
@@ -75,7 +75,8 @@ restores the machines, but not the objects that you created in the cluster.
 
 With --provider hosts the machines are Hosts of slipway host add. The control planes hold --endpoint, a free
 address of their network, unless it is that of your --load-balancer. The endpoint and the number of Hosts are
-checked first. A machine is replaced after twenty minutes, which needs a spare Host.
+checked first. A machine is replaced after twenty minutes; one whose host is off, only when a spare Host is free.
+Certificates are renewed in place.
 
 Missing images or bundles are built first, which takes minutes the first time, also without --wait.
 
@@ -239,6 +240,9 @@ func (t *tool) applyCluster(ctx context.Context, m *managementCluster, spec crea
 	p := newProgress(t.err, t.now)
 	p.println("Cluster %s/%s %s: %s, %s, Kubernetes %s.", spec.Namespace, spec.Name, createdText(created),
 		phrase.Plural(int(spec.ControlPlanes), "control-plane machine"), phrase.Plural(int(spec.Workers), "worker"), spec.Version)
+	for _, note := range creation.PodNotes(spec, applied[0]) {
+		p.println("%s", note)
+	}
 	if flags.replicasGiven {
 		for _, note := range kept {
 			p.println("%s", note)

@@ -68,6 +68,7 @@ func (m *managementCluster) dryRunCreate(ctx context.Context, spec creation.Spec
 			object.SetResourceVersion("")
 			keepReplicas(object, live)
 			keepCertificateRenewal(object, live)
+			creation.KeepPodMetadata(object, live)
 		} else {
 			object.SetResourceVersion(operations.OnlyIfNew)
 		}

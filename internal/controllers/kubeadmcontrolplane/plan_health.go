@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/workerless"
 )
 
 // component is a part of the control plane that runs as a static Pod on each Machine.
@@ -141,7 +142,7 @@ func nodeLabelsAndTaintsCondition(s *state, machine *machineState) metav1.Condit
 	}
 	_, labelled := node.Labels[controlPlaneRole]
 	tainted := slices.ContainsFunc(node.Taints, func(taint corev1.Taint) bool {
-		return taint.Key == controlPlaneRole && taint.Effect == corev1.TaintEffectNoSchedule
+		return taint.Key == controlPlaneRole && taint.Effect == corev1.TaintEffectNoSchedule || taint == workerless.Taint
 	})
 	switch {
 	case !labelled:

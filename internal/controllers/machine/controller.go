@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/workerless"
 )
 
 // Roles of provider kinds for a Machine.
@@ -163,7 +164,7 @@ func watchedClusterFields(object client.Object) string {
 		return ""
 	}
 	return fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, lifecycle.OrphansDependents(cluster),
-		ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false), restore.InProgress(cluster), wasRestored(cluster))
+		ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false), restore.InProgress(cluster), wasRestored(cluster), workerless.WishOf(cluster))
 }
 
 // machinesOfNode returns the Machine of a Node, or all Machines of the cluster if its connection changed.

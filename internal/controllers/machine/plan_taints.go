@@ -11,7 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/workerless"
 )
 
 // taintPatch replaces the Node's taints if they differ from the desired ones. The list has no per-item field
@@ -62,6 +64,10 @@ func desiredTaints(s state, node *corev1.Node) []corev1.Taint {
 		if !slices.Contains(drop, taintName(taint)) {
 			wanted = append(wanted, taint)
 		}
+	}
+	ownRoleTaint := slices.ContainsFunc(s.Machine.Spec.Taints, func(t clusterv1.MachineTaint) bool { return t.Key == workerless.Taint.Key })
+	if machines.IsControlPlane(s.Machine) && !ownRoleTaint {
+		wanted = workerless.WishOf(s.Cluster).Apply(wanted)
 	}
 	for _, taint := range s.Machine.Spec.Taints {
 		if taint.Propagation == clusterv1.MachineTaintPropagationAlways || fresh {

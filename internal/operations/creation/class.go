@@ -50,7 +50,7 @@ func ClusterOfClass(spec *Spec, class *clusterv1.ClusterClass, chosen ClassChoic
 		return nil, err
 	}
 	cluster := ClusterManifest(*spec)
-	cluster.Labels = nil
+	cluster.Labels, cluster.Annotations = nil, nil // they depend on the infrastructure
 	cluster.Spec.InfrastructureRef, cluster.Spec.ControlPlaneRef = clusterv1.ContractVersionedObjectReference{}, clusterv1.ContractVersionedObjectReference{}
 	cluster.Spec.Topology = clusterv1.Topology{
 		ClassRef: clusterv1.ClusterClassRef{Name: class.Name}, Version: spec.Version, Variables: variables,
@@ -161,17 +161,22 @@ func NeedsResourceSet(ctx context.Context, c client.Reader, spec Spec) (bool, er
 	return len(clustertree.SelectResourceSets(sets.Items, ClusterManifest(spec))) == 0, nil
 }
 
-// CompleteFromClass is computeObjects, and records the class's infrastructure in spec. Real machines get the default Pod network.
+// CompleteFromClass is computeObjects, and records the class's infrastructure in spec. Containers and hosts get the default Pod network.
 func CompleteFromClass(ctx context.Context, c client.Reader, spec *Spec, class *clusterv1.ClusterClass, cluster *clusterv1.Cluster) (topology.Objects, error) {
 	objects, err := computeObjects(ctx, c, class, cluster)
 	if err != nil {
 		return objects, err
 	}
-	if _, spec.InMemory, _ = unstructured.NestedMap(objects.Infrastructure.Object, "spec", "backend", "inMemory"); !spec.InMemory {
-		cluster.Labels = map[string]string{NetworkLabel: NetworkDefault}
-	}
-	if objects.Infrastructure.GroupVersionKind() == clustertree.HostClusterKind {
+	switch objects.Infrastructure.GroupVersionKind().GroupKind() {
+	case clustertree.HostClusterKind.GroupKind():
 		spec.Hosts = &hostsv1.HostClusterSpec{} // the class has the settings
+	case clustertree.DockerClusterKind.GroupKind(), clustertree.DevClusterKind.GroupKind():
+		_, spec.InMemory, _ = unstructured.NestedMap(objects.Infrastructure.Object, "spec", "backend", "inMemory")
+	default:
+		spec.OtherProvider = true
+	}
+	if cluster.Labels, cluster.Annotations = spec.podMetadata(); objects.ControlPlaneMachines == nil {
+		cluster.Annotations = nil // a hosted control plane has no Nodes
 	}
 	return objects, nil
 }
@@ -179,7 +184,7 @@ func CompleteFromClass(ctx context.Context, c client.Reader, spec *Spec, class *
 // ManifestsOfClass returns the Cluster, and the ClusterResourceSet with its Pod network if it needs one.
 func ManifestsOfClass(ctx context.Context, c client.Reader, spec Spec, cluster *clusterv1.Cluster) ([]*unstructured.Unstructured, error) {
 	objects := []*unstructured.Unstructured{plan.Intent(clustertree.ClusterKind, cluster)}
-	if spec.InMemory {
+	if !spec.hasDefaultNetwork() {
 		return objects, nil
 	}
 	needed, err := NeedsResourceSet(ctx, c, spec)

@@ -17,7 +17,7 @@ const (
 	nodeNotReadySeconds       = 600
 	// A server can take a quarter of an hour to reboot. Its replacement needs a spare Host, and leaves the server in quarantine.
 	hostNotReadySeconds = 1200
-	// CertificatesExpiryDays is how long before the expiry of its certificates a control-plane machine is replaced.
+	// CertificatesExpiryDays is how long before the expiry of its certificates a control-plane machine gets new ones.
 	CertificatesExpiryDays = 30
 )
 

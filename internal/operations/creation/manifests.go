@@ -51,6 +51,8 @@ type Spec struct {
 	HealthChecks    bool // create MachineHealthChecks
 	// InMemory creates machines in the memory of the controllers' process, not containers.
 	InMemory bool
+	// OtherProvider is true for a class whose infrastructure is not built in.
+	OtherProvider bool
 	// Hosts is the spec of the HostCluster; nil for other providers.
 	Hosts *hostsv1.HostClusterSpec
 }
@@ -147,9 +149,7 @@ func (p Spec) nodeRegistration() bootstrapv1.NodeRegistrationOptions {
 
 func ClusterManifest(p Spec) *clusterv1.Cluster {
 	meta := p.objectMeta(p.Name)
-	if !p.InMemory { // pods do not run there and need no network
-		meta.Labels = map[string]string{NetworkLabel: NetworkDefault}
-	}
+	meta.Labels, meta.Annotations = p.podMetadata()
 	return &clusterv1.Cluster{
 		ObjectMeta: meta,
 		Spec: clusterv1.ClusterSpec{

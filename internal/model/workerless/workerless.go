@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package workerless lets the control plane of a cluster run ordinary Pods while the cluster has no workers.
+package workerless
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+)
+
+// Annotation on a Cluster, with the value "true", asks for it. The machine controller follows it, so no Machine is replaced for a change.
+const Annotation = "slipway.dev/run-pods-without-workers"
+
+const controlPlaneRole = "node-role.kubernetes.io/control-plane"
+
+var (
+	closed = corev1.Taint{Key: controlPlaneRole, Effect: corev1.TaintEffectNoSchedule}
+	// Taint stands in for kubeadm's, so that only a Node that had that one gets it back.
+	Taint = corev1.Taint{Key: controlPlaneRole, Value: "no-workers", Effect: corev1.TaintEffectPreferNoSchedule}
+)
+
+// Wish says whether a control plane should accept Pods.
+type Wish int
+
+// Unchanged applies while workers are wanted and none is ready: Pods need a place until the first has joined, and a failure of all workers must not
+// send their load to etcd's machines.
+const (
+	Unchanged Wish = iota
+	Accept
+	Refuse
+)
+
+// WishOf returns the Wish of a Cluster.
+func WishOf(cluster *clusterv1.Cluster) Wish {
+	switch workers := cluster.Status.Workers; {
+	case cluster.Annotations[Annotation] != "true":
+		return Refuse
+	case workers == nil || workers.DesiredReplicas == nil || cluster.DeletionTimestamp != nil:
+		return Unchanged
+	case *workers.DesiredReplicas == 0:
+		return Accept
+	case ptr.Deref(workers.ReadyReplicas, 0) > 0:
+		return Refuse
+	}
+	return Unchanged
+}
+
+// Apply returns the taints of a control plane's Node.
+func (w Wish) Apply(taints []corev1.Taint) []corev1.Taint {
+	from, to := closed, Taint
+	if w == Refuse {
+		from, to = to, from
+	}
+	if w == Unchanged || !slices.Contains(taints, from) {
+		return taints
+	}
+	// The API refuses two taints with the same key and effect.
+	return append(slices.DeleteFunc(slices.Clone(taints), func(taint corev1.Taint) bool { return taint == from || taint.MatchTaint(&to) }), to)
+}
