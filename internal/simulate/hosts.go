@@ -3,6 +3,8 @@
 package simulate
 
 import (
+	"slices"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -18,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/repair"
 )
 
 // The simulated provider for hosts is finite, unlike other simulated infrastructure: machines get the real Hosts.
@@ -96,12 +99,8 @@ func (s *Simulator) claimHost(cluster *clusterv1.Cluster, machine *clusterv1.Mac
 	if host := s.hostOf(object); host != nil || machine.DeletionTimestamp != nil || !ptr.Deref(cluster.Status.Initialization.InfrastructureProvisioned, false) {
 		return host
 	}
-	var infrastructure hostsv1.HostClusterSpec
-	if found := s.providerObject(cluster.Spec.InfrastructureRef, cluster.Namespace); found != nil && refersTo(cluster.Spec.InfrastructureRef, hostClusterKind) {
-		infrastructure = s.Store.Typed(found.Unstructured).(*hostsv1.HostCluster).Spec
-	}
 	own, all := s.Store.Typed(object.Unstructured).(*hostsv1.HostMachine), s.hostsIn(cluster.Namespace)
-	need := hosts.NeedOf(cluster, infrastructure, own.Spec.HostMachineSettings, machines.IsControlPlane(machine), machine.Spec.FailureDomain)
+	need := s.needOf(cluster, machine, own)
 	id := hosts.NewClaimID(own, s.now)
 	host := need.Choose(all, s.controlPlaneDomains(cluster, all), id)
 	if host == nil {
@@ -115,6 +114,32 @@ func (s *Simulator) claimHost(cluster *clusterv1.Cluster, machine *clusterv1.Mac
 		_ = unstructured.SetNestedStringSlice(content, []string{hostsv1.MachineFinalizer}, "metadata", "finalizers")
 	})
 	return nil
+}
+
+func (s *Simulator) needOf(cluster *clusterv1.Cluster, machine *clusterv1.Machine, own *hostsv1.HostMachine) hosts.Need {
+	var infrastructure hostsv1.HostClusterSpec
+	if found := s.providerObject(cluster.Spec.InfrastructureRef, cluster.Namespace); found != nil && refersTo(cluster.Spec.InfrastructureRef, hostClusterKind) {
+		infrastructure = s.Store.Typed(found.Unstructured).(*hostsv1.HostCluster).Spec
+	}
+	return hosts.NeedOf(cluster, infrastructure, own.Spec.HostMachineSettings, machines.IsControlPlane(machine), machine.Spec.FailureDomain)
+}
+
+// allowRepair answers an owner that wants to replace a failed Machine. Only a free Host changes a refusal of the real provider.
+func (s *Simulator) allowRepair(cluster *clusterv1.Cluster, machine *clusterv1.Machine, object *contract.Object) {
+	if _, waits := repair.Waits(machine); !waits || !repair.Asked(machine) || machines.Deleting(machine) {
+		return
+	}
+	need, all, host := s.needOf(cluster, machine, s.Store.Typed(object.Unstructured).(*hostsv1.HostMachine)), s.hostsIn(cluster.Namespace), s.hostOf(object)
+	isOff := host != nil && conditions.HasStatus(host.Status.Conditions, hostsv1.ReachableCondition, metav1.ConditionFalse)
+	if need.Spare(all, nil) == nil && (isOff || conditions.HasStatus(machine.Status.Conditions, repair.Condition, metav1.ConditionFalse)) {
+		s.block(object, repair.NoSpareReason, need.Explain(all))
+		return
+	}
+	list := slices.DeleteFunc(slices.Clone(machine.Status.Conditions), func(c metav1.Condition) bool { return c.Type == repair.Condition })
+	list = append(list, conditions.Update(nil, machine.Generation, s.now, conditions.True(repair.Condition, repair.Condition, ""))...)
+	s.Store.MustModify(s.Store.Find(kindOf(s.Store, machine).GroupKind(), client.ObjectKeyFromObject(machine)), statusSubresource, func(content map[string]any) {
+		_ = unstructured.SetNestedField(content, toJSONValue(list), "status", "conditions")
+	})
 }
 
 // controlPlaneDomains counts the control planes of a cluster by failure domain.

@@ -129,6 +129,7 @@ func (s *Simulator) reconcileHost(machine *clusterv1.Machine) error {
 	case cluster == nil || isPaused(cluster, object) || !metav1.IsControlledBy(object, machine):
 		return nil
 	case object.Provisioned():
+		s.allowRepair(cluster, machine, object)
 		return s.joinHost(cluster, machine, object)
 	case onHosts:
 		claimed := s.claimHost(cluster, machine, object)

@@ -24,6 +24,7 @@ func TestHostsLife(t *testing.T) {
 	skipUnlessLongEnabled(t)
 	hosts := []*testhosts.Host{{Name: "a1"}, {Name: "a2"}, {Name: "b1", Bare: true}, {Name: "b2"}, {Name: "c1"}, {Name: "c2"}}
 	c := hostCluster{hostPool: newHostPool(t, hosts...)}
+	c.addLostAndFound()
 	for pair := range slices.Chunk(hosts, 2) {
 		c.add([]string{"--failure-domain", pair[0].Name[:1]}, pair...)
 	}
@@ -38,8 +39,10 @@ func TestHostsLife(t *testing.T) {
 	c.step("upgrade", c.testUpgrade)
 	c.step("pods after the upgrade", func(t *testing.T) { c.w.testPods(t, 2) })
 	c.step("stopped kubelet", c.testStoppedKubelet)
+	c.step("host name", func(t *testing.T) { c.expectNameKept(t, c.w) })
 	c.step("API server dies", c.testAPIServerDies)
 	c.step("holder dies", c.testHolderDies)
+	c.step("worker is off", c.testWorkerIsOff)
 	c.step("no spare", c.testNoSpare)
 	c.deleteAndCompare("demo")
 }

@@ -52,6 +52,7 @@ func TestHostsInPlace(t *testing.T) {
 		w.configureWorkers(t, "removed", "files: [{path: /etc/motd, content: other}]\njoinConfiguration: {"+socket+"}}")
 		w.awaitUpdated(t, onlyWorkers+"test ! -e /etc/demo/name; grep Debian /etc/issue; grep -x other /etc/motd")
 	})
+	pool.step("host name", func(t *testing.T) { pool.expectNameKept(t, w) })
 	pool.deleteAndCompare("home")
 }
 

@@ -19,6 +19,7 @@ func TestHostsLostQuorum(t *testing.T) {
 		hosts = append(hosts, &testhosts.Host{Name: fmt.Sprint("h", i), Bare: true})
 	}
 	p := newHostPool(t, hosts...)
+	p.addLostAndFound()
 	p.add(nil, hosts...)
 	r := newRecoveryTest(p.managementCluster, p.s3Store(), 3, p.clusterFlags(3, 1)...)
 	lose := func(t *testing.T, count int, value string, flags ...string) {

@@ -30,6 +30,9 @@ func (s *site) restoreEarlierState(step Step) {
 		s.arriving = nil
 		s.useStore(snapshot)
 		s.unpause()
+		for _, machine := range s.objectsOf(machineKind) {
+			s.setFailed(machine.GetName(), false) // a health check would look again
+		}
 		// Machines return whose hosts were given back since.
 		for _, machine := range s.hostMachines() {
 			if claim := machine.Spec.Claim; claim != nil {

@@ -56,6 +56,7 @@ func newDatacenter(sim *simulation, start initialCluster) *datacenter {
 		}
 		s.site, d.sites = s, append(d.sites, s)
 		s.useStore(nil)
+		s.startWorkloadAPI()
 		s.createCluster(fmt.Sprint("192.0.2.", 100+i))
 		s.addHosts()
 		s.startProcess()
@@ -112,6 +113,9 @@ func (d *datacenter) converge(when string, lasting time.Duration) {
 	const timeout = 15 * time.Minute
 	sim, end, since := d.sim, d.sim.now.Add(timeout), d.sim.now
 	for sim.violation == nil {
+		for _, s := range d.sites {
+			s.noticeSilentNodes()
+		}
 		sim.runUntil(sim.now.Add(10 * time.Second))
 		unmet := d.unmetGoals()
 		if len(unmet) == 0 {
@@ -144,6 +148,12 @@ func (d *datacenter) unmetGoals() (unmet []string) {
 		for _, machine := range all {
 			if !conditions.HasStatus(machine.Status.Conditions, clusterv1.ReadyCondition, metav1.ConditionTrue) || d.nodeOf(machine) == nil {
 				add("%s/%s is not Ready, or has no node", s.name, machine.Name)
+			}
+		}
+		for _, node := range s.nodes() {
+			// The Node of a Machine that a backup lacks stays until its host serves again.
+			if d.server(node.Name).providerID != node.Spec.ProviderID && node.Annotations[clusterv1.MachineAnnotation] == "" {
+				add("%s has the Node of %s", s.name, node.Spec.ProviderID)
 			}
 		}
 		for _, host := range s.hosts() {

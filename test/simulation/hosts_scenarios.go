@@ -35,6 +35,12 @@ var hostScenarios = map[string]scenario{
 	"deletion while the host is off": {drawSeed: 0x38d5ac647b1e02f9, start: onHosts(1, 0, 1), steps: []Step{
 		at(30, "a host is off", 3*time.Minute, 1), at(31, "the user deletes a Machine", 0, 0),
 	}},
+	// The old kubelet registered its Node again, and the next Machine on that host never got one.
+	"a host returns and is the only free one": {drawSeed: 0x4d81f6a30c7e95b2, start: onHosts(0, 4, 1), steps: []Step{
+		at(50, "a host is off", 3*time.Minute, 1), at(51, "the user deletes a Machine", 0, 0), at(51, "the user deletes a Machine", 0, 1),
+		at(51, "the user deletes a Machine", 0, 2), at(51, "the user deletes a Machine", 0, 3),
+		at(250, "the user follows the messages", 0, 0), at(300, "the user follows the messages", 0, 0),
+	}},
 	// For a while, each claim seems to have no machine.
 	"Hosts move before their machines": {drawSeed: 0xe90b7d3354a6c812, start: onHosts(1, 1, 1), steps: []Step{at(30, "the objects move", time.Minute, 1)}},
 	// The Hosts are still Available when the successor chooses one.

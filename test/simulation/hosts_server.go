@@ -202,6 +202,7 @@ func (s *server) startBootstrap(providerID string) {
 			s.bootstrap = cloudconfig.Failed
 		}
 		sim.logf("%s: bootstrap: %s", s.name, s.bootstrap)
+		s.registerNode()
 		for _, site := range s.center.sites {
 			site.scheduleMachines()
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/repair"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
@@ -120,7 +121,7 @@ func (s *site) reconcileMachines() {
 		return
 	}
 	if infrastructure := s.find(hostClusterKind, clusterName); statusOf(infrastructure)["initialization"] != nil {
-		s.setStatus(cluster, "initialization", map[string]any{"infrastructureProvisioned": true})
+		s.setStatus(cluster, "initialization", map[string]any{"infrastructureProvisioned": true, "controlPlaneInitialized": true})
 	}
 	missing := map[bool]int{true: s.controlPlanes, false: s.workers}
 	for _, machine := range apistore.TypedObjects[clusterv1.Machine](s.store, machineKind) {
@@ -171,13 +172,19 @@ func (s *site) reconcileMachine(machine *clusterv1.Machine) {
 		}})
 	case machines.Deleting(machine):
 		if !s.deleteIfExists(hosts.MachineKind, machine.Name) {
+			s.deleteNodeOf(machine.Name)
 			s.removeFinalizer(object, coreFinalizer)
+		}
+	case repair.Asked(machine):
+		if _, waits := repair.Waits(machine); !waits {
+			s.deleteObject(object)
 		}
 	case machine.Spec.Bootstrap.DataSecretName == nil:
 		s.setField(machineKind, machine.Name, machine.Name, "spec", "bootstrap", "dataSecretName")
 	case infrastructure != nil && !machine.Status.NodeRef.IsDefined():
 		if node := s.center.nodeOf(s.store.Typed(infrastructure).(*hostsv1.HostMachine)); node != nil {
 			s.setStatus(object, "nodeRef", map[string]any{"name": node.name})
+			s.annotateNode(node.name, machine.Name)
 		}
 	}
 }

@@ -61,6 +61,7 @@ var siteSteps = map[string]siteStep{
 		s.during(step, func() { s.lacksBundles++ }, func() { s.lacksBundles-- })
 	}},
 	"a host is off":                     {6, 4 * time.Minute, causes(switchedOff)},
+	"a Machine fails with its host":     {4, 4 * time.Minute, (*site).failWithHost},
 	"sudo wants a password":             {2, 3 * time.Minute, causes(sudoWantsPassword)},
 	"a host's disk is full":             {2, 2 * time.Minute, causes(fullDisk)},
 	"a host's clock is wrong":           {1, 2 * time.Minute, causes(wrongClock)},
@@ -166,7 +167,11 @@ func (s *server) suffer(t trouble, step Step) {
 		s.interrupt()
 		s.kubeletStopped = false
 	}
-	s.center.sim.during(step, func() { s.troubles[t]++ }, func() { s.troubles[t]-- })
+	s.center.sim.during(step, func() { s.troubles[t]++ }, func() {
+		if s.troubles[t]--; t == switchedOff {
+			s.registerNode()
+		}
+	})
 }
 
 // reinstall erases the disk. An image of the system may have the same host key.

@@ -29,6 +29,7 @@ func TestHostReadersAreWoken(t *testing.T) {
 		{"clones", []Step{at(0, cloneStep, time.Hour, 5), at(0, cloneStep, time.Hour, 10), at(0, cloneStep, time.Hour, 15)}},
 		{"without bundles", []Step{at(0, "the bundles are missing", time.Hour, 0)}},
 		{"hosts are off", []Step{at(29, "a host is off", time.Hour, 1), at(29, "a host is off", time.Hour, 6), deleted}},
+		{"repair", []Step{at(29, "the bundles are missing", time.Hour, 0), at(35, "a Machine fails with its host", time.Hour, 1)}},
 		{"handover", []Step{at(29, "the bundles are missing", time.Hour, 0), at(30, "the user replaces a control plane by a newer one", 0, 0)}},
 	} {
 		sim := r.newSimulation(1)

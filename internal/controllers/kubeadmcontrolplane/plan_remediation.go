@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/repair"
 )
 
 // remediationRefusal explains why a failed Machine is not replaced, or not yet.
@@ -35,7 +36,7 @@ type remediationCheck func(*state, *machineState) *remediationRefusal
 // was never initialized, because it has no data to lose.
 var remediationChecks = []remediationCheck{
 	checkNoneInProgress, checkRetriesLeft, checkRetryPeriod,
-	checkJoinNotHeld, checkNotOnlyMachine, checkNoneJoining, checkNoneDeleting, checkReachable, checkQuorum, checkOtherHealthy,
+	checkJoinNotHeld, checkNotOnlyMachine, checkNoneJoining, checkNoneDeleting, checkReachable, checkQuorum, checkOtherHealthy, checkReplaceable,
 }
 
 const checksBeforeInitialized = 3
@@ -139,6 +140,14 @@ func checkQuorum(s *state, machine *machineState) *remediationRefusal {
 func checkOtherHealthy(s *state, machine *machineState) *remediationRefusal {
 	if !slices.ContainsFunc(s.all, func(other *machineState) bool { return other != machine && other.healthy }) {
 		return deferRemediation("no other Machine of the control plane is healthy")
+	}
+	return nil
+}
+
+// checkReplaceable is last, because its refusal reserves a spare Host. A surplus Machine needs no successor.
+func checkReplaceable(s *state, machine *machineState) *remediationRefusal {
+	if message, waits := repair.Waits(machine.Machine); waits && len(s.active) <= s.replicas {
+		return &remediationRefusal{repair.WaitingReason, message}
 	}
 	return nil
 }

@@ -11,9 +11,11 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/repair"
 )
 
 // remediationAspect owns the condition OwnerRemediated of Machines. The MachineSet applies it only to answer a health check.
@@ -39,16 +41,22 @@ func newRemediation(s state) remediation {
 		case machines.BeingRemediated(machine):
 			inFlight++
 			r.conditions[machine.Name] = replaced
+		case repair.OnHost(machine) && inplace.RecordOf(machine).Damaged && givesUp(s, machine) != "": // updateNext deletes it
+			message, _ := repair.Waits(machine)
+			r.conditions[machine.Name] = ownerRemediatedCondition(repair.WaitingReason, message)
 		}
 	}
 	limit, deferred := remediationLimit(s, inFlight)
 	for _, machine := range machines.RemediationOrder(waiting) {
-		if len(r.replace) < limit {
+		switch message, waits := repair.Waits(machine); {
+		case len(r.replace) >= limit:
+			r.conditions[machine.Name] = deferred
+		case waits && len(s.active)-len(r.replace) <= s.replicas: // a surplus Machine needs no successor
+			r.conditions[machine.Name] = ownerRemediatedCondition(repair.WaitingReason, message)
+		default:
 			r.replace = append(r.replace, machine)
 			r.conditions[machine.Name] = replaced
-			continue
 		}
-		r.conditions[machine.Name] = deferred
 	}
 	return r
 }
@@ -139,7 +147,7 @@ func remediatingCondition(s state) metav1.Condition {
 	}
 	updated := slices.Clone(s.owned)
 	for i, machine := range updated {
-		if condition, ok := s.remediation.conditions[machine.Name]; ok {
+		if condition, ok := s.remediation.conditions[machine.Name]; ok && machines.RemediationRequested(machine) {
 			shown := *machine
 			shown.Status.Conditions = []metav1.Condition{*conditions.Find(machine.Status.Conditions, clusterv1.HealthCheckSucceededCondition), condition}
 			updated[i] = &shown

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/repair"
 )
 
 // rollOutInPlace brings the template of the MachineDeployment to one Machine after the other. The MachineSet takes the template first, so
@@ -245,6 +246,9 @@ func updateNext(s state, routes []route.Route) plan.Decision {
 	problem := preflight(s.Snapshot)
 	for _, machine := range s.active {
 		if reason := givesUp(s, machine); reason != "" && problem == nil {
+			if _, waits := repair.Waits(machine); waits && inplace.RecordOf(machine).Damaged {
+				return route.Report(machine)
+			}
 			deletion := []plan.Action{plan.Delete{Ref: plan.RefTo(machineKind, machine), ResourceVersion: machine.ResourceVersion, Reason: reason}}
 			return plan.Act(clusterv1.InPlaceUpdatingReason, "", append(recordOrdinal(s, deletion), deletion...)...)
 		}

@@ -47,3 +47,15 @@ func (n Need) Choose(all []hostsv1.Host, peers map[string]int, seed string) *hos
 		)
 	})
 }
+
+// Spare returns a Host that is left for a machine when others have chosen theirs; nil if there is none.
+func (n Need) Spare(all []hostsv1.Host, others []Need) *hostsv1.Host {
+	left := slices.Clone(all)
+	for _, other := range others {
+		if taken := other.Choose(left, nil, ""); taken != nil {
+			name := taken.Name
+			left = slices.DeleteFunc(left, func(host hostsv1.Host) bool { return host.Name == name })
+		}
+	}
+	return n.Choose(left, nil, "")
+}

@@ -164,10 +164,11 @@ var rootReasons = append([]string{machines.TemplateChangedReason, clusterv1.InPl
 
 func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condition) Problem {
 	condition = a.evidence(object, condition)
+	_, refusal := RefusedRepair(a.Tree, object)
 	return Problem{
 		Object: object, Condition: condition,
 		NeedsAction: a.needsAction(object) || condition.Type == clusterv1.PausedCondition || slices.Contains(rootReasons, condition.Reason) ||
-			hostNeedsAction(object, condition),
+			hostNeedsAction(object, condition) || refusal != nil,
 		Replacement: replacementFor(a.Tree, object, condition),
 	}
 }

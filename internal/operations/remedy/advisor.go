@@ -107,6 +107,9 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	if steps := a.forEtcd(cause); steps != nil {
 		return steps
 	}
+	if steps := a.forRefusedRepair(cause); steps != nil {
+		return steps
+	}
 	if steps := a.forUpdate(cause); steps != nil {
 		return steps
 	}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package hostcluster reconciles HostClusters. It only validates the endpoint: the control planes or the user's load balancer serve it,
-// so there is nothing to create or delete.
+// Package hostcluster reconciles HostClusters. It validates the endpoint, which the control planes or the user's load balancer serve,
+// and deletes the Nodes that returning hosts have left.
 package hostcluster
 
 import (
@@ -12,11 +12,13 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
 
@@ -30,6 +32,8 @@ type Snapshot struct {
 	// and read only until the HostCluster is provisioned.
 	Hosts   []hostsv1.Host
 	Earlier []hostsv1.HostCluster
+	// Abandoned are the Nodes whose machines are gone and whose kubelets are stopped.
+	Abandoned []corev1.Node
 }
 
 // Controller returns the controller for HostClusters.
@@ -46,12 +50,14 @@ func Controller() engine.Controller[Snapshot, hostsv1.HostClusterStatus] {
 				return nil
 			}).WhenChanged(func(object client.Object) string {
 				paused, _ := lifecycle.Paused(object.(*clusterv1.Cluster), object)
-				return fmt.Sprint(object.GetGeneration(), paused)
+				return fmt.Sprint(object.GetGeneration(), paused, hasAPI(object.(*clusterv1.Cluster)))
 			}),
 			// An invalid endpoint is checked again after a pause.
 			engine.Watches(&hostsv1.Host{}, nothing),
+			engine.Watches(&hostsv1.HostMachine{}, forMachine).WhenChanged(func(object client.Object) string { return fmt.Sprint(object.GetGeneration()) }),
+			engine.WatchesWorkloadNodes(forNode),
 		},
-		Outputs: []engine.Output{engine.Writes(kind, "patch", "patch status")},
+		Outputs: []engine.Output{engine.Writes(kind, "patch", "patch status"), engine.WritesWorkload(hosts.NodeKind, "delete")},
 		Observe: observe,
 		Object: func(s Snapshot) client.Object {
 			if s.HostCluster == nil {
@@ -78,7 +84,8 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return s, client.IgnoreNotFound(err)
 	}
 	if s.Cluster = cluster; provisioned(object) {
-		return s, nil
+		err := observeAbandoned(ctx, reader, &s)
+		return s, err
 	}
 	all, others := &hostsv1.HostList{}, &hostsv1.HostClusterList{}
 	if err := cmp.Or(reader.List(ctx, all, client.InNamespace(key.Namespace)), reader.List(ctx, others)); err != nil {

@@ -37,6 +37,9 @@ func decide(s Snapshot) plan.Decision {
 	if paused, why := lifecycle.Paused(s.Cluster, object); paused {
 		return plan.Wait(clusterv1.PausedReason, why)
 	}
+	if len(s.Abandoned) > 0 {
+		return plan.Act("DeletingNode", "", hosts.DeleteNodes(s.Cluster, s.Abandoned)...)
+	}
 	if provisioned(object) {
 		return plan.Converge(clusterv1.ProvisionedReason)
 	}

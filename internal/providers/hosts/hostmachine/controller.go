@@ -14,19 +14,24 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/repair"
+	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 	"github.com/slipway-project/slipway/internal/providers/selfmanaged"
 	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
+const controllerName = "hostmachine"
+
 // Controller returns the controller for HostMachines.
 func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.HostMachineStatus] {
 	observer := &observer{remote: remote, waiter: waiter.New(), own: selfmanaged.Read(os.Getenv)}
 	return engine.Controller[Snapshot, hostsv1.HostMachineStatus]{
-		Name: "hostmachine", Kind: hosts.MachineKind,
+		Name: controllerName, Kind: hosts.MachineKind,
 		Inputs: []engine.Input{
 			engine.For(&hostsv1.HostMachine{}),
 			engine.Watches(&hostsv1.Host{}, forHost),
@@ -34,12 +39,14 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 			engine.Watches(&clusterv1.Cluster{}, func(ctx context.Context, reader engine.Reader, cluster client.Object) []engine.Key {
 				return ofCluster(ctx, reader, cluster.GetNamespace(), cluster.GetName())
 			}).WhenChanged(func(object client.Object) string {
-				return fmt.Sprint(object.GetGeneration(), infrastructureProvisioned(object.(*clusterv1.Cluster)))
+				cluster := object.(*clusterv1.Cluster)
+				return fmt.Sprint(cluster.Generation, infrastructureProvisioned(cluster), controlPlaneInitialized(cluster), restore.InProgress(cluster))
 			}),
 			engine.Watches(&hostsv1.HostCluster{}, func(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
 				return engine.KeysWhere(ctx, reader, &hostsv1.HostMachineList{}, func(*hostsv1.HostMachine) bool { return true },
 					client.InNamespace(object.GetNamespace()))
 			}),
+			engine.WatchesWorkloadNodes(forNode),
 			// Keys and bootstrap data, which the operations read.
 			engine.ReadsUncached(&corev1.Secret{}),
 			engine.WatchesSystem(operations.System, func(ctx context.Context, _ engine.Reader, enqueue func(engine.Key)) error {
@@ -49,8 +56,8 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 			}),
 		},
 		Outputs: []engine.Output{
-			engine.Writes(hosts.MachineKind, "patch", "patch status"), engine.Writes(hosts.HostKind, "patch"), engine.Writes(machineKind, "patch"),
-			engine.Operates(operations.System),
+			engine.Writes(hosts.MachineKind, "patch", "patch status"), engine.Writes(hosts.HostKind, "patch"), engine.Writes(machineKind, "patch", "patch status"),
+			engine.Operates(operations.System), engine.WritesWorkload(hosts.NodeKind, "delete"),
 		},
 		Observe: observer.observe,
 		Object: func(s Snapshot) client.Object {
@@ -91,7 +98,8 @@ func forMachine(ctx context.Context, reader engine.Reader, object client.Object)
 // machineFingerprint leaves out the conditions that mirror the HostMachine, whose every change would else ask the host again.
 func machineFingerprint(object client.Object) string {
 	machine := object.(*clusterv1.Machine)
-	return fmt.Sprint(machine.Generation, machine.Labels, machine.Annotations, machine.Status.NodeRef, machines.ServesAPI(machine), awaitsHooks(machine))
+	return fmt.Sprint(machine.Generation, machine.Labels, machine.Annotations, machine.Status.NodeRef, machines.ServesAPI(machine), awaitsHooks(machine),
+		repair.Asked(machine), conditions.Find(machine.Status.Conditions, repair.Condition))
 }
 
 func ofCluster(ctx context.Context, reader engine.Reader, namespace, cluster string) []engine.Key {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -44,6 +45,10 @@ type Snapshot struct {
 	OtherVersions      []string
 	// NodeNameHolder is another Machine whose Node has the host's name; empty for none.
 	NodeNameHolder string
+	// EarlierNodes are those of other machines on the same host. They are read until the Machine has a Node.
+	EarlierNodes plan.Known[[]corev1.Node]
+	// Repair is read while the owner asks whether it may replace the Machine.
+	Repair *Repair
 	// Facts are read before the claim file is created, and Progress afterwards while there is work on the host. Problem is why they
 	// could not be read.
 	Facts    *hosts.Facts
@@ -90,9 +95,12 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 		return s, err
 	}
 	if paused, _ := lifecycle.Paused(s.Cluster, s.HostMachine); !paused && s.HostMachine.DeletionTimestamp == nil {
+		// The Nodes are read first: if the host then still has this machine's claim, none of them belongs to a later machine.
+		observeEarlierNodes(ctx, reader, &s)
 		o.observeHost(ctx, &s)
+		err = o.observeRepair(ctx, reader, &s)
 	}
-	return s, ctx.Err()
+	return s, cmp.Or(err, ctx.Err())
 }
 
 // get returns nil for an object that does not exist.

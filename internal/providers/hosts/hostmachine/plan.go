@@ -21,8 +21,12 @@ const recheckInterval = 10 * time.Second
 // Plan decides the next actions for a HostMachine.
 func Plan(s Snapshot) plan.Plan[hostsv1.HostMachineStatus] {
 	decided := decide(s)
-	result := plan.New(decided, status(s, decided.Outcome))
-	if result.Warning = missingImagesWarning(s); result.Warning.Reason != "" {
+	shown := status(s, decided.Outcome)
+	if answer := answerOwner(s); answer != nil {
+		decided = plan.Act("Marking", "", answer)
+	}
+	result := plan.New(decided, shown)
+	if result.Warning = missingImagesWarning(s); result.Warning.Reason != "" || s.Repair != nil {
 		result.Recheck = plan.Earliest(result.Recheck, s.Now.Add(recheckInterval))
 	}
 	return result

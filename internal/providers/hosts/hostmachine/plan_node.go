@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -121,6 +122,13 @@ func startBootstrap(s Snapshot) plan.Decision {
 	case s.NodeNameHolder != "":
 		// The deletion of that Machine would remove the new Node.
 		return plan.Wait("WaitingForNodeName", fmt.Sprintf("Node %s still belongs to Machine %s", hostname, s.NodeNameHolder)).RecheckAt(s.Now.Add(time.Second))
+	case !s.EarlierNodes.OK():
+		return plan.Wait("WaitingForNodeName", "the cluster's Nodes cannot be read: "+s.EarlierNodes.Err).RecheckAt(s.Now.Add(recheckInterval))
+	case slices.ContainsFunc(s.EarlierNodes.Value, func(node corev1.Node) bool { return hosts.HostOfNode(&node) != s.Host.Name && !hosts.Silent(&node) }):
+		return plan.Wait("WaitingForNodeName", fmt.Sprintf("Node %s runs on another Host; if it stays, give one of them another host name", hostname)).
+			RecheckAt(s.Now.Add(recheckInterval))
+	case len(s.EarlierNodes.Value) > 0:
+		return plan.Act("DeletingNode", "", hosts.DeleteNodes(s.Cluster, s.EarlierNodes.Value)...).RecheckAt(s.Now.Add(recheckInterval))
 	}
 	return plan.Act("Bootstrapping", "", operations.Do(operations.StartBootstrap{
 		On: on(s), Secret: secret, ProviderID: s.HostMachine.Spec.ProviderID, Hostname: hostname, Settings: s.Progress.Settings,

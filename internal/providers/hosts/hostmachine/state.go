@@ -61,6 +61,10 @@ func infrastructureProvisioned(cluster *clusterv1.Cluster) bool {
 	return ptr.Deref(cluster.Status.Initialization.InfrastructureProvisioned, false)
 }
 
+func controlPlaneInitialized(cluster *clusterv1.Cluster) bool {
+	return ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false)
+}
+
 // need returns the machine's requirements. In the cluster of another provider, that provider serves the endpoint.
 func need(s Snapshot) hosts.Need {
 	infrastructure := hostsv1.HostClusterSpec{EndpointType: hostsv1.EndpointLoadBalancer}

@@ -69,6 +69,10 @@ func hostHealthyCondition(s Snapshot) metav1.Condition {
 	if errors := hosts.Errors(s.Host.Status.Findings); errors != "" {
 		return conditions.False(hostsv1.HostHealthyCondition, "ChecksFailed", fmt.Sprintf("Host %s: %s", s.Host.Name, errors))
 	}
+	if earlier := s.EarlierNodes.Value; len(earlier) > 0 && bootstrapped(s.HostMachine) {
+		return conditions.False(hostsv1.HostHealthyCondition, "EarlierNode", fmt.Sprintf(
+			"Node %s has the provider ID of an earlier machine, which cannot change; delete Machine %s to replace it", earlier[0].Name, s.Machine.Name))
+	}
 	if s.LastFailure != nil && bootstrapped(s.HostMachine) {
 		return conditions.False(hostsv1.HostHealthyCondition, s.LastFailure.Reason, fmt.Sprintf("%s: %s", s.LastFailure.Action, s.LastFailure.Message))
 	}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hostmachine
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/repair"
+)
+
+// Repair has the facts about the possible successor of a failed Machine.
+type Repair struct {
+	// Answers is true if the machine's own host runs commands now. The status of its Host may be a minute old.
+	Answers bool
+	// Spare is a free Host that fits, and that no other machine takes first; nil if there is none. Shortage then explains it.
+	Spare    *hostsv1.Host
+	Shortage string
+	// HasBundle is by architecture.
+	HasBundle map[string]bool
+}
+
+func (o *observer) observeRepair(ctx context.Context, reader engine.Reader, s *Snapshot) error {
+	if !repair.Asked(s.Machine) || machines.Deleting(s.Machine) {
+		return nil
+	}
+	all := &hostsv1.HostList{}
+	rivals, err := observeRivals(ctx, reader, *s)
+	if err := cmp.Or(err, reader.List(ctx, all, client.InNamespace(s.Machine.Namespace))); err != nil {
+		return err
+	}
+	s.Repair = &Repair{Spare: need(*s).Spare(all.Items, rivals), Shortage: need(*s).Explain(all.Items), HasBundle: map[string]bool{}}
+	for _, host := range []*hostsv1.Host{s.Host, s.Repair.Spare} {
+		if host != nil {
+			_, err := o.remote.Bundle(s.Machine.Spec.Version, host.Status.System.Architecture)
+			s.Repair.HasBundle[host.Status.System.Architecture] = err == nil
+		}
+	}
+	if s.Repair.Spare == nil && !isUnreachable(s.Host) {
+		_, err := o.remote.Progress(ctx, s.Host)
+		s.Repair.Answers = err == nil
+	}
+	return nil
+}
+
+// observeRivals returns the needs of the machines of all clusters that get a free Host before this machine's successor.
+func observeRivals(ctx context.Context, reader engine.Reader, s Snapshot) ([]hosts.Need, error) {
+	siblings := &hostsv1.HostMachineList{}
+	if err := reader.List(ctx, siblings, client.InNamespace(s.Machine.Namespace)); err != nil {
+		return nil, err
+	}
+	slices.SortFunc(siblings.Items, func(a, b hostsv1.HostMachine) int { return strings.Compare(a.Name, b.Name) })
+	var rivals []hosts.Need
+	for i := range siblings.Items {
+		other := Snapshot{HostMachine: &siblings.Items[i]}
+		if err := observeOwners(ctx, reader, &other); err != nil {
+			return nil, err
+		}
+		if other.Cluster != nil && goesFirst(other, s.Machine) {
+			rivals = append(rivals, need(other))
+		}
+	}
+	return rivals, nil
+}
