@@ -9,6 +9,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -77,7 +78,7 @@ func (s workloadConnections) Etcd(_ context.Context, key engine.Key, nodes []str
 // certificateValidity is kubeadm's default.
 const certificateValidity = 365 * 24 * time.Hour
 
-// CertificateExpiry assumes that the certificate is as old as the Node.
+// CertificateExpiry assumes that the certificate is as old as the Node, or as its last renewal.
 func (s workloadConnections) CertificateExpiry(_ context.Context, key engine.Key, node string) (time.Time, error) {
 	c, err := s.connected(key)
 	if err != nil {
@@ -87,6 +88,10 @@ func (s workloadConnections) CertificateExpiry(_ context.Context, key engine.Key
 	existing := c.store.Find(nodeKind.GroupKind(), types.NamespacedName{Name: node})
 	if existing == nil {
 		return time.Time{}, fmt.Errorf("Node %s does not exist", node)
+	}
+	id, _, _ := unstructured.NestedString(existing.Object, "spec", "providerID")
+	if h := c.hosts[id]; h != nil && !h.renewed.IsZero() {
+		return h.renewed.Add(certificateValidity), nil
 	}
 	return existing.GetCreationTimestamp().Add(certificateValidity), nil
 }

@@ -59,6 +59,9 @@ func (s *Simulator) restartNode(machine *clusterv1.Machine) error {
 		return nil
 	}
 	h.update, h.version, h.unreachable = record.ID, cmp.Or(version, h.version), ""
+	if record.Renew && record.Step == inplace.Verifying {
+		h.renewed = s.now
+	}
 	if member, exists := c.members.FindByName(h.node); exists && !member.Running {
 		c.members.Start(member.ID, h.node, s.now)
 		c.etcdChanged()

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -52,6 +53,8 @@ type host struct {
 	stopped bool
 	// update is the ID of its last update in place.
 	update string
+	// renewed is when an update has last renewed its certificates.
+	renewed time.Time
 }
 
 // controlPlaneComponents run as static pods on each control-plane host.

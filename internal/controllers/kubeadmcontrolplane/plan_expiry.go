@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/repair"
 )
 
 // expiryUpdates record on each Machine and its KubeadmConfig when the certificate of its API server expires, and again after
@@ -96,4 +97,24 @@ func machinesToInspect(s Snapshot) []*clusterv1.Machine {
 		pod, exists := s.Workload.Value.Pods[podName(apiServer, machine)]
 		return machines.Deleting(machine) || !machine.Status.NodeRef.IsDefined() || !exists || podCondition(apiServer.condition, pod).Status != metav1.ConditionTrue
 	})
+}
+
+// renewsInPlace reports whether a Machine keeps its Host for a renewal although the user has chosen no strategy. Nobody starts this rollout,
+// so nobody sees to a spare Host. Commands after kubeadm may have edited the manifests, which an update would write again.
+func renewsInPlace(s *state, machine *machineState) bool {
+	return repair.OnHost(machine.Machine) && s.ControlPlane.Annotations[inplace.StrategyAnnotation] == "" &&
+		len(s.ControlPlane.Spec.KubeadmConfigSpec.PostKubeadmCommands) == 0
+}
+
+// strategyFor returns the strategy for an outdated Machine. Any reason besides its certificates leaves it with that of the control plane.
+func strategyFor(s *state, machine *machineState) inplace.Strategy {
+	strategy, _ := inplace.StrategyOf(s.ControlPlane)
+	if strategy != inplace.Replace || !renewsInPlace(s, machine) {
+		return strategy
+	}
+	reasons := outdatedReasons(s, machine)
+	if slices.Equal(reasons, []string{expiryReason(s, machine)}) || len(reasons) == 0 && machine.update.Renew {
+		return inplace.IfPossible
+	}
+	return strategy
 }

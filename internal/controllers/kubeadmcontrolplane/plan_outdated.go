@@ -83,7 +83,7 @@ func certificatesDue(s *state, machine *machineState) (expires, due time.Time) {
 // is not read yet, or the update had no effect on them. Another one would only restart the control plane again.
 func renewedSince(s *state, machine *machineState, due time.Time) time.Time {
 	renewed, err := time.Parse(time.RFC3339, machine.Annotations[inplace.RenewedAnnotation])
-	if strategy, _ := inplace.StrategyOf(s.ControlPlane); err != nil || strategy == inplace.Replace || renewed.Before(due) {
+	if strategy, _ := inplace.StrategyOf(s.ControlPlane); err != nil || strategy == inplace.Replace && !renewsInPlace(s, machine) || renewed.Before(due) {
 		return time.Time{}
 	}
 	return renewed

@@ -21,7 +21,7 @@ func (s *state) deriveUpdate(machine *machineState) {
 	if len(machine.outdated) == 0 {
 		return
 	}
-	strategy, _ := inplace.StrategyOf(s.ControlPlane)
+	strategy := strategyFor(s, machine)
 	outside := machine.update.Step == "" && (s.holdsNoData || machine.joinHeld || machine.awaitsData || machine.failedToJoin)
 	if machine.needsCorrection = needsCorrection(s, machine); machine.needsCorrection {
 		strategy = inplace.Only

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/repair"
 )
 
 const day = 24 * time.Hour
@@ -88,6 +89,7 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 	due := certificates.expires.Add(-days * day)
 	paused, cause := lifecycle.Paused(s.Cluster, s.ControlPlane)
 	strategy, _ := inplace.StrategyOf(s.ControlPlane)
+	onHosts := slices.ContainsFunc(s.Machines, repair.OnHost)
 	switch {
 	case !s.Now.Before(certificates.expires):
 		certificates.nextStep = "renew them on the host with \"kubeadm certs renew all\", and restart it (docs/certificates.md has the steps for its kubelet)"
@@ -95,7 +97,7 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 		certificates.nextStep = "no rollout renews them while " + cause + "; resume it"
 	case s.Certificates[credentials.ClusterCA].KeyMissing:
 		certificates.nextStep = "your own authority signs them; put new ones into the files of spec.kubeadmConfigSpec, and " + replaceMachinesStep(s)
-	case days == 0 && strategy != inplace.Replace:
+	case days == 0 && (strategy != inplace.Replace || onHosts):
 		certificates.nextStep = "set " + field + " to 30, so that a rollout renews them now and in future"
 	case days == 0:
 		certificates.nextStep = replaceMachinesStep(s) + ", and set " + field + ", so that a rollout renews the next ones"
@@ -104,6 +106,8 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 	case slices.ContainsFunc(s.active, s.renewedInVain):
 		certificates.nextStep = "their expiry has not changed with an update in place; check them on the host with \"kubeadm certs check-expiration\", " +
 			"or remove the annotation " + inplace.RenewedAnnotation + " from the Machine for another update"
+	case onHosts && awaitsHost(s) && (outcome.Kind == plan.Blocked || !s.Now.Before(rolloutStart(s).Add(renewalLimit))):
+		certificates.nextStep = spareHostStep(s)
 	case outcome.Kind == plan.Blocked:
 		certificates.nextStep = "the rollout that renews them is blocked: " + outcome.Message
 	case s.Now.Before(rolloutStart(s).Add(renewalLimit)):
@@ -112,6 +116,21 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 		certificates.nextStep = fmt.Sprintf("the rollout that renews them has not finished since %s (%s)",
 			rolloutStart(s).UTC().Format(time.RFC3339), cmp.Or(s.unreachable, causeMessage(s, outcome)))
 	}
+}
+
+// awaitsHost reports whether the successor of an outdated Machine has not got as far as its bootstrap.
+func awaitsHost(s *state) bool {
+	return len(s.outdated) > 0 && slices.ContainsFunc(s.active, func(machine *machineState) bool { return !hasHost(machine.Machine) })
+}
+
+// spareHostStep offers the strategy only if it would keep the Machines.
+func spareHostStep(s *state) string {
+	const step = "their new Machine has not started: if no Host is free, add one with \"slipway host add\""
+	if slices.ContainsFunc(s.outdated, func(machine *machineState) bool { return routeOf(s, machine).Obstacle != "" }) {
+		return step
+	}
+	return fmt.Sprintf("%s, or update the Machines in place with the annotation %s=%s on KubeadmControlPlane %s",
+		step, inplace.StrategyAnnotation, inplace.IfPossible, s.ControlPlane.Name)
 }
 
 // renewedInVain allows some time to read the new expiry.
