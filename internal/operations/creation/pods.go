@@ -29,7 +29,7 @@ func KeepPodMetadata(object, live *unstructured.Unstructured) {
 	if object.GroupVersionKind() != clustertree.ClusterKind {
 		return
 	}
-	object.SetAnnotations(nil)
+	object.SetAnnotations(nil) // the manifest has no others
 	if value, found := live.GetAnnotations()[workerless.Annotation]; found {
 		object.SetAnnotations(map[string]string{workerless.Annotation: value})
 	}

@@ -1,6 +1,8 @@
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
 metadata:
+  annotations:
+    slipway.dev/run-pods-without-workers: "true"
   labels:
     cni: default
   name: big
