@@ -45,8 +45,11 @@ func AsksAboutUpdate(condition metav1.Condition) bool {
 // isCurrentStop is false if the user has reacted, and the controllers have not yet.
 func isCurrentStop(tree clustertree.Tree, owner clustertree.Object, condition metav1.Condition) bool {
 	strategy, _ := inplace.StrategyOf(owner)
+	machine := StoppedMachine(tree, condition)
+	// Hosts renew their certificates in place without a strategy.
+	renews := machine != nil && inplace.RecordOf(machine).Renew && owner.GetAnnotations()[inplace.StrategyAnnotation] == ""
 	switch {
-	case notObserved(owner) != nil || strategy == inplace.Replace:
+	case notObserved(owner) != nil || strategy == inplace.Replace && !renews:
 		return false
 	case awaitsTopology(tree, owner):
 		return false
@@ -58,7 +61,6 @@ func isCurrentStop(tree clustertree.Tree, owner clustertree.Object, condition me
 	corrected := ofWorkers && !slices.ContainsFunc(tree.MachineSetsOf(deployment), func(set clusterv1.MachineSet) bool {
 		return machines.EqualTemplates(set.Spec.Template, deployment.Spec.Template) && set.Status.ObservedGeneration >= set.Generation
 	})
-	machine := StoppedMachine(tree, condition)
 	if machine == nil {
 		return false
 	}

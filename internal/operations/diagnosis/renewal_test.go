@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnosis
+
+import (
+	"fmt"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+)
+
+func TestFailedRenewalNeedsActionWithoutAStrategy(t *testing.T) {
+	for _, renew := range []bool{true, false} {
+		tree := readTree(t, "objects/ready.yaml", original)
+		tree.Machines[0].Annotations = map[string]string{inplace.RecordAnnotation: fmt.Sprintf(`{"id": "a1", "step": "RolledBack", "renew": %t}`, renew)}
+		stop := metav1.Condition{Type: clusterv1.RollingOutCondition, Message: inplace.RetryAnnotation + "=a1"}
+		if got := isCurrentStop(tree, find(t, tree, "KubeadmControlPlane/demo-control-plane"), stop); got != renew {
+			t.Errorf("renewal: %t; needs action: %t", renew, got)
+		}
+	}
+}
