@@ -19,7 +19,7 @@ type repairTest struct {
 	t *testing.T
 }
 
-// fail tells the provider at the moment of the trouble, before any check of the Host.
+// fail asks the provider at the moment of the trouble, before any check of the Host.
 func (r repairTest) fail(machine string, duration time.Duration, troubles ...trouble) {
 	for _, one := range r.center.servers {
 		for _, t := range troubles {

@@ -12,7 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
-// Annotation on a Cluster, with the value "true", asks for it. The machine controller follows it, so no Machine is replaced for a change.
+// Annotation on a Cluster, with the value "true", lets its control plane run ordinary Pods while it has no workers. A change replaces no Machine.
 const Annotation = "slipway.dev/run-pods-without-workers"
 
 const controlPlaneRole = "node-role.kubernetes.io/control-plane"

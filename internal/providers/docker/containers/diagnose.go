@@ -7,13 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"time"
 	"unicode"
 
 	"github.com/moby/moby/client"
-
-	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
 // Diagnosis explains why a machine does not boot.
@@ -83,10 +82,13 @@ func (c *Client) consoleTail(ctx context.Context, container Container) (string, 
 	return string(text), nil
 }
 
+// ansiEscapes matches terminal colors and cursor movements.
+var ansiEscapes = regexp.MustCompile(`\x1b\[[0-9;?]*[A-Za-z]`)
+
 // lastLine returns the last non-empty line as plain text.
 func lastLine(console string) string {
 	last := ""
-	for line := range strings.Lines(cloudconfig.PlainText(console)) {
+	for line := range strings.Lines(ansiEscapes.ReplaceAllString(console, "")) {
 		line = strings.TrimSpace(strings.Map(func(r rune) rune {
 			if unicode.IsControl(r) {
 				return ' '

@@ -13,8 +13,6 @@ import (
 
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/client"
-
-	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
 // maxOutput limits, in bytes, the output kept of a command or file.
@@ -168,7 +166,7 @@ func (l *limitedWriter) Write(chunk []byte) (int, error) {
 
 // lastLines joins the last lines of a text into one line.
 func lastLines(text string, count int) string {
-	lines := strings.Split(strings.TrimSpace(cloudconfig.PlainText(text)), "\n")
+	lines := strings.Split(strings.TrimSpace(ansiEscapes.ReplaceAllString(text, "")), "\n")
 	if len(lines) > count {
 		lines = lines[len(lines)-count:]
 	}

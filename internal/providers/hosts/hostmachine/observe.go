@@ -45,7 +45,7 @@ type Snapshot struct {
 	OtherVersions      []string
 	// NodeNameHolder is another Machine whose Node has the host's name; empty for none.
 	NodeNameHolder string
-	// EarlierNodes are those of other machines on the same host. They are read until the Machine has a Node.
+	// EarlierNodes are the Nodes of other machines on the same host. They are read until the Machine has a Node.
 	EarlierNodes plan.Known[[]corev1.Node]
 	// Repair is read while the owner asks whether it may replace the Machine.
 	Repair *Repair

@@ -28,7 +28,7 @@ const (
 	hostReturnedReason, hostFreeReason = "HostReturned", "HostFree"
 )
 
-// answerOwner tells the owner of a failed Machine whether it may replace it, or removes that answer. It returns nil if nothing changes.
+// answerOwner reports to the owner of a failed Machine whether it may replace it, or removes that answer. It returns nil if nothing changes.
 func answerOwner(s Snapshot) plan.Action {
 	if paused, _ := lifecycle.Paused(s.Cluster, s.HostMachine); paused || s.Machine == nil || s.Cluster == nil || machines.Deleting(s.Machine) {
 		return nil
@@ -62,7 +62,7 @@ func replaceable(s Snapshot) metav1.Condition {
 		return conditions.Unknown(repair.Condition, hostFreeReason, fmt.Sprintf("it is replaced when a Host has been free for %s", spareDelay))
 	case s.Repair.Spare == nil && (wasRefusedWithin(s, returnDelay) || hasJustReturned(s)):
 		return conditions.Unknown(repair.Condition, hostReturnedReason,
-			fmt.Sprintf("Host %s is usable again; it is installed anew unless its node recovers within %s", s.Host.Name, returnDelay))
+			fmt.Sprintf("Host %s is usable again; it is cleaned for a new Machine unless its node recovers within %s", s.Host.Name, returnDelay))
 	}
 	return conditions.True(repair.Condition, repair.Condition, "")
 }
