@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// WaitingReason of the condition OwnerRemediated is the owner's question.
+	// WaitingReason of the condition OwnerRemediated asks the provider for hosts whether a failed Machine may be deleted.
 	WaitingReason = "WaitingForReplacement"
-	// Condition of a Machine is the provider's answer. It exists only while the owner asks, so no answer of an earlier failure counts.
+	// Condition of a Machine reports whether its successor would get a Host. It exists only while the owner asks, so no earlier answer counts.
 	Condition = "Replaceable"
 	// NoSpareReason is that of a Machine whose successor would find no Host.
 	NoSpareReason = "NoSpareHost"

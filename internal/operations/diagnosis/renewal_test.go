@@ -15,8 +15,9 @@ import (
 func TestFailedRenewalNeedsActionWithoutAStrategy(t *testing.T) {
 	for _, renew := range []bool{true, false} {
 		tree := readTree(t, "objects/ready.yaml", original)
-		tree.Machines[0].Annotations = map[string]string{inplace.RecordAnnotation: fmt.Sprintf(`{"id": "a1", "step": "RolledBack", "renew": %t}`, renew)}
-		stop := metav1.Condition{Type: clusterv1.RollingOutCondition, Message: inplace.RetryAnnotation + "=a1"}
+		record := fmt.Sprintf(`{"id": "0123456789", "change": "0123456789", "step": "RolledBack", "since": "2026-01-02T03:04:05Z", "renew": %t}`, renew)
+		tree.Machines[0].Annotations = map[string]string{inplace.RecordAnnotation: record}
+		stop := metav1.Condition{Type: clusterv1.RollingOutCondition, Message: inplace.RetryAnnotation + "=0123456789"}
 		if got := isCurrentStop(tree, find(t, tree, "KubeadmControlPlane/demo-control-plane"), stop); got != renew {
 			t.Errorf("renewal: %t; needs action: %t", renew, got)
 		}
