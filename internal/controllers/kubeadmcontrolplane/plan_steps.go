@@ -42,6 +42,7 @@ var machineSteps = []step{
 	{decide: createFirstMachine, final: true},
 
 	// Roll out, scale and join.
+	{decide: upgradeRestoredData},
 	{decide: waitForSnapshot, final: true},
 	{decide: deleteOutdatedBeforeJoin},
 	{decide: scaleUp},

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -32,7 +33,33 @@ func InitSpec(spec bootstrapv1.KubeadmConfigSpec) bootstrapv1.KubeadmConfigSpec 
 	if !slices.Contains(*ignored, "all") {
 		*ignored = append(*ignored, "DirAvailable-"+strings.ReplaceAll(dataDir, "/", "-"))
 	}
-	// The data has the add-ons, with the user's changes.
-	spec.InitConfiguration.SkipPhases = append(spec.InitConfiguration.SkipPhases, "addon")
+	// The data has the objects of these phases, with the user's changes.
+	spec.InitConfiguration.SkipPhases = append(spec.InitConfiguration.SkipPhases, "upload-config", "bootstrap-token", "addon", "show-join-command")
+	spec.PostKubeadmCommands = slices.Insert(spec.PostKubeadmCommands, 0, followRestoredData)
 	return spec
 }
+
+// followRestoredData gives the kubelet the cluster's configuration, as a join does. It is a script because the machines of other providers
+// have no agent. Its failures do not fail the machine, which has the only API server.
+//
+// A kubelet does not start with the state of another policy for processors or memory. cluster-info is written only if its authorities
+// differ: with a snapshot from a rotation, new nodes would trust the old one again.
+const followRestoredData = `[ -e ` + bootstrap.SentinelPath + ` ] || exit 1
+(
+  umask 077
+  admin=/etc/kubernetes/admin.conf config=/run/kubeadm/kubeadm.yaml merged=/run/kubeadm/restored.yaml
+  entry() {
+    for _ in 1 2 3 4 5 6; do
+      kubectl --kubeconfig=$admin --request-timeout=10s -n "$1" get configmap "$2" -o "jsonpath={.data.$3}" && return
+      sleep 5
+    done
+    return 1
+  }
+  entry kube-public cluster-info kubeconfig | grep -qxF "$(grep certificate-authority-data: $admin)" ||
+    kubeadm init phase bootstrap-token --config $config --skip-token-print || echo "cluster-info keeps the authorities of the snapshot"
+  { sed 's/^---/\x00---/' $config | grep -azv 'kind:.*KubeletConfiguration' | tr -d '\000'; printf '\n---\n'; } >$merged &&
+    entry kube-system kubelet-config kubelet >>$merged && systemctl stop kubelet &&
+    rm -f /var/lib/kubelet/cpu_manager_state /var/lib/kubelet/memory_manager_state &&
+    kubeadm init phase kubelet-start --config $merged || echo "the kubelet keeps kubeadm's defaults"
+  systemctl start kubelet || true
+)`

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubeadmcontrolplane
+
+import (
+	"slices"
+
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
+)
+
+// upgradeRestoredData follows the restore of a snapshot from before an upgrade. It does not wait for healthy Machines, because the data may
+// lack the binding through which their etcd is checked.
+func upgradeRestoredData(s *state) *plan.Decision {
+	version := s.ControlPlane.Spec.Version
+	if record, _ := restore.RecordOf(s.Cluster); record == nil || record.Snapshot == nil || !s.Addons.Observed ||
+		slices.ContainsFunc(s.all, func(machine *machineState) bool { return machine.Spec.Version != version || machine.update.Step != "" }) {
+		return nil
+	}
+	if uploaded, problem := uploadedConfiguration(s.Snapshot); problem != nil || uploaded.KubernetesVersion() == version {
+		return nil
+	}
+	return updateClusterConfiguration(s)
+}
