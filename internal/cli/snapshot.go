@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/management/backup"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/snapshotting"
@@ -86,26 +88,32 @@ func (f *snapshotStoreFlags) addFlags(command *cobra.Command) {
 	command.Flags().StringVar(&f.place, "store", "", "a folder, or a bucket like https://s3.example.com/BUCKET/PREFIX (default: the store of the policy)")
 }
 
+// snapshotOwner is a Cluster with its first UID, which is unknown with --store.
+type snapshotOwner struct {
+	key client.ObjectKey
+	uid types.UID
+}
+
 // openSnapshotStore also reads the key of the policy into policyKey, unless that is nil.
-func (t *tool) openSnapshotStore(ctx context.Context, flags snapshotStoreFlags, name string, policyKey *backup.Key) (*store.Store, client.ObjectKey, error) {
+func (t *tool) openSnapshotStore(ctx context.Context, flags snapshotStoreFlags, name string, policyKey *backup.Key) (*store.Store, snapshotOwner, error) {
 	if flags.place != "" {
 		opened, err := snapshotting.OpenStore(flags.place, os.Getenv)
-		return opened, client.ObjectKey{Namespace: flags.target.offlineNamespace(), Name: name}, err
+		return opened, snapshotOwner{key: client.ObjectKey{Namespace: flags.target.offlineNamespace(), Name: name}}, err
 	}
 	m, cluster, err := t.findCluster(ctx, flags.target, name, harmlessUse)
 	if err != nil {
 		fmt.Fprintln(t.err, "With --store, this command works without the Cluster and its management cluster.")
-		return nil, client.ObjectKey{}, err
+		return nil, snapshotOwner{}, err
 	}
 	policy, err := snapshotting.Policy(ctx, m.client, cluster)
 	if err == nil && policyKey != nil {
 		*policyKey, err = store.PolicyKey(ctx, m.client, policy)
 	}
 	if err != nil {
-		return nil, client.ObjectKey{}, err
+		return nil, snapshotOwner{}, err
 	}
 	opened, err := store.Open(ctx, m.client, policy)
-	return opened, client.ObjectKeyFromObject(cluster), err
+	return opened, snapshotOwner{client.ObjectKeyFromObject(cluster), lifecycle.FirstUID(cluster)}, err
 }
 
 func (t *tool) snapshotListCommand() *cobra.Command {
@@ -132,7 +140,7 @@ func (t *tool) listSnapshots(ctx context.Context, flags snapshotStoreFlags, name
 	if err != nil {
 		return err
 	}
-	list, damaged, err := from.Survey(ctx, cluster)
+	list, damaged, err := from.Survey(ctx, cluster.key)
 	if err != nil {
 		return err
 	}
@@ -143,7 +151,7 @@ func (t *tool) listSnapshots(ctx context.Context, flags snapshotStoreFlags, name
 		return output.print(t.out, append([]snapshots.Info{}, list...))
 	}
 	if len(list) == 0 {
-		fmt.Fprintf(t.err, "No snapshots of cluster %s in %s.\n", cluster, from)
+		fmt.Fprintf(t.err, "No snapshots of cluster %s in %s.\n", cluster.key, from)
 		return nil
 	}
 	rows := [][]string{{"NAME", "AGE", "REASON", "KUBERNETES", "ETCD", "REVISION", "NODES", "SIZE"}}
@@ -152,6 +160,12 @@ func (t *tool) listSnapshots(ctx context.Context, flags snapshotStoreFlags, name
 			info.Name, age(t.now(), info.Time), info.Reason, info.KubernetesVersion, info.EtcdVersion,
 			fmt.Sprint(info.Revision), fmt.Sprint(len(info.Nodes)), formatSize(info.Size),
 		})
+	}
+	if origins := snapshotting.Origins(list, cluster.uid); origins != nil {
+		fmt.Fprintf(t.err, "Several Clusters have had the name %s; the column CLUSTER distinguishes them by their UIDs.\n", name)
+		for i, origin := range append([]string{"CLUSTER"}, origins...) {
+			rows[i] = append(rows[i], origin)
+		}
 	}
 	return writeTable(t.out, rows)
 }
@@ -205,7 +219,7 @@ func (t *tool) verifySnapshots(ctx context.Context, flags snapshotVerifyFlags, n
 		return err
 	}
 	if flags.outputFile != "" {
-		if err = snapshotting.Export(ctx, from, cluster, flags.from, key, flags.outputFile); err == nil {
+		if err = snapshotting.Export(ctx, from, cluster.key, flags.from, key, flags.outputFile); err == nil {
 			fmt.Fprintf(t.out, "%s is intact. Wrote %s, which contains all Secrets of the cluster.\n", flags.from, flags.outputFile)
 		}
 		return err
@@ -214,5 +228,5 @@ func (t *tool) verifySnapshots(ctx context.Context, flags snapshotVerifyFlags, n
 	if key == nil {
 		result = "is intact; no key was tried"
 	}
-	return snapshotting.Verify(ctx, from, cluster, flags.from, key, func(name string) { fmt.Fprintf(t.out, "%s %s.\n", name, result) })
+	return snapshotting.Verify(ctx, from, cluster.key, flags.from, key, func(name string) { fmt.Fprintf(t.out, "%s %s.\n", name, result) })
 }

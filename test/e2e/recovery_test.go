@@ -172,7 +172,7 @@ func (r *recoveryTest) testRecover(t *testing.T) {
 	})
 }
 
-// TestLostQuorum destroys two of three control planes, and then all.
+// TestLostQuorum destroys two of three control planes, then all, and then deletes the Cluster.
 func TestLostQuorum(t *testing.T) {
 	skipUnlessLongEnabled(t)
 	m := startManagementCluster(t)
@@ -193,6 +193,7 @@ func TestLostQuorum(t *testing.T) {
 		})
 	})
 	r.stage("all destroyed", func(t *testing.T) {
+		expectSettings := r.editSettings(t)
 		r.snapshot()
 		r.expectReturn("saved", func() {
 			old := r.w.machineNames(t, true)
@@ -202,7 +203,10 @@ func TestLostQuorum(t *testing.T) {
 				t.Errorf("the Machines %v reuse names of %v", names, old)
 			}
 		})
+		expectSettings()
 	})
+	r.w.testPods(t, 1)
+	r.stage("deleted", r.testDeletedCluster)
 	r.w.testPods(t, 1)
 	r.deleteCluster()
 }

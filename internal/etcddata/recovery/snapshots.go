@@ -55,23 +55,18 @@ func (o Operator) FindSnapshot(ctx context.Context, cluster *clusterv1.Cluster, 
 	if err != nil {
 		return restore.Snapshot{}, err
 	}
-	for _, info := range all {
-		if name != "" && info.Name != name {
-			continue
-		}
-		if mismatch := snapshots.Mismatch(info, version, identity, spec); mismatch != "" {
-			return restore.Snapshot{}, errors.New(mismatch)
-		}
-		found := restore.Snapshot{Name: info.Name, Time: info.Time, KubernetesVersion: info.KubernetesVersion, Nodes: info.Nodes}
-		if _, err := age.DecryptHeader(info.Header, keys...); err != nil {
-			found.Header = info.Header
-		}
-		return found, nil
+	info, err := snapshots.Choose(all, name, cluster, identity)
+	if err != nil {
+		return restore.Snapshot{}, err
 	}
-	if name == "" {
-		return restore.Snapshot{}, errors.New("the store has no snapshot of the Cluster")
+	if mismatch := snapshots.Mismatch(info, version, identity, spec); mismatch != "" {
+		return restore.Snapshot{}, errors.New(mismatch)
 	}
-	return restore.Snapshot{}, fmt.Errorf("the store has no snapshot %.100q; see slipway snapshot list %s", name, cluster.Name)
+	found := restore.Snapshot{Name: info.Name, Time: info.Time, KubernetesVersion: info.KubernetesVersion, Nodes: info.Nodes}
+	if _, err := age.DecryptHeader(info.Header, keys...); err != nil {
+		found.Header = info.Header
+	}
+	return found, nil
 }
 
 func (o Operator) fetchSnapshot(ctx context.Context, ref plan.Ref, name, path string) error {

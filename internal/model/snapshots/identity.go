@@ -51,14 +51,24 @@ func fingerprint(content []byte) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// mismatch continues the words "snapshot NAME". Consecutive stages of a rotation match, because each trusts the other's signer.
-func (i Identity) mismatch(present Identity) string {
+// otherAuthority is empty if all match. Consecutive stages of a rotation match, because each trusts the other's signer.
+func (i Identity) otherAuthority(present Identity) credentials.Purpose {
 	for _, purpose := range credentials.Purposes() {
 		then, now := i.Authorities[purpose], present.Authorities[purpose]
 		if len(then) > 0 && (!slices.Contains(now, then[0]) || !slices.Contains(then, now[0])) {
-			return fmt.Sprintf("was saved with other authorities than the cluster has now (Secret %s), so its tokens and trust bundles would not work; "+
-				"choose a snapshot of this cluster from after the last rotation", credentials.SecretName("CLUSTER", purpose))
+			return purpose
 		}
+	}
+	return ""
+}
+
+// mismatch continues the words "snapshot NAME".
+func (i Identity) mismatch(present Identity) string {
+	if purpose := i.otherAuthority(present); purpose != "" && len(present.Authorities[purpose]) == 0 {
+		return fmt.Sprintf("needs the cluster's Secret that ends in -%s, which is missing or empty; restore it from a backup of the management cluster", purpose)
+	} else if purpose != "" {
+		return fmt.Sprintf("was saved with other authorities than the cluster has now in its Secret that ends in -%s, so its tokens and trust bundles "+
+			"would not work; choose a snapshot from after the last rotation or change of that Secret", purpose)
 	}
 	if slices.Contains(present.SecretKeys, unknownKeys) {
 		return ""
