@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	"github.com/slipway-project/slipway/internal/model/conversion"
 	"github.com/slipway-project/slipway/internal/model/machines/admission"
+	"github.com/slipway-project/slipway/internal/model/protection"
 	"github.com/slipway-project/slipway/test/eventually"
 )
 
@@ -72,7 +73,7 @@ func installPolicies(t *testing.T, s *server) {
 	}
 	claim := baseObject(t, "IPAddressClaim")
 	setFields(t, claim, []string{"metadata={name: stored, namespace: default}"})
-	for _, object := range append(admission.Objects(), claim) {
+	for _, object := range append(slices.Concat(admission.Objects(), protection.RecordObjects()), claim) {
 		if err := c.Create(t.Context(), object); err != nil {
 			t.Fatal(err)
 		}

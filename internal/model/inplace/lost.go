@@ -23,17 +23,21 @@ const (
 	failedMessage  = "the update in place failed and was not rolled back"
 )
 
-// halfUpdated matches the messages of the steps in which a machine may be neither as before nor as wanted.
-var halfUpdated = regexp.MustCompile(fmt.Sprintf(`^(%s|%s|updating .* in place: (%s|%s|%s))`, unknownMessage, failedMessage, Updating, Verifying, RollingBack))
+// unfinished matches the messages of all steps, because a condition gets a new message only after a delay.
+var unfinished = regexp.MustCompile(fmt.Sprintf(`^(?:%s|%s|updating .*? in place: (\w+))`, unknownMessage, failedMessage))
 
 // wasRemoved is for a Machine without a Record. Its condition also lags behind the regular end of an update, which EndedAnnotation proves.
 func wasRemoved(object metav1.Object) bool {
-	machine, typed := object.(*clusterv1.Machine)
-	if !typed || machine.Annotations[EndedAnnotation] != "" {
+	machine, typed := object.(interface{ GetConditions() []metav1.Condition }) // controllers wrap their Machines
+	if !typed || object.GetAnnotations()[EndedAnnotation] != "" {
 		return false
 	}
-	updating := conditions.Find(machine.Status.Conditions, clusterv1.UpdatingCondition)
-	return updating != nil && updating.Status == metav1.ConditionTrue && halfUpdated.MatchString(updating.Message)
+	updating := conditions.Find(machine.GetConditions(), clusterv1.UpdatingCondition)
+	if updating == nil || updating.Status != metav1.ConditionTrue {
+		return false
+	}
+	found := unfinished.FindStringSubmatch(updating.Message)
+	return found != nil && found[1] != string(CleaningUp) // earlier versions end without the annotation
 }
 
 // noteEnd keeps EndedAnnotation in step with the next Record, in the same write.

@@ -2,4 +2,5 @@
 
 // Package protection has the rule by which an annotation protects a Cluster from deletion, and the ValidatingAdmissionPolicies
 // that enforce it. The controller for Clusters copies the annotation to the control plane and the infrastructure cluster.
+// Another policy protects the records of unfinished operations.
 package protection

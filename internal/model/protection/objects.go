@@ -4,6 +4,7 @@ package protection
 
 import (
 	"fmt"
+	"slices"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,7 +16,9 @@ import (
 const name = "slipway-deletion-protection"
 
 // Objects returns the policies with their bindings.
-func Objects() []client.Object { return append(objectPolicy(), namespacePolicy()...) }
+func Objects() []client.Object {
+	return slices.Concat(objectPolicy(), namespacePolicy(), RecordObjects())
+}
 
 // objectPolicy is for Clusters, and for objects with a Cluster's label, because the kinds of providers can be in any API group.
 func objectPolicy() []client.Object {
@@ -57,8 +60,12 @@ func OwnClusterObjects(namespace, cluster string) []client.Object {
 }
 
 func deletionsOf(group, resource string) *admissionv1.MatchResources {
+	return requestsFor(admissionv1.Delete, group, resource)
+}
+
+func requestsFor(operation admissionv1.OperationType, group, resource string) *admissionv1.MatchResources {
 	return &admissionv1.MatchResources{ResourceRules: []admissionv1.NamedRuleWithOperations{{RuleWithOperations: admissionv1.RuleWithOperations{
-		Operations: []admissionv1.OperationType{admissionv1.Delete},
+		Operations: []admissionv1.OperationType{operation},
 		Rule:       admissionv1.Rule{APIGroups: []string{group}, APIVersions: []string{"*"}, Resources: []string{resource}},
 	}}}}
 }

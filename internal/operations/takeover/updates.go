@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/records"
 )
 
 // Each side records its updates in place in annotations that the other one ignores. An update can begin until the controllers have
@@ -35,7 +36,7 @@ func (o Options) theirUpdates(ctx context.Context) (obstacles []string, err erro
 
 // checkOwnUpdates refuses states that Cluster API's managers would misread.
 func (o Options) checkOwnUpdates(ctx context.Context) error {
-	const unfinished = "%s has an unfinished update in place, which Cluster API cannot continue; wait for it, or abandon it by removing the annotation %s"
+	const unfinished = "%s has an unfinished update in place, which Cluster API cannot continue; wait for it, or pause its Cluster and abandon it with: %s"
 	for _, kind := range []schema.GroupVersionKind{machineKind, setKind, deploymentKind, controlPlaneKind} {
 		objects, err := list(ctx, o.Client, kind)
 		if err != nil {
@@ -44,9 +45,10 @@ func (o Options) checkOwnUpdates(ctx context.Context) error {
 		for _, object := range objects {
 			switch strategy, _ := inplace.StrategyOf(object); {
 			case inplace.RecordOf(object).OutOfService():
-				return fmt.Errorf(unfinished, referenceOf(object), inplace.RecordAnnotation)
+				return fmt.Errorf(unfinished, referenceOf(object),
+					records.Repair("machine."+kind.Group, object, inplace.RecordAnnotation+"-")+" "+inplace.EndedAnnotation+"=abandoned")
 			case inplace.RolloutOf(object).Mixed:
-				return fmt.Errorf(unfinished, referenceOf(object), inplace.RolloutAnnotation)
+				return fmt.Errorf(unfinished, referenceOf(object), records.Repair("machineset."+kind.Group, object, inplace.RolloutAnnotation+"-"))
 			case strategy == inplace.Only && (kind == deploymentKind || kind == controlPlaneKind):
 				return fmt.Errorf("%s allows only updates in place, but Cluster API would replace its Machines after a change; to accept that, remove the annotation %s",
 					referenceOf(object), inplace.StrategyAnnotation)
