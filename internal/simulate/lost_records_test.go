@@ -71,9 +71,9 @@ func TestLostRecordOfRollout(t *testing.T) {
 }
 
 func TestLostRecordOfRotation(t *testing.T) {
-	s := demoSimulator(t)
+	s := createDemo(t) // a copy would give a later MachineSet the UID of the first one
 	s.forceApply(t, rotationRequest)
-	s.runUntilStep(t, 1)
+	s.runUntilStep(t, 3)
 	s.annotate("Cluster", "demo", clusterv1.AuthorityRotationAnnotation, "")
 	s.annotate("Cluster", "demo", clusterv1.RotateAuthoritiesAnnotation, "")
 	s.run(t)

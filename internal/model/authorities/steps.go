@@ -56,7 +56,8 @@ func ProgressOf(cluster metav1.Object) (Progress, error) {
 	const key, resource = clusterv1.AuthorityRotationAnnotation, "cluster.cluster.x-k8s.io"
 	text, recorded := cluster.GetAnnotations()[key]
 	if !recorded && wasRemoved(cluster) {
-		return Progress{}, fmt.Errorf("%s; start it again with: %s", removedMessage, records.Repair(resource, cluster, clusterv1.RotateAuthoritiesAnnotation+"=again"))
+		return Progress{}, fmt.Errorf("%s; start it again with: %s", removedMessage,
+			records.Repair(resource, cluster, clusterv1.RotateAuthoritiesAnnotation+"=again"))
 	} else if !recorded {
 		return Progress{}, nil
 	}

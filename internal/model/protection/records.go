@@ -39,7 +39,8 @@ func RecordObjects() []client.Object {
 		match := policy.Spec.MatchConstraints
 		match.ResourceRules = append(match.ResourceRules, requestsFor(admissionv1.Update, record.group, record.resource).ResourceRules...)
 		policy.Spec.Validations = append(policy.Spec.Validations, admissionv1.Validation{
-			Expression: fmt.Sprintf(`request.resource.resource != %[1]q || oldObject%[2]s == object%[2]s || [oldObject%[2]s, object%[2]s].all(text, text == "" || %[3]s)`,
+			Expression: fmt.Sprintf(
+				`request.resource.resource != %[1]q || oldObject%[2]s == object%[2]s || [oldObject%[2]s, object%[2]s].all(text, text == "" || %[3]s)`,
 				record.resource, fmt.Sprintf(`.metadata.?annotations[?%q].orValue("")`, record.key), record.idle),
 			Reason: new(metav1.StatusReasonForbidden),
 			Message: fmt.Sprintf("slipway: the annotation %s records an unfinished %s; use kubectl apply with a manifest that lacks it, or wait for the end. "+

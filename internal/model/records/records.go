@@ -61,5 +61,6 @@ func Encode(record Record) string {
 
 // Repair returns the command that changes a record despite the admission policy. The change is KEY=VALUE or KEY-.
 func Repair(resource string, object metav1.Object, change string) string {
-	return shell.Command("kubectl annotate %s %s -n %s --overwrite --field-manager=%s %s", resource, object.GetName(), object.GetNamespace(), RepairManager, change)
+	return shell.Command("kubectl annotate %s %s -n %s --overwrite --field-manager=%s %s",
+		resource, object.GetName(), object.GetNamespace(), RepairManager, change)
 }
