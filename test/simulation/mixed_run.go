@@ -29,7 +29,7 @@ type mixed struct {
 // cureTimeout covers the faults of a run that delay any controller.
 const cureTimeout = 4 * longestFault
 
-// runMixed plays the steps. Then the user, who does only what slipway why advises, must reach a healthy cluster.
+// runMixed plays the steps. Then the user, who only follows slipway why, must reach a healthy cluster.
 func (sim *simulation) runMixed(_ uint64, start initialCluster, steps []Step) {
 	m := &mixed{sim: sim, user: advisedUser{tried: map[string]int{}, events: map[types.UID]*unstructured.Unstructured{}}}
 	sim.mixed, sim.recovery, sim.updates = m, newRecovery(sim), newUpdates(sim)

@@ -254,9 +254,9 @@ func (c *changes) planAll(wanted topology.Objects) {
 }
 
 // controlPlaneWaits reports whether the control plane has not got its next version yet. Other changes wait for it, because each
-// would replace all machines once more. A deleted template cannot wait: without it, the control plane may never become stable.
+// would replace all machines once more. A deleted template and a correction cannot wait: without them, the control plane may never become stable.
 func (c *changes) controlPlaneWaits(wanted topology.Objects) bool {
-	if c.ControlPlane == nil || c.ControlPlaneMachines == nil && wanted.ControlPlaneMachines != nil {
+	if c.ControlPlane == nil || c.ControlPlaneMachines == nil && wanted.ControlPlaneMachines != nil || topology.UpgradesInPlace(c.ControlPlane) {
 		return false
 	}
 	return c.upgrade.ControlPlanePending != "" && c.upgrade.Versions.ControlPlane == c.ControlPlane.DesiredVersion()

@@ -50,11 +50,11 @@ func propose(s state, request restore.Request) (proposal restore.Proposal, refus
 		proposal.Snapshot = new(s.Source.Value)
 		proposal.Snapshot.Nodes = nil
 		proposal.Notes = append(proposal.Notes, changesSince(s, s.Source.Value)...)
-	case !proposal.Manual && s.running == nil && quorumProblem(s) == "":
+	case !proposal.Manual && s.running == nil && quorumProblem(s) == "" && updateNotes(s, proposal) == nil:
 		proposal.Notes = append(proposal.Notes, "etcd runs on most Machines. If only the network, the endpoint or the API servers fail, a recovery does not help.")
 	}
 	proposal.Notes = append(proposal.Notes, updateNotes(s, proposal)...)
-	return proposal, ""
+	return proposal, undoRefusal(s, proposal)
 }
 
 // machineToUndo returns the survivor with a snapshot that has not come into use. Its raised revision would beat the newer data of all.

@@ -11,17 +11,17 @@ import (
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
-// isHalfUpdated reports whether the built-in updater has begun to change a machine, and has not succeeded.
+// isHalfUpdated reports whether an updater may have begun to change a machine, and has not succeeded.
 func isHalfUpdated(update inplace.Record) bool {
-	return !update.Extension && update.Step != inplace.Recording && (update.Restarts() || update.Damaged)
+	return update.Step != inplace.Recording && (update.Restarts() || update.Damaged || update.Step == inplace.Unknown)
 }
 
 // canRevert reports whether the programs from before an update can read the restored data. A snapshot was chosen for them.
 func canRevert(update inplace.Record, proposal restore.Proposal) bool {
-	return isHalfUpdated(update) && (proposal.Snapshot != nil || !update.Irreversible && update.Version != "")
+	return isHalfUpdated(update) && !update.Extension && (proposal.Snapshot != nil || !update.Irreversible && update.Version != "")
 }
 
-// updateNotes tell the user the fate of the target's update in place.
+// updateNotes state the fate of the target's update in place.
 func updateNotes(s state, proposal restore.Proposal) []string {
 	target := s.machine(proposal.Target)
 	switch {
@@ -30,8 +30,21 @@ func updateNotes(s state, proposal restore.Proposal) []string {
 	case canRevert(inplace.RecordOf(target), proposal):
 		return []string{fmt.Sprintf("Machine %s returns to %s, and to the settings from before its update in place.", target.Name, target.Spec.Version)}
 	}
-	return []string{fmt.Sprintf("Machine %s keeps the programs of its update in place, because etcd may have converted this data. "+
-		"If they do not start, correct the spec, or restore a snapshot from before.", target.Name)}
+	return []string{fmt.Sprintf("Machine %s keeps the programs of its update in place. "+
+		"If they do not start, slipway why names the next steps.", target.Name)}
+}
+
+// undoRefusal keeps converted data away from the programs that an unfinished restore has reverted; empty if there is no such risk.
+func undoRefusal(s state, proposal restore.Proposal) string {
+	target := s.machine(proposal.Target)
+	if target == nil || proposal.Undo == "" {
+		return ""
+	}
+	if update := inplace.RecordOf(target); update.RevertedBy == 0 || !update.Irreversible {
+		return ""
+	}
+	return fmt.Sprintf("Machine %s has returned to %s, which cannot read the data from before the restore; "+
+		"restore a snapshot with --again, or try its update again first", target.Name, target.Spec.Version)
 }
 
 // endUpdate records that the fence has ended the update of the target. It precedes the Install, so that the update cannot count as a success
@@ -42,7 +55,9 @@ func endUpdate(s state) plan.Action {
 		return nil
 	}
 	update := before
-	if update.Active() && update.Step != inplace.CleaningUp {
+	if update.Step == inplace.Unknown {
+		update = update.GivenUp(s.Now)
+	} else if update.Active() && update.Step != inplace.CleaningUp {
 		update = update.At(inplace.CleaningUp, s.Now)
 		update.Damaged, update.Problem = true, cmp.Or(update.Problem, "a restore of etcd has ended it")
 	}

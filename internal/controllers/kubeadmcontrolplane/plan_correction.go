@@ -5,6 +5,7 @@ package kubeadmcontrolplane
 import (
 	"cmp"
 	"fmt"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -15,6 +16,9 @@ import (
 	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
+
+// revertTimeout is the time in which the programs that a restore has put back may start, before a correction replaces them again.
+const revertTimeout = 4 * time.Minute
 
 // needsCorrection reports whether a failed update has left a Machine broken, and nothing but another update can help it: no successor could
 // join. A lost connection counts only when the Cluster reports it, because each process starts without one.
@@ -34,6 +38,9 @@ func correctBrokenMachine(s *state) *plan.Decision {
 	for _, machine := range s.staying {
 		if !machine.needsCorrection || !machine.update.Active() && running(s).Holds(precedence.Correction) {
 			continue
+		}
+		if last, _ := restore.RecordOf(s.Cluster); last != nil && last.ID == machine.update.RevertedBy && s.Now.Sub(last.Since) < revertTimeout {
+			return new(restore.Hold(s.Cluster).RecheckAt(last.Since.Add(revertTimeout)))
 		}
 		if obstacle := machine.route.Obstacle; obstacle != "" && !machine.update.Active() {
 			return new(plan.Block(inplace.NotPossibleReason, fmt.Sprintf(

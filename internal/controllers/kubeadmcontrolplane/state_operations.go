@@ -3,6 +3,8 @@
 package kubeadmcontrolplane
 
 import (
+	"slices"
+
 	"github.com/slipway-project/slipway/internal/model/precedence"
 )
 
@@ -18,6 +20,8 @@ func nextOperation(s *state) precedence.Operation {
 	switch {
 	case s.remediating && len(s.active) < s.replicas:
 		return precedence.Repair
+	case slices.ContainsFunc(s.staying, func(machine *machineState) bool { return machine.update.Damaged && !machine.givenUp }):
+		return precedence.Correction
 	case len(s.staying) > 0:
 		return precedence.Update
 	}

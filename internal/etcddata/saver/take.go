@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
 	"github.com/slipway-project/slipway/internal/model/versions"
@@ -121,7 +122,7 @@ func (s *Saver) describe(ctx context.Context, cluster *clusterv1.Cluster) (info 
 			continue
 		}
 		members = append(members, machine.Status.NodeRef.Name)
-		if version := versions.Full(machine.Spec.Version); info.KubernetesVersion == "" || versions.Compare(version, info.KubernetesVersion) > 0 {
+		if version := versions.Full(inplace.DataVersion(&machine)); info.KubernetesVersion == "" || versions.Compare(version, info.KubernetesVersion) > 0 {
 			info.KubernetesVersion = version
 		}
 	}

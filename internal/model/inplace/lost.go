@@ -55,6 +55,14 @@ func unknown(cause error) Record {
 	return Record{ID: "unreadable", Step: Unknown, Problem: fmt.Sprintf("the annotation %s %v", RecordAnnotation, cause)}
 }
 
+// UnknownChange is the Change of an update whose Record was lost.
+const UnknownChange = "unknown"
+
+// GivenUp returns the failure that takes the place of a Record at the step Unknown.
+func (r Record) GivenUp(now time.Time) Record {
+	return Record{ID: UnknownChange, Change: UnknownChange, Damaged: true, Problem: r.Problem}.At(Failed, now)
+}
+
 // Resolve decides on an update at the step Unknown. With the user's consent it becomes a failure that has damaged the machine, and that is
 // of no known change, so the owner starts another attempt.
 func Resolve(machine *clusterv1.Machine, now time.Time) plan.Decision {
@@ -65,8 +73,7 @@ func Resolve(machine *clusterv1.Machine, now time.Time) plan.Decision {
 	case machine.Annotations[RetryAnnotation] != record.ID:
 		return plan.Block(clusterv1.InPlaceUpdateFailedReason, record.Message(machine))
 	}
-	failed := Record{ID: "unknown", Change: "unknown", Damaged: true, Problem: record.Problem}
-	patch := Write(machine, failed.At(Failed, now), "a user asks for another attempt")
+	patch := Write(machine, record.GivenUp(now), "a user asks for another attempt")
 	// The consent must not apply to the next loss.
 	patch.Operations = append(patch.Operations, plan.PatchOperation{Op: "remove", Path: AnnotationPath(RetryAnnotation)})
 	return plan.Act(clusterv1.InPlaceUpdatingReason, "", patch)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package precedence decides between operations that meet in one cluster (docs/adr/0057-operations-that-meet.md). A controller or
-// command collects what it sees running in a Set, and asks whether that holds its own operation.
+// command collects the running ones in a Set, and asks whether that holds its own operation.
 package precedence
 
 // Operation is a kind of work on a cluster.

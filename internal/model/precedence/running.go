@@ -31,7 +31,7 @@ func Running(cluster *clusterv1.Cluster, list ...*clusterv1.Machine) (running Se
 	return running
 }
 
-// UpdateOf tells a Correction from an Update. During a restore, only the Machine that has got the data can bring the API back.
+// UpdateOf distinguishes a Correction from an Update. During a restore, only the Machine that has got the data can bring the API back.
 func UpdateOf(cluster *clusterv1.Cluster, machine *clusterv1.Machine) Operation {
 	if !machines.IsControlPlane(machine) || !inplace.RecordOf(machine).Damaged {
 		return Update

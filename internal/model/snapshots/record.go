@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,6 +27,8 @@ type Record struct {
 	// Saved is the last attempt that stored a snapshot, and Failed a later one that did not.
 	Saved  Attempt `json:"saved,omitzero"`
 	Failed Attempt `json:"failed,omitzero"`
+	// Earlier is the last snapshot from before a minor upgrade, once Saved is a later one.
+	Earlier Attempt `json:"earlier,omitzero"`
 }
 
 // Attempt is the result of a Take.
@@ -71,9 +74,20 @@ func (r Record) With(attempt Attempt) Record {
 	if attempt.Name == "" {
 		r.Failed, r.Failures = attempt, r.Failures+1
 	} else {
+		if r.Saved.Upgrade != "" && attempt.Upgrade == "" {
+			r.Earlier = r.Saved
+		}
 		r.Saved, r.Failed, r.Failures = attempt, Attempt{}, 0
 	}
 	return r
+}
+
+// Before returns the last snapshot from before the upgrade to a version. If that upgrade had none, it is the last one of all.
+func (r Record) Before(version string) Attempt {
+	if target, _, _ := strings.Cut(r.Earlier.Upgrade, "/"); r.Saved.Upgrade == "" && target != "" && minorOf(target) == minorOf(version) {
+		return r.Earlier
+	}
+	return r.Saved
 }
 
 // Basis changes when earlier snapshots may be useless: with the store, the recipients and the keys of the cluster.

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/versions"
@@ -30,12 +31,13 @@ func withBuiltins(values map[string]any, cluster map[string]any, part string, pa
 func clusterBuiltins(cluster *clusterv1.Cluster, labels map[string]string) map[string]any {
 	topology := cluster.Spec.Topology
 	namespace := classNamespace(cluster)
-	// These change with each revision, rotation, move or apply, so a patch that copies all annotations would replace machines each time.
+	// These change with each revision, rotation, snapshot, move or apply, so a patch that copies all annotations would replace machines each time.
 	annotations := maps.Clone(cluster.Annotations)
 	for _, name := range append([]string{
 		RevisionAnnotation, DoneRevisionAnnotation, VariablesAnnotation, clusterv1.AuthorityRotationAnnotation, clusterv1.RotateAuthoritiesAnnotation,
 		clusterv1.V1Beta1FieldsAnnotation, clusterv1.DeletionProtectionAnnotation, corev1.LastAppliedConfigAnnotation,
 		runtimev1.PendingHooksAnnotation, runtimev1.AllowedUpgradeAnnotation, runtimev1.AllowedStepAnnotation,
+		clusterv1.EtcdRestoreRequestAnnotation, etcdv1.SnapshotsAnnotation,
 	}, moveAnnotations...) {
 		delete(annotations, name)
 	}

@@ -3,6 +3,7 @@
 package topology
 
 import (
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -51,4 +52,11 @@ func correctsControlPlane(controlPlane *contract.Object, current, target string)
 func (n nextStep) correctsWorkers(workers ExistingWorkers, version string) bool {
 	return n.mayCorrect && workers.Pool == nil && updatesInPlace(workers.Deployment) && workers.IsUpgrading() &&
 		!route.OtherMinor(workers.MachineSpec().Version, version)
+}
+
+// UpgradesInPlace reports whether a control plane is on its way to its present version in place. After a failure, only a corrected spec gets it there.
+func UpgradesInPlace(controlPlane *contract.Object) bool {
+	return updatesInPlace(controlPlane) && slices.ContainsFunc(controlPlane.RunningVersions(), func(running string) bool {
+		return !versions.Same(running, controlPlane.DesiredVersion())
+	})
 }

@@ -25,6 +25,9 @@ func BrokenControlPlane(tree clustertree.Tree) *clusterv1.Machine {
 		cmp.Or(paused(cluster), paused(clustertree.Of(tree.ControlPlane)), withStatus(cluster, clusterv1.EtcdQuorumLostCondition, metav1.ConditionTrue)) != nil {
 		return nil
 	}
+	if slices.ContainsFunc(cluster.Conditions, TopologyFailed) { // no correction gets through
+		return nil
+	}
 	restoring := withStatus(cluster, clusterv1.RestoringEtcdCondition, metav1.ConditionTrue)
 	joined := slices.DeleteFunc(tree.ControlPlaneMachines(), func(machine clusterv1.Machine) bool { return !machine.Status.NodeRef.IsDefined() })
 	for _, machine := range joined {

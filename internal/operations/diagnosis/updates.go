@@ -97,7 +97,10 @@ func StoppedMachine(tree clustertree.Tree, condition metav1.Condition) *clusterv
 
 // refusesCorrection reports whether the owner of a failed update is blocked for another reason. The advice of the Machine has no effect then.
 func (a analysis) refusesCorrection(owner clustertree.Object) bool {
-	return owner.Kind != clustertree.ClusterKind.Kind && slices.ContainsFunc(problemsOf(a.Tree, owner), func(p Problem) bool {
+	return slices.ContainsFunc(problemsOf(a.Tree, owner), func(p Problem) bool {
+		if owner.Kind == clustertree.ClusterKind.Kind {
+			return TopologyFailed(p.Condition)
+		}
 		return p.NeedsAction && p.Condition.Type == clusterv1.RollingOutCondition && StoppedMachine(a.Tree, p.Condition) == nil
 	}) && a.hasFailedUpdate(owner)
 }

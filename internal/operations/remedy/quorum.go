@@ -24,7 +24,7 @@ func (a Advisor) forEtcd(cause diagnosis.Problem) []Suggestion {
 	case a.Tree.Cluster == nil:
 		return nil
 	case cause.Condition.Type == clusterv1.RestoringEtcdCondition && cause.NeedsAction:
-		return []Suggestion{advice("the restore continues when the cause is removed. If it cannot finish, start over:"), a.recoverCommand()}
+		return a.forBlockedRestore()
 	case cause.Condition.Type == clusterv1.RestoringEtcdCondition:
 		text = "follow the restore:"
 	case cause.Condition.Type == clusterv1.EtcdQuorumLostCondition:

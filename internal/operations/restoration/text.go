@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -108,5 +109,9 @@ func Problems(tree clustertree.Tree) []diagnosis.Problem {
 	if record.Step != restore.Done {
 		tree.ControlPlane = nil // its conditions repeat the problems of all Machines
 	}
-	return diagnosis.ActionFirst(own, diagnosis.ControlPlaneProblems(tree))
+	// The failure of an update stays on record while its Machine starts with the restored data, and afterwards.
+	return diagnosis.ActionFirst(own, slices.DeleteFunc(diagnosis.ControlPlaneProblems(tree), func(p diagnosis.Problem) bool {
+		failed := diagnosis.StoppedMachine(tree, p.Condition)
+		return failed != nil && (record.Step != restore.Done || !inplace.RecordOf(failed).Damaged)
+	}))
 }

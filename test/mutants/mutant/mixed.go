@@ -26,7 +26,7 @@ var mixedMutants = []Mutant{
 		Description: "the correction waits for a snapshot",
 		File:        "internal/controllers/kubeadmcontrolplane/plan_correction.go",
 		Old:         "cmp.Or(followUpdateOf(s, machine),",
-		New:         "cmp.Or(followUpdateOf(s, machine), waitForSnapshot(s),",
+		New:         `cmp.Or(followUpdateOf(s, machine), waitFor(s, "waiting for a snapshot"),`,
 	},
 	{
 		Name: "mixed-waits-for-successor", Invariant: "the API returns without the API",

@@ -39,6 +39,9 @@ func TargetIn(secret *corev1.Secret, machine *clusterv1.Machine) (Target, error)
 // Begin starts the update. Store follows.
 func (r Route) Begin(now time.Time) plan.Decision {
 	last := inplace.RecordOf(r.Machine)
+	if last.Change == inplace.UnknownChange { // the lost update may have passed the point of no return
+		last.Irreversible = machines.IsControlPlane(r.Machine) && OtherMinor(r.From.Version, r.To.Version)
+	}
 	record := inplace.Record{
 		ID: digest(r.Machine.UID, r.Machine.ResourceVersion), Change: r.To.ID(), Version: r.To.Version, Fields: cmp.Or(r.Fields(), "its configuration"),
 		Extension: r.Extension, Renew: r.Renew, Damaged: last.Damaged, Irreversible: last.Damaged && last.Irreversible,
@@ -74,7 +77,8 @@ func (c Change) Store(now time.Time) plan.Decision {
 // HasFailed reports whether the Change had its one attempt.
 func (c Change) HasFailed() bool {
 	last := inplace.RecordOf(c.Machine)
-	return last.Ended() && (last.Change == "" || last.Change == c.To.ID()) && c.Machine.Annotations[inplace.RetryAnnotation] != last.ID
+	reverted := last.Change == inplace.UnknownChange && last.RevertedBy != 0 // unlike a retry, a restore asks for no other attempt
+	return last.Ended() && (reverted || last.Change == c.To.ID()) && c.Machine.Annotations[inplace.RetryAnnotation] != last.ID
 }
 
 // Correctable reports whether another spec with this version may end an update whose extension fails. The Machine then counts as
