@@ -111,6 +111,12 @@ spec:
                     description: message is the cause of a quarantine.
                     maxLength: 4096
                     type: string
+                  nodeAddress:
+                    description: nodeAddress is the address that the machine has chosen,
+                      if the host has several.
+                    format: ipv4
+                    maxLength: 15
+                    type: string
                   phase:
                     description: phase is Active while the machine exists, then Releasing.
                       It is Quarantined if the host could not be cleaned.
@@ -147,6 +153,7 @@ spec:
                   - Firewall
                   - Identity
                   - Kernel
+                  - Routes
                   - Size
                   type: string
                 maxItems: 32
@@ -170,8 +177,9 @@ spec:
                     pattern: ^[-a-z0-9@.]+ [A-Za-z0-9+/]+=*( .*)?\n?$
                     type: string
                   keySecret:
-                    description: keySecret names a Secret of the type kubernetes.io/ssh-auth
-                      in the Host's namespace. Its key has no passphrase.
+                    description: |-
+                      keySecret names a Secret of the type kubernetes.io/ssh-auth in the Host's namespace. Its key has no passphrase. The entry
+                      ssh-certificate may have a user certificate for the key.
                     maxLength: 253
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     type: string
@@ -195,14 +203,16 @@ spec:
                 - user
                 type: object
               keySecret:
-                description: keySecret names a Secret of the type kubernetes.io/ssh-auth
-                  in the Host's namespace. Its key has no passphrase.
+                description: |-
+                  keySecret names a Secret of the type kubernetes.io/ssh-auth in the Host's namespace. Its key has no passphrase. The entry
+                  ssh-certificate may have a user certificate for the key.
                 maxLength: 253
                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 type: string
               nodeAddress:
-                description: nodeAddress is the host's IPv4 address in the cluster.
-                  Defaults to the one at which the SSH connection arrives.
+                description: |-
+                  nodeAddress is the host's IPv4 address in the cluster. Defaults to the one in the network of the cluster's endpoint, else to
+                  the one at which the SSH connection arrives.
                 format: ipv4
                 maxLength: 15
                 type: string
@@ -399,9 +409,27 @@ spec:
                   operatingSystem:
                     description: operatingSystem is the distribution with its version.
                     type: string
+                  otherAddresses:
+                    description: otherAddresses are the host's addresses in other
+                      networks, in the form of nodeAddress. They are omitted while
+                      it has a node.
+                    items:
+                      type: string
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: atomic
                   productUUID:
                     description: productUUID is the UUID in the firmware.
                     type: string
+                  routes:
+                    description: routes are further destinations in the host's main
+                      routing table, without default routes. They are omitted while
+                      it has a node.
+                    items:
+                      type: string
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: atomic
                   storage:
                     anyOf:
                     - type: integer

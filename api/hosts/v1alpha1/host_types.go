@@ -66,7 +66,8 @@ type HostSpec struct {
 	// +optional
 	Jump *SSHServer `json:"jump,omitempty"`
 
-	// nodeAddress is the host's IPv4 address in the cluster. Defaults to the one at which the SSH connection arrives.
+	// nodeAddress is the host's IPv4 address in the cluster. Defaults to the one in the network of the cluster's endpoint, else to
+	// the one at which the SSH connection arrives.
 	// +optional
 	// +kubebuilder:validation:Format=ipv4
 	// +kubebuilder:validation:MaxLength=15
@@ -82,7 +83,7 @@ type HostSpec struct {
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=32
-	// +kubebuilder:validation:items:Enum=CgroupV2;Clock;Disk;Firewall;Identity;Kernel;Size
+	// +kubebuilder:validation:items:Enum=CgroupV2;Clock;Disk;Firewall;Identity;Kernel;Routes;Size
 	IgnoreChecks []Check `json:"ignoreChecks,omitempty"`
 
 	// claim names the machine that uses the host. The controllers and "slipway host release" write it.
@@ -111,7 +112,8 @@ type SSHServer struct {
 	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9_][-A-Za-z0-9_.@$]*$`
 	User string `json:"user"`
 
-	// keySecret names a Secret of the type kubernetes.io/ssh-auth in the Host's namespace. Its key has no passphrase.
+	// keySecret names a Secret of the type kubernetes.io/ssh-auth in the Host's namespace. Its key has no passphrase. The entry
+	// ssh-certificate may have a user certificate for the key.
 	// +required
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$`
@@ -141,6 +143,12 @@ type HostClaim struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	Cluster string `json:"cluster,omitempty"`
+
+	// nodeAddress is the address that the machine has chosen, if the host has several.
+	// +optional
+	// +kubebuilder:validation:Format=ipv4
+	// +kubebuilder:validation:MaxLength=15
+	NodeAddress string `json:"nodeAddress,omitempty"`
 
 	// phase is Active while the machine exists, then Releasing. It is Quarantined if the host could not be cleaned.
 	// +required
@@ -246,6 +254,18 @@ type HostSystem struct {
 	// mtu is the MTU of that interface.
 	// +optional
 	MTU int32 `json:"mtu,omitempty"`
+
+	// otherAddresses are the host's addresses in other networks, in the form of nodeAddress. They are omitted while it has a node.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=256
+	OtherAddresses []string `json:"otherAddresses,omitempty"`
+
+	// routes are further destinations in the host's main routing table, without default routes. They are omitted while it has a node.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=256
+	Routes []string `json:"routes,omitempty"`
 }
 
 // Disk is a block device of a host.

@@ -14,6 +14,9 @@ const (
 // CheckAnnotation on a Host makes the controllers check it at once whenever its value changes. They copy the value to status.checked.
 const CheckAnnotation = "slipway.dev/check"
 
+// CertificateKey is the entry of a key's Secret that has a user certificate, in the format of OpenSSH's files *-cert.pub.
+const CertificateKey = "ssh-certificate"
+
 // HostState reports whether a Host can be used.
 type HostState string
 
@@ -87,13 +90,14 @@ const (
 	CheckIdentity       Check = "Identity"
 	CheckNetwork        Check = "Network"
 	CheckNetworkManager Check = "NetworkManager"
+	CheckRoutes         Check = "Routes"
 	CheckSELinux        Check = "SELinux"
 	CheckServices       Check = "Services"
 )
 
 // IgnorableChecks returns the checks whose errors an administrator can accept.
 func IgnorableChecks() []Check {
-	return []Check{CheckCgroupV2, CheckClock, CheckDisk, CheckFirewall, CheckIdentity, CheckKernel, CheckSize}
+	return []Check{CheckCgroupV2, CheckClock, CheckDisk, CheckFirewall, CheckIdentity, CheckKernel, CheckRoutes, CheckSize}
 }
 
 // Condition types, besides Ready, Deleting and Paused of the core group.
