@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"golang.org/x/crypto/ssh"
 )
@@ -22,11 +23,19 @@ func (s *Server) serve(c net.Conn, config *ssh.ServerConfig) {
 	}
 	s.Logins.Add(1)
 	go ssh.DiscardRequests(requests)
+	var sessions atomic.Int32
 	for channel := range channels {
-		if channel.ChannelType() == "session" {
-			go s.session(channel)
-		} else {
+		switch {
+		case channel.ChannelType() != "session":
 			go s.forward(channel)
+		case s.MaxSessions != nil && sessions.Load() >= *s.MaxSessions:
+			_ = channel.Reject(ssh.ConnectionFailed, "open failed")
+		default:
+			sessions.Add(1)
+			go func() {
+				defer sessions.Add(-1)
+				s.session(channel)
+			}()
 		}
 	}
 }

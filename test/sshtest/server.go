@@ -31,6 +31,8 @@ type Options struct {
 	Env []string
 	// NoForwarding refuses to be a jump host. Else the server forwards to the loopback interface.
 	NoForwarding bool
+	// MaxSessions limits the open sessions of a connection; nil for no limit.
+	MaxSessions *int32
 }
 
 // Key is a key pair.

@@ -28,13 +28,19 @@ type Server struct {
 	User    string
 	// HostKey is the server's public key in the format of authorized_keys, and PrivateKey the account's key without a passphrase.
 	HostKey, PrivateKey string
+	// Certificate is a user certificate for PrivateKey; empty for none.
+	Certificate string
 }
 
 // String returns the address with the port.
 func (s Server) String() string { return net.JoinHostPort(s.Address, strconv.Itoa(int(s.Port))) }
 
 // Target is a host, and the server through which it is reached. Jump is the zero value if there is none.
-type Target struct{ Server, Jump Server }
+type Target struct {
+	Server, Jump Server
+	// ordinal distinguishes the connections to one host.
+	ordinal int
+}
 
 // timing has the limits of connections. Tests shorten them.
 type timing struct {
@@ -70,6 +76,9 @@ func (t timing) connect(ctx context.Context, dial dialer, server Server, config 
 	if err != nil {
 		return nil, err
 	}
+	// The defaults lack the large Diffie-Hellman groups, which some hardened servers require.
+	config.SetDefaults()
+	config.KeyExchanges = append(config.KeyExchanges, ssh.KeyExchangeDH16SHA512, ssh.KeyExchangeDHGEXSHA256)
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	watched := &watchedConn{Conn: conn, silence: t.silence, watchdog: time.AfterFunc(t.silence, func() { _ = conn.Close() })}
 	connection, channels, requests, err := ssh.NewClientConn(watched, server.String(), config)
@@ -84,19 +93,22 @@ func (t timing) connect(ctx context.Context, dial dialer, server Server, config 
 
 // login connects to a server that has its pinned key.
 func (t timing) login(ctx context.Context, dial dialer, server Server) (*ssh.Client, error) {
+	signer, err := server.signer()
+	if err != nil {
+		return nil, err
+	}
+	return t.loginWith(ctx, dial, server, signer)
+}
+
+func (t timing) loginWith(ctx context.Context, dial dialer, server Server, signers ...ssh.Signer) (*ssh.Client, error) {
 	pinned, _, _, _, err := ssh.ParseAuthorizedKey([]byte(server.HostKey))
 	if err != nil {
 		return nil, &hosts.Problem{Reason: hostsv1.HostKeyChangedReason, Message: fmt.Sprintf("hostKey for %s is not a public key", server),
 			Remedy: "set it to the content of a file /etc/ssh/ssh_host_*_key.pub of that server"}
 	}
-	signer, err := ssh.ParsePrivateKey([]byte(server.PrivateKey))
-	if err != nil { // it may quote the key
-		return nil, &hosts.Problem{Reason: hostsv1.LoginFailedReason, Message: fmt.Sprintf("the private key for %s is invalid or has a passphrase", server),
-			Remedy: "store another with slipway host add --key"}
-	}
 	var presented atomic.Pointer[ssh.PublicKey]
 	client, err := t.connect(ctx, dial, server, &ssh.ClientConfig{
-		User: server.User, Auth: []ssh.AuthMethod{ssh.PublicKeys(signer)}, HostKeyAlgorithms: algorithmsFor(pinned.Type()),
+		User: server.User, Auth: []ssh.AuthMethod{ssh.PublicKeys(signers...)}, HostKeyAlgorithms: algorithmsFor(pinned.Type()),
 		HostKeyCallback: func(_ string, _ net.Addr, key ssh.PublicKey) error {
 			if bytes.Equal(key.Marshal(), pinned.Marshal()) {
 				return nil
@@ -112,10 +124,8 @@ func (t timing) login(ctx context.Context, dial dialer, server Server) (*ssh.Cli
 		return nil, &hosts.Problem{Reason: hostsv1.HostKeyChangedReason,
 			Message: fmt.Sprintf("%s has the key %s instead of %s", server, ssh.FingerprintSHA256(*presented.Load()), ssh.FingerprintSHA256(pinned)),
 			Remedy:  "if it was installed again, accept the new key with slipway host add; else another machine has its address"}
-	case strings.Contains(err.Error(), "unable to authenticate"):
-		return nil, &hosts.Problem{Reason: hostsv1.LoginFailedReason,
-			Message: fmt.Sprintf("%s refuses the key %s for %s", server, ssh.FingerprintSHA256(signer.PublicKey()), server.User),
-			Remedy:  "add its public key to that user's ~/.ssh/authorized_keys"}
+	case strings.Contains(err.Error(), "unable to authenticate"), strings.Contains(strings.ToLower(err.Error()), "too many authentication failures"):
+		return nil, refusal(server, signers)
 	}
 	return nil, unreachable(server, err)
 }
@@ -151,9 +161,10 @@ func unreachable(server Server, err error) *hosts.Problem {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		message, remedy = "%s refuses connections", "check the port, and that sshd runs"
 	case errors.As(err, &refused) && refused.Reason == ssh.Prohibited:
-		message, remedy = "sshd forbids the channel to %s", "check AllowTcpForwarding of the jump host, and MaxSessions of the host"
+		message, remedy = "sshd forbids the channel to %s", "check AllowTcpForwarding of the jump host, and its PermitOpen"
 	case errors.As(err, &common):
-		message, remedy = "%s has only outdated algorithms", "update its sshd"
+		message = "%s has only outdated algorithms, or none that Slipway supports"
+		remedy = "update its sshd, or allow curve25519-sha256 and aes256-gcm@openssh.com there"
 	case errors.As(err, &refused), errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded),
 		errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
 		message = "%s does not answer"

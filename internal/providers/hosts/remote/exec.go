@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -29,6 +30,8 @@ const (
 	sudo = "/usr/bin/sudo -n "
 	// maxOutput limits the memory that the output of a host takes.
 	maxOutput = 1 << 20
+	// maxConnections is more than the commands that the controllers run on one host at a time.
+	maxConnections = 16
 )
 
 // Node runs commands on one host.
@@ -112,9 +115,6 @@ func (o *commandOutput) Write(data []byte) (int, error) {
 
 func (n Node) run(ctx context.Context, argv []string, stdin io.Reader, stdout, stderr io.Writer) error {
 	c, session, err := n.newSession(ctx)
-	if errors.Is(err, errStale) {
-		c, session, err = n.newSession(ctx)
-	}
 	if err != nil {
 		return err
 	}
@@ -136,24 +136,34 @@ func (n Node) run(ctx context.Context, argv []string, stdin io.Reader, stdout, s
 	return session.Run(sudo + launcher)
 }
 
-// errStale reports a connection that the host does not know any more, as after its reboot. No command has started on it.
-var errStale = errors.New("the connection is stale")
-
+// newSession takes the first connection with room. With MaxSessions 1, sshd also refuses a session just after the end of another.
 func (n Node) newSession(ctx context.Context) (*connection, *ssh.Session, error) {
-	c, err := n.pool.acquire(ctx, n.target)
-	if err != nil {
-		return nil, nil, err
+	for target, renewed := n.target, false; ; {
+		c, err := n.pool.acquire(ctx, target)
+		if err != nil {
+			return nil, nil, err
+		}
+		session, err := c.client.NewSession()
+		if err == nil {
+			c.served.Store(true)
+			return c, session, nil
+		}
+		n.pool.release(c)
+		switch stale := n.pool.dropIfStale(target, c, err); {
+		case stale && renewed:
+			return nil, nil, err
+		case stale: // as after a reboot; no command has started on it
+			renewed = true
+		case n.pool.full(c) && target.ordinal+1 < maxConnections:
+			target.ordinal, renewed = target.ordinal+1, false
+		default:
+			return nil, nil, &hosts.Problem{Reason: hostsv1.LoginFailedReason, Message: fmt.Sprintf("%s accepts the login, but no session", target.Server),
+				Remedy: "raise MaxSessions in its sshd_config"}
+		}
 	}
-	session, err := c.client.NewSession()
-	if err == nil {
-		return c, session, nil
-	}
-	n.pool.release(c)
-	if n.pool.dropIfStale(n.target, c, err) {
-		err = errStale
-	}
-	return nil, nil, err
 }
+
+var sudoComplaint = regexp.MustCompile(`(?m)^sudo(-rs)?: .*`)
 
 // notLaunched explains why the login or sudo did not start the launcher.
 func (n Node) notLaunched(output string) *hosts.Problem {
@@ -163,7 +173,7 @@ func (n Node) notLaunched(output string) *hosts.Problem {
 		return slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(output, phrase) })
 	}
 	switch {
-	case says("password is required", "authentication is required", "sudoers file", "is not allowed to", "may not run sudo"):
+	case says("password is required", "authentication is required", "sudoers file", "is not allowed to", "may not run", "I'm afraid I can't do that"):
 		problem.Message = fmt.Sprintf("sudo wants a password from %s on %s, or refuses this user", server.User, server)
 		problem.Remedy = fmt.Sprintf("add the line \"%s ALL=(ALL) NOPASSWD: ALL\" with visudo", server.User)
 	case says("must have a tty"): // login scripts complain about terminals too
@@ -171,6 +181,10 @@ func (n Node) notLaunched(output string) *hosts.Problem {
 		problem.Remedy = fmt.Sprintf("add the line \"Defaults:%s !requiretty\" with visudo", server.User)
 	case says("/usr/bin/sudo"):
 		problem.Message, problem.Remedy = fmt.Sprintf("%s has no /usr/bin/sudo", server), "install sudo, or log in as root"
+	case sudoComplaint.MatchString(output): // in another language, or of another version
+		all := sudoComplaint.FindAllString(output, -1)
+		problem.Message = fmt.Sprintf("sudo fails for %s on %s: %.200q", server.User, server, all[len(all)-1])
+		problem.Remedy = fmt.Sprintf("make \"sudo -n true\" work, usually by adding the line \"%s ALL=(ALL) NOPASSWD: ALL\" with visudo", server.User)
 	default:
 		lines := strings.Split(strings.TrimSpace(output), "\n")
 		problem.Reason, problem.Remedy = hostsv1.LoginFailedReason, "check the user's shell, and command= in authorized_keys"

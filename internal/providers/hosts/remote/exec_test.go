@@ -133,6 +133,8 @@ func TestRefusalsOfSudo(t *testing.T) {
 	for refusal, want := range map[string]string{
 		"sudo: a password is required":                               "admin ALL=(ALL) NOPASSWD: ALL",
 		"sudo-rs: interactive authentication is required":            "NOPASSWD",
+		"sudo: I'm sorry admin. I'm afraid I can't do that":          "refuses this user",
+		"sudo: Ein Passwort ist notwendig":                           "NOPASSWD",
 		"admin is not in the sudoers file.":                          "NOPASSWD",
 		"Sorry, user admin is not allowed to execute '/bin/sh' on a": "NOPASSWD",
 		"sudo: sorry, you must have a tty to run sudo":               "Defaults:admin !requiretty",
@@ -185,4 +187,17 @@ func TestLostCommandIsNotRepeated(t *testing.T) {
 		t.Errorf("the command was sent %d times", count)
 	}
 	mustPing(t, node)
+}
+
+func TestMaxSessions(t *testing.T) {
+	_, node := start(t, sshtest.Options{MaxSessions: new(int32(1))})
+	if _, _, err := node.newSession(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	mustPing(t, node)
+
+	server, node := start(t, sshtest.Options{MaxSessions: new(int32(0))})
+	if wantProblem(t, ping(t, node), hostsv1.LoginFailedReason, "MaxSessions"); server.Logins.Load() != 1 {
+		t.Errorf("%d logins at a server without sessions", server.Logins.Load())
+	}
 }

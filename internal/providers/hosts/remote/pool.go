@@ -7,13 +7,16 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/crypto/ssh"
 )
 
-// Pool keeps one connection to each target. Hosts share the connection to their jump host, whose sshd refuses many logins at once.
+// Pool keeps one connection to each target, and more if its sshd limits their sessions.
+// Hosts share the connection to their jump host, whose sshd refuses many logins at once.
 type Pool struct {
 	timing timing
 	ctx    context.Context
@@ -32,6 +35,8 @@ type connection struct {
 	// users and lastUse belong to the lock of the Pool.
 	users   int
 	lastUse time.Time
+	// served is true after the first session.
+	served atomic.Bool
 }
 
 // NewPool returns a Pool without connections.
@@ -72,6 +77,13 @@ func (p *Pool) release(c *connection) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	c.users, c.lastUse = c.users-1, time.Now()
+}
+
+// full reports whether other sessions can be the reason for which a server has refused one.
+func (p *Pool) full(c *connection) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return c.users > 0 || c.served.Load()
 }
 
 // forget makes the next command open a new connection. With onlyIdle it leaves one that is in use or was used lately.
@@ -208,4 +220,20 @@ func (p *Pool) HostKey(ctx context.Context, target Target, knownTypes ...string)
 		return nil, unreachable(target.Server, err)
 	}
 	return <-shown, nil
+}
+
+// Blocked reports whether a connection to a port fails on the way to a target. It is false if a jump host does not permit the attempt.
+func (p *Pool) Blocked(ctx context.Context, target Target, port netip.AddrPort) bool {
+	dial, done, err := p.dialerFor(ctx, target)
+	if err != nil {
+		return false
+	}
+	defer done()
+	conn, err := dial(ctx, "tcp", port.String())
+	if err == nil {
+		_ = conn.Close()
+		return false
+	}
+	var refused *ssh.OpenChannelError
+	return !errors.As(err, &refused) || refused.Reason != ssh.Prohibited
 }
