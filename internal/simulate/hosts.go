@@ -100,14 +100,14 @@ func (s *Simulator) claimHost(cluster *clusterv1.Cluster, machine *clusterv1.Mac
 		return host
 	}
 	own, all := s.Store.Typed(object.Unstructured).(*hostsv1.HostMachine), s.hostsIn(cluster.Namespace)
-	need := s.needOf(cluster, machine, own)
+	need := s.needOf(cluster, machine, own).Among(all)
 	id := hosts.NewClaimID(own, s.now)
 	host := need.Choose(all, s.controlPlaneDomains(cluster, all), id)
 	if host == nil {
 		s.block(object, hostsv1.NoHostFitsReason, need.Explain(all))
 		return nil
 	}
-	s.setClaim(host, &hostsv1.HostClaim{ID: id, Machine: own.Name, Cluster: cluster.Name, Phase: hostsv1.ClaimActive}, hostsv1.HostClaimed)
+	s.setClaim(host, need.Claim(host, id, own.Name), hostsv1.HostClaimed)
 	s.Store.MustModify(object.Unstructured, "", func(content map[string]any) {
 		_ = unstructured.SetNestedField(content, toJSONValue(hostsv1.MachineClaim{Host: host.Name, ID: id}), "spec", "claim")
 		// Without it, the object would be gone before its Host is returned.
@@ -117,7 +117,7 @@ func (s *Simulator) claimHost(cluster *clusterv1.Cluster, machine *clusterv1.Mac
 }
 
 func (s *Simulator) needOf(cluster *clusterv1.Cluster, machine *clusterv1.Machine, own *hostsv1.HostMachine) hosts.Need {
-	var infrastructure hostsv1.HostClusterSpec
+	infrastructure := hostsv1.HostClusterSpec{EndpointType: hostsv1.EndpointLoadBalancer}
 	if found := s.providerObject(cluster.Spec.InfrastructureRef, cluster.Namespace); found != nil && refersTo(cluster.Spec.InfrastructureRef, hostClusterKind) {
 		infrastructure = s.Store.Typed(found.Unstructured).(*hostsv1.HostCluster).Spec
 	}
@@ -132,7 +132,7 @@ func (s *Simulator) allowRepair(cluster *clusterv1.Cluster, machine *clusterv1.M
 	need, all, host := s.needOf(cluster, machine, s.Store.Typed(object.Unstructured).(*hostsv1.HostMachine)), s.hostsIn(cluster.Namespace), s.hostOf(object)
 	isOff := host != nil && conditions.HasStatus(host.Status.Conditions, hostsv1.ReachableCondition, metav1.ConditionFalse)
 	if need.Spare(all, nil) == nil && (isOff || conditions.HasStatus(machine.Status.Conditions, repair.Condition, metav1.ConditionFalse)) {
-		s.block(object, repair.NoSpareReason, need.Explain(all))
+		s.block(object, repair.NoSpareReason, need.Among(all).Explain(all))
 		return
 	}
 	list := slices.DeleteFunc(slices.Clone(machine.Status.Conditions), func(c metav1.Condition) bool { return c.Type == repair.Condition })

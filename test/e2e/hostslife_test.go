@@ -40,6 +40,7 @@ func TestHostsLife(t *testing.T) {
 	c.step("pods after the upgrade", func(t *testing.T) { c.w.testPods(t, 2) })
 	c.step("stopped kubelet", c.testStoppedKubelet)
 	c.step("host name", func(t *testing.T) { c.expectNameKept(t, c.w) })
+	c.step("changed host", c.testChangedHost)
 	c.step("API server dies", c.testAPIServerDies)
 	c.step("holder dies", c.testHolderDies)
 	c.step("worker is off", c.testWorkerIsOff)

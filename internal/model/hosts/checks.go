@@ -54,31 +54,12 @@ func CheckFree(host *hostsv1.Host, facts Facts, others []hostsv1.Host) []hostsv1
 	f.checkIdentity(host, facts.System, others)
 	f.checkNetwork(host, facts, others)
 	f.checkOperation(facts)
-	if facts.Swap {
-		f.warn(hostsv1.CheckSwap, "swap is on; Pods do not use it, but the kubelet and containerd slow down when they are swapped out",
-			"leave it, or run swapoff -a and remove it from /etc/fstab and zram")
-	}
 	if facts.SELinux {
 		f.warn(hostsv1.CheckSELinux, "SELinux is enforcing, and Pods will run without its separation", "use the host only for workloads that do not need it")
 	}
 	if small := tooSmallForControlPlane(facts.System); small != "" {
 		f.warn(hostsv1.CheckSize, "the host has "+small, "use it as a worker, or enlarge it")
 	}
-	return f.list
-}
-
-// CheckInUse returns the findings of a host that serves a machine.
-func CheckInUse(host *hostsv1.Host, facts Facts) []hostsv1.Finding {
-	f := &findings{ignored: host.Spec.IgnoreChecks}
-	if len(facts.StoppedServices) > 0 {
-		units := strings.Join(facts.StoppedServices, " ")
-		f.fail(hostsv1.CheckServices, "services of the node do not run: "+units, fmt.Sprintf("run \"systemctl start %s\" on the host", units))
-	}
-	if facts.EndpointUser != "" {
-		f.fail(hostsv1.CheckNetwork, fmt.Sprintf("the machine with the MAC address %s has the cluster's virtual IP", facts.EndpointUser),
-			"create the cluster again with a free address, or remove it from that machine and run \"systemctl restart slipway-endpoint\" on the host")
-	}
-	f.checkOperation(facts)
 	return f.list
 }
 
@@ -155,17 +136,9 @@ func (f *findings) checkNetwork(host *hostsv1.Host, facts Facts, others []hostsv
 	own := NodeAddress(facts.System)
 	switch {
 	case !own.IsValid() && host.Spec.NodeAddress != "":
-		f.fail(hostsv1.CheckNetwork, "no interface has the address "+host.Spec.NodeAddress, "correct spec.nodeAddress")
+		f.fail(hostsv1.CheckNetwork, "no interface has the address "+host.Spec.NodeAddress, "correct spec.nodeAddress with slipway host add --node-address")
 	case !own.IsValid():
-		f.fail(hostsv1.CheckNetwork, "the host has no IPv4 address", "give it one, and name it in spec.nodeAddress")
-	}
-	if facts.NoDefaultRoute {
-		f.warn(hostsv1.CheckNetwork, "the host has no default route, so its own programs cannot reach the addresses of Services",
-			"add one, even to a gateway that leads nowhere")
-	}
-	if facts.BadResolver != "" {
-		f.warn(hostsv1.CheckNetwork, facts.BadResolver+" has no name server, or one on loopback, so CoreDNS may not start on this host",
-			"configure only name servers at other addresses, even one that does not answer")
+		f.fail(hostsv1.CheckNetwork, "the host has no IPv4 address", "give it one, and name it in spec.nodeAddress with slipway host add --node-address")
 	}
 	if at := slices.IndexFunc(others, func(other hostsv1.Host) bool {
 		system := other.Status.System
@@ -200,6 +173,56 @@ func (f *findings) checkOperation(facts Facts) {
 	}
 	if len(facts.Firewalls) > 0 {
 		f.fail(hostsv1.CheckFirewall, "a firewall runs, which may drop the traffic of nodes and Pods: "+strings.Join(facts.Firewalls, ", "),
-			"switch it off, or let it pass and forward all traffic among hosts and Pods")
+			"all traffic among hosts and Pods must pass and be forwarded; switch it off")
+	}
+	if facts.NoDefaultRoute {
+		f.warn(hostsv1.CheckNetwork, "the host has no default route, so its own programs cannot reach the addresses of Services",
+			"add one, even to a gateway that leads nowhere")
+	}
+	if facts.BadResolver != "" {
+		f.warn(hostsv1.CheckNetwork, facts.BadResolver+" has no name server, or one on loopback, so CoreDNS may not start on this host",
+			"configure only name servers at other addresses, even one that does not answer")
+	}
+	if facts.Swap {
+		f.warn(hostsv1.CheckSwap, "swap is on; Pods do not use it, but the kubelet and containerd slow down when they are swapped out",
+			"leave it, or run swapoff -a and remove it from /etc/fstab and zram")
+	}
+	if !facts.CertificateEnd.IsZero() {
+		f.warn(hostsv1.CheckLogin, "the login ends with its certificate at "+facts.CertificateEnd.UTC().Format(time.RFC3339),
+			"before that, renew the certificate and run slipway host add again")
+	}
+	f.checkKernel(facts)
+	f.checkFolders(facts)
+}
+
+func (f *findings) checkKernel(facts Facts) {
+	if missing := facts.MissingControllers; len(missing) > 0 {
+		f.fail(hostsv1.CheckKernel, "the kubelet needs cgroup controllers that are off: "+strings.Join(missing, ", "),
+			"remove cgroup_disable from the kernel's command line and reboot; on a Raspberry Pi, append cgroup_enable=memory to /boot/firmware/cmdline.txt")
+	}
+	const install = "install kmod and the modules of the running kernel (kernel-modules-extra in the Red Hat family), and allow them in /etc/modprobe.d"
+	switch missing := strings.Join(facts.MissingModules, ", "); missing {
+	case "":
+	case "br_netfilter":
+		f.warn(hostsv1.CheckKernel, "the kernel cannot load br_netfilter, which Pod networks with a bridge need", install)
+	default:
+		f.fail(hostsv1.CheckKernel, "the kernel cannot load modules that containers and Services need: "+missing, install)
+	}
+}
+
+func (f *findings) checkFolders(facts Facts) {
+	if len(facts.ReadOnly) > 0 {
+		f.fail(hostsv1.CheckSystem, "root cannot create files in "+strings.Join(facts.ReadOnly, ", "), "mount a writable file system there")
+	}
+	if len(facts.Full) > 0 {
+		f.fail(hostsv1.CheckDisk, "no space or no inode is left in "+strings.Join(facts.Full, ", "), "free some space")
+	}
+	if len(facts.NoExec) > 0 {
+		report := f.warn // below /var it affects only programs in volumes
+		if slices.ContainsFunc(facts.NoExec, func(folder string) bool { return !strings.HasPrefix(folder, "/var") }) {
+			report = f.fail
+		}
+		report(hostsv1.CheckSystem, "programs cannot run from "+strings.Join(facts.NoExec, ", "),
+			"remount it with the option exec, and remove noexec from /etc/fstab")
 	}
 }

@@ -3,6 +3,7 @@
 package hosts
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -58,6 +59,14 @@ var findingCases = []struct {
 	{func(f *Facts) { f.ClockOffset = -4 * time.Minute }, "Clock Error", "4 minutes behind", "timedatectl"},
 	{func(f *Facts) { f.ClockOffset = 5 * time.Second }, "Clock Warning", "5s ahead of", "timedatectl"},
 	{func(f *Facts) { f.Firewalls = []string{"firewalld"} }, "Firewall Error", "firewalld", "switch it off"},
+	{func(f *Facts) { f.MissingControllers = []string{"memory"} }, "Kernel Error", "memory", "cgroup_enable=memory"},
+	{func(f *Facts) { f.MissingModules = []string{"br_netfilter", "xt_nat"} }, "Kernel Error", "xt_nat", "kernel-modules-extra"},
+	{func(f *Facts) { f.MissingModules = []string{"br_netfilter"} }, "Kernel Warning", "bridge", "kernel-modules-extra"},
+	{func(f *Facts) { f.ReadOnly = []string{"/opt"} }, "System Error", "/opt", "writable"},
+	{func(f *Facts) { f.Full = []string{"/etc"} }, "Disk Error", "/etc", "free some space"},
+	{func(f *Facts) { f.NoExec = []string{"/opt", "/var/lib"} }, "System Error", "/opt", "noexec"},
+	{func(f *Facts) { f.NoExec = []string{"/var/lib"} }, "System Warning", "/var/lib", "noexec"},
+	{func(f *Facts) { f.CertificateEnd = time.Unix(86400, 0) }, "Login Warning", "1970-01-02", "renew"},
 	{func(f *Facts) { f.Swap = true }, "Swap Warning", "swap is on", "swapoff -a"},
 	{func(f *Facts) { f.SELinux = true }, "SELinux Warning", "enforcing", "workloads"},
 	{func(f *Facts) { f.System.CPUs = 1 }, "Size Warning", "2 CPUs and 1700 MiB", "as a worker"},
@@ -101,6 +110,49 @@ func TestChecksOfANode(t *testing.T) {
 	for _, want := range []string{`"systemctl start containerd kubelet"`, "ufw", "4 minutes ahead of"} {
 		if got := Errors(CheckInUse(&host, facts)); !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+}
+
+func TestChangesAfterTheJoin(t *testing.T) {
+	host := available("a", "")
+	for want, change := range map[string]func(*Facts){
+		"Error the host name is a.example, and its Node is a": func(f *Facts) { f.System.Hostname = "a.example" },
+		"Warning the host name is b":                          func(f *Facts) { f.System.Hostname, f.NamePinned = "b", true },
+		"Error no interface has the Node's address 10.0.0.5":  func(f *Facts) { f.AddressLost = true },
+		"Error the host does not forward":                     func(f *Facts) { f.NoForwarding = true },
+		"Error the host now has cgroup v1":                    func(f *Facts) { f.CgroupV1 = true },
+		"Warning swap":                                        func(f *Facts) { f.Swap = true },
+		"Warning the host has no default route":               func(f *Facts) { f.NoDefaultRoute = true },
+		"the node's: dockerd":                                 func(f *Facts) { f.Runtimes = []string{"containerd", "dockerd"} },
+	} {
+		facts := Facts{System: host.Status.System, Installed: true, NodeName: "a"}
+		change(&facts)
+		if got := CheckInUse(&host, facts); len(got) != 1 || !strings.Contains(fmt.Sprint(got), want) {
+			t.Errorf("got %v, want %q", got, want)
+		}
+		if name := SystemOf(&host, facts).Hostname; name != "a" {
+			t.Errorf("%s: the status has the name %s", want, name)
+		}
+	}
+}
+
+func TestBlameForClosedPorts(t *testing.T) {
+	all, closed := fleet("", "", ""), []int{10250}
+	all[2].Status.Findings = []hostsv1.Finding{{Check: hostsv1.CheckFirewall}}
+	for _, test := range []struct {
+		trials []PortTrial
+		want   string
+	}{
+		{[]PortTrial{{"h01", closed, true}}, "[{Firewall Error a firewall"},
+		{[]PortTrial{{"h01", closed, false}}, "[{Firewall Error no connection"},
+		{[]PortTrial{{"h01", closed, false}, {"h02", nil, true}}, "[{Firewall Warning no connection"},
+		{[]PortTrial{{"h02", closed, false}}, "[]"},
+		{[]PortTrial{{"", closed, true}}, "[{Firewall Warning"},
+		{[]PortTrial{{"", []int{6443}, true}}, "[{Firewall Error"},
+	} {
+		if got := fmt.Sprint(CheckPorts(&all[0], Facts{Trials: test.trials}, all)); !strings.HasPrefix(got, test.want) {
+			t.Errorf("%v: got %s, want %s", test.trials, got, test.want)
 		}
 	}
 }

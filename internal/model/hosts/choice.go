@@ -52,10 +52,10 @@ func (n Need) Choose(all []hostsv1.Host, peers map[string]int, seed string) *hos
 func (n Need) Spare(all []hostsv1.Host, others []Need) *hostsv1.Host {
 	left := slices.Clone(all)
 	for _, other := range others {
-		if taken := other.Choose(left, nil, ""); taken != nil {
+		if taken := other.Among(all).Choose(left, nil, ""); taken != nil {
 			name := taken.Name
 			left = slices.DeleteFunc(left, func(host hostsv1.Host) bool { return host.Name == name })
 		}
 	}
-	return n.Choose(left, nil, "")
+	return n.Among(all).Choose(left, nil, "")
 }

@@ -54,7 +54,7 @@ func EndpointProblem(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClus
 		return fmt.Sprintf("the API servers listen on port %d, not %d; set spec.clusterNetwork.apiServerPort of the Cluster to the endpoint's", port, endpoint.Port)
 	}
 	for i := range all {
-		network := NodeAddress(all[i].Status.System)
+		network := addressNear(all[i].Status.System, address)
 		if all[i].Spec.Address == endpoint.Host || network.Addr() == address {
 			return fmt.Sprintf("%s is the address of Host %s; a virtual IP must be free", address, all[i].Name)
 		}

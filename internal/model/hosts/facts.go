@@ -17,6 +17,10 @@ type Facts struct {
 	NoSystemd       bool
 	MissingPrograms []string
 	CgroupV1        bool
+	// MissingControllers are controllers of cgroups, and MissingModules are modules that the kernel neither has nor can load.
+	MissingControllers, MissingModules []string
+	// ReadOnly, Full and NoExec are folders in which a file could not be created, filled or executed.
+	ReadOnly, Full, NoExec []string
 	// FreeBytes is the free space of the fuller one of /var/lib and /opt, and FreePercent the free share of /var/lib.
 	FreeBytes, FreePercent int64
 	// ClockOffset is how far the host's clock is ahead, at least.
@@ -29,6 +33,10 @@ type Facts struct {
 	NetworkManager, SELinux        bool
 	// BadResolver is the file from which Pods get the host's name servers, if it has none or one on loopback.
 	BadResolver string
+	// CertificateEnd is when the first user certificate of the login expires; zero if none does.
+	CertificateEnd time.Time
+	// Trials are the attempts to connect to the host's ports.
+	Trials []PortTrial
 
 	// Installed is true after the installation, and Stopped after the services were stopped for a quarantine.
 	Installed, Stopped bool
@@ -36,6 +44,11 @@ type Facts struct {
 	StoppedServices []string
 	// EndpointUser is the MAC address of a machine outside the cluster that has the virtual IP.
 	EndpointUser string
+	// NodeName is the name in the kubelet's certificate; empty before the join. NamePinned is true if the kubelet ignores the host name.
+	NodeName   string
+	NamePinned bool
+	// AddressLost is true if no interface has the node's address any more, and NoForwarding if the node does not forward packets.
+	AddressLost, NoForwarding bool
 }
 
 // Problem is why the controllers cannot run commands on a host.

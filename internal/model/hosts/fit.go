@@ -30,26 +30,26 @@ type Need struct {
 	VirtualIP netip.Addr
 	// Ranges are the addresses of Pods and Services.
 	Ranges []netip.Prefix
+
+	cluster string
+	// network is an address in the network of the nodes. It and endpoint are invalid if they are unknown.
+	network, endpoint netip.Addr
+	// oneNetwork is true if the Pod network cannot cross a router.
+	oneNetwork bool
 }
 
 // NeedOf returns the requirements of a machine of a cluster.
 func NeedOf(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, settings hostsv1.HostMachineSettings, controlPlane bool, domain string) Need {
 	need := Need{HostMachineSettings: settings, ClusterSelector: infrastructure.HostSelector, FailureDomain: domain, ControlPlane: controlPlane}
-	if controlPlane && infrastructure.EndpointType != hostsv1.EndpointLoadBalancer {
-		need.VirtualIP, _ = netip.ParseAddr(Endpoint(cluster, infrastructure).Host) // the HostCluster reports another text
-	}
-	for _, block := range slices.Concat(cluster.Spec.ClusterNetwork.Pods.CIDRBlocks, cluster.Spec.ClusterNetwork.Services.CIDRBlocks) {
-		if prefix, err := netip.ParsePrefix(block); err == nil {
-			need.Ranges = append(need.Ranges, prefix)
+	need.cluster, need.oneNetwork = cluster.Name, cluster.Labels[NetworkLabel] == DefaultNetwork
+	need.endpoint, _ = netip.ParseAddr(Endpoint(cluster, infrastructure).Host) // a load balancer may have a name
+	if infrastructure.EndpointType != hostsv1.EndpointLoadBalancer {
+		if need.network = need.endpoint; controlPlane {
+			need.VirtualIP = need.endpoint
 		}
 	}
+	need.Ranges = prefixes(slices.Concat(cluster.Spec.ClusterNetwork.Pods.CIDRBlocks, cluster.Spec.ClusterNetwork.Services.CIDRBlocks))
 	return need
-}
-
-// NodeAddress returns a host's address with the length of its network's prefix; invalid if it is unknown.
-func NodeAddress(system hostsv1.HostSystem) netip.Prefix {
-	prefix, _ := netip.ParsePrefix(system.NodeAddress)
-	return prefix
 }
 
 // Free reports whether a machine can claim a Host.
@@ -108,8 +108,6 @@ func (n Need) Mismatch(host *hostsv1.Host) string {
 	if system.Architecture == "" {
 		return ""
 	}
-	network := NodeAddress(system)
-	overlap := slices.IndexFunc(n.Ranges, network.Overlaps)
 	switch least := n.Minimum; {
 	case n.Architecture != "" && system.Architecture != n.Architecture:
 		return "not " + n.Architecture
@@ -121,14 +119,8 @@ func (n Need) Mismatch(host *hostsv1.Host) string {
 		return fmt.Sprintf("with less than %s of storage", least.Storage)
 	case n.ControlPlane && !slices.Contains(host.Spec.IgnoreChecks, hostsv1.CheckSize) && tooSmallForControlPlane(system) != "":
 		return "with " + tooSmallForControlPlane(system)
-	case overlap >= 0:
-		return fmt.Sprintf("in a network that overlaps the Cluster's range %s", n.Ranges[overlap])
-	case n.VirtualIP.IsValid() && network.Addr() == n.VirtualIP:
-		return fmt.Sprintf("at the address of the virtual IP %s", n.VirtualIP)
-	case n.VirtualIP.IsValid() && network.IsValid() && !network.Contains(n.VirtualIP):
-		return fmt.Sprintf("not in the network of the virtual IP %s", n.VirtualIP)
 	}
-	return ""
+	return n.networkMismatch(host)
 }
 
 func tooSmallForControlPlane(system hostsv1.HostSystem) string {

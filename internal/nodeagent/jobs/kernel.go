@@ -88,7 +88,7 @@ func (h *Host) recordSysctls(r *record, s settings) {
 
 func (h *Host) prepareKernel(r *record, s settings) error {
 	if !s.Container {
-		// A module may be built in, or not needed. containerd and kube-proxy report one that they miss.
+		// The checks of the Host have refused a kernel without the modules, unless its administrator ignores that.
 		if err := h.system.run(nil, "modprobe", append([]string{"-a"}, modules...)...); err != nil {
 			log.Print(err)
 		}

@@ -90,7 +90,7 @@ func parseSelector(text string) (*metav1.LabelSelector, error) {
 	return selector, nil
 }
 
-// AvoidNetworks replaces the ranges of Pods and Services if they overlap the network of a Host or the endpoint. It keeps the ranges
+// AvoidNetworks replaces the ranges of Pods and Services if they overlap a network or route of a Host, or the endpoint. It keeps the ranges
 // that the user chose.
 func (p *Spec) AvoidNetworks(all []hostsv1.Host, keepPods, keepServices bool) {
 	var used []netip.Prefix
@@ -99,7 +99,7 @@ func (p *Spec) AvoidNetworks(all []hostsv1.Host, keepPods, keepServices bool) {
 		addresses = append(addresses, p.Hosts.ControlPlaneEndpoint.Host)
 	}
 	for i := range all {
-		used, addresses = append(used, hosts.NodeAddress(all[i].Status.System)), append(addresses, all[i].Spec.Address)
+		used, addresses = append(used, hosts.Networks(all[i].Status.System)...), append(addresses, all[i].Spec.Address)
 	}
 	for _, text := range addresses {
 		if address, err := netip.ParseAddr(text); err == nil {

@@ -16,6 +16,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -28,8 +29,8 @@ var (
 
 const (
 	// The label networkLabel=networkDefault on a Cluster selects Slipway's pod network.
-	NetworkLabel   = "cni"
-	NetworkDefault = "default"
+	NetworkLabel   = hosts.NetworkLabel
+	NetworkDefault = hosts.DefaultNetwork
 	// poolLabel distinguishes the Machines of MachineDeployments.
 	poolLabel = "pool"
 	// Nodes see the disk of the host. Its usage must not evict Pods (neverEvict), and must not remove images from nodes that

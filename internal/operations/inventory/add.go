@@ -94,6 +94,8 @@ func (v Inventory) Add(ctx context.Context, request AddRequest) ([]hostsv1.Host,
 		return c.fetchKey(ctx, a.pool, c.jump, request.HostKeys)
 	})
 	each(1, func(_ context.Context, c *candidate) error { return v.trust(&c.server, request) })
+	each(parallelHosts, func(ctx context.Context, c *candidate) error { return c.offer(ctx, a.pool, c.jump) })
+	each(1, func(_ context.Context, c *candidate) error { return c.openKey() })
 	each(parallelHosts, a.login)
 	oldKeys := keySecrets(a.all...)
 	each(1, a.store)
@@ -113,7 +115,10 @@ func (v Inventory) newAddition(ctx context.Context, request AddRequest) (*additi
 		return nil, err
 	}
 	for _, file := range []string{request.KeyFile, request.JumpKeyFile} {
-		if _, err := a.chooseKey(ctx, file, nil, nil); err != nil {
+		if file == "" {
+			continue
+		}
+		if _, err := a.openKey(file); err != nil {
 			return nil, err
 		}
 	}

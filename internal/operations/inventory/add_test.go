@@ -178,6 +178,20 @@ func TestAddReadsTheSSHConfiguration(t *testing.T) {
 	wantError(t, err, "line 1")
 }
 
+func TestAddStoresTheIdentityFileThatFits(t *testing.T) {
+	b, gateKey := newBench(t), newKey()
+	b.needSSH()
+	gate, s := b.startHost("gate", gateKey), b.startHost("one", b.key)
+	gate.reachable.Store(s.address, true)
+	b.write("personal", string(pem.EncodeToMemory(must(ssh.MarshalPrivateKey(newKey(), "")))))
+	b.write("gate", string(pem.EncodeToMemory(must(ssh.MarshalPrivateKey(gateKey, "")))))
+	b.write("config", "IdentityFile ~/.ssh/personal\nIdentityFile ~/.ssh/gate\nIdentityFile ~/.ssh/fleet\n")
+	added, err := b.Add(t.Context(), AddRequest{Destinations: []string{s.address}, Jump: gate.address, AcceptNewKeys: true})
+	if b.ok(err); added[0].Spec.KeySecret != must(b.readKey(b.keyFile)).secret || len(b.secrets()) != 2 {
+		t.Errorf("%d Secrets for %+v", len(b.secrets()), added[0].Spec)
+	}
+}
+
 func TestAddNeverTakesADefaultKey(t *testing.T) {
 	b := newBench(t)
 	b.write("id_ed25519", string(pem.EncodeToMemory(must(ssh.MarshalPrivateKey(b.key, "")))))

@@ -53,6 +53,7 @@ func LayoutOf(cluster *clusterv1.Cluster, objects topology.Objects) (*Layout, er
 func newLayout(cluster *clusterv1.Cluster, infrastructure *unstructured.Unstructured) (*Layout, error) {
 	layout := &Layout{Cluster: cluster}
 	if !isKind(infrastructure, hostsv1.HostClusterKind) {
+		layout.Infrastructure.EndpointType = hostsv1.EndpointLoadBalancer
 		return layout, nil
 	}
 	return layout, decode(infrastructure, &layout.Infrastructure, "spec")
@@ -116,7 +117,7 @@ func (l *Layout) CheckNew(ctx context.Context, c client.Reader, all []hostsv1.Ho
 		peers := map[string]int{}
 		for placed := range group.Replicas {
 			if !take(pool, group.Need, peers) {
-				return fmt.Errorf("%s needs %s and would get %d: %s", group.Title, phrase.Plural(group.Replicas, "Host"), placed, group.Need.Explain(all))
+				return fmt.Errorf("%s needs %s and would get %d: %s", group.Title, phrase.Plural(group.Replicas, "Host"), placed, group.Need.Among(pool).Explain(all))
 			}
 		}
 	}
@@ -125,9 +126,10 @@ func (l *Layout) CheckNew(ctx context.Context, c client.Reader, all []hostsv1.Ho
 
 // take claims a Host in a copy of the Hosts, as a machine would.
 func take(pool []hostsv1.Host, need hosts.Need, peers map[string]int) bool {
+	need = need.Among(pool)
 	host := need.Choose(pool, peers, "")
 	if host != nil {
-		host.Spec.Claim = &hostsv1.HostClaim{Phase: hostsv1.ClaimActive}
+		host.Spec.Claim = need.Claim(host, "", "")
 		peers[host.Spec.FailureDomain]++
 	}
 	return host != nil

@@ -5,7 +5,6 @@ package inventory
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -23,6 +22,7 @@ import (
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/providers/hosts/remote"
 )
 
 const (
@@ -43,6 +43,9 @@ type privateKey struct {
 	secret string
 	text   []byte
 	stored bool
+	// public is offered to servers: the certificate if there is one, else the public key.
+	public      ssh.PublicKey
+	certificate []byte
 }
 
 // readKey reads a key file. Its errors quote nothing of the file.
@@ -50,16 +53,10 @@ func (v Inventory) readKey(path string) (*privateKey, error) {
 	if len(path) > 4096 || strings.Contains(path, "PRIVATE KEY") {
 		return nil, operations.UsageErrorf("pass the path of the key's file, not its content")
 	}
-	file, err := os.Open(path)
+	text, err := readKeyFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("read the key: %w", err)
 	}
-	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, maxKeyFile))
-	if err != nil {
-		return nil, fmt.Errorf("read the key: %w", err)
-	}
-	text = bytes.TrimSpace(bytes.TrimPrefix(text, byteOrderMark))
 	raw, err := ssh.ParseRawPrivateKey(text)
 	if locked := (*ssh.PassphraseMissingError)(nil); errors.As(err, &locked) {
 		if raw, err = v.unlock(path, text); err != nil {
@@ -77,8 +74,17 @@ func (v Inventory) readKey(path string) (*privateKey, error) {
 	if err != nil {
 		return nil, unusableKey(path, text)
 	}
-	sum := sha256.Sum256(signer.PublicKey().Marshal())
-	return &privateKey{secret: fmt.Sprintf("ssh-key-%x", sum[:8]), text: pem.EncodeToMemory(block)}, nil
+	return &privateKey{secret: secretName(signer.PublicKey()), text: pem.EncodeToMemory(block), public: signer.PublicKey()}, nil
+}
+
+func readKeyFile(path string) ([]byte, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	text, err := io.ReadAll(io.LimitReader(file, maxKeyFile))
+	return bytes.TrimSpace(bytes.TrimPrefix(text, byteOrderMark)), err
 }
 
 func (v Inventory) unlock(path string, text []byte) (any, error) {
@@ -113,7 +119,16 @@ func (v Inventory) storedKey(ctx context.Context, name string) (*privateKey, err
 	if err := v.Client.Get(ctx, client.ObjectKey{Namespace: v.Namespace, Name: name}, secret); err != nil {
 		return nil, fmt.Errorf("its Secret %s cannot be read (%s); pass the key's file", name, operations.ErrorText(err))
 	}
-	return &privateKey{secret: name, text: secret.Data[corev1.SSHAuthPrivateKey], stored: true}, nil
+	key := &privateKey{secret: name, text: secret.Data[corev1.SSHAuthPrivateKey], certificate: secret.Data[hostsv1.CertificateKey], stored: true}
+	signer, err := ssh.ParsePrivateKey(key.text)
+	if err != nil {
+		return nil, fmt.Errorf("its Secret %s has no usable key; pass the key's file", name)
+	}
+	key.public = signer.PublicKey()
+	if certificate := remote.ParseCertificate(string(key.certificate)); certificate != nil {
+		key.public = certificate
+	}
+	return key, nil
 }
 
 func (v Inventory) storeKey(ctx context.Context, key *privateKey) error {
@@ -123,6 +138,9 @@ func (v Inventory) storeKey(ctx context.Context, key *privateKey) error {
 	secret := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: v.Namespace, Name: key.secret, Labels: map[string]string{moveLabel: ""}},
 		Type:       corev1.SecretTypeSSHAuth, Data: map[string][]byte{corev1.SSHAuthPrivateKey: key.text},
+	}
+	if len(key.certificate) > 0 {
+		secret.Data[hostsv1.CertificateKey] = key.certificate
 	}
 	err := v.Client.Create(ctx, secret, operations.FieldOwner)
 	if apierrors.IsAlreadyExists(err) { // its content may have been changed

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 )
@@ -46,10 +45,10 @@ func (a *addition) prepare(ctx context.Context, c *candidate) error {
 			c.user = old.User
 		}
 	}
-	if c.key, err = a.chooseKey(ctx, a.request.KeyFile, c.settings.identityFiles, old); err != nil {
+	if c.identities, err = a.identities(ctx, a.request.KeyFile, c.settings, old); err != nil {
 		return err
 	}
-	if c.key == nil {
+	if len(c.identities) == 0 {
 		return errors.New("the SSH configuration has no IdentityFile for it that exists; pass the private key with --key FILE")
 	}
 	if jumpText == "" && oldJump != nil {
@@ -61,7 +60,7 @@ func (a *addition) prepare(ctx context.Context, c *candidate) error {
 		}
 		return nil
 	}
-	c.jump, err = a.prepareJump(ctx, *jump, oldJump, c.key)
+	c.jump, err = a.prepareJump(ctx, *jump, oldJump, c.identities)
 	return err
 }
 
@@ -109,35 +108,22 @@ func (a *addition) findExisting(c *candidate, jump *sshSettings) (*hostsv1.Host,
 	return found, nil
 }
 
-// chooseKey returns the key of the flag, else the first of the configured files that exists, else the stored one; nil without any.
-func (a *addition) chooseKey(ctx context.Context, file string, configured []string, old *hostsv1.SSHServer) (*privateKey, error) {
-	for _, path := range configured {
-		if _, err := os.Stat(path); err == nil && file == "" {
-			file = path
-		}
-	}
-	switch {
-	case file != "":
-		return once(a.keys, file, func() (*privateKey, error) { return a.readKey(file) })
-	case old != nil:
-		return a.storedKey(ctx, old.KeySecret)
-	}
-	return nil, nil
-}
-
 // prepareJump returns a jump host whose key is trusted. Without a key of its own, it gets the host's.
-func (a *addition) prepareJump(ctx context.Context, settings sshSettings, old *hostsv1.SSHServer, hostKey *privateKey) (*server, error) {
+func (a *addition) prepareJump(ctx context.Context, settings sshSettings, old *hostsv1.SSHServer, ofHost []identity) (*server, error) {
 	if old != nil && !sameServer(*old, settings.destination) {
 		old = nil
 	}
 	if old != nil && settings.defaultUser {
 		settings.user = old.User
 	}
-	key, err := a.chooseKey(ctx, a.request.JumpKeyFile, settings.identityFiles, old)
+	identities, err := a.identities(ctx, a.request.JumpKeyFile, settings, old)
 	if err != nil {
 		return nil, err
 	}
-	jump := &server{destination: settings.destination, key: cmp.Or(key, hostKey)}
+	if len(identities) == 0 {
+		identities = ofHost
+	}
+	jump := &server{destination: settings.destination, identities: identities}
 	trusted, err := once(a.jumps, jump.remote().String(), func() (*server, error) {
 		for i := range a.all {
 			if spec := a.all[i].Spec.Jump; spec != nil && sameServer(*spec, jump.destination) {
@@ -156,5 +142,14 @@ func (a *addition) prepareJump(ctx context.Context, settings sshSettings, old *h
 		return nil, fmt.Errorf("jump host: %w", err)
 	}
 	jump.shown = trusted.shown
-	return jump, nil
+	login := jump.user + "@" + jump.remote().String()
+	for _, one := range identities {
+		login += " " + secretName(one.public)
+	}
+	// Servers ban a client that offers wrong keys for each of many hosts.
+	accepted, err := once(a.jumps, login, func() (*server, error) { return jump, jump.offer(ctx, a.pool, nil) })
+	if err != nil {
+		return nil, fmt.Errorf("jump host: %w", err)
+	}
+	return accepted, accepted.openKey()
 }

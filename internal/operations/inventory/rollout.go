@@ -204,7 +204,7 @@ func giveBack(host *hostsv1.Host) {
 
 // refusal names the ways out. pool is the state of the Hosts when the group stops.
 func (g *rolling) refusal(pool []hostsv1.Host) error {
-	cause := g.Need.Explain(pool)
+	cause := g.Need.Among(pool).Explain(pool)
 	if g.current > 0 {
 		cause = "after " + phrase.Plural(g.current, "new machine") + ", " + cause
 	}

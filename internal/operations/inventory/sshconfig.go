@@ -66,9 +66,9 @@ func parseDestination(text string) (destination, error) {
 type sshSettings struct {
 	destination
 	// defaultUser is true if user is only the local account's name.
-	defaultUser               bool
-	identityFiles, knownHosts []string
-	jump, keyAlias            string
+	defaultUser                                 bool
+	identityFiles, certificateFiles, knownHosts []string
+	jump, keyAlias                              string
 }
 
 // sshConfig reads the user's configuration by "ssh -G", so that patterns, Match and Include mean the same as for ssh.
@@ -131,15 +131,13 @@ func (c sshConfig) resolve(ctx context.Context, d destination) (sshSettings, err
 // parse reads the output of "ssh -G".
 func (c sshConfig) parse(d destination, output string) (sshSettings, error) {
 	values := map[string]string{}
-	var identities []string
+	lists := map[string][]string{}
 	for line := range strings.Lines(output) {
 		key, value, _ := strings.Cut(strings.TrimRight(line, "\r\n"), " ")
 		if value == "none" && key != "user" && key != "hostname" {
 			continue
 		}
-		if values[key] = value; key == "identityfile" {
-			identities = append(identities, value)
-		}
+		values[key], lists[key] = value, append(lists[key], value)
 	}
 	port, _ := strconv.ParseUint(values["port"], 10, 16)
 	s := sshSettings{destination: destination{values["user"], values["hostname"], int32(port)}, jump: values["proxyjump"], keyAlias: values["hostkeyalias"]}
@@ -150,10 +148,7 @@ func (c sshConfig) parse(d destination, output string) (sshSettings, error) {
 	case !validAddress(s.address) || !userForm.MatchString(s.user) || s.port == 0:
 		return s, fmt.Errorf("the SSH configuration has the user %q and the address %q for it, which a Host cannot have; correct them", s.user, s.address)
 	}
-	tokens := strings.NewReplacer("%%", "%", "%d", c.home, "%h", s.address, "%n", d.address, "%p", values["port"], "%r", s.user, "%u", c.account)
-	for _, path := range identities {
-		s.identityFiles = append(s.identityFiles, c.inHome(tokens.Replace(path)))
-	}
+	s.identityFiles, s.certificateFiles = c.expand(lists["identityfile"], d, s), c.expand(lists["certificatefile"], d, s)
 	// ssh joins the paths with spaces, which a path can contain too.
 	for _, key := range []string{"userknownhostsfile", "globalknownhostsfile"} {
 		for path := range strings.SplitSeq(strings.NewReplacer(" /", "\n/", " ~/", "\n~/").Replace(values[key]), "\n") {
@@ -163,6 +158,20 @@ func (c sshConfig) parse(d destination, output string) (sshSettings, error) {
 		}
 	}
 	return s, nil
+}
+
+var variableForm = regexp.MustCompile(`\$\{\w+\}`)
+
+// expand replaces the tokens and variables that "ssh -G" leaves in the paths of keys.
+func (c sshConfig) expand(paths []string, d destination, s sshSettings) (expanded []string) {
+	local, _ := os.Hostname()
+	short, _, _ := strings.Cut(local, ".")
+	tokens := strings.NewReplacer("%%", "%", "%d", c.home, "%h", s.address, "%n", d.address, "%p", strconv.Itoa(int(s.port)), "%r", s.user, "%u", c.account,
+		"%i", strconv.Itoa(os.Getuid()), "%k", cmp.Or(s.keyAlias, d.address), "%l", local, "%L", short)
+	for _, path := range paths {
+		expanded = append(expanded, c.inHome(variableForm.ReplaceAllStringFunc(tokens.Replace(path), os.ExpandEnv)))
+	}
+	return expanded
 }
 
 // inHome makes the paths in the user's home follow $HOME.

@@ -19,7 +19,9 @@ import (
 // server is a host or a jump host that is being added.
 type server struct {
 	destination
-	key *privateKey
+	// key is nil until the server has accepted one of the identities.
+	identities []identity
+	key        *privateKey
 	// known are the entries of known_hosts, and pinned the keys in existing Hosts, which count more.
 	known, pinned []knownKey
 	// shown is the key that the server has.
@@ -31,7 +33,10 @@ func (s *server) remote() remote.Server {
 	if s == nil {
 		return remote.Server{}
 	}
-	target := remote.Server{Address: s.address, Port: s.port, User: s.user, PrivateKey: string(s.key.text)}
+	target := remote.Server{Address: s.address, Port: s.port, User: s.user}
+	if s.key != nil {
+		target.PrivateKey, target.Certificate = string(s.key.text), string(s.key.certificate)
+	}
 	if s.shown != nil {
 		target.HostKey = strings.TrimSpace(string(ssh.MarshalAuthorizedKey(s.shown)))
 	}

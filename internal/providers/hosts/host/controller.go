@@ -50,7 +50,8 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 // identity has the fields that the checks compare among Hosts.
 func identity(host *hostsv1.Host) string {
 	system := host.Status.System
-	return fmt.Sprint(system.Hostname, " ", system.MachineID, " ", system.MACAddress, " ", system.ProductUUID, " ", system.NodeAddress, " ", system.MTU)
+	return fmt.Sprint(system.Hostname, " ", system.MachineID, " ", system.MACAddress, " ", system.ProductUUID, " ", system.NodeAddress, " ", system.MTU,
+		hosts.HasFirewall(host))
 }
 
 // comparedHosts returns the free Hosts, whose checks compare them with one. Its earlier identity is unknown here, and rarely changes.

@@ -24,7 +24,7 @@ import (
 type Snapshot struct {
 	Now  time.Time
 	Host *hostsv1.Host
-	// Others are the Hosts of the namespace, sorted by name. They are read for a Host without a claim.
+	// Others are the Hosts of the namespace, sorted by name.
 	Others []hostsv1.Host
 	// Machine is the HostMachine that has made the Host's active claim; nil if there is none.
 	Machine     *hostsv1.HostMachine
@@ -60,14 +60,11 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 		return s, client.IgnoreNotFound(err)
 	}
 	s.Host = host
-	var err error
-	switch claim := host.Spec.Claim; {
-	case claim == nil:
-		list := &hostsv1.HostList{}
-		err = reader.List(ctx, list, client.InNamespace(key.Namespace))
-		s.Others = list.Items
-		slices.SortFunc(s.Others, func(a, b hostsv1.Host) int { return strings.Compare(a.Name, b.Name) })
-	case claim.Phase == hostsv1.ClaimActive && claim.Machine != "":
+	list := &hostsv1.HostList{}
+	err := reader.List(ctx, list, client.InNamespace(key.Namespace))
+	s.Others = list.Items
+	slices.SortFunc(s.Others, func(a, b hostsv1.Host) int { return strings.Compare(a.Name, b.Name) })
+	if claim := host.Spec.Claim; err == nil && claim != nil && claim.Phase == hostsv1.ClaimActive && claim.Machine != "" {
 		// The cache may show the Host's new claim before the machine's.
 		if s.Machine, err = readHolder(ctx, reader, host); err == nil && s.Machine == nil {
 			s.Machine, err = readHolder(ctx, reader.APIReader(), host)
@@ -96,11 +93,14 @@ func (o *observer) inspect(ctx context.Context, s Snapshot) Inspection {
 	if value, ok := o.inspections.Load(key); ok {
 		saved := value.(savedInspection)
 		s.Inspection = saved.Inspection
-		if saved.occasion == occasion && (paused || !saved.paused) && s.Now.Before(nextInspection(s)) && !needsOperation(s) {
+		if saved.occasion == occasion && (paused || !saved.paused) && s.Now.Before(nextInspection(s)) && !needsOperation(s) && !gainedPeer(s) {
 			return saved.Inspection
 		}
 	}
 	facts, err := o.remote.Inspect(ctx, s.Host)
+	if err == nil && !paused {
+		facts, err = o.withTrials(ctx, s, facts)
+	}
 	inspection := Inspection{At: s.Now, Facts: facts, Problem: operations.ProblemOf(err)}
 	if ctx.Err() == nil {
 		o.inspections.Store(key, savedInspection{inspection, occasion, paused})

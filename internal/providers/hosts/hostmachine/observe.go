@@ -36,7 +36,7 @@ type Snapshot struct {
 	Cluster     *clusterv1.Cluster
 	HostCluster *hostsv1.HostCluster
 	Host        *hostsv1.Host
-	// Hosts and Siblings are the Hosts and HostMachines of the namespace. They are read while the machine has no claim.
+	// Hosts and Siblings are the Hosts and HostMachines of the namespace. They are read while the machine has no provider ID.
 	Hosts    []hostsv1.Host
 	Siblings []hostsv1.HostMachine
 	// OtherControlPlanes counts the other control planes that serve, and OtherVersions are the sorted versions of control planes whose
@@ -139,7 +139,9 @@ func observeHosts(ctx context.Context, reader engine.Reader, s *Snapshot) (err e
 			// After a restart the cache may be older than the claim, which would then never be released. After a move it may lack the Host.
 			s.Host, err = get[hostsv1.Host](ctx, reader.APIReader(), namespace, claim.Host)
 		}
-		return err
+		if err != nil || s.HostMachine.Spec.ProviderID != "" {
+			return err
+		}
 	}
 	all, siblings := &hostsv1.HostList{}, &hostsv1.HostMachineList{}
 	err = cmp.Or(reader.List(ctx, all, client.InNamespace(namespace)), reader.List(ctx, siblings, client.InNamespace(namespace)))

@@ -19,7 +19,7 @@ func planClaim(s Snapshot) plan.Decision {
 	switch {
 	case claim == nil:
 		return choose(s)
-	case s.Host != nil && hosts.Free(s.Host) && need(s).Mismatch(s.Host) == "" || hostForgotClaim(s):
+	case s.Host != nil && hosts.Free(s.Host) && need(s).Among(s.Hosts).Mismatch(s.Host) == "" || hostForgotClaim(s):
 		return plan.Act("Claiming", "", claimHost(s, s.Host, claim.ID, "the machine has chosen it"))
 	case !holdsActiveClaim(s):
 		return plan.Act("Claiming", "", setClaim(s, nil, fmt.Sprintf("Host %s is not available", claim.Host)))
@@ -44,6 +44,9 @@ func unusable(s Snapshot) string {
 	case s.Facts.ClaimID != "" && s.Facts.ClaimID != s.HostMachine.Spec.Claim.ID:
 		return "the host has another claim: " + s.Facts.ClaimOwner
 	}
+	if mismatch := need(s).Recheck(*s.Host, *s.Facts, s.Hosts); mismatch != "" {
+		return "it is a host " + mismatch
+	}
 	return hosts.Errors(hosts.CheckFree(s.Host, *s.Facts, nil))
 }
 
@@ -63,10 +66,10 @@ func choose(s Snapshot) plan.Decision {
 	}
 	candidates := slices.DeleteFunc(slices.Clone(s.Hosts), func(host hostsv1.Host) bool { return chosen[host.Name] })
 	id := hosts.NewClaimID(s.HostMachine, s.Now)
-	host := need(s).Choose(candidates, peers, fmt.Sprintf("%s.%d", s.HostMachine.UID, s.HostMachine.Generation))
+	host := need(s).Among(s.Hosts).Choose(candidates, peers, fmt.Sprintf("%s.%d", s.HostMachine.UID, s.HostMachine.Generation))
 	if host == nil {
 		// A sibling that gives up its choice causes no event for this machine.
-		return plan.Block(hostsv1.NoHostFitsReason, need(s).Explain(s.Hosts)).RecheckAt(s.Now.Add(recheckInterval))
+		return plan.Block(hostsv1.NoHostFitsReason, need(s).Among(s.Hosts).Explain(s.Hosts)).RecheckAt(s.Now.Add(recheckInterval))
 	}
 	return plan.Act("Claiming", "",
 		setClaim(s, &hostsv1.MachineClaim{Host: host.Name, ID: id}, fmt.Sprintf("Host %s is free and fits", host.Name)),
@@ -81,5 +84,5 @@ func setClaim(s Snapshot, claim *hostsv1.MachineClaim, reason string) plan.Patch
 }
 
 func claimHost(s Snapshot, host *hostsv1.Host, id, reason string) plan.Patch {
-	return hosts.SetClaim(host, &hostsv1.HostClaim{ID: id, Machine: s.HostMachine.Name, Cluster: s.Cluster.Name, Phase: hostsv1.ClaimActive}, reason)
+	return hosts.SetClaim(host, need(s).Among(s.Hosts).Claim(host, id, s.HostMachine.Name), reason)
 }

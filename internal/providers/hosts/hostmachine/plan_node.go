@@ -70,7 +70,7 @@ func planNode(s Snapshot) plan.Decision {
 func planInstallation(s Snapshot) plan.Decision {
 	version, system := s.Machine.Spec.Version, s.Host.Status.System
 	address := hosts.NodeAddress(system)
-	if !address.IsValid() {
+	if chosen := cmp.Or(s.Host.Spec.NodeAddress, s.Host.Spec.Claim.NodeAddress); !address.IsValid() || chosen != "" && chosen != address.Addr().String() {
 		return plan.Wait("WaitingForHost", fmt.Sprintf("Host %s does not report its address yet", s.Host.Name))
 	}
 	bundle, found := s.Bundles[version]

@@ -73,7 +73,8 @@ func notReusable(s Snapshot) string {
 	// A clean-up does not solve these.
 	lasting := []hostsv1.Check{hostsv1.CheckSystem, hostsv1.CheckKernel, hostsv1.CheckCgroupV2, hostsv1.CheckClock, hostsv1.CheckFirewall}
 	failed := slices.IndexFunc(s.Host.Status.Findings, func(finding hostsv1.Finding) bool {
-		return finding.Severity == hostsv1.SeverityError && slices.Contains(lasting, finding.Check)
+		// Another runtime is only a warning while the node runs.
+		return finding.Check == hostsv1.CheckRuntime || finding.Severity == hostsv1.SeverityError && slices.Contains(lasting, finding.Check)
 	})
 	switch mismatch := need(s).Mismatch(s.Host); {
 	case !s.Repair.Answers:

@@ -119,8 +119,8 @@ func (c *Client) server(ctx context.Context, namespace string, spec hostsv1.SSHS
 	if err != nil {
 		return remote.Server{}, fmt.Errorf("read the key: %w", err)
 	}
-	key := string(secret.Data[corev1.SSHAuthPrivateKey])
-	return remote.Server{Address: spec.Address, Port: spec.Port, User: spec.User, HostKey: spec.HostKey, PrivateKey: key}, nil
+	key, certificate := string(secret.Data[corev1.SSHAuthPrivateKey]), string(secret.Data[hostsv1.CertificateKey])
+	return remote.Server{Address: spec.Address, Port: spec.Port, User: spec.User, HostKey: spec.HostKey, PrivateKey: key, Certificate: certificate}, nil
 }
 
 // failure is an error with a reason for conditions.

@@ -33,7 +33,9 @@ var (
 shift; for unit; do state=inactive; [ ! -e "$CONTROL/unit-$unit" ] || read -r state < "$CONTROL/unit-$unit"; echo "$state"; done`,
 		"systemd-run":         `while [ "${1#--}" != "$1" ]; do shift; done; exec "$@"`,
 		"systemd-detect-virt": `[ -e "$CONTROL/container" ]`,
-		"losetup":             "", "mount": "", "sync": "",
+		"losetup":             "", "mount": "",
+		// Without an option, that of uutils flushes all file systems.
+		"sync": `[ "$1" = -d ] || [ "$1" = -f ]`,
 	}
 )
 

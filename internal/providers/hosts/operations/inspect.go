@@ -20,6 +20,7 @@ import (
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 var (
@@ -32,26 +33,36 @@ var (
 // mostItems limits the lists of a host's status and messages.
 const mostItems = 20
 
+// mostNetworks limits its addresses and routes.
+const mostNetworks = 256
+
+func (r report) first(key string) []string { return r[key][:min(len(r[key]), mostItems)] }
+
 // Inspect implements Reader.
 func (c *Client) Inspect(ctx context.Context, host *hostsv1.Host) (hosts.Facts, error) {
-	node, err := c.nodeOf(ctx, host)
+	target, err := c.target(ctx, host.Namespace, OnHost(plan.Ref{}, host))
 	if err != nil {
 		return hosts.Facts{}, err
 	}
 	before := time.Now()
-	found, err := read(ctx, node, inspectScript)
+	found, err := read(ctx, c.connect(target), inspectScript)
 	if err != nil {
 		return hosts.Facts{}, err
 	}
-	return factsOf(found, host.Spec.NodeAddress, before, time.Now())
+	address := host.Spec.NodeAddress
+	if claim := host.Spec.Claim; claim != nil {
+		address = cmp.Or(address, claim.NodeAddress)
+	}
+	facts, err := factsOf(found, address, before, time.Now())
+	facts.CertificateEnd = target.CertificateEnd()
+	return facts, err
 }
 
 // factsOf interprets the output of inspectScript, which ran between two times.
 func factsOf(r report, nodeAddress string, before, after time.Time) (hosts.Facts, error) {
-	first := func(key string) []string { return r[key][:min(len(r[key]), mostItems)] }
 	facts := hosts.Facts{
-		System: systemOf(r), ClaimID: r.value("claim"), NoSystemd: !r.has("systemd"), MissingPrograms: first("missing"), CgroupV1: !r.has("cgroup2"),
-		Swap: r.has("swap"), Firewalls: first("firewall"), Runtimes: first("runtime"), Leftovers: first("leftover"),
+		System: systemOf(r), ClaimID: r.value("claim"), NoSystemd: !r.has("systemd"), MissingPrograms: r.first("missing"), CgroupV1: !r.has("cgroup2"),
+		Swap: r.has("swap"), Firewalls: r.first("firewall"), Runtimes: r.first("runtime"), Leftovers: r.first("leftover"),
 		NetworkManager: r.value("unit NetworkManager") == "active", SELinux: r.value("selinux") == "1",
 		Installed: slices.Contains(r["done"], "install"), Stopped: slices.Contains(r["done"], "stop"),
 	}
@@ -81,7 +92,12 @@ func factsOf(r report, nodeAddress string, before, after time.Time) (hosts.Facts
 	}
 	addSpace(&facts, r["space"])
 	addNetwork(&facts, r, nodeAddress)
+	addTrials(&facts, r)
+	if !facts.Installed { // a node adds the addresses and routes of its cluster
+		addOtherNetworks(&facts.System, r)
+	}
 	if facts.Installed && !facts.Stopped {
+		facts.NodeName, facts.NamePinned, facts.NoForwarding = nodeName(r["kubelet-certificate"]), r.has("pinned"), r.value("forwarding") == "0"
 		facts.EndpointUser = r.value("endpoint-user")
 		holdsEndpoint := r.has("endpoint") && !slices.Contains(r["done"], "handover")
 		for unit, needed := range map[string]bool{"containerd": true, "kubelet": r.has("configured"), "slipway-endpoint": holdsEndpoint} {
@@ -153,8 +169,8 @@ func parseRoutes(lines []string) []route {
 	return routes
 }
 
-// addNetwork finds the node's address. An installed node keeps its address, also when Pods and the virtual IP add others. Else it is the
-// wanted one, or the address of the connection, or one in the network of the default route, or any.
+// addNetwork finds the node's address. An installed node keeps its address, also when Pods and the virtual IP add others, or the host loses it.
+// Else it is the wanted one, or the address of the connection, or one in the network of the default route, or any.
 func addNetwork(facts *hosts.Facts, r report, wanted string) {
 	routes := parseRoutes(r["route"])
 	outward := slices.IndexFunc(routes, func(one route) bool { return one.destination.Bits() == 0 })
@@ -171,15 +187,37 @@ func addNetwork(facts *hosts.Facts, r report, wanted string) {
 		}
 		candidates = append(candidates, r["address"]...)
 	}
-	for _, candidate := range candidates {
+	for i, candidate := range candidates {
 		address, err := netip.ParseAddr(candidate)
-		if err != nil || !address.Is4() || !address.IsGlobalUnicast() || !slices.Contains(r["address"], candidate) {
+		absent := !slices.Contains(r["address"], candidate)
+		if err != nil || !address.Is4() || !address.IsGlobalUnicast() || absent && i > 0 {
 			continue
 		}
 		network := networkOf(address, routes)
+		facts.AddressLost = absent
 		facts.System.NodeAddress = netip.PrefixFrom(address, network.destination.Bits()).String()
 		facts.System.MACAddress, facts.System.MTU = r.value("mac "+network.device), int32(min(r.number("mtu "+network.device), 1<<20))
 		return
+	}
+}
+
+// addOtherNetworks lists one address for each further network, and the widest routes. VPNs split the default route into halves or quarters.
+func addOtherNetworks(system *hostsv1.HostSystem, r report) {
+	routes, seen := parseRoutes(r["route"]), []netip.Prefix{hosts.NodeAddress(*system).Masked()}
+	for _, text := range r["address"] {
+		address, err := netip.ParseAddr(text)
+		if err != nil || !address.Is4() || !address.IsGlobalUnicast() || len(seen) > mostNetworks {
+			continue
+		}
+		if network := networkOf(address, routes).destination; !slices.Contains(seen, network) {
+			seen, system.OtherAddresses = append(seen, network), append(system.OtherAddresses, netip.PrefixFrom(address, network.Bits()).String())
+		}
+	}
+	slices.SortStableFunc(routes, func(a, b route) int { return a.destination.Bits() - b.destination.Bits() })
+	for _, one := range routes {
+		if one.destination.Bits() >= 8 && len(system.Routes) < mostNetworks && !slices.Contains(seen, one.destination) {
+			seen, system.Routes = append(seen, one.destination), append(system.Routes, one.destination.String())
+		}
 	}
 }
 

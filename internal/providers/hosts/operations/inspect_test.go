@@ -3,6 +3,11 @@
 package operations
 
 import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
 	"fmt"
 	"os"
 	"strings"
@@ -43,7 +48,8 @@ type files = map[string]string
 var plainRoot = files{
 	"proc/sys/kernel/hostname": "Node-1\n", "proc/sys/kernel/osrelease": "6.1.0-13-arm64\n", "etc/machine-id": "abc", "sys/class/dmi/id/product_uuid": "u-1\n",
 	"etc/os-release": "NAME=Debian\nPRETTY_NAME=\"Debian 12\"", "proc/meminfo": "MemTotal:        8388700 kB\nMemFree: 1 kB\n", "proc/swaps": "Filename Type\n",
-	"run/systemd/system/a": "a", "sys/fs/cgroup/cgroup.controllers": "cpu\n", "etc/ufw/ufw.conf": "ENABLED=no\n", "var/lib/containerd/lost+found/a": "a",
+	"run/systemd/system/a": "a", "sys/fs/cgroup/cgroup.controllers": "cpuset cpu io memory pids\n",
+	"etc/ufw/ufw.conf": "ENABLED=no\n", "var/lib/containerd/lost+found/a": "a",
 	"sys/block/vda/device": "a", "sys/block/vda/size": "2097152\n", "sys/block/loop0/size": "8\n", "sys/block/sr0/device": "a", "sys/block/sr0/size": "0\n",
 	"proc/net/route": routeHead + defaultRoute + directRoutes, "proc/net/fib_trie": localAddresses("9.0.1.1", "10.0.0.5", "127.0.0.1"),
 	"sys/class/net/eth0/address": "02:00\n", "sys/class/net/eth0/mtu": "1500\n", "sys/class/net/eth1/address": "02:01\n", "sys/class/net/eth1/mtu": "9000\n",
@@ -54,12 +60,19 @@ func plainFacts() hosts.Facts {
 	return hosts.Facts{FreeBytes: 99999999 * 512, FreePercent: 50, System: hostsv1.HostSystem{
 		Hostname: "node-1", OperatingSystem: "Debian 12", Kernel: "6.1.0-13-arm64", Architecture: "arm64", MachineID: "abc", ProductUUID: "u-1", CPUs: 4,
 		Memory: resource.MustParse("8Gi"), Storage: resource.MustParse("100Gi"), Disks: []hostsv1.Disk{{Name: "vda", Size: resource.MustParse("1Gi")}},
-		NodeAddress: "10.0.0.5/24", MACAddress: "02:00", MTU: 1500,
+		NodeAddress: "10.0.0.5/24", MACAddress: "02:00", MTU: 1500, OtherAddresses: []string{"9.0.1.1/16"},
 	}}
 }
 
 func onSecondInterface(f *hosts.Facts) {
 	f.System.NodeAddress, f.System.MACAddress, f.System.MTU = "9.0.1.1/16", "02:01", 9000
+	f.System.OtherAddresses = []string{"10.0.0.5/24"}
+}
+
+func kubeletCertificate(node string) string {
+	public, private, _ := ed25519.GenerateKey(nil)
+	template := &x509.Certificate{Subject: pkix.Name{CommonName: "system:node:" + node}}
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: must(x509.CreateCertificate(rand.Reader, template, template, public, private))}))
 }
 
 var inspections = map[string]struct {
@@ -88,6 +101,42 @@ var inspections = map[string]struct {
 	},
 	"local name server": {files: files{"etc/resolv.conf": "nameserver 127.0.0.1"}, want: func(f *hosts.Facts) { f.BadResolver = "/etc/resolv.conf" }},
 	"open nftables":     {preamble: `nft() { echo "type filter hook input priority filter; policy accept;"; }`},
+	"Oracle Cloud": {
+		files: files{"!bin/iptables-save": "#!/bin/sh\necho '-A FORWARD -j REJECT --reject-with icmp-host-prohibited'"},
+		want: func(f *hosts.Facts) {
+			f.Firewalls = []string{"iptables with a policy or last rule that rejects or drops"}
+		},
+	},
+	"one banned client": {files: files{"!bin/iptables-save": "#!/bin/sh\necho '-A INPUT -s 192.0.2.1/32 -j DROP'"}},
+	"Raspberry Pi": {
+		files: files{"sys/fs/cgroup/cgroup.controllers": "cpuset cpu io pids\n"}, want: func(f *hosts.Facts) { f.MissingControllers = []string{"memory"} },
+	},
+	"cgroup v1 without memory": {
+		files: files{"sys/fs/cgroup/cgroup.controllers": "", "proc/cgroups": "cpu\t0\t1\t1\nmemory\t0\t1\t0\n"},
+		want:  func(f *hosts.Facts) { f.CgroupV1, f.MissingControllers = true, []string{"memory"} },
+	},
+	"missing and forbidden modules": {
+		files: files{"proc/modules": "a", "sys/module/veth/a": "a"},
+		preamble: `modprobe() { case $3 in veth | nft_compat) return 1 ;; overlay) echo "install /bin/false " ;;
+nf_conntrack) echo "install /sbin/modprobe --ignore-install $3" ;; *) echo "insmod $3.ko" ;; esac; }`,
+		want: func(f *hosts.Facts) { f.MissingModules = []string{"overlay", "nft_compat"} },
+	},
+	"routes of a VPN": {
+		files: files{"proc/net/route": routeHead + defaultRoute + directRoutes +
+			"tun0 0000F40A 0100000A 3 0 0 0 0000FFFF\ntun0 00000000 0100000A 3 0 0 0 00000080\n"},
+		want:  func(f *hosts.Facts) { f.System.Routes = []string{"10.244.0.0/16"} },
+	},
+	"node with another name and address": {
+		files: files{
+			"var/lib/slipway/host/done/install": "a", "var/lib/slipway/host/settings.json": `{"nodeAddress":"10.0.0.4"}`, "!unit-containerd": "active\n",
+			"var/lib/kubelet/pki/kubelet-client-current.pem": kubeletCertificate("old"), "etc/default/kubelet": "A=--hostname-override=old",
+			"proc/sys/net/ipv4/ip_forward": "0\n",
+		},
+		want: func(f *hosts.Facts) {
+			f.System.NodeAddress, f.System.OtherAddresses, f.Leftovers = "10.0.0.4/24", nil, []string{"/var/lib/kubelet/pki"}
+			f.Installed, f.NodeName, f.NamePinned, f.AddressLost, f.NoForwarding = true, "old", true, true, true
+		},
+	},
 	"Docker": {
 		files: files{"!bin/dockerd": "a", "!bin/containerd": "a", "var/lib/containerd/meta.db": "a"},
 		want: func(f *hosts.Facts) {
@@ -108,7 +157,9 @@ var inspections = map[string]struct {
 	"SSH by IPv6":              {preamble: `SSH_CONNECTION="fd00::9 50000 fd00::5 22"`},
 	"SSH by a tunnel":          {preamble: `SSH_CONNECTION="127.0.0.1 50000 127.0.0.1 22"`},
 	"wrong address of the user": {
-		wanted: "10.0.0.6", want: func(f *hosts.Facts) { f.System.NodeAddress, f.System.MACAddress, f.System.MTU = "", "", 0 },
+		wanted: "10.0.0.6", want: func(f *hosts.Facts) {
+			f.System.NodeAddress, f.System.MACAddress, f.System.MTU, f.System.OtherAddresses = "", "", 0, []string{"9.0.1.1/16", "10.0.0.5/24"}
+		},
 	},
 	"node with the virtual IP and stopped services": {
 		files: files{
@@ -117,6 +168,7 @@ var inspections = map[string]struct {
 		},
 		preamble: "SSH_CONNECTION=",
 		want: func(f *hosts.Facts) {
+			f.System.OtherAddresses = nil
 			f.ClaimID, f.ClaimOwner, f.Installed, f.StoppedServices = "id.1", "Machine a=b", true, []string{"containerd", "slipway-endpoint"}
 		},
 	},
@@ -170,6 +222,7 @@ func FuzzFacts(f *testing.F) {
 	f.Add("hostname=a\r\x1b\nmemory=99999999999999999999 kB\ncpus=-1\ntime=9999999999999\nspace=9223372036854775807 3 -1\ndisk a=999999999999999999\nend=", "")
 	f.Add("route="+defaultRoute+"route="+directRoutes+"address=10.0.0.5\naddress=fd00::1%a\nconnection=a b fd00::1%a\nclaim=a\nend=\n", "")
 	f.Add(strings.Repeat("leftover=é\xff\n", 100)+"end=", "10.0.0.5")
+	f.Add("done=install\nkubelet-certificate=-----BEGIN CERTIFICATE-----\nmodule=a missing\nnftables=log drop\ncgroup2=cpu\nnoexec=/\nend=", "")
 	f.Fuzz(func(t *testing.T, text, wanted string) {
 		found, err := parseReport(text)
 		if err != nil {

@@ -23,6 +23,14 @@ type Reader interface {
 	Bundle(version, architecture string) (Bundle, error)
 }
 
+// PortProber is a Reader whose hosts have a network. Client implements it.
+type PortProber interface {
+	// TryPorts connects to a host from each peer, and without peers on the way that SSH takes. It omits trials that could not be made.
+	TryPorts(ctx context.Context, host *hostsv1.Host, facts hosts.Facts, peers []hostsv1.Host) []hosts.PortTrial
+}
+
+var _ PortProber = (*Client)(nil)
+
 // Progress is a host's record of its machine.
 type Progress struct {
 	// ClaimID is the id in the claim file; empty without one.

@@ -84,8 +84,8 @@ func TestFailedReleaseKeepsTheClaim(t *testing.T) {
 func TestReleasesWaitForEarlierCommands(t *testing.T) {
 	h := newHost(t)
 	empty, steps, results := h.tree(), h.installation("a"), make(chan error, 4)
-	h.preamble = `flock() { echo >> "$CONTROL/locking"; command flock "$@"; }`
 	h.do(steps[:3]...)
+	h.preamble = `flock() { echo >> "$CONTROL/locking"; command flock "$@"; }`
 	h.write(h.control+"/slow-install", "")
 	go func() { results <- h.try(steps[3]) }()
 	eventually.True(h, "the installation runs", func() bool { return contentOf(h.control+"/log") != "" })

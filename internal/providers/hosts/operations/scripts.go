@@ -10,7 +10,8 @@ import (
 // exitNotOurs is the exit code of a script that finds another claim, or none.
 const exitNotOurs = 70
 
-// prologue precedes each script. Tests set SLIPWAY_ROOT; sudo and sshd pass no such variable on.
+// prologue precedes each script. Tests set SLIPWAY_ROOT; sudo and sshd pass no such variable on. sync always has an option, because
+// that of uutils otherwise flushes all file systems: -d, or -f after a change of mode.
 //
 //   - releasing looks for a second link to the claim file, so the link of an earlier claim does not count.
 //   - store writes with cat, because the printf of some shells hides that the disk is full.
@@ -23,7 +24,7 @@ umask 077
 fail() { echo "$1" >&2; exit "${2:-1}"; }
 claimed() { [ -n "$1" ] && [ "$(head -n 1 "$dir/claim" 2>/dev/null)" = "$1" ]; }
 releasing() { [ "$dir/releasing" -ef "$dir/claim" ]; }
-store() { printf '%s\n' "$2" | cat > "$1" && sync "$1"; }
+store() { printf '%s\n' "$2" | cat > "$1" && sync -d "$1"; }
 ours() { claimed "$1" && ! releasing || fail "the host does not have this machine's claim" 70; }
 hold() { ours "$1"; exec 8<"$dir/claim"; flock -s -w 30 8 || fail "the claim file stays locked"; ours "$1"; }
 busy() { case $(systemctl is-active $unit 2>/dev/null) in active | activating | deactivating) return 0 ;; esac; return 1; }
@@ -37,7 +38,8 @@ job() {
 }
 `
 
-// claimScript links a complete file, which fails if one exists. Its arguments are the id and the owner.
+// claimScript links a complete file, which fails if one exists. Its arguments are the id and the owner. It waits for a trial
+// that began before the claim.
 const claimScript = `(umask 022; mkdir -p "$root/var/lib/slipway") && mkdir -p "$dir" || exit
 if [ ! -e "$dir/claim" ]; then
   trap 'rm -f "$dir/claim.$$"' EXIT
@@ -46,7 +48,8 @@ if [ ! -e "$dir/claim" ]; then
 fi
 claimed "$1" || fail "the host has another claim: $(sed -n 2p "$dir/claim")" 70
 ours "$1"
-mkdir -p "$dir/incoming" "$dir/done" && sync "$dir"`
+flock -s -w 20 9 9<"$root/var/lib"
+mkdir -p "$dir/incoming" "$dir/done" && sync -d "$dir"`
 
 // uploadScript writes at an offset, so that a delayed connection can only write the same bytes again. Its arguments are the id, the
 // file's hash and the offset.
@@ -61,9 +64,9 @@ const installScript = `hold "$1"
 if [ ! -e "$dir/done/install" ] && ! busy; then
   file=$dir/incoming/$2
   if [ "$(sha256sum < "$file" | cut -c 1-64)" != "$2" ]; then rm -f "$file"; fail "the agent was damaged on its way, and is sent again"; fi
-  (umask 022; mkdir -p "${agent%/*}") && cp "$file" "$agent.next" && chmod 0755 "$agent.next" && sync "$agent.next" && mv "$agent.next" "$agent" || exit
+  (umask 022; mkdir -p "${agent%/*}") && cp "$file" "$agent.next" && chmod 0755 "$agent.next" && sync -f "$agent.next" && mv "$agent.next" "$agent" || exit
   ! command -v restorecon >/dev/null || restorecon -R "${agent%/*}"
-  store "$dir/settings.next" "$3" && sync "${agent%/*}" && mv "$dir/settings.next" "$dir/settings.json" || exit
+  store "$dir/settings.next" "$3" && sync -d "${agent%/*}" && mv "$dir/settings.next" "$dir/settings.json" || exit
 fi
 job install install
 rm -f "$dir/incoming/$2"`
@@ -73,9 +76,9 @@ rm -f "$dir/incoming/$2"`
 const keepScript = `hold "$1"
 file=$dir/incoming/$2 next=$dir/keeping.$2 place=$dir/cache/$3
 if [ "$(sha256sum < "$file" | cut -c 1-64)" != "$2" ]; then rm -f "$file"; fail "a file was damaged on its way, and is sent again"; fi
-(umask 022; mkdir -p "${place%/*}") && chmod 0644 "$file" && sync "$file" && rm -f "$next" && ln "$file" "$next" || exit
+(umask 022; mkdir -p "${place%/*}") && chmod 0644 "$file" && sync -f "$file" && rm -f "$next" && ln "$file" "$next" || exit
 [ -z "$4" ] || job "images-$4" import "$2" "$4"
-rm -f "$file" && mv "$next" "$place" && sync "${place%/*}"`
+rm -f "$file" && mv "$next" "$place" && sync -d "${place%/*}"`
 
 // jobScript has the arguments id, marker, and the agent's arguments.
 const jobScript = `hold "$1"; shift; job "$@"`
@@ -109,7 +112,7 @@ rm -f "$dir/settings.json" && rm -rf --one-file-system "${agent%/*}" \
 for entry in "$dir"/*; do
   case ${entry##*/} in claim | releasing) ;; *) rm -rf --one-file-system "$entry" || exit ;; esac
 done
-sync -f "$dir" && rm "$dir/claim" "$dir/releasing" && sync "$dir" || exit
+sync -f "$dir" && rm "$dir/claim" "$dir/releasing" && sync -d "$dir" || exit
 rmdir "$dir" "$root/var/lib/slipway" 2>/dev/null
 exit 0`
 
@@ -124,11 +127,12 @@ done
 [ ! -e "$dir/settings.json" ] || printf 'settings=%s\n' "$(cat "$dir/settings.json")"
 echo end=`
 
-// inspectScript prints one "key=value" in each line. It changes nothing, and reads /proc where a tool may be missing.
-// lines ends with a line break, which the last line of a file may lack.
+// inspectScript prints one "key=value" in each line. It leaves nothing behind, and reads /proc where a tool may be missing.
+// lines ends with a line break, which the last line of a file may lack. The lock keeps it from seeing the files and ports of other trials.
 const inspectScript = `exec 2>/dev/null
 show() { [ ! -r "$root$2" ] || { value=; read -r value < "$root$2"; printf '%s=%s\n' "$1" "$value"; }; }
 lines() { key=$1; shift; "$@" | sed "s/^/$key=/"; echo; }
+command exec 9<"$root/var/lib" && flock -w 20 9
 echo "time=$(date +%s)"
 echo "connection=$SSH_CONNECTION"
 lines claim head -n 2 "$dir/claim"
@@ -136,6 +140,9 @@ lines claim head -n 2 "$dir/claim"
 lines installed-address sed -n 's/.*"nodeAddress":"\([^"]*\)".*/\1/p' "$dir/settings.json"
 for marker in install stop handover; do [ ! -e "$dir/done/$marker" ] || echo "done=$marker"; done
 [ ! -e "$root/var/lib/kubelet/config.yaml" ] || echo configured=
+lines kubelet-certificate sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' "$root/var/lib/kubelet/pki/kubelet-client-current.pem"
+! grep -qr hostname-override "$root/var/lib/kubelet/kubeadm-flags.env" "$root/etc/default/kubelet" "$root/etc/systemd/system/kubelet.service.d" || echo pinned=
+show forwarding /proc/sys/net/ipv4/ip_forward
 if grep -q '"endpoint"' "$dir/settings.json"; then
   echo endpoint=
   journalctl --quiet --unit=slipway-endpoint --lines=1 --output=cat | sed -n 's/.*the machine with the MAC address \([0-9a-f:]*\) uses .*/endpoint-user=\1/p'
@@ -152,7 +159,8 @@ sed -n 's/^MemTotal: */memory=/p' "$root/proc/meminfo"
 lines swap sed 1d "$root/proc/swaps"
 [ ! -d "$root/run/systemd/system" ] || echo systemd=
 ! systemd-detect-virt --quiet --container || echo container=
-[ ! -e "$root/sys/fs/cgroup/cgroup.controllers" ] || echo cgroup2=
+show cgroup2 /sys/fs/cgroup/cgroup.controllers
+lines cgroup1-off sed -n 's/[[:space:]].*[[:space:]]0$//p' "$root/proc/cgroups"
 for program in cp dd flock losetup mount sha256sum stat sync systemctl systemd-run; do command -v $program >/dev/null || echo "missing=$program"; done
 stat -f -c 'space=%S %b %a' "$root/var/lib" "$root/opt"
 for disk in "$root"/sys/block/*; do [ ! -e "$disk/device" ] || show "disk ${disk##*/}" "${disk#"$root"}/size"; done
@@ -166,6 +174,7 @@ while read -r name _; do
   last=$name
 done < "$root/proc/net/route"
 sed -n 's/^ *[0-9]*: [0-9A-F]*:\([0-9A-F]*\) [0-9A-F:]* 0A .*/port=\1/p' "$root/proc/net/tcp" "$root/proc/net/tcp6"
+` + folderTrial + `exec 9<&-
 set -- firewalld NetworkManager containerd kubelet slipway-endpoint
 for state in $(systemctl is-active "$@"); do echo "unit $1=$state"; shift; done
 ! grep -q '^ENABLED=yes' "$root/etc/ufw/ufw.conf" || echo firewall=ufw
@@ -180,4 +189,4 @@ done
 for path in "$root"/etc/kubernetes/manifests/* "$root"/etc/cni/net.d/* "$root"/var/lib/containerd/* "$root"/var/lib/etcd/*; do
   [ ! -e "$path" ] || [ "${path##*/}" = lost+found ] || echo "leftover=${path#"$root"}"
 done
-echo end=`
+` + moduleTrial + lastRules + `echo end=`

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hosts
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+)
+
+// NetworkLabel on a Cluster selects Slipway's Pod network by the value DefaultNetwork. That has direct routes between nodes.
+const NetworkLabel, DefaultNetwork = "cni", "default"
+
+// summaryBits is the length of a route such as 10.0.0.0/8, which covers mostly unused addresses, as a default route does.
+const summaryBits = 8
+
+// NodeAddress returns a host's address with the length of its network's prefix; invalid if it is unknown.
+func NodeAddress(system hostsv1.HostSystem) netip.Prefix {
+	prefix, _ := netip.ParsePrefix(system.NodeAddress)
+	return prefix
+}
+
+// Networks returns the networks in which a host is, or to which it has a route.
+func Networks(system hostsv1.HostSystem) []netip.Prefix {
+	return append(addresses(system), prefixes(system.Routes)...)
+}
+
+func addresses(system hostsv1.HostSystem) []netip.Prefix {
+	return prefixes(append([]string{system.NodeAddress}, system.OtherAddresses...))
+}
+
+func prefixes(texts []string) (valid []netip.Prefix) {
+	for _, text := range texts {
+		if prefix, err := netip.ParsePrefix(text); err == nil {
+			valid = append(valid, prefix)
+		}
+	}
+	return valid
+}
+
+// addressNear returns a host's address in the network of another address; invalid if it has none.
+func addressNear(system hostsv1.HostSystem, other netip.Addr) netip.Prefix {
+	for _, own := range addresses(system) {
+		if own.Contains(other) {
+			return own
+		}
+	}
+	return netip.Prefix{}
+}
+
+// address returns the address that the node on a Host has, or that the machine would choose.
+func (n Need) address(host *hostsv1.Host) netip.Prefix {
+	near := cmp.Or(n.network, n.endpoint)
+	if claim := host.Spec.Claim; claim != nil {
+		near, _ = netip.ParseAddr(claim.NodeAddress)
+	}
+	if host.Spec.NodeAddress != "" {
+		return NodeAddress(host.Status.System)
+	}
+	return cmp.Or(addressNear(host.Status.System, near), NodeAddress(host.Status.System))
+}
+
+// Claim returns the claim of a machine for a Host.
+func (n Need) Claim(host *hostsv1.Host, id, machine string) *hostsv1.HostClaim {
+	claim := &hostsv1.HostClaim{ID: id, Machine: machine, Cluster: n.cluster, Phase: hostsv1.ClaimActive}
+	if address := n.address(host); address.IsValid() && len(host.Status.System.OtherAddresses) > 0 {
+		claim.NodeAddress = address.Addr().String()
+	}
+	return claim
+}
+
+// Among completes the requirements from the Hosts of the namespace. A load balancer can be anywhere, so the network of its cluster is
+// that of most nodes. The first node takes the network with the most Hosts that fit.
+func (n Need) Among(all []hostsv1.Host) Need {
+	if joined := n.withNodes(all, ""); joined.network.IsValid() || !n.oneNetwork {
+		return joined
+	}
+	n.network = n.commonNetwork(all, func(host *hostsv1.Host) bool { return Free(host) && n.Mismatch(host) == "" })
+	return n
+}
+
+// withNodes sets the network to that of the cluster's Hosts, apart from one.
+func (n Need) withNodes(all []hostsv1.Host, except string) Need {
+	if !n.network.IsValid() {
+		n.network = n.commonNetwork(all, func(host *hostsv1.Host) bool { return host.Name != except && serves(host, n.cluster) })
+	}
+	return n
+}
+
+func serves(host *hostsv1.Host, cluster string) bool {
+	claim := host.Spec.Claim
+	return claim != nil && claim.Cluster == cluster && claim.Phase == hostsv1.ClaimActive
+}
+
+// commonNetwork returns the lowest address in the network that has most of some Hosts; invalid without any.
+func (n Need) commonNetwork(all []hostsv1.Host, counts func(*hostsv1.Host) bool) netip.Addr {
+	var found []netip.Prefix
+	sizes := map[netip.Prefix]int{}
+	for i := range all {
+		if address := n.address(&all[i]); address.IsValid() && counts(&all[i]) {
+			found = append(found, address)
+			sizes[address.Masked()]++
+		}
+	}
+	if len(found) == 0 {
+		return netip.Addr{}
+	}
+	return slices.MinFunc(found, func(a, b netip.Prefix) int {
+		return cmp.Or(sizes[b.Masked()]-sizes[a.Masked()], a.Addr().Compare(b.Addr()))
+	}).Addr()
+}
+
+// Recheck returns why the network of a Host that was just claimed does not fit, in words that follow its name; empty if it does. Its
+// routes may be newer than its status, and another machine may have chosen another network at the same time.
+func (n Need) Recheck(host hostsv1.Host, facts Facts, all []hostsv1.Host) string {
+	host.Status.System = facts.System
+	return n.withNodes(all, host.Name).networkMismatch(&host)
+}
+
+func (n Need) networkMismatch(host *hostsv1.Host) string {
+	own := n.address(host)
+	outside := own.IsValid() && n.network.IsValid() && !own.Contains(n.network)
+	remedy := "give it an address there; slipway host add --node-address selects one of several"
+	if other := addressNear(host.Status.System, n.network); other.IsValid() {
+		remedy = "run slipway host add again with --node-address " + other.Addr().String()
+	}
+	switch overlap := slices.IndexFunc(n.Ranges, own.Overlaps); {
+	case overlap >= 0:
+		return fmt.Sprintf("in a network that overlaps the Cluster's range %s", n.Ranges[overlap])
+	case n.VirtualIP.IsValid() && own.Addr() == n.VirtualIP:
+		return fmt.Sprintf("at the address of the virtual IP %s", n.VirtualIP)
+	case n.VirtualIP.IsValid() && outside:
+		return fmt.Sprintf("not in the network of the virtual IP %s (%s)", n.VirtualIP, remedy)
+	case n.oneNetwork && outside:
+		return fmt.Sprintf("not in the subnet of %s, which the default Pod network needs for all nodes (%s)", n.network, remedy)
+	case slices.Contains(host.Spec.IgnoreChecks, hostsv1.CheckRoutes):
+		return ""
+	}
+	for _, route := range Networks(host.Status.System) {
+		for _, block := range n.Ranges {
+			if route.Overlaps(block) && (route.Bits() > summaryBits || route.Bits() >= block.Bits()) {
+				return fmt.Sprintf("with a route to %s, which the Cluster's range %s would hide (use another range, remove the route, "+
+					"or run slipway host add again with --ignore-check Routes)", route.Masked(), block)
+			}
+		}
+	}
+	return ""
+}

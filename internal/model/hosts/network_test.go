@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hosts
+
+import (
+	"strings"
+	"testing"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+)
+
+func workerNeed(network string, endpointType hostsv1.EndpointType) Need {
+	cluster := &clusterv1.Cluster{}
+	cluster.Name, cluster.Labels, cluster.Spec.ControlPlaneEndpoint.Host = "demo", map[string]string{"cni": network}, "10.0.0.2"
+	cluster.Spec.ClusterNetwork.Pods.CIDRBlocks, cluster.Spec.ClusterNetwork.Services.CIDRBlocks = []string{"10.244.0.0/16"}, []string{"10.96.0.0/16"}
+	return NeedOf(cluster, hostsv1.HostClusterSpec{EndpointType: endpointType}, hostsv1.HostMachineSettings{}, false, "")
+}
+
+func TestSubnetAndInterface(t *testing.T) {
+	host, need := available("a", ""), workerNeed("default", hostsv1.EndpointVirtualIP)
+	host.Status.System.NodeAddress = "10.0.1.5/24"
+	if got := need.Mismatch(&host); !strings.Contains(got, "not in the subnet of 10.0.0.2") || !strings.Contains(got, "--node-address") {
+		t.Errorf("in another subnet: %q", got)
+	}
+	if got := workerNeed("calico", hostsv1.EndpointVirtualIP).Mismatch(&host); got != "" {
+		t.Errorf("with another Pod network: %q", got)
+	}
+	host.Status.System.OtherAddresses = []string{"192.168.122.1/24", "10.0.0.5/24"}
+	if got, claim := need.Mismatch(&host), need.Claim(&host, "", ""); got != "" || claim.NodeAddress != "10.0.0.5" {
+		t.Errorf("with a second interface: %q, %+v", got, claim)
+	}
+	host.Spec.NodeAddress = "10.0.1.5"
+	if got := need.Mismatch(&host); !strings.Contains(got, "--node-address 10.0.0.5") {
+		t.Errorf("with the user's address: %q", got)
+	}
+}
+
+func TestSubnetBehindALoadBalancer(t *testing.T) {
+	all, need := fleet("", "", ""), workerNeed("default", hostsv1.EndpointLoadBalancer)
+	for i, address := range []string{"10.0.1.5/24", "10.0.2.5/24", "10.0.2.6/24"} {
+		all[i].Status.System.NodeAddress = address
+	}
+	if first := need.Among(all); first.Mismatch(&all[0]) == "" || first.Mismatch(&all[2]) != "" {
+		t.Error("the first machine does not take the larger subnet")
+	}
+	all[0].Spec.Claim = need.Claim(&all[0], "", "")
+	if got := need.Spare(all, nil); got != nil {
+		t.Errorf("a later machine takes %s", got.Name)
+	}
+	all[1].Spec.Claim = need.Claim(&all[1], "", "")
+	if need.Recheck(all[1], Facts{System: all[1].Status.System}, all) == "" {
+		t.Error("a machine that chose at the same time keeps its Host")
+	}
+}
+
+func TestRoutesIntoTheRanges(t *testing.T) {
+	need := workerNeed("calico", hostsv1.EndpointVirtualIP)
+	for route, refused := range map[string]bool{"10.244.0.0/16": true, "10.96.3.4/32": true, "10.240.0.0/12": true, "10.0.0.0/8": false, "10.245.0.0/16": false} {
+		host := available("a", "")
+		host.Status.System.Routes = []string{route}
+		if got := need.Mismatch(&host); strings.Contains(got, "a route to "+route) != refused {
+			t.Errorf("%s: %q", route, got)
+		}
+		if host.Spec.IgnoreChecks = []hostsv1.Check{hostsv1.CheckRoutes}; need.Mismatch(&host) != "" {
+			t.Errorf("%s cannot be ignored", route)
+		}
+	}
+}
