@@ -124,7 +124,7 @@ nf_conntrack) echo "install /sbin/modprobe --ignore-install $3" ;; *) echo "insm
 	"routes of a VPN": {
 		files: files{"proc/net/route": routeHead + defaultRoute + directRoutes +
 			"tun0 0000F40A 0100000A 3 0 0 0 0000FFFF\ntun0 00000000 0100000A 3 0 0 0 00000080\n"},
-		want:  func(f *hosts.Facts) { f.System.Routes = []string{"10.244.0.0/16"} },
+		want: func(f *hosts.Facts) { f.System.Routes = []string{"10.244.0.0/16"} },
 	},
 	"node with another name and address": {
 		files: files{
