@@ -119,6 +119,7 @@ func (b base) install(ctx context.Context, o Options, e engine, cache string) er
 	if err != nil {
 		return err
 	}
+	archive.DropDependency("nfs-common", "python3") // see files/install-base
 	o.phase(installPhase, "downloading")
 	sets, err := downloadPackages(ctx, archive, wantedPackages(archive), work)
 	if err != nil {

@@ -18,8 +18,8 @@ var strippedPaths = []string{
 	"usr/share/doc-base/*", "usr/share/bash-completion/*", "usr/share/zsh/*",
 	"usr/lib/udev/hwdb.bin", "usr/lib/udev/hwdb.d", "etc/udev/hwdb.bin",
 	"etc/hostname", "etc/hosts", "etc/resolv.conf", "var/lib/dbus/machine-id",
-	// nfs-common depends on Python, whose compiled files contain times.
-	"usr/*/python3*/__pycache__", "usr/*/python3*/*/__pycache__", "usr/*/python3*/*/*/__pycache__",
+	// These scripts of nfs-common need Python.
+	"usr/sbin/mountstats", "usr/sbin/nfsiostat", "usr/sbin/rpcctl",
 	// These files reveal the host's mirrors.
 	"etc/apt/sources.list*",
 	// These links start services that a container does not need.

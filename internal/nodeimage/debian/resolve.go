@@ -50,6 +50,13 @@ func (c catalog) Essential() []string {
 	return names
 }
 
+// DropDependency makes Resolve ignore one entry of a package's field Depends, which must have no version and no alternative.
+func (c catalog) DropDependency(of, on string) {
+	if p := c.packages[of]; p != nil {
+		p.depends = strings.Join(slices.DeleteFunc(strings.Split(p.depends, ","), func(entry string) bool { return strings.TrimSpace(entry) == on }), ",")
+	}
+}
+
 var priorities = []string{"extra", "optional", "standard", "important", "required"}
 
 // matching returns the packages that satisfy a relation, the best first: the package of that name, then

@@ -48,6 +48,14 @@ func TestResolve(t *testing.T) {
 	}
 }
 
+func TestDropDependency(t *testing.T) {
+	c := catalogOf("a 1; Depends: bb, b\nb 1; Depends: c\nbb 1\nc 1")
+	c.DropDependency("a", "b")
+	if got, err := c.Resolve([]string{"a"}); err != nil || len(got) != 2 || got[1].Name != "bb" {
+		t.Errorf("got %v, %v; want a and bb", got, err)
+	}
+}
+
 func TestCompareVersions(t *testing.T) {
 	ascending := strings.Fields("0.9 1~~ 1~~a 1~ 1 1-1~bpo1 1-1 1-1+deb12u2 1-1+deb12u10 1A 1a 1+ 1-1-1 1.0 1.02 1.10 99999999999999999999 1:0 10:0")
 	for i, a := range ascending {
