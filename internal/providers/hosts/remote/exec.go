@@ -17,6 +17,7 @@ import (
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
 const (
@@ -88,7 +89,7 @@ func (n Node) Stream(ctx context.Context, argv []string, stdin io.Reader, stdout
 		return nil, 0, unreachable(n.target.Server, r.err)
 	}
 	if !r.stdout.begun {
-		return nil, 0, n.notLaunched(string(r.stderr.data) + string(r.stdout.login.data))
+		return nil, 0, n.notLaunched(cloudconfig.PlainText(string(r.stderr.data) + string(r.stdout.login.data)))
 	}
 	return r.stderr.data, exitCode, r.stdout.err
 }

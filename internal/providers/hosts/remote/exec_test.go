@@ -134,7 +134,7 @@ func TestRefusalsOfSudo(t *testing.T) {
 		"sudo: a password is required":                               "admin ALL=(ALL) NOPASSWD: ALL",
 		"sudo-rs: interactive authentication is required":            "NOPASSWD",
 		"sudo: I'm sorry admin. I'm afraid I can't do that":          "refuses this user",
-		"sudo: Ein Passwort ist notwendig":                           "NOPASSWD",
+		"\x1b[31msudo: Ein Passwort ist notwendig":                   "NOPASSWD",
 		"admin is not in the sudoers file.":                          "NOPASSWD",
 		"Sorry, user admin is not allowed to execute '/bin/sh' on a": "NOPASSWD",
 		"sudo: sorry, you must have a tty to run sudo":               "Defaults:admin !requiretty",
