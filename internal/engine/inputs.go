@@ -83,6 +83,16 @@ func ReadsUncached(object client.Object) Input { return Input{object: object, Un
 
 // WatchesWorkloadNodes watches the Nodes of workload clusters and the connections to these clusters.
 func WatchesWorkloadNodes(keys func(context.Context, Reader, WorkloadEvent) []Key) Input {
+	return WatchesWorkloads(func(ctx context.Context, reader Reader, event WorkloadEvent) []Key {
+		if event.Addons {
+			return nil
+		}
+		return keys(ctx, reader, event)
+	})
+}
+
+// WatchesWorkloads also watches the add-ons.
+func WatchesWorkloads(keys func(context.Context, Reader, WorkloadEvent) []Key) Input {
 	return Input{
 		Kind: corev1.SchemeGroupVersion.WithKind("Node"), Workload: true,
 		source: func(ctx context.Context, reader Reader, enqueue func(Key)) error {

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 )
 
@@ -36,6 +37,23 @@ type Workloads interface {
 	CertificateExpiry(ctx context.Context, cluster Key, node string) (time.Time, error)
 }
 
+// Inspector is the part of Workloads that simulated clusters lack, because nothing runs in them.
+type Inspector interface {
+	// Addons returns the last known state at once. The first call on a connection starts the watches, and Subscribe reports changes.
+	Addons(cluster Key) addons.View
+	// APIServerMetrics reads the named metrics from each API server that runs as a static Pod. If none answers, it also asks the endpoint.
+	APIServerMetrics(ctx context.Context, cluster Key, names ...string) ([]ServerMetrics, error)
+}
+
+// ServerMetrics is the answer of one API server.
+type ServerMetrics struct {
+	// Node is empty for the server behind the endpoint.
+	Node string
+	// Samples are lines in the text format of Prometheus.
+	Samples []string
+	Err     error
+}
+
 // Probe is the state of the connection to a workload cluster.
 type Probe struct {
 	// Connected is true when the last probe succeeded.
@@ -60,4 +78,6 @@ type Probe struct {
 type WorkloadEvent struct {
 	Cluster Key
 	Node    *corev1.Node
+	// Addons is true if only the add-ons have changed.
+	Addons bool
 }

@@ -25,11 +25,12 @@ type eventKey struct {
 	cluster          engine.Key
 	node, providerID string
 	uid              types.UID
+	addons           bool
 }
 
 func eventKeyOf(event engine.WorkloadEvent) eventKey {
 	if event.Node == nil {
-		return eventKey{cluster: event.Cluster}
+		return eventKey{cluster: event.Cluster, addons: event.Addons}
 	}
 	return eventKey{cluster: event.Cluster, node: event.Node.Name, providerID: event.Node.Spec.ProviderID, uid: event.Node.UID}
 }

@@ -2,7 +2,7 @@
 
 // Package workload connects to workload clusters. For each cluster it has one connection, which it creates in
 // the background from the Secret <cluster>-kubeconfig, probes, and replaces when it fails; a cache of the
-// Nodes; and a stream of changes.
+// Nodes; a summary of the add-ons; and a stream of changes.
 //
 // It makes no decisions about clusters or machines. It writes only on behalf of the engine, which uses its
 // writers and its operator for etcd.

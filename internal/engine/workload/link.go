@@ -43,7 +43,9 @@ type link struct {
 	nodes      client.Reader
 	dialPod    podDialer
 	etcd       *etcdClients
+	addons     addonState
 
+	running context.Context // ends with stop
 	stop    context.CancelFunc
 	stopped chan struct{} // closed when the cache has stopped
 }
@@ -143,7 +145,7 @@ func (l *link) open(ctx context.Context, t timing, tell func(*corev1.Node)) erro
 		return fmt.Errorf("watch Nodes: %w", err)
 	}
 	running, stop := context.WithCancel(ctx)
-	l.stop, l.stopped = stop, make(chan struct{})
+	l.running, l.stop, l.stopped = running, stop, make(chan struct{})
 	go func() {
 		defer close(l.stopped)
 		_ = nodes.Start(running)

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package workload
+
+import (
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	appsclient "k8s.io/client-go/kubernetes/typed/apps/v1"
+	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/model/addons"
+)
+
+const (
+	// networkHealthPort is the port of the readiness probe in deploy/network.
+	networkHealthPort    = 10283
+	networkHealthTimeout = 2 * time.Second
+)
+
+// addonReader does not use the link's rate limit, which drains and repairs need. followAddons paces it.
+type addonReader struct {
+	link *link
+	apps *appsclient.AppsV1Client
+	core *coreclient.CoreV1Client
+}
+
+func newAddonReader(l *link) (r addonReader, err error) {
+	config := rest.CopyConfig(l.config)
+	r.link, config.RateLimiter, config.QPS = l, nil, -1
+	if r.apps, err = appsclient.NewForConfigAndClient(config, l.httpClient); err == nil {
+		r.core, err = coreclient.NewForConfigAndClient(config, l.httpClient)
+	}
+	return r, err
+}
+
+func (r addonReader) read(ctx context.Context, timeout time.Duration) (found []addons.Addon, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	for _, name := range addons.Names {
+		switch addon, err := r.readOne(ctx, name); {
+		case err == nil:
+			found = append(found, addon)
+		case !apierrors.IsNotFound(err):
+			return nil, err
+		}
+	}
+	return found, nil
+}
+
+func (r addonReader) readOne(ctx context.Context, name string) (addons.Addon, error) {
+	if name == addons.CoreDNS {
+		deployment, err := r.apps.Deployments(metav1.NamespaceSystem).Get(ctx, name, metav1.GetOptions{})
+		if err != nil {
+			return addons.Addon{}, err
+		}
+		return r.withTrouble(ctx, addons.OfDeployment(deployment), deployment.Spec.Selector)
+	}
+	set, err := r.apps.DaemonSets(metav1.NamespaceSystem).Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return addons.Addon{}, err
+	}
+	addon, err := r.withTrouble(ctx, addons.OfDaemonSet(set), set.Spec.Selector)
+	if err == nil && addon.Trouble.Pod == "" && set.Status.CurrentNumberScheduled < addon.Desired {
+		addon.Trouble.Cause = r.currentWarning(ctx, set.UID)
+	}
+	return addon, err
+}
+
+func (r addonReader) withTrouble(ctx context.Context, addon addons.Addon, selector *metav1.LabelSelector) (addons.Addon, error) {
+	if addon.Complete() || addon.Trouble.Cause != "" {
+		return addon, nil
+	}
+	pods, err := r.core.Pods(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(selector), ResourceVersion: "0"})
+	if err != nil {
+		return addon, err
+	}
+	addon.Trouble = addons.Worst(pods.Items, func(name string) *corev1.Node {
+		node := &corev1.Node{}
+		if r.link.nodes.Get(ctx, client.ObjectKey{Name: name}, node) != nil {
+			return nil
+		}
+		return node
+	})
+	trouble := &addon.Trouble
+	switch at := slices.IndexFunc(pods.Items, func(pod corev1.Pod) bool { return pod.Name == trouble.Pod }); {
+	case at < 0 || trouble.NodeSilent || time.Since(trouble.Since) < addons.QuietPeriod/2 || pods.Items[at].DeletionTimestamp != nil:
+	case trouble.Cause == "":
+		trouble.Cause = r.currentWarning(ctx, pods.Items[at].UID)
+	case trouble.Cause == addons.ProbeFails && addon.Name == addons.Network:
+		if answer := r.networkProblem(ctx, trouble.Pod); answer != "" {
+			trouble.Cause += ": " + answer
+		}
+	}
+	return addon, nil
+}
+
+// currentWarning returns the last event of an object if it is a warning. Only events report a sandbox, a volume or a DaemonSet's Pod
+// that cannot be created.
+func (r addonReader) currentWarning(ctx context.Context, uid types.UID) string {
+	events, err := r.core.Events(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.uid=" + string(uid)})
+	if err != nil || len(events.Items) == 0 {
+		return ""
+	}
+	slices.Reverse(events.Items) // their names order the events of one second
+	last := slices.MaxFunc(events.Items, func(a, b corev1.Event) int { return a.LastTimestamp.Compare(b.LastTimestamp.Time) })
+	if last.Type != corev1.EventTypeWarning {
+		return ""
+	}
+	return addons.Excerpt(last.Message)
+}
+
+// networkProblem returns the answer to the readiness probe, of which the kubelet reports only the status code.
+func (r addonReader) networkProblem(ctx context.Context, pod string) string {
+	ctx, cancel := context.WithTimeout(ctx, networkHealthTimeout)
+	defer cancel()
+	response, err := httpGet(ctx, r.link.podTransport(ctx, pod, networkHealthPort), "http://localhost/readyz")
+	if err != nil {
+		return ""
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(response.Body, 1<<10))
+	if err != nil || response.StatusCode != http.StatusServiceUnavailable {
+		return ""
+	}
+	return addons.Excerpt(string(text))
+}
+
+// podTransport sends each request to a port of a Pod in kube-system, whatever its URL names.
+func (l *link) podTransport(ctx context.Context, pod string, port int) *http.Transport {
+	return &http.Transport{DisableKeepAlives: true, DialContext: func(context.Context, string, string) (net.Conn, error) { return l.dialPod(ctx, pod, port) }}
+}
+
+// httpGet follows no redirect.
+func httpGet(ctx context.Context, transport http.RoundTripper, url string) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	return transport.RoundTrip(request)
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package workload
+
+import (
+	"context"
+	"reflect"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
+
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/addons"
+)
+
+const (
+	// The delay of a repeated watch or read doubles between these limits.
+	addonRetryMin, addonRetryMax = time.Second, 30 * time.Second
+	// addonPause, and addonPausePerPod for each listed Pod, separate two reads.
+	addonPause, addonPausePerPod = 100 * time.Millisecond, 5 * time.Millisecond
+	// maxAddonFailures is the number of failed reads in a row at which the last view stops counting.
+	maxAddonFailures = 4
+)
+
+var _ engine.Inspector = (*Connections)(nil)
+
+// addonState is all that a link keeps of the add-ons.
+type addonState struct {
+	start sync.Once
+	view  atomic.Pointer[addons.View]
+}
+
+// Addons implements engine.Inspector.
+func (c *Connections) Addons(cluster engine.Key) addons.View {
+	link, err := c.connection(cluster).currentLink()
+	if err != nil {
+		return addons.View{}
+	}
+	link.addons.start.Do(func() {
+		go link.followAddons(c.timing.requestTimeout, func(view addons.View) {
+			if last := link.addons.view.Swap(&view); !reflect.DeepEqual(last, &view) {
+				c.events.publish(engine.WorkloadEvent{Cluster: cluster, Addons: true})
+			}
+		})
+	})
+	if view := link.addons.view.Load(); view != nil {
+		return *view
+	}
+	return addons.View{}
+}
+
+// followAddons reads the add-ons after each change, until the link is closed. It polls only while one is not complete, because the
+// cause can change without an event of the DaemonSet or Deployment.
+func (l *link) followAddons(timeout time.Duration, report func(addons.View)) {
+	ctx, changed := l.running, make(chan struct{}, 1)
+	reader, err := newAddonReader(l)
+	if err != nil {
+		report(addons.View{Read: true, Err: err.Error()})
+		return
+	}
+	go watchAddons(ctx, reader.apps.DaemonSets(metav1.NamespaceSystem).Watch, changed)
+	go watchAddons(ctx, reader.apps.Deployments(metav1.NamespaceSystem).Watch, changed)
+	for failures, delay := 0, addonRetryMin; ctx.Err() == nil; {
+		found, err := reader.read(ctx, timeout)
+		if failures++; err == nil {
+			failures = 0
+			report(addons.View{Read: true, Addons: found})
+		} else if forbidden := apierrors.IsForbidden(err); forbidden || failures >= maxAddonFailures {
+			report(addons.View{Read: true, Err: "read the add-ons: " + addons.Excerpt(stableError(err).Error()), Forbidden: forbidden})
+		}
+		settled, pause := err == nil, addonPause
+		for _, addon := range found {
+			if !addon.Complete() {
+				settled, pause = false, pause+time.Duration(addon.Desired)*addonPausePerPod
+			}
+		}
+		sleep(ctx, min(pause, addonRetryMax))
+		var again <-chan time.Time
+		if !settled {
+			again = time.After(delay)
+		}
+		select {
+		case <-ctx.Done():
+		case <-changed:
+			delay = addonRetryMin
+		case <-again:
+			delay = min(2*delay, addonRetryMax)
+		}
+	}
+}
+
+// watchAddons signals changes, and stores no object. Each new watch is a signal too, because a deletion may have been missed.
+func watchAddons(ctx context.Context, start func(context.Context, metav1.ListOptions) (watch.Interface, error), changed chan<- struct{}) {
+	signal := func() {
+		select {
+		case changed <- struct{}{}:
+		default:
+		}
+	}
+	for delay := addonRetryMin; ctx.Err() == nil; delay = min(2*delay, addonRetryMax) {
+		began := time.Now()
+		events, err := start(ctx, metav1.ListOptions{})
+		if signal(); err == nil {
+			for event := range events.ResultChan() {
+				if object, ok := event.Object.(metav1.Object); ok && slices.Contains(addons.Names, object.GetName()) {
+					signal()
+				}
+			}
+			events.Stop()
+		}
+		if time.Since(began) > addonRetryMax {
+			delay = addonRetryMin
+		}
+		sleep(ctx, delay)
+	}
+}
+
+func sleep(ctx context.Context, duration time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(duration):
+	}
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package addons
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+const (
+	// ReadyCondition on a Cluster is True when all Pods of Slipway's network, kube-proxy and CoreDNS are ready. Available does not include it.
+	ReadyCondition = "AddonsReady"
+	// UpToDateCondition on a KubeadmControlPlane exists only while the upgrade of kube-proxy or CoreDNS waits or is blocked.
+	UpToDateCondition = "AddonsUpToDate"
+
+	// NoneReason: the cluster has none of the add-ons.
+	NoneReason = "NoAddons"
+	// UpgradePendingReason: the add-ons are ready, and the control plane has yet to give them its version.
+	UpgradePendingReason = "AddonUpgradePending"
+	// StartingReason: Pods of add-ons start or are being replaced.
+	StartingReason = "AddonsStarting"
+	// FailingReason: a Pod of an add-on has been failing for two minutes.
+	FailingReason = "AddonsFailing"
+	// NodeSilentReason: the only Pods that are not ready are on Nodes that do not report.
+	NodeSilentReason = "AddonsWaitForNode"
+	// ForbiddenReason: the cluster's kubeconfig may not read the add-ons.
+	ForbiddenReason = "AddonsNotReadable"
+	// WaitingForImagesReason: workers do not have the new images of the add-ons yet.
+	WaitingForImagesReason = "WaitingForAddonImages"
+)
+
+const (
+	// QuietPeriod passes before a cause is shown. In each normal start, Pods fit on no node and probes fail for some seconds.
+	QuietPeriod = 30 * time.Second
+	// gracePeriod passes before a cause counts as a failure.
+	gracePeriod = 2 * time.Minute
+)
+
+// Circumstances are the facts of the management cluster that the condition depends on.
+type Circumstances struct {
+	Now time.Time
+	// NotReadySince is the time at which the condition became False, or Now. It protects against nodes whose clocks are late.
+	NotReadySince time.Time
+	// NodesPending is true while a Machine has no ready Node. CoreDNS may wait for that Node, or for the user's network.
+	NodesPending bool
+	// Behind are the add-ons that the control plane has yet to upgrade.
+	Behind []string
+}
+
+// Condition returns ReadyCondition, and the time at which it changes without an event.
+func (v View) Condition(c Circumstances) (condition metav1.Condition, recheck time.Time) {
+	switch {
+	case v.Forbidden:
+		return conditions.Unknown(ReadyCondition, ForbiddenReason, v.Err), recheck
+	case !v.Read || v.Err != "":
+		return conditions.Unknown(ReadyCondition, clusterv1.InspectionFailedReason, cmp.Or(v.Err, "the add-ons have not been read yet")), recheck
+	case len(v.Addons) == 0:
+		return conditions.True(ReadyCondition, NoneReason, ""), recheck
+	}
+	var failing, starting, silent []string
+	for _, addon := range v.Addons {
+		since := latest(addon.Trouble.Since, c.NotReadySince)
+		switch age := c.Now.Sub(since); {
+		case addon.Complete():
+		case addon.Trouble.NodeSilent:
+			silent = append(silent, addon.progress()+addon.Trouble.text())
+		case age < QuietPeriod:
+			starting, recheck = append(starting, addon.progress()), plan.Earliest(recheck, since.Add(QuietPeriod))
+		case addon.Name == CoreDNS && (c.NodesPending || len(starting) > 0):
+			starting = append(starting, addon.progress())
+		case age < gracePeriod:
+			starting, recheck = append(starting, addon.progress()+addon.Trouble.text()), plan.Earliest(recheck, since.Add(gracePeriod))
+		case addon.Trouble.Cause == "":
+			starting = append(starting, addon.progress()+addon.Trouble.text())
+		default:
+			failing = append(failing, addon.progress()+addon.Trouble.text())
+		}
+	}
+	message := strings.Join(slices.Concat(failing, starting, silent), "; ")
+	switch {
+	case len(failing) > 0:
+		return conditions.False(ReadyCondition, FailingReason, message), recheck
+	case len(starting) > 0, len(silent) > 0 && len(c.Behind) > 0:
+		return conditions.False(ReadyCondition, StartingReason, message), recheck
+	case len(silent) > 0:
+		return conditions.False(ReadyCondition, NodeSilentReason, message), recheck
+	case len(c.Behind) > 0:
+		return conditions.True(ReadyCondition, UpgradePendingReason, "the control plane has yet to upgrade "+strings.Join(c.Behind, " and ")), recheck
+	}
+	return conditions.True(ReadyCondition, clusterv1.ReadyReason, ""), recheck
+}
+
+func (a Addon) progress() string {
+	if a.Outdated {
+		return a.Name + " is rolling out"
+	}
+	return fmt.Sprintf("%s has %d of %s ready", a.Name, a.Ready, plan.Pluralize(int(a.Desired), "Pod", "Pods"))
+}
+
+func (t Trouble) text() string {
+	switch {
+	case t.Pod == "" && t.Cause == "":
+		return ""
+	case t.Pod == "":
+		return ": " + t.Cause
+	case t.Node == "":
+		return fmt.Sprintf(": Pod kube-system/%s: %s", t.Pod, cmp.Or(t.Cause, "it waits for the scheduler"))
+	case t.NodeSilent:
+		t.Cause = "the Node does not report"
+	}
+	return fmt.Sprintf(": Pod kube-system/%s on Node %s: %s", t.Pod, t.Node, cmp.Or(t.Cause, "it is starting or stopping"))
+}
+
+var namedPod = regexp.MustCompile(`: Pod kube-system/([a-z0-9][-.a-z0-9]*)(?: on Node ([a-z0-9][-.a-z0-9]*))?: ([^;]*)`)
+
+// TroubleIn returns the first Pod that a message of the condition names; zero if there is none.
+func TroubleIn(message string) Trouble {
+	if match := namedPod.FindStringSubmatch(message); match != nil {
+		return Trouble{Pod: match[1], Node: match[2], Cause: match[3]}
+	}
+	return Trouble{}
+}
