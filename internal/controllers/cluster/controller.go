@@ -45,7 +45,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterStatus] {
 			engine.WatchesContract(roleControlPlane, clustersReferencing),
 			engine.ReadsUncached(&corev1.Secret{}),
 			extensions.Input(),
-			engine.WatchesWorkloadNodes(func(_ context.Context, _ engine.Reader, event engine.WorkloadEvent) []engine.Key {
+			engine.WatchesWorkloads(func(_ context.Context, _ engine.Reader, event engine.WorkloadEvent) []engine.Key {
 				if event.Node != nil {
 					return nil
 				}

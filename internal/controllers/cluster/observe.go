@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -42,6 +43,8 @@ type Snapshot struct {
 	Machines    []*clusterv1.Machine
 	// Connection is the state of the connection to the workload cluster.
 	Connection engine.Probe
+	// Addons is nil if they are not followed.
+	Addons *addons.View
 	// Kubeconfig is set only if this controller has to create it.
 	Kubeconfig  Kubeconfig
 	LastFailure *plan.Failure
@@ -98,6 +101,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	}
 	if workloads := reader.Workloads(); workloads != nil && cluster.Spec.ControlPlaneEndpoint.IsValid() && cluster.DeletionTimestamp == nil {
 		snapshot.Connection = workloads.Probe(key)
+		if inspector, inspects := workloads.(engine.Inspector); inspects && runsPods(snapshot) {
+			snapshot.Addons = new(inspector.Addons(key))
+		}
 	}
 	if needsKubeconfig(newState(snapshot)) {
 		if snapshot.Kubeconfig, err = observeKubeconfig(ctx, reader, snapshot); err != nil {

@@ -51,6 +51,9 @@ func status(s state, outcome plan.Outcome) clusterv1.ClusterStatus {
 			parts = append(parts, expiring)
 		}
 	}
+	if ready, _ := addonsCondition(s); ready != nil {
+		parts = append(parts, *ready)
+	}
 	parts = append(parts, fieldsIgnoredCondition(s)...)
 	parts = append([]metav1.Condition{availableCondition(s, parts)}, parts...)
 	shown.Conditions = conditions.Update(s.Cluster.Status.Conditions, s.Cluster.Generation, s.Now, parts...)

@@ -38,6 +38,8 @@ type Addons struct {
 	// are missing.
 	KubeProxy, CoreDNS *PodTemplate
 	CoreDNSConfig      *ConfigData
+	// WithoutImages are the workers that are about to get the add-on images of spec.version.
+	WithoutImages []string
 	// CertificateExpiry is the expiry of the API server's certificate by name of the Machine. It is
 	// read only while no annotation records it, and when the recorded time is close.
 	CertificateExpiry map[string]plan.Known[time.Time]

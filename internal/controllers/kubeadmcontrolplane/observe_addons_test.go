@@ -28,6 +28,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/test/programs"
 )
@@ -451,7 +452,7 @@ func TestImagesMatchKubeadm(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, image := range []string{
-			imageRepository(s.ControlPlane) + "/kube-proxy:" + imageTag(s.ControlPlane.Spec.Version),
+			imageRepository(s.ControlPlane) + "/kube-proxy:" + addons.ProxyTag(s.ControlPlane.Spec.Version),
 			coreDNSRepository(s) + "/coredns:" + coreDNSVersions[kubernetesMinor(s)],
 		} {
 			if !slices.Contains(strings.Fields(string(output)), image) {

@@ -74,6 +74,9 @@ func observeWorkload(ctx context.Context, reader engine.Reader, s *Snapshot) {
 		// Joins need the add-ons, so a failed read makes the whole state unknown.
 		s.Addons, err = observeAddons(ctx, workload, s)
 	}
+	if err == nil {
+		s.Addons.WithoutImages, err = observeAddonImages(ctx, reader, *s)
+	}
 	if err != nil {
 		s.Workload = plan.Unknown[Workload](err, now)
 		return

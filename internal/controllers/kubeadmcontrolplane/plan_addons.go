@@ -3,8 +3,8 @@
 package kubeadmcontrolplane
 
 import (
+	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -26,7 +27,7 @@ import (
 const (
 	kubeadmConfigName = "kubeadm-config"
 	kubeadmConfigKey  = "ClusterConfiguration"
-	kubeProxyName     = "kube-proxy"
+	kubeProxyName     = addons.KubeProxy
 )
 
 var (
@@ -70,7 +71,7 @@ func updateClusterConfiguration(s *state) *plan.Decision {
 		dataChange{key: kubeadmConfigKey, text: text}))...))
 }
 
-// updateAddons updates kube-proxy and CoreDNS once all Machines have spec.version.
+// updateAddons updates kube-proxy and CoreDNS once all Machines have spec.version, and the workers its images.
 func updateAddons(s *state) *plan.Decision {
 	if !s.Addons.Observed || !allAtVersion(s.Snapshot) {
 		return nil
@@ -78,7 +79,7 @@ func updateAddons(s *state) *plan.Decision {
 	actions := updateKubeProxy(s.Snapshot)
 	dns, problem := updateCoreDNS(s.Snapshot)
 	if actions = append(actions, dns...); len(actions) > 0 {
-		return new(plan.Act("UpdatingAddons", "", actions...))
+		return cmp.Or(waitForAddonImages(s), new(plan.Act("UpdatingAddons", "", actions...)))
 	}
 	return problem
 }
@@ -163,7 +164,7 @@ func updateKubeProxy(s Snapshot) []plan.Action {
 	if _, skipped := s.ControlPlane.Annotations[controlplanev1.SkipKubeProxyAnnotation]; skipped || s.Addons.KubeProxy == nil {
 		return nil
 	}
-	image := fmt.Sprintf("%s/%s:%s", imageRepository(s.ControlPlane), kubeProxyName, imageTag(s.ControlPlane.Spec.Version))
+	image := fmt.Sprintf("%s/%s:%s", imageRepository(s.ControlPlane), kubeProxyName, addons.ProxyTag(s.ControlPlane.Spec.Version))
 	at, found := s.Addons.KubeProxy.container(kubeProxyName)
 	if !found || s.Addons.KubeProxy.Containers[at].Image == image {
 		return nil
@@ -180,13 +181,6 @@ func imageRepository(controlPlane *controlplanev1.KubeadmControlPlane) string {
 		return set
 	}
 	return bootstrap.DefaultImageRepository
-}
-
-var invalidTagCharacters = regexp.MustCompile(`[^-a-zA-Z0-9_.]`)
-
-// imageTag replaces the same characters as kubeadm.
-func imageTag(kubernetesVersion string) string {
-	return invalidTagCharacters.ReplaceAllString(kubernetesVersion, "_")
 }
 
 // workloadRef refers to an object in kube-system of the workload cluster.

@@ -11,13 +11,14 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 const (
 	// coreDNSName is the name of the Deployment, its container, its ConfigMap and its image.
-	coreDNSName = "coredns"
+	coreDNSName = addons.CoreDNS
 	corefileKey = "Corefile"
 	// corefileBackupKey holds the Corefile of the running version during an upgrade, as in kubeadm.
 	corefileBackupKey = "Corefile-backup"
@@ -71,7 +72,7 @@ func nextCoreDNSUpgrade(s Snapshot) (*coreDNSUpgrade, *plan.Decision) {
 			coreDNSName, s.Cluster.Name, coreDNSName, alternative), s)
 	}
 	image := s.Addons.CoreDNS.Containers[at].Image
-	running := tagOf(image)
+	running := addons.TagOf(image)
 	from, tag := tagVersion(running), dns.ImageTag
 	if tag == "" {
 		if tag = coreDNSVersions[kubernetesMinor(s)]; tag == "" || (from != nil && tagVersion(tag).LessThan(from)) {
@@ -130,12 +131,6 @@ func withoutDigest(image string) string {
 	return image
 }
 
-func tagOf(image string) string {
-	image = withoutDigest(image)
-	_, tag, _ := strings.Cut(image[strings.LastIndex(image, "/")+1:], ":")
-	return tag
-}
-
 var leadingVersion = regexp.MustCompile(`^v?([0-9]+\.[0-9]+\.[0-9]+)`)
 
 // tagVersion returns the version at the beginning of a tag; nil when there is none. Any suffix is
@@ -182,7 +177,7 @@ func upgradeCoreDNS(s Snapshot, step coreDNSUpgrade) ([]plan.Action, *plan.Decis
 		if item.key == corefileBackupKey && current != backup {
 			return nil, blockOnAddon("CorefileChangeBrokenOff", fmt.Sprintf("CoreDNS of Cluster %s still reads key %s of ConfigMap kube-system/%s, because an upgrade was interrupted; "+
 				"set key %s to the Corefile for version %s, and %s to the same text",
-				s.Cluster.Name, corefileBackupKey, coreDNSName, corefileKey, tagOf(step.before), corefileBackupKey), s)
+				s.Cluster.Name, corefileBackupKey, coreDNSName, corefileKey, addons.TagOf(step.before), corefileBackupKey), s)
 		}
 		return setCoreDNS(s, step, item), nil
 	}

@@ -49,6 +49,9 @@ func status(s *state, outcome plan.Outcome) controlplanev1.KubeadmControlPlaneSt
 	if s.stackedEtcd {
 		wanted = append(wanted, etcdClusterHealthyCondition(s))
 	}
+	if behind := addonsUpToDateCondition(s, outcome); behind != nil {
+		wanted = append(wanted, *behind)
+	}
 	if low := etcdSpaceLowCondition(s); low != nil {
 		wanted = append(wanted, *low)
 	}

@@ -18,6 +18,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -121,7 +122,7 @@ func observeAddonSource(ctx context.Context, reader engine.Reader, docker *conta
 		return err
 	}
 	machine := findAddonSource(snapshot.Kinds, list, snapshot.Machine)
-	if machine == nil || snapshot.DockerMachine.Annotations[addonImagesAnnotation] == machine.Spec.Version {
+	if machine == nil || addons.HasImages(snapshot.DockerMachine, machine.Spec.Version) {
 		return nil
 	}
 	source := &AddonSource{Machine: types.NamespacedName{Namespace: machine.Namespace, Name: machine.Spec.InfrastructureRef.Name}, Version: machine.Spec.Version}

@@ -3,21 +3,15 @@
 package dockermachine
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
 )
 
-// addonImagesAnnotation on a DockerMachine holds the Kubernetes version whose add-on images were copied into its
-// node.
-const addonImagesAnnotation = "slipway.dev/addon-images"
-
-// isAddonImage reports whether an image belongs to an add-on that runs on all nodes, whatever their version. During
-// an upgrade, new machines run the old version of kube-proxy, and afterwards old workers run the new one. Node images
-// contain only the add-ons of their own version, and the host may be unable to pull images.
+// isAddonImage reports whether an image belongs to an add-on that runs on all nodes, whatever their version.
 func isAddonImage(name string) bool {
 	repository, _, _ := strings.Cut(name, "@")
 	if at := strings.LastIndex(repository, ":"); at > strings.LastIndex(repository, "/") {
@@ -54,9 +48,7 @@ func copyAddonImages(s state) (decided plan.Decision, needed bool) {
 	if missing := source.MissingImages.Value; len(missing) > 0 {
 		return plan.Act("LoadingImages", "", operate(
 			operations.CopyImages{ManagementID: s.id, Ref: s.target, From: source.Machine, To: s.key, Images: inCopyOrder(missing)},
-			fmt.Sprintf("Cluster %s has a control plane at %s, and its add-ons run on all nodes", s.Cluster.Name, source.Version))), true
+			addons.WhyDeliver(s.Cluster.Name, source.Version))), true
 	}
-	intent := plan.IntentFor(s.kind, s.DockerMachine)
-	intent.SetAnnotations(map[string]string{addonImagesAnnotation: source.Version})
-	return plan.Act("Marking", "", plan.Apply{Object: intent, Aspect: "addons", Reason: "the node has the add-on images"}), true
+	return addons.MarkImages(s.kind, s.DockerMachine, source.Version), true
 }
