@@ -47,7 +47,8 @@ A Cluster with a ClusterClass gets the version in its topology.
 The command returns when the control plane is upgraded, with --wait when the workers are too. Run it again to
 resume an interrupted upgrade, or with another --image to replace machines with a wrong one. It validates the
 version, the images and the health of the control plane before it writes anything. A missing node image is
-built first, which takes minutes.
+built first, which takes minutes. It warns of removed APIs in use, budgets that allow no eviction, and webhooks
+that can block system Pods. With --wait or --control-plane-only it also waits for kube-proxy and CoreDNS.
 
 With --in-place the machines stay, with the data on their disks, and are updated one after the other. The flag
 sets the update strategy, which also applies to later changes: only (stop if a change needs new machines),
@@ -134,6 +135,9 @@ func (t *tool) upgradeCluster(ctx context.Context, flags upgradeFlags, name stri
 	stages, err := u.Stages(ctx, flags.request, known, flags.dryRun)
 	if err != nil {
 		return err
+	}
+	for _, warning := range t.newPlanner(m, planFlags{}).UpgradeWarnings(ctx, map[client.ObjectKey]string{u.Key: flags.request.Version}) {
+		p.println("Warning: %s", warning)
 	}
 	if err := t.prepareUpgradeOnHosts(ctx, m, flags, u, stages, p); err != nil {
 		return err

@@ -35,7 +35,7 @@ type clusterWait struct {
 	problems               func(clustertree.Tree) []diagnosis.Problem
 }
 
-// waitForCluster shows the creation of a cluster until all its nodes are Ready. It returns early if a problem needs
+// waitForCluster shows the creation of a cluster until its nodes and add-ons are ready. It returns early if a problem needs
 // action.
 func (t *tool) waitForCluster(ctx context.Context, m *managementCluster, key client.ObjectKey, limit time.Duration, p *progress,
 	references ...clusterv1.ContractVersionedObjectReference,
@@ -43,7 +43,7 @@ func (t *tool) waitForCluster(ctx context.Context, m *managementCluster, key cli
 	began := t.now()
 	err := t.waitFor(ctx, m, clusterWait{
 		key: key, timeout: limit, operation: "creation", targetState: "ready",
-		kinds: clustertree.Kinds(references...), steps: creation.Steps, problems: diagnosis.Problems,
+		kinds: clustertree.Kinds(references...), steps: creation.Steps, problems: creation.Problems,
 	}, p)
 	if err == nil {
 		p.println("Cluster %s is ready after %s.", key, phrase.Duration(t.now().Sub(began)))
@@ -160,7 +160,7 @@ func (c *problemTracker) persistentProblem(list []diagnosis.Problem, now time.Ti
 			began = now
 		}
 		present[key] = began
-		left := c.gracePeriod - now.Sub(began)
+		left := max(c.gracePeriod, problem.Lag()) - now.Sub(began)
 		if left <= 0 && found == nil {
 			found = &problem
 		}

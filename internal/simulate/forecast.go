@@ -50,6 +50,8 @@ type Forecast struct {
 	Classes *ClassForecast `json:"classes,omitempty"`
 	// Mistakes are defects in the applied classes themselves.
 	Mistakes []string `json:"mistakes,omitempty"`
+	// Warnings are the hazards of upgrades, which the caller finds in the workload clusters.
+	Warnings []string `json:"warnings,omitempty"`
 	// Notes are sentences about unread objects and about assumptions.
 	Notes []string `json:"notes,omitempty"`
 	// IncompleteReason explains why the simulation ended before everything was settled; empty if it did
@@ -162,6 +164,9 @@ func (f Forecast) Text() string {
 
 func (f Forecast) notesText() string {
 	var out strings.Builder
+	if len(f.Warnings) > 0 {
+		out.WriteString("\nWarnings:\n  " + strings.Join(f.Warnings, "\n  ") + "\n")
+	}
 	if len(f.Notes) > 0 {
 		out.WriteString("\nNot read, or assumed:\n")
 	}

@@ -15,6 +15,7 @@ func (m *managementCluster) createClusterOfClass(key client.ObjectKey) *workload
 	m.mustKubectl("", "create", "namespace", key.Namespace)
 	m.mustKubectl("", "apply", "--server-side", "-n", key.Namespace, "-f", dockerClass)
 	m.mustSlipway("create", "cluster", key.Name, "-n", key.Namespace, "--class", "small", "--kubernetes-version", version, "--worker-machine-count", "1", "--wait")
+	m.connectWorkload(key).expectAddonsRunNow(m.t, version)
 	return m.waitForCluster(key, 1, 1)
 }
 

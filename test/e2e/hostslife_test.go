@@ -32,6 +32,7 @@ func TestHostsLife(t *testing.T) {
 	c.mustSlipway(append([]string{"create", "cluster", "demo", "--kubernetes-version", talkFrom, "--wait=9m"}, c.clusterFlags(3, 2)...)...)
 	t.Logf("created after %.0f s", time.Since(start).Seconds())
 	c.w = c.waitForCluster(keyOf("demo"), 3, 2)
+	c.w.expectAddonsRunNow(t, talkFrom)
 	c.w.expectVoters(t, 3)
 	c.expectSpread(t)
 

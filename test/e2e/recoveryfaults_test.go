@@ -30,6 +30,7 @@ func TestSnapshotRestore(t *testing.T) {
 	m.waitForCluster(r.w.key, 1, 2)
 	snapshots := m.mustSlipway("snapshot", "list", "demo")
 	m.mustSlipway("upgrade", "cluster", "demo", "--to", talkTo, "--control-plane-only", "--wait=6m")
+	r.w.expectAddonsRunNow(t, talkTo)
 	m.waitForCluster(r.w.key, 1, 2)
 	if after := m.mustSlipway("snapshot", "list", "demo"); strings.Count(after, talkFrom) <= strings.Count(snapshots, talkFrom) {
 		t.Errorf("the upgrade has saved no snapshot:\n%s", after)

@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -38,6 +39,7 @@ const adminToken = "secret-token"
 type Bare struct {
 	binaries, dir, etcdURL string
 	port                   int
+	apis                   []string
 	// processes are by the name of their program.
 	processes map[string]*exec.Cmd
 }
@@ -45,9 +47,16 @@ type Bare struct {
 // StartBare returns when the server is ready, and stops it with the test.
 func StartBare(t testing.TB, etcdFlags ...string) *Bare {
 	t.Helper()
+	return StartBareWith(t, nil, etcdFlags...)
+}
+
+// StartBareWith also serves group versions that are off by default.
+func StartBareWith(t testing.TB, apis []string, etcdFlags ...string) *Bare {
+	t.Helper()
 	ctrllog.SetLogger(logr.Discard()) // without a logger, clients print a stack trace after 30 seconds
 	url := func() string { return fmt.Sprint("http://127.0.0.1:", ports.Free(t)) }
 	s := &Bare{binaries: programs.Binaries(t), dir: t.TempDir(), etcdURL: url(), port: ports.Free(t), processes: map[string]*exec.Cmd{}}
+	s.apis = apis
 	s.writeCredentials(t)
 	t.Cleanup(func() {
 		for name, process := range s.processes {
@@ -101,7 +110,7 @@ func (s *Bare) Restart(t testing.TB) {
 	t.Helper()
 	s.run(t, "kube-apiserver", "--etcd-servers", s.etcdURL, "--bind-address", "127.0.0.1", "--secure-port", fmt.Sprint(s.port),
 		"--cert-dir", s.path("certificates"), "--token-auth-file", s.path("tokens.csv"), "--authorization-mode", "RBAC",
-		"--service-cluster-ip-range", "10.0.0.0/24", "--service-account-issuer", "https://test",
+		"--service-cluster-ip-range", "10.0.0.0/24", "--service-account-issuer", "https://test", "--runtime-config", strings.Join(s.apis, ","),
 		"--service-account-key-file", s.path("sa.key"), "--service-account-signing-key-file", s.path("sa.key"))
 	c, err := kubernetes.NewForConfig(s.Config())
 	if err != nil {

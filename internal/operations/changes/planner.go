@@ -57,6 +57,8 @@ type Planner struct {
 	only client.ObjectKey
 	// keepRevision is true if that Cluster has a revision of its class.
 	keepRevision bool
+	// withoutWarnings is true if the caller shows UpgradeWarnings itself.
+	withoutWarnings bool
 }
 
 // Plan validates the writes on the management cluster with dry runs, and simulates the controllers from that state. The
@@ -80,6 +82,10 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 		question.DryRuns = append(question.DryRuns, result)
 		namespaces[result.After.GetNamespace()] = true
 	}
+	var hazards []string
+	if !p.withoutWarnings {
+		hazards = p.UpgradeWarnings(ctx, upgradeTargets(question.DryRuns))
+	}
 	classes, err := simulate.AffectedClasses(ctx, reader, question.DryRuns)
 	if err != nil {
 		return nil, err
@@ -93,7 +99,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 		if reader.limited && len(classes) > 0 {
 			notes = append(notes, "You may not list all namespaces, so this plan has only the Clusters in the namespaces of the files.")
 		}
-		proposal.Forecast = simulate.Forecast{Changes: effects.Changes, Notes: append(notes, effects.Notes...), Classes: &effects}
+		proposal.Forecast = simulate.Forecast{Changes: effects.Changes, Notes: append(notes, effects.Notes...), Warnings: hazards, Classes: &effects}
 		return proposal, err
 	}
 	connected, done := context.WithCancel(ctx)
@@ -104,7 +110,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	if proposal.Forecast, err = simulate.RunForecast(ctx, question); err != nil {
 		return nil, err
 	}
-	proposal.Forecast.Notes = append(notes, proposal.Forecast.Notes...)
+	proposal.Forecast.Notes, proposal.Forecast.Warnings = append(notes, proposal.Forecast.Notes...), hazards
 	// Other clusters claim and release Hosts all the time.
 	if !slices.ContainsFunc(proposal.Forecast.Hosts, func(host simulate.Host) bool { return host.Object.GetKind() == hostsv1.HostMachineKind }) {
 		maps.DeleteFunc(proposal.basis.lists, func(key listKey, _ map[string]version) bool { return key.kind.Kind == hostsv1.HostKind+"List" })

@@ -18,6 +18,7 @@ func (p Planner) ForecastUpgrade(ctx context.Context, cluster *clusterv1.Cluster
 	// A manager without fields removes none.
 	p.only, p.FieldManager, p.ForceConflicts = client.ObjectKeyFromObject(cluster), "slipway-forecast", true
 	p.keepRevision = cluster.Annotations[topology.RevisionAnnotation] != ""
+	p.withoutWarnings = true
 	var writes []Write
 	for _, object := range edits.Objects() {
 		writes = append(writes, Write{Object: object, Position: object.GetName()})

@@ -35,13 +35,19 @@ func Steps(tree clustertree.Tree) []diagnosis.Step {
 	}
 	desired := workersWanted + desiredControlPlaneMachines(tree)
 	ready := countReadyNodes(tree.Machines)
-	return append(list, diagnosis.Step{
+	list = append(list, diagnosis.Step{
 		Title: "Nodes", Done: ready >= desired && len(tree.Machines) == desired,
 		Detail: fmt.Sprintf("%d of %d Ready", ready, desired),
 	}, availabilityStep(tree))
+	return append(list, diagnosis.AddonSteps(tree)...)
 }
 
-// availabilityStep returns the last step: nodes can be Ready while parts of the control plane are still
+// Problems returns the problems that can keep a new cluster from becoming ready.
+func Problems(tree clustertree.Tree) []diagnosis.Problem {
+	return diagnosis.ActionFirst(diagnosis.Problems(tree), diagnosis.AddonProblems(tree))
+}
+
+// availabilityStep is needed because nodes can be Ready while parts of the control plane are still
 // starting.
 func availabilityStep(tree clustertree.Tree) diagnosis.Step {
 	s := diagnosis.Step{Title: "Availability", Detail: "not reported yet"}

@@ -11,6 +11,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -28,6 +29,13 @@ type Chain struct {
 // RootCause follows an object that is not ready to the root cause.
 func RootCause(tree clustertree.Tree, start clustertree.Object) Chain {
 	a := analysis{tree}
+	if start.Kind == clustertree.ClusterKind.Kind || withStatus(start, addons.UpToDateCondition, metav1.ConditionFalse) != nil {
+		return a.withAddons(start, a.follow(start))
+	}
+	return a.follow(start)
+}
+
+func (a analysis) follow(start clustertree.Object) Chain {
 	condition := NotReady(start)
 	if condition == nil && start.Kind == clustertree.MachineKind.Kind {
 		if outdated := conditions.Find(start.Conditions, clusterv1.UpToDateCondition); outdated != nil && outdated.Status != metav1.ConditionTrue {
@@ -37,7 +45,7 @@ func RootCause(tree clustertree.Tree, start clustertree.Object) Chain {
 	if condition == nil {
 		return Chain{AlsoNotReady: names(slices.DeleteFunc(a.children(start), isReady))}
 	}
-	if problems := outageChain(tree, Problem{Object: start, Condition: *condition}); problems != nil {
+	if problems := outageChain(a.Tree, Problem{Object: start, Condition: *condition}); problems != nil {
 		return Chain{Problems: problems}
 	}
 	var chain Chain
@@ -262,7 +270,7 @@ func specificUnknown(_ analysis, object clustertree.Object, given metav1.Conditi
 		return nil
 	}
 	return findCondition(object.Conditions, func(c metav1.Condition) bool {
-		return c.Status == metav1.ConditionUnknown && !summaryConditions[c.Type] && !negativePolarityConditions[c.Type] && c.Message != ""
+		return c.Status == metav1.ConditionUnknown && !summaryConditions[c.Type] && !negativePolarityConditions[c.Type] && !IsAboutAddons(c) && c.Message != ""
 	})
 }
 

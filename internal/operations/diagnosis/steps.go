@@ -24,7 +24,7 @@ func AllDone(list []Step) bool {
 }
 
 // ChangingCondition returns the condition that reports a change of a healthy object, certificates that a user has to
-// renew, or fields without effect; nil for none.
+// renew, fields without effect, or add-ons that are not ready; nil for none.
 func ChangingCondition(all []metav1.Condition) *metav1.Condition {
 	for _, name := range []string{
 		clusterv1.RotatingAuthoritiesCondition,
@@ -35,5 +35,5 @@ func ChangingCondition(all []metav1.Condition) *metav1.Condition {
 			return found
 		}
 	}
-	return nil
+	return findCondition(all, func(c metav1.Condition) bool { return IsAboutAddons(c) && c.Status == metav1.ConditionFalse })
 }

@@ -90,7 +90,7 @@ func summarize(tree clustertree.Tree, complete bool, lives []Life, now time.Time
 	if part := cluster.Status.Workers; part != nil {
 		s.count(part.ReadyReplicas, part.DesiredReplicas, part.Versions)
 	}
-	e := remedy.Explanation{Ready: diagnosis.NotReady(clustertree.OfCluster(cluster)) == nil}
+	e := remedy.Explanation{Ready: diagnosis.NotReady(clustertree.OfCluster(cluster)) == nil && len(diagnosis.AddonProblems(tree)) == 0}
 	if complete {
 		e = rootOf(remedy.Advisor{Tree: tree}.ExplainWithWarnings(clustertree.OfCluster(cluster)))
 	}

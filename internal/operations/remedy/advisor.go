@@ -104,6 +104,9 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	if steps := a.forLostRestore(cause); steps != nil {
 		return steps
 	}
+	if diagnosis.IsAboutAddons(cause.Condition) {
+		return a.forAddons(cause)
+	}
 	if steps := a.forEtcd(cause); steps != nil {
 		return steps
 	}

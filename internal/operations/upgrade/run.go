@@ -39,6 +39,23 @@ type Phase struct {
 	Problems func(clustertree.Tree) []diagnosis.Problem
 }
 
+// withAddons also waits until kube-proxy and CoreDNS run in the new version. Their problems count only after the other steps, because
+// new machines may solve them.
+func (p Phase) withAddons() Phase {
+	return Phase{
+		Timeout: p.Timeout,
+		Steps: func(tree clustertree.Tree) []diagnosis.Step {
+			return append(p.Steps(tree), diagnosis.AddonSteps(tree)...)
+		},
+		Problems: func(tree clustertree.Tree) []diagnosis.Problem {
+			if !diagnosis.AllDone(p.Steps(tree)) {
+				return p.Problems(tree)
+			}
+			return diagnosis.ActionFirst(diagnosis.AddonProblems(tree), p.Problems(tree))
+		},
+	}
+}
+
 // Plan reads the cluster and returns the edits for the same or the next minor version.
 func (u Upgrader) Plan(ctx context.Context, request Request) (Plan, error) {
 	tree, err := u.ReadTree(ctx)
@@ -92,7 +109,7 @@ func (u Upgrader) Run(ctx context.Context, stage Stage, edits Plan, wait time.Du
 		Problems: func(tree clustertree.Tree) []diagnosis.Problem {
 			return diagnosis.ActionFirst(diagnosis.ClusterProblems(tree), diagnosis.WorkerProblems(WithoutReplacedMachines(tree)))
 		},
-	})
+	}.withAddons())
 	if edits.OfClass() {
 		edits.skipWorkersBehind(last, to)
 	}
@@ -113,7 +130,7 @@ func (u Upgrader) upgradeControlPlane(ctx context.Context, stage Stage, edits Pl
 	if edits.ControlPlane.Needed() {
 		u.Report("%s", edits.ControlPlane.Summary())
 	}
-	return u.Wait(ctx, Phase{
+	phase := Phase{
 		Timeout: limit,
 		Steps: func(tree clustertree.Tree) []diagnosis.Step {
 			if len(stage.Later) > 0 {
@@ -124,5 +141,9 @@ func (u Upgrader) upgradeControlPlane(ctx context.Context, stage Stage, edits Pl
 		Problems: func(tree clustertree.Tree) []diagnosis.Problem {
 			return diagnosis.ActionFirst(diagnosis.ClusterProblems(tree), diagnosis.ControlPlaneProblems(WithoutReplacedMachines(tree)))
 		},
-	})
+	}
+	if stage.Request.ControlPlaneOnly {
+		phase = phase.withAddons()
+	}
+	return u.Wait(ctx, phase)
 }

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package changes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/versions"
+	"github.com/slipway-project/slipway/internal/operations/hazards"
+	"github.com/slipway-project/slipway/internal/simulate"
+)
+
+// UpgradeWarnings asks workload clusters for the hazards of upgrades to the given versions.
+func (p Planner) UpgradeWarnings(ctx context.Context, targets map[client.ObjectKey]string) []string {
+	if p.Connect == nil || len(targets) == 0 {
+		return nil
+	}
+	ctx, done := context.WithCancel(ctx)
+	defer done()
+	clusters := slices.SortedFunc(maps.Keys(targets), func(a, b client.ObjectKey) int { return cmp.Compare(a.String(), b.String()) })
+	connections, now := p.Connect(ctx, p.Client), p.Now()
+	waitForConnections(ctx, connections, slices.Clone(clusters))
+	warnings := make([][]string, len(clusters))
+	var all sync.WaitGroup
+	for i, cluster := range clusters {
+		all.Go(func() {
+			for _, hazard := range hazards.Find(ctx, connections, cluster, targets[cluster], now) {
+				warnings[i] = append(warnings[i], fmt.Sprintf("Cluster %s: %s", cluster, hazard))
+			}
+		})
+	}
+	all.Wait()
+	return slices.Concat(warnings...)
+}
+
+// versionFields are the fields of a Cluster with a class, a control plane, and a group of workers.
+var versionFields = [][]string{{"spec", "topology", "version"}, {"spec", "version"}, {"spec", "template", "spec", "version"}}
+
+// upgradeTargets returns the latest version to which the writes take a part of each cluster.
+func upgradeTargets(results []simulate.DryRunResult) map[client.ObjectKey]string {
+	targets := map[client.ObjectKey]string{}
+	for _, result := range results {
+		if result.Before == nil {
+			continue
+		}
+		cluster := client.ObjectKey{Namespace: result.Before.GetNamespace(), Name: clusterOf(result.Before)}
+		for _, field := range versionFields {
+			from, _, _ := unstructured.NestedString(result.Before.Object, field...)
+			to, _, _ := unstructured.NestedString(result.After.Object, field...)
+			if cluster.Name != "" && versions.IsOlder(from, to) && !versions.IsOlder(to, targets[cluster]) {
+				targets[cluster] = to
+			}
+		}
+	}
+	return targets
+}
+
+func clusterOf(object *unstructured.Unstructured) string {
+	if object.GetKind() == clusterv1.ClusterKind {
+		return object.GetName()
+	}
+	name, _, _ := unstructured.NestedString(object.Object, "spec", "clusterName")
+	return cmp.Or(name, object.GetLabels()[clusterv1.ClusterNameLabel])
+}
