@@ -5,11 +5,18 @@ import { plural, withKeys } from "./text";
 import type { Action, Change, ClassForecast, Plan, Way } from "./types";
 
 export function ForecastCards({ plan }: { plan: Plan }) {
-  const { changes, classes, mistakes, notes, unrest, ways } = plan.forecast;
+  const { changes, classes, mistakes, notes, unrest, warnings, ways } = plan.forecast;
   return (
     <>
       <Notes list={classes?.mistakes ?? mistakes} className="notice bad" />
       {unrest && <p className="notice warn">The forecast is incomplete: {unrest}.</p>}
+      {warnings && (
+        <Card title="Warnings">
+          <Limited list={warnings} first={10}>
+            {(shown) => <Notes list={shown} className="notice warn" />}
+          </Limited>
+        </Card>
+      )}
       <Card title="Changes">
         <Limited list={withKeys(changes)} first={20}>
           {(shown) => (

@@ -1,11 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type ComponentProps, useId } from "react";
+import { type ComponentProps, type KeyboardEvent, useId } from "react";
 import type { Field, Session } from "./types";
 
-type InputProps = ComponentProps<"input"> & { label: string; help?: string; choices?: string[] };
+type InputProps = ComponentProps<"input"> & { label: string; help?: string; choices?: string[]; lines?: boolean };
 
-export function Input({ label, help, choices, ...rest }: InputProps) {
+/** submitOnEnter makes a textarea behave like the inputs around it. Shift and Enter adds a line. */
+function submitOnEnter(event: KeyboardEvent<HTMLTextAreaElement>) {
+  if (event.key !== "Enter" || event.shiftKey || event.nativeEvent.isComposing) return;
+  event.preventDefault();
+  event.currentTarget.form?.requestSubmit();
+}
+
+const verbatim = { autoComplete: "off", autoCapitalize: "off", autoCorrect: "off", spellCheck: false };
+
+export function Input({ label, help, choices, lines, ...rest }: InputProps) {
   const id = useId();
   const common = { id, name: rest.name, required: rest.required, "aria-describedby": help ? `${id}help` : undefined };
   return (
@@ -18,8 +27,11 @@ export function Input({ label, help, choices, ...rest }: InputProps) {
             <option key={choice}>{choice}</option>
           ))}
         </select>
+      ) : lines ? (
+        // An input would turn pasted line ends into spaces.
+        <textarea rows={1} className={`lines ${rest.type}`} placeholder={rest.placeholder} onKeyDown={submitOnEnter} {...verbatim} {...common} />
       ) : (
-        <input autoComplete="off" autoCapitalize="off" spellCheck={false} {...rest} {...common} />
+        <input {...verbatim} {...rest} {...common} />
       )}
       {help && (
         <small id={`${id}help`} className="muted">
@@ -64,6 +76,7 @@ export function Variables({ fields }: { fields?: Field[] }) {
               placeholder={field.present}
               help={[field.required && "required", field.description, hints[field.type]].filter(Boolean).join("; ")}
               type={field.password ? "password" : field.type === "integer" ? "number" : "text"}
+              lines={field.type !== "integer"}
               min={field.minimum}
               max={field.maximum}
             />

@@ -118,6 +118,7 @@ export interface Forecast {
   open?: PendingObject[];
   classes?: ClassForecast;
   mistakes?: string[];
+  warnings?: string[];
   notes?: string[];
   unrest?: string;
 }

@@ -26,6 +26,8 @@ const memoryClass = readFileSync(join(root, "examples/class/memory.yaml"), "utf8
         properties:
           token: {type: string, default: ${secret}-default, description: "${html}"}
           mirrors: {type: integer}
+          authority: {type: string}
+          privateKey: {type: string, format: password}
           tier: {type: string, enum: [free, paid]}
 `,
 );
@@ -128,6 +130,7 @@ test("an upgrade is planned, applied and watched", async () => {
     await card(page, "Steps").innerText(),
     /creates 2 machines and deletes 2.*create Machine \S+control-plane.*delete Machine \S+control-plane.*create Machine \S+workers/s,
   );
+  assert.equal(await card(page, "Warnings").count(), 0);
   await inspect();
   assert.equal(await field("kcp plain-control-plane", ".spec.version"), from);
   await m.kubectl(`${hook}=test`);
@@ -156,6 +159,24 @@ test("a strategy for updates in place shows the way of each machine", async () =
   await card(page, "Changes").waitFor({ state: "detached" });
   await plan(page);
   assert.match(await card(page, "Result").innerText(), /allow new Machines with the annotation/);
+});
+
+test("the plan of an upgrade warns if the workload cluster cannot be asked", async () => {
+  const value = await field("secret plain-kubeconfig", ".data.value");
+  // The pause keeps the controllers from repairing the Secret.
+  await m.patch("cluster plain", { spec: { paused: true } });
+  await m.kubectl("wait kcp plain-control-plane --for condition=Paused");
+  await m.patch("secret plain-kubeconfig", { data: { value: "" } });
+  await visit(page, "manifest");
+  const controlPlane = JSON.parse(await m.kubectl("get kcp plain-control-plane -o json"));
+  const { apiVersion, kind, metadata, spec } = controlPlane;
+  await page.getByLabel("Or paste").fill(JSON.stringify({ apiVersion, kind, metadata: { name: metadata.name }, spec: { ...spec, version: "v1.37.2" } }));
+  await page.getByRole("checkbox").check();
+  await plan(page);
+  assert.match(await card(page, "Warnings").innerText(), /default\/plain: removed APIs, disruption budgets and webhooks were not checked/);
+  await m.patch("secret plain-kubeconfig", { data: { value } });
+  await m.patch("cluster plain", { spec: { paused: false } });
+  await m.kubectl("wait cluster/plain kcp/plain-control-plane machinedeployment/plain-workers --for condition=Paused=false");
 });
 
 test("a plan is refused after a change of its objects", async () => {
@@ -199,13 +220,19 @@ test("a dropped class generates the form of a cluster", async () => {
   await state("Ready");
 });
 
-test("a variable changes, and the secret beside it stays in the server", async () => {
+test("variables change as pasted, and the secret beside them stays in the server", async () => {
   await edit("default/formed", {});
   await page.getByLabel("registry.tier").selectOption("paid");
+  const pem = "-----BEGIN CERTIFICATE-----\nTUlJQg==\n  indented\n-----END CERTIFICATE-----\n";
+  await page.evaluate(`navigator.clipboard.writeText(${JSON.stringify(pem)})`);
+  for (const name of ["authority", "privateKey"]) await page.getByLabel(`registry.${name}`).press("ControlOrMeta+V");
+  assert.equal(await page.evaluate("getComputedStyle(document.activeElement).webkitTextSecurity"), "disc");
   await plan(page);
   await card(page, "Changes").getByText("paid").waitFor();
   await apply();
   assert.deepEqual(JSON.parse(await field("cluster formed", '.spec.topology.variables[?(@.name=="registry")].value')), {
+    authority: pem,
+    privateKey: pem,
     mirrors: 2,
     token: secret,
     tier: "paid",
