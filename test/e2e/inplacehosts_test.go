@@ -25,6 +25,8 @@ func (w *workloadCluster) upgradeFullPool(t *testing.T) {
 	expectSame := w.markMachines(t)
 	stopProbes := w.expectAllAnswered(t)
 	w.management.mustSlipway("upgrade", "cluster", w.key.Name, "--to", talkTo, "--in-place", "--wait=15m")
+	w.expectAddonsRunNow(t, talkTo)
+	w.expectNoAddonPulls(t)
 	w.awaitUpdated(t, hasKubelet(talkTo))
 	w.expectAddons(t, talkTo)
 	stopProbes()

@@ -117,8 +117,10 @@ func (r *recoveryTest) testAfterNoReturn(t *testing.T) {
 	if got := r.slipway("upgrade", "cluster", "demo", "--to", talkTo, "--wait=9m"); got.exitCode != 0 || strings.Contains(got.String(), "slipway recover") {
 		t.Fatal(got)
 	}
+	w.expectAddonsRunNow(t, talkTo)
 	w.awaitUpdated(t, "test ! -e /etc/demo/name; grep Debian /etc/issue; ! journalctl -u slipway-update | grep 'not tried'")
 	w.expectVersions(t, true, talkTo)
 	w.expectAddons(t, talkTo)
+	w.expectNoAddonPulls(t)
 	r.expectReturn("before", func() {})
 }
