@@ -55,7 +55,7 @@ func (c *Client) recordUse(ctx context.Context) error {
 	if err := own.claimOwnership(ctx); err != nil {
 		return err
 	}
-	return own.saveRecord(own.record.Network)
+	return own.saveRecord(Network{})
 }
 
 // References are the values by which the objects of a cluster refer to its containers.

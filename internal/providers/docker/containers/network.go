@@ -72,7 +72,7 @@ func (c *Client) ensureNetwork(ctx context.Context) (Network, error) {
 	if err := c.recordSharedNetwork(ctx, found.ID); err != nil {
 		return found, err
 	}
-	return found, c.saveRecord(found.ID)
+	return found, c.saveRecord(found)
 }
 
 func (c *Client) findOrCreateNetwork(ctx context.Context) (Network, error) {
@@ -119,7 +119,7 @@ func (c *Client) refuseRootless(ctx context.Context) error {
 	return nil
 }
 
-// createNetwork creates the network in a free subnet.
+// createNetwork creates the network in its recorded subnet if that is free, else in another one.
 func (c *Client) createNetwork(ctx context.Context) (Network, error) {
 	name := c.NetworkName()
 	if err := c.refuseRootless(ctx); err != nil {
@@ -132,8 +132,12 @@ func (c *Client) createNetwork(ctx context.Context) (Network, error) {
 	}
 	const attempts = 3 // another process may take the subnet or the name between the two steps
 	var lastErr error
-	for range attempts {
-		subnet, err := c.findFreeSubnet(ctx)
+	for attempt := range attempts {
+		var err error
+		subnet := c.record.Subnet
+		if attempt > 0 || !subnet.Addr().Is4() {
+			subnet, err = c.findFreeSubnet(ctx)
+		}
 		if err == nil {
 			_, err = c.api.NetworkCreate(ctx, name, c.networkOptions(subnet, standard.Network.Options[mtuOption]))
 			if err == nil || isNetworkAlreadyExists(err) {

@@ -152,6 +152,29 @@ func TestNetworkHasTheEnginesMTU(t *testing.T) {
 	}
 }
 
+// Docker 20.10 offers another subnet each time.
+func TestNetworkReturnsInItsSubnet(t *testing.T) {
+	for taken, want := range map[bool]string{false: "172.29.0.0/16", true: "172.18.0.0/16"} {
+		engine, options := newFakeEngine(t), Options{RecordPath: filepath.Join(t.TempDir(), "container-engine.json")}
+		first := engine.client(options)
+		engine.networks["old"] = &fakeNetwork{
+			ID: "old", Name: first.NetworkName(), Subnet: "172.29.0.0/16", Labels: map[string]string{LabelManagementCluster: "m1"},
+		}
+		mustEnsureNetwork(t, first)
+		clear(engine.networks)
+		engine.fail = func(call string) (int, string) {
+			if taken && strings.HasSuffix(call, "/networks/create") {
+				taken = false
+				return 403, "Pool overlaps with other one on this address space"
+			}
+			return 0, ""
+		}
+		if got, err := ensureNetwork(t, engine.client(options)); err != nil || got.Subnet.String() != want {
+			t.Errorf("got %s, %v; want %s", got.Subnet, err, want)
+		}
+	}
+}
+
 func TestRootlessEngineIsRefused(t *testing.T) {
 	engine := newFakeEngine(t)
 	engine.Security = []string{"name=cgroupns", "name=rootless"}

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"os"
 
 	"github.com/slipway-project/slipway/internal/system/files"
@@ -26,6 +27,8 @@ type engineRecord struct {
 	ID string `json:"id,omitempty"`
 	// Network is Engine.Network. Records of earlier versions lack it.
 	Network string `json:"network,omitempty"`
+	// Subnet is that of the network. The clusters in a backup have their endpoints in it, also if the network was deleted afterwards.
+	Subnet netip.Prefix `json:"subnet,omitzero"`
 }
 
 func (r engineRecord) isEmpty() bool { return r.Host == "" }
@@ -83,9 +86,12 @@ func (r engineRecord) matches(engine Engine) bool {
 	return r.ID != "" || r.Host == engine.Host
 }
 
-// saveRecord records the engine in use and the ID of its network. The caller holds c.createMu.
-func (c *Client) saveRecord(network string) error {
-	now := engineRecord{ManagementCluster: c.managementID, Host: c.engine.Host, Engine: c.engine.Name, ID: c.engine.ID, Network: network}
+// saveRecord records the engine in use and its network; for a missing network, the last one stays. The caller holds c.createMu.
+func (c *Client) saveRecord(network Network) error {
+	now := engineRecord{
+		ManagementCluster: c.managementID, Host: c.engine.Host, Engine: c.engine.Name, ID: c.engine.ID,
+		Network: cmp.Or(network.ID, c.record.Network), Subnet: cmp.Or(network.Subnet, c.record.Subnet),
+	}
 	if c.recordPath == "" || c.record == now {
 		return nil
 	}
@@ -128,5 +134,5 @@ func (c *Client) syncRecord(ctx context.Context) error {
 	if err := c.callEngine(ctx, c.timeouts.read, c.claimOwnership); err != nil {
 		return err
 	}
-	return c.saveRecord(cmp.Or(found.ID, c.record.Network))
+	return c.saveRecord(found)
 }
