@@ -344,7 +344,8 @@ test("a machine shows the step of its update in place, and a failure", async () 
     ["RolledBack", /needs attention.*as before: the disk is full.*retry-update=a/],
   ] as const) {
     const record = { id: "a", change: "b", step, since: new Date(), fields: "version", problem: "the disk is full" };
-    await m.kubectl("annotate machines -l cluster.x-k8s.io/control-plane --overwrite", `slipway.dev/in-place-update=${JSON.stringify(record)}`);
+    const annotate = "annotate machines -l cluster.x-k8s.io/control-plane --overwrite --field-manager=slipway-repair";
+    await m.kubectl(annotate, `slipway.dev/in-place-update=${JSON.stringify(record)}`);
     await page.locator(".life", { hasText: want }).waitFor();
     await inspect();
   }
