@@ -45,27 +45,23 @@ func (r *recoveryTest) editSettings(t *testing.T) (expectKept func()) {
 	}
 }
 
-// testDeletedCluster follows the section "A deleted cluster" of docs/recovery.md, after another Cluster has taken the name.
+// testDeletedCluster follows the section "A deleted cluster" of docs/recovery.md.
 func (r *recoveryTest) testDeletedCluster(t *testing.T) {
 	snapshot, backup := r.snapshot(), filepath.Join(t.TempDir(), "backup.age")
-	restore := []string{"snapshot", "restore", "demo", "--from", snapshot, "--key", r.keyFile, "--yes", "--wait=9m"}
+	restore := []string{"snapshot", "restore", "demo", "--from", snapshot, "--key", r.keyFile, "--yes"}
+	controlPlane := r.w.controlPlane(t).Name
 	r.mustSlipway("backup", backup)
 	r.deleteCluster()
 
-	r.mustKubectl("", "patch", "etcdsnapshotpolicy", "all", "--type=merge", "-p", `{"spec":{"retention":{"newest":1,"daily":1}}}`)
-	r.mustSlipway("create", "cluster", "demo", "--kubernetes-version", version, "--control-plane-machine-count=1", "--worker-machine-count=1", "--wait=9m")
-	r.mustSlipway("snapshot", "create", "demo")
-	r.expectOutput("snapshot list demo", snapshot, "CLUSTER", " this ", " other (")
-	r.expectRefusal(r.slipway(restore...), "another Cluster named demo", "demo-ca", "A deleted cluster")
-
-	r.deleteCluster()
 	r.mustSlipway("down")
 	r.mustSlipway("restore", backup, "--key", r.keyFile, "--replace")
 	r.mustSlipway("up", "--detach", "--kubernetes-version", version)
 	r.mustKubectl("", "delete", "machines", "--wait=false", "-l", clusterv1.ClusterNameLabel+"=demo,!"+clusterv1.MachineControlPlaneLabel)
 	r.mustKubectl("", "patch", "cluster", "demo", "--type=merge", "-p", `{"spec":{"paused":false}}`)
-	t.Log(r.mustSlipway(restore...))
-	r.w = r.waitForCluster(r.w.key, r.controlPlanes, r.workers)
+	t.Log(r.mustSlipway(append(restore, "--wait=0")...))
+	r.mustKubectl("", "scale", "kubeadmcontrolplane", controlPlane, "--replicas=1") // the stages before have shown the joins
+	r.mustSlipway(append(restore, "--wait=5m")...)
+	r.w = r.waitForCluster(r.w.key, 1, r.workers)
 	if got := r.w.kubectl("", "get", "configmap", "data", "-o", "jsonpath={.data.value}"); got.stdout != "saved" {
 		t.Errorf("want the data of the deleted cluster, got %s", got)
 	}

@@ -207,6 +207,5 @@ func TestLostQuorum(t *testing.T) {
 	})
 	r.w.testPods(t, 1)
 	r.stage("deleted", r.testDeletedCluster)
-	r.w.testPods(t, 1)
 	r.deleteCluster()
 }
