@@ -53,7 +53,8 @@ func TestEngineRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustEnsureNetwork(t, c)
-	want := "{\n  \"managementCluster\": \"m1\",\n  \"host\": \"" + one.Host + "\",\n  \"engine\": \"Docker\",\n  \"id\": \"engine-1\",\n  \"network\": \"n2\",\n  \"subnet\": \"172.18.0.0/16\"\n}\n"
+	want := "{\n  \"managementCluster\": \"m1\",\n  \"host\": \"" + one.Host + "\",\n  \"engine\": \"Docker\",\n  \"id\": \"engine-1\",\n" +
+		"  \"network\": \"n2\",\n  \"subnet\": \"172.18.0.0/16\"\n}\n"
 	if diff := cmp.Diff(want, readRecordFile(t, file)); diff != "" {
 		t.Fatalf("record (-want +got):\n%s", diff)
 	}
