@@ -120,12 +120,41 @@ func TestAddonsAfterRestore(t *testing.T) {
 			}
 			workload.Remove(agent())
 			for _, record.Step = range steps {
-				applyAndRun(t, s, fmt.Sprintf("{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {namespace: default, name: demo, annotations: {%s: %q}}}",
-					clusterv1.EtcdRestoreAnnotation, restore.Encode(record)))
+				record.Since = s.now
+				applyAndRun(t, s, restoredCluster(record))
 				if exists := agent() != nil; exists != (test.returns && record.Step != restore.Fencing) {
 					t.Errorf("%s, %s: the object exists: %t", name, record.Step, exists)
 				}
 			}
+		}
+	}
+}
+
+func restoredCluster(record restore.Record) string {
+	return fmt.Sprintf("{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {namespace: default, name: demo, annotations: {%s: %q}}}",
+		clusterv1.EtcdRestoreAnnotation, restore.Encode(record))
+}
+
+func TestRestoreKeepsEditsOfAddons(t *testing.T) {
+	for _, test := range []struct {
+		strategy string
+		age      time.Duration
+	}{{"ApplyOnce", 0}, {"ApplyOnce", time.Hour}, {"Reconcile", time.Hour}} {
+		s := demoSimulator(t)
+		snapshot := &restore.Snapshot{Name: "s", Time: s.now.Add(-time.Hour)}
+		applyAndRun(t, s, addon("addon", "ConfigMap", test.strategy, agentManifest+"---\n"+strings.ReplaceAll(agentManifest, "agent", "missing"))...)
+		workload := s.clusters[client.ObjectKey{Namespace: "default", Name: "demo"}].store
+		find := func(name string) *unstructured.Unstructured {
+			return workload.Find(configMapKind.GroupKind(), client.ObjectKey{Namespace: "default", Name: name})
+		}
+		edited := map[string]any{"version": "edited"}
+		workload.MustModify(find("agent"), "", func(content map[string]any) { content["data"] = edited })
+		workload.Remove(find("missing"))
+		record := restore.Record{Proposal: restore.Proposal{Snapshot: snapshot}, ID: s.now.Unix(), Step: restore.Done, Since: s.now}
+		s.now = s.now.Add(test.age)
+		applyAndRun(t, s, restoredCluster(record))
+		if data, returned := find("agent").Object["data"], find("missing") != nil; !cmp.Equal(data, edited) || returned != (test.age == 0) {
+			t.Errorf("%s, after %s: the edited object has %v; the missing one has returned: %t", test.strategy, test.age, data, returned)
 		}
 	}
 }

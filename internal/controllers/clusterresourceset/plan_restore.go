@@ -14,6 +14,10 @@ import (
 // applyDuration covers the writes of one resource, whose recorded time is their start.
 const applyDuration = 30 * time.Second
 
+// restoreGrace is the time after a restore in which a binding may still record it. An older restore was made by a version that applied nothing
+// again, and users have arranged the cluster's objects since.
+const restoreGrace = 10 * time.Minute
+
 // dataIsReplaced reports whether a write could still reach the etcd that a restore replaces. That ends before the restore waits for the
 // Nodes, which may need the Pod network of a set.
 func dataIsReplaced(cluster *clusterv1.Cluster) bool {
@@ -24,7 +28,7 @@ func dataIsReplaced(cluster *clusterv1.Cluster) bool {
 // forgetUndone records the resources that the restored data may lack as not applied.
 func forgetUndone(s bindingState) []plan.Action {
 	last, _ := restore.RecordOf(s.Cluster) // dataIsReplaced covers the error
-	if last == nil {
+	if last == nil || last.Step == restore.Done && s.Now.Sub(last.Since) > restoreGrace {
 		return nil
 	}
 	record, found := newBindingRecord(s), false
