@@ -97,6 +97,10 @@ func (s *Server) plan(ctx context.Context, request PlanRequest) (result Plan, er
 		return result, err
 	}
 	result = Plan{ID: s.proposals.add(planned), Forecast: planned.Forecast, Blocked: len(changes.BlockedObjects(planned.Forecast)) > 0}
+	result.Forecast.Changes = make([]simulate.Change, len(planned.Forecast.Changes))
+	for i, change := range planned.Forecast.Changes {
+		result.Forecast.Changes[i] = change.ByLines()
+	}
 	for _, action := range planned.Forecast.Actions {
 		result.Steps = append(result.Steps, action.String())
 	}

@@ -3,6 +3,7 @@
 package simulate
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,5 +58,17 @@ func TestDiffShowsTheChange(t *testing.T) {
 		if got := strings.NewReplacer("\n      ", "|", "\n", "|").Replace(text); !strings.Contains(got, test.want) {
 			t.Errorf("got %s, want %s", got, test.want)
 		}
+	}
+}
+
+func TestDiffByLines(t *testing.T) {
+	short, text := FieldChange{"data.short", "a", "b"}, FieldChange{"data.a", "a\nb\nc\nd\ne\nf", "a\nnew\nb\nc\nD\ne"}
+	change := Change{Fields: []FieldChange{text, short}}
+	want := []FieldChange{{"data.a, line 2", nil, "new"}, {"data.a, line 5", "d", "D"}, {"data.a, line 7", "f", nil}, short}
+	if got := change.ByLines().Fields; !slices.Equal(got, want) || change.Fields[0] != text {
+		t.Errorf("got %v, and the original is %v", got, change.Fields)
+	}
+	if got := (FieldChange{"data.a", strings.Repeat("a\n-\n", 500), strings.Repeat("b\n-\n", 500)}).byLines(); len(got) != maxShownLines+1 {
+		t.Errorf("got %d fields", len(got))
 	}
 }

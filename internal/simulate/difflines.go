@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 
@@ -63,20 +64,64 @@ func (f FieldChange) lines() []string {
 		return []string{f.Path + ": only line ends or the encoding change"}
 	}
 	shown := []string{f.Path + ":"}
-	for i, j := 0, 0; i < len(from) || j < len(to); {
-		if i < len(from) && j < len(to) && from[i] == to[j] {
-			i, j = i+1, j+1
-			continue
-		}
+	for h := range hunks(from, to) {
 		if len(shown) > maxShownLines {
-			return append(shown, fmt.Sprintf("... and more changes from line %d on; -o json has both texts", j+1))
+			return append(shown, fmt.Sprintf("... and more changes from line %d on; -o json has both texts", h.to+1))
 		}
-		removed, added := nextCommon(from[i:], to[j:])
-		old, next := from[i:i+removed], to[j:j+added]
-		shown = slices.Concat(shown, formatRun("-", i, old, next), formatRun("+", j, next, old))
-		i, j = i+removed, j+added
+		shown = slices.Concat(shown, formatRun("-", h.from, h.removed, h.added), formatRun("+", h.to, h.added, h.removed))
 	}
 	return shown
+}
+
+// ByLines returns a copy in which each run of changed lines of a text is a field.
+func (c Change) ByLines() Change {
+	whole := c.Fields
+	c.Fields = nil
+	for _, field := range whole {
+		c.Fields = append(c.Fields, field.byLines()...)
+	}
+	return c
+}
+
+func (f FieldChange) byLines() (parts []FieldChange) {
+	from, to := f.linesOf(f.From), f.linesOf(f.To)
+	if from == nil || to == nil || len(from)+len(to) == 2 || slices.Equal(from, to) {
+		return []FieldChange{f}
+	}
+	value := func(lines []string) any {
+		if len(lines) == 0 {
+			return nil
+		}
+		return strings.Join(lines, "\n")
+	}
+	for h := range hunks(from, to) {
+		if len(parts) == maxShownLines {
+			return append(parts, FieldChange{Path: fmt.Sprintf("%s, from line %d on", f.Path, h.to+1), From: value(from[h.from:]), To: value(to[h.to:])})
+		}
+		parts = append(parts, FieldChange{Path: fmt.Sprintf("%s, line %d", f.Path, h.to+1), From: value(h.removed), To: value(h.added)})
+	}
+	return parts
+}
+
+// hunk is a run of changed lines, with its indexes in both texts.
+type hunk struct {
+	from, to       int
+	removed, added []string
+}
+
+func hunks(from, to []string) iter.Seq[hunk] {
+	return func(yield func(hunk) bool) {
+		for i, j := 0, 0; i < len(from) || j < len(to); i, j = i+1, j+1 {
+			if i < len(from) && j < len(to) && from[i] == to[j] {
+				continue
+			}
+			removed, added := nextCommon(from[i:], to[j:])
+			if !yield(hunk{i, j, from[i : i+removed], to[j : j+added]}) {
+				return
+			}
+			i, j = i+removed, j+added // an equal line, or the end of both texts
+		}
+	}
 }
 
 // linesOf returns nil for a value that is no text.
