@@ -89,7 +89,7 @@ func (m *mover) checkTarget(ctx context.Context, jobs []*job) error {
 				return err
 			}
 		}
-		return m.checkEffects(j.unit)
+		return m.checkEffects(ctx, j.unit)
 	})
 	if err != nil {
 		return err

@@ -44,6 +44,20 @@ func (m *mover) recordDeparture(ctx context.Context, j *job) error {
 	return client.IgnoreNotFound(fence.set(ctx, clusterNames([]*job{j}), records.Encode(record)))
 }
 
+// cameFromSource reports whether the source has handed over a Cluster of the target.
+func (m *mover) cameFromSource(ctx context.Context, cluster *object) (bool, error) {
+	if m.Source == nil || movesOf(cluster) == 0 {
+		return false, nil
+	}
+	fence := named(configMapKind, metav1.NamespaceSystem, fenceName)
+	if err := m.Source.Get(ctx, client.ObjectKeyFromObject(fence), fence); client.IgnoreNotFound(err) != nil {
+		return false, fmt.Errorf("source: read the fence: %w", err)
+	}
+	fenced := text(fence.Object, "data", fenceKey(client.ObjectKeyFromObject(cluster)))
+	last, err := records.Decode[departure](fenced)
+	return fenced == fencedValue || err == nil && last.FirstUID == lifecycle.FirstUID(cluster), nil
+}
+
 // refuseOutdated keeps a file from waking a cluster that the target has handed over since. With Force, all clusters arrive paused instead.
 func (m *mover) refuseOutdated(ctx context.Context, jobs []*job) error {
 	fence := named(configMapKind, metav1.NamespaceSystem, fenceName)

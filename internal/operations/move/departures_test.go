@@ -3,7 +3,10 @@
 package move
 
 import (
+	"context"
 	"testing"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/records"
 )
@@ -34,6 +37,32 @@ func TestOutdatedFiles(t *testing.T) {
 	} {
 		if m.ExportedBy = test.by; m.isOutdated(stays[test.stay], test.fenced) != test.outdated {
 			t.Errorf("%s: want %t", name, test.outdated)
+		}
+	}
+}
+
+// fencedSide has this value for the Cluster a in its fence.
+type fencedSide struct {
+	client.Client
+	value string
+}
+
+func (s fencedSide) Get(_ context.Context, _ client.ObjectKey, into client.Object, _ ...client.GetOption) error {
+	into.(*object).Object["data"] = map[string]any{"default_a": s.value}
+	return nil
+}
+
+func TestFreeHostsFollowAfterAnInterruption(t *testing.T) {
+	for fenced, follows := range map[string]bool{
+		records.Encode(departure{"Cluster/a", 0, "there"}): true, fencedValue: true, records.Encode(departure{"another", 0, "there"}): false, "": false,
+	} {
+		m := &mover{Options: Options{Source: fencedSide{value: fenced}}}
+		m.source, m.target = graphOf(t, "Host spare"), graphOf(t, "Cluster a\nHostMachine waiting <Cluster/a")
+		moved := m.target.units[0].root
+		moved.SetAnnotations(m.newCopy(moved, nil).GetAnnotations())
+		moved.SetUID("copy")
+		if err := m.checkEffects(t.Context(), m.source.units[0]); (err == nil) != follows {
+			t.Errorf("%q: %v", fenced, err)
 		}
 	}
 }

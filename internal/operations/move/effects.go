@@ -4,6 +4,7 @@ package move
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 
@@ -45,9 +46,9 @@ func (m *mover) checkResidents(o *object) error {
 }
 
 // checkEffects refuses a unit that the objects of the target would change.
-func (m *mover) checkEffects(u *unit) error {
+func (m *mover) checkEffects(ctx context.Context, u *unit) error {
 	if !is(u.root, clusterKind) {
-		return m.checkHosts(u)
+		return m.checkHosts(ctx, u)
 	}
 	// Of two equal objects the target keeps its own, with its age and its pause.
 	after := slices.Clone(m.target.selecting)
@@ -66,7 +67,7 @@ func (m *mover) checkEffects(u *unit) error {
 			return m.refuseChange("in the target, %s would begin to apply to it; narrow that selector there", refTo(o))
 		}
 	}
-	return m.checkHosts(u)
+	return m.checkHosts(ctx, u)
 }
 
 // takesEffect reports whether an object that selects Clusters acts on one, beside other objects.

@@ -3,13 +3,14 @@
 package move
 
 import (
+	"context"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 )
 
 // checkHosts compares the Hosts of both sides, from which all clusters of a namespace choose.
-func (m *mover) checkHosts(u *unit) error {
+func (m *mover) checkHosts(ctx context.Context, u *unit) error {
 	for _, host := range ofKind(u.members, hostKind) {
 		for _, other := range m.target.hosts {
 			if keyOf(host) != keyOf(other) && isSameHost(host, other) {
@@ -21,7 +22,7 @@ func (m *mover) checkHosts(u *unit) error {
 	case m.HostsFollow:
 		return nil
 	case is(u.root, hostKind):
-		return m.checkSpare(u.root)
+		return m.checkSpare(ctx, u.root)
 	}
 	for _, machine := range ofKind(u.members, hostMachineKind) {
 		fits := func(host *object) bool { return mayClaim(u, machine, host) }
@@ -36,16 +37,24 @@ func (m *mover) checkHosts(u *unit) error {
 	return nil
 }
 
-// checkSpare refuses a free Host that a cluster of the target would claim at once.
-func (m *mover) checkSpare(host *object) error {
+// checkSpare refuses a free Host that a cluster of the target would claim at once, unless it follows that cluster, as after an interruption.
+func (m *mover) checkSpare(ctx context.Context, host *object) error {
 	for _, resident := range m.residents(host.GetNamespace()) {
 		if slices.ContainsFunc(m.jobs, func(j *job) bool { return keyOf(j.root) == keyOf(resident.root) }) {
 			continue
 		}
-		for _, machine := range ofKind(resident.members, hostMachineKind) {
-			if mayClaim(resident, machine, host) && hostOf(resident, machine.GetName()) == nil {
-				return m.refuseChange("%s of the target waits for a Host, and would take this one; add another Host there", refTo(resident.root))
-			}
+		waits := func(machine *object) bool {
+			return mayClaim(resident, machine, host) && hostOf(resident, machine.GetName()) == nil
+		}
+		if !slices.ContainsFunc(ofKind(resident.members, hostMachineKind), waits) {
+			continue
+		}
+		follows, err := m.cameFromSource(ctx, resident.root)
+		if err != nil {
+			return err
+		}
+		if !follows {
+			return m.refuseChange("%s of the target waits for a Host, and would take this one; add another Host there", refTo(resident.root))
 		}
 	}
 	return nil
