@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	// timeout limits the checks, which run at the same time.
-	timeout = 5 * time.Second
+	// timeout limits the checks, which run at the same time. A busy API server needs many seconds for its megabytes of metrics.
+	timeout = 30 * time.Second
 	// maxOfKind limits the warnings of one check.
 	maxOfKind = 10
 )
