@@ -88,7 +88,7 @@ func (t *tool) getClusters(ctx context.Context, flags targetFlags, output format
 		return err
 	}
 	for _, cluster := range list.Items {
-		for _, hint := range []string{certificatesHint(cluster), stoppedUpdateHint(cluster)} {
+		for _, hint := range []string{certificatesHint(cluster), stoppedUpdateHint(cluster), addonsHint(cluster)} {
 			if hint != "" {
 				fmt.Fprintln(t.err, terminal.EscapeLine(hint))
 			}
@@ -147,6 +147,14 @@ func stoppedUpdateHint(cluster clusterv1.Cluster) string {
 		return ""
 	}
 	return fmt.Sprintf("An update in place of %s has stopped; see: %s", cluster.Name, whyCommandFor(cluster))
+}
+
+// addonsHint returns a line about add-ons that are not ready, which no column shows; empty if there are none.
+func addonsHint(cluster clusterv1.Cluster) string {
+	if !diagnosis.LacksAddons(&cluster) {
+		return ""
+	}
+	return fmt.Sprintf("The Pod network, kube-proxy or CoreDNS of %s is not ready; see: %s", cluster.Name, whyCommandFor(cluster))
 }
 
 func whyCommandFor(cluster clusterv1.Cluster) string {

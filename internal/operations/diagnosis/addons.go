@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -30,6 +31,13 @@ func AddonProblems(tree clustertree.Tree) (list []Problem) {
 		}
 	}
 	return ActionFirst(list)
+}
+
+// LacksAddons reports whether the add-ons of a cluster fail, or are not ready although it is available.
+func LacksAddons(cluster *clusterv1.Cluster) bool {
+	ready := conditions.Find(cluster.Status.Conditions, addons.ReadyCondition)
+	return ready != nil && ready.Status == metav1.ConditionFalse &&
+		(ready.Reason == addons.FailingReason || conditions.HasStatus(cluster.Status.Conditions, clusterv1.AvailableCondition, metav1.ConditionTrue))
 }
 
 // Lag is the time for which a problem can outlast its cause: a Pod is ready only at its next probe.
