@@ -53,8 +53,28 @@ func TestWaitsAndWhyRespectAddons(t *testing.T) {
 				}
 			case diagnosis.AllDone(creation.Steps(tree)) != c.done || upgradeEnds(t, tree) != c.done || stops != failing:
 				t.Errorf("%s: steps %+v, stops %t, upgraded %t", c.condition.Reason, creation.Steps(tree), stops, upgradeEnds(t, tree))
+			case (addonsHint(*tree.Cluster) == "") != got.Ready:
+				t.Errorf("%s: the list of clusters has the hint %q", c.condition.Reason, addonsHint(*tree.Cluster))
 			case got.Ready != (c.advice == "") || got.NeedsAction != failing || !strings.Contains(fmt.Sprint(got.Next), c.advice):
 				t.Errorf("%s: %+v", c.condition.Reason, got)
+			}
+		}
+	})
+}
+
+func TestWhyNamesWorkersWithoutImages(t *testing.T) {
+	forEachRecordedTree(t, func(t *testing.T, recorded string, tree clustertree.Tree, _ time.Time) {
+		if recorded != "ready" {
+			return
+		}
+		worker, status := tree.Machines[len(tree.Machines)-1], tree.ControlPlane.Object["status"].(map[string]any)
+		status["conditions"] = append(status["conditions"].([]any), map[string]any{
+			"type": addons.UpToDateCondition, "status": "False", "reason": "AddonImagesNotDelivered", "message": "on Machine " + worker.Name + ", gone",
+		})
+		want := fmt.Sprintf("%s %s=%s", worker.Spec.InfrastructureRef.Name, addons.ImagesAnnotation, tree.ControlPlane.DesiredVersion())
+		for _, start := range []clustertree.Object{clustertree.OfCluster(tree.Cluster), clustertree.Of(tree.ControlPlane)} {
+			if got := (remedy.Advisor{Tree: tree}).Explain(start); !got.NeedsAction || len(got.Next) != 4 || !strings.HasSuffix(got.Next[3].Text, want) {
+				t.Errorf("%s: %+v; want %s", start.Kind, got, want)
 			}
 		}
 	})

@@ -4,6 +4,8 @@ package kubeadmcontrolplane
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,39 +16,44 @@ import (
 )
 
 const (
-	// imagesTimeout ends the wait for a provider that delivers no images. The nodes may still reach a registry.
+	// imagesTimeout is the time after which missing images need action.
 	imagesTimeout = 5 * time.Minute
-	// imagesRecheck replaces a watch of the workers' infrastructure.
-	imagesRecheck = 2 * time.Second
+	// imagesRecheck and lateImagesRecheck replace a watch of the workers' infrastructure.
+	imagesRecheck, lateImagesRecheck = 2 * time.Second, 15 * time.Second
 )
 
-// waitForAddonImages keeps the running add-ons until the workers can start the new ones.
+// waitForAddonImages keeps the running add-ons until the workers can start the new ones. The old versions continue to work, so time
+// alone never ends the wait.
 func waitForAddonImages(s *state) *plan.Decision {
-	last := conditions.Find(s.ControlPlane.Status.Conditions, addons.UpToDateCondition)
-	expired := last != nil && last.Reason == addons.WaitingForImagesReason && s.Now.Sub(last.LastTransitionTime.Time) >= imagesTimeout
-	if len(s.Addons.WithoutImages) == 0 || expired {
+	if len(s.Addons.WithoutImages) == 0 || lacksRunningImage(s) {
 		return nil
 	}
-	return new(plan.Wait(addons.WaitingForImagesReason, imagesMessage(s)).RecheckAt(s.Now.Add(imagesRecheck)))
-}
-
-func imagesMessage(s *state) string {
-	return fmt.Sprintf("kube-proxy and CoreDNS follow when the images of %s are on Machine %s",
+	message := fmt.Sprintf("kube-proxy and CoreDNS follow when the images of %s are on Machine %s",
 		s.ControlPlane.Spec.Version, plan.JoinFirst(s.Addons.WithoutImages, 3, ", "))
+	last := conditions.Find(s.ControlPlane.Status.Conditions, addons.UpToDateCondition)
+	if last != nil && s.Now.Sub(last.LastTransitionTime.Time) >= imagesTimeout {
+		return new(plan.Block("AddonImagesNotDelivered", message).RecheckAt(s.Now.Add(lateImagesRecheck)))
+	}
+	return new(plan.Wait(addons.WaitingForImagesReason, message).RecheckAt(s.Now.Add(imagesRecheck)))
 }
 
-// addonsUpToDateCondition is nil unless the add-ons wait or are blocked. It outlasts imagesTimeout, which then covers all steps of CoreDNS.
+// lacksRunningImage reports whether a node cannot get the present kube-proxy or CoreDNS. Workers that join after the upgrade of the
+// control plane have only the new images, and a rollout moves the workloads to them.
+func lacksRunningImage(s *state) bool {
+	ready := conditions.Find(s.Cluster.Status.Conditions, addons.ReadyCondition)
+	return ready != nil && slices.ContainsFunc(strings.Split(ready.Message, "; "), func(part string) bool {
+		return !strings.HasPrefix(part, addons.Network) && strings.HasPrefix(addons.TroubleIn(part).Cause, addons.ImageMissing)
+	})
+}
+
+// addonsUpToDateCondition is nil unless the add-ons wait or are blocked.
 func addonsUpToDateCondition(s *state, outcome plan.Outcome) *metav1.Condition {
 	last := conditions.Find(s.ControlPlane.Status.Conditions, addons.UpToDateCondition)
 	if last == nil && outcome.Kind != plan.Blocked && len(s.Addons.WithoutImages) == 0 || !s.Addons.Observed || rolloutPending(s) {
 		return nil
 	}
-	switch decision := updateAddons(s); {
-	case decision == nil:
-	case decision.Outcome.Kind == plan.Blocked:
+	if decision := updateAddons(s); decision != nil && len(decision.Actions) == 0 {
 		return new(conditions.False(addons.UpToDateCondition, decision.Outcome.Reason, decision.Outcome.Message))
-	case len(s.Addons.WithoutImages) > 0:
-		return new(conditions.False(addons.UpToDateCondition, addons.WaitingForImagesReason, imagesMessage(s)))
 	}
 	return nil
 }

@@ -55,9 +55,11 @@ func TestAddonsWaitForImages(t *testing.T) {
 		machine("upgraded", "DevMachine", "docker://", to, ""), machine("stopped", "DevMachine", "docker://", from, ""),
 		machine("container", "DevMachine", "docker://", from, "v1.37.10"), machine("host", "HostMachine", "", from, ""),
 		machine("served", "HostMachine", "", from, "v1.35.0,"+to), machine("memory", "DevMachine", "in-memory://", from, ""),
-		machine("cloud", "AWSMachine", "aws://", from, ""),
+		machine("cloud", "AWSMachine", "aws://", from, ""), machine("off", "HostMachine", "", from, ""),
 	}
 	workers[1].Status.Conditions = []metav1.Condition{conditions.False(clusterv1.InfrastructureReadyCondition, "", "")}
+	workers[3].Status.Conditions = []metav1.Condition{conditions.Unknown(clusterv1.NodeReadyCondition, clusterv1.InspectionFailedReason, "")}
+	workers[7].Status.Conditions = []metav1.Condition{conditions.Unknown(clusterv1.NodeReadyCondition, clusterv1.NodeReadyUnknownReason, "")}
 	s := &state{Snapshot: Snapshot{
 		Now: testTime, Cluster: &clusterv1.Cluster{}, ControlPlane: &controlplanev1.KubeadmControlPlane{}, Machines: []*clusterv1.Machine{&workers[0]},
 		Addons: Addons{Observed: true, KubeProxy: &PodTemplate{Containers: []ContainerImage{{kubeProxyName, "kube-proxy:" + from}}}},
@@ -72,9 +74,18 @@ func TestAddonsWaitForImages(t *testing.T) {
 		t.Fatalf("before the images: %+v", waiting)
 	}
 	s.ControlPlane.Status.Conditions = conditions.Update(nil, 0, s.Now, *addonsUpToDateCondition(s, waiting.Outcome))
-	if s.Now = testTime.Add(imagesTimeout); len(updateAddons(s).Actions) == 0 || addonsUpToDateCondition(s, plan.Outcome{}) == nil {
-		t.Error("the wait does not end, or starts again")
+	s.Now = testTime.Add(imagesTimeout)
+	if late := updateAddons(s); late.Outcome.Kind != plan.Blocked || addonsUpToDateCondition(s, late.Outcome).Reason != "AddonImagesNotDelivered" {
+		t.Errorf("after a failed delivery: %+v", late)
 	}
+	for _, name := range addons.Names {
+		failing := addons.Addon{Name: name, Desired: 1, Trouble: addons.Trouble{Pod: "p", Node: "new", Cause: addons.ImageMissing + " old"}}
+		ready, _ := addons.View{Read: true, Addons: []addons.Addon{failing}}.Condition(addons.Circumstances{Now: s.Now})
+		if s.Cluster.Status.Conditions = []metav1.Condition{ready}; (len(updateAddons(s).Actions) == 0) != (name == addons.Network) {
+			t.Errorf("a new worker lacks the image of %s: %+v", name, updateAddons(s))
+		}
+	}
+	s.Cluster.Status.Conditions = nil
 	if s.Now, s.Addons.WithoutImages = testTime, nil; len(updateAddons(s).Actions) == 0 || addonsUpToDateCondition(s, plan.Outcome{}) != nil {
 		t.Error("it waits although all workers have the images")
 	}

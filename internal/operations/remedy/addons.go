@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 )
 
@@ -23,7 +24,9 @@ func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 	case a.Tree.Cluster == nil:
 		return nil
 	case cause.Condition.Reason == addons.WaitingForImagesReason:
-		return []Suggestion{advice("the provider is delivering the images; after five minutes the add-ons change anyway, and the nodes try their registry")}
+		return []Suggestion{advice("the provider is delivering the images; the old add-ons run until then")}
+	case cause.Condition.Reason == "AddonImagesNotDelivered":
+		return a.forUndeliveredImages(cause)
 	case cause.Condition.Type == addons.UpToDateCondition:
 		return []Suggestion{advice("make one of the changes that the root cause names; for the control plane:"), a.edit(cause.Object)}
 	case cause.Condition.Reason == addons.NodeSilentReason:
@@ -42,4 +45,20 @@ func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 			"-n kube-system delete pod %s --ignore-not-found")...)
 	}
 	return append(steps, then("and its log, if it has started; it recovers when the cause is removed:", "-n kube-system logs %s --tail 20")...)
+}
+
+func (a Advisor) forUndeliveredImages(cause diagnosis.Problem) []Suggestion {
+	inspect := []Suggestion{advice("the old add-ons continue to run, and the provider continues to try; conditions and events show why a delivery fails:")}
+	skip := []Suggestion{advice("or upgrade these workers; or, if they can pull the images from a registry, skip the delivery:")}
+	_, names, _ := strings.Cut(cause.Condition.Message, " Machine ")
+	named := strings.Fields(strings.ReplaceAll(names, ",", " "))
+	for _, machine := range a.Tree.Machines {
+		if ref := machine.Spec.InfrastructureRef; slices.Contains(named, machine.Name) {
+			kind, namespace := strings.ToLower(ref.Kind), operations.NamespaceFlag(machine.Namespace)
+			inspect = append(inspect, run("kubectl describe %s %s%s", kind, ref.Name, namespace))
+			skip = append(skip, run("kubectl annotate --overwrite %s %s%s %s=%s",
+				kind, ref.Name, namespace, addons.ImagesAnnotation, a.Tree.ControlPlane.DesiredVersion()))
+		}
+	}
+	return append(inspect, skip...)
 }
