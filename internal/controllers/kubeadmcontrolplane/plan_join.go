@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/repair"
 )
 
 // releaseNextJoin allows the oldest Machine with a held join to join, if the control plane can take one more member.
@@ -117,6 +118,9 @@ func waitForMachines(s *state) *plan.Decision {
 	}
 	for _, machine := range sortedByAge(s.joining) {
 		if machine.failedToJoin {
+			if repair.OnHost(machine.Machine) && !hasHost(machine.Machine) && machine.Infrastructure != nil && !machine.Infrastructure.BootstrapEnded {
+				return waitFor(s, "Machine %s waits for a Host and its installation", machine.Name)
+			}
 			return new(plan.Block("JoinFailed", fmt.Sprintf("Machine %s did not join: %s; correct the spec of KubeadmControlPlane %s, or delete the Machine, and a new one is created",
 				machine.Name, joinFailure(machine), s.ControlPlane.Name)).RecheckAt(nextRecheck(s)))
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/repair"
 )
 
 // state is a Snapshot with the facts that follow from it. newState computes each fact once; the steps of a plan and the
@@ -219,8 +220,17 @@ func (s *state) kubeadmMayRun(machine *machineState) bool {
 	case machine.Infrastructure != nil && machine.Infrastructure.BootstrapEnded:
 		return false
 	default:
-		return machine.awaitsData || s.Now.Before(machine.joinDeadline)
+		return machine.awaitsData || s.Now.Before(machine.joinDeadline) || bootstrapsOnHost(machine)
 	}
+}
+
+// bootstrapsOnHost covers a Machine that has waited for its Host beyond the deadline. That provider ends each bootstrap in time.
+func bootstrapsOnHost(machine *machineState) bool {
+	if !repair.OnHost(machine.Machine) || machine.Infrastructure == nil || machine.Infrastructure.Object == nil {
+		return false
+	}
+	condition, _ := machine.Infrastructure.Object.Condition("BootstrapCompleted")
+	return condition != nil && condition.Reason == "Bootstrapping"
 }
 
 // statusLost reports whether a Machine has a host and its status does not show it, as right after a restore without
