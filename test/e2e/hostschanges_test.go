@@ -14,6 +14,7 @@ func (c hostCluster) testChangedHost(t *testing.T) {
 		worker = c.hosts[c.w.nodes(t)[3].Name]
 	}
 	before := c.object(worker)
+	c.on(worker, "echo 127.0.1.1 renamed >>/etc/hosts") // else each sudo waits for a name server
 	c.on(worker, "hostname renamed; nft 'table inet wall { chain c { type filter hook input priority 0; tcp dport 10250 tcp flags syn reject; }; }'")
 	got := c.slipway("host", "check", before.Name)
 	c.on(worker, "hostname "+worker.Name+"; nft delete table inet wall")

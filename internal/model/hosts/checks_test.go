@@ -149,7 +149,7 @@ func TestBlameForClosedPorts(t *testing.T) {
 		{[]PortTrial{{"h01", closed, false}, {"h02", nil, true}}, "[{Firewall Warning no connection"},
 		{[]PortTrial{{"h02", closed, false}}, "[]"},
 		{[]PortTrial{{"", closed, true}}, "[{Firewall Warning"},
-		{[]PortTrial{{"", []int{6443}, true}}, "[{Firewall Error"},
+		{[]PortTrial{{"", []int{6443}, true}}, "[{Firewall Warning"},
 	} {
 		if got := fmt.Sprint(CheckPorts(&all[0], Facts{Trials: test.trials}, all)); !strings.HasPrefix(got, test.want) {
 			t.Errorf("%v: got %s, want %s", test.trials, got, test.want)

@@ -31,7 +31,7 @@ type Need struct {
 	// Ranges are the addresses of Pods and Services.
 	Ranges []netip.Prefix
 
-	cluster string
+	cluster, identity string
 	// network is an address in the network of the nodes. It and endpoint are invalid if they are unknown.
 	network, endpoint netip.Addr
 	// oneNetwork is true if the Pod network cannot cross a router.
@@ -41,7 +41,7 @@ type Need struct {
 // NeedOf returns the requirements of a machine of a cluster.
 func NeedOf(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, settings hostsv1.HostMachineSettings, controlPlane bool, domain string) Need {
 	need := Need{HostMachineSettings: settings, ClusterSelector: infrastructure.HostSelector, FailureDomain: domain, ControlPlane: controlPlane}
-	need.cluster, need.oneNetwork = cluster.Name, cluster.Labels[NetworkLabel] == DefaultNetwork
+	need.cluster, need.identity, need.oneNetwork = cluster.Name, identityOf(cluster), cluster.Labels[NetworkLabel] == DefaultNetwork
 	need.endpoint, _ = netip.ParseAddr(Endpoint(cluster, infrastructure).Host) // a load balancer may have a name
 	if infrastructure.EndpointType != hostsv1.EndpointLoadBalancer {
 		if need.network = need.endpoint; controlPlane {

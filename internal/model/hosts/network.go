@@ -136,7 +136,7 @@ func (n Need) networkMismatch(host *hostsv1.Host) string {
 		return fmt.Sprintf("not in the network of the virtual IP %s (%s)", n.VirtualIP, remedy)
 	case n.oneNetwork && outside:
 		return fmt.Sprintf("not in the subnet of %s, which the default Pod network needs for all nodes (%s)", n.network, remedy)
-	case slices.Contains(host.Spec.IgnoreChecks, hostsv1.CheckRoutes):
+	case n.acceptsRoutes(host):
 		return ""
 	}
 	for _, route := range Networks(host.Status.System) {

@@ -67,3 +67,13 @@ func TestRoutesIntoTheRanges(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkerNeedsNoPortsFromOutside(t *testing.T) {
+	all, facts := fleet("", ""), Facts{Trials: []PortTrial{{Closed: []int{6443}, Reached: true}}}
+	if Errors(CheckPorts(&all[0], facts, all[:1])) == "" {
+		t.Error("the only Host is fit with a closed API")
+	}
+	if got := Errors(CheckPorts(&all[0], facts, all)); got != "" {
+		t.Errorf("one of two Hosts is unfit: %s", got)
+	}
+}

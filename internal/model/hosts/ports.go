@@ -67,7 +67,7 @@ func HasFirewall(host *hostsv1.Host) bool {
 }
 
 // CheckPorts returns the findings of the trials. A failure is only a warning if another Host can connect, or if the way was not that of
-// nodes and the API server's port is open.
+// nodes. From outside, only the API server of the only Host must be reachable: one of several may become a worker.
 func CheckPorts(host *hostsv1.Host, facts Facts, others []hostsv1.Host) []hostsv1.Finding {
 	f := &findings{ignored: host.Spec.IgnoreChecks}
 	works := slices.ContainsFunc(facts.Trials, func(trial PortTrial) bool { return len(trial.Closed) == 0 })
@@ -75,12 +75,13 @@ func CheckPorts(host *hostsv1.Host, facts Facts, others []hostsv1.Host) []hostsv
 	if host.Spec.Claim == nil && len(facts.System.OtherAddresses) > 0 {
 		remedy += ", or select another interface with slipway host add --node-address"
 	}
+	several := slices.ContainsFunc(others, func(other hostsv1.Host) bool { return other.Name != host.Name && other.Status.System.NodeAddress != "" })
 	for _, trial := range facts.Trials {
 		report, from := f.fail, "Host "+trial.From
 		if trial.From == "" {
 			from = "outside, on the way that SSH takes"
 		}
-		if works || trial.From == "" && (host.Spec.Claim != nil || host.Spec.Jump != nil || !slices.Contains(trial.Closed, 6443)) {
+		if works || trial.From == "" && (several || host.Spec.Claim != nil || host.Spec.Jump != nil || !slices.Contains(trial.Closed, 6443)) {
 			report = f.warn
 		}
 		switch ports := strings.Trim(fmt.Sprint(trial.Closed), "[]"); {

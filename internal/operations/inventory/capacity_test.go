@@ -25,3 +25,14 @@ func TestNewClusterNeedsOneSubnet(t *testing.T) {
 		b.ok(layout.CheckNew(t.Context(), b.Client, all))
 	}
 }
+
+func TestRolloutDoesNotCountOnAHostThatBecomesUnfit(t *testing.T) {
+	pool := make([]hostsv1.Host, 1)
+	pool[0].Name, pool[0].Spec.Claim = "a", &hostsv1.HostClaim{Phase: hostsv1.ClaimActive}
+	pool[0].Status.Findings = []hostsv1.Finding{{Check: hostsv1.CheckFirewall, Severity: hostsv1.SeverityError}}
+	stuck := roll(pool, []rolling{{Group: Group{Replicas: 1}, old: []string{"a"}, deletesFirst: true}})
+	if stuck == nil {
+		t.Fatal("the rollout may delete the only machine")
+	}
+	wantError(t, stuck.refusal(pool), "failing the check Firewall")
+}

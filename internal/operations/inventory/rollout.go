@@ -17,6 +17,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -197,6 +198,9 @@ func (g *rolling) step(pool []hostsv1.Host) bool {
 // giveBack frees a Host in a copy of the Hosts. One that does not answer goes to quarantine.
 func giveBack(host *hostsv1.Host) {
 	host.Spec.Claim, host.Status.State = nil, hostsv1.HostAvailable
+	if host.Status.Findings = hosts.LastingErrors(host); len(host.Status.Findings) > 0 {
+		host.Status.State = hostsv1.HostUnfit
+	}
 	if conditions.HasStatus(host.Status.Conditions, hostsv1.ReachableCondition, metav1.ConditionFalse) {
 		host.Status.State = hostsv1.HostQuarantined
 	}

@@ -51,6 +51,8 @@ type savedInspection struct {
 	occasion string
 	// paused is true if the Host was paused then. During a move its key may have been missing, so the answer ends with the pause.
 	paused bool
+	// tried is the time of the trials of ports.
+	tried time.Time
 }
 
 func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
@@ -90,20 +92,26 @@ func (o *observer) inspect(ctx context.Context, s Snapshot) Inspection {
 	key := client.ObjectKeyFromObject(s.Host)
 	occasion := fmt.Sprintln(s.Host.UID, s.Host.Generation, s.Host.Annotations[hostsv1.CheckAnnotation], s.Machine != nil, hasClaimFile(s.Machine))
 	paused, _ := lifecycle.Paused(nil, s.Host)
+	var saved savedInspection
 	if value, ok := o.inspections.Load(key); ok {
-		saved := value.(savedInspection)
+		saved = value.(savedInspection)
 		s.Inspection = saved.Inspection
 		if saved.occasion == occasion && (paused || !saved.paused) && s.Now.Before(nextInspection(s)) && !needsOperation(s) && !gainedPeer(s) {
 			return saved.Inspection
 		}
 	}
 	facts, err := o.remote.Inspect(ctx, s.Host)
-	if err == nil && !paused {
+	tried := s.Now
+	switch {
+	case err != nil || paused:
+	case saved.occasion == occasion && s.Now.Sub(saved.tried) < trialInterval && trialsHold(s, facts):
+		facts.Trials, tried = saved.Facts.Trials, saved.tried
+	default:
 		facts, err = o.withTrials(ctx, s, facts)
 	}
 	inspection := Inspection{At: s.Now, Facts: facts, Problem: operations.ProblemOf(err)}
 	if ctx.Err() == nil {
-		o.inspections.Store(key, savedInspection{inspection, occasion, paused})
+		o.inspections.Store(key, savedInspection{inspection, occasion, paused, tried})
 	}
 	return inspection
 }

@@ -5,10 +5,25 @@ package host
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 )
+
+// trialInterval applies after a success. A trial costs commands on three hosts, and a load balancer may take its listener for an API server.
+const trialInterval = 15 * time.Minute
+
+// trialsHold reports whether the last trials succeeded, and new ones would try the same.
+func trialsHold(s Snapshot, facts hosts.Facts) bool {
+	last := s.Inspection.Facts
+	return len(last.Trials) > 0 && !anyClosed(last) && !gainedPeer(s) &&
+		last.System.NodeAddress == facts.System.NodeAddress && slices.Equal(last.Ports, facts.Ports)
+}
+
+func anyClosed(facts hosts.Facts) bool {
+	return slices.ContainsFunc(facts.Trials, func(trial hosts.PortTrial) bool { return len(trial.Closed) > 0 })
+}
 
 // withTrials adds the trials of ports for a host that is free or has a node. It repeats a failure with new facts, because the host or a
 // program on it may have stopped in between.
@@ -20,7 +35,7 @@ func (o *observer) withTrials(ctx context.Context, s Snapshot, facts hosts.Facts
 		return facts, nil
 	}
 	facts.Trials = prober.TryPorts(ctx, s.Host, facts, peers)
-	if slices.ContainsFunc(facts.Trials, func(trial hosts.PortTrial) bool { return len(trial.Closed) > 0 }) {
+	if anyClosed(facts) {
 		if facts, err = o.remote.Inspect(ctx, s.Host); err == nil {
 			facts.Trials = prober.TryPorts(ctx, s.Host, facts, peers)
 		}

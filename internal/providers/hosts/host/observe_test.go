@@ -40,3 +40,33 @@ func TestResumedHostIsInspectedAgain(t *testing.T) {
 		t.Errorf("after the pause the Host still has the problem %v", problem)
 	}
 }
+
+type fakeProber struct {
+	fakeRemote
+	closed []int
+	trials int
+}
+
+func (p *fakeProber) TryPorts(context.Context, *hostsv1.Host, hosts.Facts, []hostsv1.Host) []hosts.PortTrial {
+	p.trials++
+	return []hosts.PortTrial{{Closed: p.closed}}
+}
+
+func TestOpenPortsAreTriedRarely(t *testing.T) {
+	prober := &fakeProber{}
+	o, s := &observer{remote: prober}, Snapshot{Now: time.Now(), Host: &hostsv1.Host{}}
+	for range 60 {
+		s.Now = s.Now.Add(time.Minute)
+		o.inspect(t.Context(), s)
+	}
+	if prober.trials != 4 {
+		t.Errorf("%d trials in an hour, want 4", prober.trials)
+	}
+	prober.closed, s.Host.Annotations = []int{6443}, map[string]string{hostsv1.CheckAnnotation: "now"}
+	if !anyClosed(o.inspect(t.Context(), s).Facts) {
+		t.Error("slipway host check gets an old result")
+	}
+	if prober.closed, s.Now = nil, s.Now.Add(time.Minute); anyClosed(o.inspect(t.Context(), s).Facts) {
+		t.Error("a failure outlasts its cause")
+	}
+}

@@ -36,7 +36,7 @@ type Snapshot struct {
 	Cluster     *clusterv1.Cluster
 	HostCluster *hostsv1.HostCluster
 	Host        *hostsv1.Host
-	// Hosts and Siblings are the Hosts and HostMachines of the namespace. They are read while the machine has no provider ID.
+	// Hosts and Siblings are the Hosts and HostMachines of the namespace. They are read while the machine has no provider ID, and Hosts also with Repair.
 	Hosts    []hostsv1.Host
 	Siblings []hostsv1.HostMachine
 	// OtherControlPlanes counts the other control planes that serve, and OtherVersions are the sorted versions of control planes whose

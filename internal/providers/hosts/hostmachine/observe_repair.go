@@ -37,6 +37,7 @@ func (o *observer) observeRepair(ctx context.Context, reader engine.Reader, s *S
 	if err := cmp.Or(err, reader.List(ctx, all, client.InNamespace(s.Machine.Namespace))); err != nil {
 		return err
 	}
+	s.Hosts = all.Items
 	s.Repair = &Repair{Spare: need(*s).Spare(all.Items, rivals), Shortage: need(*s).Among(all.Items).Explain(all.Items), HasBundle: map[string]bool{}}
 	for _, host := range []*hostsv1.Host{s.Host, s.Repair.Spare} {
 		if host != nil {

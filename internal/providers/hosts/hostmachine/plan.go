@@ -84,7 +84,11 @@ func planDeletion(s Snapshot) plan.Decision {
 	case !hosts.Holds(s.HostMachine, s.Host):
 		return finish("no Host has its claim")
 	case s.Host.Spec.Claim.Phase == hostsv1.ClaimActive:
-		return plan.Act(clusterv1.DeletingReason, "", hosts.SetPhase(s.Host, hostsv1.ClaimReleasing, "", "its HostMachine is being deleted"))
+		release := hosts.SetPhase(s.Host, hostsv1.ClaimReleasing, "", "its HostMachine is being deleted")
+		if isPlaced(s) && s.Machine != nil && s.Cluster != nil && s.Cluster.DeletionTimestamp == nil {
+			release.Operations = append(release.Operations, need(s).RememberCluster(s.Host)...)
+		}
+		return plan.Act(clusterv1.DeletingReason, "", release)
 	case s.Host.Spec.Claim.Phase == hostsv1.ClaimQuarantined:
 		return finish(fmt.Sprintf("Host %s is quarantined", s.Host.Name))
 	}

@@ -5,7 +5,6 @@ package hostmachine
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,6 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -70,13 +70,8 @@ func replaceable(s Snapshot) metav1.Condition {
 // notReusable returns why the successor could not have the machine's own Host, in words that follow its name; empty if it could.
 func notReusable(s Snapshot) string {
 	_, paused := s.Host.Annotations[clusterv1.PausedAnnotation]
-	// A clean-up does not solve these.
-	lasting := []hostsv1.Check{hostsv1.CheckSystem, hostsv1.CheckKernel, hostsv1.CheckCgroupV2, hostsv1.CheckClock, hostsv1.CheckFirewall}
-	failed := slices.IndexFunc(s.Host.Status.Findings, func(finding hostsv1.Finding) bool {
-		// Another runtime is only a warning while the node runs.
-		return finding.Check == hostsv1.CheckRuntime || finding.Severity == hostsv1.SeverityError && slices.Contains(lasting, finding.Check)
-	})
-	switch mismatch := need(s).Mismatch(s.Host); {
+	failed := hosts.LastingErrors(s.Host)
+	switch mismatch := need(s).Among(s.Hosts).Mismatch(s.Host); {
 	case !s.Repair.Answers:
 		return "cannot be reached"
 	case paused:
@@ -85,8 +80,8 @@ func notReusable(s Snapshot) string {
 		return "is being removed"
 	case mismatch != "":
 		return "does not fit any more"
-	case failed >= 0:
-		return "fails the check " + string(s.Host.Status.Findings[failed].Check)
+	case len(failed) > 0:
+		return "fails the check " + string(failed[0].Check)
 	}
 	return ""
 }
