@@ -17,7 +17,6 @@ import (
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
-	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
 const (
@@ -89,7 +88,7 @@ func (n Node) Stream(ctx context.Context, argv []string, stdin io.Reader, stdout
 		return nil, 0, unreachable(n.target.Server, r.err)
 	}
 	if !r.stdout.begun {
-		return nil, 0, n.notLaunched(cloudconfig.PlainText(string(r.stderr.data) + string(r.stdout.login.data)))
+		return nil, 0, n.notLaunched(colourCodes.ReplaceAllString(string(r.stderr.data)+string(r.stdout.login.data), ""))
 	}
 	return r.stderr.data, exitCode, r.stdout.err
 }
@@ -163,6 +162,9 @@ func (n Node) newSession(ctx context.Context) (*connection, *ssh.Session, error)
 		}
 	}
 }
+
+// colourCodes includes the reset of tput. Messages quote all other control characters.
+var colourCodes = regexp.MustCompile(`\x1b(\[[0-?]*[@-~]|\(B)`)
 
 var sudoComplaint = regexp.MustCompile(`(?m)^sudo(-rs)?: .*`)
 
