@@ -226,7 +226,7 @@ func commandText(s Command) string {
 // the last one always runs, so that the shell reports its syntax error.
 func commandScript(s Command, number int, isLast bool) string {
 	definitions, text := acceptEmptyDisks(commandText(s))
-	read := definitions + fmt.Sprintf("slipway_read %d %s %s\n", number, shell.Literal(s.Title()), shell.Literal(text))
+	read := definitions + fmt.Sprintf("slipway_read %d %s \\\n  %s\n", number, shell.Literal(s.Title()), shell.Literal(text))
 	const run = "slipway_command=\"$slipway_text\" slipway_text=\neval \"$slipway_command\"\nslipway_check \"$?\"\n"
 	if isLast {
 		return read + run

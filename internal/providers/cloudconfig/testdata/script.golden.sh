@@ -133,7 +133,8 @@ printf 'KUBELET_EXTRA_ARGS="%s"\n' "${was:+$was }$argument" >> "$file"
 slipway_wait
 
 (
-slipway_read 5 'runcmd[0]: cd /it'\''s here' ''\''cd'\'' '\''/it'\''\'\'''\''s here'\'''
+slipway_read 5 'runcmd[0]: cd /it'\''s here' \
+  ''\''cd'\'' '\''/it'\''\'\'''\''s here'\'''
 if slipway_complete; then
 slipway_command="$slipway_text" slipway_text=
 eval "$slipway_command"
@@ -146,7 +147,8 @@ slipway_empty_disks() {
       echo "--ignore-preflight-errors=DirAvailable-$slipway_disk,DirAvailable-$slipway_disk/" | tr / -
   done
 }
-slipway_read 6 'runcmd[1]: kubeadm init --config /run/kubeadm/kubeadm.yaml && echo '\''success'\'' > /run/cluster-api/bootstrap-succe ...' 'kubeadm init $(slipway_empty_disks) --config /run/kubeadm/kubeadm.yaml && echo '\''success'\'' > /run/cluster-api/bootstrap-success.complete'
+slipway_read 6 'runcmd[1]: kubeadm init --config /run/kubeadm/kubeadm.yaml && echo '\''success'\'' > /run/cluster-api/bootstrap-succe ...' \
+  'kubeadm init $(slipway_empty_disks) --config /run/kubeadm/kubeadm.yaml && echo '\''success'\'' > /run/cluster-api/bootstrap-success.complete'
 slipway_command="$slipway_text" slipway_text=
 eval "$slipway_command"
 slipway_check "$?"
