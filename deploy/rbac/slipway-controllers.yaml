@@ -1207,6 +1207,131 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: slipway-records
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: '!request.?options.?fieldManager.orValue("").startsWith("slipway-")'
+    name: others
+  - expression: '!has(oldObject.metadata.deletionTimestamp)'
+    name: not-deleted
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - clusters
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - clusters
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - machines
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - machinesets
+    - apiGroups:
+      - controlplane.cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - kubeadmcontrolplanes
+    - apiGroups:
+      - infrastructure.slipway.dev
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - hosts
+  validations:
+  - expression: request.resource.resource != "clusters" || oldObject.metadata.?annotations[?"slipway.dev/etcd-restore"].orValue("")
+      == object.metadata.?annotations[?"slipway.dev/etcd-restore"].orValue("") ||
+      [oldObject.metadata.?annotations[?"slipway.dev/etcd-restore"].orValue(""), object.metadata.?annotations[?"slipway.dev/etcd-restore"].orValue("")].all(text,
+      text == "" || text.contains('"step":"Done"') || oldObject.?status.?conditions.orValue([]).exists(c,
+      c.?message.orValue("").endsWith("remove the outdated annotation slipway.dev/etcd-restore
+      from the Cluster")))
+    message: 'slipway: the annotation slipway.dev/etcd-restore records an unfinished
+      restore of etcd; use kubectl apply with a manifest that lacks it, or wait for
+      the end. To change it on purpose, add --field-manager=slipway-repair'
+    reason: Forbidden
+  - expression: request.resource.resource != "clusters" || oldObject.metadata.?annotations[?"slipway.dev/authority-rotation"].orValue("")
+      == object.metadata.?annotations[?"slipway.dev/authority-rotation"].orValue("")
+      || [oldObject.metadata.?annotations[?"slipway.dev/authority-rotation"].orValue(""),
+      object.metadata.?annotations[?"slipway.dev/authority-rotation"].orValue("")].all(text,
+      text == "" || !text.contains('"step":'))
+    message: 'slipway: the annotation slipway.dev/authority-rotation records an unfinished
+      rotation of authorities; use kubectl apply with a manifest that lacks it, or
+      wait for the end. To change it on purpose, add --field-manager=slipway-repair'
+    reason: Forbidden
+  - expression: request.resource.resource != "machines" || oldObject.metadata.?annotations[?"slipway.dev/in-place-update"].orValue("")
+      == object.metadata.?annotations[?"slipway.dev/in-place-update"].orValue("")
+      || [oldObject.metadata.?annotations[?"slipway.dev/in-place-update"].orValue(""),
+      object.metadata.?annotations[?"slipway.dev/in-place-update"].orValue("")].all(text,
+      text == "" || text.contains('"step":"RolledBack"'))
+    message: 'slipway: the annotation slipway.dev/in-place-update records an unfinished
+      update in place; use kubectl apply with a manifest that lacks it, or wait for
+      the end. To change it on purpose, add --field-manager=slipway-repair'
+    reason: Forbidden
+  - expression: request.resource.resource != "machinesets" || oldObject.metadata.?annotations[?"slipway.dev/in-place-rollout"].orValue("")
+      == object.metadata.?annotations[?"slipway.dev/in-place-rollout"].orValue("")
+      || [oldObject.metadata.?annotations[?"slipway.dev/in-place-rollout"].orValue(""),
+      object.metadata.?annotations[?"slipway.dev/in-place-rollout"].orValue("")].all(text,
+      text == "" || false)
+    message: 'slipway: the annotation slipway.dev/in-place-rollout records an unfinished
+      rollout in place; use kubectl apply with a manifest that lacks it, or wait for
+      the end. To change it on purpose, add --field-manager=slipway-repair'
+    reason: Forbidden
+  - expression: request.resource.resource != "kubeadmcontrolplanes" || oldObject.metadata.?annotations[?"slipway.dev/etcd-care"].orValue("")
+      == object.metadata.?annotations[?"slipway.dev/etcd-care"].orValue("") || [oldObject.metadata.?annotations[?"slipway.dev/etcd-care"].orValue(""),
+      object.metadata.?annotations[?"slipway.dev/etcd-care"].orValue("")].all(text,
+      text == "" || !text.endsWith('"done":false}]}'))
+    message: 'slipway: the annotation slipway.dev/etcd-care records an unfinished
+      defragmentation; use kubectl apply with a manifest that lacks it, or wait for
+      the end. To change it on purpose, add --field-manager=slipway-repair'
+    reason: Forbidden
+  - expression: request.resource.resource != "hosts" || oldObject.metadata.?annotations[?"slipway.dev/move"].orValue("")
+      == object.metadata.?annotations[?"slipway.dev/move"].orValue("") || [oldObject.metadata.?annotations[?"slipway.dev/move"].orValue(""),
+      object.metadata.?annotations[?"slipway.dev/move"].orValue("")].all(text, text
+      == "" || false)
+    message: 'slipway: the annotation slipway.dev/move records an unfinished move;
+      use kubectl apply with a manifest that lacks it, or wait for the end. To change
+      it on purpose, add --field-manager=slipway-repair'
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-records
+spec:
+  policyName: slipway-records
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: slipway-docker-policy
 spec:
   failurePolicy: Ignore

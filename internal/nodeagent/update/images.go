@@ -85,6 +85,8 @@ func (u *update) importImages() {
 	u.Ctr("images", "import", "--local", "--label="+pinnedLabel+"=pinned", "--label=io.cri-containerd.image=managed", imageArchive)
 }
 
+// slipway.dev/before-update is the repository in which a node keeps the images that an update in place replaces.
+
 // secondName hashes a line, as earlier versions did.
 func secondName(name string) string {
 	return fmt.Sprintf("slipway.dev/before-update:%.8x", sha256.Sum256([]byte(name+"\n")))
