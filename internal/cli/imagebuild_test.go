@@ -35,7 +35,7 @@ func TestBuildImages(t *testing.T) {
 		want    []string
 	}{
 		{"built", nil, []string{
-			"Building slipway/haproxy:latest and slipway/node:" + version + " first, once for all clusters; this takes up to 16 minutes on two cores.",
+			"Building slipway/haproxy:latest and slipway/node:" + version + " first, once for all clusters; this takes up to 17 minutes on two cores.",
 			"slipway/haproxy:latest built: 12 MB", "slipway/node:" + version + " built: 12 MB",
 		}},
 		{"failed", errors.New("no space left"), []string{"Nothing was written to the management cluster", "build image slipway/node:" + version + ": no space left"}},
