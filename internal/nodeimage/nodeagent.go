@@ -66,9 +66,7 @@ func builtAgent(architecture string) string {
 	}
 	all, _ := bundles.List(cache)
 	for _, bundle := range all {
-		var manifest bundleManifest
-		data, _ := os.ReadFile(filepath.Join(filepath.Dir(bundle.Agent.Path), bundles.ManifestFile))
-		if json.Unmarshal(data, &manifest) == nil && bundle.Architecture == architecture && manifest.Inputs.AgentSources == AgentVersion() {
+		if bundle.Architecture == architecture && HasCurrentAgent(bundle) {
 			paths = append(paths, bundle.Agent.Path)
 		}
 	}
@@ -78,6 +76,13 @@ func builtAgent(architecture string) string {
 		}
 	}
 	return ""
+}
+
+// HasCurrentAgent reports whether a bundle has the agent of AgentVersion.
+func HasCurrentAgent(bundle bundles.Bundle) bool {
+	var manifest bundleManifest
+	data, _ := os.ReadFile(filepath.Join(filepath.Dir(bundle.Agent.Path), bundles.ManifestFile))
+	return json.Unmarshal(data, &manifest) == nil && manifest.Inputs.AgentSources == AgentVersion()
 }
 
 // isStatic is false for a file that is missing or cut off.

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
@@ -51,15 +52,16 @@ func (r *recoveryTest) expectRefused(t *testing.T, change func(), parts ...strin
 // advised returns the arguments of a command that why prints.
 func (r *recoveryTest) advised(t *testing.T, beginning string) (args []string) {
 	t.Helper()
-	eventually(t, rolloutTimeout, "why prints "+beginning, func() string {
+	eventually(t, 3*time.Minute, "why prints "+beginning, func() string {
 		got := r.slipway("why", "cluster/demo")
-		if args = strings.Fields(regexp.MustCompile(`(?m)^\s*` + beginning + `.*`).FindString(got.stdout)); len(args) == 0 {
+		line := regexp.MustCompile(`\$ ` + beginning + `.*`).FindString(got.stdout)
+		if args = strings.Fields(strings.ReplaceAll(line, "'", "")); len(args) == 0 {
 			return got.String()
 		}
 		logf(t, "%s", got)
 		return ""
 	})
-	return args[1:]
+	return args[2:]
 }
 
 func (r *recoveryTest) retryAsAdvised() {
@@ -80,7 +82,7 @@ func (r *recoveryTest) testOverrides(t *testing.T) {
 	}, "--max-pods", dropIn)
 	w.mustExec(t, node, "rm "+dropIn+"; cp "+strings.TrimSuffix(copied, ".bak")+" "+copied)
 	r.retryAsAdvised()
-	eventually(t, rolloutTimeout, "why names the copy", func() string {
+	eventually(t, 3*time.Minute, "why names the copy", func() string {
 		if got := r.slipway("why", "cluster/demo"); !containsAll(got.stdout, []string{copied, inplace.RetryAnnotation}) {
 			return got.String()
 		}
@@ -122,5 +124,7 @@ func (r *recoveryTest) testAfterNoReturn(t *testing.T) {
 	w.expectVersions(t, true, talkTo)
 	w.expectAddons(t, talkTo)
 	w.expectNoAddonPulls(t)
+	// The worker was drained.
+	w.mustKubectl(t, "", "wait", "pods", "--all", "--for=condition=Ready", "--timeout=2m")
 	r.expectReturn("before", func() {})
 }

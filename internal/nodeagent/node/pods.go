@@ -64,9 +64,10 @@ type Container struct {
 		Number string `yaml:"containerPort"`
 	}
 	Mounts []struct {
-		Name    string
-		Path    string `yaml:"mountPath"`
-		SubPath string `yaml:"subPath"`
+		Name     string
+		Path     string `yaml:"mountPath"`
+		SubPath  string `yaml:"subPath"`
+		ReadOnly bool   `yaml:"readOnly"`
 	} `yaml:"volumeMounts"`
 	Readiness Probe `yaml:"readinessProbe"`
 	Liveness  Probe `yaml:"livenessProbe"`

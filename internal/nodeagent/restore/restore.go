@@ -96,7 +96,7 @@ func (r restore) fence() {
 	r.Do(func() error { return os.WriteFile(r.Tree.At(node.Fenced+"/.begun"), nil, 0o600) })
 	update.Abort(r.Node)
 	r.Systemctl("stop", "kubelet.service")
-	r.Systemctl("start", "containerd.service")
+	update.StartRuntime(r.Node)
 	for _, name := range node.Components {
 		for _, path := range append(r.Copies(name), node.Manifest(node.Manifests, name)) {
 			if r.Has(path) {

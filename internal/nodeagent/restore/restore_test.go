@@ -33,7 +33,7 @@ func (m *machine) Signal(_ int, s syscall.Signal) { m.ended = !m.stuck && s == s
 
 func (m *machine) Exec(_ context.Context, _ []string, argv ...string) (string, error) {
 	switch call := strings.Join(argv, " "); {
-	case argv[0] == "ctr" && m.silent:
+	case argv[0] == "ctr" && m.silent, strings.Contains(call, "start containerd") && m.Exists("/etc/containerd/bad"):
 		return "", errors.New("no answer")
 	case strings.Contains(call, "==etcd,"):
 		return "abc\n", nil
@@ -75,6 +75,14 @@ func TestFence(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(err), want) || (got.FencedBy == 5) != m.ended || got.Stopped != m.ended || len(left) != 1 {
 			t.Errorf("got %v, %+v and the manifests %q; want %s", err, got, left, want)
 		}
+	}
+}
+
+func TestFenceAfterAnUpdateHasBrokenContainerd(t *testing.T) {
+	const old = "/var/lib/slipway/host/update/old"
+	m := new(machine).with(t, map[string]string{"/etc/containerd/bad": "", old + "/dirty": "", old + "/paths": "/etc/containerd/bad"})
+	if err := m.run("fence", "5"); err != nil || !m.ended {
+		t.Errorf("etcd still runs: %v", err)
 	}
 }
 

@@ -68,8 +68,8 @@ func mount(source, target, kind string, flags uintptr, options string) error {
 }
 
 var (
-	// skipped are the mounts of the kernel, of Pods and of sessions.
-	skipped = regexp.MustCompile(`^/(proc|sys|dev|snap)(/|$)|^/run/|/kubelet/(pods|plugins)/|\\`)
+	// skipped are the mounts of the kernel and of Pods.
+	skipped = regexp.MustCompile(`^/(proc|sys|snap)(/|$)|^/dev($|/[^s])|^/run/(containerd|netns)(/|$)|/kubelet/(pods|plugins)/|\\`)
 	remote  = regexp.MustCompile(`^(nfs|cifs|smb|ceph|fuse|9p|autofs|lustre|afs)`)
 )
 
@@ -89,17 +89,16 @@ func (b Box) mirror(needed func(string) bool) error {
 	}
 	slices.Sort(points)
 	for _, point := range slices.Compact(points) {
+		var err error
 		switch info, statErr := os.Stat(point); {
 		case statErr != nil: // another mount hides it
 		case info.Mode().IsRegular():
 			err = b.Put(point, point)
 		case info.IsDir():
-			// Some file systems, such as that of /boot/efi, cannot be a layer.
-			if err = b.overlay(point, point); !needed(point) {
-				err = nil
-			}
+			err = b.overlay(point, point)
 		}
-		if err != nil {
+		// Some mounts, such as /boot/efi and namespaces, can be neither a layer nor copied.
+		if err != nil && needed(point) {
 			return err
 		}
 	}
@@ -138,7 +137,12 @@ func (b Box) bind(source, path string, readOnly bool) error {
 	if err := cmp.Or(err, mount(source, b.At(path), "", unix.MS_BIND, "")); err != nil {
 		return err
 	}
-	return mount("", b.At(path), "", unix.MS_BIND|unix.MS_REMOUNT|unix.MS_RDONLY, "")
+	return b.Protect(path)
+}
+
+// Protect makes a volume read-only.
+func (b Box) Protect(path string) error {
+	return mount("", b.At(b.Resolve(path)), "", unix.MS_BIND|unix.MS_REMOUNT|unix.MS_RDONLY, "")
 }
 
 // Put makes a path equal to a file outside, which may be missing. Large files take no memory.

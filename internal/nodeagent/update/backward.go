@@ -4,6 +4,8 @@ package update
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
@@ -70,6 +72,20 @@ func Abort(n *node.Node) {
 	})
 }
 
+// StartRuntime starts containerd, if necessary with its files from before an update that Abort has ended.
+func StartRuntime(n *node.Node) {
+	const unit = "containerd.service"
+	first := n.Aside()
+	if first.Systemctl("start", unit); first.OK() || !n.Has(dirty) {
+		n.Fail(first.Err)
+		return
+	}
+	(&update{Node: n}).restore(slices.DeleteFunc(n.Lines(savedList), func(path string) bool { return !strings.Contains(path, "containerd") })...)
+	n.Systemctl("daemon-reload")
+	n.Aside().Systemctl("reset-failed", unit)
+	n.Systemctl("restart", unit)
+}
+
 // Revert gives a fenced machine the files from before its unfinished updates, also after the point of no return. The caller has replaced
 // the data of etcd, and starts the control plane.
 func Revert(n *node.Node) {
@@ -79,6 +95,7 @@ func Revert(n *node.Node) {
 	u := &update{Node: n, began: n.Now()}
 	u.inTurn(func() {
 		u.removeUnit()
+		u.Systemctl("stop", kubeletUnit) // a reboot may have started the new one
 		u.restore(u.Lines(savedList)...)
 		u.putManifests(saved+node.Manifests, node.Fenced)
 		u.restartRuntime()

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -48,7 +49,9 @@ func (u *update) startAndCheck(strict bool) {
 	u.report("waiting for the kubelet")
 	if pid := c.awaitKubelet(); strict && u.OK() {
 		u.refuseCopies()
-		u.refuseOverrides(u.Node, strings.Split(u.Get(fmt.Sprintf("/proc/%d/cmdline", pid)), "\x00"))
+		if argv := strings.Split(u.Get(fmt.Sprintf("/proc/%d/cmdline", pid)), "\x00"); filepath.Base(argv[0]) == "kubelet" { // no wrapper
+			u.refuseOverrides(u.Node, argv)
+		}
 	}
 }
 

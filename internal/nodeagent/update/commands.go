@@ -57,7 +57,11 @@ func (u *update) progress(id string) protocol.Progress {
 	if u.Get(idFile) != id {
 		return protocol.Progress{}
 	}
-	return protocol.Progress{State: u.Get(stateFile), Detail: u.Get(detailFile), Forward: u.Get(forwardFile), Backward: u.Get(backwardFile)}
+	detail := u.Get(detailFile)
+	if u.Has(untried) {
+		detail += " (not fully tried)"
+	}
+	return protocol.Progress{State: u.Get(stateFile), Detail: detail, Forward: u.Get(forwardFile), Backward: u.Get(backwardFile)}
 }
 
 func (u *update) start(id string, noReturn bool) {

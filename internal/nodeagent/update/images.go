@@ -35,6 +35,9 @@ func parseImages(list string) (images []image) {
 
 // digestOf allows a name without its registry.
 func digestOf(list, name string) string {
+	if _, digest, pinned := strings.Cut(name, "@"); pinned && strings.Contains(list, digest) {
+		return digest
+	}
 	for _, one := range parseImages(list) {
 		if one.name == name || one.name == "docker.io/"+name {
 			return one.digest

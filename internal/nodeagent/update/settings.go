@@ -103,8 +103,10 @@ func (u *update) refuseOverrides(on *node.Node, argv []string) {
 		}
 	}
 	earlier, fields := configValues(u.before(kubeletConfig)), configValues(on.Get(kubeletConfig))
+	// Only patches are meant for this machine. It may differ from the cluster's configuration, which is the last document.
+	shared := configValues(u.Kubeadm[strings.LastIndex(u.Kubeadm, "\n---\n")+1:])
 	for _, field := range slices.Sorted(maps.Keys(fields)) {
-		if fields[field] == earlier[field] {
+		if fields[field] == earlier[field] || sameValue(fields[field], shared[field]) {
 			continue
 		}
 		if got["config"] != kubeletConfig && want["config"] == "" {

@@ -43,7 +43,7 @@ ExecStart=/usr/local/sbin/kubelet $CONFIG \
 func TestOverridesOfTheKubelet(t *testing.T) {
 	const dropIn = "/run/systemd/system/kubelet.service.d/90-own.conf"
 	for _, test := range []struct{ file, text, lost string }{
-		{dropIn, "Environment='EXTRA=--mode=own --node-labels=c=d --sync-frequency=60s'\n#Environment=EXTRA=--v=1", ""},
+		{dropIn, "Environment='EXTRA=--mode=own --node-labels=c=d --sync-frequency=60s --port=2'\n#Environment=EXTRA=--v=1", ""},
 		{dropIn, `Environment="EXTRA=--v 1"`, "--v"},
 		{dropIn, "Environment=EXTRA=--node-labels=a=other", "--node-labels"},
 		{dropIn, "ExecStart=\nExecStart=/usr/bin/kubelet $CONFIG", "--node-labels"},
@@ -59,13 +59,23 @@ func TestOverridesOfTheKubelet(t *testing.T) {
 			n.write("/var/lib/slipway/bootstrap/started", "")
 			n.write("/etc/systemd/system/kubelet.service", testService)
 			n.write(kubeletFlags, flagsFile("old --v=2 --node-labels=a=b"))
-			n.write(kubeletConfig, "maxPods: 7\nsyncFrequency: 1m0s")
+			n.write(kubeletConfig, "maxPods: 7\nsyncFrequency: 1m0s\nport: 1")
+			u.Kubeadm = "a: b\n---\nport: 1"
 			if n.write(test.file, test.text); test.lost != "" {
 				want = test.lost + ", because " + test.file
 			}
 			u.refuseOverrides(u.Node, readService(u.Node).argv)
 			expectError(t, u.Err, want)
 		})
+	}
+}
+
+func TestEtcdKeepsItsData(t *testing.T) {
+	n := newTestNode(t)
+	for flags, want := range map[string]string{"--data-dir=/data/": "", "--data-dir=/other": "--data-dir", "--data-dir=/data --wal-dir=/wal": "--wal-dir"} {
+		u := &update{Node: n.open()}
+		u.refuseOtherData(node.Container{Command: strings.Fields(flags)})
+		expectError(t, u.Err, want)
 	}
 }
 

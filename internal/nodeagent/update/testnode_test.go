@@ -29,6 +29,9 @@ func TestMain(m *testing.M) {
 	log.SetOutput(io.Discard)
 	reserveBytes = 1
 	tryOut = func(u *update) {
+		if u.Kubeadm == "untried" {
+			u.conclusive(node.ErrKilled)
+		}
 		if u.Kubeadm == "refused" {
 			u.blame("etcd refuses the new settings", "its words")
 		}

@@ -11,15 +11,16 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/sandbox"
-	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
 // untried lists the causes for which a trial was incomplete. The update then depends on its rollback.
 const untried = attempt + "/untried"
+
+// noTrial is the way past a wrong refusal. Users add it to their files.
+const noTrial = "/etc/slipway/no-trial"
 
 var (
 	// lonely matches the last words of a program that misses its peers or its disk in the sandbox.
@@ -28,7 +29,7 @@ var (
 	// badFlag matches the refusals that depend on no file.
 	badFlag = regexp.MustCompile(`unknown (shorthand )?flag|flag provided but not defined|unrecognized feature gate|cannot set feature gate`)
 	// badPlugin is only a warning for containerd, which then serves no kubelet.
-	badPlugin = regexp.MustCompile(`failed to load plugin.*(invalid (plugin|cri image) config|toml: ).*`)
+	badPlugin = regexp.MustCompile(`failed to load plugin.*?((?:invalid (?:plugin|cri image) config|toml: ).*)"`)
 )
 
 // trial does the update in a sandbox, and starts the new programs there. They have no common option that only checks their settings.
@@ -42,9 +43,16 @@ type trial struct {
 // tryOut is replaced by tests that have no programs.
 var tryOut = func(u *update) {
 	const mountPoint = "/run/slipway/trial"
+	if u.Remove(untried); slices.Contains(u.Owned, noTrial) {
+		u.skip(errors.New("files has " + noTrial))
+		return
+	}
 	u.MakeFolder(mountPoint, 0o700)
 	paths := strings.Join(slices.Concat([]string{u.Kubeadm, attempt, mountPoint, kubeletConfig, node.Manifests, hostAgent, node.SearchPath}, u.Owned), " ")
-	u.conclusive(sandbox.Enter(mountPoint, func(point string) bool { return strings.Contains(paths, point) }, func(box sandbox.Box) {
+	for _, name := range u.Components {
+		paths += u.Get(node.Manifest(node.Manifests, name)) // with the volumes of patches
+	}
+	u.skip(sandbox.Enter(mountPoint, func(point string) bool { return strings.Contains(paths, point) }, func(box sandbox.Box) {
 		t := trial{u, box, &node.Node{Tree: box.Tree, System: u.System}}
 		if !t.install() || !t.render() {
 			return
@@ -57,17 +65,26 @@ var tryOut = func(u *update) {
 	}))
 }
 
-// conclusive notes a failure of the sandbox, which must not keep a machine from all updates.
-func (u *update) conclusive(err error) bool {
+// skip notes a lasting obstacle, which must not keep a machine from all updates.
+func (u *update) skip(err error) {
 	if err != nil {
 		u.Add(untried, err.Error())
 	}
+}
+
+// conclusive handles a failure of the trial itself. Before a point of no return it fails the preparation, which the controllers repeat.
+func (u *update) conclusive(err error) bool {
+	if err != nil && u.Minor && !u.Has(crossed) {
+		u.Failf("the new programs could not be tried: %w; remove the cause, or add %s to files", err, noTrial)
+	}
+	u.skip(err)
 	return err == nil && u.OK()
 }
 
 func (t trial) judge(program string, result sandbox.Result, err error) (accepted bool) {
 	if last := node.LastLines(result.Messages, 1); result.Failed && lonely.MatchString(last) {
-		err = fmt.Errorf("%s ended with %q", program, lonely.FindString(last))
+		t.skip(fmt.Errorf("%s ended with %q", program, lonely.FindString(last)))
+		return false
 	} else if result.Failed {
 		t.blame(program+" refuses the new settings", result.Messages)
 	}
@@ -113,8 +130,9 @@ func (t trial) tryContainerd() {
 	}
 	// Plugins check their settings only at the start. Other failures can be due to the sandbox.
 	result, err := t.box.Start(nil, "containerd", "--root=/trial/root", "--state=/trial/state", "--address=/trial/socket")
-	refusal := badPlugin.FindString(result.Messages)
-	t.judge("containerd", sandbox.Result{Failed: refusal != "", Messages: refusal}, err)
+	if refusal := badPlugin.FindStringSubmatch(result.Messages); t.conclusive(err) && refusal != nil {
+		t.blame("containerd refuses the new settings", refusal[1])
+	}
 }
 
 // tryKubelet holds the kubelet's lock. The kubelet waits for that after its validation, and before it touches cgroups or Pods.
@@ -122,7 +140,7 @@ func (t trial) tryKubelet() {
 	const lock = "/trial.lock"
 	argv := readService(t.view).argv
 	if len(argv) == 0 || filepath.Base(argv[0]) != "kubelet" {
-		t.conclusive(errors.New("another program starts the kubelet"))
+		t.skip(errors.New("another program starts the kubelet"))
 		return
 	}
 	if t.refuseOverrides(t.view, argv); !t.conclusive(t.box.Write(lock, "")) {
@@ -133,94 +151,4 @@ func (t trial) tryKubelet() {
 		t.judge("the kubelet", result, err)
 	})
 	t.conclusive(t.view.Err)
-}
-
-func (t trial) tryComponent(name string) {
-	path, present := t.box.Resolve(node.Manifest(rendered, name)), t.Get(node.Manifest(node.Manifests, name))
-	pod, touched := t.view.Pod(path), slices.Concat(t.Written, t.Removed)
-	mountsChange := slices.ContainsFunc(pod.Spec.Volumes, func(v node.Volume) bool {
-		return slices.ContainsFunc(touched, func(file string) bool { return undo.Within(file, strings.TrimSuffix(v.HostPath.Path, "/")) })
-	})
-	if !t.OK() || !t.Programs && !t.Has(damaged) && !mountsChange && withJoinedSettings(present, t.view.Get(path)) == present {
-		return
-	}
-	asked := t.Aside()
-	layers, env := unpacked(asked, t.findImage(asked, pod.Main().Image))
-	if t.conclusive(asked.Err) {
-		t.tryPod(pod, layers, env)
-	}
-}
-
-// findImage returns the digest of an image, and pulls it if it is neither staged nor on the node.
-func (t trial) findImage(asked *node.Node, name string) string {
-	if digest := digestOf(t.Get(stagedImages)+"\n"+asked.Ctr("images", "list"), name); digest != "" {
-		return digest
-	}
-	// The new kubeadm knows the new images, and outside the box it reaches containerd. The link keeps its name, which selects the program.
-	argv := kubeadm("config images pull")
-	program := t.box.At(t.box.Resolve(node.LookPath(t.box.Tree, node.SearchPath, argv[0])))
-	asked.Do(func() error { return t.box.Link("/trial/kubeadm", program) })
-	argv[0] = t.box.At("/trial/kubeadm")
-	asked.RunWithin(5*time.Minute, nil, argv...)
-	_, digest, _ := strings.Cut(name, "@")
-	return cmp.Or(digest, digestOf(asked.Ctr("images", "list"), name))
-}
-
-// tryPod counts only refused flags if the Pod depends on more than its image and the node's files.
-func (t trial) tryPod(pod node.Pod, layers, env []string) {
-	main := pod.Main()
-	argv := slices.DeleteFunc(slices.Concat(main.Command, main.Args), func(word string) bool { return strings.Contains(word, "$(") })
-	if len(argv) == 0 {
-		return
-	}
-	for _, variable := range main.Env {
-		if variable.Value != "" && !strings.Contains(variable.Value, "$(") {
-			env = append(env, variable.Name+"="+variable.Value)
-		}
-	}
-	if main.Name == node.Etcd && flagValues(argv)["wal-dir"] != "" {
-		argv = append(argv, "--wal-dir=/trial/wal")
-	}
-	if main.Name == node.Etcd {
-		argv = append(argv, "--data-dir=/trial/data")
-	}
-	container, err := t.box.Container(layers, t.volumes(pod))
-	if !t.conclusive(err) {
-		return
-	}
-	result, err := container.Start(env, argv...)
-	if err == nil && !result.Failed && flagValues(argv)["admission-control-config-file"] != "" {
-		// With this feature, the API server waits for etcd before it reads that file.
-		result, err = container.Start(env, append(argv, "--feature-gates=UnknownVersionInteroperabilityProxy=false")...)
-		result.Failed = result.Failed && strings.Contains(result.Messages, "failed to apply admission")
-	}
-	_ = os.RemoveAll(container.At("/trial")) // etcd's log takes 128 MB
-	if len(pod.Spec.Containers)+len(pod.Spec.InitContainers) > 1 || strings.Contains(fmt.Sprint(main.Command, main.Args, main.Env), "$(") {
-		result.Failed = result.Failed && badFlag.MatchString(result.Messages)
-	}
-	t.judge(main.Name, result, err)
-}
-
-// volumes creates missing paths in the box as the kubelet would.
-func (t trial) volumes(pod node.Pod) map[string]string {
-	volumes := map[string]string{"/etc/hosts": "/etc/hosts"}
-	for _, mount := range pod.Main().Mounts {
-		for _, volume := range pod.Spec.Volumes {
-			if volume.Name != mount.Name {
-				continue
-			}
-			source := volume.HostPath
-			path := t.box.Resolve(filepath.Join(cmp.Or(source.Path, "/trial/empty/"+volume.Name), mount.SubPath))
-			switch volumes[mount.Path] = path; {
-			case t.box.Exists(path):
-			case (source.Type == "File" || source.Type == "Directory") && mount.SubPath == "" && (!t.Has(path) || slices.Contains(t.Removed, source.Path)):
-				t.blame(fmt.Sprintf("%s mounts %s, which does not exist; add it to files, or correct extraVolumes", pod.Metadata.Name, source.Path), "")
-			case source.Type == "FileOrCreate":
-				t.conclusive(t.box.Write(path, ""))
-			default:
-				t.conclusive(os.MkdirAll(t.box.At(path), 0o755))
-			}
-		}
-	}
-	return volumes
 }

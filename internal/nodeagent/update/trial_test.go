@@ -4,7 +4,9 @@ package update
 
 import (
 	"fmt"
+	"net"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
@@ -36,6 +38,11 @@ func TestTrial(t *testing.T) {
 		t.Skip("needs root; set SLIPWAY_TEST_NETNS=1")
 	}
 	u, outside := &update{Node: newTestNode(t).open(), Work: protocol.Work{Components: node.Components}}, t.TempDir()+"/file"
+	socket, err := net.Listen("unix", outside+".sock")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer socket.Close()
 	expectError(t, sandbox.Enter(t.TempDir(), func(string) bool { return false }, func(box sandbox.Box) {
 		tr := trial{u, box, &node.Node{Tree: box.Tree, System: node.Linux{}}}
 		for _, name := range []string{"kubeadm", "kubelet"} {
@@ -48,7 +55,10 @@ func TestTrial(t *testing.T) {
 			result, err := box.Run(nil, kubeadm("init phase "+phase+" all")...)
 			tr.judge("kubeadm", result, err)
 		}
-		if tr.render() {
+		tr.view.Store("/etc/kubernetes/pki/audit", "---\n{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None}]}")
+		tr.view.Store("/etc/kubernetes/pki/admission", "apiVersion: apiserver.config.k8s.io/v1\nkind: AdmissionConfiguration")
+		_, err := net.Dial("unix", box.At(outside+".sock"))
+		if expectError(t, err, "connection refused"); tr.render() {
 			tryFlags(t, tr, binaries)
 		}
 	}), "")
@@ -59,7 +69,8 @@ func TestTrial(t *testing.T) {
 
 func tryFlags(t *testing.T, tr trial, binaries string) {
 	for _, test := range []struct{ name, flag, refusal string }{
-		{node.APIServer, "--v=1", ""},
+		{node.APIServer, "--audit-policy-file=/etc/kubernetes/pki/audit --audit-log-path=/etc/kubernetes/pki/log", "read-only"},
+		{node.APIServer, "--admission-control-config-file=/etc/kubernetes/pki/admission", ""},
 		{node.APIServer, "--feature-gates=Removed=true", "unrecognized feature gate: Removed"},
 		{node.APIServer, "--enable-admission-plugins=Removed", "Removed"},
 		{node.APIServer, "--audit-policy-file=/not/mounted", "/not/mounted"},
@@ -80,7 +91,7 @@ func tryFlags(t *testing.T, tr trial, binaries string) {
 			tr.tryKubelet()
 		} else {
 			pod := tr.view.Pod(node.Manifest(rendered, test.name))
-			pod.Spec.Containers[0].Args = []string{test.flag}
+			pod.Spec.Containers[0].Args = strings.Fields(test.flag)
 			tr.tryPod(pod, []string{binaries}, nil)
 		}
 		expectError(t, tr.Err, test.refusal)

@@ -219,6 +219,16 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
+func TestOnlyAMinorUpgradeNeedsItsTrial(t *testing.T) {
+	n := newTestNode(t)
+	n.do("begin", "a", "1", "base")
+	expectError(t, n.try(`{"Kubeadm": "untried", "Minor": true}`, "finish", "a"), "could not be tried")
+	expectError(t, n.try(`{"Kubeadm": "untried"}`, "finish", "a"), "")
+	if got := (&update{Node: n.open()}).progress("a"); got.State != prepared || !strings.Contains(got.Detail, "not fully tried") {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestJoinedSettingsStay(t *testing.T) {
 	const joined = "a\n- --initial-cluster=a,b\n- --initial-cluster-state=existing\n- --cluster-signing-cert-file=/p/ca-signer.crt\n"
 	if got := withJoinedSettings(joined, "a\n- --initial-cluster=b\n- --cluster-signing-cert-file=/p/ca.crt\nnew"); got != joined+"new" {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"runtime"
 	"slices"
 	"sync"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	hostrules "github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/inventory"
@@ -48,6 +50,9 @@ func (h *hosts) prepare(ctx context.Context) error {
 		return err
 	}
 	needed, err := h.findBundles(ctx)
+	if err == nil {
+		err = checkAgents(needed)
+	}
 	if err != nil || h.DryRun {
 		return err
 	}
@@ -91,6 +96,20 @@ func (h *hosts) findBundles(ctx context.Context) ([]bundles.Bundle, error) {
 		}
 	}
 	return needed, nil
+}
+
+// checkAgents needs a current bundle for each other architecture. In a Pod, the controllers can neither be nor compile its agent.
+func checkAgents(all []bundles.Bundle) error {
+	for _, bundle := range slices.Backward(all) {
+		current := func(other bundles.Bundle) bool {
+			return other.Architecture == bundle.Architecture && nodeimage.HasCurrentAgent(other)
+		}
+		if bundle.Architecture != runtime.GOARCH && !slices.ContainsFunc(all, current) {
+			build := machineimage.BundleBuild(bundle.Version, bundle.Architecture)
+			return fmt.Errorf("updates and restores on %s hosts would need the agent of this version; build it here with: %s", bundle.Architecture, build.Command)
+		}
+	}
+	return nil
 }
 
 func serves(host *hostsv1.Host, machine *clusterv1.Machine) bool {

@@ -56,6 +56,6 @@ func (n Node) Run(ctx context.Context, script string, stdin io.Reader, stdout io
 		return err
 	}
 	const longest = 500
-	text := strings.Join(strings.Fields(cloudconfig.PlainText(string(stderr))), " ")
+	text := strings.Join(strings.Fields(cloudconfig.Redact(string(stderr))), " ")
 	return fmt.Errorf("exit code %d on %s: %s", code, n.Name, strings.ToValidUTF8(text[max(0, len(text)-longest):], ""))
 }

@@ -35,7 +35,9 @@ timeout 120 dd of="$file.part" bs=1M seek="$2" iflag=fullblock oflag=seek_bytes,
 [ "$(stat -c %s "$file.part")" -ge "$3" ] || { echo "it was cut off, and is continued" >&2; exit 1; }
 [ "$(sha256sum <"$file.part" | cut -c 1-64)" = "$4" ] || { rm "$file.part"; echo "it was damaged, and is sent again" >&2; exit 1; }
 ! command -v restorecon >/dev/null || restorecon -R "${link%/*}"
-chmod 0755 "$file.part" && ln -f "$file.part" "$link" && mv "$file.part" "$file" && sync -d "${link%/*}" || exit
+chmod 0755 "$file.part" && usage=$("$file.part" 2>&1)
+case $usage in *usage:*) ;; *) rm "$file.part"; echo "$usage; allow programs in /opt, and get a static one with slipway image build" >&2; exit 1 ;; esac
+ln -f "$file.part" "$link" && mv "$file.part" "$file" && sync -d "${link%/*}" || exit
 for other in "$link".*; do [ "$other" = "$file" ] || rm -f "$other"; done`
 
 // sendTimeout limits one attempt to send the agent. The next one continues it.
@@ -67,7 +69,7 @@ func (a Agent) Run(ctx context.Context, node Node, call Call) error {
 	}
 	offset, _ := strconv.ParseInt(missing[2], 10, 64)
 	if err := a.send(ctx, node, missing[1], offset); err != nil {
-		return fmt.Errorf("send the agent to %s: %w", protocol.Program, err)
+		return fmt.Errorf("the machine answers, but cannot get the agent %s: %w", protocol.Program, err)
 	}
 	return a.run(ctx, node, call)
 }

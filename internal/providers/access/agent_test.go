@@ -19,7 +19,7 @@ import (
 )
 
 func TestAgentIsSentOnce(t *testing.T) {
-	const program = "#!/bin/sh\necho greeting; echo \"\\\"$1 $(cat)\\\"\"\n"
+	const program = "#!/bin/sh\necho usage:; echo \"\\\"$1 $(cat)\\\"\"\n"
 	root, sent, cutAt := t.TempDir(), 0, 9
 	write := func(path, text string) {
 		if err := os.WriteFile(root+path, []byte(text), 0o600); err != nil {
@@ -55,6 +55,9 @@ func TestAgentIsSentOnce(t *testing.T) {
 	write(protocol.Program+".2.part", program+"of another file")
 	expect("damaged", 0)
 	expect("a input", len(program))
+	agent.Version, sent = "3", 0
+	write("/source", "#!/missing\n")
+	expect("slipway image build", 11)
 	if files, _ := filepath.Glob(root + protocol.Program + "*"); !slices.Equal(files, []string{root + protocol.Program, root + protocol.Program + ".2"}) {
 		t.Errorf("the node has %q", files)
 	}

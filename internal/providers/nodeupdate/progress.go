@@ -50,8 +50,8 @@ var (
 	// refusedValue matches the refusal of a flag's value, which may be a secret, and the name of a feature gate in it.
 	refusedValue = regexp.MustCompile(`invalid (?:argument|(?:boolean )?value) .* for (?:flag |\\?"(?:-\w, )?)?(--?[\w-]+)` +
 		`(?:.*(: (?:unrecognized feature gate: \w+|cannot set feature gate [\w ,]+)))?.*`)
-	// dumpedConfiguration follows the kubelet's refusal of its configuration.
-	dumpedConfiguration = regexp.MustCompile(`, path: &TypeMeta.*`)
+	// dumpedConfiguration matches the structures and files that programs print with a refusal. They can have keys.
+	dumpedConfiguration = regexp.MustCompile(`, path: &TypeMeta.*|(is missing) in '.*|(Invalid value): [\w.*&]*[{\[].*[}\]]`)
 )
 
 // describeFailure reads a problem, followed by the lines of a log. It adds the last error in those, or else the last line.
@@ -65,7 +65,7 @@ func describeFailure(report string) string {
 		}
 	}
 	if cause != "" {
-		problem += ": " + refusedValue.ReplaceAllString(dumpedConfiguration.ReplaceAllString(cause, `"`), "invalid value for $1$2")
+		problem += ": " + refusedValue.ReplaceAllString(dumpedConfiguration.ReplaceAllString(cause, "$1$2"), "invalid value for $1$2")
 	}
 	return shorten(problem, 400)
 }

@@ -17,9 +17,11 @@ func TestDescribeFailure(t *testing.T) {
 		`Error: invalid argument "A=true" for "--feature-gates" flag: unrecognized feature gate: A`: "Error: invalid value for --feature-gates: " +
 			"unrecognized feature gate: A",
 
-		"E0101 0 7 run.go:1] err=<\n\tcause\n >":                 "err=< cause",
-		`E0101 0 7 run.go:1] err="bad, path: &TypeMeta{secret}"`: `err="bad"`,
-		strings.Repeat("ä", 1000):                                strings.Repeat("ä", 397) + " ...",
+		"E0101 0 7 run.go:1] err=<\n\tcause\n >":                        "err=< cause",
+		`E0101 0 7 run.go:1] err="bad, path: &TypeMeta{secret}"`:        `err="bad`,
+		`Error: a: Invalid value: {\"Keys\":[{\"Secret\":\"a\"}]}: two`: "Error: a: Invalid value: two",
+		`Error: 'Kind' is missing in 'key: a'`:                          "Error: 'Kind' is missing",
+		strings.Repeat("ä", 1000):                                       strings.Repeat("ä", 397) + " ...",
 	} {
 		if got := describeFailure("p\n" + log); got != "p: "+want {
 			t.Errorf("got %q; want %q", got, want)
