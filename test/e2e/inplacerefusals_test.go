@@ -116,7 +116,9 @@ func (r *recoveryTest) testAfterNoReturn(t *testing.T) {
 	awaitFailure()
 	r.advised(t, "kubectl edit kubeadmcontrolplane")
 	w.configureControlPlane(t, "{files: null, clusterConfiguration: {apiServer: {extraArgs: null}}}")
-	if got := r.slipway("upgrade", "cluster", "demo", "--to", talkTo, "--wait=9m"); got.exitCode != 0 || strings.Contains(got.String(), "slipway recover") {
+	// A drain of the worker would replace the Pods that the copy of etcd has.
+	got := r.slipway("upgrade", "cluster", "demo", "--to", talkTo, "--control-plane-only", "--wait=9m")
+	if got.exitCode != 0 || strings.Contains(got.String(), "slipway recover") {
 		t.Fatal(got)
 	}
 	w.expectAddonsRunNow(t, talkTo)
@@ -124,7 +126,5 @@ func (r *recoveryTest) testAfterNoReturn(t *testing.T) {
 	w.expectVersions(t, true, talkTo)
 	w.expectAddons(t, talkTo)
 	w.expectNoAddonPulls(t)
-	// The worker was drained.
-	w.mustKubectl(t, "", "wait", "pods", "--all", "--for=condition=Ready", "--timeout=2m")
 	r.expectReturn("before", func() {})
 }
