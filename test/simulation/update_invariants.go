@@ -173,6 +173,9 @@ func (u *updates) checkDataVersion(i *instance) {
 		lowest = min(lowest, minorVersion(m.instance.version))
 	}
 	u.dataMinor = max(u.dataMinor, lowest)
+	if r := u.sim.recovery; r != nil && r.host(i.providerID).data != nil {
+		r.host(i.providerID).data.minor = u.dataMinor // etcd converts it also if the API server does not start
+	}
 }
 
 // checkRecorded checks a Machine that returns to service.
