@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -96,20 +95,18 @@ func (h *Host) restore(r *record) error {
 	)
 }
 
-var etcdDataFlag = regexp.MustCompile(`(?m)^ *- --data-dir=(/.*)$`)
-
 // removeEtcdData also finds the data in a folder of the user's choice, which the record lacks. The next control plane would refuse that folder.
 // The rest of it stays, such as the lost+found of a disk.
 func (h *Host) removeEtcdData() error {
-	found := etcdDataFlag.FindStringSubmatch(h.tree.Text("/etc/kubernetes/manifests/etcd.yaml"))
-	if found == nil || !h.isDone("install") {
+	folder := h.asNode().EtcdFlag("data-dir")
+	if !filepath.IsAbs(folder) || !h.isDone("install") {
 		return nil
 	}
 	mounts, err := h.tree.Mounts()
 	if err != nil {
 		return err
 	}
-	member := filepath.Join(h.tree.Resolve(found[1]), "member")
+	member := filepath.Join(h.tree.Resolve(folder), "member")
 	if mounts[member] > 0 { // a volume keeps its data
 		return nil
 	}
