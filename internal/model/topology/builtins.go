@@ -14,6 +14,7 @@ import (
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/versions"
+	"github.com/slipway-project/slipway/internal/model/workerless"
 )
 
 // withBuiltins returns the variables with values that describe the cluster and the part of it that a template is for.
@@ -37,7 +38,7 @@ func clusterBuiltins(cluster *clusterv1.Cluster, labels map[string]string) map[s
 		RevisionAnnotation, DoneRevisionAnnotation, VariablesAnnotation, clusterv1.AuthorityRotationAnnotation, clusterv1.RotateAuthoritiesAnnotation,
 		clusterv1.V1Beta1FieldsAnnotation, clusterv1.DeletionProtectionAnnotation, corev1.LastAppliedConfigAnnotation,
 		runtimev1.PendingHooksAnnotation, runtimev1.AllowedUpgradeAnnotation, runtimev1.AllowedStepAnnotation,
-		clusterv1.EtcdRestoreRequestAnnotation, etcdv1.SnapshotsAnnotation,
+		clusterv1.EtcdRestoreRequestAnnotation, etcdv1.SnapshotsAnnotation, workerless.Annotation,
 	}, moveAnnotations...) {
 		delete(annotations, name)
 	}
