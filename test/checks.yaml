@@ -125,5 +125,6 @@ excused:
 - {reason: root can write everywhere}
 - {reason: needs root, if: '[ "$(id -u)" != 0 ]'}
 - {reason: run as root, if: '[ "$(id -u)" != 0 ]'}
+- {reason: the kernel has no IP sets}
 - {reason: no freezer of cgroup v1}
 - {reason: which needs too many nodes}

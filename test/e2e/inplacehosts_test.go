@@ -49,7 +49,8 @@ func TestHostsInPlace(t *testing.T) {
 	pool.step("files", func(t *testing.T) {
 		w.chooseInPlace()
 		const socket = "nodeRegistration: {criSocket: unix:///var/run/containerd/containerd.sock, " // as in the first template
-		w.configureWorkers(t, "added", strings.Replace(nodeSettings, "nodeRegistration: {", socket, 1))
+		// The hosts may set a threshold of their own, and an update refuses a value that would have no effect.
+		w.configureWorkers(t, "added", strings.NewReplacer("nodeRegistration: {", socket, "<0%", "<1Gi").Replace(nodeSettings))
 		w.awaitUpdated(t, onlyWorkers+hasNodeSettings)
 		w.configureWorkers(t, "removed", "files: [{path: /etc/motd, content: other}]\njoinConfiguration: {"+socket+"}}")
 		w.awaitUpdated(t, onlyWorkers+"test ! -e /etc/demo/name; grep Debian /etc/issue; grep -x other /etc/motd")

@@ -157,6 +157,7 @@ func TestEtcdSnapshotMemory(t *testing.T) {
 	c, server := startSavedCluster(t), s3server.Start(t)
 	c.fill(1<<14, 1<<16)
 	secret := c.addSecret("s3", map[string][]byte{store.AccessKeyEntry: []byte(server.AccessKey), store.SecretKeyEntry: []byte(server.SecretKey)})
+	defer debug.SetGCPercent(debug.SetGCPercent(100)) // as in the program; make test raises it
 	peak := func() (kib int) {
 		status, err := os.ReadFile("/proc/self/status")
 		_, line, _ := strings.Cut(string(status), "VmHWM:")
