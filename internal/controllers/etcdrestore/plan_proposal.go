@@ -26,6 +26,12 @@ func propose(s state, request restore.Request) (proposal restore.Proposal, refus
 		}
 	}
 	proposal = assignRoles(s, request)
+	for _, name := range proposal.Unfenced {
+		if member := s.Members[name]; member.Alive && !proposal.Manual {
+			return proposal, fmt.Sprintf("Machine %s may have the newest data: %s; remove the cause, and repeat the command. "+
+				"To give its data up, switch it off first", name, member.Problem)
+		}
+	}
 	for _, machine := range s.controlPlanes {
 		if hooks := foreignHooks(machine); hooks != "" && machine.Name != proposal.Target {
 			proposal.Notes = append(proposal.Notes, hooks)

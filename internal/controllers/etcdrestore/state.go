@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
@@ -99,6 +100,9 @@ func isUnreachable(cluster *clusterv1.Cluster) bool {
 
 // obstacle explains why no restore can begin or continue; empty if one can.
 func obstacle(s Snapshot) string {
+	if hold := precedence.Hold(precedence.Restore, s.Cluster); hold != nil {
+		return hold.Outcome.Message + "; complete it, or roll it back"
+	}
 	if paused, cause := lifecycle.Paused(s.Cluster, s.Cluster); paused {
 		return cause + "; resume it first"
 	}

@@ -26,7 +26,7 @@ func withEtcdCare(s *state, forMachines plan.Decision) plan.Decision {
 	if !s.stackedEtcd || !s.Etcd.OK() || skipsEtcdCare(s) || running(s).Holds(precedence.Reclaim) {
 		return forMachines
 	}
-	if member, busy := careState(s).Busy(); busy {
+	if member, busy := careState(s).Busy(); busy && precedence.Decide(nextOperation(s), precedence.Defragmentation) == precedence.Waits {
 		if problem := etcdcare.Unreadable(s.ControlPlane); problem != "" {
 			return plan.Block("WaitingForDefragmentation", problem).RecheckAt(s.Now.Add(recheckHealthy))
 		}

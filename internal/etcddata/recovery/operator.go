@@ -131,7 +131,7 @@ func (o Operator) inspect(ctx context.Context, machine *clusterv1.Machine) resto
 	case errors.Is(err, access.ErrGone):
 		return restore.Member{State: restore.Gone}
 	case err != nil:
-		return restore.Member{State: restore.Silent, Problem: err.Error()}
+		return restore.Member{State: restore.Silent, Problem: err.Error(), Alive: errors.Is(err, access.ErrNoAgent)}
 	case !facts.HasData && facts.Running:
 		return restore.Member{State: restore.Silent, Problem: "etcd runs there, but its database is not in its data directory on the machine"}
 	case !facts.HasData:

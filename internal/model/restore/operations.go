@@ -33,6 +33,8 @@ type Member struct {
 	State State
 	// Problem explains Silent.
 	Problem string
+	// Alive is true for a Silent machine that answers, but cannot be inspected. It may have the newest data.
+	Alive bool
 	// FencedBy is the ID of the restore that has stopped the old member, and InstalledBy that of the last Install; 0 for none.
 	FencedBy, InstalledBy int64
 }

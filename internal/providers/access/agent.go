@@ -24,6 +24,9 @@ const callScript = `file=${SLIPWAY_ROOT:-}` + protocol.Program + `.$1; shift
 [ ! -x "$file" ] || exec "$file" "$@"
 echo "no agent: $(uname -m) $(stat -c %s "$file.part" 2>/dev/null || echo 0)" >&2; exit 1`
 
+// ErrNoAgent distinguishes a living machine from one that does not answer.
+var ErrNoAgent = errors.New("the machine answers, but cannot get the agent")
+
 var noAgent = regexp.MustCompile(`no agent: (\w+) (\d+)$`)
 
 // sendScript has the arguments version, offset, size and SHA-256. It writes in parts, because etcd would wait behind a whole program in the
@@ -69,7 +72,7 @@ func (a Agent) Run(ctx context.Context, node Node, call Call) error {
 	}
 	offset, _ := strconv.ParseInt(missing[2], 10, 64)
 	if err := a.send(ctx, node, missing[1], offset); err != nil {
-		return fmt.Errorf("the machine answers, but cannot get the agent %s: %w", protocol.Program, err)
+		return fmt.Errorf("%w %s: %w", ErrNoAgent, protocol.Program, err)
 	}
 	return a.run(ctx, node, call)
 }
