@@ -38,9 +38,14 @@ const (
 
 // The scripts on a host find only these programs. The idle ones do nothing, so that no script can install anything on this machine.
 var (
-	realPrograms = strings.Fields("base64 cat cut date grep head ln mkdir nproc rm sed sh sha256sum stat uname")
-	idlePrograms = strings.Fields("cp dd flock losetup mount sync systemctl systemd-run")
+	realPrograms = strings.Fields("base64 cat chmod cut date grep head ln mkdir nproc rm sed sh sha256sum stat uname")
+	idlePrograms = strings.Fields("cp flock losetup mount sync systemctl systemd-run")
 )
+
+// trialOnly is a dd that writes only the file with which a check tries a folder.
+const trialOnly = `#!/bin/sh
+case $1 in of=*/.slipway-trial) cat >"${1#of=}" ;; esac
+`
 
 // loginShell keeps a command from setting its own PATH, and refuses one that it does not understand.
 const loginShell = `#!/bin/sh
@@ -56,7 +61,7 @@ func (m *management) addHosts() {
 		for path, content := range map[string]string{
 			"proc/sys/kernel/hostname": name, "proc/sys/kernel/osrelease": "6.1.0", "proc/meminfo": "MemTotal: 8388608 kB", "etc/machine-id": name,
 			"proc/net/fib_trie": fmt.Sprintf("  |-- 192.0.2.%d\n    /32 host LOCAL", i+1), "proc/net/route": "Iface", "run/systemd/system/.keep": "",
-			"sys/fs/cgroup/cgroup.controllers": "", "var/lib/.keep": "", "opt/.keep": "",
+			"var/lib/.keep": "", "opt/.keep": "",
 		} {
 			m.write(filepath.Join(m.rootOf(name), path), content+"\n")
 		}
@@ -120,6 +125,8 @@ func (m *management) serveHosts(recorded []unstructured.Unstructured) {
 // serveHost forwards an address to an SSH server, which chooses its own port and runs scripts on the files of a host.
 func (m *management) serveHost(name, address string) {
 	m.Helper()
+	// The kernel is not a part of the recorded state.
+	m.write(filepath.Join(m.rootOf(name), "sys/fs/cgroup/cgroup.controllers"), "cpuset cpu memory pids\n")
 	path := m.TempDir()
 	for _, program := range realPrograms {
 		found, err := exec.LookPath(program)
@@ -128,6 +135,7 @@ func (m *management) serveHost(name, address string) {
 	for _, program := range idlePrograms {
 		m.write(filepath.Join(path, program), "#!/bin/sh\n")
 	}
+	m.write(filepath.Join(path, "dd"), trialOnly)
 	m.write(filepath.Join(path, "login"), loginShell)
 	server := sshtest.Start(m.T, sshtest.Options{
 		Shell:    filepath.Join(path, "login"),
