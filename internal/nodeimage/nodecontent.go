@@ -162,8 +162,8 @@ func (c *nodeContent) writeImageLayers(work string) (map[string]string, error) {
 	if err := c.placeEtcdTools(filepath.Join(layers["etcd"], "usr/local/bin")); err != nil {
 		return nil, err
 	}
-	// CoreDNS verifies resolvers to which it forwards with TLS.
-	if err := linkFile(filepath.Join(c.netfilter, authoritiesFile), filepath.Join(layers["coredns"], authoritiesFile)); err != nil {
+	// CoreDNS verifies resolvers to which it forwards with TLS. An /etc in its own large layer would be read-only for Pods with a user namespace.
+	if err := linkFile(filepath.Join(c.netfilter, authoritiesFile), filepath.Join(layers["users"], authoritiesFile)); err != nil {
 		return nil, err
 	}
 	// The usual images of these programs have them at these paths.

@@ -77,7 +77,7 @@ func TestPlanImages(t *testing.T) {
 	// Each entry point exists in the layers, under /usr/local/bin or at its absolute path.
 	for _, path := range []string{
 		"kubernetes/usr/local/bin/kube-proxy", "coredns/coredns", "pause/pause", "etcd/usr/local/bin/etcd", "network/usr/local/bin/slipway-network",
-		"users/etc/passwd", "etcd/usr/local/bin/etcdctl", "etcd/usr/local/bin/etcdutl", "coredns/etc/ssl/certs/ca-certificates.crt",
+		"users/etc/passwd", "etcd/usr/local/bin/etcdctl", "etcd/usr/local/bin/etcdutl", "users/etc/ssl/certs/ca-certificates.crt",
 	} {
 		if _, err := os.Stat(filepath.Join(work, path)); err != nil {
 			t.Error(err)
