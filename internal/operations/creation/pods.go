@@ -38,7 +38,7 @@ func KeepPodMetadata(object, live *unstructured.Unstructured) {
 	}
 }
 
-// PodNotes explain where the Pods of a cluster run, and what they still need.
+// PodNotes explain where the Pods of a cluster run, and name a missing Pod network.
 func PodNotes(spec Spec, cluster metav1.Object) []string {
 	var notes []string
 	if spec.Workers == 0 && cluster.GetAnnotations()[workerless.Annotation] == "true" {
