@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package network
+
+import "strings"
+
+const (
+	// PoliciesImage is the series of the Pod network's agent that can enforce NetworkPolicies.
+	PoliciesImage = "slipway.dev/network:v0.2"
+	// PoliciesFlag is the argument of an agent that enforces NetworkPolicies.
+	PoliciesFlag = "--network-policies"
+)
+
+// WithPolicies returns the objects of Manifest with an agent that enforces NetworkPolicies.
+func WithPolicies() string {
+	return strings.NewReplacer(
+		"\nrules:\n", `
+rules:
+- apiGroups: [""]
+  resources: [namespaces, pods]
+  verbs: [list, watch]
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
+  verbs: [list, watch]
+`,
+		"\n        env:\n", "\n        args: ["+PoliciesFlag+"]\n        env:\n",
+		// While a policy exists, the agent caches the labels and addresses of all Pods.
+		"value: 96MiB", "value: 384MiB",
+		"memory: 128Mi", "memory: 512Mi",
+		"\n        volumeMounts:\n", `
+        volumeMounts:
+        - name: cni-results
+          mountPath: /var/lib/cni/results
+          readOnly: true
+        - name: run
+          mountPath: /run/slipway-network
+`,
+		"\n      volumes:\n", `
+      volumes:
+      - name: cni-results
+        hostPath:
+          path: /var/lib/cni/results
+          type: DirectoryOrCreate
+      - name: run
+        hostPath:
+          path: /run/slipway-network
+          type: DirectoryOrCreate
+`).Replace(WithoutPolicies())
+}
+
+// WithoutPolicies returns the objects that undo WithPolicies. Manifest cannot: on an older node its image is a program that
+// would leave the rules in the kernel, where they block all new Pods.
+func WithoutPolicies() string { return strings.Replace(manifest, Image(), PoliciesImage, 1) }
