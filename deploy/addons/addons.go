@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package addons contains the manifests of the add-ons of workload clusters: storage, load-balancer and metrics. They run the
+// programs of module internal/nodeimage/addons, whose images are part of node images and of bundles for hosts.
+package addons
+
+import (
+	_ "embed"
+	"encoding/json"
+	"fmt"
+	"slices"
+)
+
+// Series is the tag of the images. Later programs keep it while they work with the manifests that clusters have.
+const Series = "v1"
+
+const (
+	// StorageImage is the image of local-path-provisioner on nodes.
+	StorageImage = "slipway.dev/local-path-provisioner:" + Series
+	// LoadBalancerImage is the image of MetalLB's controller and speaker on nodes.
+	LoadBalancerImage = "slipway.dev/metallb:" + Series
+	// MetricsImage is the image of metrics-server on nodes.
+	MetricsImage = "slipway.dev/metrics-server:" + Series
+	// BusyboxImage is the image of Debian's static BusyBox on nodes.
+	BusyboxImage = "slipway.dev/busybox:" + Series
+
+	// Label on an object in a workload cluster has the name of the add-on to which it belongs.
+	Label = "slipway.dev/addon"
+	// Provisioner is the provisioner of the StorageClass slipway-local.
+	Provisioner = "slipway.dev/local-path"
+	// StorageClass is the default class of clusters with the add-on storage.
+	StorageClass = "slipway-local"
+	// VolumesDir is the folder of the volumes on a node.
+	VolumesDir = "/var/lib/slipway-volumes"
+)
+
+var (
+	//go:embed storage.yaml
+	storage string
+	//go:embed metallb-crds.yaml
+	loadBalancerKinds string
+	//go:embed load-balancer.yaml
+	loadBalancer string
+	//go:embed pool.yaml.tmpl
+	pool string
+	//go:embed metrics.yaml
+	metrics string
+)
+
+// Images returns the images of all add-ons. Nodes never pull them.
+func Images() []string { return []string{StorageImage, LoadBalancerImage, MetricsImage, BusyboxImage} }
+
+// Manifest returns the objects of an add-on as a multi-document YAML, in the order in which to apply them. It is empty for unknown names.
+func Manifest(name string) string {
+	switch name {
+	case "storage":
+		return storage
+	case "load-balancer":
+		return loadBalancerKinds + "---\n" + loadBalancer
+	case "metrics":
+		return metrics
+	}
+	return ""
+}
+
+// Pool returns the objects that give the load balancer its addresses, which are CIDRs or ranges FIRST-LAST.
+//
+// MetalLB elects any node for an address, also one whose answers cannot reach the address's subnet. hostnames restricts the election to
+// the Nodes with these values of the label kubernetes.io/hostname. Without any, all Nodes take part.
+func Pool(addresses, hostnames []string) string {
+	selectors := "[]"
+	if len(hostnames) > 0 {
+		selectors = "[{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: " + list(slices.Sorted(slices.Values(hostnames))) + "}]}]"
+	}
+	return fmt.Sprintf(pool, list(addresses), selectors)
+}
+
+func list(values []string) string {
+	encoded, _ := json.Marshal(values) // strings cause no error
+	return string(encoded)
+}
