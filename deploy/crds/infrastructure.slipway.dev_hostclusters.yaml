@@ -86,9 +86,11 @@ spec:
                 description: |-
                   endpointType is VirtualIP if the control planes hold the address among themselves. It is then a free IPv4 address of their network.
                   With LoadBalancer, the address belongs to a load balancer that you run.
+                  With Host, it is that of the Host of the only control plane, which can then never be replaced. It defaults to that of a free Host.
                 enum:
                 - VirtualIP
                 - LoadBalancer
+                - Host
                 type: string
               hostSelector:
                 description: hostSelector limits the Hosts of all machines of the

@@ -65,9 +65,10 @@ type HostClusterSpec struct {
 
 	// endpointType is VirtualIP if the control planes hold the address among themselves. It is then a free IPv4 address of their network.
 	// With LoadBalancer, the address belongs to a load balancer that you run.
+	// With Host, it is that of the Host of the only control plane, which can then never be replaced. It defaults to that of a free Host.
 	// +optional
 	// +kubebuilder:default=VirtualIP
-	// +kubebuilder:validation:Enum=VirtualIP;LoadBalancer
+	// +kubebuilder:validation:Enum=VirtualIP;LoadBalancer;Host
 	EndpointType EndpointType `json:"endpointType,omitempty"`
 
 	// hostSelector limits the Hosts of all machines of the cluster.

@@ -55,6 +55,7 @@ type EndpointType string
 const (
 	EndpointVirtualIP    EndpointType = "VirtualIP"
 	EndpointLoadBalancer EndpointType = "LoadBalancer"
+	EndpointHost         EndpointType = "Host"
 )
 
 // Severity decides whether a finding keeps a Host from being used.
