@@ -42,6 +42,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/defaultnetwork"
 	"github.com/slipway-project/slipway/internal/controllers/kubeadmconfig"
 	"github.com/slipway-project/slipway/internal/controllers/kubeadmcontrolplane"
+	"github.com/slipway-project/slipway/internal/controllers/kubeletcertificates"
 	"github.com/slipway-project/slipway/internal/controllers/machine"
 	"github.com/slipway-project/slipway/internal/controllers/machinedeployment"
 	"github.com/slipway-project/slipway/internal/controllers/machinehealthcheck"
@@ -151,7 +152,7 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, ma
 	var enabled []registeredController
 	withCore, withDocker := !options.Disabled.Has(cli.PartCore), !options.Disabled.Has(cli.PartDocker)
 	if withCore {
-		enabled = coreControllers()
+		enabled = append(coreControllers(), register(kubeletcertificates.Controller())) // simulated clusters have no kubelets
 	}
 	if withDocker {
 		enabled = append(enabled, dockerControllers(docker)...)

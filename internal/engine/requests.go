@@ -82,10 +82,13 @@ func serverSideApply(ctx context.Context, writer client.Client, action plan.Appl
 	object := action.Object.DeepCopy()
 	configuration := client.ApplyConfigurationFromUnstructured(object)
 	var err error
-	if action.Subresource == "status" {
-		err = writer.Status().Apply(ctx, configuration, owner, client.ForceOwnership)
-	} else {
+	switch action.Subresource {
+	case "":
 		err = writer.Apply(ctx, configuration, owner, client.ForceOwnership)
+	case "status":
+		err = writer.Status().Apply(ctx, configuration, owner, client.ForceOwnership)
+	default:
+		err = writer.SubResource(action.Subresource).Apply(ctx, configuration, owner, client.ForceOwnership)
 	}
 	if err != nil {
 		if apierrors.IsNotFound(err) && !action.MayCreate {

@@ -41,6 +41,7 @@ type link struct {
 	dialer     *connrotation.Dialer
 	client     client.Client
 	nodes      client.Reader
+	requests   servingRequests
 	dialPod    podDialer
 	etcd       *etcdClients
 	addons     addonState

@@ -92,6 +92,9 @@ func parseOptions(args []string, getenv func(string) string, out io.Writer) (opt
 
 // run runs the agent. It returns nil when ctx ends, or an error that retries cannot fix.
 func run(ctx context.Context, args []string, getenv func(string) string, out io.Writer) error {
+	if len(args) > 0 && args[0] == "kubelet-certificate" {
+		return runKubeletCertificate(ctx, args[1:], getenv, out)
+	}
 	o, err := parseOptions(args, getenv, out)
 	if err != nil {
 		return err
