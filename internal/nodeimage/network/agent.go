@@ -3,10 +3,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"slices"
 	"time"
 )
@@ -29,6 +31,9 @@ type agent struct {
 	log     *slog.Logger
 	health  *health
 
+	settings tunnelSettings
+	prober   *prober
+
 	waitingSince   time.Time       // start of the wait; zero if this node has a pod CIDR
 	waitingLogged  time.Time       // time of the last log entry about the wait
 	loggedProblems map[string]bool // current problems, which have been logged
@@ -37,6 +42,12 @@ type agent struct {
 // run reconciles at every trigger and every resyncInterval until ctx ends. It retries errors of the
 // kernel and the disk, and returns only errors that retries cannot fix.
 func (a *agent) run(ctx context.Context, trigger <-chan struct{}) error {
+	settings, err := parseTunnelSettings(os.Getenv)
+	if err != nil {
+		return err
+	}
+	a.settings, a.prober = settings, newProber()
+	go a.prober.run(ctx)
 	ticker := time.NewTicker(resyncInterval)
 	defer ticker.Stop()
 	for {
@@ -48,6 +59,7 @@ func (a *agent) run(ctx context.Context, trigger <-chan struct{}) error {
 		case <-ctx.Done():
 			return nil
 		case <-trigger:
+		case <-a.prober.changed:
 		case <-ticker.C:
 		}
 	}
@@ -98,7 +110,14 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 	if err != nil {
 		return err
 	}
-	plan := planRoutes(a.self, nodes, current)
+	tunnels := a.ensureTunnels(nodes, current)
+	if result.Tunnels = tunnels.Used; tunnels.Err != nil {
+		problems = append(problems, tunnels.Err.Error())
+	}
+	if current, err = currentRoutes(); err != nil { // ensureTunnels has tried routes, and may have replaced a device
+		return err
+	}
+	plan := planRoutes(a.self, nodes, current, tunnels.Routes...)
 	var refused error
 	for _, c := range plan.Changes {
 		if err := applyChange(c); err != nil {
@@ -111,7 +130,7 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 		result.RouteChanges++
 		a.log.Info("route changed", "change", c.String())
 	}
-	problems = append(problems, plan.Problems...)
+	problems = slices.Concat(problems, plan.Problems, a.prober.problems(a.settings.Port))
 	for _, rule := range rules {
 		on, err := ensureForwarding(forwardingPath(rule.IPv6))
 		if err != nil {
@@ -122,7 +141,7 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 	a.logProblems(problems)
 	result.Problems = len(problems)
 	if len(self.PodCIDRs) > 0 {
-		if err := a.writeCNIConfiguration(self, result); err != nil {
+		if err := a.writeCNIConfiguration(self, tunnels.MTU, result); err != nil {
 			return errors.Join(err, refused)
 		}
 	}
@@ -130,10 +149,13 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 }
 
 // writeCNIConfiguration writes the CNI configuration of this node.
-func (a *agent) writeCNIConfiguration(self node, result *reconcileResult) error {
+func (a *agent) writeCNIConfiguration(self node, tunnelMTU int, result *reconcileResult) error {
 	mtu, err := uplinkMTU(self.Addresses)
 	if err != nil {
 		return err
+	}
+	if mtu = cmp.Or(tunnelMTU, mtu); tunnelMTU > 0 && len(self.PodCIDRs) > 1 {
+		mtu = max(mtu, minimumMTU6)
 	}
 	content, err := conflist(self.PodCIDRs, mtu)
 	if err != nil {

@@ -15,6 +15,7 @@ const hungTimeout = 12 * resyncInterval
 // reconcileResult is the result of one reconcile.
 type reconcileResult struct {
 	Nodes          int // number of Node objects
+	Tunnels        int // number of pod ranges behind the tunnel
 	RouteChanges   int
 	FilterChanges  int
 	ConflistWrites int
@@ -106,6 +107,7 @@ func (h *health) metrics(w http.ResponseWriter, _ *http.Request) {
 	}{
 		{"slipway_network_ready", "gauge", "Whether this node's pod network is complete.", ready},
 		{"slipway_network_nodes", "gauge", "Number of Node objects in the last reconcile.", h.totals.Nodes},
+		{"slipway_network_tunneled_ranges", "gauge", "Number of pod ranges that this node reaches through the tunnel.", h.totals.Tunnels},
 		{"slipway_network_problems", "gauge", "Number of problems that users must fix. The log describes them.", h.totals.Problems},
 		{"slipway_network_passes_total", "counter", "Number of reconciles.", h.reconciles},
 		{"slipway_network_pass_failures_total", "counter", "Number of reconciles with an error.", h.failures},

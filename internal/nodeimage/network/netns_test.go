@@ -222,18 +222,11 @@ func (tn *testNetwork) checkReuse(a, b *testMachine) {
 	a.hasRoutes("unreachable 10.244.1.0/24", "10.244.2.0/24 via "+b.ip, "10.244.3.0/24 via 192.168.77.16",
 		"unreachable fd10:0:0:1::/64", "fd10:0:0:2::/64 via "+b.ip6)
 
-	// The kernel refuses the route to a node that is not directly reachable. This does not block other
-	// routes.
+	// Only a node behind a router needs the tunnel.
 	tn.addNode("far", []string{"10.1.2.3"}, "10.244.9.0/24")
 	tn.addNode("near", []string{"192.168.77.17"}, "10.244.10.0/24")
-	tn.eventually("the agent reports the unreachable node", func() error {
-		if code, body := a.get("/readyz"); code != http.StatusServiceUnavailable || !strings.Contains(body, "10.1.2.3 is not on a network of this node") {
-			return fmt.Errorf("/readyz: %d %s", code, body)
-		}
-		return nil
-	})
 	a.hasRoutes("unreachable 10.244.1.0/24", "10.244.2.0/24 via "+b.ip, "10.244.3.0/24 via 192.168.77.16",
-		"10.244.10.0/24 via 192.168.77.17", "unreachable fd10:0:0:1::/64", "fd10:0:0:2::/64 via "+b.ip6)
+		"10.244.9.0/24 via 10.244.9.0", "10.244.10.0/24 via 192.168.77.17", "unreachable fd10:0:0:1::/64", "fd10:0:0:2::/64 via "+b.ip6)
 	tn.deleteNode("far")
 	tn.deleteNode("near")
 }

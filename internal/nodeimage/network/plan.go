@@ -46,6 +46,7 @@ type routeKind string
 const (
 	kindVia         routeKind = "via"         // sends packets to the gateway in Via
 	kindUnreachable routeKind = "unreachable" // rejects packets with an ICMP error
+	kindLink        routeKind = "link"        // sends packets to the device in Link
 	kindOther       routeKind = "other"       // any kind that the agent does not create
 )
 
@@ -54,6 +55,7 @@ type route struct {
 	Dst      netip.Prefix // masked
 	Kind     routeKind
 	Via      netip.Addr // valid only with kindVia
+	Link     int        // valid only with kindLink
 	Metric   int
 	Protocol int
 }
@@ -95,8 +97,12 @@ type routePlan struct {
 // After these changes, the pod CIDRs of other nodes lead to the InternalIPs of these nodes, packets to
 // unused addresses in this node's own pod CIDRs are rejected, and no other route of the agent exists.
 // It never changes the routes of other programs. The changes must be applied in order.
-func planRoutes(self string, nodes []node, current []route) routePlan {
+// The routes of the tunnel are added, and replace direct ones.
+func planRoutes(self string, nodes []node, current []route, tunnel ...route) routePlan {
 	desired, problems := desiredRoutes(self, nodes)
+	for _, r := range tunnel {
+		desired[r.Dst] = r
+	}
 	p := routePlan{Problems: problems}
 
 	type key struct {
@@ -143,7 +149,10 @@ func planRoutes(self string, nodes []node, current []route) routePlan {
 			p.Changes = append(p.Changes, change{opDelete, r})
 		}
 	}
-	slices.SortStableFunc(p.Changes, func(a, b change) int { return a.Route.Dst.Compare(b.Route.Dst) })
+	slices.SortStableFunc(p.Changes, func(a, b change) int {
+		// The route to a gateway in the tunnel precedes the range that begins with its address.
+		return cmp.Or(a.Route.Dst.Addr().Compare(b.Route.Dst.Addr()), b.Route.Dst.Bits()-a.Route.Dst.Bits())
+	})
 	slices.Sort(p.Problems)
 	return p
 }

@@ -28,9 +28,11 @@ func currentRoutes() ([]route, error) {
 		}
 		for _, r := range list {
 			if dst, ok := prefixOf(r.Dst); ok {
-				out = append(out, route{
-					Dst: dst, Kind: kindOf(r), Via: viaOf(r), Metric: r.Priority, Protocol: int(r.Protocol),
-				})
+				found := route{Dst: dst, Kind: kindOf(r), Via: viaOf(r), Metric: r.Priority, Protocol: int(r.Protocol)}
+				if found.Kind == kindLink {
+					found.Link = r.LinkIndex
+				}
+				out = append(out, found)
 			}
 		}
 	}
@@ -81,6 +83,8 @@ func kindOf(r netlink.Route) routeKind {
 		return kindUnreachable
 	case r.Type == unix.RTN_UNICAST && r.Gw != nil && len(r.MultiPath) == 0:
 		return kindVia
+	case r.Type == unix.RTN_UNICAST && len(r.MultiPath) == 0:
+		return kindLink
 	}
 	return kindOther
 }
@@ -119,6 +123,8 @@ func applyChange(c change) error {
 	switch c.Route.Kind {
 	case kindVia:
 		r.Gw, r.Type = c.Route.Via.AsSlice(), unix.RTN_UNICAST
+	case kindLink:
+		r.LinkIndex, r.Scope = c.Route.Link, netlink.SCOPE_LINK
 	case kindUnreachable:
 		r.Type = unix.RTN_UNREACHABLE
 	}
@@ -137,7 +143,7 @@ func applyChange(c change) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, unix.ENETUNREACH), errors.Is(err, unix.EHOSTUNREACH), errors.Is(err, unix.EINVAL) && c.Route.Kind == kindVia:
-		return fmt.Errorf("%s: the node address %s is not on a network of this node; connect the nodes to one network or use another pod network: %w",
+		return fmt.Errorf("%s: the node address %s is not on a network of this node, and there is no tunnel; remove TUNNEL=never, or see the log for the cause: %w",
 			c, c.Route.Via, err)
 	default:
 		return fmt.Errorf("%s: %w", c, err)

@@ -43,6 +43,8 @@ func TestMain(m *testing.M) {
 		os.Exit(m.Run())
 	case "serve":
 		runServer(os.Getenv("SLIPWAY_TEST_ADDRESS"))
+	case "agent":
+		runAgentWithoutAPI()
 	case "dial":
 		runClient(os.Getenv("SLIPWAY_TEST_ADDRESS"))
 	default:
@@ -305,7 +307,9 @@ func (m *testMachine) routes() []string {
 	for _, fam := range []string{"-4", "-6"} {
 		for line := range strings.Lines(m.tn.must("ip", fam, "-n", m.namespace, "route", "show", "proto", fmt.Sprint(routeProtocol))) {
 			f := strings.Fields(line)
-			out = append(out, strings.Join(f[:min(3, len(f))], " "))
+			if strings.Contains(line, "/") { // the routes to single addresses are for probes
+				out = append(out, strings.Join(f[:min(3, len(f))], " "))
+			}
 		}
 	}
 	for i, s := range out {
