@@ -33,6 +33,7 @@ type agent struct {
 
 	settings tunnelSettings
 	prober   *prober
+	policies *enforcer // nil if NetworkPolicies are ignored
 
 	waitingSince   time.Time       // start of the wait; zero if this node has a pod CIDR
 	waitingLogged  time.Time       // time of the last log entry about the wait
@@ -140,16 +141,17 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 	}
 	a.logProblems(problems)
 	result.Problems = len(problems)
+	gate, unenforced := a.policies.status()
 	if len(self.PodCIDRs) > 0 {
-		if err := a.writeCNIConfiguration(self, tunnels.MTU, result); err != nil {
+		if err := a.writeCNIConfiguration(self, tunnels.MTU, gate, result); err != nil {
 			return errors.Join(err, refused)
 		}
 	}
-	return refused
+	return errors.Join(refused, unenforced)
 }
 
 // writeCNIConfiguration writes the CNI configuration of this node.
-func (a *agent) writeCNIConfiguration(self node, tunnelMTU int, result *reconcileResult) error {
+func (a *agent) writeCNIConfiguration(self node, tunnelMTU int, gate string, result *reconcileResult) error {
 	mtu, err := uplinkMTU(self.Addresses)
 	if err != nil {
 		return err
@@ -157,7 +159,7 @@ func (a *agent) writeCNIConfiguration(self node, tunnelMTU int, result *reconcil
 	if mtu = cmp.Or(tunnelMTU, mtu); tunnelMTU > 0 && len(self.PodCIDRs) > 1 {
 		mtu = max(mtu, minimumMTU6)
 	}
-	content, err := conflist(self.PodCIDRs, mtu)
+	content, err := conflist(self.PodCIDRs, mtu, gate)
 	if err != nil {
 		return err
 	}

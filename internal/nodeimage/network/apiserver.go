@@ -15,6 +15,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
@@ -96,9 +97,9 @@ func kubeconfigServer(path string) (*url.URL, error) {
 	return nil, fmt.Errorf("parse %s: current context %q has no cluster", path, config.CurrentContext)
 }
 
-// nodeClient returns a REST client for the core group only, because the complete clientset would double
+// apiClient returns a REST client for two groups only, because the complete clientset would double
 // the size of the binary. credentials is a directory with the files ca.crt and token.
-func nodeClient(servers []*url.URL, credentials string, log *slog.Logger) (*rest.RESTClient, error) {
+func apiClient(servers []*url.URL, credentials string, log *slog.Logger) (*rest.RESTClient, error) {
 	token, ca := filepath.Join(credentials, "token"), filepath.Join(credentials, "ca.crt")
 	for _, f := range []string{token, ca} {
 		if _, err := os.ReadFile(f); err != nil {
@@ -106,8 +107,8 @@ func nodeClient(servers []*url.URL, credentials string, log *slog.Logger) (*rest
 		}
 	}
 	scheme := runtime.NewScheme()
-	if err := corev1.AddToScheme(scheme); err != nil {
-		return nil, fmt.Errorf("register core types: %w", err)
+	if err := errors.Join(corev1.AddToScheme(scheme), networkingv1.AddToScheme(scheme)); err != nil {
+		return nil, fmt.Errorf("register API types: %w", err)
 	}
 	metav1.AddToGroupVersion(scheme, corev1.SchemeGroupVersion)
 	dialer := &net.Dialer{Timeout: dialTimeout, KeepAlive: dialInterval}

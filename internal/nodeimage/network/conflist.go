@@ -24,7 +24,9 @@ const conflistName = "10-slipway.conflist"
 // It uses ptp instead of bridge because the kernel then routes every packet. With a bridge, a Service
 // whose pods are on the same node would need br_netfilter, which is not always available. host-local
 // stores used addresses below /run, because neither pods nor their addresses survive a reboot.
-func conflist(podCIDRs []netip.Prefix, mtu int) ([]byte, error) {
+//
+// If gate is set, no pod starts while that file is missing: host-local reads it as an empty resolv.conf.
+func conflist(podCIDRs []netip.Prefix, mtu int, gate string) ([]byte, error) {
 	type address struct {
 		Subnet string `json:"subnet"`
 	}
@@ -36,6 +38,7 @@ func conflist(podCIDRs []netip.Prefix, mtu int) ([]byte, error) {
 		DataDir string        `json:"dataDir"`
 		Routes  []destination `json:"routes"`
 		Ranges  [][]address   `json:"ranges"`
+		Gate    string        `json:"resolvConf,omitempty"`
 	}
 	type plugin struct {
 		Type         string          `json:"type"`
@@ -49,7 +52,7 @@ func conflist(podCIDRs []netip.Prefix, mtu int) ([]byte, error) {
 		Name       string   `json:"name"`
 		Plugins    []plugin `json:"plugins"`
 	}
-	addresses := &ipam{Type: "host-local", DataDir: "/run/cni-ipam-state"}
+	addresses := &ipam{Type: "host-local", DataDir: "/run/cni-ipam-state", Gate: gate}
 	for _, p := range podCIDRs {
 		everything := "0.0.0.0/0"
 		if p.Addr().Is6() {

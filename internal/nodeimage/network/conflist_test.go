@@ -12,7 +12,7 @@ import (
 )
 
 func TestConflist(t *testing.T) {
-	got, err := conflist(prefixes("10.244.1.0/24", "fd10:0:0:1::/64"), 1450)
+	got, err := conflist(prefixes("10.244.1.0/24", "fd10:0:0:1::/64"), 1450, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command slipway-network is the routing agent of Slipway's default pod network. It runs on each node
-// of a workload cluster and owns the CNI configuration 10-slipway.conflist, the routes with protocol 83
-// in the kernel's main table and the nftables tables named slipway-network. The reference CNI plugins
-// connect the pods. It does not change other routes, rules or files, write to the API server, create
-// tunnels, encrypt traffic or implement network policies.
+// Command slipway-network is the agent of Slipway's default pod network. It runs on each node of a
+// workload cluster and owns the CNI configuration 10-slipway.conflist, the routes with protocol 83 in
+// the kernel's main table, the VXLAN devices slipway-vx4 and slipway-vx6, and the nftables tables
+// slipway-network, slipway-tunnel and slipway-policies. The reference CNI plugins connect the pods.
+// The agent does not change other routes or rules, write to the API server or encrypt traffic.
 //
 // It needs the host's network, the capability NET_ADMIN, write access to the CNI configuration
-// directory, and a service account that can get, list and watch nodes. All nodes must be on one
-// network: the kernel refuses routes to nodes behind a router, and the agent reports them.
+// directory, and a service account that can get, list and watch nodes. With --network-policies it also
+// reads NetworkPolicies, Pods and Namespaces, and the container runtime's CNI results.
 package main
 
 import (
@@ -45,6 +45,10 @@ type options struct {
 	credentials   string
 	healthAddress string
 	verbose       bool
+
+	enforce    bool
+	resultsDir string
+	runDir     string
 }
 
 func main() {
@@ -69,6 +73,9 @@ func parseOptions(args []string, getenv func(string) string, out io.Writer) (opt
 	f.StringVar(&o.kubeletConfig, "kubelet-kubeconfig", "/etc/kubernetes/kubelet.conf", "kubeconfig with the address of the API server; nothing else in it is used; if empty, only the service address is used")
 	f.StringVar(&o.credentials, "credentials-dir", "/var/run/secrets/kubernetes.io/serviceaccount", "directory with ca.crt and token")
 	f.StringVar(&o.healthAddress, "health-address", "127.0.0.1:10283", "host:port for /healthz, /readyz and /metrics")
+	f.BoolVar(&o.enforce, "network-policies", false, "enforce NetworkPolicies; without it, the agent removes their rules")
+	f.StringVar(&o.resultsDir, "cni-results-dir", "/var/lib/cni/results", "directory in which the container runtime keeps the results of CNI plugins")
+	f.StringVar(&o.runDir, "run-dir", "/run/slipway-network", "directory that a reboot empties; it must have the same path on the node")
 	f.BoolVar(&o.verbose, "verbose", false, "log each reconcile")
 	f.BoolVar(&showVersion, "version", false, "print the version and exit")
 	if err := f.Parse(args); err != nil {
@@ -109,7 +116,7 @@ func run(ctx context.Context, args []string, getenv func(string) string, out io.
 	if err != nil {
 		return err
 	}
-	client, err := nodeClient(servers, o.credentials, log)
+	client, err := apiClient(servers, o.credentials, log)
 	if err != nil {
 		return err
 	}
@@ -140,8 +147,12 @@ func run(ctx context.Context, args []string, getenv func(string) string, out io.
 	if err := watchDeletedRoutes(ctx, changed); err != nil {
 		log.Warn("deleted routes return only with the periodic check", "error", err)
 	}
+	policies, err := startEnforcer(ctx, o, client, store, log, changed)
+	if err != nil {
+		return err
+	}
 	a := &agent{
-		self: o.nodeName, confDir: o.confDir, log: log, health: status,
+		self: o.nodeName, confDir: o.confDir, log: log, health: status, policies: policies,
 		nodes: func() ([]node, []string) { return parseNodes(store) },
 	}
 	return a.run(ctx, trigger)

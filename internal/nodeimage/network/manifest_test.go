@@ -44,9 +44,9 @@ func TestManifest(t *testing.T) {
 		t.Fatalf("want one container in the host's network, got %+v", spec)
 	}
 	c := spec.Containers[0]
-	// Node images tag the agent with its version and its series. Clusters keep their manifest, so it
-	// must use the series, which the node images of later versions also have.
-	series := "slipway.dev/network:" + version[:strings.LastIndex(version, ".")]
+	// Node images tag the agent with its version and all its series. Clusters keep their manifest, so it
+	// must use a series, which the node images of later versions also have.
+	series := "slipway.dev/network:v0.1"
 	if c.Image != series || c.ImagePullPolicy != corev1.PullNever {
 		t.Errorf("image %s, policy %s; want %s, Never", c.Image, c.ImagePullPolicy, series)
 	}

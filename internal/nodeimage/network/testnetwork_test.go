@@ -293,12 +293,12 @@ func (tn *testNetwork) reaches(from, host, seenAs string) {
 }
 
 // run starts the agent, or restarts it after a crash.
-func (m *testMachine) run() {
+func (m *testMachine) run(args ...string) {
 	m.tn.t.Helper()
 	m.runs++
-	m.agent = m.tn.start(m.namespace, fmt.Sprintf("%s-agent-%d.log", m.name, m.runs), []string{"KUBERNETES_SERVICE_HOST=", "NODE_NAME=" + m.name}, m.tn.agent,
-		"--cni-config-dir", m.tn.path(m.name+"/net.d"), "--kubelet-kubeconfig", m.tn.path(m.name+"/kubelet.conf"),
-		"--credentials-dir", m.tn.path("credentials"))
+	m.agent = m.tn.start(m.namespace, fmt.Sprintf("%s-agent-%d.log", m.name, m.runs), []string{"KUBERNETES_SERVICE_HOST=", "NODE_NAME=" + m.name},
+		append([]string{m.tn.agent, "--cni-config-dir", m.tn.path(m.name + "/net.d"), "--kubelet-kubeconfig", m.tn.path(m.name + "/kubelet.conf"),
+			"--credentials-dir", m.tn.path("credentials")}, args...)...)
 }
 
 // routes returns the agent's routes on a machine, sorted, in the format of the ip command.
