@@ -17,6 +17,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slipway-project/slipway/internal/nodeimage"
 )
 
 // ownModules is the prefix of the modules of this project.
@@ -35,10 +37,8 @@ func linkedModules(programs []string) ([]string, error) {
 		}
 		// The main module of crictl is another project's.
 		for _, module := range append(info.Deps, &info.Main) {
-			if module.Replace != nil {
-				module = module.Replace
-			}
-			if module.Path != "" && !strings.HasPrefix(module.Path, ownModules) && !strings.HasPrefix(module.Path, ".") {
+			module = nodeimage.LinkedModule(module)
+			if module.Path != "" && !strings.HasPrefix(module.Path, ownModules) {
 				found[module.Path+"@"+module.Version] = true
 			}
 		}

@@ -61,7 +61,11 @@ func (t *tool) buildImages(ctx context.Context, m *managementCluster, target tar
 		}
 		if err != nil && image.Renewal {
 			p.failed()
-			t.printNote("new machines get the former agent, because the bundle %s could not be renewed: %s\nTo try again, run: %s", image.Name, err, image.Command)
+			effect := "get the former agent, because the bundle"
+			if _, isImage := machineimage.FindBuild(image.Name); isImage {
+				effect = "lack the images of add-ons, because the image"
+			}
+			t.printNote("new machines %s %s could not be renewed: %s\nTo try again, run: %s", effect, image.Name, err, image.Command)
 		} else if err != nil {
 			p.failed()
 			return withHint(fmt.Errorf("build image %s: %w", image.Name, err), "Nothing was written to the management cluster")

@@ -96,7 +96,7 @@ func findMissingImages(ctx context.Context, engine containers.Options, names []s
 	return missing, nil
 }
 
-// findBuilds returns the missing images that must be built. An image that cannot be built here is an error. The
+// findBuilds returns the missing and outdated images that must be built. An image that cannot be built here is an error. The
 // engine can pull other images. If no engine answers here, the controllers may still reach one, so that is only a note.
 func (c imageCheck) findBuilds(ctx context.Context, engine containers.Options, note func(string, ...any)) ([]machineimage.Build, error) {
 	missing, err := findMissingImages(ctx, engine, c.names)
@@ -128,6 +128,12 @@ func (c imageCheck) findBuilds(ctx context.Context, engine containers.Options, n
 			return nil, errors.New(missingImageText(name, c.from))
 		}
 		builds = append(builds, build)
+	}
+	if c.local && !c.dryRun {
+		for _, build := range machineimage.OutdatedImages(ctx, engine, c.names) {
+			note("image %s is from an earlier version of Slipway, and is renewed; existing machines keep theirs", build.Name)
+			builds = append(builds, build)
+		}
 	}
 	return builds, nil
 }

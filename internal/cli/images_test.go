@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -108,6 +109,23 @@ func TestFindBuilds(t *testing.T) {
 	if code := tool.run(t.Context(), strings.Fields("create cluster a --kubernetes-version "+older+" --dry-run")); code != 0 ||
 		!strings.Contains(out.String(), "kind: Cluster\n") || !strings.Contains(failures.String(), "Note: image slipway/node:"+older+" does not exist; build it with") {
 		t.Errorf("--dry-run: exit code %d and output: %s", code, failures)
+	}
+}
+
+// Machines of an earlier node image would lack the images of the add-ons.
+func TestEarlierNodeImageIsRenewed(t *testing.T) {
+	cache := t.TempDir()
+	t.Setenv("SLIPWAY_CACHE", cache)
+	if err := os.CopyFS(cache, fstest.MapFS{"images/node-v1.37.1.json": {Data: []byte(`{"id": "sha256:aa"}`)}}); err != nil {
+		t.Fatal(err)
+	}
+	startFakeContainerEngine(t, "slipway/node:v1.37.1")
+	for _, dryRun := range []bool{false, true} {
+		check := imageCheck{names: []string{"slipway/node:v1.37.1"}, local: true, dryRun: dryRun}
+		builds, err := check.findBuilds(t.Context(), (&managementCluster{}).containerEngine(targetFlags{}), t.Logf)
+		if renewed := len(builds) == 1 && builds[0].Renewal; err != nil || renewed == dryRun {
+			t.Errorf("dry run %v: got %v, %v", dryRun, builds, err)
+		}
 	}
 }
 

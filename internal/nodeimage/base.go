@@ -71,6 +71,7 @@ func baseFor(cache string) base {
 	hash := newContentHash("base/3")
 	hash.add("script", string(script))
 	hash.add("packages", append([]string{debianSuite, loadBalancerPackage}, nodePackages...)...)
+	hash.add("busybox", busyboxCommands)
 	hash.add("updates", debian.UpdatesSuite, debian.SecuritySuite)
 	hash.add("stripped", strippedPaths...)
 	hash.add("masked", maskedUnits...)
@@ -127,6 +128,9 @@ func (b base) install(ctx context.Context, o Options, e engine, cache string) er
 	}
 	loadBalancer, err := extractPrograms(ctx, sets.programs, filepath.Join(work, "programs"), b.netfilter(), b.loadBalancer())
 	if err != nil {
+		return err
+	}
+	if err := b.extractBusybox(filepath.Join(work, "programs"), sets.programs); err != nil {
 		return err
 	}
 	o.phase(installPhase, fmt.Sprintf("%d packages, in a container", len(sets.node)))

@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeimage/debian"
 )
 
-// netfilterPackages contain the programs that kube-proxy runs, and the files in /etc that they and CoreDNS read.
-var netfilterPackages = []string{"iptables", "nftables", "conntrack", "ipset", "netbase", authoritiesPackage}
+// netfilterPackages contain the programs that kube-proxy runs, the files in /etc that they and CoreDNS read, and BusyBox.
+var netfilterPackages = []string{"iptables", "nftables", "conntrack", "ipset", "netbase", authoritiesPackage, busyboxPackage}
 
 // programPackages contain the programs that are copied into other images.
 var programPackages = append([]string{loadBalancerPackage}, netfilterPackages...)

@@ -167,7 +167,8 @@ func (w installLayer) unpack(header *tar.Header, content io.Reader) error {
 // isForImages reports whether the small images can need a file of a package.
 func isForImages(name string) bool {
 	library := strings.HasPrefix(name, "usr/lib") && strings.Contains(path.Base(name), ".so")
-	return library || strings.HasPrefix(name, "usr/sbin/") || name == protocolsFile || path.Dir(name) == authoritiesFolder
+	return library || strings.HasPrefix(name, "usr/sbin/") || path.Dir(name) == authoritiesFolder ||
+		slices.Contains([]string{protocolsFile, busyboxProgram, busyboxCopyright}, name)
 }
 
 // unpackPrograms writes the programs and shared libraries of packages to a directory and returns the

@@ -8,7 +8,7 @@ import (
 )
 
 // compileMinutes are the times for which the larger parts are compiled for the first time on two cores.
-var compileMinutes = map[string]int{"etcd": 1, "kubernetes": 8, "coredns": 2, "containerd": 3, "cni-plugins": 1, "runc": 1, "crictl": 1}
+var compileMinutes = map[string]int{"etcd": 1, "kubernetes": 8, "coredns": 2, "containerd": 3, "cni-plugins": 1, "runc": 1, "crictl": 1, "addons": 1}
 
 // ExpectedMinutes returns for how many minutes two cores may compile the missing programs of a management
 // cluster or, with node, of a node image. Official releases take less time, but only the build finds out
@@ -29,7 +29,7 @@ func ExpectedMinutes(o Options, node bool) int {
 		if err != nil {
 			return 0
 		}
-		sets = append(sets, runtime)
+		sets = append(sets, runtime, addonsSet(filepath.Dir(found.dir)))
 	} else {
 		sets[0] = managementSet(found)
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/nodeimage/debian"
 )
@@ -45,7 +46,8 @@ func HostBundleName(version, architecture string) string {
 	return bundles.Dir("", version, architecture)
 }
 
-// HostAgentOutdated reports whether the cache has a bundle whose agent is not known to be that of the present sources.
+// HostAgentOutdated reports whether the cache has a bundle whose agent is not known to be that of the present sources, or that lacks the
+// images of the add-ons.
 func HostAgentOutdated(o Options, architecture string) (bool, error) {
 	cache, err := o.cacheDir()
 	if err != nil {
@@ -56,6 +58,9 @@ func HostAgentOutdated(o Options, architecture string) (bool, error) {
 		return false, nil
 	} else if err != nil {
 		return false, err
+	}
+	if bundle.AddonImages != addons.Series {
+		return true, nil
 	}
 	source, err := o.source()
 	if err != nil {
@@ -112,7 +117,7 @@ func newBundleBuild(o Options, architecture string) (*bundleBuild, error) {
 		}
 	}
 	network := networkSet(source)
-	b.nodeSets, b.toolSets = []binarySet{runtime, network, b.kubernetesSet}, []binarySet{imageStore, kubeadm}
+	b.nodeSets, b.toolSets = []binarySet{runtime, network, b.kubernetesSet, addonsSet(source)}, []binarySet{imageStore, kubeadm}
 	b.locate(b.target, b.native, runtime, network, b.kubernetesSet)
 	return b, nil
 }
@@ -127,7 +132,7 @@ func (b *bundleBuild) find(context.Context) (content string, image Image, found 
 	if err := errors.Join(agentErr, nodeErr, toolsErr); err != nil || !hasAgent || !hasNode || !hasTools || !found {
 		return "", Image{}, false, err
 	}
-	b.netfilter = b.netfilterCopy.netfilter()
+	b.netfilter, b.busybox = b.netfilterCopy.netfilter(), b.netfilterCopy.busybox()
 	packages, err := fileSum(b.netfilterCopy.list())
 	agentSources, sourcesErr := hostAgentPart(b.source).inputs()
 	if err := errors.Join(err, sourcesErr, hashBuilder(archives)); err != nil {
@@ -138,7 +143,7 @@ func (b *bundleBuild) find(context.Context) (content string, image Image, found 
 	all := newContentHash("host bundle/1")
 	all.add("files", b.inputs.Agent, b.inputs.Archives)
 	former := b.folder.read()
-	if former.Inputs != b.inputs || b.options.NoCache {
+	if former.Inputs != b.inputs || former.AddonImages != addons.Series || b.options.NoCache {
 		return all.sum(), Image{}, false, nil
 	}
 	image = b.folder.describe(former.Bundle)
@@ -199,7 +204,7 @@ func (b *bundleBuild) build(ctx context.Context, content string) (Image, error) 
 	if next.Agent, err = writeBundleFile(filepath.Join(stage, "agent"), 0o755, contentOf(filepath.Join(b.target.dir(b.agentSet), hostAgentProgram))); err != nil {
 		return Image{}, fmt.Errorf("assemble %s: %w", b.folder.name(), err)
 	}
-	next.Inputs = b.inputs
+	next.Inputs, next.AddonImages = b.inputs, addons.Series
 	bill, err := b.sbom(content, created)
 	if err != nil {
 		return Image{}, err
@@ -216,6 +221,9 @@ func (b *bundleBuild) build(ctx context.Context, content string) (Image, error) 
 func (b *bundleBuild) sbom(content string, created time.Time) ([]byte, error) {
 	packages, err := b.netfilterCopy.toolPackages()
 	if err != nil {
+		return nil, err
+	}
+	if packages, err = b.netfilterCopy.withBusybox(packages); err != nil {
 		return nil, err
 	}
 	programs, err := b.target.programs(b.targetSets()...)

@@ -21,6 +21,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/nodeimage/releases"
 )
@@ -49,7 +50,7 @@ func newBundleFixture(t *testing.T) bundleFixture {
 	succeed(t, err)
 	r := all[0]
 	source := writeTree(t, map[string]string{"nodeagent/main.go": "1", "nodeagent/alone.mod": "", "nodeagent/alone.sum": "", "network/version.txt": "v0.1.0\n"})
-	for _, dir := range []string{"runtime", filepath.Base(r.dir)} {
+	for _, dir := range []string{"runtime", "addons", filepath.Base(r.dir)} {
 		succeed(t, os.CopyFS(filepath.Join(source, dir), os.DirFS(dir)))
 	}
 	version := fmt.Sprintf(`{"clientVersion": {"gitVersion": %q}}`, r.version)
@@ -96,6 +97,8 @@ func (f bundleFixture) fill(t *testing.T, architecture, mark string) {
 	for _, name := range []string{"usr/lib/ld-linux.so", "usr/lib/libc.so.6", authoritiesFile} {
 		succeed(t, writeFile(netfilter.netfilter(), name, nil, 0o755))
 	}
+	root := writeTree(t, map[string]string{busyboxProgram: architecture, busyboxCopyright: "GPL"})
+	succeed(t, os.RemoveAll(netfilter.busybox()), netfilter.extractBusybox(root, []archivedPackage{{debianPackage: debianPackage{Name: busyboxPackage}}}))
 	succeed(t, writeFile(netfilter.netfilter(), "usr/sbin/nft", []byte("nft"), 0o755),
 		os.WriteFile(netfilter.list(), []byte(`{"Node": [{"Name": "nftables", "Version": "1"}]}`), 0o644))
 }
@@ -136,15 +139,33 @@ func TestHostBundle(t *testing.T) {
 		if diff := cmp.Diff(want, checkAddonArchive(t, bundle, store)); diff != "" {
 			t.Error(diff)
 		}
+		checkAddonImages(t, f, bundle, store)
 		bill, err := os.ReadFile(filepath.Join(filepath.Dir(bundle.Agent.Path), bundleSBOM))
 		succeed(t, err)
-		for name, listed := range map[string]bool{bundle.Agent.SHA256: true, "runc": true, "nftables": true, imageStoreProgram: false} {
+		for name, listed := range map[string]bool{
+			bundle.Agent.SHA256: true, "runc": true, "nftables": true, addonsProgram: true, busyboxPackage: true, imageStoreProgram: false,
+		} {
 			if strings.Contains(string(bill), `"`+name+`"`) != listed {
 				t.Errorf("the bill of materials lists %s: %v", name, !listed)
 			}
 		}
 	}
 	checkReplacement(t, f)
+}
+
+// checkAddonImages expects that the archive for nodes without the images has the same ones as a bundle.
+func checkAddonImages(t *testing.T, f bundleFixture, bundle bundles.Bundle, store map[string][]byte) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "images.tar")
+	f.options.Version = ""
+	succeed(t, WriteAddonImages(t.Context(), f.options, bundle.Architecture, path))
+	var err error
+	bundle.Addons, err = writeBundleFile(path+".zst", 0o644, compressed(t.Context(), contentOf(path)))
+	succeed(t, err)
+	want := append([]string{"slipway.dev/network:v0.1.0", "slipway.dev/network:v0.1"}, addons.Images()...)
+	if diff := cmp.Diff(want, checkAddonArchive(t, bundle, store)); diff != "" {
+		t.Error(diff)
+	}
 }
 
 // checkNodeArchive returns the archive's files.
@@ -245,10 +266,13 @@ func checkReplacement(t *testing.T, f bundleFixture) {
 	first := build(true)
 	expectOutdated(false)
 
-	// Earlier versions did not record the agent's sources.
+	// Earlier versions did not record the agent's sources, and had no add-ons.
 	folder := bundleFolder{cache: f.options.CacheDir, version: first.Version, architecture: first.Architecture}
 	earlier := folder.read()
-	earlier.Inputs.AgentSources = ""
+	earlier.AddonImages = ""
+	succeed(t, folder.replace(earlier, []byte("{}")))
+	expectOutdated(true)
+	earlier.Inputs.AgentSources, earlier.AddonImages = "", first.AddonImages
 	succeed(t, folder.replace(earlier, []byte("{}")))
 	expectOutdated(true)
 	if same := build(false); same != first {

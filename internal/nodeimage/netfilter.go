@@ -15,7 +15,7 @@ import (
 )
 
 // netfilterCopy is the directory in the cache with the packet filter tools for kube-proxy's image in bundles. It is a base
-// that has only these tools, or the whole base of node images.
+// that has only these tools and BusyBox, or the whole base of node images.
 type netfilterCopy struct {
 	base
 	whole bool
@@ -83,6 +83,9 @@ func (n netfilterCopy) download(ctx context.Context, o Options, cache, architect
 		return err
 	}
 	if err := extractNetfilter(root, n.netfilter()); err != nil {
+		return err
+	}
+	if err := n.extractBusybox(root, sets.programs); err != nil {
 		return err
 	}
 	packages, err := packagesOf(n.netfilter(), owners)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/internal/nodeimage/debian"
 )
 
@@ -68,15 +69,19 @@ func newNodeBuild(ctx context.Context, o Options) (*nodeBuild, error) {
 	b := &nodeBuild{
 		nodeContent: nodeContent{source: source, release: found}, options: o, cache: parts.cache, engine: e, parts: parts,
 		runtimeSet: runtime, networkSet: networkSet(source), kubernetesSet: kubernetesSet(found),
-		record:    record{dir: filepath.Join(parts.cache, "images"), name: "node-" + found.version},
+		record:    nodeRecord(parts.cache, found.version),
 		reference: NodeRepository + ":" + found.version,
 	}
 	b.locate(parts, parts, b.runtimeSet, b.networkSet, b.kubernetesSet)
 	return b, nil
 }
 
+func nodeRecord(cache, version string) record {
+	return record{dir: filepath.Join(cache, "images"), name: "node-" + version}
+}
+
 func (b *nodeBuild) sets() []binarySet {
-	return []binarySet{b.runtimeSet, b.networkSet, b.kubernetesSet}
+	return []binarySet{b.runtimeSet, b.networkSet, b.kubernetesSet, addonsSet(b.source)}
 }
 
 // find looks for the image that was built from the parts in the cache. It finds none if a part is missing.
@@ -116,7 +121,7 @@ func (b *nodeBuild) prepare(ctx context.Context) error {
 	}
 	var err error
 	b.base, err = ensureBase(ctx, b.options, b.cache)
-	b.netfilter = b.base.netfilter()
+	b.netfilter, b.busybox = b.base.netfilter(), b.base.busybox()
 	return err
 }
 
@@ -202,6 +207,7 @@ func (b *nodeBuild) config(content string) (imageConfig, error) {
 		Labels: map[string]string{
 			contentLabel: content,
 			NetworkLabel: agent,
+			AddonsLabel:  addons.Series,
 			// slipway.dev/kubernetes-version is the label on node images with their version of Kubernetes.
 			"slipway.dev/kubernetes-version":   b.release.version,
 			EtcdLabel:                          b.release.etcd,
@@ -215,6 +221,9 @@ func (b *nodeBuild) config(content string) (imageConfig, error) {
 func (b *nodeBuild) sbom(content string, created time.Time) ([]byte, error) {
 	packages, _, err := b.base.packages()
 	if err != nil {
+		return nil, err
+	}
+	if packages, err = b.base.withBusybox(packages); err != nil {
 		return nil, err
 	}
 	programs, err := b.parts.programs(b.sets()...)

@@ -12,7 +12,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 )
@@ -37,14 +36,14 @@ type nodeContent struct {
 	release      release
 	architecture string
 	// Directories with the programs of the node's architecture.
-	runtime, network, kubernetes, netfilter string
+	runtime, network, addons, kubernetes, netfilter, busybox string
 	// Programs that run during the build, and so have the architecture of this machine.
 	kubeadm, imageStore string
 }
 
 // locate sets the paths of the programs. native is target unless the node has another architecture than this machine.
 func (c *nodeContent) locate(target, native *acquisition, runtime, network, kubernetes binarySet) {
-	c.architecture = target.architecture
+	c.architecture, c.addons = target.architecture, target.dir(addonsSet(c.source))
 	c.runtime, c.network, c.kubernetes = target.dir(runtime), target.dir(network), target.dir(kubernetes)
 	c.kubeadm, c.imageStore = filepath.Join(native.dir(kubernetes), "kubeadm"), filepath.Join(native.dir(runtime), imageStoreProgram)
 }
@@ -142,14 +141,15 @@ func (c *nodeContent) placeEtcdTools(dir string) error {
 // writeImageLayers writes the layers of the preloaded images under work and returns their directories by
 // the name of the image. Compiled components of Kubernetes are one binary and share a layer.
 func (c *nodeContent) writeImageLayers(work string) (map[string]string, error) {
-	layers := map[string]string{"netfilter": c.netfilter, "users": filepath.Join(work, "users")}
-	if err := writeUsers(layers["users"]); err != nil {
+	layers, err := c.writeAddonLayers(work)
+	if err != nil {
 		return nil, err
 	}
+	layers["netfilter"] = c.netfilter
 	for _, program := range []struct{ layer, dir, name string }{
 		{"kube-apiserver", c.kubernetes, "kube-apiserver"}, {"kube-controller-manager", c.kubernetes, "kube-controller-manager"},
 		{"kube-scheduler", c.kubernetes, "kube-scheduler"}, {"kube-proxy", c.kubernetes, "kube-proxy"},
-		{"etcd", c.kubernetes, "etcd"}, {"coredns", c.kubernetes, "coredns"}, {"pause", c.runtime, "pause"}, {"network", c.network, networkProgram},
+		{"etcd", c.kubernetes, "etcd"}, {"coredns", c.kubernetes, "coredns"}, {"pause", c.runtime, "pause"},
 	} {
 		layers[program.layer] = filepath.Join(work, program.layer)
 		if shared, err := os.Readlink(filepath.Join(program.dir, program.name)); err == nil {
@@ -162,10 +162,6 @@ func (c *nodeContent) writeImageLayers(work string) (map[string]string, error) {
 	if err := c.placeEtcdTools(filepath.Join(layers["etcd"], "usr/local/bin")); err != nil {
 		return nil, err
 	}
-	// CoreDNS verifies resolvers to which it forwards with TLS. An /etc in its own large layer would be read-only for Pods with a user namespace.
-	if err := linkFile(filepath.Join(c.netfilter, authoritiesFile), filepath.Join(layers["users"], authoritiesFile)); err != nil {
-		return nil, err
-	}
 	// The usual images of these programs have them at these paths.
 	for _, name := range []string{"coredns", "pause"} {
 		if err := os.Symlink("usr/local/bin/"+name, filepath.Join(layers[name], name)); err != nil {
@@ -175,14 +171,14 @@ func (c *nodeContent) writeImageLayers(work string) (map[string]string, error) {
 	return layers, nil
 }
 
-// planImages returns the images to preload: the images of kubeadm and the pod network's agent.
+// planImages returns the images to preload: the images of kubeadm, of the Pod network and of the add-ons.
 func (c *nodeContent) planImages(kubeadmImages []string, layers map[string]string) ([]storedImage, error) {
-	version, series, err := networkTags(c.source)
+	own, err := c.planAddonImages(layers)
 	if err != nil {
 		return nil, err
 	}
 	var images []storedImage
-	for _, reference := range append(slices.Clone(kubeadmImages), NetworkRepository+":"+version, NetworkRepository+":"+series) {
+	for _, reference := range kubeadmImages {
 		image, err := c.planImage(reference)
 		if err != nil {
 			return nil, err
@@ -192,7 +188,7 @@ func (c *nodeContent) planImages(kubeadmImages []string, layers map[string]strin
 		}
 		images = append(images, image)
 	}
-	return images, nil
+	return append(images, own...), nil
 }
 
 // planImage returns the definition of an image that kubeadm uses, with the names of its layers.
@@ -219,9 +215,6 @@ func (c *nodeContent) planImage(reference string) (storedImage, error) {
 		return image, c.checkPin(reference, tag, c.release.coreDNS, "coredns/go.mod")
 	case "pause":
 		image.Layers, image.Entrypoint, image.User = []string{"pause"}, []string{"/pause"}, "65535:65535"
-		return image, nil
-	case path.Base(NetworkRepository):
-		image.Layers, image.Entrypoint = []string{"users", "network"}, networkEntrypoint
 		return image, nil
 	}
 	return storedImage{}, fmt.Errorf("kubeadm %s uses image %s, which this package cannot build; see docs/checklists/add-a-kubernetes-version.md",

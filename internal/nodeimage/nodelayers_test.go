@@ -22,10 +22,10 @@ var kubeadm137 = []string{
 func testNodeBuild(t *testing.T) *nodeBuild {
 	t.Helper()
 	dir := writeTree(t, map[string]string{
-		"n/slipway-network": "n", "k/kubernetes": "k", "k/etcd": "e", "k/coredns": "c",
+		"n/slipway-network": "n", "a/slipway-addons": "a", "k/kubernetes": "k", "k/etcd": "e", "k/coredns": "c",
 		"r/pause": "p", "r/runc": "r", "r/containerd": "c", "r/containerd-shim-runc-v2": "s", "r/ctr": "c",
 		"r/crictl": "c", "k/etcdctl": "c", "k/etcdutl": "u", "base/netfilter/" + authoritiesFile: "a", "r/imagestore": "i",
-		"base/netfilter/usr/sbin/nft": "nft", "source/network/version.txt": "v0.1.0\n",
+		"base/netfilter/usr/sbin/nft": "nft", "source/network/version.txt": "v0.2.0\n",
 	})
 	for _, name := range networkPlugins {
 		succeed(t, writeFile(dir, "r/"+name, nil, 0o755))
@@ -37,7 +37,7 @@ func testNodeBuild(t *testing.T) *nodeBuild {
 	}
 	return &nodeBuild{nodeContent: nodeContent{
 		source: filepath.Join(dir, "source"), kubernetes: filepath.Join(dir, "k"), runtime: filepath.Join(dir, "r"), network: filepath.Join(dir, "n"),
-		netfilter: filepath.Join(dir, "base/netfilter"), kubeadm: filepath.Join(dir, "k/kubeadm"),
+		netfilter: filepath.Join(dir, "base/netfilter"), kubeadm: filepath.Join(dir, "k/kubeadm"), addons: filepath.Join(dir, "a"), busybox: "busybox",
 		release: release{version: "v1.37.1", pinned: "v1.37.1", dir: "/x/nodeimage/v1.37", etcd: "v3.7.0", coreDNS: "v1.14.6"},
 	}}
 }
@@ -68,8 +68,13 @@ func TestPlanImages(t *testing.T) {
 		"registry.k8s.io/coredns/coredns:v1.14.6 = users+coredns /coredns 65532:65532",
 		"registry.k8s.io/pause:3.10.2 = pause /pause 65535:65535",
 		"registry.k8s.io/etcd:3.7.0-0 = users+etcd etcd ",
-		"slipway.dev/network:v0.1.0 = users+network /usr/local/bin/slipway-network ",
+		"slipway.dev/network:v0.2.0 = users+network /usr/local/bin/slipway-network ",
+		"slipway.dev/network:v0.2 = users+network /usr/local/bin/slipway-network ",
 		"slipway.dev/network:v0.1 = users+network /usr/local/bin/slipway-network ",
+		"slipway.dev/local-path-provisioner:v1 = users+addons local-path-provisioner 65532:65532",
+		"slipway.dev/metallb:v1 = users+addons metallb-controller 65532:65532",
+		"slipway.dev/metrics-server:v1 = users+addons metrics-server 65532:65532",
+		"slipway.dev/busybox:v1 = users+busybox  ",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
@@ -77,6 +82,7 @@ func TestPlanImages(t *testing.T) {
 	// Each entry point exists in the layers, under /usr/local/bin or at its absolute path.
 	for _, path := range []string{
 		"kubernetes/usr/local/bin/kube-proxy", "coredns/coredns", "pause/pause", "etcd/usr/local/bin/etcd", "network/usr/local/bin/slipway-network",
+		"addons/usr/local/bin/local-path-provisioner", "addons/usr/local/bin/metallb-speaker", "addons/usr/local/bin/metrics-server",
 		"users/etc/passwd", "etcd/usr/local/bin/etcdctl", "etcd/usr/local/bin/etcdutl", "users/etc/ssl/certs/ca-certificates.crt",
 	} {
 		if _, err := os.Stat(filepath.Join(work, path)); err != nil {
@@ -193,7 +199,7 @@ func TestRuntimeTree(t *testing.T) {
 
 func TestNodeImageNetworkLabel(t *testing.T) {
 	config, err := testNodeBuild(t).config("abc")
-	if err != nil || config.Labels["slipway.dev/network"] != "v0.1.0" || config.Labels[contentLabel] != "abc" {
+	if err != nil || config.Labels["slipway.dev/network"] != "v0.2.0" || config.Labels[AddonsLabel] != "v1" || config.Labels[contentLabel] != "abc" {
 		t.Errorf("%v, %v", config.Labels, err)
 	}
 }

@@ -177,7 +177,7 @@ func packagedParts(source, arch string) ([]part, error) {
 	if err != nil {
 		return nil, err
 	}
-	parts := []part{pausePart(source), imageStorePart(source), networkPart(source), hostAgentPart(source)}
+	parts := []part{pausePart(source), imageStorePart(source), networkPart(source), addonsPart(source), hostAgentPart(source)}
 	crictl, err := crictlPart(source)
 	if err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ func TestPackagedParts(t *testing.T) {
 	for _, p := range parts {
 		names = append(names, p.name)
 	}
-	for _, name := range []string{"pause", "imagestore", "network", "host", "coredns", "crictl"} {
+	for _, name := range []string{"pause", "imagestore", "network", "addons", "host", "coredns", "crictl"} {
 		if !slices.Contains(names, name) {
 			t.Errorf("packages lack %s: %q", name, names)
 		}

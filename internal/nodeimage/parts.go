@@ -49,7 +49,7 @@ type part struct {
 func (p part) String() string {
 	name := map[string]string{
 		"kubernetes": "Kubernetes", "coredns": "CoreDNS", "cni-plugins": "CNI plugins", "network": "the Pod network's agent",
-		"imagestore": "the writer of image stores", "pause": "the pause program", "host": "the agent of nodes",
+		"imagestore": "the writer of image stores", "pause": "the pause program", "host": "the agent of nodes", "addons": "the programs of add-ons",
 	}[p.name]
 	if name == "" {
 		name = p.name

@@ -16,7 +16,7 @@ import (
 const (
 	// NetworkRepository is the repository of the pod network's agent. Node images contain the image in
 	// their store; the engine needs it only for machines with other node images. Its tags are the
-	// version (v0.1.0) and the series (v0.1). Manifests use the series, which later node images also
+	// version (v0.2.0) and the series (v0.2 and v0.1). Manifests use a series, which later node images also
 	// contain.
 	NetworkRepository = "slipway.dev/network"
 	// NetworkLabel is the label on node images with the version of the agent in their store.
@@ -37,6 +37,11 @@ func networkTags(source string) (version, series string, err error) {
 		return "", "", fmt.Errorf("read version of the pod network's agent: %s contains %q, which does not have the form v0.1.0", file, data)
 	}
 	return parts[0], parts[1], nil
+}
+
+// networkReferences returns the names of the agent's image. Clusters keep their manifest, so it also has the name of the first series.
+func networkReferences(version, series string) []string {
+	return slices.Compact([]string{NetworkRepository + ":" + version, NetworkRepository + ":" + series, NetworkRepository + ":v0.1"})
 }
 
 // BuildNetwork returns the image of the pod network's agent and builds it if necessary. The image
@@ -75,7 +80,7 @@ func newNetworkBuild(ctx context.Context, o Options) (*networkBuild, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.version, b.references = version, []string{NetworkRepository + ":" + version, NetworkRepository + ":" + series}
+	b.version, b.references = version, networkReferences(version, series)
 	b.set, b.record = networkSet(b.source), record{dir: filepath.Join(b.cache, "images"), name: "network"}
 	if b.parts, err = newAcquisition(o); err != nil {
 		return nil, err
@@ -84,7 +89,7 @@ func newNetworkBuild(ctx context.Context, o Options) (*networkBuild, error) {
 	return b, err
 }
 
-// find returns the image only if the engine has it under both references.
+// find returns the image only if the engine has it under all references.
 func (b *networkBuild) find(ctx context.Context) (content string, image Image, found bool, err error) {
 	hash := newContentHash("network/2")
 	complete, err := b.parts.hash(hash, b.set)

@@ -18,6 +18,7 @@ type program struct {
 	pkgs    []string // packages
 	alone   bool     // the directory is a part of the root module, and has alone.mod instead
 	tags    string
+	imports map[string][]string                                // folders of the packages main that it imports, by module
 	c       bool                                               // contains C code
 	version func(context.Context, toolchain) ([]string, error) // linker settings for -X
 }
@@ -49,6 +50,14 @@ func (p program) build(ctx context.Context, o Options, t toolchain, part, dir st
 		defer os.RemoveAll(module)
 		err := os.CopyFS(module, os.DirFS(p.module))
 		if err := cmp.Or(err, os.Rename(module+"/alone.mod", module+"/go.mod"), os.Rename(module+"/alone.sum", module+"/go.sum")); err != nil {
+			return fmt.Errorf("copy the sources of %s: %w", part, err)
+		}
+		p.module = module
+	}
+	if p.imports != nil {
+		module := filepath.Join(dir, ".module")
+		defer os.RemoveAll(module)
+		if err := t.copyWithImports(ctx, p.module, module, p.imports); err != nil {
 			return fmt.Errorf("copy the sources of %s: %w", part, err)
 		}
 		p.module = module

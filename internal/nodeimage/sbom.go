@@ -199,9 +199,7 @@ func programEntries(name string, p billedProgram) (spdxPackage, []spdxPackage, e
 	}
 	modules := []spdxPackage{moduleEntry("stdlib", strings.TrimPrefix(info.GoVersion, "go"))}
 	for _, module := range info.Deps {
-		if module.Replace != nil {
-			module = module.Replace
-		}
+		module = LinkedModule(module)
 		modules = append(modules, moduleEntry(module.Path, module.Version))
 	}
 	return entry, modules, nil

@@ -19,7 +19,7 @@ import (
 var imports = map[string][]string{
 	"deploy": {}, "inmemory": {}, "system": {}, "nodeagent": {},
 	"model":       {"api/...", "deploy", "system/shell"},
-	"nodeimage":   {"system/..."},
+	"nodeimage":   {"deploy/addons", "system/..."},
 	"engine":      {"api/...", "model/...", "system/..."},
 	"controllers": {"api/...", "model/...", "deploy/...", "engine", "engine/extensions", "engine/indexes", "engine/rotation"},
 	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/indexes", "nodeimage/bundles", "nodeagent/protocol"},

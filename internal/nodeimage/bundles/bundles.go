@@ -45,6 +45,8 @@ type Bundle struct {
 	Node File `json:"node"`
 	// Addons is an image archive, compressed with zstd, of kube-proxy and CoreDNS.
 	Addons File `json:"addons"`
+	// AddonImages is the tag of the images of storage, load balancer and metrics in Node. Bundles of earlier versions have none.
+	AddonImages string `json:"addonImages,omitempty"`
 }
 
 var (

@@ -3,6 +3,7 @@
 package machineimage
 
 import (
+	"context"
 	"strings"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
@@ -19,7 +20,7 @@ type Build struct {
 	Version string
 	// Command builds the image.
 	Command string
-	// Renewal is true for a bundle that exists with an outdated agent. It stays usable if the build fails.
+	// Renewal is true for a bundle or node image of an earlier version of slipway. It stays usable if the build fails.
 	Renewal bool
 }
 
@@ -37,6 +38,28 @@ func FindBuild(name string) (b Build, ok bool) {
 		return Build{Name: name, Build: nodeimage.BuildNode, Version: version, Command: shell.Command("slipway image build --kubernetes-version %s", version)}, true
 	}
 	return Build{}, false
+}
+
+// OutdatedImages returns the builds of the node images that an earlier version of slipway has built on this machine without the images of
+// the add-ons. It skips images that it cannot read, because those work as they are for clusters without add-ons.
+func OutdatedImages(ctx context.Context, engine containers.Options, names []string) (renewals []Build) {
+	docker, err := containers.New(ctx, engine)
+	if err != nil {
+		return nil
+	}
+	defer docker.Close()
+	for _, name := range names {
+		build, _ := FindBuild(name)
+		if build.Version == "" {
+			continue
+		}
+		image, err := docker.Image(ctx, name)
+		if err == nil && image.Exists && nodeimage.NodeImageOutdated(nodeimage.Options{Version: build.Version}, image.ID, image.Labels) {
+			build.Renewal = true
+			renewals = append(renewals, build)
+		}
+	}
+	return renewals
 }
 
 // BuildCommand returns the command that builds an image; empty if slipway does not build it.

@@ -39,6 +39,7 @@ const (
 type Image struct {
 	Exists bool
 	ID     string
+	Labels map[string]string
 
 	entrypoint, command []string
 }
@@ -79,7 +80,7 @@ func (c *Client) Image(ctx context.Context, name string) (Image, error) {
 	}
 	image := Image{Exists: true, ID: result.ID}
 	if result.Config != nil {
-		image.entrypoint, image.command = result.Config.Entrypoint, result.Config.Cmd
+		image.entrypoint, image.command, image.Labels = result.Config.Entrypoint, result.Config.Cmd, result.Config.Labels
 	}
 	return image, nil
 }

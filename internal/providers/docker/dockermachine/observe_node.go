@@ -73,7 +73,8 @@ func (o *observer) observeNode(ctx context.Context, docker *containers.Client, s
 // node images built by Slipway, inherited by containers, has the version that they include.
 func (o *observer) missingNetworkImage(ctx context.Context, docker *containers.Client, node containers.Machine) (string, error) {
 	_, tag, _ := strings.Cut(o.networkImage, ":")
-	if strings.HasPrefix(node.Labels[containers.LabelNetwork]+".", tag+".") {
+	included := node.Labels[containers.LabelNetwork] + "."
+	if strings.HasPrefix(included, tag+".") || tag == "v0.1" && strings.HasPrefix(included, "v0.2.") { // v0.2 has both tags
 		return "", nil
 	}
 	image, err := docker.Image(ctx, o.networkImage)
