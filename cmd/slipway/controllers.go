@@ -36,6 +36,7 @@ import (
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/controllers/authorityrotation"
 	"github.com/slipway-project/slipway/internal/controllers/cluster"
+	"github.com/slipway-project/slipway/internal/controllers/clusteraddons"
 	"github.com/slipway-project/slipway/internal/controllers/clusterclass"
 	"github.com/slipway-project/slipway/internal/controllers/clusterresourceset"
 	"github.com/slipway-project/slipway/internal/controllers/clustertopology"
@@ -152,7 +153,7 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, ma
 	var enabled []registeredController
 	withCore, withDocker := !options.Disabled.Has(cli.PartCore), !options.Disabled.Has(cli.PartDocker)
 	if withCore {
-		enabled = append(coreControllers(), register(kubeletcertificates.Controller())) // simulated clusters have no kubelets
+		enabled = append(coreControllers(), register(kubeletcertificates.Controller()), register(clusteraddons.Controller())) // simulated clusters have no kubelets
 	}
 	if withDocker {
 		enabled = append(enabled, dockerControllers(docker)...)

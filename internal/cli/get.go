@@ -154,7 +154,7 @@ func addonsHint(cluster clusterv1.Cluster) string {
 	if !diagnosis.LacksAddons(&cluster) {
 		return ""
 	}
-	return fmt.Sprintf("The Pod network, kube-proxy or CoreDNS of %s is not ready; see: %s", cluster.Name, whyCommandFor(cluster))
+	return fmt.Sprintf("The Pod network, kube-proxy, CoreDNS or another add-on of %s is not ready; see: %s", cluster.Name, whyCommandFor(cluster))
 }
 
 func whyCommandFor(cluster clusterv1.Cluster) string {

@@ -36,7 +36,7 @@ func addonsCondition(s state) (_ *metav1.Condition, recheck time.Time) {
 	case s.Addons == nil, !s.Addons.Read && last != nil && (s.Connection.Connected || !s.connectionGraceEnd.IsZero()):
 		return last, recheck // a restart of the controllers costs no write
 	}
-	c := addons.Circumstances{Now: s.Now, NotReadySince: s.Now}
+	c := addons.Circumstances{Now: s.Now, NotReadySince: s.Now, Report: addons.ReportOf(s.Cluster)}
 	if last != nil && last.Status == metav1.ConditionFalse {
 		c.NotReadySince = last.LastTransitionTime.Time
 	}

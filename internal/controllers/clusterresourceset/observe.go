@@ -23,6 +23,7 @@ import (
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -51,6 +52,8 @@ type BindingSnapshot struct {
 // Lookup is the state of an object in the workload cluster.
 type Lookup struct {
 	Exists bool
+	// Yields is true for an object of Slipway's add-ons that the user's copy replaces, also with the strategy ApplyOnce.
+	Yields bool
 	// Namespaced objects without a namespace are created in "default".
 	Namespaced bool
 	// UnknownKind is true if the workload cluster does not serve the kind (yet).
@@ -178,7 +181,7 @@ func lookUpObject(ctx context.Context, workload client.Client, object *unstructu
 	err = workload.Get(ctx, client.ObjectKeyFromObject(withNamespace(object, lookup)), existing)
 	switch {
 	case err == nil:
-		lookup.Exists = true
+		lookup.Exists, lookup.Yields = true, addons.Yields(object.GetKind(), existing)
 	case !apierrors.IsNotFound(err):
 		return Lookup{}, fmt.Errorf("read %s %s: %w", object.GetKind(), object.GetName(), err)
 	}

@@ -119,7 +119,7 @@ func workloadWrites(s bindingState, r resource) (actions []plan.Action, unserved
 			if kind := object.GroupVersionKind().GroupKind().String(); !slices.Contains(unserved, kind) {
 				unserved = append(unserved, kind)
 			}
-		case reconciles(r.set):
+		case reconciles(r.set), lookup.Yields:
 			actions = append(actions, plan.Apply{Object: withNamespace(object, lookup), MayCreate: true, Cluster: cluster, Reason: reason})
 		case !lookup.Exists:
 			actions = append(actions, plan.Create{Object: withNamespace(object, lookup), Cluster: cluster, Reason: reason})

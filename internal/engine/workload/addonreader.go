@@ -13,7 +13,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	appsclient "k8s.io/client-go/kubernetes/typed/apps/v1"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
@@ -47,10 +46,11 @@ func newAddonReader(l *link) (r addonReader, err error) {
 func (r addonReader) read(ctx context.Context, timeout time.Duration) (found []addons.Addon, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	for _, name := range addons.Names {
-		switch addon, err := r.readOne(ctx, name); {
+	for _, workload := range addons.Workloads {
+		switch addon, err := r.readOne(ctx, workload); {
 		case err == nil:
 			found = append(found, addon)
+		case apierrors.IsForbidden(err) && !slices.Contains(addons.Names, workload.Name): // the rights may end at kube-system
 		case !apierrors.IsNotFound(err):
 			return nil, err
 		}
@@ -58,21 +58,21 @@ func (r addonReader) read(ctx context.Context, timeout time.Duration) (found []a
 	return found, nil
 }
 
-func (r addonReader) readOne(ctx context.Context, name string) (addons.Addon, error) {
-	if name == addons.CoreDNS {
-		deployment, err := r.apps.Deployments(metav1.NamespaceSystem).Get(ctx, name, metav1.GetOptions{})
+func (r addonReader) readOne(ctx context.Context, workload addons.Workload) (addons.Addon, error) {
+	if !workload.DaemonSet {
+		deployment, err := r.apps.Deployments(workload.Namespace).Get(ctx, workload.Name, metav1.GetOptions{})
 		if err != nil {
 			return addons.Addon{}, err
 		}
 		return r.withTrouble(ctx, addons.OfDeployment(deployment), deployment.Spec.Selector)
 	}
-	set, err := r.apps.DaemonSets(metav1.NamespaceSystem).Get(ctx, name, metav1.GetOptions{})
+	set, err := r.apps.DaemonSets(workload.Namespace).Get(ctx, workload.Name, metav1.GetOptions{})
 	if err != nil {
 		return addons.Addon{}, err
 	}
 	addon, err := r.withTrouble(ctx, addons.OfDaemonSet(set), set.Spec.Selector)
 	if err == nil && addon.Trouble.Pod == "" && set.Status.CurrentNumberScheduled < addon.Desired {
-		addon.Trouble.Cause = r.currentWarning(ctx, set.UID)
+		addon.Trouble.Cause = r.currentWarning(ctx, set)
 	}
 	return addon, err
 }
@@ -81,7 +81,8 @@ func (r addonReader) withTrouble(ctx context.Context, addon addons.Addon, select
 	if addon.Complete() || addon.Trouble.Cause != "" {
 		return addon, nil
 	}
-	pods, err := r.core.Pods(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(selector), ResourceVersion: "0"})
+	options := metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(selector), ResourceVersion: "0"}
+	pods, err := r.core.Pods(addons.WorkloadOf(addon.Name).Namespace).List(ctx, options)
 	if err != nil {
 		return addon, err
 	}
@@ -96,7 +97,7 @@ func (r addonReader) withTrouble(ctx context.Context, addon addons.Addon, select
 	switch at := slices.IndexFunc(pods.Items, func(pod corev1.Pod) bool { return pod.Name == trouble.Pod }); {
 	case at < 0 || trouble.NodeSilent || time.Since(trouble.Since) < addons.QuietPeriod/2 || pods.Items[at].DeletionTimestamp != nil:
 	case trouble.Cause == "":
-		trouble.Cause = r.currentWarning(ctx, pods.Items[at].UID)
+		trouble.Cause = r.currentWarning(ctx, &pods.Items[at])
 	case trouble.Cause == addons.ProbeFails && addon.Name == addons.Network:
 		if answer := r.networkProblem(ctx, trouble.Pod); answer != "" {
 			trouble.Cause += ": " + answer
@@ -107,8 +108,8 @@ func (r addonReader) withTrouble(ctx context.Context, addon addons.Addon, select
 
 // currentWarning returns the last event of an object if it is a warning. Only events report a sandbox, a volume or a DaemonSet's Pod
 // that cannot be created.
-func (r addonReader) currentWarning(ctx context.Context, uid types.UID) string {
-	events, err := r.core.Events(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.uid=" + string(uid)})
+func (r addonReader) currentWarning(ctx context.Context, object metav1.Object) string {
+	events, err := r.core.Events(object.GetNamespace()).List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.uid=" + string(object.GetUID())})
 	if err != nil || len(events.Items) == 0 {
 		return ""
 	}

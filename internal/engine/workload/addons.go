@@ -33,6 +33,23 @@ var _ engine.Inspector = (*Connections)(nil)
 type addonState struct {
 	start sync.Once
 	view  atomic.Pointer[addons.View]
+
+	makeChanged sync.Once
+	changed     chan struct{}
+	survey      addonSurvey
+}
+
+func (a *addonState) changes() chan struct{} {
+	a.makeChanged.Do(func() { a.changed = make(chan struct{}, 1) })
+	return a.changed
+}
+
+// signal makes followAddons read again.
+func (a *addonState) signal() {
+	select {
+	case a.changes() <- struct{}{}:
+	default:
+	}
 }
 
 // Addons implements engine.Inspector.
@@ -57,14 +74,15 @@ func (c *Connections) Addons(cluster engine.Key) addons.View {
 // followAddons reads the add-ons after each change, until the link is closed. It polls only while one is not complete, because the
 // cause can change without an event of the DaemonSet or Deployment.
 func (l *link) followAddons(timeout time.Duration, report func(addons.View)) {
-	ctx, changed := l.running, make(chan struct{}, 1)
+	ctx, changed := l.running, l.addons.changes()
 	reader, err := newAddonReader(l)
 	if err != nil {
 		report(addons.View{Read: true, Err: err.Error()})
 		return
 	}
-	go watchAddons(ctx, reader.apps.DaemonSets(metav1.NamespaceSystem).Watch, changed)
-	go watchAddons(ctx, reader.apps.Deployments(metav1.NamespaceSystem).Watch, changed)
+	named := func(object metav1.Object) bool { return slices.Contains(addons.Names, object.GetName()) }
+	go watchAddons(ctx, reader.apps.DaemonSets(metav1.NamespaceSystem).Watch, named, l.addons.signal)
+	go watchAddons(ctx, reader.apps.Deployments(metav1.NamespaceSystem).Watch, named, l.addons.signal)
 	for failures, delay := 0, addonRetryMin; ctx.Err() == nil; {
 		found, err := reader.read(ctx, timeout)
 		if failures++; err == nil {
@@ -94,20 +112,16 @@ func (l *link) followAddons(timeout time.Duration, report func(addons.View)) {
 	}
 }
 
+type watchStarter func(context.Context, metav1.ListOptions) (watch.Interface, error)
+
 // watchAddons signals changes, and stores no object. Each new watch is a signal too, because a deletion may have been missed.
-func watchAddons(ctx context.Context, start func(context.Context, metav1.ListOptions) (watch.Interface, error), changed chan<- struct{}) {
-	signal := func() {
-		select {
-		case changed <- struct{}{}:
-		default:
-		}
-	}
+func watchAddons(ctx context.Context, start watchStarter, matters func(metav1.Object) bool, signal func()) {
 	for delay := addonRetryMin; ctx.Err() == nil; delay = min(2*delay, addonRetryMax) {
 		began := time.Now()
 		events, err := start(ctx, metav1.ListOptions{})
 		if signal(); err == nil {
 			for event := range events.ResultChan() {
-				if object, ok := event.Object.(metav1.Object); ok && slices.Contains(addons.Names, object.GetName()) {
+				if object, ok := event.Object.(metav1.Object); ok && matters(object) {
 					signal()
 				}
 			}

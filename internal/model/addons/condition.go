@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	// ReadyCondition on a Cluster is True when all Pods of Slipway's network, kube-proxy and CoreDNS are ready. Available does not include it.
+	// ReadyCondition on a Cluster is True when all Pods of Slipway's network, kube-proxy, CoreDNS and the selected add-ons are ready.
+	// Available does not include it.
 	ReadyCondition = "AddonsReady"
 	// UpToDateCondition on a KubeadmControlPlane exists only while the upgrade of kube-proxy or CoreDNS waits or is blocked.
 	UpToDateCondition = "AddonsUpToDate"
@@ -33,6 +34,8 @@ const (
 	FailingReason = "AddonsFailing"
 	// NodeSilentReason: the only Pods that are not ready are on Nodes that do not report.
 	NodeSilentReason = "AddonsWaitForNode"
+	// LackingReason: all Pods are ready, and a selected add-on is not installed because its images or addresses are missing.
+	LackingReason = "AddonsNotInstalled"
 	// ForbiddenReason: the cluster's kubeconfig may not read the add-ons.
 	ForbiddenReason = "AddonsNotReadable"
 	// WaitingForImagesReason: workers do not have the new images of the add-ons yet.
@@ -55,6 +58,8 @@ type Circumstances struct {
 	NodesPending bool
 	// Behind are the add-ons that the control plane has yet to upgrade.
 	Behind []string
+	// Report has the add-ons that the Cluster selects.
+	Report Report
 }
 
 // Condition returns ReadyCondition, and the time at which it changes without an event.
@@ -64,11 +69,12 @@ func (v View) Condition(c Circumstances) (condition metav1.Condition, recheck ti
 		return conditions.Unknown(ReadyCondition, ForbiddenReason, v.Err), recheck
 	case !v.Read || v.Err != "":
 		return conditions.Unknown(ReadyCondition, clusterv1.InspectionFailedReason, cmp.Or(v.Err, "the add-ons have not been read yet")), recheck
-	case len(v.Addons) == 0:
+	case len(v.Addons)+len(c.Report.Addons) == 0:
 		return conditions.True(ReadyCondition, NoneReason, ""), recheck
 	}
 	var failing, starting, silent []string
-	for _, addon := range v.Addons {
+	basicsStart := false
+	for _, addon := range slices.Concat(v.Addons, c.Report.pending(v)) {
 		since := latest(addon.Trouble.Since, c.NotReadySince)
 		switch age := c.Now.Sub(since); {
 		case addon.Complete():
@@ -76,7 +82,7 @@ func (v View) Condition(c Circumstances) (condition metav1.Condition, recheck ti
 			silent = append(silent, addon.progress()+addon.Trouble.text())
 		case age < QuietPeriod:
 			starting, recheck = append(starting, addon.progress()), plan.Earliest(recheck, since.Add(QuietPeriod))
-		case addon.Name == CoreDNS && (c.NodesPending || len(starting) > 0):
+		case addon.Name != Network && addon.Name != KubeProxy && (c.NodesPending || basicsStart):
 			starting = append(starting, addon.progress())
 		case age < gracePeriod:
 			starting, recheck = append(starting, addon.progress()+addon.Trouble.text()), plan.Earliest(recheck, since.Add(gracePeriod))
@@ -85,6 +91,7 @@ func (v View) Condition(c Circumstances) (condition metav1.Condition, recheck ti
 		default:
 			failing = append(failing, addon.progress()+addon.Trouble.text())
 		}
+		basicsStart = basicsStart || len(starting) > 0 && slices.Contains(Names, addon.Name)
 	}
 	message := strings.Join(slices.Concat(failing, starting, silent), "; ")
 	switch {
@@ -96,8 +103,10 @@ func (v View) Condition(c Circumstances) (condition metav1.Condition, recheck ti
 		return conditions.False(ReadyCondition, NodeSilentReason, message), recheck
 	case len(c.Behind) > 0:
 		return conditions.True(ReadyCondition, UpgradePendingReason, "the control plane has yet to upgrade "+strings.Join(c.Behind, " and ")), recheck
+	case len(c.Report.In(Lacking)) > 0:
+		return conditions.True(ReadyCondition, LackingReason, c.Report.Summary()), recheck
 	}
-	return conditions.True(ReadyCondition, clusterv1.ReadyReason, ""), recheck
+	return conditions.True(ReadyCondition, clusterv1.ReadyReason, c.Report.Summary()), recheck
 }
 
 func (a Addon) progress() string {
@@ -114,14 +123,14 @@ func (t Trouble) text() string {
 	case t.Pod == "":
 		return ": " + t.Cause
 	case t.Node == "":
-		return fmt.Sprintf(": Pod kube-system/%s: %s", t.Pod, cmp.Or(t.Cause, "it waits for the scheduler"))
+		return fmt.Sprintf(": Pod %s/%s: %s", WorkloadOf(t.Pod).Namespace, t.Pod, cmp.Or(t.Cause, "it waits for the scheduler"))
 	case t.NodeSilent:
 		t.Cause = "the Node does not report"
 	}
-	return fmt.Sprintf(": Pod kube-system/%s on Node %s: %s", t.Pod, t.Node, cmp.Or(t.Cause, "it is starting or stopping"))
+	return fmt.Sprintf(": Pod %s/%s on Node %s: %s", WorkloadOf(t.Pod).Namespace, t.Pod, t.Node, cmp.Or(t.Cause, "it is starting or stopping"))
 }
 
-var namedPod = regexp.MustCompile(`: Pod kube-system/([a-z0-9][-.a-z0-9]*)(?: on Node ([a-z0-9][-.a-z0-9]*))?: ([^;]*)`)
+var namedPod = regexp.MustCompile(`: Pod [-a-z]+/([a-z0-9][-.a-z0-9]*)(?: on Node ([a-z0-9][-.a-z0-9]*))?: ([^;]*)`)
 
 // TroubleIn returns the first Pod that a message of the condition names; zero if there is none.
 func TroubleIn(message string) Trouble {

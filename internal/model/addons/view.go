@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package addons has the rules for Slipway's Pod network, kube-proxy and CoreDNS in a workload cluster: when they are ready, why they
-// are not, and which nodes have their images.
+// Package addons has the rules for Slipway's Pod network, kube-proxy, CoreDNS and the optional add-ons in a workload cluster: which are
+// selected, when they are ready, why they are not, and which nodes have their images.
 package addons
 
 import (
@@ -27,6 +27,37 @@ const (
 // Names has each add-on after the add-ons that it needs.
 var Names = []string{Network, KubeProxy, CoreDNS}
 
+// Workload is the place of a DaemonSet or Deployment.
+type Workload struct {
+	// Of is the add-on that writes it; empty for kubeadm's.
+	Of, Namespace, Name string
+	DaemonSet           bool
+}
+
+// MetricsServer is the Deployment behind MetricsAPI, and its Service.
+const MetricsServer = "slipway-metrics-server"
+
+// Workloads begins with Names.
+var Workloads = []Workload{
+	{Policies, "kube-system", Network, true},
+	{"", "kube-system", KubeProxy, true},
+	{"", "kube-system", CoreDNS, false},
+	{Storage, "slipway-storage", "slipway-local-path", false},
+	{LoadBalancer, "slipway-load-balancer", "slipway-metallb-controller", false},
+	{LoadBalancer, "slipway-load-balancer", "slipway-metallb-speaker", true},
+	{Metrics, "kube-system", MetricsServer, false},
+}
+
+// WorkloadOf returns the owner of a Pod, or only the namespace kube-system.
+func WorkloadOf(pod string) Workload {
+	for _, workload := range Workloads {
+		if strings.HasPrefix(pod, workload.Name) {
+			return workload
+		}
+	}
+	return Workload{Namespace: "kube-system"}
+}
+
 // RunsPods is false for a machine without a provider ID, and for one in memory.
 func RunsPods(providerID string) bool {
 	return providerID != "" && !strings.HasPrefix(providerID, "in-memory://")
@@ -39,7 +70,7 @@ type View struct {
 	// Err is the error of repeated reads. Forbidden means that more attempts will not help.
 	Err       string
 	Forbidden bool
-	// Addons are in the order of Names, without the missing ones.
+	// Addons are in the order of Workloads, without the missing ones.
 	Addons []Addon
 }
 
@@ -50,6 +81,8 @@ type Addon struct {
 	Desired, Ready int32
 	// Outdated is true until all Pods have the latest template.
 	Outdated bool
+	// Labelled is true if it has Label.
+	Labelled bool
 	// Trouble is the best explanation of an add-on that is not complete.
 	Trouble Trouble
 }
@@ -73,6 +106,7 @@ func OfDaemonSet(set *appsv1.DaemonSet) Addon {
 	return Addon{
 		Name: set.Name, Image: imageOf(set.Spec.Template, set.Name), Desired: status.DesiredNumberScheduled, Ready: status.NumberReady,
 		Outdated: status.ObservedGeneration < set.Generation || rolls && status.UpdatedNumberScheduled < status.DesiredNumberScheduled,
+		Labelled: set.Labels[Label] != "",
 	}
 }
 
@@ -83,6 +117,7 @@ func OfDeployment(deployment *appsv1.Deployment) Addon {
 		Name: deployment.Name, Image: imageOf(deployment.Spec.Template, deployment.Name),
 		Desired: ptr.Deref(deployment.Spec.Replicas, 1), Ready: status.ReadyReplicas,
 		Outdated: status.ObservedGeneration < deployment.Generation || !deployment.Spec.Paused && status.UpdatedReplicas < status.Replicas,
+		Labelled: deployment.Labels[Label] != "",
 	}
 	for _, condition := range status.Conditions {
 		if condition.Type == appsv1.DeploymentReplicaFailure && condition.Status == corev1.ConditionTrue {

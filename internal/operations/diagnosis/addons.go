@@ -19,7 +19,7 @@ func IsAboutAddons(condition metav1.Condition) bool {
 	return condition.Type == addons.ReadyCondition || condition.Type == addons.UpToDateCondition
 }
 
-// AddonProblems returns the problems of the Pod network, kube-proxy and CoreDNS.
+// AddonProblems returns the problems of the Pod network, kube-proxy, CoreDNS and the selected add-ons.
 func AddonProblems(tree clustertree.Tree) (list []Problem) {
 	if tree.Cluster == nil || tree.Cluster.DeletionTimestamp != nil {
 		return nil
@@ -58,6 +58,8 @@ func AddonSteps(tree clustertree.Tree) []Step {
 		return nil
 	case ready.Reason == addons.ForbiddenReason || ready.Reason == addons.NodeSilentReason:
 		return []Step{{Title: title + " are not awaited (" + ready.Message + ")", Done: true}}
+	case ready.Reason == addons.LackingReason:
+		return []Step{{Title: title + " are incomplete (" + ready.Message + "); see: slipway addons enable --help", Done: true}}
 	case len(problems) > 0:
 		return []Step{{Title: title, Detail: problems[0].Condition.Message}}
 	}

@@ -16,6 +16,7 @@ import (
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/inplace"
@@ -118,6 +119,9 @@ func New(tree clustertree.Tree, o Options) Row {
 			sets.Children = append(sets.Children, o.newRow("", clustertree.OfResourceSet(set), addonsv1.ResourcesAppliedCondition))
 		}
 		root.Children = append(root.Children, sets)
+	}
+	if ready := conditions.Find(tree.Cluster.Status.Conditions, addons.ReadyCondition); ready != nil && addons.Managed(tree.Cluster) {
+		root.Children = append(root.Children, Row{Name: "Add-ons", Condition: ready})
 	}
 	if len(tree.Others) > 0 {
 		others := Row{Name: "Others"}

@@ -3,22 +3,28 @@
 package remedy
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 	trouble := addons.TroubleIn(cause.Condition.Message)
+	owner := addons.WorkloadOf(cmp.Or(trouble.Pod, cause.Condition.Message))
 	inWorkload := func(text, arguments string, values ...any) []Suggestion {
 		return append([]Suggestion{advice(text)}, a.runInWorkload(arguments, values...)...)
 	}
 	// then leaves out the command that gets the kubeconfig.
 	then := func(text, arguments string) []Suggestion {
-		return slices.Delete(inWorkload(text, arguments, trouble.Pod), 1, 2)
+		return slices.Delete(inWorkload(text, arguments, owner.Namespace, trouble.Pod), 1, 2)
 	}
 	switch {
 	case a.Tree.Cluster == nil:
@@ -31,20 +37,39 @@ func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 		return []Suggestion{advice("make one of the changes that the root cause names; for the control plane:"), a.edit(cause.Object)}
 	case cause.Condition.Reason == addons.NodeSilentReason:
 		return inWorkload("start the machine of that Node, or delete the Node if its machine is gone:", "describe node %s", trouble.Node)
+	case strings.HasPrefix(trouble.Cause, addons.ImageMissing+" slipway.dev/") && owner.Of != "" && addons.Selected(a.Tree.Cluster, owner.Of):
+		return []Suggestion{advice("deliver the images of the add-ons to the nodes:"),
+			run("slipway addons enable %s %s%s", a.Tree.Cluster.Name, owner.Of, operations.NamespaceFlag(a.Tree.Cluster.Namespace))}
+	case trouble.Pod == "" && len(addons.ReportOf(a.Tree.Cluster).In(addons.Queued, addons.Changing)) > 0 && owner.Name == "":
+		return []Suggestion{
+			advice("the controllers write the add-ons when the Nodes are Ready; if the cluster refuses an object, correct the webhook, policy or quota:"),
+			run("slipway addons list %s%s", a.Tree.Cluster.Name, operations.NamespaceFlag(a.Tree.Cluster.Namespace)),
+		}
 	case trouble.Pod == "" && cause.NeedsAction:
-		return inWorkload("correct or remove the webhook, policy or quota that refuses the Pods:", "-n kube-system get events --field-selector reason=FailedCreate")
+		return inWorkload("correct or remove the webhook, policy or quota that refuses the Pods:",
+			"-n %s get events --field-selector reason=FailedCreate", owner.Namespace)
 	case trouble.Pod == "":
-		return inWorkload("Pods need some seconds to start; to see them:", "-n kube-system get pods -o wide")
+		return inWorkload("Pods need some seconds to start; to see them:", "-n %s get pods -o wide", owner.Namespace)
 	}
-	steps := inWorkload("read the events of the Pod:", "-n kube-system describe pod %s", trouble.Pod)
+	steps := inWorkload("read the events of the Pod:", "-n %s describe pod %s", owner.Namespace, trouble.Pod)
 	switch {
 	case trouble.Node == "":
 		return append(steps, advice("add a worker, or make a Node schedulable for it"))
 	case strings.HasPrefix(trouble.Cause, addons.ImageMissing):
 		return append(steps, then("correct the image's name, or provide the image in the registry or on Node "+trouble.Node+"; then end the kubelet's back-off:",
-			"-n kube-system delete pod %s --ignore-not-found")...)
+			"-n %s delete pod %s --ignore-not-found")...)
 	}
-	return append(steps, then("and its log, if it has started; it recovers when the cause is removed:", "-n kube-system logs %s --tail 20")...)
+	return append(steps, then("and its log, if it has started; it recovers when the cause is removed:", "-n %s logs %s --tail 20")...)
+}
+
+// AddonNotes explain the selected add-ons that are not installed, which do not keep a cluster from being ready.
+func AddonNotes(cluster metav1.Object) (notes []string) {
+	report := addons.ReportOf(cluster)
+	for _, name := range report.In(addons.Lacking) {
+		command := shell.Command("slipway addons enable %s %s%s", cluster.GetName(), name, operations.NamespaceFlag(cluster.GetNamespace()))
+		notes = append(notes, fmt.Sprintf("The add-on %s is not installed: %s. Install it with: %s", name, report.Addons[name].Detail, command))
+	}
+	return notes
 }
 
 func (a Advisor) forUndeliveredImages(cause diagnosis.Problem) []Suggestion {

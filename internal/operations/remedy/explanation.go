@@ -49,6 +49,7 @@ func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 	if saved := conditions.Find(start.Conditions, etcdv1.EtcdSnapshotCurrentCondition); saved != nil && saved.Status != metav1.ConditionFalse {
 		e.Notes = append(e.Notes, saved.Message)
 	}
+	e.Notes = append(e.Notes, AddonNotes(start)...)
 	for _, warning := range diagnosis.Warnings(a.Tree, start) {
 		e.Warnings = append(e.Warnings, explainedCause{Object: warning.String(), Condition: warning.Condition})
 	}

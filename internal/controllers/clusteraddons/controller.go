@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package clusteraddons
+
+import (
+	"context"
+	"fmt"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/addons"
+)
+
+// Controller returns the controller for the add-ons of Clusters.
+func Controller() engine.Controller[Snapshot, Status] {
+	return engine.Controller[Snapshot, Status]{
+		Name: addons.Installer, Kind: clusterKind,
+		Inputs: []engine.Input{
+			engine.Watches(&clusterv1.Cluster{}, func(_ context.Context, _ engine.Reader, cluster client.Object) []engine.Key {
+				return keysOf(cluster)
+			}).WhenChanged(watchedFields),
+			engine.WatchesWorkloads(func(ctx context.Context, reader engine.Reader, event engine.WorkloadEvent) []engine.Key {
+				cluster := &clusterv1.Cluster{}
+				if reader.Get(ctx, event.Cluster, cluster, client.UnsafeDisableDeepCopy) != nil {
+					return nil
+				}
+				return keysOf(cluster)
+			}),
+		},
+		Outputs: []engine.Output{engine.Writes(clusterKind, "patch"), engine.WritesWorkloadAny("create", "patch", "delete")},
+		Observe: observe,
+		Object: func(s Snapshot) client.Object {
+			if s.Cluster == nil {
+				return nil
+			}
+			return s.Cluster
+		},
+		Plan: Plan,
+	}
+}
+
+func keysOf(cluster client.Object) []engine.Key {
+	if !addons.Managed(cluster) {
+		return nil
+	}
+	return []engine.Key{client.ObjectKeyFromObject(cluster)}
+}
+
+func watchedFields(object client.Object) string {
+	cluster, ok := object.(*clusterv1.Cluster)
+	if !ok || !addons.Managed(cluster) {
+		return ""
+	}
+	return fmt.Sprint(cluster.Generation, cluster.Annotations, hold(cluster) == nil, desiredNodes(cluster))
+}

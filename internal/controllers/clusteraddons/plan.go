@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package clusteraddons
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+const (
+	// settledRecheck finds deleted objects of the kinds that are not watched.
+	settledRecheck = 5 * time.Minute
+	// waitRecheck is for images and volumes, and startRecheck for new CRDs and Nodes. They cause no events.
+	waitRecheck, startRecheck = 10 * time.Second, time.Second
+)
+
+var clusterKind = clusterv1.GroupVersion.WithKind("Cluster")
+
+// Status is empty: the Cluster's controller turns the report into the condition AddonsReady.
+type Status struct{}
+
+// Plan decides the writes for the add-ons of a Cluster.
+func Plan(s Snapshot) plan.Plan[Status] { return plan.New(decide(s), Status{}) }
+
+func decide(s Snapshot) plan.Decision {
+	switch held := hold(s.Cluster); {
+	case held != nil:
+		return *held
+	case s.ConnectionError != "":
+		return plan.Wait(clusterv1.ConnectionDownReason, s.ConnectionError).RecheckAt(s.Now.Add(waitRecheck))
+	case s.ReadError != "":
+		return plan.Wait(clusterv1.InspectionFailedReason, s.ReadError).RecheckAt(s.Now.Add(waitRecheck))
+	}
+	last, report := addons.ReportOf(s.Cluster), addons.Report{Request: addons.RequestOf(s.Cluster), Addons: map[string]addons.Entry{}}
+	var actions, refused []plan.Action
+	recheck := settledRecheck
+	for _, name := range addons.All {
+		next := planAddon(s, name)
+		if len(next.actions) > 0 {
+			next.entry = addons.Entry{State: addons.Changing}
+			if slices.ContainsFunc(next.actions, s.LastFailure.Of) {
+				next.entry.Detail = addons.Excerpt(s.LastFailure.Action + ": " + s.LastFailure.Message)
+			} else if last.Addons[name].State == addons.Changing {
+				next.entry = last.Addons[name]
+			}
+		}
+		// The engine stops at the first failure, which must not hold back the other add-ons.
+		switch {
+		case next.entry.Detail == "":
+			actions = append(actions, next.actions...)
+		case slices.ContainsFunc(next.actions, s.LastFailure.Of):
+			refused = append(refused, next.actions...)
+		default:
+			refused = slices.Concat(next.actions, refused)
+		}
+		if next.entry.State != "" {
+			report.Addons[name] = next.entry
+		}
+		recheck = min(recheck, cmp.Or(next.recheck, recheck))
+	}
+	// The report comes first: without it, nothing would remove the objects of a Cluster that loses its selection.
+	if actions = slices.Concat(writeReport(s.Cluster, report), actions, refused); len(actions) > 0 {
+		return plan.Act("ChangingAddons", "", actions...)
+	}
+	if open := report.In(addons.Queued, addons.Changing, addons.Lacking); len(open) > 0 {
+		return plan.Wait(addons.StartingReason, "not installed yet: "+strings.Join(open, ", ")).RecheckAt(s.Now.Add(recheck))
+	}
+	return plan.Converge("AddonsInstalled").RecheckAt(s.Now.Add(recheck))
+}
+
+func writeReport(cluster *clusterv1.Cluster, report addons.Report) []plan.Action {
+	const reason = "to report the state of the add-ons"
+	text := report.Encode()
+	switch text {
+	case cluster.Annotations[addons.ReportAnnotation]:
+		return nil
+	case "":
+		return []plan.Action{plan.RemoveAnnotation(clusterKind, cluster, addons.ReportAnnotation, reason)}
+	}
+	intent := plan.IntentFor(clusterKind, cluster)
+	intent.SetAnnotations(map[string]string{addons.ReportAnnotation: text})
+	return []plan.Action{plan.Apply{Object: intent, Reason: reason}}
+}
+
+// step is the plan for one add-on. Its entry holds when there are no actions.
+type step struct {
+	entry   addons.Entry
+	actions []plan.Action
+	recheck time.Duration
+}
+
+func waitIn(state addons.State, detail string, recheck time.Duration) step {
+	return step{entry: addons.Entry{State: state, Detail: detail}, recheck: recheck}
+}
+
+func planAddon(s Snapshot, name string) step {
+	found, isDue := s.Addons[name]
+	a := addon{Found: found, name: name, cluster: types.NamespacedName{Namespace: s.Cluster.Namespace, Name: s.Cluster.Name}, version: oldestVersion(s.Nodes)}
+	switch selected := addons.Selected(s.Cluster, name); {
+	case !selected && found.HasVolumes && found.runs():
+		next := waitIn(addons.Retained, "it serves existing volumes, and is not the default for new ones", time.Minute)
+		next.actions = a.install(parsed()[name]).actions
+		return next
+	case !selected:
+		return step{actions: a.remove("the Cluster does not select " + name)}
+	case !isDue, name == addons.Policies && found.Rival != "" && !nodesHaveStarted(s): // a ClusterResourceSet may still bring the network
+		return waitIn(addons.Queued, "", waitRecheck)
+	case found.Rival != "" && name != addons.Storage:
+		if name == addons.Metrics { // the user's server may verify the kubelets' certificates, which the DaemonSet renews
+			a.Objects = slices.DeleteFunc(slices.Clone(a.Objects), func(object metav1.PartialObjectMetadata) bool { return object.Kind == "DaemonSet" })
+		}
+		return step{entry: addons.Entry{State: addons.Aside, Detail: found.Rival}, actions: a.remove(found.Rival), recheck: time.Minute}
+	case found.ImagesUnknown:
+		return waitIn(addons.Queued, "", startRecheck)
+	case found.MissingImage != "":
+		return waitIn(addons.Lacking, found.MissingImage, waitRecheck)
+	case name != addons.LoadBalancer:
+		return a.install(parsed()[name])
+	case addons.Addresses(s.Cluster) == "":
+		return waitIn(addons.Lacking, "it has no addresses, which --load-balancer-addresses names", 0)
+	}
+	ranges, err := addons.ParseRanges(addons.Addresses(s.Cluster))
+	if err != nil {
+		return waitIn(addons.Lacking, fmt.Sprintf("annotation %s: %s", addons.AddressesAnnotation, err), 0)
+	}
+	return a.install(slices.Concat(parsed()[name], pool(ranges, announcers(s))))
+}

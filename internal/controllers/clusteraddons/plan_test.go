@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package clusteraddons
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+var testTime = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+
+func demo() *clusterv1.Cluster {
+	cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo", Labels: map[string]string{"cni": "default"}}}
+	cluster.Annotations = map[string]string{
+		addons.SelectionAnnotation: "storage,load-balancer,metrics", addons.PoliciesAnnotation: "true", addons.AddressesAnnotation: "10.0.0.200-10.0.0.220",
+	}
+	cluster.Spec.InfrastructureRef = clusterv1.ContractVersionedObjectReference{APIGroup: "infrastructure.slipway.dev", Kind: "HostCluster", Name: "demo"}
+	cluster.Status.Initialization.ControlPlaneInitialized = new(true)
+	return cluster
+}
+
+func readyNode(name, address string) corev1.Node {
+	return corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}, Status: corev1.NodeStatus{
+		Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(testTime)}},
+		Addresses:  []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: address}},
+		Images:     []corev1.ContainerImage{{Names: []string{"pause"}}}, NodeInfo: corev1.NodeSystemInfo{KubeletVersion: "v1.36.1"},
+	}}
+}
+
+func twoNodes() *Snapshot {
+	return &Snapshot{Now: testTime, Cluster: demo(), Nodes: []corev1.Node{readyNode("a", "10.0.0.1"), readyNode("b", "10.0.1.1")}, Addons: map[string]Found{}}
+}
+
+// carryOut returns the objects that a plan applies to the workload cluster, and puts its effects into the snapshot.
+func carryOut(s *Snapshot) (written []*unstructured.Unstructured) {
+	for _, name := range due(*s) {
+		s.Addons[name] = Found{Objects: s.Addons[name].Objects}
+	}
+	for _, action := range Plan(*s).Actions {
+		if apply, ok := action.(plan.Apply); ok && apply.Cluster.Name == "" {
+			maps.Copy(s.Cluster.Annotations, apply.Object.GetAnnotations())
+		} else if ok {
+			live, name := meta.AsPartialObjectMetadata(apply.Object), apply.Object.GetLabels()[addons.Label]
+			live.Kind = apply.Object.GetKind()
+			s.Addons[name] = Found{Objects: slices.Insert(s.Addons[name].Objects, 0, *live)}
+			written = append(written, apply.Object)
+		}
+	}
+	return written
+}
+
+func TestOnlyPoliciesPrecedeTheNodes(t *testing.T) {
+	s := twoNodes()
+	s.Cluster.Status.Workers = &clusterv1.WorkersStatus{DesiredReplicas: new(int32(3))}
+	if written := carryOut(s); len(written) != len(parsed()[addons.Policies]) || len(carryOut(s)) > 0 {
+		t.Errorf("the plan writes %d objects", len(written))
+	}
+	s.Now = s.Now.Add(2 * maxQueueTime)
+	carryOut(s)
+	for _, w := range addons.Workloads {
+		if w.Of != "" && !slices.ContainsFunc(s.Addons[w.Of].Objects, func(o metav1.PartialObjectMetadata) bool {
+			return o.Namespace == w.Namespace && o.Name == w.Name && runsPods(o.Kind) && w.DaemonSet == (o.Kind == "DaemonSet")
+		}) {
+			t.Errorf("AddonsReady would wait for %v forever", w)
+		}
+	}
+}
+
+func TestPodsRestartAfterTheLastNodeIsUpgraded(t *testing.T) {
+	s := twoNodes()
+	carryOut(s)
+	for i, want := range []bool{false, true} {
+		s.Nodes[i].Status.NodeInfo.KubeletVersion = "v1.37.1"
+		if written := carryOut(s); len(written) > 0 != want {
+			t.Errorf("after Node %d, the plan writes %d objects", i, len(written))
+		}
+	}
+}
+
+func TestOnlyNodesOfTheSubnetAnnounce(t *testing.T) {
+	s := twoNodes()
+	carryOut(s)
+	s.Cluster.Annotations[addons.SubnetAnnotation] = "10.0.0.0/24"
+	if written := carryOut(s); len(written) != 1 || !strings.Contains(fmt.Sprint(written[0]), "values:[a]") {
+		t.Errorf("the plan writes %v", written)
+	}
+}
+
+func TestRefusedAddonComesLast(t *testing.T) {
+	s := twoNodes()
+	s.LastFailure = &plan.Failure{Key: plan.ActionKey{Verb: "patch", Kind: "Namespace", Name: "slipway-storage", Cluster: "default/demo"}, Message: "denied"}
+	written := carryOut(s)
+	if entry := addons.ReportOf(s.Cluster).Addons[addons.Storage]; written[len(written)-1].GetKind() != "StorageClass" || !strings.Contains(entry.Detail, "denied") {
+		t.Errorf("the report has %v, and the last object is %v", entry, written[len(written)-1])
+	}
+}
+
+func TestMovingClusterIsLeftAlone(t *testing.T) {
+	s := twoNodes()
+	if s.Cluster.Spec.Paused = new(true); len(carryOut(s)) > 0 {
+		t.Error("the plan writes to a paused cluster")
+	}
+}
