@@ -13,14 +13,22 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// findFreeAddress chooses the fixed address for a new container. The caller holds c.createMu until the container
-// exists.
-func (c *Client) findFreeAddress(ctx context.Context, network Network, name string) (netip.Addr, error) {
-	users, err := c.usedAddresses(ctx, network)
+// findFreeAddress chooses the fixed address for a new container, if possible with some free ones following it. The caller holds
+// c.createMu until the container exists.
+func (c *Client) findFreeAddress(ctx context.Context, network Network, name string, following uint32) (netip.Addr, error) {
+	users, balancers, err := c.usedAddresses(ctx, network)
 	if err != nil {
 		return netip.Addr{}, err
 	}
-	address, ok := chooseAddress(network.Subnet, name, users)
+	for _, balancer := range balancers {
+		for _, address := range serviceAddresses(network.Subnet, balancer, users) {
+			users[address] = "Services"
+		}
+	}
+	address, ok := chooseAddress(network.Subnet, name, users, following)
+	if !ok {
+		address, ok = chooseAddress(network.Subnet, name, users, 0)
+	}
 	if !ok {
 		return netip.Addr{}, fmt.Errorf("choose address of container %s: all addresses of network %s (%s) are in use: delete unused machines", name, network.Name, network.Subnet)
 	}
@@ -33,9 +41,9 @@ func (c *Client) findFreeAddress(ctx context.Context, network Network, name stri
 func (c *Client) loadBalancerAddress(ctx context.Context, network Network, spec LoadBalancerSpec) (netip.Addr, error) {
 	endpoint := spec.Address
 	if !endpoint.IsValid() || !network.Subnet.Contains(endpoint) {
-		return c.findFreeAddress(ctx, network, c.LoadBalancerName(spec.Cluster))
+		return c.findFreeAddress(ctx, network, c.LoadBalancerName(spec.Cluster), serviceAddressCount(network.Subnet))
 	}
-	users, err := c.usedAddresses(ctx, network)
+	users, _, err := c.usedAddresses(ctx, network)
 	if err != nil {
 		return netip.Addr{}, err
 	}
@@ -50,19 +58,54 @@ func (c *Client) loadBalancerAddress(ctx context.Context, network Network, spec 
 }
 
 // usedAddresses maps each address in use on our network to its user. Stopped containers keep their addresses.
-func (c *Client) usedAddresses(ctx context.Context, network Network) (map[netip.Addr]string, error) {
-	users := map[netip.Addr]string{}
+func (c *Client) usedAddresses(ctx context.Context, network Network) (users map[netip.Addr]string, balancers []netip.Addr, _ error) {
+	users = map[netip.Addr]string{}
 	maps.Copy(users, network.addressUsers)
 	list, err := c.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: c.ownLabel()})
 	if err != nil {
-		return nil, fmt.Errorf("list addresses in use: %w", err)
+		return nil, nil, fmt.Errorf("list addresses in use: %w", err)
 	}
 	for _, item := range list.Items {
 		if address, err := netip.ParseAddr(item.Labels[LabelAddress]); err == nil {
 			users[address] = "container " + containerName(item)
+			if item.Labels[LabelRole] == string(RoleLoadBalancer) {
+				balancers = append(balancers, address)
+			}
 		}
 	}
-	return users, nil
+	return users, balancers, nil
+}
+
+// ServiceAddresses returns consecutive addresses for the Services of the cluster whose load balancer has this address.
+func (c *Client) ServiceAddresses(ctx context.Context, balancer netip.Addr) (addresses []netip.Addr, err error) {
+	err = c.callEngine(ctx, c.timeouts.read, func(ctx context.Context) error {
+		network, err := c.Network(ctx)
+		if err != nil {
+			return err
+		}
+		users, _, err := c.usedAddresses(ctx, network)
+		addresses = serviceAddresses(network.Subnet, balancer, users)
+		return err
+	})
+	return addresses, err
+}
+
+// serviceAddresses returns the free addresses that directly follow a load balancer's. New containers avoid them, so the load balancer is
+// their only record, which all management clusters on the engine see. There are none in the half that the engine assigns.
+func serviceAddresses(subnet netip.Prefix, balancer netip.Addr, users map[netip.Addr]string) (addresses []netip.Addr) {
+	if !subnet.Contains(balancer) || lowerHalf(subnet).Contains(balancer) {
+		return nil
+	}
+	count := int(serviceAddressCount(subnet))
+	for next := balancer.Next(); len(addresses) < count && next.Less(lastHost(subnet)) && users[next] == ""; next = next.Next() {
+		addresses = append(addresses, next)
+	}
+	return addresses
+}
+
+// serviceAddressCount is 32 in Docker's default subnets, and 4 in a /24.
+func serviceAddressCount(subnet netip.Prefix) uint32 {
+	return uint32(1) << min(32-subnet.Bits(), 11) / 64
 }
 
 // isReserved reports whether an address of the network must not be assigned to a container.
@@ -74,7 +117,7 @@ func (n Network) isReserved(address netip.Addr) bool {
 // chooseAddress picks a free address from the upper half of the subnet. The search starts at an offset derived from
 // the name, so that an address is rarely reused soon: peers with an old connection or ARP entry would mistake the new
 // node for the previous one.
-func chooseAddress(subnet netip.Prefix, name string, users map[netip.Addr]string) (netip.Addr, bool) {
+func chooseAddress(subnet netip.Prefix, name string, users map[netip.Addr]string, following uint32) (netip.Addr, bool) {
 	if !subnet.IsValid() || !subnet.Addr().Is4() || subnet.Bits() > 29 {
 		return netip.Addr{}, false
 	}
@@ -85,7 +128,7 @@ func chooseAddress(subnet netip.Prefix, name string, users map[netip.Addr]string
 	start := binary.BigEndian.Uint32(sum[:4]) % usable
 	for i := range usable {
 		candidate := intToAddress(base + (start+i)%usable)
-		if _, used := users[candidate]; !used {
+		if _, used := users[candidate]; !used && len(serviceAddresses(subnet, candidate, users)) >= int(following) {
 			return candidate, true
 		}
 	}

@@ -137,7 +137,7 @@ func (c *Client) createMachineContainer(ctx context.Context, spec MachineSpec, i
 		return "", err
 	}
 	name := c.MachineName(spec.Key)
-	address, err := c.findFreeAddress(ctx, ownNetwork, name)
+	address, err := c.findFreeAddress(ctx, ownNetwork, name, 0)
 	if err != nil {
 		return "", err
 	}

@@ -71,6 +71,7 @@ func controller[Status any](docker *containers.Connector, kinds conversion.Kinds
 		},
 		Outputs: []engine.Output{
 			engine.Writes(kinds.ClusterGVK(), "patch", "patch status"),
+			engine.Writes(clusterKind, "patch"),
 			engine.Operates(operations.System),
 		},
 		Observe: observe(docker, kinds),

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -48,6 +49,8 @@ type Snapshot struct {
 	ImageError, ImageReason string
 	// Containers are the containers of the cluster's machines.
 	Containers plan.Known[[]containers.Machine]
+	// ServiceAddresses are read while the Cluster needs them.
+	ServiceAddresses []netip.Addr
 	// Machines are the cluster's DockerMachines.
 	Machines []*infrav1.DockerMachine
 	// LeavingMachines are the sorted names of DockerMachines whose Machine is terminating, or restarts in an update.
@@ -146,6 +149,9 @@ func observeContainers(ctx context.Context, connector *containers.Connector, clu
 	nodes, err := docker.Machines(ctx, cluster)
 	if err == nil {
 		snapshot.Custody, err = docker.Custody(ctx, cluster)
+	}
+	if err == nil && needsAddresses(snapshot.Cluster, balancer.Address) {
+		snapshot.ServiceAddresses, err = docker.ServiceAddresses(ctx, balancer.Address)
 	}
 	snapshot.Containers = plan.Observed(nodes, err, snapshot.Now)
 	return cluster

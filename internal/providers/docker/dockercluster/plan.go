@@ -63,6 +63,9 @@ func decide(s state) plan.Decision {
 	if decided, ready := planEndpoint(s); !ready {
 		return decided
 	}
+	if len(s.ServiceAddresses) > 0 {
+		return provideAddresses(s)
+	}
 	converged := plan.Converge(clusterv1.ProvisionedReason)
 	if s.Template.Value != "" {
 		converged = converged.RecheckAt(s.Now.Add(templateRecheck))
