@@ -54,6 +54,10 @@ shards:
 - name: tools
   prepare: make images
   e2e: [TestCloudInit, TestDevKinds, TestKindNodeImage, TestClusterctl, TestClusterctlMove, TestOtherManagementCluster]
+  steps:
+  - name: images and registries
+    run: hack/prerequisites tests && SLIPWAY_TEST_NODE=1 make test PACKAGES=./internal/operations/delivering
+    tests: [internal/operations/delivering TestContainerd]
 - name: hosts
   prepare: make images from-images
   e2e: [TestHostsLife, TestHostsInPlace]

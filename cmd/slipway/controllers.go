@@ -169,6 +169,7 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, ma
 	if !options.Disabled.Has(cli.PartHosts) {
 		enabled = append(enabled, hostsControllers(machines)...)
 	}
+	enabled = append(enabled, deliveryControllers(options)...)
 	if withCore && options.DefaultNetwork {
 		enabled = append(enabled, register(defaultnetwork.Controller()))
 	}
@@ -253,7 +254,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 		}
 	}
 	err = errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), addStateMetrics(mgr, sharding, options), reportReady(mgr, options.Ready),
-		addExtensions(ctx, mgr, e, operators, options))
+		addExtensions(ctx, mgr, e, operators, options), addDelivery(mgr, operators, restoring.Machines, options))
 	if err != nil {
 		return err
 	}

@@ -130,7 +130,7 @@ func (t *tool) applyClusterOfClass(ctx context.Context, m *managementCluster, sp
 		return err
 	}
 	if flags.dryRun {
-		return printObjects(t.out, flags.output, objects)
+		return t.printManifests(spec, flags, objects)
 	}
 	applied, created, err := m.createObjects(ctx, spec, flags, func() ([]*unstructured.Unstructured, error) { return objects, m.dryRunCreate(ctx, spec, objects) })
 	if err != nil {

@@ -34,7 +34,7 @@ objects, and controllers create workload clusters from them.`,
 	for id, commands := range map[string][]*cobra.Command{
 		clusters: {
 			t.createCommand(), t.getCommand(), t.describeCommand(), t.whyCommand(), t.planCommand(), t.upgradeCommand(), t.rolloutCommand(), t.rotateCommand(), t.classCommand(), t.deleteCommand(),
-			t.hostCommand(), t.recoverCommand(), t.moveCommand(), t.uiCommand(), t.snapshotCommand(),
+			t.hostCommand(), t.recoverCommand(), t.moveCommand(), t.uiCommand(), t.snapshotCommand(), t.registriesCommand(),
 		},
 		management: {
 			t.upCommand(), t.downCommand(), t.resetCommand(), t.statusCommand(), t.accessCommand(), t.auditCommand(), t.backupCommand(), t.restoreCommand(),

@@ -40,6 +40,8 @@ type createFlags struct {
 	dryRun  bool
 	output  format
 	from    buildFlags
+
+	registries registriesFlag
 	// replicasGiven is true if the user passed a number of machines.
 	replicasGiven bool
 	// podsGiven and servicesGiven are true if the user passed these ranges.
@@ -131,6 +133,7 @@ func (flags *createFlags) addFlags(command *cobra.Command) {
 	f.BoolVar(&flags.request.HealthChecks, "health-checks", true, "replace unhealthy machines automatically")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "print the objects without writing them; needs no management cluster")
 	addWaitFlag(command, &flags.wait, "wait until all nodes are Ready")
+	f.Var(&flags.registries, "registries", "mirrors, authorities and credentials of registries, as for slipway registries set")
 	flags.class.addFlags(command)
 }
 
@@ -149,7 +152,7 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 	}
 	if flags.dryRun {
 		spec.WithResourceSet = !spec.InMemory
-		if err := printObjects(t.out, flags.output, creation.Manifests(spec)); err != nil {
+		if err := t.printManifests(spec, flags, creation.Manifests(spec)); err != nil {
 			return err
 		}
 		if spec.Hosts != nil { // without a management cluster, the architectures of the Hosts are unknown

@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,6 +30,9 @@ func (m *managementCluster) createObjects(ctx context.Context, spec creation.Spe
 	contested := flags.isNew
 	for attempt := 1; ; attempt++ {
 		objects, err := check()
+		if err == nil {
+			err = cmp.Or(flags.registries.check(spec), flags.registries.PrepareCreation(ctx, m.client, objects[0]))
+		}
 		if err != nil {
 			return nil, false, err
 		}
@@ -37,7 +41,9 @@ func (m *managementCluster) createObjects(ctx context.Context, spec creation.Spe
 			return nil, false, fmt.Errorf("Cluster %s/%s already exists: another command has begun it with other numbers of machines; choose another name, or repeat the command with the same numbers (%s)",
 				spec.Namespace, spec.Name, strings.Join(kept, "; "))
 		}
-		applied, err = m.applyObjects(ctx, objects)
+		if applied, err = m.applyObjects(ctx, objects); err == nil {
+			err = flags.registries.Store(ctx, m.client, applied[0])
+		}
 		if !errors.Is(err, errCreatedMeanwhile) || attempt > len(objects) {
 			return applied, objects[0].GetResourceVersion() == operations.OnlyIfNew || contested && incomplete, err
 		}

@@ -22,10 +22,10 @@ import (
 )
 
 func (t *tool) imageCommand() *cobra.Command {
-	return commandGroup("image", "Build and list node images and bundles for hosts",
+	return commandGroup("image", "Build node images and bundles for hosts, and load your own images",
 		`  slipway image build --kubernetes-version `+operations.DefaultVersion+`
   slipway image list`,
-		t.imageBuildCommand(), t.imageBinariesCommand(), t.imageListCommand())
+		t.imageBuildCommand(), t.imageBinariesCommand(), t.imageListCommand(), t.imageLoadCommand(), t.imageForgetCommand())
 }
 
 type imageFlags struct {
@@ -136,12 +136,16 @@ type listedImage struct {
 
 func (t *tool) imageListCommand() *cobra.Command {
 	var output format
+	var flags deliveryFlags
 	command := &cobra.Command{
 		Use:     "list",
 		Short:   "List existing and buildable images, and bundles for hosts",
-		Example: `  slipway image list`,
+		Example: "  slipway image list\n  slipway image list --cluster demo",
 		Args:    noArguments,
 		RunE: func(command *cobra.Command, _ []string) error {
+			if flags.cluster != "" {
+				return t.listLoadedImages(command.Context(), flags, output)
+			}
 			images, err := t.listImagesAndBundles(command.Context())
 			if err != nil {
 				return err
@@ -153,6 +157,7 @@ func (t *tool) imageListCommand() *cobra.Command {
 		},
 	}
 	output.addFlag(command)
+	t.addClusterFlag(command, &flags, "list the images that were loaded into this cluster instead")
 	return command
 }
 

@@ -53,6 +53,8 @@ type ControllerOptions struct {
 	EngineRecord string
 	// CrashRecord is the file by which the next process finds objects that crash the controllers; empty for none.
 	CrashRecord string
+	// ImageStore is the folder with the images of slipway image load; empty to copy them between nodes only.
+	ImageStore string
 	// Claims and Place distinguish copies of a data directory; see containers.Options.
 	Claims []string
 	Place  string

@@ -71,11 +71,13 @@ func TestTalk(t *testing.T) {
 	m.step("components", w.testComponents)
 	m.step("runtime", func(t *testing.T) { w.testRuntime(t, w.nodes(t)[1]) })
 	m.step("etcd tools", w.testEtcdTools)
+	m.step("image load", w.testImageLoad)
 	m.stage("outage", w.testOutage)
 	m.stage("restore", w.testRestore)
 	m.stage("pods", func(t *testing.T) {
 		w.scaleWorkers(3)
 		w.testPods(t, 3)
+		w.expectLoadedImages(t)
 	})
 	m.step("own user namespace", w.testHostUsers)
 	m.stage("pool", func(t *testing.T) {

@@ -69,7 +69,7 @@ func (d dataDir) isPartlyCreated() bool {
 }
 
 var (
-	ownFiles         = append([]string{"lock", "etcd", "pki", "logs", providersFolder, stagingFolder, removedEtcdFolder}, replacedFiles...)
+	ownFiles         = append([]string{"lock", "etcd", "pki", "logs", providersFolder, imagesFolder, stagingFolder, removedEtcdFolder}, replacedFiles...)
 	previousDataName = regexp.MustCompile(`^` + previousDataPrefix + `\d{8}T\d{6}Z(-\d+)?$`)
 )
 

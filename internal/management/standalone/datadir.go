@@ -219,7 +219,14 @@ func (d dataDir) hasData() bool {
 // CrashRecordPath returns the file in which the controllers record their reconciles.
 func (m *ManagementCluster) CrashRecordPath() string { return m.home.path(crashRecordFile) }
 
+// ImageStorePath returns the folder with the images that users have loaded into clusters. Backups leave it out, and a restore keeps it.
+func (m *ManagementCluster) ImageStorePath() string { return m.home.path(imagesFolder) }
+
+// ImageStorePath is that of the ManagementCluster.
+func (s State) ImageStorePath() string { return dataDir(s.Home).path(imagesFolder) }
+
 const (
+	imagesFolder     = "loaded-images"
 	crashRecordFile  = "reconciles"
 	engineRecordFile = "container-engine.json"
 )

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/slipway-project/slipway/internal/model/registries"
 )
 
 // reference is a field of a spec that names another object.
@@ -46,6 +48,9 @@ func referencesOf(o *object) []reference {
 		}
 	}
 	visit("spec", o.Object["spec"])
+	if is(o, clusterKind) {
+		visit("secret", text(o.Object, "metadata", "annotations", registries.Annotation))
+	}
 	return found
 }
 

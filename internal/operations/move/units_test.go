@@ -72,6 +72,12 @@ var unitTests = map[string]struct {
 		Set s <Cluster/a
 		Config c <Machine/m`,
 		[]string{"Cluster/a Set/s Machine/m Config/c | "}},
+	"the Secret with registry settings": {`
+		Cluster a {metadata: {annotations: {slipway.dev/registries: own}}}
+		Cluster b {metadata: {annotations: {slipway.dev/registries: common}}}
+		Secret own <Cluster/a
+		Secret common`,
+		[]string{"Cluster/a Secret/own | ", "Cluster/b | Secret/common"}},
 	"objects that are not adopted yet": {`
 		Cluster a {spec: {infrastructureRef: {kind: Infra, name: x}}}
 		Infra x

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nodedelivery
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/delivery"
+	"github.com/slipway-project/slipway/internal/providers/access"
+	"github.com/slipway-project/slipway/internal/providers/imagestore"
+)
+
+const (
+	// loadedLabel on an image in a node's containerd has its digest after slipway image load has unpacked it.
+	loadedLabel = "slipway.dev/loaded"
+	// pinnedLabel keeps the kubelet from collecting an image.
+	pinnedLabel = "io.cri-containerd.pinned"
+
+	inspectTimeout = 40 * time.Second
+)
+
+// prologue prints a zero byte, after any lines from the files that a login shell reads.
+const prologue = `set -eu
+export PATH=/opt/slipway-host/bin:/usr/local/bin:$PATH LC_ALL=C CONTAINERD_NAMESPACE=k8s.io CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true
+fail() { echo "$1" >&2; exit 1; }
+printf '\000'
+`
+
+// importScript has the arguments name, digest and needed megabytes. Without the lock, a delayed import could replace a later one.
+const importScript = `exec 7</run/containerd; flock -w 300 7 || fail "another import does not end"
+free=$(df -P -B 1000000 /var/lib/containerd 2>/dev/null | { read -r _ && read -r _ _ _ free _ && echo "$free"; }) || free=$3
+[ "$free" -ge "$3" ] || fail "/var/lib/containerd has $free MB free, and the image needs $3 MB; free some space"
+timeout 3600 ctr images import --local - >/dev/null
+ctr images label "$1" ` + pinnedLabel + `=pinned "` + loadedLabel + `=$2"`
+
+// unpinScript leaves the removal to the kubelet, which spares images in use.
+const unpinScript = `ctr images label "$1" ` + pinnedLabel + `= ` + loadedLabel + `=`
+
+func run(ctx context.Context, on access.Node, script string, stdin io.Reader, stdout io.Writer, arguments ...string) error {
+	return on.Run(ctx, prologue+script, stdin, &afterZero{to: stdout}, arguments...)
+}
+
+// afterZero drops the output up to the first zero byte.
+type afterZero struct {
+	to    io.Writer
+	begun bool
+}
+
+func (w *afterZero) Write(data []byte) (int, error) {
+	rest := data
+	if !w.begun {
+		_, rest, w.begun = bytes.Cut(data, []byte{0})
+	}
+	_, err := w.to.Write(rest)
+	return len(data), err
+}
+
+// node is a machine whose containerd has answered.
+type node struct {
+	access.Node
+	machine, architecture string
+	// digests has all images by name, and loaded the values of loadedLabel.
+	digests, loaded map[string]string
+}
+
+var imageLine = regexp.MustCompile(`(?m)^(\S+) +\S+ +(sha256:\w+)(?:.*[ ,]` + regexp.QuoteMeta(loadedLabel) + `=(sha256:\w+))?`)
+
+func (o Operator) inspect(ctx context.Context, machine *clusterv1.Machine) (n node, err error) {
+	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
+	defer cancel()
+	n = node{machine: machine.Name, digests: map[string]string{}, loaded: map[string]string{}}
+	if n.Node, err = o.Machines.Connect(ctx, machine); err != nil {
+		return n, err
+	}
+	var output strings.Builder
+	err = run(ctx, n.Node, "uname -m; ctr images list", nil, &access.LimitedWriter{To: &output, Room: 8 << 20})
+	processor, list, _ := strings.Cut(output.String(), "\n")
+	n.architecture = strings.NewReplacer("x86_64", "amd64", "aarch64", "arm64").Replace(processor)
+	for _, found := range imageLine.FindAllStringSubmatch(list, -1) {
+		if n.digests[found[1]] = found[2]; found[3] != "" {
+			n.loaded[found[1]] = found[3]
+		}
+	}
+	return n, err
+}
+
+func (n node) has(image delivery.Image) bool {
+	return n.digests[image.Name] == image.Digest && n.loaded[image.Name] == image.Digest
+}
+
+func (n node) needs(image delivery.Image) bool {
+	hasOwn := n.digests[image.Name] != "" && n.digests[image.Name] != n.loaded[image.Name]
+	return image.Architecture == n.architecture && !n.has(image) && !(image.IfMissing && hasOwn)
+}
+
+func (n node) source(ctx context.Context) imagestore.Source {
+	return func(id digest.Digest, to io.Writer) error {
+		return run(ctx, n.Node, `ctr content get "$1"`, nil, to, string(id))
+	}
+}
+
+// errSource marks a failure that another source may not have.
+var errSource = errors.New("read it")
+
+// load streams an image into containerd, which keeps its layers both packed and unpacked.
+func (n node) load(ctx context.Context, image delivery.Image, from imagestore.Source) error {
+	reader, writer := io.Pipe()
+	defer reader.Close()
+	written := make(chan error, 1)
+	go func() {
+		written <- imagestore.Write(writer, image, from)
+		_ = writer.Close() // always nil
+	}()
+	err := run(ctx, n.Node, importScript, reader, io.Discard, image.Name, image.Digest, fmt.Sprint(3*image.Size/1e6+1))
+	select {
+	case cause := <-written:
+		if cause != nil {
+			return fmt.Errorf("%w: %w", errSource, cause)
+		}
+	default:
+	}
+	return err
+}
