@@ -61,6 +61,8 @@ metadata:
   name: small
 spec:
   template:
+    # New clusters get encrypted Secrets and more; existing ones stay as they are. See docs/safe-defaults.md.
+    metadata: {annotations: {slipway.dev/safe-defaults: "true"}}
     spec:
       rollout: {before: {certificatesExpiryDays: 30}}
       kubeadmConfigSpec:

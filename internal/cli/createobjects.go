@@ -73,6 +73,7 @@ func (m *managementCluster) dryRunCreate(ctx context.Context, spec creation.Spec
 		if exists {
 			object.SetResourceVersion("")
 			keepReplicas(object, live)
+			creation.KeepDefaults(object, live)
 			keepCertificateRenewal(object, live)
 			creation.KeepPodMetadata(object, live)
 		} else {

@@ -6,9 +6,13 @@ import (
 	"crypto/rand"
 	"fmt"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/hardening"
 )
 
 // placeholderSecrets returns data by Secret name for the clusters of a namespace: matching key pairs
@@ -35,6 +39,9 @@ func (s *Simulator) placeholderSecrets(namespace string) (map[string]map[string]
 			}
 			secrets[credentials.SecretName(cluster.Name, purpose)] = credentials.PairSecret(namespace, cluster.Name, purpose, atRotationStage(cluster, pairs[purpose])).Data
 		}
+		if mode := s.reportedDefaults(cluster); mode != hardening.Off {
+			secrets[hardening.SecretName(cluster.Name)][hardening.Entry] = hardening.Placeholder(mode)
+		}
 		endpoint := cluster.Spec.ControlPlaneEndpoint
 		if !endpoint.IsValid() {
 			continue
@@ -46,6 +53,15 @@ func (s *Simulator) placeholderSecrets(namespace string) (map[string]map[string]
 		secrets[credentials.KubeconfigSecretName(cluster.Name)] = credentials.KubeconfigSecret(namespace, cluster.Name, kubeconfig).Data
 	}
 	return secrets, nil
+}
+
+func (s *Simulator) reportedDefaults(cluster *clusterv1.Cluster) hardening.Mode {
+	ref := cluster.Spec.ControlPlaneRef
+	controlPlane := s.Store.Find(schema.GroupKind{Group: ref.APIGroup, Kind: ref.Kind}, client.ObjectKey{Namespace: cluster.Namespace, Name: ref.Name})
+	if controlPlane == nil {
+		return hardening.Off
+	}
+	return hardening.ReportedMode(controlPlane.Object)
 }
 
 // atRotationStage returns a pair in the stage that a rotation in progress expects. The placeholder is its own successor.

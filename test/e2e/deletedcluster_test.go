@@ -62,6 +62,9 @@ func (r *recoveryTest) testDeletedCluster(t *testing.T) {
 	r.mustKubectl("", "scale", "kubeadmcontrolplane", controlPlane, "--replicas=1") // the stages before have shown the joins
 	r.mustSlipway(append(restore, "--wait=5m")...)
 	r.w = r.waitForCluster(r.w.key, 1, r.workers)
+	if got := r.w.kubectl("", "get", "secret", "data", "-o", "go-template={{base64decode .data.value}}"); got.stdout != "saved" {
+		t.Errorf("the Secret of the snapshot is unreadable: %s", got)
+	}
 	if got := r.w.kubectl("", "get", "configmap", "data", "-o", "jsonpath={.data.value}"); got.stdout != "saved" {
 		t.Errorf("want the data of the deleted cluster, got %s", got)
 	}

@@ -74,7 +74,8 @@ func (w *workloadCluster) addSnapshots(store string, controlPlanes int) *recover
 }
 
 func (r *recoveryTest) write(value string) {
-	r.w.mustKubectl(r.t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: data}\ndata: {value: "+value+"}", "apply", "-f", "-")
+	r.w.mustKubectl(r.t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: data}\ndata: {value: "+value+"}\n---\n"+
+		"apiVersion: v1\nkind: Secret\nmetadata: {name: data}\nstringData: {value: "+value+"}", "apply", "-f", "-")
 }
 
 // snapshot saves the value "saved", and then overwrites it.
@@ -110,6 +111,10 @@ func (r *recoveryTest) expectReturn(value string, event func()) {
 	data := &corev1.ConfigMap{}
 	if err := r.w.api.Get(r.t.Context(), keyOf("data"), data); err != nil || data.Data["value"] != value {
 		r.t.Errorf("the cluster has %q (%v); want %q", data.Data["value"], err, value)
+	}
+	secret := &corev1.Secret{}
+	if err := r.w.api.Get(r.t.Context(), keyOf("data"), secret); err != nil || string(secret.Data["value"]) != value {
+		r.t.Errorf("the Secret has %q (%v); want %q", secret.Data["value"], err, value)
 	}
 	if after := r.workerState(); !slices.Equal(before, after) {
 		r.t.Errorf("workers and Pods were %q, and are %q", before, after)

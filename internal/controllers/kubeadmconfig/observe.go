@@ -316,7 +316,7 @@ func observeRenderInputs(ctx context.Context, reader engine.Reader, s *Snapshot)
 	if err != nil {
 		return err
 	}
-	s.Certificates = map[credentials.Purpose]Certificate{}
+	s.Certificates, s.Contents = map[credentials.Purpose]Certificate{}, map[string]map[string][]byte{}
 	for _, purpose := range requiredPurposes(*s) {
 		certificate, err := observeCertificate(ctx, reader, *s, purpose, controlPlane)
 		if err != nil {
@@ -327,8 +327,10 @@ func observeRenderInputs(ctx context.Context, reader engine.Reader, s *Snapshot)
 	if err := generateMissingPairs(s); err != nil {
 		return err
 	}
-	s.Contents = map[string]map[string][]byte{}
-	for _, secretKey := range bootstrap.SecretKeys(s.Config.Spec) {
+	for _, secretKey := range bootstrap.MachineSecretKeys(s.Config.Spec, s.Cluster, isControlPlane(*s)) {
+		if _, read := s.Contents[secretKey.Name]; read {
+			continue
+		}
 		secret := &corev1.Secret{}
 		found, err := getUncached(ctx, reader, engine.Key{Namespace: s.Config.Namespace, Name: secretKey.Name}, secret)
 		if err != nil {
@@ -385,6 +387,9 @@ func observeCertificate(ctx context.Context, reader engine.Reader, s Snapshot, p
 	pair, err := credentials.PairFromSecret(secret, purpose, s.Now)
 	if err != nil {
 		return Certificate{Problem: err.Error()}, nil
+	}
+	if purpose == credentials.ServiceAccount && s.Contents != nil {
+		s.Contents[key.Name] = secret.Data // it has the safe defaults too, which a second read could miss
 	}
 	certificate := Certificate{Pair: pair}
 	if purpose == credentials.ClusterCA {

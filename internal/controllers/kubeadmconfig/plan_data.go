@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
@@ -159,7 +160,7 @@ func settingsProblem(s Snapshot) error {
 // configuration refers to.
 func blockInvalidConfiguration(s Snapshot, err error) plan.Decision {
 	decision := plan.Block("InvalidConfiguration", plan.RedactText(err.Error(), plan.LiveObject(kind, s.Config)))
-	if len(bootstrap.SecretKeys(s.Config.Spec)) > 0 || usesTemplates(s.Config.Spec) {
+	if len(bootstrap.SecretKeys(s.Config.Spec)) > 0 || usesTemplates(s.Config.Spec) || s.Contents[hardening.SecretName(s.Cluster.Name)][hardening.Entry] != nil {
 		decision = decision.RecheckAt(s.Now.Add(recheckSecrets))
 	}
 	return decision
@@ -183,13 +184,14 @@ func renderInput(s Snapshot, step bootstrap.Step, token credentials.Token) boots
 
 		Discovery: bootstrap.Discovery{CACertHashes: s.Certificates[credentials.ClusterCA].Hashes, CACert: s.Certificates[credentials.ClusterCA].Pair.Cert},
 		Secrets:   map[bootstrap.SecretKey][]byte{},
+		OnHost:    hardening.OnHosts(s.Cluster),
 		// The Machine controller removes the taint when the Node has its labels.
 		TaintUninitialized: true,
 	}
 	if token != (credentials.Token{}) {
 		in.Discovery.Token, in.Discovery.TokenTTL = token.Value(), initTokenTTL
 	}
-	for _, key := range bootstrap.SecretKeys(s.Config.Spec) {
+	for _, key := range bootstrap.MachineSecretKeys(s.Config.Spec, s.Cluster, isControlPlane(s)) {
 		if content, ok := s.Contents[key.Name][key.Key]; ok {
 			in.Secrets[key] = content
 		}

@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -60,7 +61,9 @@ type Snapshot struct {
 	Certificates map[credentials.Purpose]Certificate
 	// FreshPairs are generated key pairs for missing certificates.
 	FreshPairs map[credentials.Purpose]credentials.Pair
-	Kubeconfig Kubeconfig
+	// FreshDefaults is a generated entry with the safe defaults of a new cluster.
+	FreshDefaults []byte
+	Kubeconfig    Kubeconfig
 	// FreshKubeconfig is a generated kubeconfig, when the Secret is missing or needs a renewal.
 	FreshKubeconfig []byte
 	// Workload is the state of the control plane in the workload cluster.
@@ -119,6 +122,10 @@ type Certificate struct {
 	Problem string
 	// Expires is when the certificate expires; zero when that is unknown, and for keys without one.
 	Expires time.Time
+	// Defaults are the safe defaults in the Secret.
+	Defaults hardening.Mode
+	// IncompleteVersion is the resourceVersion of a Secret to which they have to be added; empty for all others.
+	IncompleteVersion string
 }
 
 // Kubeconfig is the state of the Secret with the admin kubeconfig.

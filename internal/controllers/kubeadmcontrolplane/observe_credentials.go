@@ -11,9 +11,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -105,7 +107,22 @@ func observeCertificate(ctx context.Context, reader engine.Reader, s Snapshot, p
 	if len(secret.OwnerReferences) == 0 && createdByController(secret) {
 		certificate.OrphanedUID = secret.UID
 	}
+	if purpose == credentials.ServiceAccount {
+		observeDefaults(s, secret, &certificate)
+	}
 	return certificate, pair, nil
+}
+
+func observeDefaults(s Snapshot, secret *corev1.Secret, certificate *Certificate) {
+	entry := secret.Data[hardening.Entry]
+	if err := hardening.CheckEntry(s.Cluster.Name, entry); err != nil {
+		certificate.Problem = err.Error()
+	}
+	// Another controller would remove the key again.
+	writable := !ptr.Deref(secret.Immutable, false) && (metav1.GetControllerOf(secret) == nil || metav1.IsControlledBy(secret, s.ControlPlane))
+	if certificate.Defaults = hardening.ModeOf(entry); certificate.Defaults == hardening.Off && writable && takesDefaults(s) {
+		certificate.IncompleteVersion = secret.ResourceVersion
+	}
 }
 
 // createdByController reports whether this controller created a Secret. A user's Secret stays without
@@ -135,6 +152,9 @@ func generateMissingPairs(s *Snapshot) error {
 	missing := slices.DeleteFunc(requiredPurposes(s.ControlPlane), func(purpose credentials.Purpose) bool { return !s.Certificates[purpose].Missing })
 	var err error
 	s.FreshPairs, err = credentials.NewPairs(s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration, missing, s.Now, rand.Reader)
+	if secret := s.Certificates[credentials.ServiceAccount]; err == nil && takesDefaults(*s) && (secret.Missing || secret.IncompleteVersion != "") {
+		s.FreshDefaults, err = hardening.NewEntry(s.ControlPlane.Spec.KubeadmConfigSpec, rand.Reader)
+	}
 	return err
 }
 

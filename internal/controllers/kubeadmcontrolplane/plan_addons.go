@@ -40,7 +40,7 @@ var (
 // Machine joins with a new spec. It returns nil when the configuration is up to date, or unknown
 // because the workload cluster is unreachable; no Machine joins then.
 func updateClusterConfiguration(s *state) *plan.Decision {
-	if problem := unsupportedVersionChange(s); problem != nil {
+	if problem := cmp.Or(unsupportedVersionChange(s), protectSecrets(s)); problem != nil {
 		return problem
 	}
 	if !s.Addons.Observed {
@@ -51,7 +51,7 @@ func updateClusterConfiguration(s *state) *plan.Decision {
 		return problem
 	}
 	spec := s.ControlPlane.Spec
-	text, err := uploaded.WithSettings(spec.Version, spec.KubeadmConfigSpec.ClusterConfiguration)
+	text, err := uploaded.WithSettings(spec.Version, defaultsOf(s.Snapshot).Components(spec.KubeadmConfigSpec.ClusterConfiguration))
 	if err != nil {
 		return blockOnAddon("InvalidSpec", err.Error(), s.Snapshot)
 	}

@@ -11,6 +11,7 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -43,6 +44,8 @@ func ensureCertificates(s Snapshot) *plan.Decision {
 		switch {
 		case certificate.OrphanedUID != "":
 			adopted = append(adopted, adoptPair(s, purpose))
+		case certificate.IncompleteVersion != "":
+			created = append(created, addDefaults(s))
 		case !certificate.Missing:
 		case len(s.FreshPairs[purpose].Cert) == 0:
 			return new(plan.Block("CertificateMissing", certificateSecretName(s, purpose)+" does not exist any more, and the existing Machines depend on it; restore it").
@@ -91,6 +94,9 @@ func waitForStaleSecret(s Snapshot, reason, secret, owner string) plan.Decision 
 
 func createPair(s Snapshot, purpose credentials.Purpose) plan.Action {
 	secret := credentials.PairSecret(s.Cluster.Namespace, s.Cluster.Name, purpose, s.FreshPairs[purpose])
+	if purpose == credentials.ServiceAccount && s.FreshDefaults != nil {
+		secret.Data[hardening.Entry] = s.FreshDefaults
+	}
 	return plan.Create{Object: plan.Intent(secretKind, withOwner(s, secret)), Reason: "the control plane needs it, and the user supplied none"}
 }
 

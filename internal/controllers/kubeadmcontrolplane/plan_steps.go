@@ -38,6 +38,7 @@ var machineSteps = []step{
 	{decide: completeMachines},
 	{decide: checkDataLost, final: true},
 	{decide: unsupportedVersionChange, final: true},
+	{decide: protectSecrets, final: true},
 	{decide: checkSurge, final: true},
 	{decide: createFirstMachine, final: true},
 

@@ -55,6 +55,7 @@ func status(s *state, outcome plan.Outcome) controlplanev1.KubeadmControlPlaneSt
 	if low := etcdSpaceLowCondition(s); low != nil {
 		wanted = append(wanted, *low)
 	}
+	wanted = append(wanted, defaultsConditions(s)...)
 	result.Conditions = conditions.Update(s.ControlPlane.Status.Conditions, s.ControlPlane.Generation, s.Now, append(wanted,
 		healthCondition(s, controlplanev1.ControlPlaneComponentsHealthyCondition, podParts(s.all...)),
 		machinesReadyCondition(s),

@@ -36,6 +36,10 @@ func kubeadmFiles(in Input, format *kubeadmFormat) ([]file, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The user's commands may append such a document, and kubeadm refuses a second one.
+	if in.Step == Init && !editsConfiguration(in.Spec) {
+		text += in.defaults().KubeletDocument()
+	}
 	var files []file
 	if in.Step != Init {
 		discovery, err := discoveryFile(in)

@@ -47,8 +47,10 @@ type Input struct {
 	RotatingAuthorities bool
 	// Discovery is how a joining node finds and trusts the cluster, unless Spec configures it.
 	Discovery Discovery
-	// Secrets are the contents of SecretKeys.
+	// Secrets are the contents of MachineSecretKeys.
 	Secrets map[SecretKey][]byte
+	// OnHost is true if the machine is a Host, for which the safe defaults have more settings.
+	OnHost bool
 	// TaintUninitialized registers a worker with the taint node.cluster.x-k8s.io/uninitialized:NoSchedule,
 	// which keeps Pods away until the Machine controller has set the Node's labels. Set it only if that
 	// controller runs.
@@ -147,6 +149,9 @@ func Render(in Input) (Output, error) {
 		return Output{}, err
 	}
 	if err := checkInput(in); err != nil {
+		return Output{}, err
+	}
+	if in.Spec, err = in.defaults().Apply(in.Spec); err != nil {
 		return Output{}, err
 	}
 	config := cloudConfig{spec: in.Spec}

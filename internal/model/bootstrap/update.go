@@ -42,6 +42,10 @@ func RenderUpdate(in Input, old bootstrapv1.KubeadmConfigSpec, nodeName string, 
 	if err != nil {
 		return Update{}, err
 	}
+	if in.Spec, err = in.defaults().Apply(in.Spec); err != nil {
+		return Update{}, err
+	}
+	old.Files = in.oldFiles(old)
 	files, err := userFiles(in)
 	if err := cmp.Or(err, checkPaths(files, []file{{path: UpdateConfigPath}})); err != nil {
 		return Update{}, err

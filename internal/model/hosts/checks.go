@@ -183,6 +183,10 @@ func (f *findings) checkOperation(facts Facts) {
 		f.warn(hostsv1.CheckNetwork, facts.BadResolver+" has no name server, or one on loopback, so CoreDNS may not start on this host",
 			"configure only name servers at other addresses, even one that does not answer")
 	}
+	if facts.NoLogind {
+		f.warn(hostsv1.CheckSystem, "D-Bus or systemd-logind is missing, so a shutdown does not wait for Pods",
+			"leave it, or install dbus, unmask systemd-logind and reboot")
+	}
 	if facts.Swap {
 		f.warn(hostsv1.CheckSwap, "swap is on; Pods do not use it, but the kubelet and containerd slow down when they are swapped out",
 			"leave it, or run swapoff -a and remove it from /etc/fstab and zram")

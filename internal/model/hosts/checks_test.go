@@ -67,6 +67,7 @@ var findingCases = []struct {
 	{func(f *Facts) { f.NoExec = []string{"/opt", "/var/lib"} }, "System Error", "/opt", "noexec"},
 	{func(f *Facts) { f.NoExec = []string{"/var/lib"} }, "System Warning", "/var/lib", "noexec"},
 	{func(f *Facts) { f.CertificateEnd = time.Unix(86400, 0) }, "Login Warning", "1970-01-02", "renew"},
+	{func(f *Facts) { f.NoLogind = true }, "System Warning", "does not wait for Pods", "install dbus"},
 	{func(f *Facts) { f.Swap = true }, "Swap Warning", "swap is on", "swapoff -a"},
 	{func(f *Facts) { f.SELinux = true }, "SELinux Warning", "enforcing", "workloads"},
 	{func(f *Facts) { f.System.CPUs = 1 }, "Size Warning", "2 CPUs and 1700 MiB", "as a worker"},

@@ -26,6 +26,7 @@ type Facts struct {
 	// ClockOffset is how far the host's clock is ahead, at least.
 	ClockOffset time.Duration
 	Swap        bool
+	NoLogind    bool // or no D-Bus, by which the kubelet reaches it
 	// Firewalls and Runtimes are names of services or programs, Leftovers are paths, and Ports are Kubernetes' ports in use.
 	Firewalls, Runtimes, Leftovers []string
 	Ports                          []int

@@ -12,6 +12,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/hardening"
 )
 
 // Identity has fingerprints of the keys on which the data in etcd depends.
@@ -28,10 +29,14 @@ type SecretData func(name string) (map[string][]byte, error)
 // NewIdentity returns the identity that a new control-plane machine of a cluster would get.
 func NewIdentity(cluster string, spec bootstrapv1.KubeadmConfigSpec, secret SecretData) (identity Identity, err error) {
 	identity.Authorities = map[credentials.Purpose][]string{}
+	var defaults []byte
 	for _, purpose := range credentials.Purposes() {
 		data, err := secret(credentials.SecretName(cluster, purpose))
 		if err != nil {
 			return Identity{}, err
+		}
+		if purpose == credentials.ServiceAccount {
+			defaults = data[hardening.Entry]
 		}
 		for block, rest := pem.Decode(data[credentials.CertKey]); block != nil; block, rest = pem.Decode(rest) {
 			// A certificate that was renewed with the same key is the same authority.
@@ -42,7 +47,8 @@ func NewIdentity(cluster string, spec bootstrapv1.KubeadmConfigSpec, secret Secr
 			identity.Authorities[purpose] = append(identity.Authorities[purpose], fingerprint(key))
 		}
 	}
-	identity.SecretKeys, err = secretKeys(spec, secret)
+	keys, err := secretKeys(spec, secret)
+	identity.SecretKeys = withClusterKey(keys, defaults)
 	return identity, err
 }
 
@@ -77,7 +83,8 @@ func (i Identity) mismatch(present Identity) string {
 	for _, key := range i.SecretKeys {
 		if !slices.Contains(present.SecretKeys, key) && (key != unknownKeys || !encrypts) {
 			return fmt.Sprintf("may contain Secrets that need the provider or key %q, which the API server lacks now; "+
-				"add it to the file of encryption-provider-config again, or choose a newer snapshot", key)
+				"add it to the file of encryption-provider-config again, or choose a newer snapshot; "+
+				"with the safe defaults, that file is %s in the Secret that ends in -sa", key, hardening.Entry)
 		}
 	}
 	return ""

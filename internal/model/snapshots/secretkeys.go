@@ -3,10 +3,6 @@
 package snapshots
 
 import (
-	"bytes"
-	"compress/gzip"
-	"encoding/base64"
-	"io"
 	"path"
 	"slices"
 	"strings"
@@ -14,6 +10,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hardening"
 )
 
 const (
@@ -44,7 +41,7 @@ func secretKeys(spec bootstrapv1.KubeadmConfigSpec, secret SecretData) ([]string
 			}
 			content = data[from.Key]
 		}
-		config = append(config, decode(content, file.Encoding)...) // a second entry for a path can only append
+		config = append(config, hardening.Decode(content, file.Encoding)...) // a second entry for a path can only append
 	}
 	return keysInConfig(config), nil
 }
@@ -60,22 +57,12 @@ func hostPath(inPod string, volumes []bootstrapv1.HostPathMount) string {
 	return found
 }
 
-// decode returns nil for invalid content, which the KubeadmConfig reports.
-func decode(content []byte, encoding bootstrapv1.Encoding) []byte {
-	var from io.Reader = bytes.NewReader(content)
-	if encoding == bootstrapv1.Base64 || encoding == bootstrapv1.GzipBase64 {
-		from = base64.NewDecoder(base64.StdEncoding, bytes.NewReader(bytes.Join(bytes.Fields(content), nil)))
+// withClusterKey adds the keys of the safe defaults, which a file of the user gets too.
+func withClusterKey(keys []string, entry []byte) []string {
+	if hardening.ModeOf(entry) != hardening.WithKey {
+		return keys
 	}
-	var err error
-	if encoding == bootstrapv1.Gzip || encoding == bootstrapv1.GzipBase64 {
-		if from, err = gzip.NewReader(from); err != nil {
-			return nil
-		}
-	}
-	if content, err = io.ReadAll(io.LimitReader(from, maxConfigBytes)); err != nil {
-		return nil
-	}
-	return content
+	return slices.Compact(slices.Sorted(slices.Values(append(keys, keysInConfig(entry)...))))
 }
 
 // keysInConfig reads an EncryptionConfiguration. Names count, because each stored value begins with the name of its key.

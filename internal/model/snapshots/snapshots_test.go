@@ -16,6 +16,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/hardening"
 )
 
 var noon = time.Date(2026, 1, 20, 12, 0, 0, 0, time.UTC)
@@ -95,7 +96,7 @@ func TestKeysForSecrets(t *testing.T) {
 func FuzzEncryptionConfig(f *testing.F) {
 	f.Add([]byte("resources: [{providers: [{aesgcm: {keys: [{name: a, secret: b}]}}, {identity: {}}]}]"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		decode(text, bootstrapv1.GzipBase64)
+		hardening.Decode(text, bootstrapv1.GzipBase64)
 		if got := (Identity{SecretKeys: keysInConfig(text)}).mismatch(Identity{SecretKeys: keysInConfig(text)}); got != "" {
 			t.Errorf("a file does not match itself: %s", got)
 		}

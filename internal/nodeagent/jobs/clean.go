@@ -88,6 +88,8 @@ func (h *Host) restore(r *record) error {
 		func() error { return h.restoreKernel(r) },
 		func() error { return h.systemctl("daemon-reload") },
 		func() error {
+			// logind keeps the kubelet's delay of shutdowns until it reads its files again. It may not run.
+			_ = h.systemctl("kill", "--signal=HUP", "systemd-logind.service")
 			// It fails for units that systemd has already forgotten.
 			_ = h.systemctl("reset-failed", containerdUnit, kubeletUnit, endpointUnit, bootstrapUnit, bootCommandsUnit, "kubepods*", "cri-containerd-*")
 			return h.sync(append(changed, "/etc", "/opt", "/usr/local", "/var/lib")...)

@@ -27,6 +27,7 @@ func (h *testHost) bootstrap() {
 		"/etc/hosts": "new\n", "/etc/resolv.conf": "new\n", "/srv/a/b": "", "/etc/default/kubelet": "", "/etc/cni/net.d/10-new.conflist": "",
 		"/etc/passwd": h.tree.Text("/etc/passwd") + newAccount, "/etc/passwd-": "", "/home/new/.ssh/authorized_keys": "",
 		apiServerManifest: "", "/var/lib/etcd/member/db": "", "/var/lib/cloud/sem/x": "", "/run/netns/cni-1": "", "/run/xtables.lock": "",
+		"/var/log/slipway-audit/audit.log": "", shutdownDelayFile: "",
 		volume + "/data": "precious", "/proc/sys/kernel/panic": "10\n",
 		"/proc/self/mountinfo": h.tree.Text("/proc/self/mountinfo") + mountLine(volume) + mountLine("/run/netns/cni-1"),
 	})

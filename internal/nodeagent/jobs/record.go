@@ -26,15 +26,18 @@ var kubernetesFolders = []string{
 	storeFolder, "/var/lib/kubelet", "/var/lib/etcd/member", "/var/lib/cni", "/var/lib/kube-proxy", "/var/log/pods", "/var/log/containers",
 	"/run/containerd", "/run/nri", "/run/cni", "/run/cni-ipam-state", "/run/kubernetes",
 	"/run/flannel", "/run/calico", "/run/nodeagent", "/var/lib/calico", "/var/log/calico", "/run/cilium",
-	"/run/slipway", "/run/kubeadm", "/run/cluster-api", "/var/lib/cloud/sem", "/var/lib/cloud/instance/sem",
+	"/run/slipway", "/run/kubeadm", "/run/cluster-api", "/var/lib/cloud/sem", "/var/lib/cloud/instance/sem", "/var/log/slipway-audit",
 }
 
 // mountedFolders are created for the Pods of the control plane and of kube-proxy, if the host lacks them.
 var mountedFolders = []string{"/etc/ssl/certs", "/lib/modules"}
 
+// shutdownDelayFile is the kubelet's setting for a graceful shutdown.
+const shutdownDelayFile = "/etc/systemd/logind.conf.d/99-kubelet.conf"
+
 // kubernetesFiles are written by the same programs.
 var kubernetesFiles = []string{
-	"/etc/default/kubelet", "/run/xtables.lock", "/usr/local/bin/cloud-init-per",
+	"/etc/default/kubelet", "/run/xtables.lock", "/usr/local/bin/cloud-init-per", shutdownDelayFile,
 	unitFolder + "/" + bootCommandsUnit, unitFolder + "/multi-user.target.d/slipway-boot-commands.conf",
 }
 

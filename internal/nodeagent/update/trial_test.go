@@ -23,6 +23,7 @@ nodeRegistration: {name: one}
 ---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
+apiServer: {extraVolumes: [{name: audit, hostPath: /var/log/slipway-audit, mountPath: /audit, pathType: DirectoryOrCreate}]}
 encryptionAlgorithm: ECDSA-P256
 kubernetesVersion: %s
 ---
@@ -57,6 +58,8 @@ func TestTrial(t *testing.T) {
 		}
 		tr.view.Store("/etc/kubernetes/pki/audit", "---\n{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None}]}")
 		tr.view.Store("/etc/kubernetes/pki/admission", "apiVersion: apiserver.config.k8s.io/v1\nkind: AdmissionConfiguration")
+		tr.view.Store("/etc/kubernetes/pki/keys", "apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\n"+
+			"resources: [{resources: [secrets], providers: [{secretbox: {keys: [{name: a, secret: "+strings.Repeat("A", 43)+"=}]}}]}]")
 		_, err := net.Dial("unix", box.At(outside+".sock"))
 		if expectError(t, err, "connection refused"); tr.render() {
 			tryFlags(t, tr, binaries)
@@ -71,6 +74,7 @@ func tryFlags(t *testing.T, tr trial, binaries string) {
 	for _, test := range []struct{ name, flag, refusal string }{
 		{node.APIServer, "--audit-policy-file=/etc/kubernetes/pki/audit --audit-log-path=/etc/kubernetes/pki/log", "read-only"},
 		{node.APIServer, "--admission-control-config-file=/etc/kubernetes/pki/admission", ""},
+		{node.APIServer, "--encryption-provider-config=/etc/kubernetes/pki/keys --audit-policy-file=/etc/kubernetes/pki/audit --audit-log-path=/audit/log", ""},
 		{node.APIServer, "--feature-gates=Removed=true", "unrecognized feature gate: Removed"},
 		{node.APIServer, "--enable-admission-plugins=Removed", "Removed"},
 		{node.APIServer, "--audit-policy-file=/not/mounted", "/not/mounted"},

@@ -205,7 +205,7 @@ func controlPlaneManifest(p Spec) *controlplanev1.KubeadmControlPlane {
 		configuration = bootstrapv1.ClusterConfiguration{EncryptionAlgorithm: bootstrapv1.EncryptionAlgorithmECDSAP256}
 	}
 	return &controlplanev1.KubeadmControlPlane{
-		ObjectMeta: p.objectMeta(p.Name + "-control-plane"),
+		ObjectMeta: p.controlPlaneMeta(),
 		Spec: controlplanev1.KubeadmControlPlaneSpec{
 			Replicas: &p.ControlPlanes,
 			Version:  p.Version,

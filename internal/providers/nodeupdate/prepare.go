@@ -16,6 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
+	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/versions"
@@ -69,16 +70,18 @@ func (o Operator) readInput(ctx context.Context, machine *clusterv1.Machine, pre
 	}
 	endpoint, network := cluster.Spec.ControlPlaneEndpoint, cluster.Spec.ClusterNetwork
 	in := bootstrap.Input{
-		Spec: prepare.New, Step: bootstrap.JoinWorker, ClusterName: cluster.Name, KubernetesVersion: prepare.To,
+		Spec: prepare.New, Step: bootstrap.JoinWorker, ClusterName: cluster.Name, KubernetesVersion: prepare.To, OnHost: hardening.OnHosts(cluster),
 		ControlPlaneEndpoint: bootstrap.Endpoint(endpoint.Host, endpoint.Port), Secrets: map[bootstrap.SecretKey][]byte{},
 		Network: bootstrap.Network{PodCIDRs: network.Pods.CIDRBlocks, ServiceCIDRs: network.Services.CIDRBlocks, ServiceDomain: network.ServiceDomain},
 	}
 	if machines.IsControlPlane(machine) {
 		in.Step = bootstrap.JoinControlPlane
 	}
-	for _, key := range bootstrap.SecretKeys(prepare.New) {
+	for _, key := range bootstrap.MachineSecretKeys(prepare.New, cluster, machines.IsControlPlane(machine)) {
 		secret := &corev1.Secret{}
-		if err := o.Objects.Get(ctx, client.ObjectKey{Namespace: machine.Namespace, Name: key.Name}, secret); client.IgnoreNotFound(err) != nil {
+		err := o.Objects.Get(ctx, client.ObjectKey{Namespace: machine.Namespace, Name: key.Name}, secret)
+		// Rendering reports missing files, but would take a cluster without this Secret for one without encryption.
+		if client.IgnoreNotFound(err) != nil || err != nil && in.Step != bootstrap.JoinWorker && key == bootstrap.DefaultsKey(cluster.Name) {
 			return in, err
 		}
 		if content, found := secret.Data[key.Key]; found {

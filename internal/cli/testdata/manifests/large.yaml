@@ -44,6 +44,8 @@ spec:
 apiVersion: controlplane.cluster.x-k8s.io/v1beta2
 kind: KubeadmControlPlane
 metadata:
+  annotations:
+    slipway.dev/safe-defaults: "true"
   name: big-control-plane
   namespace: team
 spec:

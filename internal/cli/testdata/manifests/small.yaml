@@ -42,6 +42,8 @@ spec:
 apiVersion: controlplane.cluster.x-k8s.io/v1beta2
 kind: KubeadmControlPlane
 metadata:
+  annotations:
+    slipway.dev/safe-defaults: "true"
   name: demo-control-plane
   namespace: default
 spec:

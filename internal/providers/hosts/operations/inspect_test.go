@@ -107,6 +107,10 @@ var inspections = map[string]struct {
 			f.Firewalls = []string{"iptables with a policy or last rule that rejects or drops"}
 		},
 	},
+	"without D-Bus": {
+		preamble: `systemctl() { case "$*" in *dbus*) echo LoadState=not-found ;; *) command systemctl "$@" ;; esac; }`,
+		want:     func(f *hosts.Facts) { f.NoLogind = true },
+	},
 	"one banned client": {files: files{"!bin/iptables-save": "#!/bin/sh\necho '-A INPUT -s 192.0.2.1/32 -j DROP'"}},
 	"Raspberry Pi": {
 		files: files{"sys/fs/cgroup/cgroup.controllers": "cpuset cpu io pids\n"}, want: func(f *hosts.Facts) { f.MissingControllers = []string{"memory"} },

@@ -158,6 +158,7 @@ echo "cpus=$(nproc)"
 sed -n 's/^MemTotal: */memory=/p' "$root/proc/meminfo"
 lines swap sed 1d "$root/proc/swaps"
 [ ! -d "$root/run/systemd/system" ] || echo systemd=
+case $(systemctl show --property=LoadState dbus.service systemd-logind.service) in *=masked* | *=not-found*) echo no-logind= ;; esac
 ! systemd-detect-virt --quiet --container || echo container=
 show cgroup2 /sys/fs/cgroup/cgroup.controllers
 lines cgroup1-off sed -n 's/[[:space:]].*[[:space:]]0$//p' "$root/proc/cgroups"
