@@ -50,6 +50,92 @@ metadata:
 rules:
 - {apiGroups: [metrics.k8s.io], resources: [nodes, pods], verbs: [get, list, watch]}
 ---
+# Gets each kubelet a serving certificate of the cluster's authority; docs/adr/0068-serving-certificates-of-kubelets.md has the reasons.
+# It has no readiness probe, because a node works while its request waits.
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: slipway-kubelet-certificate
+  namespace: kube-system
+  labels:
+    slipway.dev/addon: metrics
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: slipway-kubelet-certificate
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate:
+      maxUnavailable: 100%
+  template:
+    metadata:
+      labels:
+        slipway.dev/addon: metrics
+        app.kubernetes.io/name: slipway-kubelet-certificate
+    spec:
+      automountServiceAccountToken: false
+      priorityClassName: system-node-critical
+      hostNetwork: true
+      # Kubelets before v1.36 need a restart. The default profiles of AppArmor and SELinux would forbid the signal.
+      hostPID: true
+      securityContext:
+        appArmorProfile:
+          type: Unconfined
+        seLinuxOptions:
+          type: spc_t
+        seccompProfile:
+          type: RuntimeDefault
+      nodeSelector:
+        kubernetes.io/os: linux
+      tolerations:
+      - operator: Exists
+      terminationGracePeriodSeconds: 2
+      containers:
+      - name: agent
+        image: slipway.dev/network:v0.2
+        imagePullPolicy: Never
+        args: [kubelet-certificate]
+        env:
+        - name: NODE_NAME
+          valueFrom:
+            fieldRef:
+              fieldPath: spec.nodeName
+        resources:
+          requests:
+            cpu: 1m
+            memory: 12Mi
+          limits:
+            memory: 64Mi
+        securityContext:
+          runAsUser: 0
+          runAsGroup: 0
+          allowPrivilegeEscalation: false
+          readOnlyRootFilesystem: true
+          capabilities:
+            drop: [ALL]
+        terminationMessagePolicy: FallbackToLogsOnError
+        volumeMounts:
+        - name: pki
+          mountPath: /var/lib/kubelet/pki
+        - name: kubelet-kubeconfig
+          mountPath: /etc/kubernetes/kubelet.conf
+          readOnly: true
+        - name: authorities
+          mountPath: /etc/authorities
+          readOnly: true
+      volumes:
+      - name: pki
+        hostPath:
+          path: /var/lib/kubelet/pki
+          type: DirectoryOrCreate
+      - name: kubelet-kubeconfig
+        hostPath:
+          path: /etc/kubernetes/kubelet.conf
+          type: File
+      - name: authorities
+        configMap:
+          name: kube-root-ca.crt
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
