@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,7 +15,10 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
-const namespaceFolder = "/run/netns"
+const (
+	namespaceFolder = "/run/netns"
+	volumeFolder    = "/var/lib/slipway-volumes"
+)
 
 // Stop stops and disables Kubernetes on the host, and keeps its data.
 func (h *Host) Stop() error {
@@ -78,6 +82,7 @@ func (h *Host) restore(r *record) error {
 	return inOrder(
 		h.stop,
 		h.removeEtcdData,
+		h.removeVolumes,
 		func() error { return h.system.restoreNetwork(r.Network, namespaces) },
 		func() error { return h.removeNamespaces(r, namespaces) },
 		func() error { return h.unmountAll(r.Files.NewMounts) },
@@ -116,6 +121,32 @@ func (h *Host) removeEtcdData() error {
 		return err
 	}
 	return h.sync(filepath.Dir(member))
+}
+
+// removeVolumes runs while a disk for them is still mounted. It removes only the provisioner's folders, because a link may lead to a disk
+// with other files.
+func (h *Host) removeVolumes() error {
+	if !h.isDone("install") || !h.tree.Exists(volumeFolder) {
+		return nil
+	}
+	mounts, err := h.tree.Mounts()
+	if err != nil {
+		return err
+	}
+	folder := h.tree.Resolve(volumeFolder)
+	entries, err := os.ReadDir(h.tree.At(folder))
+	if err != nil {
+		return advice{err, "Mount the disk with the volumes, or remove " + volumeFolder + "."}
+	}
+	for _, entry := range entries {
+		if strings.HasPrefix(entry.Name(), "pvc-") {
+			err = errors.Join(err, h.tree.RemoveAll(filepath.Join(folder, entry.Name()), mounts))
+		}
+	}
+	if err = errors.Join(err, h.sync(folder)); err == nil && mounts[folder] == 0 {
+		_ = syscall.Rmdir(h.tree.At(volumeFolder)) // it fails for a link, and with other files
+	}
+	return err
 }
 
 // unmountAll unmounts until choose returns nothing. Mounts may be stacked, and one may hide or contain others.
