@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // markMachines marks the Machines that may have earlier authorities than the ones of this step. Creation times could not
@@ -63,7 +64,7 @@ func controlPlaneVersions(s Snapshot) []string {
 }
 
 // replaceMachines starts the replacement of workers; the control plane reacts to the marks on its Machines. The rotation
-// is blocked when only Machines remain that no controller replaces.
+// is blocked when only Machines remain that no controller replaces, or when local volumes hold one.
 func replaceMachines(s Snapshot) plan.Decision {
 	actions, poolTasks := deletePoolMachines(s)
 	var automatic []string
@@ -89,6 +90,8 @@ func replaceMachines(s Snapshot) plan.Decision {
 	switch message := plan.JoinFirst(parts, 4, "; "); {
 	case len(actions) > 0:
 		return plan.Act("ReplacingMachines", message, actions...)
+	case slices.ContainsFunc(markedMachines(s), volumes.Held):
+		return block(s, volumes.Message(volumes.CopyData, markedMachines(s)...))
 	case len(automatic) == 0:
 		return block(s, message)
 	default:

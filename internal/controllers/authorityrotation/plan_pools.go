@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // waitForPoolMachines waits until each host of a MachinePool has a Machine to mark, because hosts exist before their Machines.
@@ -83,7 +84,7 @@ func nextPoolMachine(pool *clusterv1.MachinePool, own []clusterv1.Machine) *clus
 		switch marked, available := machines.HasOutdatedAuthorities(machine), machines.Available(machine); {
 		case machines.Deleting(machine), machines.Unreachable(machine), !marked && !available:
 			return nil
-		case marked && (next == nil || !available):
+		case marked && !volumes.Held(machine) && (next == nil || !available):
 			next = machine
 		}
 	}

@@ -3,6 +3,7 @@
 package etcdrestore
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // propose returns the restore for a request, or why there can be none.
@@ -60,7 +62,25 @@ func propose(s state, request restore.Request) (proposal restore.Proposal, refus
 		proposal.Notes = append(proposal.Notes, "etcd runs on most Machines. If only the network, the endpoint or the API servers fail, a recovery does not help.")
 	}
 	proposal.Notes = append(proposal.Notes, updateNotes(s, proposal)...)
-	return proposal, undoRefusal(s, proposal)
+	notes, held := lostVolumes(s, proposal)
+	proposal.Notes = append(proposal.Notes, notes...)
+	return proposal, cmp.Or(undoRefusal(s, proposal), held)
+}
+
+// lostVolumes asks for consent before the first member is fenced. Claims cannot be deleted without an API, so that is left to the user.
+func lostVolumes(s state, proposal restore.Proposal) (notes []string, refusal string) {
+	replaced := slices.DeleteFunc(slices.Clone(s.controlPlanes), func(machine *clusterv1.Machine) bool {
+		return machine.Name == proposal.Target || isHostDeleted(machine)
+	})
+	for _, machine := range replaced {
+		if warning := volumes.LossWarning(machine); warning != "" {
+			notes = append(notes, warning+". After the restore, delete these claims and their Pods, which would stay Pending.")
+		}
+	}
+	if held := volumes.Message(volumes.CopyData, replaced...); held != "" {
+		refusal = "the restore replaces Machines of the control plane, and " + held
+	}
+	return notes, refusal
 }
 
 // machineToUndo returns the survivor with a snapshot that has not come into use. Its raised revision would beat the newer data of all.
@@ -121,8 +141,10 @@ func isBetterTarget(machine, best *clusterv1.Machine) bool {
 		return true
 	case machine.Spec.Version != best.Spec.Version:
 		return machines.LowestVersion([]string{machine.Spec.Version, best.Spec.Version}) == best.Spec.Version
+	case mayBeBroken(best) != mayBeBroken(machine):
+		return mayBeBroken(best)
 	default:
-		return mayBeBroken(best) && !mayBeBroken(machine)
+		return volumes.Weight(machine) > volumes.Weight(best)
 	}
 }
 

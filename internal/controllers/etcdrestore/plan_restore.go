@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 const (
@@ -194,6 +195,9 @@ func isHostDeleted(machine *clusterv1.Machine) bool {
 func remove(s state, list []*clusterv1.Machine, reason string) *plan.Decision {
 	if len(list) == 0 {
 		return nil
+	}
+	if held := volumes.Message(volumes.CopyData, list...); held != "" {
+		return new(plan.Block(clusterv1.RestoreBlockedReason, held).RecheckAt(s.Now.Add(recheckSoon)))
 	}
 	var actions []plan.Action
 	for _, machine := range list {

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 const name = "kubeadmcontrolplane"
@@ -165,6 +166,9 @@ func reconcileDeletion(s *state) plan.Decision {
 	if len(s.Workers) > 0 {
 		return plan.Wait(clusterv1.WaitingForWorkersDeletionReason,
 			fmt.Sprintf("the control plane is deleted after the %d worker Machines of Cluster %s: %s", len(s.Workers), clusterName(s.Snapshot), plan.JoinFirst(slices.Sorted(slices.Values(s.Workers)), 3, ", ")))
+	}
+	if hold := holdForVolumes(s, s.active...); hold != nil && volumes.Applies(s.Cluster) {
+		return *hold
 	}
 	const reason = "its KubeadmControlPlane is being deleted"
 	actions := removeHooks(s, reason)

@@ -36,7 +36,7 @@ type remediationCheck func(*state, *machineState) *remediationRefusal
 // was never initialized, because it has no data to lose.
 var remediationChecks = []remediationCheck{
 	checkNoneInProgress, checkRetriesLeft, checkRetryPeriod,
-	checkJoinNotHeld, checkNotOnlyMachine, checkNoneJoining, checkNoneDeleting, checkReachable, checkQuorum, checkOtherHealthy, checkReplaceable,
+	checkJoinNotHeld, checkNotOnlyMachine, checkNoneJoining, checkNoneDeleting, checkReachable, checkQuorum, checkOtherHealthy, checkVolumes, checkReplaceable,
 }
 
 const checksBeforeInitialized = 3

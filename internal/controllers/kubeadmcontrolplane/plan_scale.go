@@ -5,6 +5,7 @@ package kubeadmcontrolplane
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // adoptMachines takes over control-plane Machines without a controller. Labels and other fields follow in a later plan.
@@ -161,6 +163,9 @@ func scaleUp(s *state) *plan.Decision {
 		return waitFor(s, "no Machine is created while %s", s.unreachable)
 	}
 	if rollout {
+		if hold := holdRollout(s); hold != nil {
+			return hold
+		}
 		if problems := removalBlockers(s, nil); len(problems) > 0 {
 			return waitFor(s, "no Machine is replaced before all are healthy: %s", firstReasons(problems))
 		}
@@ -243,6 +248,12 @@ func scaleDown(s *state) *plan.Decision {
 	if at := slices.IndexFunc(candidates, func(other *machineState) bool { return !hasHost(other.Machine) }); at >= 0 && len(s.staying) > 0 {
 		machine = candidates[at] // a successor from before the strategy changed, which may never get a host
 	}
+	if hold := holdRollout(s); hold != nil && surplus == 0 {
+		return hold
+	}
+	if hold := holdForVolumes(s, machine); hold != nil {
+		return hold
+	}
 	if !machine.joinHeld {
 		if problems := removalBlockers(s, machine); len(problems) > 0 {
 			return waitFor(s, "Machine %s is deleted when all others are healthy: %s", machine.Name, firstReasons(problems))
@@ -274,13 +285,17 @@ func machineToDelete(s *state, candidates []*machineState) *machineState {
 	}
 	return slices.MinFunc(sortedByAge(candidates), func(a, b *machineState) int {
 		ofA, ofB := failureDomainOf(a), failureDomainOf(b)
-		return cmp.Or(cmp.Compare(deletionPriority(a), deletionPriority(b)), cmp.Compare(domains[ofB], domains[ofA]), cmp.Compare(kept[ofA], kept[ofB]))
+		return cmp.Or(cmp.Compare(deletionPriority(a), deletionPriority(b)), cmp.Compare(volumes.Weight(a.Machine), volumes.Weight(b.Machine)),
+			cmp.Compare(domains[ofB], domains[ofA]), cmp.Compare(kept[ofA], kept[ofB]))
 	})
 }
 
 // deletionPriority is lower for a Machine that is deleted earlier.
 func deletionPriority(machine *machineState) int {
 	_, marked := machine.Annotations[clusterv1.DeleteMachineAnnotation]
+	if !marked && volumes.Held(machine.Machine) {
+		return math.MaxInt
+	}
 	outdated := len(machine.outdated) > 0
 	return slices.Index([]bool{
 		marked && outdated,

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -55,6 +56,8 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachineStatus] {
 			engine.WritesContract(roleInfrastructure, "patch", "delete"),
 			engine.WritesWorkload(nodeKind, "patch", "delete"),
 			engine.WritesWorkload(podKind, "evict", "delete"),
+			engine.WritesWorkload(claimKind, "delete"),
+			engine.WritesWorkload(volumeKind, "delete"),
 		},
 		Observe: observe,
 		Object: func(s Snapshot) client.Object {
@@ -164,7 +167,8 @@ func watchedClusterFields(object client.Object) string {
 		return ""
 	}
 	return fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, lifecycle.OrphansDependents(cluster),
-		ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false), restore.InProgress(cluster), wasRestored(cluster), workerless.WishOf(cluster))
+		ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false), restore.InProgress(cluster), wasRestored(cluster), workerless.WishOf(cluster),
+		addons.Selected(cluster, addons.Storage))
 }
 
 // machinesOfNode returns the Machine of a Node, or all Machines of the cluster if its connection changed.

@@ -44,6 +44,8 @@ type Snapshot struct {
 	Drain plan.Known[*Drain]
 	// Volumes is set only while volumes are detached, like Drain.
 	Volumes plan.Known[*Volumes]
+	// Disk has the local volumes.
+	Disk Disk
 	// DaemonPods are the Pods of DaemonSets on the Node. They are read only between the deletions of the host and the Node.
 	DaemonPods []metav1.ObjectMeta
 	// Revisions is empty while the Machine is being deleted.
@@ -145,6 +147,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	if err := observeUpdate(ctx, reader, &snapshot); err != nil {
 		return snapshot, err
 	}
+	observeDisk(ctx, reader, &snapshot)
 	if !machines.Deleting(machine) {
 		snapshot.Revisions, snapshot.Rollout, err = observeOwners(ctx, reader, &snapshot)
 	}

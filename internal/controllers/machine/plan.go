@@ -48,7 +48,9 @@ func Plan(snapshot Snapshot) plan.Plan[clusterv1.MachineStatus] {
 	if s.Rollout != nil {
 		decided.Recheck = plan.Earliest(decided.Recheck, s.Rollout.After)
 	}
-	return plan.New(decided, shown)
+	planned := plan.New(decided, shown)
+	planned.Warning = lossWarning(s)
+	return planned
 }
 
 // decide runs the checks in order; the first failed check decides.
@@ -61,6 +63,9 @@ func decide(s state, shown clusterv1.MachineStatus) plan.Decision {
 	}
 	if s.Cluster == nil {
 		return plan.Wait("ClusterNotFound", fmt.Sprintf("Cluster %s/%s does not exist yet", s.Machine.Namespace, s.Machine.Spec.ClusterName))
+	}
+	if record := recordVolumes(s); record != nil {
+		return plan.Act("RecordingVolumes", "", record)
 	}
 	if adoptions := slices.Concat(adoptMachine(s), copyFailureDomain(s), adoptObject(s, s.bootstrap), adoptObject(s, s.infrastructure)); len(adoptions) > 0 {
 		// The Node does not depend on these objects, so update it at the same time.

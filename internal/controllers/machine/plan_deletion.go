@@ -23,8 +23,9 @@ func planDeletion(s state) plan.Decision {
 		return finish
 	}
 	for _, step := range []func(state) (plan.Decision, bool){
-		waitForRestore, waitForSuccessor, waitForPreDrainHooks, drainNode, waitForVolumeDetach, removeControlPlaneHook, waitForPreTerminateHooks,
+		waitForRestore, waitForConsent, waitForSuccessor, waitForPreDrainHooks, drainNode, waitForVolumeDetach, removeControlPlaneHook, waitForPreTerminateHooks,
 		deleteInfrastructure, deleteBootstrapConfig, deleteNode,
+		deleteRemains,
 	} {
 		if decided, done := step(s); !done {
 			return decided

@@ -42,7 +42,7 @@ func (p classifiedPods) needsAction() bool {
 }
 
 // classifyPods returns an error for an invalid rule.
-func classifyPods(s state) (classifiedPods, error) {
+func classifyPods(s state, staying ...*corev1.Pod) (classifiedPods, error) {
 	var all classifiedPods
 	rules, err := matchingRules(s)
 	if err != nil {
@@ -60,7 +60,7 @@ func classifyPods(s state) (classifiedPods, error) {
 	for _, pod := range pods {
 		behavior, order := drainBehavior(pod, rules, s.Drain.Value.Namespaces)
 		switch {
-		case behavior == clusterv1.MachineDrainRuleDrainBehaviorSkip, runsUpdate(s, pod):
+		case behavior == clusterv1.MachineDrainRuleDrainBehaviorSkip, runsUpdate(s, pod), slices.Contains(staying, pod):
 			all.skipped = append(all.skipped, pod)
 		case !presumedTerminated(s, pod):
 			remaining = append(remaining, candidate{pod, order, behavior == clusterv1.MachineDrainRuleDrainBehaviorDrain})
@@ -80,10 +80,13 @@ func classifyPods(s state) (classifiedPods, error) {
 		case !each.evicts:
 			all.completing = append(all.completing, each.pod)
 		default:
-			if cause := budgets.reserve(each.pod); cause != nil {
-				all.blocked = append(all.blocked, blockedPod{each.pod, *cause})
-			} else {
+			switch cause := budgets.reserve(each.pod); {
+			case cause == nil:
 				all.evict = append(all.evict, each.pod)
+			case staysWithVolume(s, each.pod, *cause):
+				return classifyPods(s, append(staying, each.pod)...) // its batch may be complete now
+			default:
+				all.blocked = append(all.blocked, blockedPod{each.pod, *cause})
 			}
 		}
 	}

@@ -3,6 +3,7 @@
 package machinedeployment
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,13 +22,13 @@ func reconcileSets(s state) plan.Decision {
 		return updateSetsInPlace(s, *blocked)
 	}
 	switch {
-	case s.halfReplaced:
+	case s.halfReplaced, s.newSet == nil && postponesRollout(s):
 	case s.newSet == nil && !s.rolloutPaused:
 		return createSet(s)
 	case s.newSet == nil && len(s.activeSets()) == 0:
 		return plan.Wait(rolloutsPausedReason, "no MachineSet is created for spec.template while spec.paused is true")
 	}
-	step := machines.NextRolloutStep(s.rollout)
+	step := nextStep(s)
 	if scaled := scaleSets(s, step); len(scaled) > 0 {
 		return plan.Act(scalingReason, stepMessage(s, step), scaled...)
 	}
@@ -41,7 +42,7 @@ func reconcileSets(s state) plan.Decision {
 			"spec.selector differs from the selector of MachineSet %s, which is immutable; restore spec.selector and the matching labels in spec.template, "+
 				"or create another MachineDeployment and delete this one", s.newSet.Name))
 	}
-	if decided := delegate(s); decided != nil {
+	if decided := cmp.Or(delegate(s), holdForVolumes(s)); decided != nil {
 		return *decided
 	}
 	return waitForProgress(s, step)
@@ -98,7 +99,7 @@ func scaleSets(s state, step machines.RolloutStep) []plan.Action {
 			continue
 		}
 		old := s.rollout.New >= 0 && set != s.newSet
-		disableCreation := old
+		disableCreation := old && !s.sideBySide // or it could not repair its Machines
 		if step.WaitFor >= 0 && set != s.newSet {
 			disableCreation = set.Annotations[clusterv1.DisableMachineCreateAnnotation] == "true"
 		}
@@ -122,7 +123,7 @@ func isEmpty(state machines.MachineSetState) bool {
 func scaleSet(s state, set *machineSet, replicas int, disableCreation bool) plan.Action {
 	intent := plan.IntentFor(setKind, set.MachineSet)
 	revision := revisionOf(set.MachineSet)
-	if set == s.newSet {
+	if set == s.newSet || s.sideBySide {
 		revision = newSetRevision(s)
 	}
 	annotations := setAnnotations(s, revision)

@@ -133,6 +133,9 @@ func setAnnotations(s state, revision int) map[string]string {
 
 // newSetRevision is higher than the revisions of all other MachineSets, also after a rollback to an older one.
 func newSetRevision(s state) int {
+	if s.sideBySide { // all get the same, because the Nodes of earlier revisions are tainted
+		return max(highestRevision(s.Sets), 1)
+	}
 	others := slices.DeleteFunc(slices.Clone(s.Sets), func(set *clusterv1.MachineSet) bool { return set == s.newSet.MachineSet })
 	if revision := revisionOf(s.newSet.MachineSet); revision > highestRevision(others) {
 		return revision

@@ -17,15 +17,14 @@ import (
 func (s *state) chooseInPlace() {
 	strategy, _ := inplace.StrategyOf(s.Deployment) // the MachineSet reports the error
 	at := slices.IndexFunc(s.sets, func(set *machineSet) bool { return set.DeletionTimestamp == nil && inplace.RolloutOf(set).Delegated })
+	if s.chooseSideBySide(strategy, at) {
+		return
+	}
 	if at < 0 {
 		if strategy == inplace.Replace || s.rollout.OnDelete {
 			return
 		}
-		withNodes := slices.DeleteFunc(s.activeSets(), func(set *machineSet) bool {
-			return !slices.ContainsFunc(set.machines, func(machine *clusterv1.Machine) bool {
-				return !machines.Deleting(machine) && machines.HasJoined(machine)
-			})
-		})
+		withNodes := s.setsWithNodes()
 		if len(withNodes) > 1 && strategy == inplace.Only {
 			s.halfReplaced, s.rollout.New = true, -1
 		}
@@ -40,6 +39,14 @@ func (s *state) chooseInPlace() {
 	}
 }
 
+func (s state) setsWithNodes() []*machineSet {
+	return slices.DeleteFunc(s.activeSets(), func(set *machineSet) bool {
+		return !slices.ContainsFunc(set.machines, func(machine *clusterv1.Machine) bool {
+			return !machines.Deleting(machine) && machines.HasJoined(machine)
+		})
+	})
+}
+
 // delegate leaves the rollout to the MachineSet, and repeats its report. It returns nil for other rollouts.
 func delegate(s state) *plan.Decision {
 	if s.halfReplaced {
@@ -52,8 +59,11 @@ func delegate(s state) *plan.Decision {
 	switch {
 	case !s.inPlace && rollout.Refused != "":
 		return new(plan.Act("UpdatingMetadata", "", inplace.WriteRollout(s.newSet, inplace.Rollout{}, "the change that it refused was undone")))
-	case !s.inPlace, !rollout.Delegated && (len(s.sets) > 1 || s.rolloutPaused):
+	case !s.inPlace, !rollout.Delegated && (len(s.sets) > 1 && !s.sideBySide || s.rolloutPaused):
 		return nil
+	case !rollout.Delegated && unsettledNeighbor(s) != "":
+		return new(plan.Wait(clusterv1.InPlaceUpdatingReason,
+			"MachineSet "+s.newSet.Name+" is updated when all Machines of MachineSet "+unsettledNeighbor(s)+" are available"))
 	case !rollout.Delegated:
 		return new(plan.Act(clusterv1.InPlaceUpdatingReason, "",
 			inplace.WriteRollout(s.newSet, inplace.Rollout{Delegated: true, Mixed: rollout.Mixed}, "it updates its Machines in place if it can")))

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // state is a Snapshot with everything that both the decision and the status derive from it.
@@ -37,6 +38,8 @@ type state struct {
 	inPlace bool
 	// halfReplaced is true if a rollout has begun to replace Machines, and the strategy forbids that now.
 	halfReplaced bool
+	// sideBySide is true if several MachineSets keep their Machines, and are updated in place one after the other.
+	sideBySide bool
 }
 
 type machineSet struct {
@@ -122,6 +125,12 @@ func machineSetState(set *clusterv1.MachineSet, owned []*clusterv1.Machine) mach
 	for _, machine := range owned {
 		available := conditions.Find(machine.Status.Conditions, clusterv1.AvailableCondition)
 		annotated := machines.HasDeleteAnnotation(machine) && !allAnnotated
+		if !machines.Deleting(machine) && volumes.Held(machine) {
+			state.Held, annotated = state.Held+1, false
+			if !machines.Available(machine) {
+				state.HeldUnavailable++
+			}
+		}
 		switch {
 		case machines.Deleting(machine):
 			state.DeletingMachines++

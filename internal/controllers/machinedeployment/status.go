@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 func status(s state, outcome plan.Outcome) clusterv1.MachineDeploymentStatus {
@@ -194,6 +195,8 @@ func scalingDownCondition(s state, outcome plan.Outcome) metav1.Condition {
 	message := fmt.Sprintf("Scaling down from %d to %s", have, plan.Pluralize(want, "replica", "replicas"))
 	if reported := setMessage(s, ": ", clusterv1.ScalingDownCondition); reported != "" {
 		message += reported
+	} else if outcome.Reason == volumes.AtRiskReason {
+		message += " is blocked: " + outcome.Message
 	} else if s.LastFailure != nil && (outcome.Reason == scalingReason || s.Deployment.DeletionTimestamp != nil) {
 		message += ": " + s.LastFailure.Message
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // planDeletion deletes the Machines first, so that they are drained while their hosts exist.
@@ -25,6 +26,7 @@ func planDeletion(s state) plan.Decision {
 	if len(s.owned) > 0 {
 		decided := lifecycle.DeleteDependents(kind, s.Pool, clusterv1.MachinePoolFinalizer, machineKind, s.owned,
 			fmt.Sprintf("waiting for the deletion of %s: %s", plan.Pluralize(len(s.owned), "Machine", "Machines"), plan.JoinFirst(machines.Names(s.owned), 3, ", ")))
+		decided = volumes.Spare(decided, s.Cluster, s.owned)
 		if updates := machineUpdates(s); len(decided.Actions) == 0 && len(updates) > 0 {
 			return plan.Act(clusterv1.DeletingReason, decided.Outcome.Message, updates...)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // withoutMachine returns the infrastructure machines that need a Machine, divided by whether its name is free. An object with
@@ -111,12 +112,17 @@ func remediations(s state) []plan.Action {
 	for _, machine := range s.owned {
 		var condition metav1.Condition
 		switch {
+		case machines.AwaitsRemediation(machine) && volumes.Held(machine):
+			condition = conditions.False(answer.Type, volumes.AtRiskReason, volumes.Message(volumes.RepairHost, machine))
 		case machines.AwaitsRemediation(machine) && problem != nil:
 			condition = conditions.False(answer.Type, clusterv1.RemediationDeferredReason, "no replacement can be created: "+problem.Outcome.Message)
 		case machines.RemediationRequested(machine):
 			condition = answer
 		}
 		actions = appendAction(actions, machines.ApplyCondition(machine, condition, s.Now, name, "remediation", "to answer its health check"))
+		if condition.Reason == volumes.AtRiskReason {
+			continue
+		}
 		if machines.AwaitsRemediation(machine) && problem == nil {
 			actions = append(actions, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: "it is unhealthy and will be replaced"})
 		}

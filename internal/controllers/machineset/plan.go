@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 const (
@@ -59,8 +60,9 @@ func decide(s state) plan.Decision {
 		return plan.Wait(clusterv1.PausedReason, why)
 	}
 	if s.MachineSet.DeletionTimestamp != nil {
-		return lifecycle.DeleteDependents(kind, s.MachineSet, clusterv1.MachineSetFinalizer, machineKind, s.owned,
+		deletion := lifecycle.DeleteDependents(kind, s.MachineSet, clusterv1.MachineSetFinalizer, machineKind, s.owned,
 			fmt.Sprintf("waiting for the deletion of %s: %s", plan.Pluralize(len(s.owned), "Machine", "Machines"), plan.JoinFirst(machines.Names(s.owned), 3, ", ")))
+		return volumes.Spare(deletion, s.Cluster, s.active)
 	}
 	if scaled := machines.SetAutoscalerReplicas(kind, s.MachineSet, s.MachineSet.Spec.Replicas, s.MachineSet.Status.Replicas, s.MachineSet.Status.ObservedGeneration); scaled != nil {
 		return plan.Act("SettingReplicas", "", scaled)
@@ -135,6 +137,9 @@ func reconcileReplicas(s state) plan.Decision {
 	if remediated := remediate(s); len(remediated) > 0 {
 		return plan.Act(clusterv1.RemediatingReason, "", remediated...)
 	}
+	if hold := holdSurplus(s); hold != nil {
+		return *hold
+	}
 	return decided
 }
 
@@ -148,13 +153,27 @@ func tooManyReplicas(s state) *plan.Decision {
 		s.MachineSet.Name, s.replicas, clusterv1.MaxReplicas, templateOwner(s.Snapshot), clusterv1.MaxReplicas)))
 }
 
-// surplusDeletes deletes the Machines that exceed the desired number. Deleting Machines count first, so that no other one is
-// deleted instead.
-func surplusDeletes(s state) []plan.Action {
+// surplusMachines exceed the desired number. Deleting Machines count first, so that no other one is deleted instead.
+func surplusMachines(s state) []*clusterv1.Machine {
+	if len(s.owned) <= s.replicas {
+		return nil
+	}
 	order := machines.DeletionOrder(s.owned, s.MachineSet.Spec.Deletion.Order, s.creationDisabled && !s.onDelete)
+	return slices.DeleteFunc(order[:len(order)-s.replicas], machines.Deleting)
+}
+
+// holdSurplus returns nil unless local volumes hold a surplus Machine.
+func holdSurplus(s state) *plan.Decision {
+	if !slices.ContainsFunc(s.active, volumes.Held) {
+		return nil
+	}
+	return volumes.Hold(machines.VolumeAdvice(s.MachineSet, s.Deployment, s.Now), surplusMachines(s)...)
+}
+
+func surplusDeletes(s state) []plan.Action {
 	var deletes []plan.Action
-	for _, machine := range order[:max(len(order)-s.replicas, 0)] {
-		if !machines.Deleting(machine) {
+	for _, machine := range surplusMachines(s) {
+		if !volumes.Held(machine) {
 			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: "there are more Machines than spec.replicas"})
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // remediationAspect owns the condition OwnerRemediated of Machines. The MachineSet applies it only to answer a health check.
@@ -41,7 +42,7 @@ func newRemediation(s state) remediation {
 		case machines.BeingRemediated(machine):
 			inFlight++
 			r.conditions[machine.Name] = replaced
-		case repair.OnHost(machine) && inplace.RecordOf(machine).Damaged && givesUp(s, machine) != "": // updateNext deletes it
+		case repair.OnHost(machine) && inplace.RecordOf(machine).Damaged && givesUp(s, machine) != "" && !volumes.Held(machine): // updateNext deletes it
 			message, _ := repair.Waits(machine)
 			r.conditions[machine.Name] = ownerRemediatedCondition(repair.WaitingReason, message)
 		}
@@ -49,6 +50,8 @@ func newRemediation(s state) remediation {
 	limit, deferred := remediationLimit(s, inFlight)
 	for _, machine := range machines.RemediationOrder(waiting) {
 		switch message, waits := repair.Waits(machine); {
+		case volumes.Held(machine):
+			r.conditions[machine.Name] = ownerRemediatedCondition(volumes.AtRiskReason, volumes.Message(volumes.RepairHost, machine))
 		case len(r.replace) >= limit:
 			r.conditions[machine.Name] = deferred
 		case waits && len(s.active)-len(r.replace) <= s.replicas: // a surplus Machine needs no successor

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // rollOutInPlace brings the template of the MachineDeployment to one Machine after the other. The MachineSet takes the template first, so
@@ -246,6 +247,9 @@ func updateNext(s state, routes []route.Route) plan.Decision {
 	problem := preflight(s.Snapshot)
 	for _, machine := range s.active {
 		if reason := givesUp(s, machine); reason != "" && problem == nil {
+			if held := volumes.Message(volumes.RepairHost, machine); held != "" {
+				return plan.Block(clusterv1.InPlaceUpdateFailedReason, route.Report(machine).Outcome.Message+"; "+held)
+			}
 			if _, waits := repair.Waits(machine); waits && inplace.RecordOf(machine).Damaged {
 				return route.Report(machine)
 			}

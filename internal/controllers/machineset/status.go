@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 func status(s state, outcome plan.Outcome) clusterv1.MachineSetStatus {
@@ -28,7 +29,7 @@ func status(s state, outcome plan.Outcome) clusterv1.MachineSetStatus {
 		ObservedGeneration: s.MachineSet.Generation,
 		Conditions: conditions.Update(s.MachineSet.Status.Conditions, s.MachineSet.Generation, s.Now,
 			scalingUpCondition(s, outcome),
-			scalingDownCondition(s),
+			scalingDownCondition(s, outcome),
 			machinesReadyCondition(s, outcome),
 			machinesUpToDateCondition(s, outcome),
 			remediatingCondition(s),
@@ -61,7 +62,7 @@ func scalingUpCondition(s state, outcome plan.Outcome) metav1.Condition {
 	return conditions.True(clusterv1.ScalingUpCondition, clusterv1.ScalingUpReason, message)
 }
 
-func scalingDownCondition(s state) metav1.Condition {
+func scalingDownCondition(s state, outcome plan.Outcome) metav1.Condition {
 	have, want := len(s.owned), s.replicas
 	if s.MachineSet.DeletionTimestamp != nil {
 		want = 0
@@ -75,6 +76,8 @@ func scalingDownCondition(s state) metav1.Condition {
 	})
 	if deleteFailed {
 		message += ": " + s.LastFailure.Message
+	} else if outcome.Reason == volumes.AtRiskReason {
+		message += " is blocked: " + outcome.Message
 	}
 	return conditions.True(clusterv1.ScalingDownCondition, clusterv1.ScalingDownReason, message)
 }

@@ -43,6 +43,7 @@ func TestRealServer(t *testing.T) {
 	t.Logf("from the create to the Node event: %s", time.Since(created))
 	checkReadAfterWrite(t, c, node.UID)
 	checkUncachedReads(t, c)
+	checkVolumes(t, c, writes, events)
 
 	server.Stop(t)
 	awaitEvent(t, events, "lost", func() bool { return !isConnected(c)() })

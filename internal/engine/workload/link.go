@@ -40,6 +40,7 @@ type link struct {
 	readyzURL  string
 	dialer     *connrotation.Dialer
 	client     client.Client
+	volumes    volumeCache
 	nodes      client.Reader
 	requests   servingRequests
 	dialPod    podDialer

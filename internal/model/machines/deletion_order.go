@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // DeletionOrder sorts Machines by which one a MachineSet deletes first when it scales down:
@@ -19,17 +20,26 @@ import (
 //  1. the ones that are already being deleted,
 //  2. the ones with the delete-machine annotation,
 //  3. unhealthy and unavailable ones,
-//  4. the others, in the given order. Random is a hash of the first UID, so that repeated calls agree.
+//  4. the others, in the given order. Random is a hash of the first UID, so that repeated calls agree,
+//  5. the ones that local volumes hold. Otherwise volumes decide only between Machines that are equally healthy.
 //
 // A draining MachineSet deletes all its Machines sooner or later. There the annotation decides only between Machines that
 // are otherwise equal: an available Machine with the annotation must not delay the deletion of an unhealthy one.
 func DeletionOrder(list []*clusterv1.Machine, order clusterv1.MachineSetDeletionOrder, draining bool) []*clusterv1.Machine {
+	weights := map[*clusterv1.Machine]int{}
+	for _, machine := range list {
+		if weight := volumes.Weight(machine); weight != volumes.NoData {
+			weights[machine] = weight
+		}
+	}
 	priority := func(machine *clusterv1.Machine) int {
 		const deleting, annotated = 1000, 100
 		priority := deletionPriority(machine)
 		switch {
 		case Deleting(machine):
 			return deleting
+		case weights[machine] == volumes.NoConsent && (draining || !HasDeleteAnnotation(machine)):
+			return -1
 		case HasDeleteAnnotation(machine) && draining:
 			return priority + 1
 		case HasDeleteAnnotation(machine):
@@ -40,7 +50,7 @@ func DeletionOrder(list []*clusterv1.Machine, order clusterv1.MachineSetDeletion
 	}
 	sorted := slices.Clone(list)
 	slices.SortFunc(sorted, func(a, b *clusterv1.Machine) int {
-		if by := cmp.Compare(priority(b), priority(a)); by != 0 {
+		if by := cmp.Or(cmp.Compare(priority(b), priority(a)), cmp.Compare(weights[a], weights[b])); by != 0 {
 			return by
 		}
 		age := lifecycle.CompareCreated(a, b)

@@ -46,7 +46,7 @@ func (s *rolloutSet) healthyAtTarget(healthy, annotated int) int {
 	if s.Deleting {
 		return 0
 	}
-	unhealthy := s.kept + s.pending - healthy
+	unhealthy := max(s.kept+s.pending-healthy-s.HeldUnavailable, 0)
 	healthy = max(healthy-s.pending, 0)
 	deletes := max(s.kept-s.target, 0)
 	if !s.draining {

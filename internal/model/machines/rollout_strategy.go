@@ -66,6 +66,7 @@ func (r *rollout) onlySet() *rolloutSet {
 
 // rollingUpdate returns a step of the strategy RollingUpdate.
 func (r *rollout) rollingUpdate() {
+	r.newSet.target = max(r.newSet.target, min(r.newSet.Held, r.Replicas)) // a change was undone after their successors had taken all room
 	r.scaleDown(r.totalTarget() - r.MaxMachines())
 	r.newSet.target = min(r.newSet.target, r.Replicas)
 	r.cancelCreates()

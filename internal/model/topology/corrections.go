@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/versions"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // mayCorrect reports whether an upgrade in place can get another version before it ends, which it never does after a failure. The
@@ -32,10 +33,16 @@ func updatesInPlace(owner metav1.Object) bool {
 	return strategy != inplace.Replace
 }
 
-// correctsControlPlane reports whether a version can replace that of an unfinished upgrade in place. It adds no minor version, and
+// WaitsForVolumes reports whether the rollout of a control plane needs consent to the loss of local volumes.
+func WaitsForVolumes(controlPlane *contract.Object) bool {
+	rollout, _ := controlPlane.Condition(clusterv1.RollingOutCondition)
+	return rollout != nil && volumes.AskedFor(rollout.Message) != ""
+}
+
+// correctsControlPlane reports whether a version can replace that of an upgrade that is in place or waits for volumes. It adds no minor version, and
 // downgrades no machine.
 func correctsControlPlane(controlPlane *contract.Object, current, target string) bool {
-	if current == target || !updatesInPlace(controlPlane) {
+	if current == target || !updatesInPlace(controlPlane) && !WaitsForVolumes(controlPlane) {
 		return false
 	}
 	unfinished, knownMinor := false, !route.OtherMinor(current, target)

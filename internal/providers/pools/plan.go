@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/precedence"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // batchSize limits the hosts that one plan creates, deletes or updates, so that the next plan follows the latest replicas. It
@@ -82,7 +83,9 @@ func reconcileReplicas(s state) plan.Decision {
 	if missing := min(s.replicas-len(s.current), room); missing > 0 {
 		return scaleUp(s, missing)
 	}
-	switch {
+	switch hold := holdSurplus(s); {
+	case hold != nil:
+		return *hold
 	case len(s.deleting) > 0:
 		return plan.Wait("MachinesDeleting", "waiting for the deletion of "+describe(s.deleting))
 	case len(s.outdated) > 0:
@@ -156,13 +159,15 @@ func markOutdated(s state) []plan.Action {
 
 func planDeletion(s state) plan.Decision {
 	active := slices.Concat(s.current, s.outdated)
-	switch {
+	switch hold := holdForVolumes(volumes.CopyData, active); {
 	case len(s.all) == 0:
 		return lifecycle.Finish(s.kind, s.Pool, s.Kinds.PoolFinalizer(), "all its machines are gone")
 	case lifecycle.OrphansDependents(s.Pool):
 		return plan.Wait(clusterv1.DeletingReason, "it is deleted without its machines: waiting for the garbage collector to remove the owner references from them")
 	case s.MachinePool != nil && s.MachinePool.DeletionTimestamp == nil && !s.inUse() && s.MachinePool.Spec.Template.Spec.InfrastructureRef.Kind == s.kind.Kind:
 		return plan.Wait(clusterv1.DeletingReason, fmt.Sprintf("waiting for %s %s to adopt %s", s.kind.Kind, s.MachinePool.Spec.Template.Spec.InfrastructureRef.Name, describe(s.all)))
+	case hold != nil && volumes.Applies(s.Cluster):
+		return *hold
 	case len(active) > 0:
 		return plan.Act(clusterv1.DeletingReason, "", deleteHosts(s, firstBatch(active), fmt.Sprintf("its %s is being deleted", s.kind.Kind))...)
 	default:

@@ -9,6 +9,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // surplusHosts returns the next hosts to delete.
@@ -40,6 +41,27 @@ func surplusHosts(s state) []*host {
 	return nil
 }
 
+func notHeld(h *host) bool { return h.machine == nil || !volumes.Held(h.machine) }
+
+// holdForVolumes returns nil unless local volumes hold one of the hosts.
+func holdForVolumes(advice volumes.Advice, list []*host) *plan.Decision {
+	var held []*clusterv1.Machine
+	for _, h := range list {
+		if !notHeld(h) {
+			held = append(held, h.machine)
+		}
+	}
+	return volumes.Hold(advice, held...)
+}
+
+// holdSurplus explains why outdated or surplus hosts remain; nil unless local volumes are the cause.
+func holdSurplus(s state) *plan.Decision {
+	if len(s.current) <= s.replicas {
+		return holdForVolumes(volumes.UndoChange, s.outdated)
+	}
+	return cmp.Or(holdForVolumes(volumes.ScaleBack, where(s.current, hasDeleteAnnotation)), holdForVolumes(volumes.ScaleBack, s.current))
+}
+
 func hasDeleteAnnotation(h *host) bool {
 	return h.machine != nil && machines.HasDeleteAnnotation(h.machine)
 }
@@ -47,6 +69,7 @@ func hasDeleteAnnotation(h *host) bool {
 // firstToDelete chooses up to count hosts: first without a Machine, then unavailable ones, then the newest in the fullest
 // failure domain.
 func firstToDelete(s state, candidates []*host, count int) []*host {
+	candidates = where(candidates, notHeld)
 	if count = min(count, len(candidates), batchSize); count <= 0 {
 		return nil
 	}
@@ -66,7 +89,9 @@ func firstToDelete(s state, candidates []*host, count int) []*host {
 	for range count {
 		next := ordered[0]
 		if next.available {
-			next = slices.MaxFunc(ordered, func(a, b *host) int { return cmp.Compare(sizes[a.failureDomain()], sizes[b.failureDomain()]) })
+			next = slices.MaxFunc(ordered, func(a, b *host) int {
+				return cmp.Or(cmp.Compare(volumes.Weight(b.machine), volumes.Weight(a.machine)), cmp.Compare(sizes[a.failureDomain()], sizes[b.failureDomain()]))
+			})
 		}
 		sizes[next.failureDomain()]--
 		chosen, ordered = append(chosen, next), slices.DeleteFunc(ordered, func(h *host) bool { return h == next })

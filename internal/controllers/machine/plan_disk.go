@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machine
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+)
+
+const (
+	// remainsTimeout limits the wait for a workload cluster in which discarded volumes have to be deleted.
+	remainsTimeout = 5 * time.Minute
+	// maxRemainsAttempts ends deletions that are refused, for example by a webhook.
+	maxRemainsAttempts = 8
+	// pinnedPodTimeout is how long an update in place waits for the budget of a Pod that cannot move.
+	pinnedPodTimeout = 5 * time.Minute
+)
+
+var (
+	claimKind  = corev1.SchemeGroupVersion.WithKind("PersistentVolumeClaim")
+	volumeKind = corev1.SchemeGroupVersion.WithKind("PersistentVolume")
+)
+
+// recordVolumes returns nil if the record of the Machine is current, or the best knowledge.
+func recordVolumes(s state) plan.Action {
+	switch {
+	case !s.Disk.Known || s.Disk.Record == s.Machine.Annotations[volumes.RecordAnnotation]:
+		return nil
+	case s.Disk.Record == "":
+		return plan.RemoveAnnotation(kind, s.Machine, volumes.RecordAnnotation, "it has no local volumes any more")
+	}
+	intent := plan.IntentFor(kind, s.Machine)
+	intent.SetAnnotations(map[string]string{volumes.RecordAnnotation: s.Disk.Record})
+	return plan.Apply{Object: intent, Aspect: "volumes", Reason: "its local volumes have changed"}
+}
+
+// keepsHost reports whether the deletion of the host has not begun.
+func keepsHost(s state) bool {
+	return s.hostMayExist && (s.infrastructure == nil || s.infrastructure.GetDeletionTimestamp() == nil)
+}
+
+// waitForConsent covers a deletion by a user, and a volume that the owner has not seen.
+func waitForConsent(s state) (decided plan.Decision, done bool) {
+	if !volumes.Applies(s.Cluster) || !keepsHost(s) {
+		return decided, true
+	}
+	if record := recordVolumes(s); record != nil {
+		return plan.Act(clusterv1.DeletingReason, "recording its local volumes", record), false
+	}
+	if hold := volumes.Hold(volumes.CopyData, s.Machine); hold != nil {
+		return hold.RecheckAt(s.Now.Add(recheckInterval)), false
+	}
+	if s.Disk.Err == "" || !s.needsNodeCleanup || volumes.Discards(s.Machine, volumes.Unread) {
+		return decided, true
+	}
+	consent := volumes.Consent(append(volumes.Guarded(s.Machine), volumes.Volume{Name: volumes.Unread}))
+	return plan.Wait("VolumesUnknown", fmt.Sprintf("it may have new local volumes (%s); to continue without the check, annotate Machine %s with %s=%s",
+		s.Disk.Err, s.Machine.Name, volumes.ConsentAnnotation, consent)).RecheckAt(nextRecheck(s, s.Machine.DeletionTimestamp.Time)), false
+}
+
+// deleteRemains deletes the claims of discarded volumes, whose Pods would stay Pending. A StatefulSet then creates new ones.
+func deleteRemains(s state) (decided plan.Decision, done bool) {
+	const message = "deleting the claims of its discarded volumes"
+	if s.Disk.Err != "" {
+		since := s.Machine.DeletionTimestamp.Time
+		if !s.Connection.Connected {
+			since = latest(since, lastContact(s))
+		}
+		return plan.Wait(clusterv1.DeletingNodeReason, message+": "+s.Disk.Err).RecheckAt(s.Now.Add(recheckInterval)),
+			!s.needsNodeCleanup || s.Now.Sub(since) > remainsTimeout
+	}
+	var actions []plan.Action
+	for _, ref := range s.Disk.Remains {
+		ref.Cluster = clusterKey(s)
+		actions = append(actions, plan.Delete{Ref: ref, Immediately: ref.Kind == podKind.Kind, Reason: "the volume was discarded with Machine " + s.Machine.Name})
+	}
+	refused := slices.ContainsFunc(actions, s.LastFailure.Of) && s.LastFailure.Count >= maxRemainsAttempts
+	return plan.Act(clusterv1.DeletingNodeReason, message, actions...), len(actions) == 0 || refused
+}
+
+// staysWithVolume reports whether a Pod keeps running during an update in place, because a budget forbids its eviction and it cannot
+// move. The budget may wait for another such Pod, which returns only after the update.
+func staysWithVolume(s state, pod *corev1.Pod, block evictionBlock) bool {
+	if s.deleting || !block.permanent && s.Now.Sub(s.drain.start) < pinnedPodTimeout {
+		return false
+	}
+	return slices.ContainsFunc(volumes.Guarded(s.Machine), func(volume volumes.Volume) bool {
+		namespace, claim, _ := strings.Cut(volume.Claim, "/")
+		return !volume.Released && namespace == pod.Namespace && slices.Contains(claimNames(pod), claim)
+	})
+}
+
+func lossWarning(s state) plan.Warning {
+	if s.deleting && volumes.Applies(s.Cluster) {
+		if message := volumes.LossWarning(s.Machine); message != "" {
+			return plan.Warning{Reason: "VolumesLost", Message: message}
+		}
+	}
+	return plan.Warning{}
+}

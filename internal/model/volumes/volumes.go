@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package volumes keeps Machines with local PersistentVolumes until a user consents to their loss (docs/adr/0065-guard-of-volumes.md).
+package volumes
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// Provisioner is the name of Slipway's provisioner in StorageClasses and PersistentVolumes. Its volumes hold their Machine.
+const Provisioner = "slipway.dev/local-path"
+
+// Volume is a PersistentVolume on the disk of a Node.
+type Volume struct {
+	Name string `json:"name"`
+	// Claim is NAMESPACE/NAME, and empty without one.
+	Claim string `json:"claim,omitempty"`
+	// Released is true if the claim is deleted, and the reclaim policy keeps the data.
+	Released bool `json:"released,omitempty"`
+	// Foreign is true for other provisioners, whose volumes only cause warnings.
+	Foreign bool `json:"foreign,omitempty"`
+}
+
+func (v Volume) String() string {
+	if v.Released {
+		return v.Name + " (retained from " + v.Claim + ")"
+	}
+	return cmp.Or(v.Claim, v.Name)
+}
+
+// HostOf returns the name of the only host that can use a volume; empty if there may be several.
+func HostOf(volume *corev1.PersistentVolume) string {
+	affinity := volume.Spec.NodeAffinity
+	if affinity == nil || affinity.Required == nil || len(affinity.Required.NodeSelectorTerms) != 1 {
+		return ""
+	}
+	term := affinity.Required.NodeSelectorTerms[0]
+	for _, rule := range slices.Concat(term.MatchExpressions, term.MatchFields) {
+		// CSI drivers for local disks have labels of their own, such as topology.topolvm.io/node.
+		_, label, _ := strings.Cut(rule.Key, "/")
+		namesHost := rule.Key == metav1.ObjectNameField || slices.Contains([]string{"hostname", "node", "nodename"}, label)
+		if namesHost && rule.Operator == corev1.NodeSelectorOpIn && len(rule.Values) == 1 {
+			return rule.Values[0]
+		}
+	}
+	return ""
+}
+
+// From describes a PersistentVolume. hasData is false if it was never used, or if its provisioner is about to delete it.
+func From(object *corev1.PersistentVolume) (volume Volume, hasData bool) {
+	volume = Volume{Name: object.Name, Foreign: object.Annotations["pv.kubernetes.io/provisioned-by"] != Provisioner}
+	claim := object.Spec.ClaimRef
+	if claim == nil {
+		return volume, !volume.Foreign // a user has removed the reference, to bind the data to another claim
+	}
+	volume.Claim = claim.Namespace + "/" + claim.Name
+	volume.Released = object.Status.Phase == corev1.VolumeReleased || object.Status.Phase == corev1.VolumeFailed
+	return volume, !volume.Released || object.Spec.PersistentVolumeReclaimPolicy != corev1.PersistentVolumeReclaimDelete
+}
+
+// OnHost returns the volumes with data on a host.
+func OnHost(list []corev1.PersistentVolume, host string) (found []Volume) {
+	for i := range list {
+		if volume, hasData := From(&list[i]); hasData && HostOf(&list[i]) == host {
+			found = append(found, volume)
+		}
+	}
+	return found
+}
