@@ -53,6 +53,7 @@ that can block system Pods. With --wait or --control-plane-only it also waits fo
 With --in-place the machines stay, with the data on their disks, and are updated one after the other. The flag
 sets the update strategy, which also applies to later changes: only (stop if a change needs new machines),
 if-possible (replace them then) or never. The machines of MachinePools are always replaced.
+A replacement waits for consent if it would destroy local volumes; see slipway volume.
 
 On Hosts, each group needs --in-place, a spare Host, or a strategy that deletes old machines first (maxSurge 0).
 The command checks that before it starts, and builds the missing bundles.
@@ -137,6 +138,9 @@ func (t *tool) upgradeCluster(ctx context.Context, flags upgradeFlags, name stri
 		return err
 	}
 	for _, warning := range t.newPlanner(m, planFlags{}).UpgradeWarnings(ctx, map[client.ObjectKey]string{u.Key: flags.request.Version}) {
+		p.println("Warning: %s", warning)
+	}
+	for _, warning := range u.VolumeWarnings(ctx, flags.request) {
 		p.println("Warning: %s", warning)
 	}
 	if err := t.prepareUpgradeOnHosts(ctx, m, flags, u, stages, p); err != nil {

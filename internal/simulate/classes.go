@@ -56,8 +56,11 @@ type ClassForecast struct {
 	Mistakes []string `json:"mistakes,omitempty"`
 	// Rollouts are the waves of the classes that limit how many Clusters change at the same time.
 	Rollouts []ClassRollout `json:"rollouts,omitempty"`
-	// Notes belong into the Forecast.
-	Notes []string `json:"-"`
+	// Notes and Warnings belong into the Forecast.
+	Notes    []string `json:"-"`
+	Warnings []string `json:"-"`
+	// Held are the Clusters whose rollout would wait for consent to the loss of volumes.
+	Held []string `json:"-"`
 	// details adds the names of Machines to the text.
 	details bool
 }
@@ -172,6 +175,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 		forecast.Effects = append(forecast.Effects, effect)
 	}
 	simulator.nameReplacedMachines(forecast.Effects)
+	simulator.addVolumes(&forecast)
 	forecast.Notes = simulator.extensionNotes(options.DryRuns)
 	for i := range forecast.Rollouts {
 		forecast.Rollouts[i].stopAtRefusal(forecast.Effects)

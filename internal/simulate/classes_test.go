@@ -35,7 +35,7 @@ func (s *Simulator) classPreview(t *testing.T, dryRuns ...DryRunResult) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Forecast{Classes: &forecast, Notes: []string{"a note"}}.Text()
+	return Forecast{Classes: &forecast, Notes: []string{"a note"}, Warnings: forecast.Warnings}.Text()
 }
 
 func TestClassPreviewOfMixedFiles(t *testing.T) {

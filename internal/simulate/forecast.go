@@ -50,7 +50,7 @@ type Forecast struct {
 	Classes *ClassForecast `json:"classes,omitempty"`
 	// Mistakes are defects in the applied classes themselves.
 	Mistakes []string `json:"mistakes,omitempty"`
-	// Warnings are the hazards of upgrades, which the caller finds in the workload clusters.
+	// Warnings name lost volumes, and the hazards of upgrades, which the caller finds in the workload clusters.
 	Warnings []string `json:"warnings,omitempty"`
 	// Notes are sentences about unread objects and about assumptions.
 	Notes []string `json:"notes,omitempty"`
@@ -113,12 +113,14 @@ func RunForecast(ctx context.Context, options ForecastOptions) (Forecast, error)
 	}
 	simulator.copyAddonSecrets(ctx, options.Source, &result) // the changed sets may name others
 	simulator.validateClassWrites()
+	before := simulator.machineObjects()
 	reason, err := simulator.runWithTimeout(ctx, options.Timeout)
 	if err != nil {
 		return forecast, err
 	}
 	forecast.Report, forecast.Notes, forecast.Hosts = simulator.Report(options.Details), append(result.Notes, simulator.Notes...), simulator.hosts
 	forecast.Notes = append(forecast.Notes, simulator.extensionNotes(options.DryRuns)...)
+	forecast.Warnings = simulator.volumeWarnings(before)
 	if reason != "" {
 		forecast.IncompleteReason = reason
 		if more := len(forecast.Actions) - maxActions; more > 0 {

@@ -46,6 +46,10 @@ func (s *Simulator) tree(t *testing.T) clustertree.Tree {
 
 // upgradeInPlace is slipway upgrade cluster --in-place --wait. Unlike the command, it gives stale problems only one round.
 func (s *Simulator) upgradeInPlace(t *testing.T, version string) error {
+	return s.upgradeWith(t, version, inplace.Only)
+}
+
+func (s *Simulator) upgradeWith(t *testing.T, version string, strategy inplace.Strategy) error {
 	u := upgrade.Upgrader{
 		Client: withMapper{s.Store}, Key: client.ObjectKeyFromObject(s.clusterObjects()[0]), Now: s.Now, Report: t.Logf,
 		ReadTree: func(context.Context) (clustertree.Tree, error) { return s.tree(t), nil },
@@ -65,7 +69,7 @@ func (s *Simulator) upgradeInPlace(t *testing.T, version string) error {
 			return fmt.Errorf("not done: %v", phase.Steps(s.tree(t)))
 		},
 	}
-	stages, err := u.Stages(t.Context(), upgrade.Request{Version: version, Strategy: inplace.Only}, nil, false)
+	stages, err := u.Stages(t.Context(), upgrade.Request{Version: version, Strategy: strategy}, nil, false)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@
 package changes
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -24,7 +25,7 @@ func BlockedObjects(forecast simulate.Forecast) []string {
 	if forecast.Classes != nil {
 		mistakes = forecast.Classes.Mistakes
 		for _, effect := range forecast.Classes.Effects {
-			if effect.Refused != "" {
+			if effect.Refused != "" || slices.Contains(forecast.Classes.Held, effect.Cluster) {
 				objects = append(objects, "Cluster "+effect.Cluster)
 			}
 		}

@@ -99,6 +99,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 		if reader.limited && len(classes) > 0 {
 			notes = append(notes, "You may not list all namespaces, so this plan has only the Clusters in the namespaces of the files.")
 		}
+		hazards = append(hazards, effects.Warnings...)
 		proposal.Forecast = simulate.Forecast{Changes: effects.Changes, Notes: append(notes, effects.Notes...), Warnings: hazards, Classes: &effects}
 		return proposal, err
 	}
@@ -110,7 +111,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	if proposal.Forecast, err = simulate.RunForecast(ctx, question); err != nil {
 		return nil, err
 	}
-	proposal.Forecast.Notes, proposal.Forecast.Warnings = append(notes, proposal.Forecast.Notes...), hazards
+	proposal.Forecast.Notes, proposal.Forecast.Warnings = append(notes, proposal.Forecast.Notes...), append(hazards, proposal.Forecast.Warnings...)
 	// Other clusters claim and release Hosts all the time.
 	if !slices.ContainsFunc(proposal.Forecast.Hosts, func(host simulate.Host) bool { return host.Object.GetKind() == hostsv1.HostMachineKind }) {
 		maps.DeleteFunc(proposal.basis.lists, func(key listKey, _ map[string]version) bool { return key.kind.Kind == hostsv1.HostKind+"List" })

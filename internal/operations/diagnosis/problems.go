@@ -193,6 +193,10 @@ func machineProblems(tree clustertree.Tree, machines []clusterv1.Machine) []Prob
 func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 	var own, summaries []Problem
 	for _, condition := range object.Conditions {
+		if asksForConsent(object, condition) {
+			own = append(own, Problem{Object: object, Condition: condition, NeedsAction: awaitsConsent(tree, object, condition)})
+			continue
+		}
 		needsAction := conditionNeedsAction(condition) || BlockedEvent(tree, object.GetUID(), condition) != nil
 		needsAction = needsAction || condition.Type == addonsv1.ResourcesAppliedCondition && tree.ResourceSetNeedsAction(object)
 		needsAction = needsAction && !hostMayFollow(tree, condition)

@@ -107,6 +107,9 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	if diagnosis.IsAboutAddons(cause.Condition) {
 		return a.forAddons(cause)
 	}
+	if steps := a.forVolumes(cause); steps != nil {
+		return steps
+	}
 	if steps := a.forEtcd(cause); steps != nil {
 		return steps
 	}
@@ -134,6 +137,7 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	} else if known := advisersByKind[cause.Kind]; known != nil {
 		steps = known(a, cause)
 	}
+	steps = a.withVolumeWarning(steps)
 	return append(steps, run("kubectl describe %s %s%s", kubectlResource(cause.Object), cause.GetName(), operations.NamespaceFlag(cause.GetNamespace())))
 }
 

@@ -188,7 +188,7 @@ func (r Request) validateWorkers(workers plan.Object, edit Edit, members []clust
 	have, err := version.ParseSemantic(edit.From)
 	want, wantErr := version.ParseSemantic(r.Version)
 	strategy, _ := inplace.StrategyOf(workers)
-	takenBack := isInPlace(strategy) && canReach(members, r.Version)
+	takenBack := (isInPlace(strategy) || isHeldAt(members, r.Version)) && canReach(members, r.Version)
 	if err == nil && wantErr == nil && want.LessThan(have) && !takenBack {
 		return fmt.Errorf("%s is at %s, and %s is older: Kubernetes does not support downgrades; choose %s or newer%s", edit.ObjectName(), edit.From, r.Version, edit.From, rest)
 	}

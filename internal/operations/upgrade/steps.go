@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/versions"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/system/phrase"
@@ -115,7 +116,7 @@ func WithoutReplacedMachines(tree clustertree.Tree) clustertree.Tree {
 		}
 	}
 	tree.Machines = slices.DeleteFunc(slices.Clone(tree.Machines), func(machine clusterv1.Machine) bool {
-		if machine.DeletionTimestamp == nil && inplace.RecordOf(&machine).Step != "" {
+		if machine.DeletionTimestamp == nil && inplace.RecordOf(&machine).Step != "" || volumes.Held(&machine) {
 			return false
 		}
 		host := tree.InfraMachines[machine.Name]

@@ -85,7 +85,7 @@ func (e Edit) strategyText() string {
 // ends, and the control plane may be unhealthy until it gets the correction.
 func correctsFailure(tree clustertree.Tree, to string) bool {
 	list := tree.ControlPlaneMachines()
-	stopped := diagnosis.UpdateStopped(tree, clustertree.Of(tree.ControlPlane))
+	stopped := diagnosis.UpdateStopped(tree, clustertree.Of(tree.ControlPlane)) || isHeldAt(list, to)
 	return (stopped || slices.ContainsFunc(list, hasFailed)) && canReach(list, to)
 }
 

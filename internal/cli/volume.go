@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/localvolumes"
+)
+
+func (t *tool) volumeCommand() *cobra.Command {
+	return commandGroup("volume", "List the volumes on the disks of machines, and give them up", "  slipway volume list demo",
+		t.volumeListCommand(), t.volumeDiscardCommand())
+}
+
+func (t *tool) volumeListCommand() *cobra.Command {
+	var target targetFlags
+	var output format
+	command := &cobra.Command{
+		Use:   "list CLUSTER",
+		Short: "List the local volumes of a cluster",
+		Long: `List the PersistentVolumes on the disks of a cluster's machines, as the controllers last saw them. A Guarded volume
+holds its Machine, a Discarded one may be lost with it, and an Unguarded one belongs to another provisioner.`,
+		Example: "  slipway volume list demo",
+		Args:    oneName("cluster"),
+		RunE: func(command *cobra.Command, arguments []string) error {
+			return t.listVolumes(command.Context(), target, arguments[0], output)
+		},
+		ValidArgsFunction: t.completeClusters(&target),
+	}
+	target.addFlags(command)
+	output.addFlag(command)
+	return command
+}
+
+func (t *tool) listVolumes(ctx context.Context, target targetFlags, name string, output format) error {
+	m, err := t.connect(ctx, target)
+	if err != nil {
+		return err
+	}
+	namespace, err := t.findNamespace(ctx, m, clustertree.ClusterKind, name, harmlessUse)
+	if err != nil {
+		return err
+	}
+	cluster, err := m.getCluster(ctx, namespace, name)
+	if err != nil {
+		return err
+	}
+	tree, err := m.readClusterTree(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	entries := localvolumes.List(tree.Machines...)
+	if output != formatTable {
+		return output.print(t.out, entries)
+	}
+	if len(entries) == 0 {
+		fmt.Fprintf(t.err, "No local volumes are known in Cluster %s/%s.\n", namespace, name)
+		return nil
+	}
+	return t.printVolumes(entries)
+}
+
+func (t *tool) printVolumes(entries []localvolumes.Entry) error {
+	rows := [][]string{{"CLAIM", "MACHINE", "VOLUME", "STATE"}}
+	for _, entry := range entries {
+		if entry.Released {
+			entry.Claim += " (deleted)"
+		}
+		rows = append(rows, []string{cmp.Or(entry.Claim, "-"), entry.Machine, entry.Name, entry.State})
+	}
+	return writeTable(t.out, rows)
+}
+
+func (t *tool) volumeDiscardCommand() *cobra.Command {
+	var target targetFlags
+	var yes bool
+	command := &cobra.Command{
+		Use:   "discard MACHINE",
+		Short: "Consent to the loss of the local volumes of a Machine",
+		Long: `Consent to the loss of the volumes that a Machine has now; later volumes hold it again. The command deletes nothing,
+but a rollout, scale-down, repair or deletion that waits for the consent continues at once.
+
+When the machine is gone, the controllers delete its volumes with their claims and Pods. A StatefulSet then starts with
+an empty volume. Other claims have to be created again.`,
+		Example: "  slipway volume discard demo-workers-7b9xk-2fq8d",
+		Args:    oneName("machine"),
+		RunE: func(command *cobra.Command, arguments []string) error {
+			return t.discardVolumes(command.Context(), target, arguments[0], yes)
+		},
+		ValidArgsFunction: t.completeNames(&target, clustertree.MachineKind),
+	}
+	target.addFlags(command)
+	command.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
+	return command
+}
+
+func (t *tool) discardVolumes(ctx context.Context, target targetFlags, name string, yes bool) error {
+	m, err := t.connect(ctx, target)
+	if err != nil {
+		return err
+	}
+	namespace, err := t.findNamespace(ctx, m, clustertree.MachineKind, name, destructiveUse)
+	if err != nil {
+		return err
+	}
+	machine := &clusterv1.Machine{}
+	if err := m.client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, machine); err != nil {
+		return withHint(fmt.Errorf("read Machine %s/%s: %w", namespace, name, err), "For the Machine of a claim, run: slipway volume list CLUSTER")
+	}
+	if !volumes.Held(machine) {
+		fmt.Fprintf(t.out, "No volume holds Machine %s.\n", name)
+		return nil
+	}
+	if err := t.printVolumes(localvolumes.List(*machine)); err != nil {
+		return err
+	}
+	if !yes {
+		ask := t.newPrompt(ctx)
+		if ask == nil {
+			return errors.New("there is no terminal to ask; pass --yes")
+		}
+		if confirmed, err := ask.confirm("May this data be lost with the Machine?"); !confirmed {
+			return errors.Join(err, errors.New("it was not confirmed"))
+		}
+	}
+	undo, err := localvolumes.Discard(ctx, m.client, machine)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(t.out, "These volumes no longer hold Machine %s. Their claims and Pods are deleted with it.\n"+
+		"A StatefulSet then creates an empty claim; apply other claims again.\nUntil the deletion, withdraw the consent with: %s\n", name, undo)
+	return nil
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package localvolumes lists the volumes on the disks of Machines, and records a user's consent to their loss.
+package localvolumes
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/shell"
+)
+
+// Entry is a volume with its Machine.
+type Entry struct {
+	volumes.Volume
+	Machine string `json:"machine"`
+	// State is Guarded, Discarded or Unguarded.
+	State string `json:"state"`
+}
+
+// List returns the volumes in the records of Machines.
+func List(list ...clusterv1.Machine) []Entry {
+	entries := []Entry{}
+	for i := range list {
+		for _, volume := range volumes.RecordOf(&list[i]).Volumes {
+			entry := Entry{Volume: volume, Machine: list[i].Name, State: "Guarded"}
+			if volume.Foreign {
+				entry.State = "Unguarded"
+			} else if volumes.Discards(&list[i], volume.Name) {
+				entry.State = "Discarded"
+			}
+			entries = append(entries, entry)
+		}
+	}
+	return entries
+}
+
+// Discard consents to the loss of the volumes that the Machine had when it was read, and returns the command that withdraws the consent.
+func Discard(ctx context.Context, writer client.Writer, machine *clusterv1.Machine) (undo string, err error) {
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{
+		"uid": machine.UID, "annotations": map[string]string{volumes.ConsentAnnotation: volumes.Consent(volumes.Guarded(machine))},
+	}})
+	if err == nil {
+		err = writer.Patch(ctx, machine.DeepCopy(), client.RawPatch(types.MergePatchType, patch), client.FieldOwner("slipway-volume"))
+	}
+	if err != nil {
+		return "", fmt.Errorf("annotate Machine %s: %w", machine.Name, err)
+	}
+	return shell.Command("kubectl annotate machine.%s %s%s %s-",
+		clusterv1.GroupVersion.Group, machine.Name, operations.NamespaceFlag(machine.Namespace), volumes.ConsentAnnotation), nil
+}
