@@ -115,6 +115,9 @@ shards:
 - name: sim-extensions
   steps:
   - {name: extensions, run: make sim KIND=extensions}
+- name: sim-volumes
+  steps:
+  - {name: volumes, run: make sim KIND=volumes}
 # This has a step for each fuzz target of the tree.
 - name: fuzz
   fuzzTime: 20s

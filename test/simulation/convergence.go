@@ -46,6 +46,7 @@ func (sim *simulation) unmetGoals() []string {
 	problems = append(problems, sim.recovery.unmetGoals(cluster)...)
 	problems = append(problems, sim.updates.unmetGoals()...)
 	problems = append(problems, sim.mixed.unmetGoals(cluster)...)
+	problems = append(problems, sim.disks.unmetGoals()...)
 	expected := int64(0)
 	for _, set := range []struct {
 		owner    *unstructured.Unstructured

@@ -92,6 +92,8 @@ const (
 	invariantJustifiedRestore         = "no restore begins in vain"
 	invariantWorkersKept              = "a restore replaces no healthy worker"
 	invariantDefragmentation          = "defragmentation waits for its turn"
+	invariantVolumesKept              = "no volume is lost unasked"
+	invariantConsentFirst             = "owners wait for consent"
 	invariantAdviceWorks              = "advice works"
 	invariantCureFirst                = "the API returns without the API"
 )

@@ -91,6 +91,7 @@ func (inv *invariants) checkWorkloadWrite(before, after *unstructured.Unstructur
 		return
 	}
 	inv.sim.updates.checkCordon(after)
+	inv.sim.disks.checkClaimKept(before, after)
 	if after == nil && before.GetKind() == nodeKind.Kind && inv.sim.recovery.acts() {
 		inv.sim.recovery.checkWorkerKept(before.GetName(), "deletes the Node of")
 	}

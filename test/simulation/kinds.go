@@ -31,6 +31,7 @@ var Kinds = []*Kind{
 	{"restores", 20, restoreRegressions, restoreScenarios, drawRestoreSteps, (*simulation).runWithRestores},
 	{"updates", 20, updateRegressions, updateScenarios, drawUpdateSteps, (*simulation).runWithUpdates},
 	{"mixed", 20, mixedRegressions, mixedScenarios, drawMixedSteps, (*simulation).runMixed},
+	{"volumes", 12, nil, volumeScenarios, drawVolumeSteps, (*simulation).runWithVolumes},
 }
 
 // KindNamed returns one of Kinds.

@@ -51,6 +51,8 @@ type simulation struct {
 	recovery *recovery
 	// updates is nil unless Machines are updated in place in the run.
 	updates *updates
+	// disks is nil unless the run has local volumes.
+	disks *disks
 	// mixed is nil unless all operations meet in the run.
 	mixed *mixed
 	// fenced are the Clusters that only a move may create; nil until a move installs the fence.
@@ -224,6 +226,7 @@ func (sim *simulation) onChange(before, after *unstructured.Unstructured) {
 	}
 	if sim == sim.home() {
 		sim.updates.onChange(before, after)
+		sim.disks.onChange(before, after)
 	}
 	sim.invariants.checkWrite(before, after)
 }

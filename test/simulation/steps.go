@@ -45,7 +45,9 @@ var stepTypes map[string]stepType
 
 func init() {
 	stepTypes = maps.Clone(extensionSteps)
-	for _, group := range []map[string]stepType{userActions, classActions, poolActions, faults, hostSteps(), moveSteps, restoreSteps, updateSteps, mixedSteps} {
+	for _, group := range []map[string]stepType{
+		userActions, classActions, poolActions, faults, hostSteps(), moveSteps, restoreSteps, updateSteps, mixedSteps, volumeSteps,
+	} {
 		maps.Copy(stepTypes, group)
 	}
 }

@@ -54,7 +54,7 @@ func All() []Mutant {
 	return slices.Concat(
 		ofKind("main", engineMutants, controlPlaneMutants, workerMutants, poolMutants, machineMutants, clusterMutants, classMutants, authorityMutants),
 		ofKind("hosts", hostMutants), ofKind("extensions", extensionMutants), ofKind("moves", moveMutants),
-		ofKind("restores", restoreMutants), ofKind("updates", updateMutants), ofKind("mixed", mixedMutants),
+		ofKind("restores", restoreMutants), ofKind("updates", updateMutants), ofKind("mixed", mixedMutants), ofKind("volumes", volumeMutants),
 	)
 }
 

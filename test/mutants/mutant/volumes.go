@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package mutant
+
+// volumeMutants are defects of the guard of local volumes.
+var volumeMutants = []Mutant{
+	{
+		Name: "volume-without-last-check", Invariant: "no volume is lost unasked",
+		Scenario:    "a volume follows the consent and the deletion",
+		Description: "a deleted Machine does not wait for consent",
+		File:        "internal/controllers/machine/plan_deletion.go",
+		Old:         "waitForRestore, waitForConsent,",
+		New:         "waitForRestore,",
+	},
+	{
+		Name: "volume-consent-covers-all", Invariant: "no volume is lost unasked",
+		Scenario:    "a volume follows the consent and the deletion",
+		Description: "a consent also covers later volumes",
+		File:        "internal/model/volumes/record.go",
+		Old:         "strings.TrimSpace(name) == volume",
+		New:         "strings.TrimSpace(name) != \"\"",
+	},
+	{
+		Name: "volume-surplus-worker", Invariant: "owners wait for consent",
+		Scenario:    "a half-done rollout ends in place",
+		Description: "a MachineSet deletes a surplus Machine with a volume",
+		File:        "internal/controllers/machineset/plan.go",
+		Old:         "if !volumes.Held(machine) {",
+		New:         "if true {",
+	},
+	{
+		Name: "volume-surplus-control-plane", Invariant: "owners wait for consent",
+		Scenario:    "a volume appears during a rollout of the control plane",
+		Description: "a control plane deletes a Machine with a volume",
+		File:        "internal/controllers/kubeadmcontrolplane/plan_scale.go",
+		Old:         "holdForVolumes(s, machine); hold != nil",
+		New:         "holdForVolumes(s, machine); false",
+	},
+	{
+		Name: "volume-repair", Invariant: "owners wait for consent",
+		Scenario:    "a worker with a volume dies",
+		Description: "a repair deletes a Machine with a volume",
+		File:        "internal/controllers/machineset/plan_remediation.go",
+		Old:         "case volumes.Held(machine):",
+		New:         "case false:",
+	},
+	{
+		Name: "volume-failed-update", Invariant: "owners wait for consent",
+		Scenario:    "an update of a worker with a volume fails",
+		Description: "a failed update in place falls back to a replacement without consent",
+		File:        "internal/controllers/machineset/plan_update.go",
+		Old:         "held != \"\"",
+		New:         "false",
+	},
+	{
+		Name: "volume-claim-remains", Invariant: "the clusters converge",
+		Scenario:    "a worker with a volume dies",
+		Description: "the claim of a discarded volume stays bound",
+		File:        "internal/controllers/machine/plan_disk.go",
+		Old:         "len(actions) == 0 || refused",
+		New:         "true || refused",
+	},
+}
