@@ -36,7 +36,7 @@ echo 1 > /proc/sys/net/ipv4/conf/eth1/forwarding; echo 0 > /proc/sys/net/ipv4/co
 
 	kubernetesAdds = `echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv4/conf/all/route_localnet
 ip netns add cni-1; ip link add veth0123abcd type veth peer name eth0 netns cni-1; ip link set veth0123abcd up; ip route add 10.1.0.2 dev veth0123abcd
-ip link add cni0 type bridge
+ip link add cni0 type bridge; ip link add slipway-vx4 type vxlan id 83 dstport 8483; nft 'add table ip slipway-tunnel; add table inet slipway-policies'
 ip route add 10.1.1.0/24 via 192.0.2.2 proto 83; ip route add unreachable 10.1.0.0/24 proto 83 metric 9; ip route add unreachable fd00::/64 proto 83
 iptables-nft -N KUBE-FORWARD; iptables-nft -I FORWARD -m comment --comment kubernetes -j KUBE-FORWARD; iptables-nft -I INPUT -g KUBE-FORWARD
 iptables-nft -N cali-FORWARD; iptables-nft -A FORWARD -m comment --comment cali:abc -m mark --mark 1 -j ACCEPT

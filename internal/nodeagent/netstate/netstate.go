@@ -26,7 +26,7 @@ type Record struct {
 
 // podNetworkLink matches the interfaces of kube-proxy and of well-known Pod networks. Other programs name their veth pairs as CNI
 // plugins do, so those are found by their namespace instead.
-var podNetworkLink = regexp.MustCompile(`^(cni0|kube-(ipvs0|bridge|dummy-if)|nodelocaldns|flannel(\.\d+|-v6\.\d+|-wg(-v6)?)|` +
+var podNetworkLink = regexp.MustCompile(`^(slipway-vx[46]|cni0|kube-(ipvs0|bridge|dummy-if)|nodelocaldns|flannel(\.\d+|-v6\.\d+|-wg(-v6)?)|` +
 	`cali[0-9a-f]{11}|vxlan(-v6)?\.calico|wireguard\.cali|cilium_\w+|lxc_health)$`)
 
 // routeProtocols mark the routes of Slipway's Pod network and of Calico, which shares that of BIRD with the host's own routing.
