@@ -1,5 +1,6 @@
 # A class of clusters on the Hosts of "slipway host add". The endpoint is a free address of their network:
 #   slipway create cluster one --class hosts --set endpoint=10.0.0.100 --worker-machine-count 2 --wait
+# One control plane needs no endpoint, but can then neither grow nor be replaced; see docs/hosts.md.
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: ClusterClass
 metadata:
@@ -29,23 +30,30 @@ spec:
       healthCheck: *checks
   variables:
   - name: endpoint
-    required: true
+    required: false
     schema:
-      openAPIV3Schema: {type: string, description: "address of the API servers"}
+      openAPIV3Schema: {type: string, description: "address of the API servers; defaults to that of the only control plane's Host"}
   - name: endpointType
     required: false
     schema:
       openAPIV3Schema: {type: string, default: VirtualIP, enum: [VirtualIP, LoadBalancer], description: "LoadBalancer if the endpoint is yours"}
   patches:
   - name: endpoint
+    enabledIf: "{{ if .endpoint }}true{{ end }}"
     definitions:
-    - selector:
+    - selector: &cluster
         apiVersion: infrastructure.slipway.dev/v1alpha1
         kind: HostClusterTemplate
         matchResources: {infrastructureCluster: true}
       jsonPatches:
       - {op: add, path: /spec/template/spec/controlPlaneEndpoint/host, valueFrom: {variable: endpoint}}
       - {op: add, path: /spec/template/spec/endpointType, valueFrom: {variable: endpointType}}
+  - name: no-endpoint
+    enabledIf: '{{ and (not .endpoint) (eq .endpointType "VirtualIP") }}'
+    definitions:
+    - selector: *cluster
+      jsonPatches:
+      - {op: add, path: /spec/template/spec/endpointType, value: Host}
 ---
 apiVersion: infrastructure.slipway.dev/v1alpha1
 kind: HostClusterTemplate

@@ -59,6 +59,12 @@ func testHosts(c commandLine) {
 	const ofClass = "create cluster b -n metal --class hosts --set endpoint="
 	c.expect(ofClass+"10.244.0.1", 1, "address of Host h1")
 	c.expect(ofClass+"10.244.0.101 --worker-machine-count 1 --dry-run", 0, "172.28.0.0/16", "slipway image build --hosts", "!slipway/node", "!would get")
+	for _, command := range []string{"create cluster b -n metal --class hosts", "create cluster b -n metal --provider hosts"} {
+		c.expect(command+" --worker-machine-count 1 --dry-run", 0, "Upgrades need --in-place", "!would get", "!cannot have")
+		c.expect(command+" --worker-machine-count 2", 1, "reserved for the control plane")
+	}
+	c.expect("create cluster b -n metal --class hosts --control-plane-machine-count 3", 1, "3 control planes need an endpoint")
+	c.expect("create cluster b -n metal --class hosts --set endpointType=LoadBalancer", 1, "the endpoint is missing")
 	c.expect("get clusters -n metal", 0, "No clusters")
 
 	c.addHost("h3", "10.244.0.3/24", "") // it needs no bundle
@@ -111,7 +117,8 @@ b: Warning (Disk): /var/lib or /opt has less than 4 GiB or 15% free (ignored)
 func TestValidateHostsRequest(t *testing.T) {
 	for refusal, change := range map[string]func(*creation.Request){
 		"add --provider hosts": func(r *creation.Request) { r.Provider = "" },
-		"needs --endpoint":     func(r *creation.Request) { r.Endpoint = "" },
+		"needs --endpoint":     func(r *creation.Request) { r.Endpoint, r.ControlPlanes = "", 3 },
+		"balancer needs":       func(r *creation.Request) { r.Endpoint, r.LoadBalancer = "", true },
 		"have no image":        func(r *creation.Request) { r.Image = "x" },
 		"ADDRESS[:PORT]":       func(r *creation.Request) { r.Endpoint += ":65536" },
 		"add --load-balancer":  func(r *creation.Request) { r.Endpoint = "api.example" },

@@ -88,6 +88,16 @@ func (s *Simulator) hostOf(object *contract.Object) *hostsv1.Host {
 	return nil
 }
 
+// machineAddress is the real one on a Host, because it may be the cluster's endpoint.
+func (s *Simulator) machineAddress(machine *clusterv1.Machine, object *contract.Object) string {
+	if refersTo(machine.Spec.InfrastructureRef, hosts.MachineKind) {
+		if host := s.hostOf(object); host != nil && host.Status.System.NodeAddress != "" {
+			return hosts.NodeAddress(host.Status.System).Addr().String()
+		}
+	}
+	return exampleAddress(machine.Namespace, machine.Name)
+}
+
 func (s *Simulator) returnHost(object *contract.Object) {
 	if host := s.hostOf(object); host != nil && host.Spec.Claim.Phase != hostsv1.ClaimQuarantined {
 		s.cleanHost(host)
@@ -168,11 +178,12 @@ func (s *Simulator) acceptEndpoint(cluster *clusterv1.Cluster, object *contract.
 		}
 	}
 	spec := s.Store.Typed(object.Unstructured).(*hostsv1.HostCluster).Spec
-	if problem := hosts.EndpointProblem(cluster, spec, s.hostsIn(cluster.Namespace), earlier); problem != "" {
+	endpoint, problem := hosts.ChooseEndpoint(cluster, spec, s.hostsIn(cluster.Namespace), earlier)
+	if problem != "" {
 		s.block(object, hostsv1.InvalidEndpointReason, problem)
 		return nil
 	}
 	return s.Store.MustModify(object.Unstructured, "", func(content map[string]any) {
-		_ = unstructured.SetNestedField(content, toJSONValue(hosts.Endpoint(cluster, spec)), "spec", "controlPlaneEndpoint")
+		_ = unstructured.SetNestedField(content, toJSONValue(endpoint), "spec", "controlPlaneEndpoint")
 	})
 }

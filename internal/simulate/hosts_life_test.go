@@ -32,6 +32,11 @@ const (
 // createdOnHosts returns a cluster of slipway create cluster without a spare Host.
 func createdOnHosts(t *testing.T, controlPlanes, workers int32) *Simulator {
 	t.Helper()
+	return createdWithEndpoint(t, controlPlanes, workers, hostsv1.HostClusterSpec{ControlPlaneEndpoint: clusterv1.APIEndpoint{Host: "192.0.2.100", Port: 6443}})
+}
+
+func createdWithEndpoint(t *testing.T, controlPlanes, workers int32, spec hostsv1.HostClusterSpec) *Simulator {
+	t.Helper()
 	s := newSimulatorWith(t, Options{Controllers: withHealthChecks()})
 	for number := range int(controlPlanes + workers) {
 		s.addHosts(t, number+1)
@@ -39,7 +44,7 @@ func createdOnHosts(t *testing.T, controlPlanes, workers int32) *Simulator {
 	for _, object := range creation.Manifests(creation.Spec{
 		Namespace: "default", Name: "demo", Version: "v1.36.0", ControlPlanes: controlPlanes, Workers: workers, HealthChecks: true,
 		PodCIDR: creation.DefaultPodCIDR, ServiceCIDR: creation.DefaultServiceCIDR,
-		Hosts: &hostsv1.HostClusterSpec{ControlPlaneEndpoint: clusterv1.APIEndpoint{Host: "192.0.2.100", Port: 6443}},
+		Hosts: &spec,
 	}) {
 		if object.GetKind() == "KubeadmControlPlane" { // RSA keys are slow
 			_ = unstructured.SetNestedField(object.Object, "ECDSA-P256", "spec", "kubeadmConfigSpec", "clusterConfiguration", "encryptionAlgorithm")

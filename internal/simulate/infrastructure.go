@@ -150,7 +150,7 @@ func (s *Simulator) reconcileHost(machine *clusterv1.Machine) error {
 		setProvisioned(content, object.Contract)
 		_ = unstructured.SetNestedSlice(content, []any{
 			map[string]any{"type": "Hostname", "address": machine.Name},
-			map[string]any{"type": "InternalIP", "address": exampleAddress(machine.Namespace, machine.Name)},
+			map[string]any{"type": "InternalIP", "address": s.machineAddress(machine, object)},
 		}, "status", "addresses")
 		if machine.Spec.FailureDomain != "" && object.Contract == contract.V1Beta2 {
 			_ = unstructured.SetNestedField(content, machine.Spec.FailureDomain, "status", "failureDomain")

@@ -61,10 +61,10 @@ func propose(s state, request restore.Request) (proposal restore.Proposal, refus
 	case !proposal.Manual && s.running == nil && quorumProblem(s) == "" && updateNotes(s, proposal) == nil:
 		proposal.Notes = append(proposal.Notes, "etcd runs on most Machines. If only the network, the endpoint or the API servers fail, a recovery does not help.")
 	}
-	proposal.Notes = append(proposal.Notes, updateNotes(s, proposal)...)
+	limits, refusal := endpointLimits(s, proposal)
 	notes, held := lostVolumes(s, proposal)
-	proposal.Notes = append(proposal.Notes, notes...)
-	return proposal, cmp.Or(undoRefusal(s, proposal), held)
+	proposal.Notes = slices.Concat(proposal.Notes, updateNotes(s, proposal), limits, notes)
+	return proposal, cmp.Or(refusal, undoRefusal(s, proposal), held)
 }
 
 // lostVolumes asks for consent before the first member is fenced. Claims cannot be deleted without an API, so that is left to the user.

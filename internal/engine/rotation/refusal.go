@@ -24,6 +24,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
@@ -53,7 +54,7 @@ func Refusal(ctx context.Context, reader client.Reader, cluster *clusterv1.Clust
 		return fmt.Sprintf("the control plane does not renew your kubeconfig in Secret %s/%s, so the controllers would lose their access; delete the Secret, and one is generated",
 			kubeconfig.Namespace, kubeconfig.Name), nil
 	}
-	return workersRefusal(ctx, reader, cluster)
+	return machinesRefusal(ctx, reader, cluster)
 }
 
 // ReadControlPlane returns exactly one of its results.
@@ -139,12 +140,15 @@ func joinRefusal(spec bootstrapv1.KubeadmConfigSpec) string {
 	return ""
 }
 
-func workersRefusal(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluster) (string, error) {
+func machinesRefusal(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluster) (string, error) {
 	deployments, pools, all := &clusterv1.MachineDeploymentList{}, &clusterv1.MachinePoolList{}, &clusterv1.MachineList{}
 	for _, list := range []client.ObjectList{deployments, pools, all} {
 		if err := reader.List(ctx, list, client.InNamespace(cluster.Namespace)); err != nil {
 			return "", fmt.Errorf("list the workers: %w", err)
 		}
+	}
+	if slices.ContainsFunc(all.Items, func(machine clusterv1.Machine) bool { return hosts.IsEndpoint(cluster, &machine) }) {
+		return "a rotation replaces all machines, but " + hosts.FixedControlPlane + "; move the workloads to a new cluster instead", nil
 	}
 	sources := map[string]clusterv1.ContractVersionedObjectReference{}
 	for _, deployment := range deployments.Items {

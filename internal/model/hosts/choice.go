@@ -38,14 +38,42 @@ func (n Need) Choose(all []hostsv1.Host, peers map[string]int, seed string) *hos
 		sum := sha256.Sum256([]byte(seed + "/" + host.Name))
 		return sum[:]
 	}
+	ranks := n.subnetRanks(fitting, peers)
 	return slices.MinFunc(fitting, func(a, b *hostsv1.Host) int {
+		if n.ControlPlane && crowding(a) != crowding(b) {
+			return crowding(a) - crowding(b)
+		}
 		return cmp.Or(
+			cmp.Compare(ranks[a], ranks[b]),
 			cmp.Compare(crowding(a), crowding(b)),
 			cmp.Compare(a.Status.System.CPUs, b.Status.System.CPUs),
 			cmp.Compare(a.Status.System.Memory.Value()>>30, b.Status.System.Memory.Value()>>30),
 			bytes.Compare(lot(a), lot(b)),
 		)
 	})
+}
+
+// subnetRanks prefers the subnet of the other nodes, which needs no tunnel. But workers take its last Hosts only after all others, because
+// later control planes need them for the virtual IP. Workers that choose at the same time leave the same Hosts.
+func (n Need) subnetRanks(fitting []*hostsv1.Host, peers map[string]int) map[*hostsv1.Host]int {
+	if !n.defaultNetwork || n.oneNetwork {
+		return nil
+	}
+	const remote, kept = 1, 2
+	ranks, missing := map[*hostsv1.Host]int{}, n.holders
+	for _, count := range peers {
+		missing -= count
+	}
+	outside := func(host *hostsv1.Host) bool { return !n.address(host).Contains(n.network) }
+	keeps := !n.ControlPlane && slices.ContainsFunc(fitting, outside)
+	for _, host := range fitting {
+		if outside(host) {
+			ranks[host] = remote
+		} else if keeps && missing > 0 && tooSmallForControlPlane(host.Status.System) == "" {
+			ranks[host], missing = kept, missing-1
+		}
+	}
+	return ranks
 }
 
 // Spare returns a Host that is left for a machine when others have chosen theirs; nil if there is none.

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
@@ -46,12 +47,19 @@ func EndpointProblem(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClus
 		return ""
 	}
 	address, err := netip.ParseAddr(endpoint.Host)
-	if err != nil || !address.Is4() || !address.IsGlobalUnicast() {
+	ofHost := infrastructure.EndpointType == hostsv1.EndpointHost
+	if !ofHost && (err != nil || !address.Is4() || !address.IsGlobalUnicast()) {
 		return fmt.Sprintf("a virtual IP must be an IPv4 address of the hosts' network, not %q; for a load balancer set spec.endpointType to LoadBalancer",
 			endpoint.Host)
 	}
 	if port := APIServerPort(cluster); endpoint.Port != port {
 		return fmt.Sprintf("the API servers listen on port %d, not %d; set spec.clusterNetwork.apiServerPort of the Cluster to the endpoint's", port, endpoint.Port)
+	}
+	if ofHost {
+		if slices.ContainsFunc(all, func(host hostsv1.Host) bool { return isAt(&host, endpoint.Host) }) {
+			return ""
+		}
+		return fmt.Sprintf("no Host has the IPv4 address %q; correct spec.controlPlaneEndpoint.host, or remove it to get any free Host", endpoint.Host)
 	}
 	for i := range all {
 		network := addressNear(all[i].Status.System, address)

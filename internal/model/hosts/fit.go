@@ -3,6 +3,7 @@
 package hosts
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/addons"
 )
 
 // kubeadm refuses smaller control planes.
@@ -28,22 +30,33 @@ type Need struct {
 	ControlPlane  bool
 	// VirtualIP is the address that the machine may have to hold; invalid for none.
 	VirtualIP netip.Addr
+	// EndpointHost is the cluster's endpoint if that is the address of a Host.
+	EndpointHost string
 	// Ranges are the addresses of Pods and Services.
 	Ranges []netip.Prefix
 
 	cluster, identity string
 	// network is an address in the network of the nodes. It and endpoint are invalid if they are unknown.
 	network, endpoint netip.Addr
-	// oneNetwork is true if the Pod network cannot cross a router.
-	oneNetwork bool
+	// defaultNetwork is true with Slipway's Pod network, and oneNetwork if its agents may lack the tunnel.
+	defaultNetwork, oneNetwork bool
+	// holders is the desired number of control planes with a virtual IP.
+	holders int
 }
 
 // NeedOf returns the requirements of a machine of a cluster.
 func NeedOf(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, settings hostsv1.HostMachineSettings, controlPlane bool, domain string) Need {
 	need := Need{HostMachineSettings: settings, ClusterSelector: infrastructure.HostSelector, FailureDomain: domain, ControlPlane: controlPlane}
-	need.cluster, need.identity, need.oneNetwork = cluster.Name, identityOf(cluster), cluster.Labels[NetworkLabel] == DefaultNetwork
+	need.cluster, need.identity, need.defaultNetwork = cluster.Name, identityOf(cluster), cluster.Labels[NetworkLabel] == DefaultNetwork
+	// The manifest with policies names a series of agents that all have the tunnel.
+	need.oneNetwork = need.defaultNetwork && cluster.Annotations[addons.PoliciesAnnotation] != "true" && cluster.Annotations[SubnetsAnnotation] != "true"
 	need.endpoint, _ = netip.ParseAddr(Endpoint(cluster, infrastructure).Host) // a load balancer may have a name
-	if infrastructure.EndpointType != hostsv1.EndpointLoadBalancer {
+	if infrastructure.EndpointType == hostsv1.EndpointHost {
+		need.EndpointHost = Endpoint(cluster, infrastructure).Host
+	} else if infrastructure.EndpointType != hostsv1.EndpointLoadBalancer {
+		if status := cluster.Status.ControlPlane; status != nil && status.DesiredReplicas != nil {
+			need.holders = int(*status.DesiredReplicas)
+		}
 		if need.network = need.endpoint; controlPlane {
 			need.VirtualIP = need.endpoint
 		}
@@ -101,6 +114,12 @@ func (n Need) Mismatch(host *hostsv1.Host) string {
 			return "not selected by hostSelector " + parsed.String()
 		}
 	}
+	if n.EndpointHost != "" && isAt(host, n.EndpointHost) != n.ControlPlane {
+		if n.ControlPlane {
+			return "not at the cluster's endpoint " + n.EndpointHost
+		}
+		return "reserved for the control plane"
+	}
 	if n.FailureDomain != "" && host.Spec.FailureDomain != n.FailureDomain {
 		return "not in failure domain " + n.FailureDomain
 	}
@@ -130,21 +149,22 @@ func tooSmallForControlPlane(system hostsv1.HostSystem) string {
 	return ""
 }
 
+func (n Need) obstacle(host *hostsv1.Host) string {
+	return cmp.Or(n.Mismatch(host), Busy(host), "chosen by another machine")
+}
+
 // Explain returns why none of the Hosts of a namespace can be claimed, with one clause for each cause.
 func (n Need) Explain(all []hostsv1.Host) string {
+	if n.Fixed() {
+		return n.explainFixed(all)
+	}
 	if len(all) == 0 {
 		return "the namespace has no Hosts; add some with slipway host add"
 	}
 	var causes []string
 	names := map[string][]string{}
 	for i := range all {
-		cause := n.Mismatch(&all[i])
-		if cause == "" {
-			cause = Busy(&all[i])
-		}
-		if cause == "" {
-			cause = "chosen by another machine"
-		}
+		cause := n.obstacle(&all[i])
 		if names[cause] == nil {
 			causes = append(causes, cause)
 		}

@@ -11,8 +11,11 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 )
 
-// NetworkLabel on a Cluster selects Slipway's Pod network by the value DefaultNetwork. That has direct routes between nodes.
+// NetworkLabel on a Cluster selects Slipway's Pod network by the value DefaultNetwork.
 const NetworkLabel, DefaultNetwork = "cni", "default"
+
+// SubnetsAnnotation on a Cluster, with the value "true", states that all agents of its Pod network can tunnel, so it takes Hosts of any subnet.
+const SubnetsAnnotation = "slipway.dev/several-subnets"
 
 // summaryBits is the length of a route such as 10.0.0.0/8, which covers mostly unused addresses, as a default route does.
 const summaryBits = 8
@@ -75,7 +78,7 @@ func (n Need) Claim(host *hostsv1.Host, id, machine string) *hostsv1.HostClaim {
 // Among completes the requirements from the Hosts of the namespace. A load balancer can be anywhere, so the network of its cluster is
 // that of most nodes. The first node takes the network with the most Hosts that fit.
 func (n Need) Among(all []hostsv1.Host) Need {
-	if joined := n.withNodes(all, ""); joined.network.IsValid() || !n.oneNetwork {
+	if joined := n.withNodes(all, ""); joined.network.IsValid() || !n.defaultNetwork {
 		return joined
 	}
 	n.network = n.commonNetwork(all, func(host *hostsv1.Host) bool { return Free(host) && n.Mismatch(host) == "" })
@@ -84,6 +87,9 @@ func (n Need) Among(all []hostsv1.Host) Need {
 
 // withNodes sets the network to that of the cluster's Hosts, apart from one.
 func (n Need) withNodes(all []hostsv1.Host, except string) Need {
+	if n.EndpointHost != "" {
+		n.network = n.commonNetwork(all, func(host *hostsv1.Host) bool { return isAt(host, n.EndpointHost) })
+	}
 	if !n.network.IsValid() {
 		n.network = n.commonNetwork(all, func(host *hostsv1.Host) bool { return host.Name != except && serves(host, n.cluster) })
 	}
@@ -135,7 +141,8 @@ func (n Need) networkMismatch(host *hostsv1.Host) string {
 	case n.VirtualIP.IsValid() && outside:
 		return fmt.Sprintf("not in the network of the virtual IP %s (%s)", n.VirtualIP, remedy)
 	case n.oneNetwork && outside:
-		return fmt.Sprintf("not in the subnet of %s, which the default Pod network needs for all nodes (%s)", n.network, remedy)
+		return fmt.Sprintf("not in the subnet of %s, which the default Pod network needs without its tunnel (%s; or enable that as docs/pod-network.md describes)",
+			n.network, remedy)
 	case n.acceptsRoutes(host):
 		return ""
 	}

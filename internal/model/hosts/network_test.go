@@ -77,3 +77,26 @@ func TestWorkerNeedsNoPortsFromOutside(t *testing.T) {
 		t.Errorf("one of two Hosts is unfit: %s", got)
 	}
 }
+
+func TestSubnetsWithATunnel(t *testing.T) {
+	all := hostsAt("10.0.0.5/24", "10.0.0.6/24", "10.0.0.7/24", "10.0.1.5/32")
+	for _, annotation := range []string{"slipway.dev/network-policies", SubnetsAnnotation} {
+		cluster := &clusterv1.Cluster{}
+		cluster.Labels, cluster.Annotations = map[string]string{"cni": "default"}, map[string]string{annotation: "true"}
+		cluster.Spec.ControlPlaneEndpoint.Host = "10.0.0.2"
+		need := func(controlPlane bool) Need {
+			return NeedOf(cluster, hostsv1.HostClusterSpec{}, hostsv1.HostMachineSettings{}, controlPlane, "")
+		}
+		if got := need(true).Mismatch(&all[3]); !strings.Contains(got, "virtual IP") {
+			t.Errorf("a control plane in another subnet: %q", got)
+		}
+		for controlPlanes, remote := range map[int32]bool{1: false, 3: true} {
+			cluster.Status.ControlPlane = &clusterv1.ClusterControlPlaneStatus{DesiredReplicas: &controlPlanes}
+			for _, seed := range "abcdefghijklmnop" {
+				if got := need(false).Choose(all, nil, string(seed)); (got == &all[3]) != remote {
+					t.Errorf("before %d control planes, a worker takes %s", controlPlanes, got.Name)
+				}
+			}
+		}
+	}
+}

@@ -35,8 +35,10 @@ func (r Request) validateHosts() (*hostsv1.HostClusterSpec, error) {
 		return nil, nil
 	case r.Image != "":
 		return nil, operations.UsageErrorf("--image: Hosts have no image; omit the flag")
-	case r.Endpoint == "":
-		return nil, operations.UsageErrorf("--provider hosts needs --endpoint: a free IPv4 address of the hosts' network, or that of your --load-balancer")
+	case r.Endpoint == "" && r.LoadBalancer:
+		return nil, operations.UsageErrorf("--load-balancer needs --endpoint: the address of your load balancer")
+	case r.Endpoint == "" && r.ControlPlanes > 1:
+		return nil, operations.UsageErrorf("more than one control plane needs --endpoint: a free IPv4 address of the hosts' network, or that of your --load-balancer")
 	}
 	spec := &hostsv1.HostClusterSpec{
 		EndpointType: hostsv1.EndpointVirtualIP, ControlPlaneEndpoint: clusterv1.APIEndpoint{Host: strings.ToLower(r.Endpoint), Port: defaultAPIServerPort},
@@ -50,6 +52,8 @@ func (r Request) validateHosts() (*hostsv1.HostClusterSpec, error) {
 	}
 	address, err := netip.ParseAddr(endpoint.Host)
 	switch {
+	case r.Endpoint == "":
+		spec = &hostsv1.HostClusterSpec{EndpointType: hostsv1.EndpointHost}
 	case endpoint.Port == 0 || err != nil && len(validation.IsDNS1123Subdomain(endpoint.Host)) > 0:
 		return nil, operations.UsageErrorf("--endpoint: %q is not ADDRESS[:PORT], such as 10.0.0.100 or 10.0.0.100:6443", r.Endpoint)
 	case r.LoadBalancer:

@@ -109,11 +109,18 @@ func (l *Layout) CheckNew(ctx context.Context, c client.Reader, all []hostsv1.Ho
 	others.Items = slices.DeleteFunc(others.Items, func(other hostsv1.HostCluster) bool {
 		return other.Namespace == l.Cluster.Namespace && other.Name == l.Cluster.Name
 	})
-	if problem := hosts.EndpointProblem(l.Cluster, l.Infrastructure, all, others.Items); problem != "" {
+	endpoint, problem := hosts.ChooseEndpoint(l.Cluster, l.Infrastructure, all, others.Items)
+	if problem != "" {
 		return fmt.Errorf("Cluster %s cannot have its endpoint: %s", l.Cluster.Name, problem)
 	}
-	pool := slices.Clone(all)
+	pool := hosts.Unreserved(all, others.Items)
 	for _, group := range l.Groups {
+		if l.Infrastructure.EndpointType == hostsv1.EndpointHost {
+			group.Need.EndpointHost = endpoint.Host
+		}
+		if group.Need.Fixed() && group.Replicas > 1 {
+			return fmt.Errorf("%d control planes need an endpoint: a free IPv4 address of the hosts' network, or that of your load balancer", group.Replicas)
+		}
 		peers := map[string]int{}
 		for placed := range group.Replicas {
 			if !take(pool, group.Need, peers) {
@@ -122,6 +129,15 @@ func (l *Layout) CheckNew(ctx context.Context, c client.Reader, all []hostsv1.Ho
 		}
 	}
 	return nil
+}
+
+// Note names the later costs of a new cluster's endpoint; empty if it has none.
+func (l *Layout) Note() string {
+	if l.Infrastructure.EndpointType != hostsv1.EndpointHost {
+		return ""
+	}
+	return hosts.FixedControlPlane + ".\nUpgrades need --in-place, a recovery needs a host at the same address, and the authorities cannot be rotated.\n" +
+		"Only a new cluster can get another endpoint; see docs/hosts.md."
 }
 
 // take claims a Host in a copy of the Hosts, as a machine would.

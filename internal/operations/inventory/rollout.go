@@ -158,7 +158,7 @@ func newRolling(group Group, owner *unstructured.Unstructured, tree clustertree.
 		return otherwise
 	}
 	strategy, _, _ := unstructured.NestedString(owner.Object, "spec", "rollout", "strategy", "type")
-	g.deletesFirst = strategy == "OnDelete" || limit("maxSurge", 1, true) == 0 || limit("maxUnavailable", 0, false) > 0
+	g.deletesFirst = !g.Need.Fixed() && (strategy == "OnDelete" || limit("maxSurge", 1, true) == 0 || limit("maxUnavailable", 0, false) > 0)
 	return g
 }
 
@@ -214,6 +214,8 @@ func (g *rolling) refusal(pool []hostsv1.Host) error {
 	}
 	change := `"maxSurge":0,"maxUnavailable":1`
 	switch {
+	case g.Need.Fixed():
+		return fmt.Errorf("%s must keep its machine: %s", g.Title, hosts.FixedControlPlane)
 	case g.deletesFirst || len(g.old)+g.current < g.Replicas:
 		return fmt.Errorf("%s has too few Hosts to replace its machines: %s", g.Title, cause)
 	case g.Need.ControlPlane && g.Replicas < 3:

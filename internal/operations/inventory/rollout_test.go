@@ -81,7 +81,8 @@ func (f *fleet) machine(group, version string, others ...string) {
 }
 
 func (f *fleet) check(t *testing.T, r Rollout) ([]string, error) {
-	f.object(clustertree.ClusterKind, "demo", "controlPlaneRef: {apiGroup: controlplane.cluster.x-k8s.io, kind: KubeadmControlPlane, name: cp}")
+	f.object(clustertree.ClusterKind, "demo", "controlPlaneRef: {apiGroup: controlplane.cluster.x-k8s.io, kind: KubeadmControlPlane, name: cp}, "+
+		hostRef(hostsv1.HostClusterKind, "demo"))
 	read := func(kind schema.GroupKind, name string) (*unstructured.Unstructured, error) {
 		for _, object := range f.objects {
 			if object.GetKind() == kind.Kind && object.GetName() == name {
@@ -158,4 +159,18 @@ func TestRolloutSelectsGroups(t *testing.T) {
 	}
 	_, err := check(Rollout{Restart: &metav1.ObjectMeta{UID: "MachineDeploymenta"}})
 	wantError(t, err, "MachineDeployment a needs a spare")
+}
+
+func TestRolloutKeepsTheHostOfTheEndpoint(t *testing.T) {
+	for _, strategy := range []inplace.Strategy{"", inplace.Only} {
+		f := &fleet{}
+		f.object(clustertree.HostClusterKind, "demo", "endpointType: Host, controlPlaneEndpoint: {host: 192.0.2.1}")
+		f.group("cp", 1, "")
+		f.host("", "cp")
+		if _, err := f.check(t, Rollout{Version: "v1.37.0", Strategy: strategy}); strategy == "" {
+			wantError(t, err, "neither grow nor be replaced", "--in-place")
+		} else if err != nil {
+			t.Error(err)
+		}
+	}
 }

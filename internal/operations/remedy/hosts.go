@@ -14,6 +14,7 @@ import (
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
@@ -23,6 +24,9 @@ import (
 
 func (Advisor) forNoHost(cause diagnosis.Problem) []Suggestion {
 	namespace := operations.NamespaceFlag(cause.GetNamespace())
+	if strings.Contains(cause.Condition.Message, hosts.FixedControlPlane) {
+		return []Suggestion{advice("another Host does not help: keep one control plane, and update it in place as docs/in-place.md describes")}
+	}
 	steps := []Suggestion{advice("the machine takes the next Host that is free and fits; add one:"), run("slipway host add USER@ADDRESS --key FILE%s", namespace)}
 	if strings.Contains(cause.Condition.Message, "slipway host release") {
 		steps = append(steps, advice("or clean a quarantined one:"), run("slipway host release NAME%s", namespace))

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package hostcluster reconciles HostClusters. It validates the endpoint, which the control planes or the user's load balancer serve,
+// Package hostcluster reconciles HostClusters. It chooses or validates the endpoint, which the control planes or the user's load balancer serve,
 // and deletes the Nodes that returning hosts have left.
 package hostcluster
 

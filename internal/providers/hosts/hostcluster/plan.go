@@ -46,10 +46,11 @@ func decide(s Snapshot) plan.Decision {
 	if s.Cluster == nil {
 		return plan.Wait("WaitingForCluster", "no Cluster owns this HostCluster yet")
 	}
-	if problem := hosts.EndpointProblem(s.Cluster, object.Spec, s.Hosts, s.Earlier); problem != "" {
+	endpoint, problem := hosts.ChooseEndpoint(s.Cluster, object.Spec, s.Hosts, s.Earlier)
+	if problem != "" {
 		return plan.Block(hostsv1.InvalidEndpointReason, problem).RecheckAt(s.Now.Add(recheckInterval))
 	}
-	if endpoint := hosts.Endpoint(s.Cluster, object.Spec); endpoint != object.Spec.ControlPlaneEndpoint {
+	if endpoint != object.Spec.ControlPlaneEndpoint {
 		return plan.Act("SettingEndpoint", "", hosts.PatchSpec(kind, object, "the Cluster needs host and port",
 			plan.PatchOperation{Op: "add", Path: "/spec/controlPlaneEndpoint", Value: endpoint}))
 	}

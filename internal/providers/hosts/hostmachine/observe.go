@@ -39,6 +39,8 @@ type Snapshot struct {
 	// Hosts and Siblings are the Hosts and HostMachines of the namespace. They are read while the machine has no provider ID, and Hosts also with Repair.
 	Hosts    []hostsv1.Host
 	Siblings []hostsv1.HostMachine
+	// OtherClusters are read with Hosts, some of which may be their endpoints.
+	OtherClusters []hostsv1.HostCluster
 	// OtherControlPlanes counts the other control planes that serve, and OtherVersions are the sorted versions of control planes whose
 	// add-on images the node needs.
 	OtherControlPlanes int
@@ -147,6 +149,15 @@ func observeHosts(ctx context.Context, reader engine.Reader, s *Snapshot) (err e
 	err = cmp.Or(reader.List(ctx, all, client.InNamespace(namespace)), reader.List(ctx, siblings, client.InNamespace(namespace)))
 	s.Hosts, s.Siblings = all.Items, siblings.Items
 	slices.SortFunc(s.Hosts, func(a, b hostsv1.Host) int { return strings.Compare(a.Name, b.Name) })
+	return cmp.Or(err, observeOtherClusters(ctx, reader, s))
+}
+
+func observeOtherClusters(ctx context.Context, reader engine.Reader, s *Snapshot) error {
+	list := &hostsv1.HostClusterList{}
+	err := reader.List(ctx, list, client.InNamespace(s.HostMachine.Namespace))
+	s.OtherClusters = slices.DeleteFunc(list.Items, func(other hostsv1.HostCluster) bool {
+		return s.HostCluster != nil && other.Spec.ControlPlaneEndpoint.Host == s.HostCluster.Spec.ControlPlaneEndpoint.Host
+	})
 	return err
 }
 

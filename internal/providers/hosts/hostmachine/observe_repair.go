@@ -34,11 +34,12 @@ func (o *observer) observeRepair(ctx context.Context, reader engine.Reader, s *S
 	}
 	all := &hostsv1.HostList{}
 	rivals, err := observeRivals(ctx, reader, *s)
-	if err := cmp.Or(err, reader.List(ctx, all, client.InNamespace(s.Machine.Namespace))); err != nil {
+	if err := cmp.Or(err, observeOtherClusters(ctx, reader, s), reader.List(ctx, all, client.InNamespace(s.Machine.Namespace))); err != nil {
 		return err
 	}
 	s.Hosts = all.Items
-	s.Repair = &Repair{Spare: need(*s).Spare(all.Items, rivals), Shortage: need(*s).Among(all.Items).Explain(all.Items), HasBundle: map[string]bool{}}
+	spare := need(*s).Spare(hosts.Unreserved(all.Items, s.OtherClusters), rivals)
+	s.Repair = &Repair{Spare: spare, Shortage: need(*s).Among(all.Items).Explain(all.Items), HasBundle: map[string]bool{}}
 	for _, host := range []*hostsv1.Host{s.Host, s.Repair.Spare} {
 		if host != nil {
 			_, err := o.remote.Bundle(s.Machine.Spec.Version, host.Status.System.Architecture)

@@ -43,6 +43,8 @@ func unusable(s Snapshot) string {
 		return s.Problem.Error()
 	case s.Facts.ClaimID != "" && s.Facts.ClaimID != s.HostMachine.Spec.Claim.ID:
 		return "the host has another claim: " + s.Facts.ClaimOwner
+	case len(hosts.Unreserved([]hostsv1.Host{*s.Host}, s.OtherClusters)) == 0:
+		return "its address has become the endpoint of another cluster"
 	}
 	if mismatch := need(s).Recheck(*s.Host, *s.Facts, s.Hosts); mismatch != "" {
 		return "it is a host " + mismatch
@@ -64,7 +66,7 @@ func choose(s Snapshot) plan.Decision {
 			peers[s.Hosts[at].Spec.FailureDomain]++
 		}
 	}
-	candidates := slices.DeleteFunc(slices.Clone(s.Hosts), func(host hostsv1.Host) bool { return chosen[host.Name] })
+	candidates := slices.DeleteFunc(hosts.Unreserved(s.Hosts, s.OtherClusters), func(host hostsv1.Host) bool { return chosen[host.Name] })
 	id := hosts.NewClaimID(s.HostMachine, s.Now)
 	host := need(s).Among(s.Hosts).Choose(candidates, peers, fmt.Sprintf("%s.%d", s.HostMachine.UID, s.HostMachine.Generation))
 	if host == nil {

@@ -3,6 +3,7 @@
 package hostmachine
 
 import (
+	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -45,5 +46,17 @@ func TestRepairKeepsAMachineInAnotherSubnet(t *testing.T) {
 	s.Repair, s.Hosts = &Repair{Answers: true}, []hostsv1.Host{*s.Host, *placedWorker("10.0.0.5/24").Host, *placedWorker("10.0.0.6/24").Host}
 	if notReusable(s) == "" {
 		t.Error("the repair counts on a Host that the successor would refuse")
+	}
+}
+
+func TestMachineLeavesTheEndpointOfAnotherCluster(t *testing.T) {
+	s := placedWorker("10.0.0.5/24")
+	s.Host.Spec.Claim, s.Host.Status.State, s.Facts = nil, hostsv1.HostAvailable, &hosts.Facts{}
+	s.Hosts, s.OtherClusters = []hostsv1.Host{*s.Host}, make([]hostsv1.HostCluster, 1)
+	for address, reserved := range map[string]bool{"10.0.0.5": true, "10.0.0.6": false} {
+		s.OtherClusters[0].Spec = hostsv1.HostClusterSpec{EndpointType: hostsv1.EndpointHost, ControlPlaneEndpoint: clusterv1.APIEndpoint{Host: address}}
+		if (len(choose(s).Actions) == 0) != reserved || strings.Contains(unusable(s), "endpoint of another") != reserved {
+			t.Errorf("with the endpoint %s: %v, %q", address, choose(s).Outcome, unusable(s))
+		}
 	}
 }

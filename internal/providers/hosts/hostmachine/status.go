@@ -30,6 +30,9 @@ func status(s Snapshot, outcome plan.Outcome) hostsv1.HostMachineStatus {
 				{Type: clusterv1.MachineHostName, Address: system.Hostname},
 				{Type: clusterv1.MachineInternalIP, Address: hosts.NodeAddress(system).Addr().String()},
 			}
+			if s.HostCluster != nil && need(s).Fixed() && need(s).EndpointHost != next.Addresses[1].Address { // for hosts.IsEndpoint
+				next.Addresses = append(next.Addresses, clusterv1.MachineAddress{Type: clusterv1.MachineExternalIP, Address: need(s).EndpointHost})
+			}
 		}
 	}
 	if phase := bootstrapPhase(s); phase != "" && phase != cloudconfig.NotStarted {
