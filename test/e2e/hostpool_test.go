@@ -138,6 +138,21 @@ func (p *hostPool) clusterFlags(controlPlanes, workers int) []string {
 		"--control-plane-machine-count", fmt.Sprint(controlPlanes), "--worker-machine-count", fmt.Sprint(workers)}
 }
 
+func (p *hostPool) flagsWithoutEndpoint(workers int) []string {
+	return []string{"--provider", "hosts", "--worker-machine-count", fmt.Sprint(workers)}
+}
+
+// expectTunnel waits until a host that is alone in its subnet reaches the Pods of other nodes by VXLAN.
+func (p *hostPool) expectTunnel(remote *testhosts.Host) {
+	p.t.Helper()
+	eventually(p.t, hostTimeout, remote.Name+" uses the tunnel", func() string {
+		if routes := p.on(remote, "ip route show proto 83 | grep via || true"); !strings.Contains(routes, "slipway-vx4") || strings.Contains(routes, "eth0") {
+			return "its routes are: " + routes
+		}
+		return ""
+	})
+}
+
 // applyCluster applies the objects of slipway create cluster with more fields of the bootstrap, and without health checks, which would
 // replace a machine that a test looks at.
 func (p *hostPool) applyCluster(name string, workers int, bootstrap string) {

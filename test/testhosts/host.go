@@ -29,16 +29,25 @@ type Host struct {
 	Bare bool
 	// Jump is the only host from which sshd accepts the key; nil for any. It is started first.
 	Jump *Host
+	// Remote puts the host into a second subnet, behind a router that drops foreign addresses.
+	Remote bool
 	// Address is set by Start.
 	Address string
 
 	network *Network
+	subnet  subnet
 }
 
 // Start creates hosts, and waits until they have booted.
 func (n *Network) Start(ctx context.Context, hosts ...*Host) error {
 	for _, h := range hosts {
-		h.network, h.Address = n, n.address(firstHostByte+n.hosts)
+		if h.subnet = n.subnet; h.Remote {
+			if err := n.connectRemote(ctx); err != nil {
+				return err
+			}
+			h.subnet = n.remote
+		}
+		h.network, h.Address = n, h.subnet.address(firstHostByte+n.hosts)
 		n.hosts++
 	}
 	errs := make([]error, len(hosts))
@@ -60,7 +69,7 @@ func (h *Host) create(ctx context.Context) error {
 		key = fmt.Sprintf("from=%q %s", h.Jump.Address, key)
 	}
 	_, err := docker(ctx, nil, slices.Concat([]string{"create"}, n.privileges, []string{
-		"--pull=never", "--tty", "--name", h.container(), "--hostname", h.Name, "--label", n.label(), "--network", n.ID, "--ip", h.Address,
+		"--pull=never", "--tty", "--name", h.container(), "--hostname", h.Name, "--label", n.label(), "--network", h.subnet.name, "--ip", h.Address,
 		"--cgroupns=private", "--userns=host", "--tmpfs=/run", "--tmpfs=/tmp", "--volume=/var", "--env=container=docker", "--env=KEY=" + key,
 		"--env=NAMESERVER=" + n.address(gatewayByte), fmt.Sprint("--env=BARE=", h.Bare), fmt.Sprint("--env=LOW_DISK=", n.lowDisk),
 		image, "/bin/sh", "-c", bootScript,

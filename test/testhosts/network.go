@@ -20,10 +20,11 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
-// The last bytes of addresses. The engine assigns the first 128 only. No machine has the address of the gateway.
+// The last bytes of addresses. The engine assigns the first 128 only. The gateway exists only with remote hosts.
 const (
 	firstHostByte = 11
 	virtualIPByte = 200
+	routerByte    = 253
 	gatewayByte   = 254
 )
 
@@ -34,7 +35,8 @@ type Network struct {
 	// KeyFile has the private key that all hosts accept.
 	KeyFile string
 
-	subnet     netip.Prefix
+	subnet
+	remote     subnet
 	publicKey  string
 	privileges []string
 	hosts      byte
@@ -53,32 +55,43 @@ func (n *Network) Create(ctx context.Context, repository, folder string) error {
 	if err := n.inspectEngine(ctx); err != nil {
 		return err
 	}
+	return n.create(ctx, n.ID, n.label())
+}
+
+// subnet is a network of the engine.
+type subnet struct {
+	name   string
+	prefix netip.Prefix
+}
+
+func (s *subnet) create(ctx context.Context, name, label string) error {
+	s.name = name
 	// Another test can take the subnet in between.
 	for attempt := 1; ; attempt++ {
-		if err := n.createInFreeSubnet(ctx); err == nil || attempt == 3 || !strings.Contains(err.Error(), "overlaps") {
+		if err := s.createInFreeSubnet(ctx, label); err == nil || attempt == 3 || !strings.Contains(err.Error(), "overlaps") {
 			return err
 		}
 	}
 }
 
-func (n *Network) createInFreeSubnet(ctx context.Context) error {
+func (s *subnet) createInFreeSubnet(ctx context.Context, label string) error {
 	// Only the engine knows a free subnet.
-	if _, err := docker(ctx, nil, "network", "create", "--label", n.label(), n.ID); err != nil {
+	if _, err := docker(ctx, nil, "network", "create", "--label", label, s.name); err != nil {
 		return err
 	}
-	subnet, err := docker(ctx, nil, "network", "inspect", "--format", "{{(index .IPAM.Config 0).Subnet}}", n.ID)
+	free, err := docker(ctx, nil, "network", "inspect", "--format", "{{(index .IPAM.Config 0).Subnet}}", s.name)
 	if err != nil {
 		return err
 	}
-	if n.subnet, err = netip.ParsePrefix(strings.TrimSpace(subnet)); err != nil {
-		return fmt.Errorf("read the subnet of network %s: %w", n.ID, err)
+	if s.prefix, err = netip.ParsePrefix(strings.TrimSpace(free)); err != nil {
+		return fmt.Errorf("read the subnet of network %s: %w", s.name, err)
 	}
-	if _, err := docker(ctx, nil, "network", "rm", n.ID); err != nil {
+	if _, err := docker(ctx, nil, "network", "rm", s.name); err != nil {
 		return err
 	}
-	_, err = docker(ctx, nil, "network", "create", "--label", n.label(), "--subnet", n.address(0)+"/24", "--ip-range", n.address(0)+"/25",
-		"--gateway", n.address(1), "--aux-address", "DefaultGatewayIPv4="+n.address(gatewayByte),
-		"--opt", "com.docker.network.bridge.enable_ip_masquerade=false", n.ID)
+	_, err = docker(ctx, nil, "network", "create", "--label", label, "--subnet", s.address(0)+"/24", "--ip-range", s.address(0)+"/25",
+		"--gateway", s.address(1), "--aux-address", "DefaultGatewayIPv4="+s.address(gatewayByte),
+		"--opt", "com.docker.network.bridge.enable_ip_masquerade=false", s.name)
 	return err
 }
 
@@ -141,8 +154,8 @@ func (n *Network) VirtualIP() string { return n.address(virtualIPByte) }
 // SecondVirtualIP returns a free address for another cluster.
 func (n *Network) SecondVirtualIP() string { return n.address(virtualIPByte + 1) }
 
-func (n *Network) address(last byte) string {
-	bytes := n.subnet.Addr().As4()
+func (s *subnet) address(last byte) string {
+	bytes := s.prefix.Addr().As4()
 	bytes[3] = last
 	return netip.AddrFrom4(bytes).String()
 }
