@@ -38,7 +38,8 @@ func Unreserved(all []hostsv1.Host, others []hostsv1.HostCluster) []hostsv1.Host
 }
 
 // ChooseEndpoint returns the endpoint of a new cluster, or the result of EndpointProblem. For the type Host it may choose the address.
-func ChooseEndpoint(cluster *clusterv1.Cluster, spec hostsv1.HostClusterSpec, all []hostsv1.Host, others []hostsv1.HostCluster) (clusterv1.APIEndpoint, string) {
+func ChooseEndpoint(cluster *clusterv1.Cluster, spec hostsv1.HostClusterSpec, all []hostsv1.Host, others []hostsv1.HostCluster,
+) (clusterv1.APIEndpoint, string) {
 	if spec.EndpointType == hostsv1.EndpointHost && Endpoint(cluster, spec).Host == "" {
 		var rivals []Need // clusters that are created at the same time
 		for _, other := range others {
