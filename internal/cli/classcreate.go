@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -18,7 +17,6 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/system/phrase"
-	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // createClusterOfClass creates a Cluster that refers to a ClusterClass. The class is evaluated first, so that wrong values are
@@ -61,7 +59,7 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 	case spec.Hosts != nil:
 		err = t.prepareClassHosts(ctx, m, flags, spec, cluster, objects)
 	default:
-		err = t.buildClassImages(ctx, m, flags, objects, spec.Version)
+		err = t.buildClassImages(ctx, m, &flags, objects, spec.Version)
 	}
 	if err != nil {
 		return err
@@ -86,8 +84,8 @@ func (t *tool) prepareClassHosts(ctx context.Context, m *managementCluster, flag
 	})
 }
 
-// buildClassImages builds the missing images of the machines.
-func (t *tool) buildClassImages(ctx context.Context, m *managementCluster, flags createFlags, objects topology.Objects, version string) error {
+// buildClassImages builds the missing images of the machines, and records their names in flags.
+func (t *tool) buildClassImages(ctx context.Context, m *managementCluster, flags *createFlags, objects topology.Objects, version string) error {
 	names := []string{containers.DefaultLoadBalancerImage}
 	templates := []*unstructured.Unstructured{objects.ControlPlaneMachines}
 	for _, workers := range objects.Workers {
@@ -117,6 +115,7 @@ func (t *tool) buildClassImages(ctx context.Context, m *managementCluster, flags
 			names = append(names, image)
 		}
 	}
+	flags.nodeImages = names[1:]
 	missing, err := imageCheck{names: names, from: flags.from, local: m.isLocal(), dryRun: flags.dryRun}.findBuilds(ctx, m.containerEngine(flags.target), t.printNote)
 	if err != nil || len(missing) == 0 || flags.dryRun {
 		return err
@@ -147,15 +146,5 @@ func (t *tool) applyClusterOfClass(ctx context.Context, m *managementCluster, sp
 	for _, note := range creation.PodNotes(spec, applied[0]) {
 		p.println("%s", note)
 	}
-	if flags.wait == 0 {
-		p.println("See its progress with: slipway describe cluster %s%s --watch", shell.Quote(spec.Name), operations.NamespaceFlag(spec.Namespace))
-		return nil
-	}
-	if err := t.waitForCluster(ctx, m, client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}, flags.wait, p, spec.InfrastructureRef()); err != nil {
-		return err
-	}
-	if flags.output == formatTable {
-		t.printClusterNextSteps(spec)
-	}
-	return nil
+	return t.finishCluster(ctx, m, spec, flags, p)
 }

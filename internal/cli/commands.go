@@ -35,7 +35,7 @@ objects, and controllers create workload clusters from them.`,
 		clusters: {
 			t.volumeCommand(),
 			t.createCommand(), t.getCommand(), t.describeCommand(), t.whyCommand(), t.planCommand(), t.upgradeCommand(), t.rolloutCommand(), t.rotateCommand(), t.classCommand(), t.deleteCommand(),
-			t.hostCommand(), t.recoverCommand(), t.moveCommand(), t.uiCommand(), t.snapshotCommand(), t.registriesCommand(),
+			t.hostCommand(), t.recoverCommand(), t.moveCommand(), t.uiCommand(), t.snapshotCommand(), t.addonsCommand(), t.registriesCommand(),
 		},
 		management: {
 			t.upCommand(), t.downCommand(), t.resetCommand(), t.statusCommand(), t.accessCommand(), t.auditCommand(), t.backupCommand(), t.restoreCommand(),

@@ -49,6 +49,8 @@ type createFlags struct {
 	class                    classFlags
 	// isNew is true if the Cluster was missing when the command began.
 	isNew bool
+	// nodeImages are the images of the cluster's containers.
+	nodeImages []string
 }
 
 func (t *tool) createCommand() *cobra.Command {
@@ -80,6 +82,9 @@ address of their network, unless it is that of your --load-balancer. The endpoin
 checked first. A machine is replaced after twenty minutes; one whose host is off, only when a spare Host is free.
 Certificates are renewed in place. One control plane needs no --endpoint; it then uses the address of its Host,
 and can neither grow nor be replaced.
+
+Containers and hosts get enforced NetworkPolicies, a default StorageClass, metrics-server and MetalLB; on hosts,
+MetalLB needs --load-balancer-addresses. With --network none, --wait returns when all nodes have joined.
 
 Missing images or bundles are built first, which takes minutes the first time, also without --wait.
 
@@ -131,6 +136,9 @@ func (flags *createFlags) addFlags(command *cobra.Command) {
 	f.BoolVar(&flags.request.LoadBalancer, "load-balancer", false, "for hosts: --endpoint is your load balancer, in front of port 6443 of the control planes")
 	f.StringVar(&flags.request.HostSelector, "host-selector", "", "for hosts: use only Hosts with these labels, such as rack=a")
 	f.StringVar(&flags.request.Image, "image", "", "node image (default: slipway/node:<version>)")
+	f.StringVar(&flags.request.Network, "network", creation.NetworkDefault, "pod network: default, or none to install your own")
+	f.StringVar(&flags.request.Addons, "addons", "", "some of storage,load-balancer,metrics, or none (default: all that need no further flag)")
+	f.StringVar(&flags.request.Addresses, "load-balancer-addresses", "", addressesHelp)
 	f.BoolVar(&flags.request.HealthChecks, "health-checks", true, "replace unhealthy machines automatically")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "print the objects without writing them; needs no management cluster")
 	addWaitFlag(command, &flags.wait, "wait until all nodes are Ready")
@@ -145,6 +153,9 @@ func addWaitFlag(command *cobra.Command, wait *time.Duration, help string) {
 
 func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 	spec, err := flags.request.Validate()
+	if err == nil {
+		err = spec.CheckAddons()
+	}
 	if err != nil {
 		return err
 	}
@@ -152,7 +163,7 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 		return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
 	}
 	if flags.dryRun {
-		spec.WithResourceSet = !spec.InMemory
+		spec.WithResourceSet = spec.HasDefaultNetwork()
 		if err := t.printManifests(spec, flags, creation.Manifests(spec)); err != nil {
 			return err
 		}
@@ -182,6 +193,7 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 	if spec.InMemory {
 		return t.applyCluster(ctx, m, spec, flags)
 	}
+	flags.nodeImages = []string{spec.NodeImage()}
 	images := imageCheck{
 		names: []string{containers.DefaultLoadBalancerImage, spec.NodeImage()}, from: flags.from, local: m.isLocal(),
 	}
@@ -217,7 +229,7 @@ func (t *tool) beginCluster(ctx context.Context, m *managementCluster, spec crea
 
 // checkObjects returns the objects of a cluster after the server has validated them.
 func (m *managementCluster) checkObjects(ctx context.Context, spec *creation.Spec) (objects []*unstructured.Unstructured, err error) {
-	if !spec.InMemory {
+	if spec.HasDefaultNetwork() {
 		if spec.WithResourceSet, err = creation.NeedsResourceSet(ctx, m.client, *spec); err != nil {
 			return nil, err
 		}
@@ -252,11 +264,22 @@ func (t *tool) applyCluster(ctx context.Context, m *managementCluster, spec crea
 			p.println("%s", note)
 		}
 	}
+	return t.finishCluster(ctx, m, spec, flags, p)
+}
+
+// finishCluster provides the images of the add-ons, and waits for the cluster if requested.
+func (t *tool) finishCluster(ctx context.Context, m *managementCluster, spec creation.Spec, flags createFlags, p *progress) error {
+	key := client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}
+	if err := t.completeNodeImages(ctx, m, addonsFlags{target: flags.target, from: flags.from}, key, flags.nodeImages); ctx.Err() != nil {
+		return ctx.Err()
+	} else if err != nil {
+		t.printNote("the cluster starts without add-ons and enforces no NetworkPolicies: %s\nTo try again, repeat the command.", err)
+	}
 	if flags.wait == 0 {
 		p.println("See its progress with: slipway describe cluster %s%s --watch", shell.Quote(spec.Name), operations.NamespaceFlag(spec.Namespace))
 		return nil
 	}
-	if err := t.waitForCluster(ctx, m, client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}, flags.wait, p, spec.InfrastructureRef()); err != nil {
+	if err := t.waitForCluster(ctx, m, key, flags.wait, p, spec.InfrastructureRef()); err != nil {
 		return err
 	}
 	if flags.output == formatTable {

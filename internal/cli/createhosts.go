@@ -12,9 +12,11 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/operations/equipment"
 	"github.com/slipway-project/slipway/internal/operations/inventory"
 )
 
@@ -29,7 +31,8 @@ func (t *tool) createClusterOnHosts(ctx context.Context, m *managementCluster, s
 		return objects[slices.IndexFunc(objects, func(object *unstructured.Unstructured) bool { return object.GetKind() == kind })]
 	}
 	template := ofKind(hostsv1.HostMachineTemplateKind) // both are equal
-	if err := t.prepareHosts(ctx, m, flags, creation.ClusterManifest(spec), spec.Version, all, topology.Objects{
+	cluster := creation.ClusterManifest(spec)
+	if err := t.prepareHosts(ctx, m, flags, cluster, spec.Version, all, topology.Objects{
 		Infrastructure: ofKind(hostsv1.HostClusterKind), ControlPlane: ofKind(clustertree.KubeadmControlPlaneKind.Kind), ControlPlaneMachines: template,
 		Workers: []topology.Workers{{Object: ofKind(clusterv1.MachineDeploymentKind), Infrastructure: template}},
 	}, func() error {
@@ -38,6 +41,7 @@ func (t *tool) createClusterOnHosts(ctx context.Context, m *managementCluster, s
 	}); err != nil {
 		return err
 	}
+	spec.AddressSubnet = cluster.Annotations[addons.SubnetAnnotation]
 	return t.applyCluster(ctx, m, spec, flags)
 }
 
@@ -64,7 +68,7 @@ func (m *managementCluster) chooseRanges(ctx context.Context, spec *creation.Spe
 	return all, nil
 }
 
-// prepareHosts refuses a new cluster that cannot run on the Hosts, and provides its bundles.
+// prepareHosts refuses a new cluster that cannot run on the Hosts, annotates it with the subnet of its load balancer, and provides its bundles.
 func (t *tool) prepareHosts(ctx context.Context, m *managementCluster, flags createFlags, cluster *clusterv1.Cluster, version string, all []hostsv1.Host,
 	objects topology.Objects, validate func() error,
 ) error {
@@ -73,7 +77,15 @@ func (t *tool) prepareHosts(ctx context.Context, m *managementCluster, flags cre
 		return err
 	}
 	if flags.isNew {
-		if err := layout.CheckNew(ctx, m.client, all); err != nil && flags.dryRun {
+		subnet, err := equipment.CheckAddresses(ctx, m.client, cluster, layout.Infrastructure.ControlPlaneEndpoint.Host)
+		if subnet != "" {
+			cluster.Annotations[addons.SubnetAnnotation] = subnet
+		}
+		if err == nil {
+			t.noteSubnet(flags.request.Addresses, subnet)
+			err = layout.CheckNew(ctx, m.client, all)
+		}
+		if err != nil && flags.dryRun {
 			t.printNote("%s", err)
 		} else if err != nil {
 			return withHint(err, "Nothing was written to the management cluster")

@@ -39,7 +39,7 @@ func startFakeContainerEngine(t *testing.T, images ...string) {
 		default:
 			for _, image := range images {
 				if strings.HasSuffix(r.URL.Path, "/images/"+image+"/json") {
-					fmt.Fprint(w, `{"Id": "sha256:aa"}`)
+					fmt.Fprintf(w, `{"Id": "sha256:aa", "Config": {"Labels": {%q: "v1"}}}`, nodeimage.AddonsLabel)
 					return
 				}
 			}

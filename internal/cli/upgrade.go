@@ -195,7 +195,8 @@ func (t *tool) upgradeStage(ctx context.Context, m *managementCluster, flags upg
 		return err
 	}
 	var missing []machineimage.Build
-	if images := append(stage.Images(edits), ofClass...); len(images) > 0 {
+	images := append(stage.Images(edits), ofClass...)
+	if len(images) > 0 {
 		check := imageCheck{names: images, from: flags.from, local: m.isLocal(), dryRun: flags.dryRun}
 		if missing, err = check.findBuilds(ctx, m.containerEngine(flags.target), t.printNote); err != nil {
 			return err
@@ -218,7 +219,11 @@ func (t *tool) upgradeStage(ctx context.Context, m *managementCluster, flags upg
 		if err := t.buildImages(ctx, m, flags.target, flags.from, missing, p); err != nil {
 			return err
 		}
-		// The cluster may have changed during the build.
+	}
+	if err := t.completeNodeImages(ctx, m, addonsFlags{target: flags.target, from: flags.from}, u.Key, images); err != nil {
+		return withHint(err, "New nodes would lack the images of the add-ons; correct that, and run the same command again")
+	}
+	if len(images) > 0 { // the cluster may have changed during a build
 		if edits, err = u.Plan(ctx, stage.Request); err != nil {
 			return err
 		}

@@ -22,6 +22,7 @@ func TestKindNodeImage(t *testing.T) {
 	m.mustSlipway("create", "cluster", "kindy", "--worker-machine-count", "1", "--kubernetes-version", version, "--image", image)
 	w := m.waitForCluster(keyOf("kindy"), 1, 1)
 	m.step("pods", func(t *testing.T) { w.testPods(t, 1) })
+	m.step("add-ons", w.testAddonsCommand)
 	m.mustSlipway("delete", "cluster", "kindy", "--wait=2m")
 	m.expectNothingLeft(append(before, defaultResourceSet))
 }

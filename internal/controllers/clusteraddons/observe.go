@@ -36,7 +36,7 @@ type Snapshot struct {
 	LastFailure *plan.Failure
 }
 
-// Found is what a workload cluster has of an add-on.
+// Found is the state of an add-on in a workload cluster.
 type Found struct {
 	// Objects have the add-on's label.
 	Objects []metav1.PartialObjectMetadata

@@ -40,7 +40,7 @@ var releases = map[string]types.NamespacedName{
 	addons.Metrics:      {Namespace: metav1.NamespaceSystem, Name: "metrics-server"},
 }
 
-// parsed has the objects of each add-on, and those of the network without policies. Callers must not change them.
+// parsed has the objects of each add-on, and of the network without policies. Callers must not change them.
 var parsed = sync.OnceValue(func() map[string][]*unstructured.Unstructured {
 	all := map[string][]*unstructured.Unstructured{addons.Policies: parse(network.WithPolicies()), addons.Network: parse(network.WithoutPolicies())}
 	for _, name := range addons.Optional {

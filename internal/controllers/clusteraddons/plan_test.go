@@ -103,7 +103,8 @@ func TestRefusedAddonComesLast(t *testing.T) {
 	s := twoNodes()
 	s.LastFailure = &plan.Failure{Key: plan.ActionKey{Verb: "patch", Kind: "Namespace", Name: "slipway-storage", Cluster: "default/demo"}, Message: "denied"}
 	written := carryOut(s)
-	if entry := addons.ReportOf(s.Cluster).Addons[addons.Storage]; written[len(written)-1].GetKind() != "StorageClass" || !strings.Contains(entry.Detail, "denied") {
+	entry := addons.ReportOf(s.Cluster).Addons[addons.Storage]
+	if written[len(written)-1].GetKind() != "StorageClass" || !strings.Contains(entry.Detail, "denied") {
 		t.Errorf("the report has %v, and the last object is %v", entry, written[len(written)-1])
 	}
 }

@@ -95,7 +95,7 @@ func oldestVersion(nodes []corev1.Node) (oldest string) {
 	return oldest
 }
 
-// announcers returns the host names of the Nodes in the subnet of the addresses; nil stands for all.
+// announcers returns the host names of the Nodes in the subnet of the addresses; nil means all.
 func announcers(s Snapshot) (names []string) {
 	subnet, _ := netip.ParsePrefix(s.Cluster.Annotations[addons.SubnetAnnotation]) // the zero value contains no address
 	for _, node := range s.Nodes {

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/workerless"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -176,15 +177,15 @@ func CompleteFromClass(ctx context.Context, c client.Reader, spec *Spec, class *
 		spec.OtherProvider = true
 	}
 	if cluster.Labels, cluster.Annotations = spec.podMetadata(); objects.ControlPlaneMachines == nil {
-		cluster.Annotations = nil // a hosted control plane has no Nodes
+		delete(cluster.Annotations, workerless.Annotation) // a hosted control plane has no Nodes
 	}
-	return objects, nil
+	return objects, spec.CheckAddons()
 }
 
 // ManifestsOfClass returns the Cluster, and the ClusterResourceSet with its Pod network if it needs one.
 func ManifestsOfClass(ctx context.Context, c client.Reader, spec Spec, cluster *clusterv1.Cluster) ([]*unstructured.Unstructured, error) {
 	objects := []*unstructured.Unstructured{plan.Intent(clustertree.ClusterKind, cluster)}
-	if !spec.hasDefaultNetwork() {
+	if !spec.HasDefaultNetwork() {
 		return objects, nil
 	}
 	needed, err := NeedsResourceSet(ctx, c, spec)

@@ -44,6 +44,10 @@ func healthCheckManifest(p Spec, role string, selector metav1.LabelSelector, lim
 	notReady := func(status corev1.ConditionStatus) clusterv1.UnhealthyNodeCondition {
 		return clusterv1.UnhealthyNodeCondition{Type: corev1.NodeReady, Status: status, TimeoutSeconds: &notReadySeconds}
 	}
+	unhealthy := []clusterv1.UnhealthyNodeCondition{notReady(corev1.ConditionFalse), notReady(corev1.ConditionUnknown)}
+	if p.hasOwnNetwork() {
+		unhealthy = unhealthy[1:] // Ready is False until the user installs the network, also on a successor
+	}
 	return &clusterv1.MachineHealthCheck{
 		ObjectMeta: meta,
 		Spec: clusterv1.MachineHealthCheckSpec{
@@ -51,7 +55,7 @@ func healthCheckManifest(p Spec, role string, selector metav1.LabelSelector, lim
 			Selector:    selector,
 			Checks: clusterv1.MachineHealthCheckChecks{
 				NodeStartupTimeoutSeconds: &startupSeconds,
-				UnhealthyNodeConditions:   []clusterv1.UnhealthyNodeCondition{notReady(corev1.ConditionFalse), notReady(corev1.ConditionUnknown)},
+				UnhealthyNodeConditions:   unhealthy,
 			},
 			Remediation: clusterv1.MachineHealthCheckRemediation{
 				TriggerIf: clusterv1.MachineHealthCheckRemediationTriggerIf{UnhealthyLessThanOrEqualTo: new(intstr.FromInt(limit))},

@@ -50,6 +50,9 @@ type Spec struct {
 	WithResourceSet bool // create the ClusterResourceSet of the pod network
 	Image           string
 	HealthChecks    bool // create MachineHealthChecks
+	Pods
+	// AddressSubnet is the subnet of Hosts that contains Addresses; may be empty.
+	AddressSubnet string
 	// InMemory creates machines in the memory of the controllers' process, not containers.
 	InMemory bool
 	// OtherProvider is true for a class whose infrastructure is not built in.

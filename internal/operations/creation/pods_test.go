@@ -4,6 +4,7 @@ package creation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -13,7 +14,11 @@ import (
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/workerless"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 )
 
 // templateReader has an empty template of each name, and no ClusterResourceSets.
@@ -65,11 +70,50 @@ spec:
 }
 
 func TestCreateAgainKeepsThePlaceOfPods(t *testing.T) {
-	for _, pair := range [][2]Spec{{{}, {Workers: 1}}, {{Workers: 1}, {}}, {{}, {OtherProvider: true}}} {
+	bare := Spec{Pods: Pods{Network: "none", Addons: "none"}}
+	for _, pair := range [][2]Spec{{{}, {Workers: 1}}, {{Workers: 1}, {}}, {{}, {OtherProvider: true}}, {{}, bare}, {bare, {}}} {
 		live, again := Manifests(pair[0])[0], Manifests(pair[1])[0]
 		KeepPodMetadata(again, live)
 		if got, want := fmt.Sprint(again.Object["metadata"]), fmt.Sprint(live.Object["metadata"]); got != want {
 			t.Errorf("the metadata changes from %s to %s", want, got)
 		}
+	}
+}
+
+func TestAddonFlags(t *testing.T) {
+	onHosts := &hostsv1.HostClusterSpec{}
+	for want, spec := range map[string]Spec{
+		"[network-policies storage load-balancer metrics]": {},
+		"[network-policies storage metrics]":               {Hosts: onHosts},
+		"[storage load-balancer metrics]":                  {Hosts: onHosts, Pods: Pods{Network: "none", Addresses: "10.0.0.9"}},
+		"[network-policies]":                               {Pods: Pods{Addons: "none"}},
+		"[]":                                               {InMemory: true},
+		"needs free addresses":                             {Hosts: onHosts, Pods: Pods{Addons: "load-balancer"}},
+		"is for hosts":                                     {Pods: Pods{Addresses: "10.0.0.9"}},
+		"only containers and hosts":                        {InMemory: true, Pods: Pods{Addons: "metrics"}},
+		"not an add-on":                                    {Pods: Pods{Addons: "none,metrics"}},
+		"unknown network":                                  {Pods: Pods{Network: "cilium"}},
+	} {
+		got := fmt.Sprint(addons.Selection(ClusterManifest(spec)))
+		if err := errors.Join(spec.validate(), spec.CheckAddons()); err != nil {
+			got = err.Error()
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestWithoutNetworkNodesOnlyJoin(t *testing.T) {
+	spec := Spec{Pods: Pods{Network: "none"}}
+	tree := clustertree.Tree{Cluster: ClusterManifest(spec), Machines: make([]clusterv1.Machine, 1)}
+	tree.Cluster.Status.Initialization.InfrastructureProvisioned, tree.Cluster.Status.Initialization.ControlPlaneInitialized = new(true), new(true)
+	for _, node := range []string{"", "a"} {
+		if tree.Machines[0].Status.NodeRef.Name = node; diagnosis.AllDone(Steps(tree)) != (node != "") {
+			t.Errorf("with Node %q, the steps are %v", node, Steps(tree))
+		}
+	}
+	if checks := healthCheckManifests(spec)[1].Spec.Checks.UnhealthyNodeConditions; len(checks) != 1 || checks[0].Status != "Unknown" {
+		t.Errorf("a Node without a network would be replaced: %v", checks)
 	}
 }

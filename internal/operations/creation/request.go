@@ -24,6 +24,7 @@ type Request struct {
 	PodCIDR, ServiceCIDR string
 	Provider             string
 	HealthChecks         bool
+	Pods
 	// Endpoint, LoadBalancer and HostSelector are for ProviderHosts.
 	Endpoint, HostSelector string
 	LoadBalancer           bool
@@ -45,7 +46,10 @@ const (
 
 // Validate returns the specification of the cluster, or a usage error.
 func (r Request) Validate() (Spec, error) {
-	p := Spec{Namespace: r.Namespace, Name: r.Name, Image: r.Image, HealthChecks: r.HealthChecks}
+	p := Spec{Namespace: r.Namespace, Name: r.Name, Image: r.Image, HealthChecks: r.HealthChecks, Pods: r.Pods}
+	if err := r.Pods.validate(); err != nil {
+		return p, err
+	}
 	// The API server accepts the same names: any name of an object that is also a value of a label.
 	if problems := validation.IsDNS1123Subdomain(r.Name); len(problems) > 0 || len(r.Name) > machines.MaxNameLength {
 		return p, operations.UsageErrorf("%q is not a valid name for a Cluster: use at most 63 lower-case letters, digits, '-' and '.', with a letter or digit at the start, at the end and on both sides of each '.'", r.Name)

@@ -34,6 +34,9 @@ func Steps(tree clustertree.Tree) []diagnosis.Step {
 		})
 	}
 	desired := workersWanted + desiredControlPlaneMachines(tree)
+	if HasOwnNetwork(tree.Cluster) {
+		return append(list, joinStep(tree, desired))
+	}
 	ready := countReadyNodes(tree.Machines)
 	list = append(list, diagnosis.Step{
 		Title: "Nodes", Done: ready >= desired && len(tree.Machines) == desired,

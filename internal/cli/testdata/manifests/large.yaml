@@ -2,6 +2,8 @@ apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
 metadata:
   annotations:
+    slipway.dev/addons: storage,load-balancer,metrics
+    slipway.dev/network-policies: "true"
     slipway.dev/run-pods-without-workers: "true"
   labels:
     cni: default

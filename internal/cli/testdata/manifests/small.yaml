@@ -1,6 +1,9 @@
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
 metadata:
+  annotations:
+    slipway.dev/addons: storage,load-balancer,metrics
+    slipway.dev/network-policies: "true"
   labels:
     cni: default
   name: demo
