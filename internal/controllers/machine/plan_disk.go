@@ -49,7 +49,7 @@ func keepsHost(s state) bool {
 
 // waitForConsent covers a deletion by a user, and a volume that the owner has not seen.
 func waitForConsent(s state) (decided plan.Decision, done bool) {
-	if !volumes.Applies(s.Cluster) || !keepsHost(s) {
+	if !volumes.Applies(s.Cluster) || !s.hostMayExist {
 		return decided, true
 	}
 	if record := recordVolumes(s); record != nil {
@@ -58,7 +58,7 @@ func waitForConsent(s state) (decided plan.Decision, done bool) {
 	if hold := volumes.Hold(volumes.CopyData, s.Machine); hold != nil {
 		return hold.RecheckAt(s.Now.Add(recheckInterval)), false
 	}
-	if s.Disk.Err == "" || !s.needsNodeCleanup || volumes.Discards(s.Machine, volumes.Unread) {
+	if s.Disk.Err == "" || !keepsHost(s) || !s.needsNodeCleanup || volumes.Discards(s.Machine, volumes.Unread) {
 		return decided, true
 	}
 	consent := volumes.Consent(append(volumes.Guarded(s.Machine), volumes.Volume{Name: volumes.Unread}))

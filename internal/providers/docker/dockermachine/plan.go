@@ -13,6 +13,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
 )
@@ -101,6 +102,9 @@ func planDeletion(s state) plan.Decision {
 		ownerUID, left = s.container.VolumeOwnerUID, s.container.VolumeExists && s.container.VolumeBelongsTo(s.uid, s.referenced)
 	}
 	if left {
+		if hold := volumes.HoldHost(s.Cluster, s.Machine, s.Now); hold != nil {
+			return *hold
+		}
 		return plan.Act(clusterv1.DeletingReason, "", operate(operations.DeleteMachine{ManagementID: s.id, Ref: s.target, Machine: s.key, OwnerUID: ownerUID},
 			fmt.Sprintf("its %s is being deleted", s.kind.Kind)))
 	}
