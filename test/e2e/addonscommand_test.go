@@ -6,14 +6,16 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/test/eventually"
 )
 
 // testAddonsCommand switches all add-ons of a cluster of containers off and on. Its image may lack them.
 func (w *workloadCluster) testAddonsCommand(t *testing.T) {
-	machines := func() []string { return slices.Sorted(slices.Values(append(w.machineNames(t, true), w.machineNames(t, false)...))) }
+	machines := func() []string {
+		return slices.Sorted(slices.Values(append(w.machineNames(t, true), w.machineNames(t, false)...)))
+	}
 	before := machines()
 	change := func(verb string, installed int, names ...string) {
 		t.Helper()
@@ -31,7 +33,7 @@ func (w *workloadCluster) testAddonsCommand(t *testing.T) {
 	w.mustKubectl(t, "", "create", "service", "loadbalancer", "outside", "--tcp=80")
 	w.mustKubectl(t, "", "wait", "service/outside", "--for=jsonpath={.status.loadBalancer.ingress[0].ip}", "--timeout=1m")
 	w.mustKubectl(t, "", "delete", "service", "outside")
-	eventually.NoProblem(t, "kubectl top works", func() string {
+	eventually(t, 2*time.Minute, "kubectl top works", func() string {
 		if got := w.kubectl("", "top", "nodes"); got.exitCode != 0 {
 			return got.String()
 		}
