@@ -38,7 +38,8 @@ func (i Image) Blobs() (layer, config, manifest string) {
 	layer = Tar(map[string]string{"content": i.Content})
 	config = fmt.Sprintf(`{"os": "linux", "architecture": %q, "rootfs": {"type": "layers", "diff_ids": [%q]}}`,
 		cmp.Or(i.Architecture, runtime.GOARCH), Digest(layer))
-	return layer, config, fmt.Sprintf(`{"schemaVersion": 2, "config": {%s}, "layers": [{%s}]}`, Describe("config.v1+json", config), Describe("layer.v1.tar", layer))
+	return layer, config, fmt.Sprintf(`{"schemaVersion": 2, "config": {%s}, "layers": [{%s}]}`,
+		Describe("config.v1+json", config), Describe("layer.v1.tar", layer))
 }
 
 // ID returns the identifier that the kubelet sees.

@@ -28,6 +28,7 @@ func (h *testHost) bootstrap() {
 		"/etc/passwd": h.tree.Text("/etc/passwd") + newAccount, "/etc/passwd-": "", "/home/new/.ssh/authorized_keys": "",
 		apiServerManifest: "", "/var/lib/etcd/member/db": "", "/var/lib/cloud/sem/x": "", "/run/netns/cni-1": "", "/run/xtables.lock": "",
 		"/var/log/slipway-audit/audit.log": "", shutdownDelayFile: "",
+		"/etc/containerd/slipway-registries/active": "password", "/etc/containerd/conf.d/slipway-registries.toml": "password",
 		volume + "/data": "precious", "/proc/sys/kernel/panic": "10\n",
 		"/proc/self/mountinfo": h.tree.Text("/proc/self/mountinfo") + mountLine(volume) + mountLine("/run/netns/cni-1"),
 	})

@@ -30,7 +30,7 @@ import (
 	"github.com/slipway-project/slipway/test/testimages"
 )
 
-// Connect implements access.Provider. Each command begins with a line, as from the files of a login shell.
+// Connect implements access.Provider.
 func (f *fixture) Connect(_ context.Context, machine *clusterv1.Machine) (access.Node, error) {
 	name := f.nodes[machine.Name]
 	if name == "" {
@@ -40,7 +40,6 @@ func (f *fixture) Connect(_ context.Context, machine *clusterv1.Machine) (access
 		if strings.Contains(fmt.Sprint(argv), testimages.Secret) {
 			f.Error("a password is among the arguments of a process")
 		}
-		fmt.Fprintln(stdout, "Welcome")
 		if machine.Name != "a" { // another namespace of containerd is as good as another node
 			argv[2] = strings.Replace(argv[2], "NAMESPACE=k8s.io", "NAMESPACE="+machine.Name, 1)
 		}
@@ -148,7 +147,7 @@ func (f *fixture) serveWithTokens(node string, registry testimages.Registry) (ho
 		r.SetURL(&url.URL{Scheme: "https", Host: registry.Host})
 		r.Out.SetBasicAuth(testimages.User, testimages.Password)
 	}}
-	server := &httptest.Server{Listener: testimages.Listen(f.T, node), Config: &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Header.Get("Authorization") == "Bearer granted":
 			proxy.ServeHTTP(w, r)
@@ -158,7 +157,8 @@ func (f *fixture) serveWithTokens(node string, registry testimages.Registry) (ho
 			w.Header().Set("WWW-Authenticate", fmt.Sprintf(`Bearer realm="https://%s/token",service="test"`, r.Host))
 			w.WriteHeader(http.StatusUnauthorized)
 		}
-	})}}
+	})
+	server := &httptest.Server{Listener: testimages.Listen(f.T, node), Config: &http.Server{Handler: handler}}
 	server.StartTLS()
 	f.Cleanup(server.Close)
 	return server.Listener.Addr().String()

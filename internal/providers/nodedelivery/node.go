@@ -3,7 +3,6 @@
 package nodedelivery
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -29,40 +28,25 @@ const (
 	inspectTimeout = 40 * time.Second
 )
 
-// prologue prints a zero byte, after any lines from the files that a login shell reads.
+// prologue adds the folders of ctr, which the PATH of sudo may lack.
 const prologue = `set -eu
 export PATH=/opt/slipway-host/bin:/usr/local/bin:$PATH LC_ALL=C CONTAINERD_NAMESPACE=k8s.io CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true
 fail() { echo "$1" >&2; exit 1; }
-printf '\000'
 `
 
 // importScript has the arguments name, digest and needed megabytes. Without the lock, a delayed import could replace a later one.
+// It ends by itself after a lost connection, because the release of a Host waits for it.
 const importScript = `exec 7</run/containerd; flock -w 300 7 || fail "another import does not end"
 free=$(df -P -B 1000000 /var/lib/containerd 2>/dev/null | { read -r _ && read -r _ _ _ free _ && echo "$free"; }) || free=$3
 [ "$free" -ge "$3" ] || fail "/var/lib/containerd has $free MB free, and the image needs $3 MB; free some space"
-timeout 3600 ctr images import --local - >/dev/null
+timeout 540 ctr images import --local - >/dev/null
 ctr images label "$1" ` + pinnedLabel + `=pinned "` + loadedLabel + `=$2"`
 
 // unpinScript leaves the removal to the kubelet, which spares images in use.
 const unpinScript = `ctr images label "$1" ` + pinnedLabel + `= ` + loadedLabel + `=`
 
 func run(ctx context.Context, on access.Node, script string, stdin io.Reader, stdout io.Writer, arguments ...string) error {
-	return on.Run(ctx, prologue+script, stdin, &afterZero{to: stdout}, arguments...)
-}
-
-// afterZero drops the output up to the first zero byte.
-type afterZero struct {
-	to    io.Writer
-	begun bool
-}
-
-func (w *afterZero) Write(data []byte) (int, error) {
-	rest := data
-	if !w.begun {
-		_, rest, w.begun = bytes.Cut(data, []byte{0})
-	}
-	_, err := w.to.Write(rest)
-	return len(data), err
+	return on.Run(ctx, prologue+script, stdin, stdout, arguments...)
 }
 
 // node is a machine whose containerd has answered.
@@ -83,7 +67,9 @@ func (o Operator) inspect(ctx context.Context, machine *clusterv1.Machine) (n no
 		return n, err
 	}
 	var output strings.Builder
-	err = run(ctx, n.Node, "uname -m; ctr images list", nil, &access.LimitedWriter{To: &output, Room: 8 << 20})
+	if err := run(ctx, n.Node, "uname -m; ctr images list", nil, &access.LimitedWriter{To: &output, Room: 8 << 20}); err != nil {
+		return n, err
+	}
 	processor, list, _ := strings.Cut(output.String(), "\n")
 	n.architecture = strings.NewReplacer("x86_64", "amd64", "aarch64", "arm64").Replace(processor)
 	for _, found := range imageLine.FindAllStringSubmatch(list, -1) {
@@ -91,7 +77,7 @@ func (o Operator) inspect(ctx context.Context, machine *clusterv1.Machine) (n no
 			n.loaded[found[1]] = found[3]
 		}
 	}
-	return n, err
+	return n, nil
 }
 
 func (n node) has(image delivery.Image) bool {
