@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/engine/workload"
 )
 
 // version is set by builds in a checkout. Programs of go install know the version of their module.
@@ -50,6 +51,6 @@ func main() {
 	defer stop()
 	os.Exit(cli.Main(ctx, cli.Wiring{
 		RunControllers: runControllers, InstalledObjects: objectsFor, SharingObjects: sharingObjects, Version: programVersion(),
-		SimulatedControllers: simulatedControllers, ConnectWorkloads: connectWorkloads,
+		SimulatedControllers: simulatedControllers, ConnectWorkloads: connectWorkloads, WorkloadConfig: workload.RESTConfig,
 	}))
 }

@@ -33,7 +33,7 @@ objects, and controllers create workload clusters from them.`,
 	root.AddGroup(&cobra.Group{ID: clusters, Title: "Clusters:"}, &cobra.Group{ID: management, Title: "Management cluster and node images:"})
 	for id, commands := range map[string][]*cobra.Command{
 		clusters: {
-			t.volumeCommand(),
+			t.volumeCommand(), t.checkCommand(),
 			t.createCommand(), t.getCommand(), t.describeCommand(), t.whyCommand(), t.planCommand(), t.upgradeCommand(), t.rolloutCommand(), t.rotateCommand(), t.classCommand(), t.deleteCommand(),
 			t.hostCommand(), t.recoverCommand(), t.moveCommand(), t.uiCommand(), t.snapshotCommand(), t.addonsCommand(), t.registriesCommand(),
 		},

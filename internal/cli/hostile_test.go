@@ -4,6 +4,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -61,6 +63,7 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway plan cluster":       {{hostileName}, {hostileName, "--full"}, {hostileName, "-o", "yaml"}},
 		"slipway upgrade cluster":    {{hostileName, "--to", "v1.37.1", "--dry-run"}, {"other", "--to", hostileText}},
 		"slipway rotate authorities": {{hostileName}, {hostileName, "--dry-run"}, {"other"}},
+		"slipway check cluster":      {{hostileName}, {"other"}, {hostileName, "--also", hostileText}},
 		"slipway recover cluster":    {{hostileName, "--dry-run"}, {hostileName, "--again", "--key", hostileText}},
 		"slipway snapshot restore":   {{hostileName, "--from", hostileText, "--again", "--dry-run"}},
 		"slipway snapshot create":    {{hostileName}},
@@ -122,6 +125,7 @@ func runWithHostileText(t *testing.T, state hostileState, arguments []string) {
 	t.Helper()
 	tool, out, failures := newTool()
 	tool.wiring.SimulatedControllers = planningControllers
+	tool.wiring.WorkloadConfig = func([]byte) (*rest.Config, error) { return nil, errors.New(hostileText) }
 	tool.wiring.InstalledObjects = func(Installation) ([]client.Object, error) { return nil, nil }
 	ctx, done := context.WithTimeout(t.Context(), eventually.Limit)
 	defer done()

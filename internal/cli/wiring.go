@@ -28,6 +28,8 @@ type Wiring struct {
 	SimulatedControllers func() []simulate.Controller
 	// ConnectWorkloads connects to workload clusters, whose kubeconfigs it reads, until the context ends.
 	ConnectWorkloads func(context.Context, client.Reader) engine.Workloads
+	// WorkloadConfig parses the kubeconfig of a workload cluster, and refuses one that names files or programs.
+	WorkloadConfig func(kubeconfig []byte) (*rest.Config, error)
 	// Version is the version of this build.
 	Version string
 }

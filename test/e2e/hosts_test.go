@@ -47,6 +47,7 @@ func TestHosts(t *testing.T) {
 	}
 	w.mustKubectl(t, "", "taint", "node", w.nodes(t)[0].Name, "node-role.kubernetes.io/control-plane-")
 	p.step("pods", func(t *testing.T) { w.testPods(t, 2) })
+	p.step("check", w.testCheck)
 	p.step("runtime", func(t *testing.T) { w.testBareHost(t, second.Name) })
 	p.step("safe defaults", w.testSafeDefaultsOnHosts)
 	p.step("etcd tools", w.testEtcdTools)

@@ -33,6 +33,8 @@ func (w *workloadCluster) testOutage(t *testing.T) {
 		w.imageInNodes(t, "registry.k8s.io/pause:"))
 	for _, arguments := range [][]string{
 		{"apply", "-f", "-"}, {"wait", "--for=condition=Ready", "pod/outage", "--timeout=4m"}, {"delete", "pod/outage", "--timeout=4m"},
+		{"logs", "-n", "kube-system", "--tail=1", "-l", "k8s-app=kube-proxy"},
+		{"exec", "-n", "kube-system", "etcd-" + w.nodes(t)[0].Name, "--", "etcdctl", "version"},
 	} {
 		if got := w.kubectl(pod, arguments...); got.exitCode != 0 {
 			t.Errorf("without the management cluster, kubectl %s: %s", strings.Join(arguments, " "), got)

@@ -79,6 +79,7 @@ func TestTalk(t *testing.T) {
 		w.testPods(t, 3)
 		w.expectLoadedImages(t)
 	})
+	m.step("check", w.testCheck)
 	m.step("own user namespace", w.testHostUsers)
 	m.stage("pool", func(t *testing.T) {
 		w.scaleWorkers(1)

@@ -125,7 +125,8 @@ func (r Rules) reserved(name string) bool {
 
 // requestedNames checks the form of a request. The API server has checked its signature, and the signer copies no extension but the names.
 func requestedNames(request certificatesv1.CertificateSigningRequestSpec) (names []string, _ error) {
-	usages := slices.DeleteFunc(slices.Sorted(slices.Values(request.Usages)), func(u certificatesv1.KeyUsage) bool { return u == certificatesv1.UsageKeyEncipherment })
+	usages := slices.Sorted(slices.Values(request.Usages))
+	usages = slices.DeleteFunc(usages, func(u certificatesv1.KeyUsage) bool { return u == certificatesv1.UsageKeyEncipherment })
 	if !slices.Equal(usages, []certificatesv1.KeyUsage{certificatesv1.UsageDigitalSignature, certificatesv1.UsageServerAuth}) {
 		return nil, fmt.Errorf("its usages %q are not a server's", request.Usages)
 	}

@@ -15,6 +15,9 @@ import (
 // Provisioner is the name of Slipway's provisioner in StorageClasses and PersistentVolumes. Its volumes hold their Machine.
 const Provisioner = "slipway.dev/local-path"
 
+// CheckClaim is the claim of `slipway check cluster`, and starts the name of its namespace. A killed check must not hold a Machine.
+const CheckClaim = "slipway-check"
+
 // Volume is a PersistentVolume on the disk of a Node.
 type Volume struct {
 	Name string `json:"name"`
@@ -57,6 +60,9 @@ func From(object *corev1.PersistentVolume) (volume Volume, hasData bool) {
 	claim := object.Spec.ClaimRef
 	if claim == nil {
 		return volume, !volume.Foreign // a user has removed the reference, to bind the data to another claim
+	}
+	if claim.Name == CheckClaim && strings.HasPrefix(claim.Namespace, CheckClaim+"-") {
+		return volume, false
 	}
 	volume.Claim = claim.Namespace + "/" + claim.Name
 	volume.Released = object.Status.Phase == corev1.VolumeReleased || object.Status.Phase == corev1.VolumeFailed

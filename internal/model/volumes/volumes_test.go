@@ -46,6 +46,16 @@ func TestVolumesThatHold(t *testing.T) {
 	}
 }
 
+func TestVolumeOfACheckHasNoData(t *testing.T) {
+	for claim, want := range map[corev1.ObjectReference]bool{
+		{Namespace: CheckClaim + "-x", Name: CheckClaim}: false, {Namespace: CheckClaim + "-x", Name: "data"}: true, {Namespace: "shop", Name: CheckClaim}: true,
+	} {
+		if _, hasData := From(&corev1.PersistentVolume{Spec: corev1.PersistentVolumeSpec{ClaimRef: &claim}}); hasData != want {
+			t.Errorf("%s/%s has data: %t", claim.Namespace, claim.Name, hasData)
+		}
+	}
+}
+
 func TestConsentCoversNoLaterVolume(t *testing.T) {
 	for _, count := range []int{1, maxRecorded, 5000} {
 		var list []Volume

@@ -111,7 +111,8 @@ func (b *keeperBench) sign(edit func(*x509.Certificate)) []byte {
 	asked, err := x509.ParseCertificateRequest(block.Bytes)
 	b.ok(err)
 	now := b.keeper.now()
-	template := &x509.Certificate{Subject: asked.Subject, IPAddresses: asked.IPAddresses, PublicKey: asked.PublicKey, NotBefore: now, NotAfter: now.Add(10 * time.Hour)}
+	template := &x509.Certificate{Subject: asked.Subject, IPAddresses: asked.IPAddresses, PublicKey: asked.PublicKey}
+	template.NotBefore, template.NotAfter = now, now.Add(10*time.Hour)
 	if edit != nil {
 		edit(template)
 	}
