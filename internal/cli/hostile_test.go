@@ -25,7 +25,7 @@ import (
 
 // commandsWithoutObjects print no objects of a management cluster, or change this machine first.
 var commandsWithoutObjects = []string{
-	"slipway up", "slipway down", "slipway status", "slipway controllers", "slipway image build", "slipway image binaries", "slipway image list",
+	"slipway up", "slipway down", "slipway status", "slipway controllers", "slipway image build", "slipway image binaries",
 	"slipway version", "slipway completion", "slipway simulate fleet", "slipway backup key", "slipway backup schedule", "slipway restore",
 	// They connect only to slipway up, and print only names of service accounts and namespaces, which are DNS names.
 	"slipway access grant", "slipway access list", "slipway access revoke",
@@ -79,6 +79,11 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway host check":         {{hostileName}, {hostileText}},
 		"slipway host release":       {{hostileName}, {hostileText}},
 		"slipway host remove":        {{hostileName}, {hostileText}},
+		"slipway image load":         {{"./" + hostileText, "--cluster", hostileName}, {manifest, "--cluster", hostileName}},
+		"slipway image list":         {{"--cluster", hostileName}},
+		"slipway image forget":       {{hostileText, "--cluster", hostileName}},
+		"slipway registries set":     {{manifest, "--cluster", hostileName}, {hostileText, "--cluster", hostileName}},
+		"slipway registries unset":   {{"--cluster", hostileName, "--timeout=0"}},
 		"slipway move":               hostileMoves(t),
 		"slipway pivot":              {{hostileName, "--dry-run"}, {"other", "--dry-run"}, {hostileName, "--image", hostileText}, {hostileText, "--dry-run"}},
 		"slipway why":                {{"cluster", "other"}, {hostileText, hostileName}, {"Machine", hostileName}, {"Machine", hostileName, "-o", "json"}},
