@@ -10,6 +10,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 )
 
 const vx4, vx6 = "slipway-vx4", "slipway-vx6"
@@ -30,8 +33,9 @@ func TestNetnsTunnel(t *testing.T) {
 	s.connected(1, 3, vx4, vx6)
 	s.connected(1, 4, vx4, "eth0")
 	s.checkOtherSources()
-	s.checkLargePackets()
 	s.checkOnlyNodes()
+	s.enforcePolicies()
+	s.checkLargePackets()
 	s.connected(1, 2, "eth0", "eth0")
 
 	t.Log("the switch begins to drop the foreign sources of node 2")
@@ -59,6 +63,34 @@ add rule inet proxy in ip daddr 192.168.1.1 udp dport 7 dnat ip to 10.244.3.5; a
 		s.echoes("n1", own, pod, seenAs, 64)
 		s.echoes("router", "", own, seenAs, 64)
 		s.echoes("p3", "", own, seenAs, 64)
+	}
+}
+
+// enforcePolicies lets pods 1 to 3 talk only with pods other than pod 4. The rules stay, so the later steps show that they pass probes and ICMP.
+func (s *site) enforcePolicies() {
+	policy := objectOf[networkingv1.NetworkPolicy]("spec: {policyTypes: [Ingress, Egress], ingress: [{from: %s}], egress: [{to: %[1]s}]}",
+		"[{podSelector: {matchLabels: {friend: 'true'}}}]")
+	var pods []*corev1.Pod
+	for n := 1; n <= 5; n++ {
+		ips := podAddressesOf(n)
+		pods = append(pods, objectOf[corev1.Pod]("{metadata: {labels: {friend: '%t'}}, status: {podIPs: [{ip: '%s'}, {ip: '%s'}]}}", n != 4, ips[0], ips[1]))
+	}
+	s.connected(3, 4, vx4, vx6)
+	for _, n := range s.nodes[:3] {
+		inNamespace("slt-"+n.Name, func() {
+			w := orPanic(newTableWriter(func() {}))
+			defer w.close()
+			endpoints := findEndpoints(pods, n.PodCIDRs, orPanic(readAttachments(n.PodCIDRs, s.dir)))
+			orPanic(w.write(planPolicies(policyInput{Own: n.PodCIDRs, Policies: []*networkingv1.NetworkPolicy{policy}, Endpoints: endpoints}, w.salt)))
+		})
+	}
+	s.connected(1, 3, vx4, vx6)
+	for from, to := range map[string]int{"p4": 3, "p3": 4, "n1": 3} {
+		for _, address := range podAddressesOf(to) {
+			if _, err := exchange(s.socket(from, "", 0), address, 64, 50*time.Millisecond); err == nil {
+				s.t.Errorf("%s reaches %s through the tunnel against a policy", from, address)
+			}
+		}
 	}
 }
 

@@ -42,10 +42,11 @@ type enforcer struct {
 	last    atomic.Pointer[policyStatus]
 
 	policies *watched[*networkingv1.NetworkPolicy]
-	// The other fields are nil while the cluster has no policies.
+	// The other fields are unused while the cluster has no policies.
 	pods       *watched[*corev1.Pod]
 	namespaces *watched[*corev1.Namespace]
 	table      *tableWriter
+	withoutFib bool
 	remote     map[netip.Addr]types.UID // the Pods of other nodes
 }
 
@@ -131,7 +132,8 @@ func (e *enforcer) reconcile(ctx context.Context) {
 	if err != nil {
 		status.Problem, _, _ = strings.Cut(err.Error(), "\n") // the kernel answers each message of a transaction
 	} else if _, err := netlink.LinkByName("kube-ipvs0"); err == nil && len(policies) > 0 {
-		status.Problem = "Services in kube-proxy's mode ipvs bypass them: use the mode iptables or nftables, and reboot the node"
+		status.Problem = "Services in kube-proxy's mode ipvs bypass them: use the mode iptables or nftables, and reboot the node; " +
+			"or run `slipway addons disable CLUSTER network-policies`"
 	}
 	e.last.Store(&status)
 }
@@ -159,6 +161,9 @@ func (e *enforcer) apply(ctx context.Context, policies []*networkingv1.NetworkPo
 	if e.pods == nil {
 		e.pods = watchAll(ctx, e.client, "/api/v1", "pods", &corev1.Pod{}, e.wake)
 		e.namespaces = watchAll(ctx, e.client, "/api/v1", "namespaces", &corev1.Namespace{}, e.wake)
+		if e.withoutFib = !kernelAccepts(ifForged); e.withoutFib {
+			e.log.Warn("without the kernel module nft_fib_inet, a new Pod can forge its source address until it has its rules")
+		}
 	}
 	pods, podsErr := e.pods.list()
 	namespaces, err := e.namespaces.list()
@@ -176,9 +181,9 @@ func (e *enforcer) apply(ctx context.Context, policies []*networkingv1.NetworkPo
 	if err != nil {
 		return err
 	}
-	if err := e.write(policyInput{self.PodCIDRs, policies, namespaces, findEndpoints(pods, self.PodCIDRs, attached)}); err != nil {
+	if err := e.write(policyInput{self.PodCIDRs, policies, namespaces, findEndpoints(pods, self.PodCIDRs, attached), e.withoutFib}); err != nil {
 		e.closeTable()
-		return fmt.Errorf("write nftables table %s, which needs the kernel modules nft_ct, nft_fib_inet and nf_conntrack_netlink: %w", policyTable.Name, err)
+		return fmt.Errorf("write nftables table %s, which needs the kernel modules nft_ct and nf_conntrack_netlink: %w", policyTable.Name, err)
 	}
 	return nil
 }

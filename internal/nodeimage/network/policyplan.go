@@ -31,6 +31,7 @@ type policyInput struct {
 	Policies   []*networkingv1.NetworkPolicy
 	Namespaces []*corev1.Namespace
 	Endpoints  []endpoint
+	WithoutFib bool // the kernel lacks nft_fib_inet, which kube-proxy does not need
 }
 
 // policyPlanner has the indexes of one call of planPolicies.
@@ -69,7 +70,7 @@ func planPolicies(in policyInput, salt string) *ruleset {
 	// The node's own packets pass no hook, and the answers are accepted here, so the kubelet's probes always work.
 	toNode := followedBy([]clause{ifReply, fromSide.linkIs("lo"), ifNeighborDiscovery}, thenAccept)
 	p.Entries = map[string]string{
-		"sources": p.chain("sources", slices.Concat(ifForged, thenDrop)),
+		"sources": p.sources(known),
 		"egress":  egress,
 		"ingress": direction(networkingv1.PolicyTypeIngress, toSide),
 		"to-node": p.chain("to-node", append(toNode, jumpTo(egress))...),

@@ -37,7 +37,7 @@ func TestNetnsPoliciesMatchReference(t *testing.T) {
 	inNamespace(routerNamespace, func() { attached = orPanic(readAttachments(ownRanges, t.TempDir())) })
 	w, verdicts := routerWriter(t), map[bool]int{}
 	for seed := range uint64(100) {
-		g, in := generator{rand.New(rand.NewPCG(seed, 0))}, policyInput{Own: ownRanges}
+		g, in := generator{rand.New(rand.NewPCG(seed, 0))}, policyInput{Own: ownRanges, WithoutFib: seed%2 == 1}
 		for _, name := range []string{"one", "two"} {
 			in.Namespaces = append(in.Namespaces, objectOf[corev1.Namespace]("metadata: {name: %s, labels: %s}", name, g.labels()))
 		}
@@ -112,8 +112,18 @@ func TestNetnsPoliciesLarge(t *testing.T) {
 }
 
 func TestNetnsPoliciesDropForgedSources(t *testing.T) {
+	t.Run("with fib", func(t *testing.T) { checkForgedSources(t, ifForged, true) })
+	t.Run("without fib", func(t *testing.T) { checkForgedSources(t, jumpTo("absent"), false) }) // ENOENT, as for a missing module
+}
+
+func checkForgedSources(t *testing.T, trial clause, accepted bool) {
 	tn := newRouter(t, routerNamespace)
-	server, in := tn.attach(routerNamespace, "veth0", "10.244.1.2", "fd10:1::2"), policyInput{Own: ownRanges}
+	inNamespace(routerNamespace, func() {
+		if got, left := kernelAccepts(trial), orPanic(new(nftables.Conn).ListTables()); got != accepted || len(left) > 0 {
+			t.Errorf("the trial returns %v and leaves %d tables", got, len(left))
+		}
+	})
+	server, in := tn.attach(routerNamespace, "veth0", "10.244.1.2", "fd10:1::2"), policyInput{Own: ownRanges, WithoutFib: !accepted}
 	forger := tn.attach(routerNamespace, "veth1", "10.244.1.3", "fd10:1::3")
 	for _, h := range []*rawHost{server, forger} {
 		in.Endpoints = append(in.Endpoints, endpoint{&corev1.Pod{}, h.addresses, h.link})

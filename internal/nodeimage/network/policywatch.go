@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"reflect"
 	"sync/atomic"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -27,9 +28,24 @@ type watched[T runtime.Object] struct {
 	stop       context.CancelFunc
 }
 
+// refusals tells a missing right from an API server that has just started, and forbids everything until it has read the roles.
+type refusals struct{ since time.Time }
+
+// lasting takes the result of a request. Without a complete cache, the first refusal counts.
+func (r *refusals) lasting(err error, synced bool, now time.Time) bool {
+	if !apierrors.IsForbidden(err) {
+		r.since = time.Time{}
+		return false
+	}
+	if r.since.IsZero() {
+		r.since = now
+	}
+	return !synced || now.Sub(r.since) > time.Minute
+}
+
 // watchAll calls changed when the cache is complete, and after each change of a field that trimForPolicies keeps.
 func watchAll[T runtime.Object](ctx context.Context, client *rest.RESTClient, group, resource string, example T, changed func()) *watched[T] {
-	w := &watched[T]{resource: resource}
+	w, refused := &watched[T]{resource: resource}, &refusals{}
 	ctx, w.stop = context.WithCancel(ctx)
 	request := func(o metav1.ListOptions) *rest.Request {
 		return client.Get().AbsPath(group, resource).VersionedParams(&o, metav1.ParameterCodec)
@@ -45,7 +61,7 @@ func watchAll[T runtime.Object](ctx context.Context, client *rest.RESTClient, gr
 			WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
 				o.Watch = true
 				events, err := request(o).Watch(ctx)
-				if forbidden := apierrors.IsForbidden(err); w.forbidden.Swap(forbidden) != forbidden {
+				if forbidden := refused.lasting(err, w.controller.HasSynced(), time.Now()); w.forbidden.Swap(forbidden) != forbidden {
 					changed()
 				}
 				return events, err
