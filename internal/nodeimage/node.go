@@ -116,13 +116,13 @@ func (b *nodeBuild) prepare(ctx context.Context) error {
 		return err
 	}
 	// The agent is not in the image. The controllers send it, and else their own program, which is ten times as large.
-	if err := b.parts.ensure(ctx, append(b.sets(), hostAgentSet(b.source))...); err != nil {
+	programs := func() error { return b.parts.ensure(ctx, append(b.sets(), hostAgentSet(b.source))...) }
+	// The base waits for downloads, and dpkg uses only one core.
+	return alongside(ctx, b.options, programs, func(ctx context.Context, o Options) (err error) {
+		b.base, err = ensureBase(ctx, o, b.cache)
+		b.netfilter, b.busybox = b.base.netfilter(), b.base.busybox()
 		return err
-	}
-	var err error
-	b.base, err = ensureBase(ctx, b.options, b.cache)
-	b.netfilter, b.busybox = b.base.netfilter(), b.base.busybox()
-	return err
+	})
 }
 
 // build writes the layers and loads the image.
