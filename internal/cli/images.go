@@ -135,6 +135,8 @@ func (c imageCheck) findBuilds(ctx context.Context, engine containers.Options, n
 			builds = append(builds, build)
 		}
 	}
+	// Node images come first: they install the base, which the load balancer's image needs too, while they compile.
+	slices.SortStableFunc(builds, func(a, b machineimage.Build) int { return strings.Compare(b.Version, a.Version) })
 	return builds, nil
 }
 

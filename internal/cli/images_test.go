@@ -26,6 +26,11 @@ import (
 // startFakeContainerEngine serves the image requests of the Docker API, and sets DOCKER_HOST.
 func startFakeContainerEngine(t *testing.T, images ...string) {
 	t.Helper()
+	startFakeEngineWithSeries(t, "v1", images...)
+}
+
+func startFakeEngineWithSeries(t *testing.T, addonSeries string, images ...string) {
+	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Api-Version", "1.47")
 		w.Header().Set("Content-Type", "application/json")
@@ -39,7 +44,7 @@ func startFakeContainerEngine(t *testing.T, images ...string) {
 		default:
 			for _, image := range images {
 				if strings.HasSuffix(r.URL.Path, "/images/"+image+"/json") {
-					fmt.Fprintf(w, `{"Id": "sha256:aa", "Config": {"Labels": {%q: "v1"}}}`, nodeimage.AddonsLabel)
+					fmt.Fprintf(w, `{"Id": "sha256:aa", "Config": {"Labels": {%q: %q}}}`, nodeimage.AddonsLabel, addonSeries)
 					return
 				}
 			}
@@ -104,6 +109,10 @@ func TestFindBuilds(t *testing.T) {
 		}
 	}
 	startFakeContainerEngine(t, "slipway/node:v1.37.1")
+	both := imageCheck{names: []string{"slipway/haproxy:latest", "slipway/node:" + older}, local: true}
+	if builds, err := both.findBuilds(t.Context(), (&managementCluster{}).containerEngine(targetFlags{}), t.Logf); len(builds) != 2 || builds[0].Version != older {
+		t.Errorf("the node image is not built first: %v, %v", builds, err)
+	}
 	// A dry run prints the manifests, with a note on missing images.
 	tool, out, failures := newTool()
 	if code := tool.run(t.Context(), strings.Fields("create cluster a --kubernetes-version "+older+" --dry-run")); code != 0 ||
@@ -119,7 +128,7 @@ func TestEarlierNodeImageIsRenewed(t *testing.T) {
 	if err := os.CopyFS(cache, fstest.MapFS{"images/node-v1.37.1.json": {Data: []byte(`{"id": "sha256:aa"}`)}}); err != nil {
 		t.Fatal(err)
 	}
-	startFakeContainerEngine(t, "slipway/node:v1.37.1")
+	startFakeEngineWithSeries(t, "", "slipway/node:v1.37.1")
 	for _, dryRun := range []bool{false, true} {
 		check := imageCheck{names: []string{"slipway/node:v1.37.1"}, local: true, dryRun: dryRun}
 		builds, err := check.findBuilds(t.Context(), (&managementCluster{}).containerEngine(targetFlags{}), t.Logf)
