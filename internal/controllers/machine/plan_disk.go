@@ -16,6 +16,8 @@ import (
 )
 
 const (
+	// unreadTimeout limits the wait for a connection, for a Machine without known data that needs no drain.
+	unreadTimeout = time.Minute
 	// remainsTimeout limits the wait for a workload cluster in which discarded volumes have to be deleted.
 	remainsTimeout = 5 * time.Minute
 	// maxRemainsAttempts ends deletions that are refused, for example by a webhook.
@@ -58,12 +60,26 @@ func waitForConsent(s state) (decided plan.Decision, done bool) {
 	if hold := volumes.Hold(volumes.CopyData, s.Machine); hold != nil {
 		return hold.RecheckAt(s.Now.Add(recheckInterval)), false
 	}
-	if s.Disk.Err == "" || !keepsHost(s) || !s.needsNodeCleanup || volumes.Discards(s.Machine, volumes.Unread) {
+	if !awaitsVolumeList(s) {
 		return decided, true
 	}
 	consent := volumes.Consent(append(volumes.Guarded(s.Machine), volumes.Volume{Name: volumes.Unread}))
 	return plan.Wait("VolumesUnknown", fmt.Sprintf("it may have new local volumes (%s); to continue without the check, annotate Machine %s with %s=%s",
 		s.Disk.Err, s.Machine.Name, volumes.ConsentAnnotation, consent)).RecheckAt(nextRecheck(s, s.Machine.DeletionTimestamp.Time)), false
+}
+
+// awaitsVolumeList reports whether a failed read of the volumes stops the deletion.
+func awaitsVolumeList(s state) bool {
+	switch started := s.Machine.Status.Deletion; {
+	case s.Disk.Err == "" || !keepsHost(s) || !s.needsNodeCleanup || volumes.Discards(s.Machine, volumes.Unread):
+		return false
+	case started != nil && !started.WaitForPreTerminateHookStartTime.IsZero():
+		return false // the check after the drain has passed, and the API may return only when this host is gone
+	case s.Connection.Connected || volumes.HasData(s.Machine):
+		return true
+	}
+	// The drain waits for the connection too, within the limits that the user has set.
+	return s.drain.over && s.Now.Sub(lastContact(s)) < unreadTimeout
 }
 
 // deleteRemains deletes the claims of discarded volumes, whose Pods would stay Pending. A StatefulSet then creates new ones.

@@ -36,6 +36,46 @@ func TestDeletionWithoutAnswerAboutVolumes(t *testing.T) {
 	}
 }
 
+func TestDeletionDuringOutage(t *testing.T) {
+	const continues = clusterv1.WaitingForInfrastructureDeletionReason
+	earlier := metav1.NewTime(testTime.Add(-time.Minute))
+	skipped := map[string]string{clusterv1.ExcludeNodeDrainingAnnotation: "", clusterv1.ExcludeWaitForNodeVolumeDetachAnnotation: ""}
+	discarded := map[string]string{volumes.RecordAnnotation: shopRecord, volumes.ConsentAnnotation: "pv"}
+	timedOut := &clusterv1.MachineDeletionStatus{NodeDrainStartTime: earlier, WaitForNodeVolumeDetachStartTime: earlier}
+	drained := &clusterv1.MachineDeletionStatus{WaitForPreTerminateHookStartTime: earlier}
+	for name, test := range map[string]struct {
+		annotations map[string]string
+		started     *clusterv1.MachineDeletionStatus
+		away        time.Duration
+		want        string
+	}{
+		"the timeout of the drain starts": {nil, nil, 0, clusterv1.DrainingNodeReason},
+		"timeouts have passed":            {nil, timedOut, time.Hour, continues},
+		"no drain":                        {skipped, nil, time.Hour, continues},
+		"no drain, controllers restarted": {skipped, nil, time.Second, "VolumesUnknown"},
+		"known data":                      {discarded, timedOut, time.Hour, "VolumesUnknown"},
+		"outage after the drain":          {discarded, drained, 0, continues},
+		"no consent":                      {map[string]string{volumes.RecordAnnotation: shopRecord}, drained, time.Hour, volumes.AtRiskReason},
+	} {
+		s := drainingSnapshot()
+		s.Disk.Err, s.Node.Err, s.Node.Value, s.Connection = "not connected", "not connected", nil, Connection{Since: s.Now.Add(-test.away)}
+		s.Machine.Annotations, s.Machine.Status.Deletion = test.annotations, test.started
+		s.Machine.Spec.Deletion.NodeDrainTimeoutSeconds, s.Machine.Spec.Deletion.NodeVolumeDetachTimeoutSeconds = new(int32(10)), new(int32(10))
+		if got := Plan(s).Outcome; got.Reason != test.want {
+			t.Errorf("%s: got %s, want %s", name, got, test.want)
+		}
+	}
+}
+
+func TestRecordInForegroundDeletion(t *testing.T) {
+	s := drainingSnapshot()
+	s.Infrastructure.Object.SetDeletionTimestamp(s.Machine.DeletionTimestamp)
+	s.Disk.Known, s.Machine.Annotations = true, map[string]string{volumes.RecordAnnotation: shopRecord}
+	if got := Plan(s); len(got.Actions) != 1 || got.Actions[0].Target().UID != s.Machine.UID {
+		t.Errorf("the record of a deleted claim stays, and holds the host: %s", got.Outcome)
+	}
+}
+
 func TestBudgetOfPodThatCannotMove(t *testing.T) {
 	for _, test := range []struct {
 		claim           string
