@@ -44,6 +44,9 @@ func Encode(host string, list []Volume) string {
 	}
 	list = slices.SortedFunc(slices.Values(list), func(a, b Volume) int { return cmp.Or(cmp.Compare(a.Claim, b.Claim), cmp.Compare(a.Name, b.Name)) })
 	if len(list) > maxRecorded {
+		// Volumes of other provisioners must not displace those that need consent.
+		foreign := slices.DeleteFunc(slices.Clone(list), isOurs)
+		list = append(slices.DeleteFunc(list, func(volume Volume) bool { return volume.Foreign }), foreign...)
 		rest := list[maxRecorded:]
 		sum := sha256.Sum256([]byte(Consent(rest)))
 		list = append(list[:maxRecorded], Volume{Name: fmt.Sprintf("%d-more-%x", len(rest), sum[:8]), Foreign: !slices.ContainsFunc(rest, isOurs)})

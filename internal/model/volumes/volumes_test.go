@@ -83,3 +83,13 @@ func FuzzRecord(f *testing.F) {
 		}
 	})
 }
+
+func TestLongRecordNamesGuardedVolumes(t *testing.T) {
+	list := []Volume{{Name: "pv", Claim: "shop/data"}}
+	for i := range maxRecorded {
+		list = append(list, Volume{Name: fmt.Sprint(i), Claim: "cache/data", Foreign: true})
+	}
+	if got := Names(AtRisk(machineWith(Encode("a", list), ""))); got != "shop/data" {
+		t.Errorf("at risk: %s", got)
+	}
+}
