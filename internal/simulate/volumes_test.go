@@ -176,3 +176,49 @@ func TestVolumesInForecastOfClass(t *testing.T) {
 	}
 	expectText(t, s.classPreview(t, dryRuns...), "Warnings:", atRisk)
 }
+
+func TestVolumesHoldRepairOfPoolDuringMoves(t *testing.T) {
+	s := demoWithPool(t)
+	machine := s.addVolume(t, clusterv1.MachinePoolNameLabel, false)
+	key, kind := client.ObjectKeyFromObject(machine), s.firstOf("Machine").GroupVersionKind().GroupKind()
+	s.Store.MustModify(s.Store.Find(kind, key), "", set("", "metadata", "annotations", clusterv1.RemediateMachineAnnotation))
+	s.expectHeld(t, machine, "repair the machine")
+	s.moveUntilSettled(t, 5)
+	if err := s.Store.Get(t.Context(), key, machine); err != nil {
+		t.Fatal(err)
+	}
+	s.expectHeld(t, machine, "repair the machine")
+	s.discard(t, machine)
+}
+
+func TestVolumesSurviveRenewalOfCertificates(t *testing.T) {
+	s := demoSimulator(t)
+	machine := s.addVolume(t, clusterv1.MachineControlPlaneLabel, false)
+	s.forceApply(t, "{apiVersion: controlplane.cluster.x-k8s.io/v1beta2, kind: KubeadmControlPlane, "+
+		"metadata: {namespace: default, name: demo-control-plane}, spec: {rollout: {before: {certificatesExpiryDays: 21}}}}")
+	s.run(t)
+	s.now = s.now.Add(certificateValidity - 20*day)
+	s.run(t)
+	s.now = s.now.Add(30 * day)
+	if expired := s.expiredCertificates(t); len(expired) > 0 || !s.keeps(machine) {
+		t.Errorf("%s has to stay; expired: %v\n%s", machine.Name, expired, s.Report(false).Text())
+	}
+}
+
+func TestVolumesOfDeletedControlPlaneLetSuccessorJoin(t *testing.T) {
+	s := demoSimulator(t)
+	machine, before := s.addVolume(t, clusterv1.MachineControlPlaneLabel, false), len(s.clusters[demoKey].members.Voters())
+	expectVoters := func(want int) {
+		t.Helper()
+		if got := s.clusters[demoKey].members.Voters(); len(got) != want {
+			t.Fatalf("%d voters, want %d:\n%s", len(got), want, s.Report(false).Text())
+		}
+	}
+	if err := s.Store.Delete(t.Context(), machine.DeepCopy()); err != nil {
+		t.Fatal(err)
+	}
+	s.run(t)
+	expectVoters(before + 1)
+	s.discard(t, machine)
+	expectVoters(before)
+}

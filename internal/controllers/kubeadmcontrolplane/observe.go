@@ -30,6 +30,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // Snapshot holds everything that a plan for a KubeadmControlPlane depends on. It contains no private
@@ -258,7 +259,7 @@ func observeObjects(ctx context.Context, reader engine.Reader, s *Snapshot) erro
 		switch {
 		case err == nil:
 			objects.Infrastructure = newInfrastructureFacts(infrastructure)
-			if s.ControlPlane.Annotations[inplace.StrategyAnnotation] != "" || repair.OnHost(machine) {
+			if s.ControlPlane.Annotations[inplace.StrategyAnnotation] != "" || repair.OnHost(machine) || volumes.Held(machine) {
 				objects.Infrastructure.Object = infrastructure
 			}
 			objects.Infrastructure.BootstrapEnded, objects.Infrastructure.BootstrapFailure = bootstrapResult(infrastructure, machines.Deleting(machine))

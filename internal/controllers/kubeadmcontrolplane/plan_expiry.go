@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // expiryUpdates record on each Machine and its KubeadmConfig when the certificate of its API server expires, and again after
@@ -99,10 +100,11 @@ func machinesToInspect(s Snapshot) []*clusterv1.Machine {
 	})
 }
 
-// renewsInPlace reports whether a Machine keeps its Host for a renewal although the user has chosen no strategy. Nobody starts this rollout,
-// so nobody sees to a spare Host. Commands after kubeadm may have edited the manifests, which an update would write again.
+// renewsInPlace reports whether a Machine keeps its host for a renewal although the user has chosen no strategy. Nobody starts this rollout,
+// so nobody sees to a spare Host, or consents to the loss of volumes. Commands after kubeadm may have edited the manifests,
+// which an update would write again.
 func renewsInPlace(s *state, machine *machineState) bool {
-	return repair.OnHost(machine.Machine) && s.ControlPlane.Annotations[inplace.StrategyAnnotation] == "" &&
+	return (repair.OnHost(machine.Machine) || volumes.Held(machine.Machine)) && s.ControlPlane.Annotations[inplace.StrategyAnnotation] == "" &&
 		len(s.ControlPlane.Spec.KubeadmConfigSpec.PostKubeadmCommands) == 0
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // releaseNextJoin allows the oldest Machine with a held join to join, if the control plane can take one more member.
@@ -101,9 +102,12 @@ func isInFirstStartup(pod *corev1.PodStatus) bool {
 const drainGracePeriod = time.Minute
 
 // drainTakesLong reports whether a drain has lasted longer than the grace period. The disruption budgets of its Pods may
-// wait for the next Machine, so that one may join first.
+// wait for the next Machine, so that one may join first. The same goes for local volumes, whose data may have to be copied there.
 func drainTakesLong(s *state, machine *machineState) bool {
 	status, condition := machine.Status.Deletion, conditions.Find(machine.Status.Conditions, clusterv1.DeletingCondition)
+	if condition != nil && condition.Reason == volumes.AtRiskReason {
+		return machine.hasVote && volumes.Held(machine.Machine)
+	}
 	return machine.hasVote && condition != nil && condition.Reason == clusterv1.DrainingNodeReason &&
 		status != nil && !status.NodeDrainStartTime.IsZero() && s.Now.Sub(status.NodeDrainStartTime.Time) >= drainGracePeriod
 }

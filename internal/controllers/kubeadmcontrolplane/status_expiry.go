@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 const day = 24 * time.Hour
@@ -97,7 +98,7 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 		certificates.nextStep = "no rollout renews them while " + cause + "; resume it"
 	case s.Certificates[credentials.ClusterCA].KeyMissing:
 		certificates.nextStep = "your own authority signs them; put new ones into the files of spec.kubeadmConfigSpec, and " + replaceMachinesStep(s)
-	case days == 0 && (strategy != inplace.Replace || onHosts):
+	case days == 0 && (strategy != inplace.Replace || onHosts || slices.ContainsFunc(s.Machines, volumes.Held)):
 		certificates.nextStep = "set " + field + " to 30, so that a rollout renews them now and in future"
 	case days == 0:
 		certificates.nextStep = replaceMachinesStep(s) + ", and set " + field + ", so that a rollout renews the next ones"
