@@ -112,7 +112,7 @@ func (s *Simulator) claimHost(cluster *clusterv1.Cluster, machine *clusterv1.Mac
 	own, all := s.Store.Typed(object.Unstructured).(*hostsv1.HostMachine), s.hostsIn(cluster.Namespace)
 	need := s.needOf(cluster, machine, own).Among(all)
 	id := hosts.NewClaimID(own, s.now)
-	host := need.Choose(all, s.controlPlaneDomains(cluster, all), id)
+	host := need.Choose(s.unreserved(cluster, all), s.controlPlaneDomains(cluster, all), id)
 	if host == nil {
 		s.block(object, hostsv1.NoHostFitsReason, need.Explain(all))
 		return nil
@@ -124,6 +124,17 @@ func (s *Simulator) claimHost(cluster *clusterv1.Cluster, machine *clusterv1.Mac
 		_ = unstructured.SetNestedStringSlice(content, []string{hostsv1.MachineFinalizer}, "metadata", "finalizers")
 	})
 	return nil
+}
+
+// unreserved returns the Hosts without the endpoints of other clusters.
+func (s *Simulator) unreserved(cluster *clusterv1.Cluster, all []hostsv1.Host) []hostsv1.Host {
+	var others []hostsv1.HostCluster
+	for _, other := range apistore.TypedObjects[hostsv1.HostCluster](s.Store, hostClusterKind) {
+		if other.Name != cluster.Spec.InfrastructureRef.Name {
+			others = append(others, *other)
+		}
+	}
+	return hosts.Unreserved(all, others)
 }
 
 func (s *Simulator) needOf(cluster *clusterv1.Cluster, machine *clusterv1.Machine, own *hostsv1.HostMachine) hosts.Need {
@@ -141,7 +152,7 @@ func (s *Simulator) allowRepair(cluster *clusterv1.Cluster, machine *clusterv1.M
 	}
 	need, all, host := s.needOf(cluster, machine, s.Store.Typed(object.Unstructured).(*hostsv1.HostMachine)), s.hostsIn(cluster.Namespace), s.hostOf(object)
 	isOff := host != nil && conditions.HasStatus(host.Status.Conditions, hostsv1.ReachableCondition, metav1.ConditionFalse)
-	if need.Spare(all, nil) == nil && (isOff || conditions.HasStatus(machine.Status.Conditions, repair.Condition, metav1.ConditionFalse)) {
+	if need.Spare(s.unreserved(cluster, all), nil) == nil && (isOff || conditions.HasStatus(machine.Status.Conditions, repair.Condition, metav1.ConditionFalse)) {
 		s.block(object, repair.NoSpareReason, need.Among(all).Explain(all))
 		return
 	}
@@ -157,7 +168,7 @@ func (s *Simulator) controlPlaneDomains(cluster *clusterv1.Cluster, all []hostsv
 	peers := map[string]int{}
 	for i := range all {
 		claim := all[i].Spec.Claim
-		if claim == nil || claim.Cluster != cluster.Name || all[i].Spec.FailureDomain == "" {
+		if claim == nil || claim.Cluster != cluster.Name {
 			continue
 		}
 		if holder := s.Store.Find(hosts.MachineKind.GroupKind(), types.NamespacedName{Namespace: cluster.Namespace, Name: claim.Machine}); holder != nil {
