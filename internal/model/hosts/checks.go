@@ -25,6 +25,12 @@ const (
 
 var minKernel = version.MajorMinor(5, 4)
 
+// optionalModules maps the modules without which some clusters work to their users.
+var optionalModules = map[string]string{
+	"br_netfilter": "Pod networks with a bridge", "vxlan": "Pods in several subnets or in a cloud",
+	"nft_ct": "clusters with NetworkPolicies", "nft_fib_inet": "clusters with NetworkPolicies", "nf_conntrack_netlink": "clusters with NetworkPolicies",
+}
+
 // findings collects the results of checks. Messages have no figures that change all the time, because each change is a write.
 type findings struct {
 	ignored []hostsv1.Check
@@ -205,12 +211,12 @@ func (f *findings) checkKernel(facts Facts) {
 			"remove cgroup_disable from the kernel's command line and reboot; on a Raspberry Pi, append cgroup_enable=memory to /boot/firmware/cmdline.txt")
 	}
 	const install = "install kmod and the modules of the running kernel (kernel-modules-extra in the Red Hat family), and allow them in /etc/modprobe.d"
-	switch missing := strings.Join(facts.MissingModules, ", "); missing {
-	case "":
-	case "br_netfilter":
-		f.warn(hostsv1.CheckKernel, "the kernel cannot load br_netfilter, which Pod networks with a bridge need", install)
-	default:
-		f.fail(hostsv1.CheckKernel, "the kernel cannot load modules that containers and Services need: "+missing, install)
+	if slices.ContainsFunc(facts.MissingModules, func(name string) bool { return optionalModules[name] == "" }) {
+		f.fail(hostsv1.CheckKernel, "the kernel cannot load modules that containers and Services need: "+strings.Join(facts.MissingModules, ", "), install)
+		return
+	}
+	for _, name := range facts.MissingModules {
+		f.warn(hostsv1.CheckKernel, fmt.Sprintf("the kernel cannot load %s, which %s need", name, optionalModules[name]), install)
 	}
 }
 

@@ -62,6 +62,8 @@ var findingCases = []struct {
 	{func(f *Facts) { f.MissingControllers = []string{"memory"} }, "Kernel Error", "memory", "cgroup_enable=memory"},
 	{func(f *Facts) { f.MissingModules = []string{"br_netfilter", "xt_nat"} }, "Kernel Error", "xt_nat", "kernel-modules-extra"},
 	{func(f *Facts) { f.MissingModules = []string{"br_netfilter"} }, "Kernel Warning", "bridge", "kernel-modules-extra"},
+	{func(f *Facts) { f.MissingModules = []string{"vxlan"} }, "Kernel Warning", "several subnets", "kernel-modules-extra"},
+	{func(f *Facts) { f.MissingModules = []string{"nft_fib_inet"} }, "Kernel Warning", "NetworkPolicies", "kernel-modules-extra"},
 	{func(f *Facts) { f.ReadOnly = []string{"/opt"} }, "System Error", "/opt", "writable"},
 	{func(f *Facts) { f.Full = []string{"/etc"} }, "Disk Error", "/etc", "free some space"},
 	{func(f *Facts) { f.NoExec = []string{"/opt", "/var/lib"} }, "System Error", "/opt", "noexec"},

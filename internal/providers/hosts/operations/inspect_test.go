@@ -121,9 +121,9 @@ var inspections = map[string]struct {
 	},
 	"missing and forbidden modules": {
 		files: files{"proc/modules": "a", "sys/module/veth/a": "a"},
-		preamble: `modprobe() { case $3 in veth | nft_compat) return 1 ;; overlay) echo "install /bin/false " ;;
+		preamble: `modprobe() { case $3 in veth | nft_compat | vxlan) return 1 ;; overlay) echo "install /bin/false " ;;
 nf_conntrack) echo "install /sbin/modprobe --ignore-install $3" ;; *) echo "insmod $3.ko" ;; esac; }`,
-		want: func(f *hosts.Facts) { f.MissingModules = []string{"overlay", "nft_compat"} },
+		want: func(f *hosts.Facts) { f.MissingModules = []string{"overlay", "nft_compat", "vxlan"} },
 	},
 	"routes of a VPN": {
 		files: files{"proc/net/route": routeHead + defaultRoute + directRoutes +

@@ -38,11 +38,12 @@ done
 [ ! -e "$agent" ] || [ -x "$agent" ] || echo noexec=/opt/slipway-host
 `
 
-// moduleTrial lets modprobe resolve the modules of containerd, CNI plugins and kube-proxy. It loads none, because br_netfilter would change
+// moduleTrial lets modprobe resolve the modules of containerd, the Pod network and kube-proxy. It loads none, because br_netfilter would change
 // the traffic of the host's bridges. A container cannot see the modules of its kernel.
 const moduleTrial = `if [ -e "$root/proc/modules" ] && ! systemd-detect-virt --quiet --container; then
   show modules-disabled /proc/sys/kernel/modules_disabled
-  for name in overlay veth br_netfilter nf_conntrack nf_tables nft_compat xt_conntrack xt_comment xt_mark xt_nat xt_addrtype xt_statistic xt_MASQUERADE; do
+  for name in overlay veth br_netfilter nf_conntrack nf_tables nft_compat xt_conntrack xt_comment xt_mark xt_nat xt_addrtype xt_statistic xt_MASQUERADE \
+    vxlan nft_ct nft_fib_inet nf_conntrack_netlink; do
     [ -d "$root/sys/module/$name" ] || { modprobe --dry-run --verbose $name || echo missing; } | sed "s/^/module=$name /"
   done
 fi
