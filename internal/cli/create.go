@@ -168,6 +168,7 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 			return err
 		}
 		if spec.Hosts != nil { // without a management cluster, the architectures of the Hosts are unknown
+			t.noteEndpoint(*spec.Hosts)
 			t.noteOutdatedBundles(bundleNeed{from: flags.from, versions: []string{spec.Version}, architectures: bundles.Architectures, dryRun: true})
 		} else if !spec.InMemory {
 			t.noteImages(ctx, flags.target, spec, flags.from)

@@ -90,10 +90,14 @@ func (t *tool) prepareHosts(ctx context.Context, m *managementCluster, flags cre
 		} else if err != nil {
 			return withHint(err, "Nothing was written to the management cluster")
 		}
-		if note := layout.Note(); note != "" {
-			t.printNote("%s", note)
-		}
+		t.noteEndpoint(layout.Infrastructure)
 	}
 	need := bundleNeed{target: flags.target, from: flags.from, versions: []string{version}, architectures: layout.Architectures(all), dryRun: flags.dryRun}
 	return t.provideBundles(ctx, m, need, validate, newProgress(t.err, t.now))
+}
+
+func (t *tool) noteEndpoint(infrastructure hostsv1.HostClusterSpec) {
+	if note := inventory.EndpointNote(infrastructure); note != "" {
+		t.printNote("%s", note)
+	}
 }

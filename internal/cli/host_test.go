@@ -50,7 +50,7 @@ func testHosts(c commandLine) {
 	c.expect("host list -n metal", 0, "h1.invalid", "Available", "4.0Gi", "!arm64")
 	c.expect("host list -A -o wide", 0, "metal", "arm64")
 	c.expect("host list -n metal -o yaml", 0, "kind: Host\n", "!managedFields")
-	c.expect(create+"10.244.0.2", 1, "address of Host h2")
+	c.expect(create+"10.244.0.2", 1, "address of Host h2", "works without an endpoint")
 	c.expect(create+"10.244.1.100", 1, "not in the network of the virtual IP")
 	c.expect(create+"10.244.0.100 --worker-machine-count 2", 1, "a-workers needs 2 Hosts and would get 1")
 	c.expect(create+"10.244.0.100 --pod-cidr 10.244.0.0/16", 1, "overlaps the Cluster's range")
@@ -61,6 +61,7 @@ func testHosts(c commandLine) {
 	c.expect(ofClass+"10.244.0.101 --worker-machine-count 1 --dry-run", 0, "172.28.0.0/16", "slipway image build --hosts", "!slipway/node", "!would get")
 	for _, command := range []string{"create cluster b -n metal --class hosts", "create cluster b -n metal --provider hosts"} {
 		c.expect(command+" --worker-machine-count 1", 1, "Upgrades need --in-place", "builds no images")
+		c.expect(command+" --dry-run", 0, "Upgrades need --in-place")
 		c.expect(command+" --worker-machine-count 2", 1, "reserved for the control plane")
 	}
 	c.expect("create cluster b -n metal --class hosts --control-plane-machine-count 3", 1, "3 control planes need an endpoint")

@@ -12,6 +12,9 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 )
 
+// VirtualIPMustBeFree ends the refusal of an endpoint that a Host has.
+const VirtualIPMustBeFree = "a virtual IP must be free"
+
 // APIServerPort returns the port on which the API servers of a Cluster listen.
 func APIServerPort(cluster *clusterv1.Cluster) int32 {
 	return cmp.Or(cluster.Spec.ClusterNetwork.APIServerPort, 6443)
@@ -64,7 +67,7 @@ func EndpointProblem(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClus
 	for i := range all {
 		network := addressNear(all[i].Status.System, address)
 		if all[i].Spec.Address == endpoint.Host || network.Addr() == address {
-			return fmt.Sprintf("%s is the address of Host %s; a virtual IP must be free", address, all[i].Name)
+			return fmt.Sprintf("%s is the address of Host %s; %s", address, all[i].Name, VirtualIPMustBeFree)
 		}
 		if network.Contains(address) && network.Bits() < 31 && (address == network.Masked().Addr() || !network.Contains(address.Next())) {
 			return fmt.Sprintf("%s is the first or last address of the network %s; choose another", address, network.Masked())

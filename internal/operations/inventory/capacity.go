@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -111,6 +112,9 @@ func (l *Layout) CheckNew(ctx context.Context, c client.Reader, all []hostsv1.Ho
 	})
 	endpoint, problem := hosts.ChooseEndpoint(l.Cluster, l.Infrastructure, all, others.Items)
 	if problem != "" {
+		if strings.HasSuffix(problem, hosts.VirtualIPMustBeFree) {
+			problem += ". One control plane also works without an endpoint, at the address of its Host"
+		}
 		return fmt.Errorf("Cluster %s cannot have its endpoint: %s", l.Cluster.Name, problem)
 	}
 	pool := hosts.Unreserved(all, others.Items)
@@ -131,9 +135,9 @@ func (l *Layout) CheckNew(ctx context.Context, c client.Reader, all []hostsv1.Ho
 	return nil
 }
 
-// Note names the later costs of a new cluster's endpoint; empty if it has none.
-func (l *Layout) Note() string {
-	if l.Infrastructure.EndpointType != hostsv1.EndpointHost {
+// EndpointNote names the later costs of a new cluster's endpoint; empty if it has none.
+func EndpointNote(infrastructure hostsv1.HostClusterSpec) string {
+	if infrastructure.EndpointType != hostsv1.EndpointHost {
 		return ""
 	}
 	return hosts.FixedControlPlane + ".\nUpgrades need --in-place, a recovery needs a host at the same address, and the authorities cannot be rotated.\n" +

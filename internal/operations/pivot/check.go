@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostmodel "github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
@@ -60,8 +61,8 @@ func (o Options) check(ctx context.Context, cluster *clusterv1.Cluster) (provide
 	if err != nil {
 		return nil, err
 	}
-	if len(tree.ControlPlaneMachines()) == 1 {
-		o.Note("the cluster has one control plane; it can upgrade that machine, but not repair it")
+	if controlPlanes := tree.ControlPlaneMachines(); len(controlPlanes) == 1 {
+		o.Note(singleControlPlaneNote(cluster, &controlPlanes[0]))
 	}
 	chosen, err := o.chooseImage(nodes)
 	common := anyProvider{Options: o, chosen: chosen}
@@ -74,6 +75,13 @@ func (o Options) check(ctx context.Context, cluster *clusterv1.Cluster) (provide
 		return &hosts{common}, nil
 	}
 	return &common, nil
+}
+
+func singleControlPlaneNote(cluster *clusterv1.Cluster, machine *clusterv1.Machine) string {
+	if hostmodel.IsEndpoint(cluster, machine) {
+		return hostmodel.FixedControlPlane + "; it can upgrade that machine only with --in-place, and cannot repair it"
+	}
+	return "the cluster has one control plane; it can upgrade that machine, but not repair it"
 }
 
 // readTree returns a tree with a Cluster, its infrastructure and its control plane.

@@ -164,3 +164,15 @@ func TestNothingMovesWithoutTheImage(t *testing.T) {
 		t.Errorf("the Deployment describes %+v", own)
 	}
 }
+
+func TestNoteOnTheEndpointOfAHost(t *testing.T) {
+	cluster, machine := &clusterv1.Cluster{}, &clusterv1.Machine{}
+	machine.Labels, machine.Spec.InfrastructureRef.Kind = map[string]string{clusterv1.MachineControlPlaneLabel: ""}, hostsv1.HostMachineKind
+	machine.Status.Addresses = []clusterv1.MachineAddress{{Address: "192.0.2.1"}}
+	for host, fixed := range map[string]bool{"192.0.2.1": true, "192.0.2.100": false} {
+		cluster.Spec.ControlPlaneEndpoint = clusterv1.APIEndpoint{Host: host, Port: 6443}
+		if note := singleControlPlaneNote(cluster, machine); strings.Contains(note, "--in-place") != fixed {
+			t.Errorf("%s: %s", host, note)
+		}
+	}
+}
