@@ -35,9 +35,9 @@ func createdOnHosts(t *testing.T, controlPlanes, workers int32) *Simulator {
 	return createdWithEndpoint(t, controlPlanes, workers, hostsv1.HostClusterSpec{ControlPlaneEndpoint: clusterv1.APIEndpoint{Host: "192.0.2.100", Port: 6443}})
 }
 
-func createdWithEndpoint(t *testing.T, controlPlanes, workers int32, spec hostsv1.HostClusterSpec) *Simulator {
+func createdWithEndpoint(t *testing.T, controlPlanes, workers int32, spec hostsv1.HostClusterSpec, more ...Controller) *Simulator {
 	t.Helper()
-	s := newSimulatorWith(t, Options{Controllers: withHealthChecks()})
+	s := newSimulatorWith(t, Options{Controllers: append(withHealthChecks(), more...)})
 	for number := range int(controlPlanes + workers) {
 		s.addHosts(t, number+1)
 	}
