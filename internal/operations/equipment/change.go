@@ -86,7 +86,8 @@ func (c Change) Apply(tree clustertree.Tree) (*clusterv1.Cluster, error) {
 	}
 	// With None, the controller still removes objects that a restore brings back.
 	set(addons.SelectionAnnotation, cmp.Or(strings.Join(selected, ","), None))
-	if slices.Contains(names, addons.Policies) {
+	// Also the value "false" says that the agents have the tunnel, which those of an older cluster lack.
+	if slices.Contains(names, addons.Policies) && (c.Enable || addons.Selected(cluster, addons.Policies)) {
 		set(addons.PoliciesAnnotation, fmt.Sprint(c.Enable))
 	}
 	return cluster, nil

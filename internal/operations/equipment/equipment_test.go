@@ -85,3 +85,10 @@ func TestChanges(t *testing.T) {
 		}
 	}
 }
+
+func TestDisablingPoliciesClaimsNoNewAgents(t *testing.T) {
+	changed, err := Change{Names: []string{addons.Policies}}.Apply(clustertree.Tree{Cluster: &clusterv1.Cluster{}})
+	if err != nil || changed.Annotations[addons.PoliciesAnnotation] != "" {
+		t.Errorf("got %v, %v", changed, err)
+	}
+}
