@@ -17,7 +17,12 @@ import (
 
 // testImageLoad leaves its image in the cluster, for expectLoadedImages in later steps.
 func (w *workloadCluster) testImageLoad(t *testing.T) {
-	image := testimages.Image{Name: "localhost:1/own:1", Content: "loaded"}
+	w.loadImage(t, "localhost:1/own:1")
+}
+
+func (w *workloadCluster) loadImage(t *testing.T, name string) {
+	t.Helper()
+	image := testimages.Image{Name: name, Content: name}
 	w.management.mustSlipway("image", "load", testimages.File(t, testimages.Archive(image)), "--cluster", w.key.Name, "-n", w.key.Namespace, "--timeout=3m")
 	for _, node := range w.nodes(t) {
 		w.expectOnNode(t, node.Name, "crictl --timeout 1m inspecti "+image.Name, image.ID(), `"pinned": true`)
@@ -29,6 +34,9 @@ func (w *workloadCluster) expectLoadedImages(t *testing.T) {
 	var listed []delivery.Image
 	output := w.management.mustSlipway("image", "list", "--cluster", w.key.Name, "-n", w.key.Namespace, "-o", "json")
 	w.management.must(json.Unmarshal([]byte(output), &listed))
+	if len(listed) == 0 {
+		t.Fatal("the Cluster lists no images")
+	}
 	for _, node := range w.nodes(t) {
 		for _, image := range listed {
 			w.expectOnNode(t, node.Name, "crictl --timeout 1m inspecti "+image.Name, `"pinned": true`)

@@ -42,6 +42,7 @@ func newPivotTest(t *testing.T, first *managementCluster, flags ...string) *pivo
 			logf(t, "removing the cluster: %v", first.removeResources())
 		}
 	})
+	p.home.loadImage(t, "localhost:1/before-pivot:1")
 	return p
 }
 
@@ -124,8 +125,10 @@ func (p *pivotTest) expectNoDeletion() {
 	p.own.expectRefusal(p.own.slipway("delete", "cluster", "home"), "cannot delete itself", "slipway move")
 }
 
+// upgrade replaces all machines. The controllers have no stored images, so new machines get them from old ones.
 func (p *pivotTest) upgrade() {
 	p.t.Helper()
+	p.home.loadImage(p.t, "localhost:1/after-pivot:1")
 	probe := p.home.probeAPI(p.t)
 	start := time.Now()
 	p.own.mustSlipway("upgrade", "cluster", "home", "--to", talkTo, "--wait=19m")
@@ -133,6 +136,9 @@ func (p *pivotTest) upgrade() {
 	p.own.waitForCluster(p.home.key, 3, 0)
 	probe.expectAvailable()
 	p.home.expectVersions(p.t, true, talkTo, talkTo, talkTo)
+	for _, node := range p.home.nodes(p.t) {
+		p.home.expectOnNode(p.t, node.Name, "crictl --timeout 1m images", "localhost:1/before-pivot", "localhost:1/after-pivot")
+	}
 	p.home.expectVoters(p.t, 3)
 	p.own.waitForControllers()
 }

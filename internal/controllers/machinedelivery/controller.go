@@ -44,7 +44,7 @@ func Controller(infrastructure []string) engine.Controller[Snapshot, Status] {
 
 func machineFields(object client.Object) string {
 	machine := object.(*clusterv1.Machine)
-	return fmt.Sprint(machine.Annotations, machine.DeletionTimestamp != nil, delivery.Bootstrapped(machine))
+	return fmt.Sprint(machine.Annotations, machine.DeletionTimestamp != nil, delivery.Bootstrapped(machine), machine.Status.NodeRef.Name)
 }
 
 func clusterFields(object client.Object) string {

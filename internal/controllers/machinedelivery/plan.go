@@ -45,12 +45,14 @@ func decide(s Snapshot) plan.Decision {
 	wanted, present := delivery.Receipt{Request: delivery.Request(s.Cluster, s.SecretVersion)}, delivery.ReceiptOf(s.Machine)
 	if step := inplace.RecordOf(s.Machine).Step; step == inplace.Updating || step == inplace.RollingBack || restore.InProgress(s.Cluster) {
 		// Both may replace containerd's configuration, so the node is checked again afterwards.
-		if void := (delivery.Receipt{Request: "none"}); present != void {
+		if void := (delivery.Receipt{Request: delivery.Busy}); present != void {
 			return plan.Act("Marking", "", record(s, void))
 		}
 		return plan.Wait("NodeBusy", "an update in place or a restore of etcd uses the node's containerd")
 	}
-	if present == wanted && s.Cluster.Annotations[registries.Annotation] == "" {
+	hasRegistries := s.Cluster.Annotations[registries.Annotation] != ""
+	wanted.BeforeNode = hasRegistries && s.Machine.Status.NodeRef.Name == ""
+	if present == wanted && !hasRegistries {
 		return plan.Converge("Delivered")
 	} else if present == wanted {
 		return plan.Converge("Delivered").RecheckAt(s.Now.Add(recheckInterval))

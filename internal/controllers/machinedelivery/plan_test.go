@@ -36,6 +36,9 @@ func TestPlan(t *testing.T) {
 	expect("while the machine is off", delivery.NodeNotReachedReason, 0)
 	s.Now = decide(s).Recheck
 	expect("when it is back", "Delivering", 0)
+	expect("while its bootstrap runs", "Delivered", 0)
+	s.Machine.Status.NodeRef.Name = "a"
+	expect("when it has joined", "Delivering", 0)
 	expect("afterwards", "Delivered", 0)
 	s.Cluster.Spec.Paused = new(true)
 	expect("during a move", clusterv1.PausedReason, 0)

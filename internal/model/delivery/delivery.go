@@ -47,6 +47,8 @@ func Request(cluster metav1.Object, secretVersion string) string {
 // Receipt is the value of ReceiptAnnotation.
 type Receipt struct {
 	Request string `json:"request"`
+	// BeforeNode marks registry settings that were checked while the bootstrap could still change containerd's configuration.
+	BeforeNode bool `json:"beforeNode,omitempty"`
 	// Reason, Message and Failed are empty after a complete delivery.
 	Reason  string    `json:"reason,omitempty"`
 	Message string    `json:"message,omitempty"`
@@ -62,10 +64,13 @@ func ReceiptOf(machine metav1.Object) Receipt {
 	return receipt
 }
 
-// Bootstrapped reports whether a Machine is the controller's to update. Until then its provider delivers, just before the bootstrap.
+// Bootstrapped reports whether a Machine is the controller's to update. Its bootstrap has begun, and its provider has delivered just before.
 func Bootstrapped(machine *clusterv1.Machine) bool {
 	return ptr.Deref(machine.Status.Initialization.InfrastructureProvisioned, false)
 }
+
+// Busy is the request in the receipt of a Machine while an update in place or a restore of etcd uses its containerd.
+const Busy = "none"
 
 // Deliver gives the node of a Machine the images and registry settings that its Cluster has at that moment.
 type Deliver struct {

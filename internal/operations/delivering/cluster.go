@@ -18,6 +18,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/delivery"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/registries"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -82,7 +83,9 @@ func Architectures(ctx context.Context, c client.Reader, cluster *clusterv1.Clus
 // Progress has the names of Machines by their receipts.
 type Progress struct {
 	Done, Pending []string
-	// Later have not finished their bootstrap.
+	// Busy is true if one of Pending waits for another operation.
+	Busy bool
+	// Later have not begun their bootstrap.
 	Later []string
 	// Problems each name a Machine and a cause.
 	Problems []string
@@ -101,11 +104,14 @@ func ReadProgress(ctx context.Context, c client.Reader, key client.ObjectKey) (p
 	all, err := listMachines(ctx, c, cluster)
 	request := delivery.Request(cluster, secret.ResourceVersion)
 	for _, machine := range all {
+		paused, why := lifecycle.Paused(cluster, machine)
 		switch receipt := delivery.ReceiptOf(machine); {
 		case !delivery.Bootstrapped(machine):
 			p.Later = append(p.Later, machine.Name)
+		case receipt.Request != request && paused:
+			p.Problems = append(p.Problems, fmt.Sprintf("Machine %s follows after its pause: %s", machine.Name, why))
 		case receipt.Request != request:
-			p.Pending = append(p.Pending, machine.Name)
+			p.Pending, p.Busy = append(p.Pending, machine.Name), p.Busy || receipt.Request == delivery.Busy
 		case receipt.Reason != "":
 			p.Problems = append(p.Problems, fmt.Sprintf("Machine %s: %s", machine.Name, receipt.Message))
 		default:
@@ -128,8 +134,11 @@ func Wait(ctx context.Context, c client.Reader, key client.ObjectKey, limit time
 	}
 	problems := last.Problems
 	if len(last.Pending) > 0 {
-		problems = append(problems, fmt.Sprintf("no result from Machine %s within %s; check that the controllers run and are not older than this program",
-			plan.JoinFirst(last.Pending, 3, ", "), limit))
+		advice := "check that the controllers run and are not older than this program"
+		if last.Busy {
+			advice = "an update in place or a restore of etcd must end first"
+		}
+		problems = append(problems, fmt.Sprintf("no result from Machine %s within %s; %s", plan.JoinFirst(last.Pending, 3, ", "), limit, advice))
 	}
 	if len(problems) > 0 {
 		return last, fmt.Errorf("the change has reached %s, and the controllers keep trying the others: %s",

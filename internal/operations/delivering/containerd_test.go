@@ -193,9 +193,12 @@ func (f *fixture) checkRegistries(node string) {
 	// Earlier versions wrote neither of these lines.
 	f.must(f.sh("sed -i '/^imports/d; /use_local_image_pull/d' /etc/containerd/config.toml"))
 	f.must(pull(registry.Host, good))
-	f.must(errors.Join(Registries(nil).Set(f.Context(), f.Client, f.Cluster, time.Now()), f.deliver("a")))
+
+	// A bootstrap writes the user's own config.toml after the delivery.
+	f.must(f.sh(`sed -i 's/^imports.*/imports = ["other.d\/*"]/' /etc/containerd/config.toml`))
+	f.fails(f.deliver("a"), "containerd does not use")
+	f.must(f.sh("sed -i '/^imports/d' /etc/containerd/config.toml"))
 	f.must(f.sh(`printf '[plugins."io.containerd.cri.v1.images".registry.mirrors.a]\nendpoint = ["http://127.0.0.1:1"]' >>/etc/containerd/config.toml`))
-	f.set(good)
 	f.fails(f.deliver("a"), "has registry.mirrors")
 	f.must(f.sh("systemctl restart containerd; crictl --timeout 1m images"))
 }

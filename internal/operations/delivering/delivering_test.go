@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/model/registries"
+	"github.com/slipway-project/slipway/internal/providers/access"
 	dockerops "github.com/slipway-project/slipway/internal/providers/docker/operations"
 	"github.com/slipway-project/slipway/internal/providers/imagestore"
 	"github.com/slipway-project/slipway/internal/providers/nodedelivery"
@@ -148,6 +149,32 @@ func TestNothingIsListedWithoutACopy(t *testing.T) {
 	if f.fails(f.load(app), "to no machine (it is off)"); len(f.listed()) > 0 {
 		t.Error("the Cluster lists the image")
 	}
+	f.Machines = slowNodes{architecture: "other"}
+	f.fails(f.load(app), "no machine of their architecture")
+}
+
+// slowNodes have no images, and their imports do not end.
+type slowNodes struct{ architecture string }
+
+func (s slowNodes) Connect(context.Context, *clusterv1.Machine) (access.Node, error) {
+	return access.Node{Stream: func(ctx context.Context, _ []string, stdin io.Reader, stdout io.Writer) ([]byte, int, error) {
+		if stdin != nil {
+			<-ctx.Done()
+			return nil, 0, errors.New("it does not answer")
+		}
+		_, err := fmt.Fprintln(stdout, s.architecture)
+		return nil, 0, err
+	}}, nil
+}
+
+func TestSlowTransferIsNamed(t *testing.T) {
+	f := newFixture(t)
+	f.must(f.load(app))
+	operator := f.operator()
+	operator.Machines = slowNodes{runtime.GOARCH}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+	defer cancel()
+	f.fails(operator.Operate(ctx, delivery.Deliver{Machine: plan.Ref{Namespace: "team", Name: "a"}}), "app:1 has not arrived")
 }
 
 func TestOnlyRegistriesStopABootstrap(t *testing.T) {
@@ -161,10 +188,13 @@ func TestOnlyRegistriesStopABootstrap(t *testing.T) {
 
 func TestWaitNeedsPresentReceipts(t *testing.T) {
 	f := newFixture(t)
-	answer := func(receipt delivery.Receipt) error {
+	answer := func(receipt delivery.Receipt, annotations ...string) error {
 		machine := &clusterv1.Machine{}
 		f.must(f.Client.Get(t.Context(), client.ObjectKey{Namespace: "team", Name: "a"}, machine))
 		machine.Annotations = map[string]string{delivery.ReceiptAnnotation: records.Encode(receipt)}
+		for _, key := range annotations {
+			machine.Annotations[key] = ""
+		}
 		f.must(f.Client.Update(t.Context(), machine))
 		_, err := Wait(t.Context(), f.Client, client.ObjectKeyFromObject(f.Cluster), time.Millisecond, func(Progress) {})
 		return err
@@ -175,6 +205,8 @@ func TestWaitNeedsPresentReceipts(t *testing.T) {
 	f.must(answer(delivery.Receipt{Request: request}))
 	f.must(f.load(app))
 	f.fails(answer(delivery.Receipt{Request: request}), "no result from Machine a")
+	f.fails(answer(delivery.Receipt{Request: delivery.Busy}), "an update in place")
+	f.fails(answer(delivery.Receipt{Request: request}, clusterv1.PausedAnnotation), "Machine a follows after its pause")
 }
 
 func TestCreationChangesNoExistingSettings(t *testing.T) {

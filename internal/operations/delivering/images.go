@@ -122,12 +122,14 @@ func checkCount(all delivery.Images) error {
 	return nil
 }
 
+func hasVariant(images []delivery.Image, name, architecture string) bool {
+	return slices.ContainsFunc(images, func(image delivery.Image) bool { return image.Name == name && image.Architecture == architecture })
+}
+
 func (l Loader) checkArchitectures(ctx context.Context, images []delivery.Image) error {
 	nodes, err := Architectures(ctx, l.Client, l.Cluster)
 	for _, name := range delivery.Names(images) {
-		missing := slices.DeleteFunc(slices.Clone(nodes), func(architecture string) bool {
-			return slices.ContainsFunc(images, func(image delivery.Image) bool { return image.Name == name && image.Architecture == architecture })
-		})
+		missing := slices.DeleteFunc(slices.Clone(nodes), func(architecture string) bool { return hasVariant(images, name, architecture) })
 		if len(missing) > 0 && len(missing) == len(nodes) {
 			return fmt.Errorf("%s is for another architecture than the nodes; build or pull it with --platform linux/%s", name, missing[0])
 		} else if len(missing) > 0 {
@@ -148,21 +150,26 @@ func (l Loader) noteNames(before delivery.Images, images []delivery.Image) {
 	}
 }
 
-// send needs to reach only one machine: the controllers copy from it to the others.
+// send needs to reach only one machine that fits each image: the controllers copy from it to the others.
 func (l Loader) send(ctx context.Context, store imagestore.Store, images []delivery.Image) error {
 	all, err := listMachines(ctx, l.Client, l.Cluster)
 	if err != nil {
 		return err
 	}
-	reached, cause := false, errors.New("no machine runs yet")
+	unsent, cause := delivery.Names(images), errors.New("no machine of their architecture runs yet")
 	for _, machine := range all {
-		if delivery.Bootstrapped(machine) && ctx.Err() == nil {
-			l.Step("Sending to Machine " + machine.Name)
-			cause = nodedelivery.Operator{Machines: l.Machines, Store: store}.Send(ctx, machine, images)
-			reached = reached || cause == nil
+		if !delivery.Bootstrapped(machine) || ctx.Err() != nil {
+			continue
 		}
+		l.Step("Sending to Machine " + machine.Name)
+		architecture, err := nodedelivery.Operator{Machines: l.Machines, Store: store}.Send(ctx, machine, images)
+		if err != nil {
+			cause = err
+			continue
+		}
+		unsent = slices.DeleteFunc(unsent, func(name string) bool { return hasVariant(images, name, architecture) })
 	}
-	if reached || ctx.Err() != nil {
+	if len(unsent) == 0 || ctx.Err() != nil {
 		return ctx.Err()
 	}
 	return fmt.Errorf("the controllers cannot read your files, and this command could send them to no machine (%w); run it as the owner of slipway up, "+

@@ -21,7 +21,7 @@ func Warnings(tree clustertree.Tree, object clustertree.Object) []Problem {
 	if ignored := withStatus(object, clusterv1.FieldsIgnoredCondition, metav1.ConditionTrue); ignored != nil {
 		warnings = append(warnings, Problem{Object: object, Condition: *ignored, NeedsAction: true})
 	}
-	return slices.Concat(warnings, missingSnapshots(object), invalidStrategies(tree, object))
+	return slices.Concat(warnings, missingSnapshots(object), invalidStrategies(tree, object), failedDeliveries(tree, object))
 }
 
 // controlPlaneWarnings are reported by the control plane, and concern its Machines and the Cluster too.

@@ -39,9 +39,12 @@ func (o Operator) syncImages(ctx context.Context, cluster *clusterv1.Cluster, n 
 		if !n.needs(image) {
 			continue
 		}
-		if failed := o.loadFromAny(ctx, cluster, n, image, peers); errors.Is(failed, errSource) && ctx.Err() == nil {
+		switch failed := o.loadFromAny(ctx, cluster, n, image, peers); {
+		case failed != nil && ctx.Err() != nil: // SSH would report a host that does not answer
+			return cmp.Or(err, fmt.Errorf("%s has not arrived within %s; over a slow connection, use a registry", image.Name, attemptTimeout))
+		case errors.Is(failed, errSource):
 			lost = append(lost, image.Name)
-		} else if failed != nil {
+		case failed != nil:
 			err = cmp.Or(err, fmt.Errorf("load %s: %w", image.Name, failed))
 		}
 	}
@@ -100,13 +103,13 @@ func ListMachines(ctx context.Context, objects client.Reader, cluster *clusterv1
 	return all, err
 }
 
-// Send gives one machine images from the Store that its Cluster does not list yet.
-func (o Operator) Send(ctx context.Context, machine *clusterv1.Machine, images []delivery.Image) error {
+// Send gives one machine images from the Store that its Cluster does not list yet. It returns the machine's architecture.
+func (o Operator) Send(ctx context.Context, machine *clusterv1.Machine, images []delivery.Image) (string, error) {
 	n, err := o.inspect(ctx, machine)
 	for _, image := range images {
 		if err == nil && n.needs(image) {
 			err = n.load(ctx, image, o.Store.For(client.ObjectKey{Namespace: machine.Namespace, Name: machine.Spec.ClusterName}).Copy)
 		}
 	}
-	return err
+	return n.architecture, err
 }

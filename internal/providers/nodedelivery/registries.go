@@ -33,6 +33,7 @@ restart() {
 // setScript reads lines with a path and its content in base64, which only builtins of the shell see. The file "active" is the drop-in with
 // which containerd has started, so a run after an interruption still restarts it. containerd's messages may quote a password, and are dropped.
 // The config.toml of earlier versions gets imports, and keeps its time, by which updates in place recognize an unedited file.
+// Unchanged settings are checked too, because a bootstrap or an update in place may have written the user's own config.toml since.
 const setScript = registriesPrologue + `mkdir -p "$folder"; mkdir -p -m 755 "${dropin%/*}"
 trap 'for old in "$folder"/files.*; do [ "$old" -ef "$folder/current" ] || rm -rf "$old"; done' EXIT
 new=$(mktemp -d "$folder/files.XXXXXX")
@@ -51,16 +52,17 @@ sync "$new"; ln -sfn "${new##*/}" "$folder/next"; mv -T "$folder/next" "$folder/
 wanted=$new/` + registries.DropIn + `
 config=/etc/containerd/config.toml
 if ! grep -q '^[[:space:]]*imports[[:space:]]*=' "$config"; then
-  rm -f "$dropin"; cp -p "$config" "$config.new"; sed -i '1i imports = ["/etc/containerd/conf.d/*.toml"]' "$config.new"
+  rm -f "$dropin" "$folder/active"; cp -p "$config" "$config.new"; sed -i '1i imports = ["/etc/containerd/conf.d/*.toml"]' "$config.new"
   touch -r "$config" "$config.new"; sync "$config.new"; mv "$config.new" "$config"; sync /etc/containerd
 fi
-if same "$wanted" "$dropin" && same "$wanted" "$folder/active"; then exit; fi
-put "$wanted" "$dropin"
+changed=
+same "$wanted" "$dropin" && same "$wanted" "$folder/active" || { changed=yes; put "$wanted" "$dropin"; }
 case $(containerd config dump 2>/dev/null) in
 *.registry.mirrors.*) undo; fail "containerd's configuration has registry.mirrors, which excludes these settings; move the mirrors into them" ;;
 *"$folder/current"*) ;;
 *) undo; fail "containerd does not use $dropin; its config.toml must have version 3 or later and import that folder, and no later file may set config_path" ;;
 esac
+[ -n "$changed" ] || exit 0
 restart || { undo; restart || true; fail "containerd does not start with these settings; see journalctl -u containerd"; }
 put "$wanted" "$folder/active"`
 
