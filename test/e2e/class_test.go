@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/test/testimages"
 )
 
 const dockerClass = "../../examples/class/docker.yaml"
@@ -36,13 +38,19 @@ func TestUpgradeClass(t *testing.T) {
 	m := startManagementCluster(t)
 	m.mustKubectl("", "apply", "--server-side", "-f", dockerClass)
 	key := keyOf("large")
-	m.mustSlipway("create", "cluster", key.Name, "--class", "small", "--kubernetes-version", talkFrom, "--control-plane-machine-count", "3", "--worker-machine-count", "3", "--wait")
+	m.mustSlipway("create", "cluster", key.Name, "--class", "small", "--kubernetes-version", talkFrom, "--control-plane-machine-count", "3",
+		"--worker-machine-count", "3", "--registries", testimages.File(t, "mirrors: {'localhost:2': {endpoint: ['localhost:3']}}"), "--wait")
 	w := m.waitForCluster(key, 3, 3)
+	w.testImageLoad(t)
 	old := w.machineNames(t, false)
 	probe := w.probeAPI(t)
 	m.mustKubectl("", "patch", "cluster", key.Name, "--type=merge", "-p", fmt.Sprintf(`{"spec":{"topology":{"version":%q}}}`, talkTo))
 	w.waitForRollout(t, talkTo, nil)
 	w.waitForReplacement(t, 3, 3, old...)
 	probe.expectAvailable()
+	w.expectLoadedImages(t)
+	for _, node := range w.nodes(t) {
+		w.expectOnNode(t, node.Name, "cat /etc/containerd/slipway-registries/current/localhost:2/hosts.toml", "localhost:3")
+	}
 	m.mustSlipway("delete", "cluster", key.Name, "--wait=3m")
 }

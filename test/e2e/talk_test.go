@@ -84,6 +84,7 @@ func TestTalk(t *testing.T) {
 	m.stage("pool", func(t *testing.T) {
 		w.scaleWorkers(1)
 		w.testPool(t)
+		w.expectLoadedImages(t)
 	})
 	m.step("settled", w.testSettled)
 	if orphans := m.orphans(); len(orphans) > 0 {

@@ -3,7 +3,6 @@
 package delivering
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -25,8 +24,10 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/hosts/remote"
 	"github.com/slipway-project/slipway/internal/providers/imagestore"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/sshtest"
 	"github.com/slipway-project/slipway/test/testimages"
 )
 
@@ -43,11 +44,7 @@ func (f *fixture) Connect(_ context.Context, machine *clusterv1.Machine) (access
 		if machine.Name != "a" { // another namespace of containerd is as good as another node
 			argv[2] = strings.Replace(argv[2], "NAMESPACE=k8s.io", "NAMESPACE="+machine.Name, 1)
 		}
-		var stderr bytes.Buffer
-		command := exec.CommandContext(ctx, "docker", append([]string{"exec", "-i", name}, argv...)...)
-		command.Stdin, command.Stdout, command.Stderr = stdin, stdout, &stderr
-		_ = command.Run()
-		return stderr.Bytes(), command.ProcessState.ExitCode(), nil
+		return f.ssh.Stream(ctx, append([]string{"env", "PATH=" + os.Getenv("PATH"), "docker", "exec", "-i", name}, argv...), stdin, stdout)
 	}}, nil
 }
 
@@ -68,12 +65,17 @@ func (f *fixture) deliver(machine string) error {
 	return f.operator().Operate(f.Context(), delivery.Deliver{Machine: plan.Ref{Namespace: "team", Name: machine}})
 }
 
-// TestContainerd uses one node without a cluster, in a network without a way out.
+// TestContainerd uses one node without a cluster, in a network without a way out. Its commands pass through SSH, as those of a host do.
 func TestContainerd(t *testing.T) {
 	if os.Getenv("SLIPWAY_TEST_NODE") == "" {
 		t.Skip("needs a container engine, the node image and docker-registry: set SLIPWAY_TEST_NODE=1")
 	}
 	f, name := newFixture(t), fmt.Sprint("slipway-delivering-test-", os.Getpid())
+	server, pool := sshtest.Start(t, sshtest.Options{}), remote.NewPool()
+	defer pool.Close()
+	f.ssh = pool.Node(remote.Target{Server: remote.Server{
+		Address: server.Address, Port: server.Port, User: "admin", HostKey: server.HostKey, PrivateKey: server.UserKey.Private,
+	}})
 	run := func(words string) string {
 		output, err := docker(strings.Fields(strings.ReplaceAll(words, "NAME", name))...)
 		f.must(err)
@@ -133,7 +135,7 @@ func (f *fixture) checkImages() {
 	f.expectImage(app.Name, second.ID(), false)
 
 	f.Store = imagestore.Store(f.TempDir())
-	f.must(f.load(app))
+	f.must(f.load(second)) // larger than the window of SSH, so the node refuses it during the transfer
 	huge := f.listed()[0]
 	huge.Size = 1 << 50
 	f.must(f.change(f.Context(), func(all delivery.Images) delivery.Images { return all.With([]delivery.Image{huge}) }))

@@ -27,6 +27,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/registries"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	dockerops "github.com/slipway-project/slipway/internal/providers/docker/operations"
+	"github.com/slipway-project/slipway/internal/providers/hosts/remote"
 	"github.com/slipway-project/slipway/internal/providers/imagestore"
 	"github.com/slipway-project/slipway/internal/providers/nodedelivery"
 	"github.com/slipway-project/slipway/test/testimages"
@@ -38,6 +39,7 @@ type fixture struct {
 	Loader
 	notes      string
 	nodes      map[string]string
+	ssh        remote.Node
 	bootstraps int
 }
 
