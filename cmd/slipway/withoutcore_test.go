@@ -18,8 +18,8 @@ func TestWithoutCoreLeavesClusterAPIAlone(t *testing.T) {
 	all := len(declarations()) - len(snapshotControllers(nil, cli.ControllerOptions{})) - len(restoreControllers(nil, cli.ControllerOptions{}))
 	all -= len(updateControllers(nil, cli.ControllerOptions{}))
 	all -= len(extensionControllers(cli.ControllerOptions{})) - len(extensionControllers(options))
-	if got, want := len(enabledControllers(nil, nil, nil, options)), all-len(coreControllers())-1; got != want {
-		t.Errorf("%d of %d controllers, want %d: all except the core controllers and the default network", got, all, want)
+	if got, want := len(enabledControllers(nil, nil, nil, options)), all-len(coreControllers())-3; got != want {
+		t.Errorf("%d of %d controllers, want %d: all except those of the core, the default network, add-ons and kubelet certificates", got, all, want)
 	}
 	if leaseName(options) == leaseName(cli.ControllerOptions{}) {
 		t.Error("the providers would wait for the lease of the core controllers")
