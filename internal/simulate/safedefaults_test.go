@@ -19,8 +19,11 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/controllers/clusterclass"
+	"github.com/slipway-project/slipway/internal/controllers/clustertopology"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/hardening"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 )
 
 func askingForDefaults(spec string) string {
@@ -52,7 +55,8 @@ func (s *Simulator) expectKey(t *testing.T) string {
 	key := regexp.MustCompile(`[\w+/]{43}=`).FindString(string(s.secretNamed(t, "demo-sa").Data[hardening.Entry]))
 	for _, machine := range s.Store.All(clusterv1.GroupVersion.WithKind("Machine").GroupKind()) {
 		name, _, _ := unstructured.NestedString(machine.Object, "spec", "bootstrap", "dataSecretName")
-		if has := strings.Contains(string(s.secretNamed(t, name).Data["value"]), key); has != strings.Contains(name, "control-plane") {
+		_, controlPlane := machine.GetLabels()[clusterv1.MachineControlPlaneLabel]
+		if has := strings.Contains(string(s.secretNamed(t, name).Data["value"]), key); has != controlPlane {
 			t.Errorf("%s has the key %q: %t", name, key, has)
 		}
 	}
@@ -88,6 +92,11 @@ func TestKeyLastsAsLongAsTheCluster(t *testing.T) {
 	}
 	expectText(t, forecast("max-requests-inflight"), "kubeadmConfigSpec has changed", "!has lost", "!secretbox")
 
+	// With these flags, kubeadm-config shows nothing of the defaults.
+	s.forceApply(t, askingForDefaults(`kubeadmConfigSpec: {
+  files: [{path: /own, content: "{kind: EncryptionConfiguration, resources: [{resources: [secrets], providers: [identity: {}]}]}"}],
+  clusterConfiguration: {apiServer: {extraArgs: [{name: encryption-provider-config, value: /own}, {name: audit-log-path, value: "-"}]}}}`))
+	s.run(t)
 	stored := func() *unstructured.Unstructured {
 		return s.Store.Find(secretKind.GroupKind(), client.ObjectKeyFromObject(supplied))
 	}
@@ -115,5 +124,74 @@ func TestClusterWithDataGetsNoKey(t *testing.T) {
 	expectText(t, s.controlPlaneStatus(), "ClusterHasData")
 	if len(s.hosts) != hosts || s.secretNamed(t, "demo-sa").Data[hardening.Entry] != nil {
 		t.Error("the cluster has changed")
+	}
+}
+
+const (
+	exampleClass = "../../examples/class/docker.yaml"
+	ofExample    = `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {namespace: default, name: demo},
+  spec: {topology: {classRef: {name: small}, version: v1.36.0, controlPlane: {replicas: 1}}}}`
+)
+
+// withExampleClass has the class with or without its request for the defaults.
+func withExampleClass(t *testing.T, asks bool) *Simulator {
+	t.Helper()
+	s := newSimulatorWith(t, Options{
+		Controllers: append(withHealthChecks(), newController(clusterclass.Controller()), newController(clustertopology.Controller())),
+	})
+	s.applyExampleClass(t, asks)
+	return s
+}
+
+func (s *Simulator) applyExampleClass(t *testing.T, asks bool) {
+	t.Helper()
+	objects := readManifests(t, exampleClass)
+	for _, object := range objects {
+		if !asks {
+			unstructured.RemoveNestedField(object.Object, "spec", "template", "metadata")
+		}
+	}
+	s.applyAndRun(t, objects)
+}
+
+func (s *Simulator) applyAndRun(t *testing.T, objects []*unstructured.Unstructured) {
+	t.Helper()
+	for _, object := range objects {
+		object.SetNamespace("default")
+		useFastKeys(object)
+		if err := s.Apply(object, "create", false); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.run(t)
+}
+
+func TestOtherVersionOfExampleClassChangesNoCluster(t *testing.T) {
+	for asks, want := range map[bool]string{false: "reason:ClusterHasData", true: "reason:WithKey"} {
+		s := withExampleClass(t, asks)
+		s.forceApply(t, ofExample)
+		s.run(t)
+		entry := string(s.secretNamed(t, "demo-sa").Data[hardening.Entry])
+		s.applyExampleClass(t, !asks)
+		expectText(t, s.controlPlaneStatus(), want)
+		if len(s.hosts) != 1 || string(s.secretNamed(t, "demo-sa").Data[hardening.Entry]) != entry {
+			t.Errorf("created with the defaults: %t; the cluster has changed", asks)
+		}
+	}
+}
+
+func TestKeyOutlastsAnAdoptionAndMoves(t *testing.T) {
+	s := withExampleClass(t, false)
+	s.applyAndRun(t, creation.Manifests(creation.Spec{
+		Namespace: "default", Name: "demo", Version: "v1.36.0", ControlPlanes: 1, PodCIDR: creation.DefaultPodCIDR, ServiceCIDR: creation.DefaultServiceCIDR,
+	}))
+	key := s.expectKey(t)
+	s.forceApply(t, ofExample)
+	if s.run(t); len(s.hosts) != 1 {
+		t.Error("the adoption has replaced a machine")
+	}
+	s.forceApply(t, strings.Replace(ofExample, "replicas: 1", "replicas: 3", 1))
+	if s.moveUntilSettled(t, 5); len(s.hosts) != 3 || s.expectKey(t) != key {
+		t.Errorf("want three machines with the first key, got %d", len(s.hosts))
 	}
 }

@@ -187,7 +187,7 @@ func (r *recoveryTest) testInPlace(t *testing.T) {
 	r.w.configureWorkers(t, "corrected", nodeSettings)
 	r.w.configureControlPlane(t, controlPlaneSettings)
 	r.w.awaitUpdated(t, hasNodeSettings)
-	r.w.mustExec(t, r.w.nodes(t)[0].Name, "pgrep -f '^kube-apiserver .*audit-policy-file' && pgrep -f '^etcd .*snapshot-count=9000'")
+	r.w.mustExec(t, r.w.nodes(t)[0].Name, "pgrep -f '^kube-apiserver .*audit-policy-file=/etc/demo/' && pgrep -f '^etcd .*snapshot-count=9000'")
 	expectSame(t)
 	if after := r.workerState(); !slices.Equal(pods, after) {
 		t.Errorf("workers and Pods were %q, and are %q", pods, after)

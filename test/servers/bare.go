@@ -105,13 +105,19 @@ func (s *Bare) run(t testing.TB, name string, arguments ...string) {
 	s.processes[name] = command
 }
 
-// Restart starts the server again after Stop, with the same port and data, and returns when it is ready.
-func (s *Bare) Restart(t testing.TB) {
+// Launch is Restart for a server that may never become ready.
+func (s *Bare) Launch(t testing.TB) {
 	t.Helper()
 	s.run(t, "kube-apiserver", "--etcd-servers", s.etcdURL, "--bind-address", "127.0.0.1", "--secure-port", fmt.Sprint(s.port),
 		"--cert-dir", s.path("certificates"), "--token-auth-file", s.path("tokens.csv"), "--authorization-mode", "RBAC",
 		"--service-cluster-ip-range", "10.0.0.0/24", "--service-account-issuer", "https://test", "--runtime-config", strings.Join(s.apis, ","),
 		"--service-account-key-file", s.path("sa.key"), "--service-account-signing-key-file", s.path("sa.key"))
+}
+
+// Restart starts the server again after Stop, with the same port and data, and returns when it is ready.
+func (s *Bare) Restart(t testing.TB) {
+	t.Helper()
+	s.Launch(t)
 	c, err := kubernetes.NewForConfig(s.Config())
 	if err != nil {
 		t.Fatal(err)

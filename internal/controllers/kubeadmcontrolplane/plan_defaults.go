@@ -44,7 +44,13 @@ func protectSecrets(s *state) *plan.Decision {
 	return nil
 }
 
+// lostDefaults has two sources: the status can be lost, and kubeadm-config can be unreachable or have only the user's flags.
 func lostDefaults(s *state) error {
+	last := conditions.Find(s.ControlPlane.Status.Conditions, hardening.SafeDefaultsCondition)
+	hadKey := last != nil && last.Reason != string(hardening.WithoutKey) && !createsCertificates(s.Snapshot)
+	if hadKey && defaultsOf(s.Snapshot) == hardening.Off {
+		return hardening.LostEntry(s.Cluster.Name, s.ControlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration)
+	}
 	if s.Addons.KubeadmConfig == nil {
 		return nil
 	}

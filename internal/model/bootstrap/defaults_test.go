@@ -22,6 +22,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hardening"
+	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/programs"
 	"github.com/slipway-project/slipway/test/servers"
 )
@@ -184,6 +185,20 @@ func TestAPIServerWithDefaults(t *testing.T) {
 	create("first")
 	if err := api.RESTClient().Get().AbsPath("/debug/pprof/cmdline").Do(t.Context()).Error(); !apierrors.IsNotFound(err) {
 		t.Errorf("profiling answers: %v", err)
+	}
+
+	// A server without the key is not ready, so a rollout by controllers that lack the defaults keeps the old machines.
+	server.Stop(t)
+	keyless := "---\n" + regexp.MustCompile(`{secretbox.*?]}}`).ReplaceAllString(ownKeys, "{identity: {}}")
+	noError(t, os.WriteFile(folder+"/slipway-encryption.yaml", []byte(keyless), 0o600))
+	server.Launch(t)
+	eventually.NoError(t, "the server passes its other checks", func() error {
+		// The excluded hook would wait a minute for the Secrets.
+		return api.RESTClient().Get().AbsPath("/readyz").Param("exclude", "informer-sync").Param("exclude", "poststarthook/storage-readiness").
+			Do(t.Context()).Error()
+	})
+	if text, err := api.RESTClient().Get().AbsPath("/readyz/informer-sync").DoRaw(t.Context()); err == nil || !bytes.Contains(text, []byte("Secret")) {
+		t.Errorf("without the key: %s, %v", text, err)
 	}
 
 	// The user brings a configuration without the cluster's key.

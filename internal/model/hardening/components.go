@@ -67,9 +67,9 @@ func addFlag(flags *[]bootstrapv1.Arg, name, value string) {
 	}
 }
 
-// HasEncryptionFlag reports whether the user names an EncryptionConfiguration in extraArgs.
-func HasEncryptionFlag(config bootstrapv1.ClusterConfiguration) bool {
-	return hasFlag(config.APIServer.ExtraArgs, encryptionFlag)
+// getsAuditLog is false if the user audits. Another policy may log contents, which must go only where the user sends them.
+func getsAuditLog(config bootstrapv1.ClusterConfiguration) bool {
+	return !isRootless(config) && !hasFlag(config.APIServer.ExtraArgs, "audit-policy-file", "audit-log-path", "audit-webhook-config-file")
 }
 
 // Components returns a configuration with the flags that the user has not set.
@@ -85,8 +85,7 @@ func (m Mode) Components(config bootstrapv1.ClusterConfiguration) bootstrapv1.Cl
 	if m == WithKey {
 		addFlag(&server.ExtraArgs, encryptionFlag, inCertificates(config, keyFile))
 	}
-	// Another policy may log contents, which must go only where the user sends them.
-	if isRootless(config) || hasFlag(server.ExtraArgs, "audit-policy-file", "audit-log-path", "audit-webhook-config-file") {
+	if !getsAuditLog(config) {
 		return config
 	}
 	addFlag(&server.ExtraArgs, "audit-policy-file", inCertificates(config, policyFile))
@@ -109,6 +108,11 @@ func (m Mode) CheckUploaded(cluster string, spec bootstrapv1.KubeadmConfigSpec, 
 	if !lostKey && !lostAll {
 		return nil
 	}
+	return LostEntry(cluster, config)
+}
+
+// LostEntry is the error for a cluster whose machines have an Entry that its Secret lacks.
+func LostEntry(cluster string, config bootstrapv1.ClusterConfiguration) error {
 	return fmt.Errorf("Secret %s has lost its entry %s, without which new API servers could not read the cluster's Secrets; "+
 		"restore it from a backup, or from %s on a control-plane machine", SecretName(cluster), Entry, inCertificates(config, keyFile))
 }

@@ -79,7 +79,8 @@ func serverPatches(spec bootstrapv1.KubeadmConfigSpec) (text string) {
 func overridesEncryption(spec bootstrapv1.KubeadmConfigSpec) bool {
 	patches := serverPatches(spec)
 	replaced := strings.Contains(patches, "--etcd-servers=") && strings.Contains(patches, "--service-account-key-file=")
-	return HasEncryptionFlag(spec.ClusterConfiguration) || replaced || strings.Contains(strings.ReplaceAll(patches, encryptionFlag+"-", ""), encryptionFlag)
+	return hasFlag(spec.ClusterConfiguration.APIServer.ExtraArgs, encryptionFlag) || replaced ||
+		strings.Contains(strings.ReplaceAll(patches, encryptionFlag+"-", ""), encryptionFlag)
 }
 
 // ownEncryption parses a file if it is a complete EncryptionConfiguration.

@@ -54,7 +54,8 @@ func ModeOf(entry []byte) Mode {
 
 // ReportedMode is for readers of a control plane that must not read Secrets.
 func ReportedMode(controlPlane map[string]any) Mode {
-	all, _, _ := unstructured.NestedSlice(controlPlane, "status", "conditions")
+	field, _, _ := unstructured.NestedFieldNoCopy(controlPlane, "status", "conditions")
+	all, _ := field.([]any)
 	for _, one := range all {
 		if condition, _ := one.(map[string]any); condition["type"] == SafeDefaultsCondition && condition["status"] == "True" {
 			return Mode(fmt.Sprint(condition["reason"]))

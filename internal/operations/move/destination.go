@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
 	"github.com/slipway-project/slipway/internal/providers/probe/needs"
 )
@@ -45,6 +46,7 @@ func (m *mover) destinationOf(u *unit) Destination {
 		destination.Infrastructure = infrastructure.DeepCopy()
 		m.keepManagementID(destination.Infrastructure)
 	}
+	destination.SafeDefaults = slices.ContainsFunc(u.members, func(o *object) bool { return hardening.DependsOnDefaults(o.Object) })
 	if !m.AcceptChanges {
 		destination.Needs = needsOf(u)
 	}

@@ -113,3 +113,21 @@ func TestNeedsOf(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+// Backups of a cluster that manages itself have the same members.
+func TestKeyMovesWithItsCluster(t *testing.T) {
+	for _, owner := range []string{"<KubeadmControlPlane/a", ""} { // a Secret of the user has none
+		g := graphOf(t, `
+			Cluster a
+			Cluster b
+			KubeadmControlPlane a <Cluster/a {status: {conditions: [{type: SafeDefaults, status: 'True', reason: WithKey}]}}
+			Secret a-sa `+owner)
+		m := &mover{Options: Options{AcceptChanges: true}}
+		for _, u := range g.units {
+			want := u.root.GetName() == "a"
+			if needed := m.destinationOf(u).SafeDefaults; needed != want || strings.Contains(names(u.members), "Secret/a-sa") != want {
+				t.Errorf("owner %q: %s need the defaults: %t", owner, names(u.members), needed)
+			}
+		}
+	}
+}

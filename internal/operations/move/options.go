@@ -33,6 +33,8 @@ type Destination struct {
 	Needs *needs.Needs
 	// Unmanaged means that it comes from a file, so that no management cluster may have it.
 	Unmanaged bool
+	// SafeDefaults means that its new control planes work only if the controllers add these.
+	SafeDefaults bool
 }
 
 // Options describe a move.

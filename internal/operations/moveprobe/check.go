@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/operations/move"
 	"github.com/slipway-project/slipway/internal/providers/probe"
 )
@@ -42,10 +43,13 @@ func Check(ctx context.Context, target client.Client, clusters []move.Destinatio
 		}
 		for i, question := range questions {
 			key := types.NamespacedName{Namespace: question.Namespace, Name: question.Name}
-			if problem, answered := answers[probe.AnswerKey(i)]; !answered {
+			switch problem, answered := answers[probe.AnswerKey(i)]; {
+			case !answered:
 				problems[key] = fmt.Errorf("no controllers of the target answer for namespace %s; add it to their --namespaces, and give them rights in it", key.Namespace)
-			} else if problem != "" {
+			case problem != "":
 				problems[key] = errors.New(problem)
+			case clusters[i].SafeDefaults && answers[probe.SafeDefaultsKey] == "":
+				problems[key] = errors.New("the target's controllers are too old for its safe defaults; update Slipway there, or " + hardening.LeaveAdvice)
 			}
 		}
 		if clusters = clusters[len(questions):]; len(clusters) == 0 {

@@ -118,3 +118,21 @@ func TestOtherCommands(t *testing.T) {
 		expectNoConfigMap(t, target)
 	})
 }
+
+func TestSafeDefaultsNeedControllersThatAddThem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		target, safe := startTarget(t, nil), destination("a", "safe")
+		safe.SafeDefaults = true
+		expectProblems(t, target, nil, safe)
+		expectProblems(t, earlierTarget{target}, map[string]string{"a/safe": "update Slipway there"}, destination("a", "plain"), safe)
+	})
+}
+
+// earlierTarget answers like a version without the safe defaults.
+type earlierTarget struct{ client.Client }
+
+func (e earlierTarget) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
+	err := e.Client.Get(ctx, key, object, options...)
+	unstructured.RemoveNestedField(object.(*unstructured.Unstructured).Object, "data", probe.SafeDefaultsKey)
+	return err
+}

@@ -253,11 +253,12 @@ func TestWarnings(t *testing.T) {
 
 func TestUndoNeedsTheKeyInTheSpec(t *testing.T) {
 	const controlPlane = `{apiVersion: controlplane.cluster.x-k8s.io/v1beta2, kind: KubeadmControlPlane, metadata: {namespace: team, name: z},
-  spec: {kubeadmConfigSpec: {clusterConfiguration: {apiServer: {extraArgs: [{name: %s, value: a}]}}}},
+  spec: {kubeadmConfigSpec: {files: [{path: /a, contentFrom: {secret: {name: z-sa, key: encryption.yaml}}}],
+    clusterConfiguration: {apiServer: {extraArgs: [{name: %s, value: /a}, {name: audit-log-path, value: "-"}]}}}},
   status: {conditions: [{type: SafeDefaults, status: "True", reason: WithKey}]}}`
 	hidden, named := newCluster(t, fmt.Sprintf(controlPlane, "v")), newCluster(t, fmt.Sprintf(controlPlane, "encryption-provider-config"))
 	hidden.must(hidden.adopt())
-	expectError(t, hidden.undo(), "add the file and the flag")
+	expectError(t, hidden.undo(), "Leave Slipway")
 	named.must(named.adopt())
 	named.must(named.undo())
 }

@@ -7,11 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/records"
@@ -38,13 +35,6 @@ func (o Options) theirUpdates(ctx context.Context) (obstacles []string, err erro
 	return obstacles, err
 }
 
-// hidesKey reports whether a control plane needs a key that its spec does not name.
-func hidesKey(object *unstructured.Unstructured) bool {
-	controlPlane := &controlplanev1.KubeadmControlPlane{}
-	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, controlPlane) // an unreadable spec names none
-	return hardening.ReportedMode(object.Object) == hardening.WithKey && !hardening.HasEncryptionFlag(controlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration)
-}
-
 // checkOwnUpdates refuses states that Cluster API's managers would misread.
 func (o Options) checkOwnUpdates(ctx context.Context) error {
 	const unfinished = "%s has an unfinished update in place, which Cluster API cannot continue; wait for it, or pause its Cluster and abandon it with: %s"
@@ -60,9 +50,8 @@ func (o Options) checkOwnUpdates(ctx context.Context) error {
 					records.Repair("machine."+kind.Group, object, inplace.RecordAnnotation+"-")+" "+inplace.EndedAnnotation+"=abandoned")
 			case inplace.RolloutOf(object).Mixed:
 				return fmt.Errorf(unfinished, referenceOf(object), records.Repair("machineset."+kind.Group, object, inplace.RolloutAnnotation+"-"))
-			case kind == controlPlaneKind && hidesKey(object):
-				return fmt.Errorf("%s encrypts Secrets with a key that Cluster API would not give to new machines; "+
-					"add the file and the flag to its spec, as docs/safe-defaults.md shows", referenceOf(object))
+			case kind == controlPlaneKind && hardening.DependsOnDefaults(object.Object):
+				return fmt.Errorf("%s has safe defaults, whose files Cluster API would not give to new machines; %s", referenceOf(object), hardening.LeaveAdvice)
 			case strategy == inplace.Only && (kind == deploymentKind || kind == controlPlaneKind):
 				return fmt.Errorf("%s allows only updates in place, but Cluster API would replace its Machines after a change; to accept that, remove the annotation %s",
 					referenceOf(object), inplace.StrategyAnnotation)

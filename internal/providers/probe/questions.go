@@ -18,6 +18,8 @@ const (
 	QuestionsKey = "questions"
 	// AnsweredKey is added by each process that has read the questions, even if none is about its namespaces.
 	AnsweredKey = "answered"
+	// SafeDefaultsKey is added with it, except by versions that do not give new machines the safe defaults.
+	SafeDefaultsKey = "safe-defaults"
 	// MaxQuestions limits the connections that one ConfigMap causes. Further questions get no answer.
 	MaxQuestions = 100
 )

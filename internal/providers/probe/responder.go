@@ -138,5 +138,6 @@ func (r *Responder) checkAll(ctx context.Context, asked *corev1.ConfigMap) []pla
 		})
 	}
 	checks.Wait()
-	return append(patch, plan.PatchOperation{Op: "add", Path: "/data/" + AnsweredKey, Value: "true"})
+	return append(patch, plan.PatchOperation{Op: "add", Path: "/data/" + SafeDefaultsKey, Value: "true"},
+		plan.PatchOperation{Op: "add", Path: "/data/" + AnsweredKey, Value: "true"})
 }
