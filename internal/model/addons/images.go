@@ -17,6 +17,13 @@ import (
 // ImagesAnnotation on a DockerMachine, DevMachine or HostMachine lists other Kubernetes versions whose add-on images its node has.
 const ImagesAnnotation = "slipway.dev/addon-images"
 
+const (
+	// SeriesLabel on a node image, and so on its containers, says that it includes the images of the optional add-ons.
+	SeriesLabel = "slipway.dev/addon-series"
+	// PoliciesTag is the tag of the Pod network's image in clusters that enforce NetworkPolicies.
+	PoliciesTag = "v0.2"
+)
+
 // HasImages reports whether a provider has delivered the images of a version. A node comes with its own version only, and may reach
 // no registry. But during an upgrade new nodes run the old add-ons, and afterwards old nodes run the new ones.
 func HasImages(infrastructure metav1.Object, version string) bool {

@@ -56,6 +56,10 @@ type Snapshot struct {
 	// NetworkImage is the image of the default pod network's agent if the node's image does not contain it and the
 	// engine has it. Otherwise it is empty, because the user may install another network.
 	NetworkImage plan.Known[string]
+	// PoliciesImage is like NetworkImage, for the series that clusters with add-ons run.
+	PoliciesImage string
+	// Peer has images of the network and of the optional add-ons that the node lacks before its bootstrap; may be nil.
+	Peer *AddonSource
 	// ControllersImage is the image of the controllers, for a control plane of their own cluster.
 	ControllersImage string
 	// Boot, LoadedImages and Bootstrap are read from running containers.
@@ -152,6 +156,9 @@ func (o *observer) observeContainer(ctx context.Context, reader engine.Reader, d
 		return observeRouting(ctx, reader, docker, snapshot)
 	case !bootstrapped(snapshot.DockerMachine):
 		o.observeNode(ctx, docker, snapshot)
+		if snapshot.Boot.Value.Ready && snapshot.Bootstrap.Value.Phase == cloudconfig.NotStarted {
+			return observePeer(ctx, reader, docker, snapshot)
+		}
 		if snapshot.Bootstrap.Value.Phase == cloudconfig.Running && snapshot.Machine != nil {
 			return observeAddonSource(ctx, reader, docker, snapshot)
 		}

@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -46,12 +47,15 @@ func (o *observer) observeNode(ctx context.Context, docker *containers.Client, s
 		return
 	}
 
-	network, err := o.missingNetworkImage(ctx, docker, container)
+	network, err := missingNetworkImage(ctx, docker, container, o.networkImage)
+	if repository, _, _ := strings.Cut(o.networkImage, ":"); err == nil && needsSeriesImages(snapshot) {
+		snapshot.PoliciesImage, err = missingNetworkImage(ctx, docker, container, repository+":"+addons.PoliciesTag)
+	}
 	snapshot.NetworkImage = plan.Observed(network, err, snapshot.Now)
 	if o.own.MayRunControllers(snapshot.Machine) {
 		snapshot.ControllersImage = o.own.Image
 	}
-	if len(desiredImages(*snapshot)) > 0 {
+	if len(desiredImages(*snapshot)) > 0 || needsSeriesImages(snapshot) {
 		images, err := docker.NodeImages(ctx, key)
 		snapshot.LoadedImages = plan.Observed(images, err, snapshot.Now)
 	}
@@ -71,17 +75,17 @@ func (o *observer) observeNode(ctx context.Context, docker *containers.Client, s
 
 // missingNetworkImage returns the pod network image if the engine has it and the node does not; else "". A label on
 // node images built by Slipway, inherited by containers, has the version that they include.
-func (o *observer) missingNetworkImage(ctx context.Context, docker *containers.Client, node containers.Machine) (string, error) {
-	_, tag, _ := strings.Cut(o.networkImage, ":")
+func missingNetworkImage(ctx context.Context, docker *containers.Client, node containers.Machine, name string) (string, error) {
+	_, tag, _ := strings.Cut(name, ":")
 	included := node.Labels[containers.LabelNetwork] + "."
 	if strings.HasPrefix(included, tag+".") || tag == "v0.1" && strings.HasPrefix(included, "v0.2.") { // v0.2 has both tags
 		return "", nil
 	}
-	image, err := docker.Image(ctx, o.networkImage)
+	image, err := docker.Image(ctx, name)
 	if err != nil || !image.Exists {
 		return "", err
 	}
-	return o.networkImage, nil
+	return name, nil
 }
 
 // preflight checks whether the container can be created.

@@ -92,6 +92,11 @@ func startBootstrap(s state) plan.Decision {
 	if secret == "" {
 		return plan.Wait(clusterv1.WaitingForBootstrapDataReason, fmt.Sprintf("the bootstrap data of Machine %s does not exist yet", s.Machine.Name))
 	}
+	if peer := s.Peer; peer != nil && (s.LastFailure == nil || s.LastFailure.Count < maxCopyAttempts) {
+		return plan.Act("LoadingImages", "", operate(
+			operations.CopyImages{ManagementID: s.id, Ref: s.target, From: peer.Machine, To: s.key, Images: peer.MissingImages.Value},
+			"the node's image does not contain the cluster's add-ons"))
+	}
 	timeout := defaultBootstrapTimeout
 	if set := s.DockerMachine.Spec.BootstrapTimeout; set != nil && set.Duration > 0 {
 		timeout = set.Duration
@@ -110,7 +115,7 @@ func loadImages(s state, missing []string) plan.Decision {
 	if slices.ContainsFunc(missing, preloaded) {
 		reasons = append(reasons, s.Kinds.FieldPath("preLoadImages")+" names them")
 	}
-	if network := s.NetworkImage.Value; slices.Contains(missing, network) && !preloaded(network) {
+	if network := s.NetworkImage.Value; slices.Contains(missing, network) && !preloaded(network) || slices.Contains(missing, s.PoliciesImage) {
 		reasons = append(reasons, "the node's image does not contain the default pod network")
 	}
 	if slices.Contains(missing, s.ControllersImage) {
@@ -123,7 +128,7 @@ func loadImages(s state, missing []string) plan.Decision {
 // desiredImages returns the images that a node needs before its bootstrap.
 func desiredImages(s Snapshot) []string {
 	images := slices.Clone(s.DockerMachine.Spec.PreLoadImages)
-	for _, image := range []string{s.NetworkImage.Value, s.ControllersImage} {
+	for _, image := range []string{s.NetworkImage.Value, s.PoliciesImage, s.ControllersImage} {
 		if image != "" && !slices.Contains(images, image) {
 			images = append(images, image)
 		}
