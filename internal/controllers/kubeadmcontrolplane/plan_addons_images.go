@@ -42,7 +42,8 @@ func waitForAddonImages(s *state) *plan.Decision {
 func lacksRunningImage(s *state) bool {
 	ready := conditions.Find(s.Cluster.Status.Conditions, addons.ReadyCondition)
 	return ready != nil && slices.ContainsFunc(strings.Split(ready.Message, "; "), func(part string) bool {
-		return !strings.HasPrefix(part, addons.Network) && strings.HasPrefix(addons.TroubleIn(part).Cause, addons.ImageMissing)
+		ofKubeadm := strings.HasPrefix(part, addons.KubeProxy) || strings.HasPrefix(part, addons.CoreDNS)
+		return ofKubeadm && strings.HasPrefix(addons.TroubleIn(part).Cause, addons.ImageMissing)
 	})
 }
 
