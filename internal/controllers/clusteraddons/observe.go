@@ -49,6 +49,8 @@ type Found struct {
 	ImagesUnknown bool
 	// Serves is true if metrics-server has a ready Pod.
 	Serves bool
+	// RivalPort is the port of the user's metrics-server while the APIService still refers to Slipway's.
+	RivalPort int32
 	// HasVolumes is read for storage that is not selected any more.
 	HasVolumes bool
 }

@@ -78,10 +78,7 @@ func (v survey) inspectMetrics(ctx context.Context, found *Found) error {
 	api.SetGroupVersionKind(addons.APIServiceKind)
 	err := v.Get(ctx, client.ObjectKey{Name: addons.MetricsAPI}, api)
 	if err == nil {
-		if service, _, _ := unstructured.NestedString(api.Object, "spec", "service", "name"); service != addons.MetricsServer {
-			found.Rival = fmt.Sprintf("APIService %s belongs to another server", addons.MetricsAPI)
-			found.Objects = slices.DeleteFunc(found.Objects, func(object metav1.PartialObjectMetadata) bool { return addons.Shared(object.Kind) })
-		}
+		return v.inspectMetricsAPI(ctx, api, found)
 	}
 	if !apierrors.IsNotFound(err) {
 		return err
@@ -89,5 +86,22 @@ func (v survey) inspectMetrics(ctx context.Context, found *Found) error {
 	server := &appsv1.Deployment{}
 	err = v.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceSystem, Name: addons.MetricsServer}, server)
 	found.Serves = server.Status.ReadyReplicas > 0
+	return client.IgnoreNotFound(err)
+}
+
+func (v survey) inspectMetricsAPI(ctx context.Context, api *unstructured.Unstructured, found *Found) error {
+	theirs, yields := &corev1.Service{}, addons.Yields(api.GetKind(), api)
+	err := v.Get(ctx, client.ObjectKey{Namespace: metav1.NamespaceSystem, Name: addons.UsersMetricsService}, theirs)
+	switch service, _, _ := unstructured.NestedString(api.Object, "spec", "service", "name"); {
+	case service != addons.MetricsServer:
+		found.Rival = fmt.Sprintf("APIService %s belongs to another server", addons.MetricsAPI)
+		// After handOver, the user's tool may remove the server and leave the APIService, which would stop the deletion of namespaces.
+		namespace, _, _ := unstructured.NestedString(api.Object, "spec", "service", "namespace")
+		if abandoned := yields && namespace == metav1.NamespaceSystem && service == addons.UsersMetricsService && apierrors.IsNotFound(err); !abandoned {
+			found.Objects = slices.DeleteFunc(found.Objects, func(object metav1.PartialObjectMetadata) bool { return addons.Shared(object.Kind) })
+		}
+	case yields && len(theirs.Spec.Ports) > 0:
+		found.RivalPort = theirs.Spec.Ports[0].Port
+	}
 	return client.IgnoreNotFound(err)
 }

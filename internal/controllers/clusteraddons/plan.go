@@ -111,6 +111,8 @@ func planAddon(s Snapshot, name string) step {
 		next := waitIn(addons.Retained, "it serves existing volumes, and is not the default for new ones", time.Minute)
 		next.actions = a.install(parsed()[name]).actions
 		return next
+	case found.RivalPort != 0:
+		return step{actions: []plan.Action{a.handOver()}}
 	case !selected:
 		return step{actions: a.remove("the Cluster does not select " + name)}
 	case !isDue, name == addons.Policies && found.Rival != "" && !nodesHaveStarted(s): // a ClusterResourceSet may still bring the network

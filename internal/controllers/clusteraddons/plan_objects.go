@@ -80,6 +80,17 @@ func (a addon) disown(ref plan.Ref) plan.Action {
 	}}
 }
 
+// handOver completes the user's installation of metrics-server. Helm 3 adopts an APIService without writing it, and kubectl create skips it.
+func (a addon) handOver() plan.Action {
+	ref := plan.RefTo(addons.APIServiceKind, &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: addons.MetricsAPI}})
+	ref.Cluster = a.cluster
+	return plan.Patch{Ref: ref, Reason: "the user has installed another metrics-server", Operations: []plan.PatchOperation{
+		{Op: "test", Path: "/spec/service/name", Value: addons.MetricsServer},
+		{Op: "replace", Path: "/spec/service/name", Value: addons.UsersMetricsService},
+		{Op: "add", Path: "/spec/service/port", Value: a.RivalPort},
+	}}
+}
+
 func (a addon) remove(reason string) (actions []plan.Action) {
 	if a.name != addons.Policies {
 		return a.deleteAll(a.Objects, reason)

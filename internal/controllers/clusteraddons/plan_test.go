@@ -115,3 +115,15 @@ func TestMovingClusterIsLeftAlone(t *testing.T) {
 		t.Error("the plan writes to a paused cluster")
 	}
 }
+
+func restoreAt(step string) string { return fmt.Sprintf(`{"id":1,"step":%q}`, step) }
+
+func TestWritesFollowARestore(t *testing.T) {
+	for step, want := range map[string]bool{"Starting": false, "Done": true} {
+		s := twoNodes()
+		s.Cluster.Annotations[clusterv1.EtcdRestoreAnnotation] = restoreAt(step)
+		if written := carryOut(s); len(written) > 0 != want {
+			t.Errorf("at the step %s, the plan writes %d objects", step, len(written))
+		}
+	}
+}

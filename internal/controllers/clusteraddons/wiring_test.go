@@ -11,6 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -40,10 +41,14 @@ func newTestEnv(t *testing.T) testEnv {
 	e.Start()
 	e.Create(new(readyNode("a", "10.0.0.1")))
 	e.createSet("network", network.Manifest())
+	e.createCluster()
+	return e
+}
+
+func (e testEnv) createCluster() {
 	e.Create(e.cluster)
 	e.cluster.Status = demo().Status
-	e.Must(e.Client.Status().Update(t.Context(), e.cluster))
-	return e
+	e.Must(e.Client.Status().Update(e.Context(), e.cluster))
 }
 
 func (e testEnv) createSet(name, text string) {
@@ -113,6 +118,9 @@ func TestLifeOfAddons(t *testing.T) {
 	e.await(addons.Installed, addons.Metrics)
 	e.expect(true, ours(addons.Policies, "DaemonSet"), network.PoliciesFlag)
 	e.expect(true, pool(nil, nil)[0], "10.0.0.200-10.0.0.220")
+	e.move()
+	e.restore()
+	e.metricsServerOfHelm3()
 	e.ownMetricsServer()
 	e.ownLoadBalancer()
 	e.ownStorage()
@@ -124,6 +132,61 @@ func TestLifeOfAddons(t *testing.T) {
 	e.expect(false, ours(addons.Storage, "StorageClass"), "")
 	e.expect(true, ours(addons.Storage, "Namespace"), "phase:Active")
 	e.expect(true, ours(addons.Metrics, "APIService"), "name:theirs")
+}
+
+// move gives the Cluster another UID, as a move or a pivot does. It also drops the report, whose return shows that the controller is done.
+func (e testEnv) move() {
+	versions := func() (list []string) {
+		for _, object := range slices.Concat(parsed()[addons.Policies], parsed()[addons.Storage], pool(nil, nil)) {
+			live := object.DeepCopy()
+			e.Must(e.Client.Get(e.Context(), client.ObjectKeyFromObject(live), live))
+			list = append(list, live.GetKind()+" "+live.GetResourceVersion())
+		}
+		return list
+	}
+	before := versions()
+	e.Must(e.Client.Delete(e.Context(), e.cluster))
+	*e.cluster = *demo()
+	e.createCluster()
+	e.await(addons.Installed, addons.All...)
+	if after := versions(); !slices.Equal(before, after) {
+		e.Errorf("the objects were %v, and are %v", before, after)
+	}
+}
+
+// restore brings back data from a time with metrics and without storage.
+func (e testEnv) restore() {
+	server := ours(addons.Metrics, "Deployment")
+	e.Must(e.Client.Get(e.Context(), client.ObjectKeyFromObject(server), server))
+	e.annotate(addons.SelectionAnnotation, "storage,load-balancer")
+	e.await("", addons.Metrics)
+	e.annotate(clusterv1.EtcdRestoreAnnotation, restoreAt("Starting"))
+	server.SetResourceVersion("")
+	e.Create(server)
+	class := ours(addons.Storage, "StorageClass")
+	e.Must(e.Client.Delete(e.Context(), class))
+	e.annotate(clusterv1.EtcdRestoreAnnotation, restoreAt("Done"))
+	eventually.NoProblem(e, "the cluster has the selected add-ons again", func() string {
+		removed := e.Client.Get(e.Context(), client.ObjectKeyFromObject(server), server)
+		returned := e.Client.Get(e.Context(), client.ObjectKeyFromObject(class), class)
+		if !apierrors.IsNotFound(removed) || returned != nil {
+			return fmt.Sprint(removed, returned)
+		}
+		return ""
+	})
+	e.annotate(addons.SelectionAnnotation, strings.Join(addons.Optional, ","))
+	e.await(addons.Installed, addons.All...)
+}
+
+func (e testEnv) metricsServerOfHelm3() {
+	service := parse("apiVersion: v1\nkind: Service\nmetadata: {namespace: kube-system, name: metrics-server}\nspec: {ports: [{port: 8443}]}")[0]
+	e.Create(service)
+	e.await(addons.Aside, addons.Metrics)
+	e.expect(true, ours(addons.Metrics, "APIService"), "name:metrics-server namespace:kube-system port:8443")
+	e.expect(false, ours(addons.Metrics, "Deployment"), "")
+	e.Must(e.Client.Delete(e.Context(), service))
+	e.await(addons.Installed, addons.Metrics)
+	e.expect(true, ours(addons.Metrics, "APIService"), "name:slipway-metrics-server")
 }
 
 func (e testEnv) ownMetricsServer() {

@@ -62,5 +62,7 @@ func (s *addonSurvey) follow(ctx context.Context, signal func()) {
 	follow(addons.CRDKind, all, client.MatchingFields{"metadata.name": "ipaddresspools.metallb.io"})
 	follow(addons.APIServiceKind, all, client.MatchingFields{"metadata.name": addons.MetricsAPI})
 	follow(addons.WebhookKind, all, client.MatchingFields{"metadata.name": addons.MetalLBWebhook})
-	follow(corev1.SchemeGroupVersion.WithKind("Service"), func(service metav1.Object) bool { return addons.OtherBalancer(service) != "" })
+	follow(corev1.SchemeGroupVersion.WithKind("Service"), func(service metav1.Object) bool {
+		return service.GetName() == addons.UsersMetricsService || addons.OtherBalancer(service) != ""
+	})
 }

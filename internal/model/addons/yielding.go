@@ -20,6 +20,8 @@ const (
 	Installer = "addons"
 	// MetricsAPI is the name of the APIService of each metrics-server.
 	MetricsAPI = "v1beta1.metrics.k8s.io"
+	// UsersMetricsService is the Service in kube-system of metrics-server's own manifests and chart.
+	UsersMetricsService = "metrics-server"
 	// MetalLBWebhook is part of MetalLB's manifests and chart, and not of Slipway's add-on.
 	MetalLBWebhook = "metallb-webhook-configuration"
 )
