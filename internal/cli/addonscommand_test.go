@@ -8,10 +8,10 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/deploy/network"
-	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // No controllers run, and all builds fail.

@@ -26,6 +26,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/deploy"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
@@ -234,6 +235,9 @@ func (s *hostileServer) object(kind hostileKind) map[string]any {
 	case "Namespace":
 		metadata["name"] = "kube-system"
 		delete(metadata, "deletionTimestamp")
+	case clustertree.ClusterKind.Kind:
+		report := addons.Report{Addons: map[string]addons.Entry{addons.Storage: {State: addons.Lacking, Detail: hostileText}}}
+		metadata["annotations"] = map[string]any{hostileText: hostileText, addons.ReportAnnotation: report.Encode()}
 	case hostsv1.HostKind: // its check is complete
 		metadata["annotations"] = map[string]any{hostsv1.CheckAnnotation: hostileText}
 	case "Secret":

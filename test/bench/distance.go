@@ -100,7 +100,7 @@ func (c *distantCluster) measureLife(ctx context.Context) (times phaseTimes, err
 
 // create starts the delay line when the cluster has an endpoint, which is before it has a machine.
 func (c *distantCluster) create(ctx context.Context) error {
-	if _, err := c.slipway(ctx, "create", "cluster", clusterName, "--kubernetes-version", c.fromVersion, "--worker-machine-count", "1"); err != nil {
+	if _, err := c.slipway(ctx, "create", "cluster", clusterName, "--kubernetes-version", c.fromVersion, "--worker-machine-count=1", "--addons=none"); err != nil {
 		return err
 	}
 	cluster := &clusterv1.Cluster{}

@@ -229,9 +229,9 @@ func createHealthCheck(ctx context.Context, management client.Client, label stri
 	return nil
 }
 
-// create creates a cluster with one worker.
+// create creates a cluster with one worker. Like the baseline, it has no optional add-ons to drain and restart.
 func (c *clusterUnderTest) create(ctx context.Context, controlPlanes int) error {
-	_, err := c.slipway(ctx, "create", "cluster", clusterName, "--kubernetes-version", c.fromVersion,
+	_, err := c.slipway(ctx, "create", "cluster", clusterName, "--kubernetes-version", c.fromVersion, "--addons=none",
 		"--control-plane-machine-count", fmt.Sprint(controlPlanes), "--worker-machine-count", fmt.Sprint(upgradeWorkers), "--wait=10m")
 	if err != nil {
 		return err

@@ -23,6 +23,9 @@ func (w *workloadCluster) expectAddonsRunNow(t *testing.T, at string) {
 	for image, want := range map[string]int{"/network:": nodes, "/kube-proxy:" + at: nodes, "/coredns:": 2} {
 		ready := 0
 		for _, pod := range pods.Items {
+			if pod.Labels[addons.Label] == addons.Metrics { // its DaemonSet runs the network's image too
+				continue
+			}
 			if status := pod.Status.ContainerStatuses; len(status) > 0 && status[0].Ready && strings.Contains(pod.Spec.Containers[0].Image, image) {
 				ready++
 			}
@@ -45,4 +48,17 @@ func (w *workloadCluster) expectNoAddonPulls(t *testing.T) {
 			t.Errorf("Pod %s on %s: %s", pod, event.Source.Host, event.Message)
 		}
 	}
+}
+
+// expectAddonsManaged checks that the management cluster repairs the add-ons, and finds them ready.
+func (w *workloadCluster) expectAddonsManaged(t *testing.T) {
+	t.Helper()
+	eventually(t, creationTimeout, "the StorageClass is deleted", func() string {
+		if got := w.kubectl("", "delete", "storageclass/slipway-local", "--wait=false"); got.exitCode != 0 {
+			return got.String()
+		}
+		return ""
+	})
+	w.mustKubectl(t, "", "wait", "storageclass/slipway-local", "--for=create", "--timeout=2m")
+	w.management.mustKubectl("", "wait", "cluster/"+w.key.Name, "-n", w.key.Namespace, "--for=condition="+addons.ReadyCondition, "--timeout=4m")
 }

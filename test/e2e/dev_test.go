@@ -46,4 +46,5 @@ func TestDevKinds(t *testing.T) {
 	retained := unownedObjects(m.mustListObjects())
 	m.mustKubectl("", "delete", "cluster", "dev", "--timeout=2m")
 	m.expectNothingLeft(append(before, retained...))
+	m.step("own network", m.testOwnNetwork)
 }

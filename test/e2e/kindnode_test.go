@@ -5,6 +5,8 @@ package e2e
 import (
 	"os/exec"
 	"testing"
+
+	manifests "github.com/slipway-project/slipway/deploy/addons"
 )
 
 // TestKindNodeImage creates a cluster from a node image like kind's (kindest/node), which has neither Slipway's files nor the
@@ -23,6 +25,14 @@ func TestKindNodeImage(t *testing.T) {
 	w := m.waitForCluster(keyOf("kindy"), 1, 1)
 	m.step("pods", func(t *testing.T) { w.testPods(t, 1) })
 	m.step("add-ons", w.testAddonsCommand)
+	m.step("images from the control plane", func(t *testing.T) {
+		m.mustSlipway("image", "forget", manifests.LoadBalancerImage, "--cluster", "kindy")
+		w.scaleWorkers(2)
+		for _, node := range w.nodes(t) {
+			w.mustExec(t, node.Name, "crictl --timeout 1m inspecti "+manifests.LoadBalancerImage)
+		}
+		w.expectAddonsManaged(t)
+	})
 	m.mustSlipway("delete", "cluster", "kindy", "--wait=2m")
 	m.expectNothingLeft(append(before, defaultResourceSet))
 }

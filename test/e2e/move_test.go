@@ -185,6 +185,7 @@ func TestClusterctlMove(t *testing.T) {
 	m.swap()
 	m.expectHeld(1)
 	m.expectKept(before, 0)
+	m.holder.connectWorkload(m.key).expectAddonsManaged(t)
 	m.addWorker(before, 2)
 	m.deleteCluster([]string{defaultResourceSet}, nil)
 }

@@ -112,6 +112,7 @@ func (p *pivotTest) pivotWithKills() {
 	p.own.docker = p.own.docker.For(p.first.id)
 	p.home = p.own.waitForCluster(p.home.key, 3, 0)
 	p.own.waitForControllers()
+	p.home.expectAddonsManaged(p.t)
 	logf(p.t, "%s", p.own.mustSlipway("pivot", "home")) // an update
 	if after := p.nodeUIDs(); !slices.Equal(before, after) {
 		p.t.Fatalf("the Nodes %v have become %v", before, after)

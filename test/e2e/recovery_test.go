@@ -211,6 +211,7 @@ func TestLostQuorum(t *testing.T) {
 		expectSettings()
 	})
 	r.w.testPods(t, 1)
+	r.w.expectAddonsManaged(t)
 	r.stage("deleted", r.testDeletedCluster)
 	r.deleteCluster()
 }

@@ -90,7 +90,8 @@ func (s server) add() {
 }
 
 func (s server) createCluster() {
-	s.write("one.yaml", forEmulation(s.run("slipway create cluster one --provider hosts --endpoint "+vm.FreeAddress+
+	// Under emulation, the optional add-ons would take processor time from the control plane.
+	s.write("one.yaml", forEmulation(s.run("slipway create cluster one --addons none --provider hosts --endpoint "+vm.FreeAddress+
 		" --control-plane-machine-count 1 --worker-machine-count 0 --dry-run -o yaml --kubernetes-version "+s.version)))
 	s.run("slipway create -f one.yaml")
 	s.await("slipway get kubeconfig one --output-file one.kubeconfig")

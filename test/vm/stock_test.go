@@ -81,7 +81,8 @@ func (h host) testEarlyCommand() {
 }
 
 func (h host) createCluster() {
-	manifest := h.Run("slipway create cluster one --worker-machine-count 1 --dry-run -o yaml --kubernetes-version " + h.version)
+	// Under emulation, the optional add-ons would take processor time from the control plane.
+	manifest := h.Run("slipway create cluster one --addons none --worker-machine-count 1 --dry-run -o yaml --kubernetes-version " + h.version)
 	h.Run("cat >one.yaml <<'END'\n" + forEmulation(manifest) + "\nEND")
 	// The wait ends early if the engine is too slow to answer the controllers.
 	h.WaitFor(patience, "slipway create -f one.yaml --wait="+patience.String())

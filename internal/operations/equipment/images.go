@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/nodeimage"
-	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // HasImages reports whether the nodes are known to have the images of the add-ons, which always come together.
