@@ -118,7 +118,7 @@ func (t *tool) discardVolumes(ctx context.Context, target targetFlags, name stri
 		return withHint(fmt.Errorf("read Machine %s/%s: %w", namespace, name, err), "For the Machine of a claim, run: slipway volume list CLUSTER")
 	}
 	if !volumes.Held(machine) {
-		fmt.Fprintf(t.out, "No volume holds Machine %s.\n", name)
+		fmt.Fprintf(t.out, "No volume holds Machine %s.\n", machine.Name)
 		return nil
 	}
 	if err := t.printVolumes(localvolumes.List(*machine)); err != nil {
