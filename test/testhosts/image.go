@@ -5,49 +5,23 @@ package testhosts
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
-	_ "embed"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 
-	"github.com/slipway-project/slipway/internal/nodeimage/debian"
+	"github.com/slipway-project/slipway/test/debianimage"
 )
 
-//go:embed makeimage
-var recipe string
+// server is a small Debian server with the account admin. The hooks get the new root as $1.
+var server = debianimage.Image{Name: "host", Options: []string{
+	"--include=systemd,systemd-sysv,dbus,openssh-server,sudo,mount,iproute2,nftables,zstd",
+	`--customize-hook=chroot "$1" useradd --create-home --shell /bin/bash admin`,
+	`--customize-hook=echo "admin ALL=(ALL) NOPASSWD: ALL" >"$1/etc/sudoers.d/admin"`,
+	`--customize-hook=rm -f "$1"/etc/ssh/ssh_host_* "$1/etc/machine-id" "$1/var/lib/dbus/machine-id"`,
+}}
 
-// image has the hash of the recipe as its tag, so that later runs find it.
-var image = fmt.Sprintf("slipway/test-host:%.6x", sha256.Sum256([]byte(recipe)))
-
-// ensureImage builds the image unless the engine has it.
-func ensureImage(ctx context.Context, repository string) error {
-	if _, err := docker(ctx, nil, "image", "inspect", image); err == nil {
-		return nil
-	}
-	mirrors, err := debian.FindMirrors()
-	if err != nil {
-		return err
-	}
-	keyring, err := filepath.Abs(filepath.Join(repository, "internal/nodeimage/debian/archive-keyring.gpg"))
-	if err != nil {
-		return err
-	}
-	argv := []string{"sh", "-c", recipe, "makeimage", mirrors.Release, keyring}
-	if os.Getuid() != 0 {
-		argv = append([]string{"sudo", "-n", "--preserve-env=http_proxy,https_proxy,no_proxy"}, argv...)
-	}
-	// The archive is complete before the engine gets it, which would tag half of one too.
-	archive, err := run(ctx, nil, argv...)
-	if err != nil {
-		return fmt.Errorf("build the image of test hosts (hack/prerequisites tests installs mmdebstrap): %w", err)
-	}
-	_, err = docker(ctx, strings.NewReader(archive), "import", "-", image)
-	return err
-}
+var image = server.String()
 
 func docker(ctx context.Context, stdin io.Reader, arguments ...string) (string, error) {
 	return run(ctx, stdin, append([]string{"docker"}, arguments...)...)

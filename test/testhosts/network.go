@@ -49,7 +49,7 @@ func NewNetwork() *Network { return &Network{ID: "slipway-hosts-" + strings.ToLo
 
 // Create creates the network, and the key in a folder. repository is the root of this repository. Call Remove also after an error.
 func (n *Network) Create(ctx context.Context, repository, folder string) error {
-	if err := errors.Join(ensureImage(ctx, repository), n.writeKey(folder)); err != nil {
+	if err := errors.Join(server.Ensure(ctx, repository), n.writeKey(folder)); err != nil {
 		return err
 	}
 	if err := n.inspectEngine(ctx); err != nil {
