@@ -134,6 +134,8 @@ e2e-pivot: SHARD = pivot pivot-hosts pivot-in-place
 e2e-pivot: $(if $(RUN),from-images e2e,e2e-long) ## the shards of clusters that manage themselves
 e2e-vm: SHARD = vm vm-host
 e2e-vm: $(if $(RUN),test-vm,e2e-long) ## the shards in an emulated Debian 12
+conformance: SHARD = conformance-nodes conformance-rest conformance-serial conformance-policies
+conformance: e2e-long ## the shards with Kubernetes' own tests of conformance and of NetworkPolicy
 
 e2e-aws: images from-images ## run the AWS provider against a simulated EC2
 	@test/aws/run $(FROM) $(VERSION)
@@ -209,7 +211,8 @@ clean: ## remove the clusters, the management cluster, its data and bin/
 
 clean-images: clean ## run clean, and remove the images, the bundles for hosts, their cache and the programs of tests
 	@hack/prerequisites engine
-	docker images -q --filter=reference={slipway/{node,haproxy,test-host},slipway.dev/network,localhost/slipway-controllers} | sort -u | xargs -r docker rmi -f >/dev/null
+	docker images -q --filter=label=slipway-test-replaces | xargs -r docker rmi -f >/dev/null
+	docker images -q --filter=reference={slipway/{node,haproxy,'test-*'},slipway.dev/network,localhost/slipway-controllers} | sort -u | xargs -r docker rmi -f >/dev/null
 	hack/prerequisites stop-engine
 	# In caches of earlier versions, base belongs to root.
 	for part in "$(CACHE_DIR)"/{binaries,debian,images,hosts,controllers,debs,sources,build.lock,base}; do rm -rf "$$part" 2>/dev/null || sudo rm -rf "$$part"; done

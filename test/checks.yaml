@@ -64,6 +64,13 @@ shards:
 - name: hosts-faults
   prepare: make images && hack/prerequisites s3
   e2e: [TestHostsFaults, TestHostsLostQuorum]
+- name: workloads
+  prepare: make images from-images
+  e2e: [TestWorkloads, TestHostsWorkloads, TestHostsLoadBalancer]
+- {name: conformance-nodes, prepare: make images, e2e: [TestConformance/nodes]}
+- {name: conformance-rest, prepare: make images, e2e: [TestConformance/rest]}
+- {name: conformance-serial, prepare: make images, e2e: [TestConformance/serial]}
+- {name: conformance-policies, prepare: make images, e2e: [TestConformance/policies]}
 - name: pivot
   prepare: make images from-images
   e2e: [TestPivot]

@@ -67,7 +67,8 @@ func readList(t *tree) (*list, error) {
 // expand makes each test a step, so that an interrupted shard repeats only one.
 func (s *shard) expand(t *tree) {
 	for _, name := range s.E2E {
-		s.Steps = append(s.Steps, step{Name: name, Run: "make e2e RUN=" + name, Tests: []string{"test/e2e " + name}})
+		function, _, _ := strings.Cut(name, "/")
+		s.Steps = append(s.Steps, step{Name: name, Run: "make e2e RUN=" + name, Tests: slices.Compact([]string{"test/e2e " + function, "test/e2e " + name})})
 	}
 	for _, test := range t.tests {
 		if folder, name, _ := strings.Cut(test, " "); s.FuzzTime != "" && strings.HasPrefix(name, "Fuzz") {

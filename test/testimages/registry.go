@@ -51,9 +51,9 @@ func StartRegistry(t *testing.T, node string, images ...Image) Registry {
 	hash, err := bcrypt.GenerateFromPassword([]byte(Password), bcrypt.MinCost)
 	must(t, err)
 	server := exec.CommandContext(t.Context(), "docker-registry", "serve", File(t, fmt.Sprintf(`version: 0.1
-storage: {inmemory: {}}
+storage: {filesystem: {rootdirectory: %q}}
 http: {addr: %q, tls: {certificate: %q, key: %q}}
-auth: {htpasswd: {realm: test, path: %q}}`, address, File(t, string(chain)), File(t, string(key)), File(t, User+":"+string(hash)))))
+auth: {htpasswd: {realm: test, path: %q}}`, t.TempDir(), address, File(t, string(chain)), File(t, string(key)), File(t, User+":"+string(hash)))))
 	if err := errors.Join(listener.Close(), server.Start()); err != nil {
 		t.Fatalf("%v; run hack/prerequisites tests", err)
 	}
