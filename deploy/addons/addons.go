@@ -15,13 +15,13 @@ import (
 const Series = "v1"
 
 const (
-	// StorageImage is the image of local-path-provisioner on nodes.
+	// slipway.dev/local-path-provisioner is the image of local-path-provisioner on nodes.
 	StorageImage = "slipway.dev/local-path-provisioner:" + Series
-	// LoadBalancerImage is the image of MetalLB's controller and speaker on nodes.
+	// slipway.dev/metallb is the image of MetalLB's controller and speaker on nodes.
 	LoadBalancerImage = "slipway.dev/metallb:" + Series
-	// MetricsImage is the image of metrics-server on nodes.
+	// slipway.dev/metrics-server is the image of metrics-server on nodes.
 	MetricsImage = "slipway.dev/metrics-server:" + Series
-	// BusyboxImage is the image of Debian's static BusyBox on nodes.
+	// slipway.dev/busybox is the image of Debian's static BusyBox on nodes.
 	BusyboxImage = "slipway.dev/busybox:" + Series
 
 	// Label on an object in a workload cluster has the name of the add-on to which it belongs.
