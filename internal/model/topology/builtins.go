@@ -12,7 +12,12 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/delivery"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+	"github.com/slipway-project/slipway/internal/model/kubeletserving"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/registries"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/model/workerless"
 )
@@ -39,6 +44,10 @@ func clusterBuiltins(cluster *clusterv1.Cluster, labels map[string]string) map[s
 		clusterv1.V1Beta1FieldsAnnotation, clusterv1.DeletionProtectionAnnotation, corev1.LastAppliedConfigAnnotation,
 		runtimev1.PendingHooksAnnotation, runtimev1.AllowedUpgradeAnnotation, runtimev1.AllowedStepAnnotation,
 		clusterv1.EtcdRestoreRequestAnnotation, etcdv1.SnapshotsAnnotation, workerless.Annotation,
+		// These settings reach running machines, and the controllers write two of them.
+		addons.SelectionAnnotation, addons.PoliciesAnnotation, addons.AddressesAnnotation, addons.SubnetAnnotation, addons.OwnNetworkAnnotation,
+		addons.ReportAnnotation, addons.ProvidedAddressesAnnotation, hosts.SubnetsAnnotation, kubeletserving.ApprovalAnnotation,
+		delivery.ImagesAnnotation, registries.Annotation, registries.ChangedAnnotation,
 	}, moveAnnotations...) {
 		delete(annotations, name)
 	}

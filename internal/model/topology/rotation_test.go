@@ -66,6 +66,9 @@ func TestRevisionsAreNotInBuiltins(t *testing.T) {
 	input.Cluster.Annotations = map[string]string{"team": "a", RevisionAnnotation: "small-2", DoneRevisionAnnotation: "small-1"}
 	input.Cluster.Annotations[clusterv1.OriginAnnotation], input.Cluster.Annotations[clusterv1.MoveAnnotation] = "any", "any"
 	input.Cluster.Annotations[MovesAnnotation] = "1"
+	for _, name := range []string{"addons", "addons-report", "provided-addresses", "network-policies", "images", "registries", "registries-changed"} {
+		input.Cluster.Annotations["slipway.dev/"+name] = "any"
+	}
 	if got := probe(mustCompute(t, input).ControlPlaneMachines); got != "team" {
 		t.Errorf("patches see the annotations %q, want only team", got)
 	}
