@@ -43,15 +43,7 @@ holds its Machine, a Discarded one may be lost with it, and an Unguarded one bel
 }
 
 func (t *tool) listVolumes(ctx context.Context, target targetFlags, name string, output format) error {
-	m, err := t.connect(ctx, target)
-	if err != nil {
-		return err
-	}
-	namespace, err := t.findNamespace(ctx, m, clustertree.ClusterKind, name, harmlessUse)
-	if err != nil {
-		return err
-	}
-	cluster, err := m.getCluster(ctx, namespace, name)
+	m, cluster, err := t.findCluster(ctx, target, name, harmlessUse)
 	if err != nil {
 		return err
 	}
@@ -64,7 +56,7 @@ func (t *tool) listVolumes(ctx context.Context, target targetFlags, name string,
 		return output.print(t.out, entries)
 	}
 	if len(entries) == 0 {
-		fmt.Fprintf(t.err, "No local volumes are known in Cluster %s/%s.\n", namespace, name)
+		fmt.Fprintf(t.err, "No local volumes are known in Cluster %s/%s.\n", cluster.Namespace, name)
 		return nil
 	}
 	return t.printVolumes(entries)

@@ -38,7 +38,7 @@ const (
 )
 
 // optional has the add-on of each check that runs only on request.
-var optional = map[string]string{"policy": "network-policies", "volume": addons.Storage, "load-balancer": addons.LoadBalancer, "metrics": addons.Metrics}
+var optional = map[string]string{"policy": addons.Policies, "volume": addons.Storage, "load-balancer": addons.LoadBalancer, "metrics": addons.Metrics}
 
 var errNoResult = errors.New("no result in time")
 
@@ -172,8 +172,7 @@ func (r *run) useCluster(ctx context.Context) []Result {
 // one runs a check unless its add-on is not selected.
 func (r *run) one(ctx context.Context, name string, check func(context.Context) Result) Result {
 	addon := optional[name]
-	selected := addons.Selected(r.cluster, addon) || name == "policy" && r.cluster.Annotations[addons.PoliciesAnnotation] == "true"
-	if addon != "" && !selected && !slices.Contains(r.Also, name) {
+	if addon != "" && !addons.Selected(r.cluster, addon) && !slices.Contains(r.Also, name) {
 		advice := fmt.Sprintf("Check your own with --also %s, or get Slipway's with: %s %s", name, r.command("slipway addons enable %s%s"), addon)
 		return Result{Name: name, Status: Skipped, Message: "the cluster does not select " + addon, Advice: advice}
 	}
