@@ -34,7 +34,8 @@ func (t *tool) deleteClusterCommand() *cobra.Command {
 		Use:   "cluster NAME",
 		Short: "Delete a cluster and its machines",
 		Long: `Delete a cluster: first its workers, then its control plane, then its infrastructure. --wait shows each
-deleted object. Hosts are cleaned and become available; one that cannot be cleaned is quarantined.`,
+deleted object. Hosts are cleaned and become available; one that cannot be cleaned is quarantined.
+The data of local volumes is deleted too.`,
 		Example: `  slipway delete cluster demo
   slipway delete cluster demo --wait=5m`,
 		Args: oneName("cluster"),

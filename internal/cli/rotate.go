@@ -26,6 +26,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/localvolumes"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -82,6 +83,9 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 		return err
 	}
 	tree, err := m.readClusterTree(ctx, cluster)
+	if err == nil {
+		err = localvolumes.CheckRotation(cluster, tree.Machines)
+	}
 	if err != nil {
 		return err
 	}

@@ -8,10 +8,12 @@ import (
 	"encoding/json"
 	"fmt"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -55,4 +57,22 @@ func Discard(ctx context.Context, writer client.Writer, machine *clusterv1.Machi
 	}
 	return shell.Command("kubectl annotate machine.%s %s%s %s-",
 		clusterv1.GroupVersion.Group, machine.Name, operations.NamespaceFlag(machine.Namespace), volumes.ConsentAnnotation), nil
+}
+
+// Unguarded explains why a Machine must stay with controllers that guard volumes; empty if it need not. Others would continue a rollout that waits.
+func Unguarded(object metav1.Object) string {
+	meta := metav1.ObjectMeta{Namespace: object.GetNamespace(), Name: object.GetName(), Annotations: object.GetAnnotations()}
+	return volumes.Message(volumes.CopyData, &clusterv1.Machine{ObjectMeta: meta})
+}
+
+// CheckRotation refuses to start a rotation of the authorities that would wait for volumes, because it can be neither undone nor done in place.
+func CheckRotation(cluster *clusterv1.Cluster, list []clusterv1.Machine) error {
+	all := make([]*clusterv1.Machine, len(list))
+	for i := range list {
+		all[i] = &list[i]
+	}
+	if held := volumes.Message(volumes.CopyData, all...); held != "" && !authorities.Pending(cluster) {
+		return fmt.Errorf("a rotation replaces all machines and cannot be undone, and %s\nTo move the data during the rotation instead, see docs/volumes.md", held)
+	}
+	return nil
 }

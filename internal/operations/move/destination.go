@@ -12,6 +12,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
+	"github.com/slipway-project/slipway/internal/operations/localvolumes"
 	"github.com/slipway-project/slipway/internal/providers/probe/needs"
 )
 
@@ -47,6 +48,7 @@ func (m *mover) destinationOf(u *unit) Destination {
 		m.keepManagementID(destination.Infrastructure)
 	}
 	destination.SafeDefaults = slices.ContainsFunc(u.members, func(o *object) bool { return hardening.DependsOnDefaults(o.Object) })
+	destination.Volumes = slices.ContainsFunc(ofKind(u.members, machineKind), func(o *object) bool { return localvolumes.Unguarded(o) != "" })
 	if !m.AcceptChanges {
 		destination.Needs = needsOf(u)
 	}

@@ -131,3 +131,16 @@ func TestKeyMovesWithItsCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestDestinationNamesVolumes(t *testing.T) {
+	g := graphOf(t, `
+		Cluster a
+		Cluster b
+		Machine a <Cluster/a {metadata: {annotations: {slipway.dev/local-volumes: '{"volumes":[{"name":"pvc-1"}]}'}}}
+		Machine b <Cluster/b`)
+	for _, u := range g.units {
+		if held := (&mover{}).destinationOf(u).Volumes; held != (u.root.GetName() == "a") {
+			t.Errorf("volumes hold %s: %t", names(u.members), held)
+		}
+	}
+}

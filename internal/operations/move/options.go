@@ -35,6 +35,8 @@ type Destination struct {
 	Unmanaged bool
 	// SafeDefaults means that its new control planes work only if the controllers add these.
 	SafeDefaults bool
+	// Volumes means that local volumes hold one of its Machines.
+	Volumes bool
 }
 
 // Options describe a move.

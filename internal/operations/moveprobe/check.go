@@ -48,6 +48,8 @@ func Check(ctx context.Context, target client.Client, clusters []move.Destinatio
 				problems[key] = fmt.Errorf("no controllers of the target answer for namespace %s; add it to their --namespaces, and give them rights in it", key.Namespace)
 			case problem != "":
 				problems[key] = errors.New(problem)
+			case clusters[i].Volumes && answers[probe.SafeDefaultsKey] == "": // the guard is as old as the safe defaults
+				problems[key] = errors.New("the target's controllers are too old to guard its local volumes; update Slipway there")
 			case clusters[i].SafeDefaults && answers[probe.SafeDefaultsKey] == "":
 				problems[key] = errors.New("the target's controllers are too old for its safe defaults; update Slipway there, or " + hardening.LeaveAdvice)
 			}

@@ -128,6 +128,15 @@ func TestSafeDefaultsNeedControllersThatAddThem(t *testing.T) {
 	})
 }
 
+func TestVolumesNeedControllersThatGuardThem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		target, held := startTarget(t, nil), destination("a", "held")
+		held.Volumes = true
+		expectProblems(t, target, nil, held)
+		expectProblems(t, earlierTarget{target}, map[string]string{"a/held": "local volumes"}, held)
+	})
+}
+
 // earlierTarget answers like a version without the safe defaults.
 type earlierTarget struct{ client.Client }
 

@@ -262,3 +262,13 @@ func TestUndoNeedsTheKeyInTheSpec(t *testing.T) {
 	named.must(named.adopt())
 	named.must(named.undo())
 }
+
+func TestUndoNeedsConsentForVolumes(t *testing.T) {
+	const machine = `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Machine, metadata: {namespace: team, name: z, annotations: {
+  slipway.dev/local-volumes: '{"host":"z","volumes":[{"name":"pvc-1","claim":"shop/data"}]}', slipway.dev/discard-volumes: %s}}}`
+	held, discarded := newCluster(t, fmt.Sprintf(machine, "pvc-0")), newCluster(t, fmt.Sprintf(machine, "pvc-1"))
+	held.must(held.adopt())
+	expectError(t, held.undo(), "shop/data")
+	discarded.must(discarded.adopt())
+	discarded.must(discarded.undo())
+}

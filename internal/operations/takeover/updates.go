@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/records"
+	"github.com/slipway-project/slipway/internal/operations/localvolumes"
 )
 
 // Each side records its updates in place in annotations that the other one ignores. An update can begin until the controllers have
@@ -50,6 +51,8 @@ func (o Options) checkOwnUpdates(ctx context.Context) error {
 					records.Repair("machine."+kind.Group, object, inplace.RecordAnnotation+"-")+" "+inplace.EndedAnnotation+"=abandoned")
 			case inplace.RolloutOf(object).Mixed:
 				return fmt.Errorf(unfinished, referenceOf(object), records.Repair("machineset."+kind.Group, object, inplace.RolloutAnnotation+"-"))
+			case kind == machineKind && localvolumes.Unguarded(object) != "":
+				return fmt.Errorf("Cluster API replaces machines without consent, and %s", localvolumes.Unguarded(object))
 			case kind == controlPlaneKind && hardening.DependsOnDefaults(object.Object):
 				return fmt.Errorf("%s has safe defaults, whose files Cluster API would not give to new machines; %s", referenceOf(object), hardening.LeaveAdvice)
 			case strategy == inplace.Only && (kind == deploymentKind || kind == controlPlaneKind):
