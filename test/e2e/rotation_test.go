@@ -59,6 +59,7 @@ func TestRotateAuthorities(t *testing.T) {
 
 	w := m.waitForCluster(before.key, 3, 1)
 	w.expectVoters(t, 3)
+	w.testCheck(t) // metrics-server verifies the kubelets with the new authority
 	if actions := machineActions(); len(actions) != 2*(3*3+2) {
 		t.Errorf("want 11 replacements, got: %v", actions)
 	}
