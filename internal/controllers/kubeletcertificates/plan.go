@@ -54,7 +54,7 @@ func Plan(s Snapshot) plan.Plan[Status] {
 	rules := kubeletserving.NewRules(s.Cluster, s.ControlPlane, s.Machines)
 	for _, request := range s.Requests.Value {
 		machine, err := rules.Match(request.Spec)
-		switch due := request.CreationTimestamp.Add(quietPeriod); {
+		switch due := lifecycle.Created(request).Add(quietPeriod); {
 		case err != nil && s.Now.Before(due):
 			recheck = plan.Earliest(recheck, due)
 		case err != nil:

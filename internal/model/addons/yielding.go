@@ -37,7 +37,7 @@ var (
 // Shared reports whether the objects of a kind have the same names in each installation of a program.
 func Shared(kind string) bool { return kind == APIServiceKind.Kind || kind == CRDKind.Kind }
 
-// Yields reports whether Slipway has created a shared object, and nobody else has applied it since.
+// Yields reports whether Slipway has created a shared object, and no other client has applied it since.
 func Yields(kind string, object metav1.Object) bool {
 	return Shared(kind) && object.GetLabels()[Label] != "" && object.GetAnnotations()[corev1.LastAppliedConfigAnnotation] == "" &&
 		!slices.ContainsFunc(ManagersOf(object, "spec"), func(manager string) bool { return manager != plan.FieldManager(Installer) })

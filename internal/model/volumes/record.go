@@ -44,7 +44,7 @@ func Encode(host string, list []Volume) string {
 	}
 	list = slices.SortedFunc(slices.Values(list), func(a, b Volume) int { return cmp.Or(cmp.Compare(a.Claim, b.Claim), cmp.Compare(a.Name, b.Name)) })
 	if len(list) > maxRecorded {
-		// Volumes of other provisioners must not displace those that need consent.
+		// Volumes of other provisioners must not displace the guarded ones.
 		foreign := slices.DeleteFunc(slices.Clone(list), isOurs)
 		list = append(slices.DeleteFunc(list, func(volume Volume) bool { return volume.Foreign }), foreign...)
 		rest := list[maxRecorded:]

@@ -86,7 +86,7 @@ func (c Change) Apply(tree clustertree.Tree) (*clusterv1.Cluster, error) {
 	}
 	// With None, the controller still removes objects that a restore brings back.
 	set(addons.SelectionAnnotation, cmp.Or(strings.Join(selected, ","), None))
-	// Also the value "false" says that the agents have the tunnel, which those of an older cluster lack.
+	// Also the value "false" says that the agents have the tunnel, unlike the agents of an older cluster.
 	if slices.Contains(names, addons.Policies) && (c.Enable || addons.Selected(cluster, addons.Policies)) {
 		set(addons.PoliciesAnnotation, fmt.Sprint(c.Enable))
 	}
