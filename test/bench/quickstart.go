@@ -30,6 +30,9 @@ const (
 	phaseReady          = "ready"
 )
 
+// phaseReturned is the end of slipway create cluster --wait.
+const phaseReturned = "returned"
+
 var quickstartPhases = []phase{
 	{phaseInfrastructure, "network and load balancer exist"},
 	{phaseBooted, "control-plane container has booted"},
@@ -41,7 +44,7 @@ var quickstartPhases = []phase{
 
 // measureQuickstart creates and deletes clusters with and without Slipway, alternating.
 func (b *benchmark) measureQuickstart(ctx context.Context, networkManifest string) (string, error) {
-	var slipway, baseline []phaseTimes
+	var slipway, plain, baseline []phaseTimes
 	for i := range b.runs {
 		times, err := runBaseline(ctx, func(string) error { return nil }, "test/bench/baseline.sh", containers.NodeImage(b.version), fmt.Sprint(b.workers), networkManifest)
 		if err != nil {
@@ -54,6 +57,11 @@ func (b *benchmark) measureQuickstart(ctx context.Context, networkManifest strin
 		}
 		logf("slipway %d: %s", i+1, times)
 		slipway = append(slipway, times)
+		if times, err = b.measureCreation(ctx, time.Now(), b.completedPhases, "--addons=none"); err != nil {
+			return "", err
+		}
+		logf("without add-ons %d: %s", i+1, times)
+		plain = append(plain, times)
 	}
 	state, err := standalone.Status(ctx, b.home)
 	if err != nil {
@@ -63,7 +71,7 @@ func (b *benchmark) measureQuickstart(ctx context.Context, networkManifest strin
 	if err != nil {
 		return "", err
 	}
-	return b.quickstartTables(slipway, baseline, state, images), nil
+	return b.quickstartTables(slipway, plain, baseline, state, images), nil
 }
 
 // phaseReader returns the completed phases from the objects of the management cluster.
@@ -83,7 +91,6 @@ func (b *benchmark) measureCreation(ctx context.Context, start time.Time, comple
 			"--worker-machine-count", fmt.Sprint(b.workers), "--wait=10m"}, flags...)...)
 		created <- err
 	}()
-	// The command also waits until the Cluster is Available, which is no phase.
 	times := phaseTimes{}
 	for done := false; !done || times[phaseReady] == 0; {
 		select {
@@ -91,7 +98,7 @@ func (b *benchmark) measureCreation(ctx context.Context, start time.Time, comple
 			if err != nil {
 				return nil, err
 			}
-			done = true
+			done, times[phaseReturned] = true, time.Since(start)
 		case <-time.After(100 * time.Millisecond):
 		}
 		elapsed := time.Since(start)
@@ -148,10 +155,13 @@ func (b *benchmark) completedPhases(ctx context.Context, management client.Clien
 	return trueKeys(completed), nil
 }
 
-func (b *benchmark) quickstartTables(slipway, baseline []phaseTimes, finalState standalone.State, images []image) string {
+func (b *benchmark) quickstartTables(slipway, plain, baseline []phaseTimes, finalState standalone.State, images []image) string {
 	var text tableWriter
 	text.line("%s", b.introduction("bench-quickstart", fmt.Sprintf("%s, 1 control plane and %d workers", b.version, b.workers)))
 	text.compare("Seconds since the start until", quickstartPhases, "all nodes were Ready", 0.8, slipway, baseline)
+	text.line("With the default add-ons, nodes take %.2f times as long as with `--addons none` (%s). `--wait` returns after %s s with them, and %s s without.\n",
+		median(slipway, phaseReady).Seconds()/median(plain, phaseReady).Seconds(), listTimes(plain, phaseReady),
+		formatSeconds(median(slipway, phaseReturned)), formatSeconds(median(plain, phaseReturned)))
 	text.line("| Management cluster | |")
 	text.line("|---|---:|")
 	text.line("| `slipway up` with an empty data directory, until ready | %.1f s |", b.startTime.Seconds())

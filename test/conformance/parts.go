@@ -16,7 +16,7 @@ type Part struct {
 	Name string
 	// focus matches the names of its tests.
 	focus string
-	// processes run tests at the same time. Ginkgo runs those with the label Serial afterwards.
+	// processes run tests at the same time. Ginkgo runs tests with the label Serial afterwards.
 	processes int
 }
 

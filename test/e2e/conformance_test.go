@@ -45,6 +45,7 @@ func (w *workloadCluster) mirrorImages(t *testing.T, images []string) {
 				shell.Quote(testimages.User+":"+testimages.Password), strings.Replace(image, "registry.k8s.io", registry.Host, 1), image))
 		}
 	}
-	file := fmt.Sprintf("mirrors: {'*': {endpoint: [%q]}}\nconfigs: {%s}\ndisable-default-registry-endpoint: true", registry.Host, registry.Config(testimages.Password))
+	file := fmt.Sprintf("mirrors: {'*': {endpoint: [%q]}}\nconfigs: {%s}\ndisable-default-registry-endpoint: true",
+		registry.Host, registry.Config(testimages.Password))
 	w.management.mustSlipway("registries", "set", testimages.File(t, file), "--cluster", w.key.Name)
 }
