@@ -12,6 +12,7 @@ import (
 
 	dockerclient "github.com/moby/moby/client"
 
+	"github.com/slipway-project/slipway/internal/operations/clustercheck"
 	"github.com/slipway-project/slipway/test/debianimage"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
@@ -60,12 +61,14 @@ func TestHostsWorkloads(t *testing.T) {
 	p := newHostPool(t, hosts...)
 	p.add(nil, hosts...)
 	p.mustSlipway(append([]string{
-		"create", "cluster", "demo", "--kubernetes-version", talkFrom, "--load-balancer-addresses", p.network.VirtualIP(), "--wait=9m",
+		"create", "cluster", "demo", "--kubernetes-version", talkFrom, "--wait=9m",
+		"--load-balancer-addresses", p.network.VirtualIP() + "," + p.network.SecondVirtualIP(),
 	}, p.flagsWithoutEndpoint(2)...)...)
 	d := &database{workloadCluster: p.waitForCluster(keyOf("demo"), 1, 2), otherNode: "c"}
 	d.start(t)
 	p.expectTunnel(hosts[2])
 	p.step("policy", d.testPolicy)
+	p.step("no free address", d.testNoFreeAddress)
 	p.step("registries", d.testRegistries)
 	p.step("replacement waits", func(t *testing.T) {
 		p.mustSlipway("upgrade", "cluster", "demo", "--to", talkTo, "--in-place", "--control-plane-only")
@@ -139,6 +142,16 @@ func (d *database) testPolicy(t *testing.T) {
 		}
 		return ""
 	})
+}
+
+// testNoFreeAddress takes the last address. The cluster still works.
+func (d *database) testNoFreeAddress(t *testing.T) {
+	d.mustKubectl(t, "", "create", "service", "loadbalancer", "last", "--tcp=80")
+	defer d.mustKubectl(t, "", "delete", "service", "last")
+	d.mustKubectl(t, "", "wait", "service/last", "--for=jsonpath={.status.loadBalancer.ingress}")
+	if got := d.check(t, "4m", 0)["load-balancer"]; got.Status != clustercheck.Warning {
+		t.Errorf("got %+v; want a warning", got)
+	}
 }
 
 func (d *database) testReplacementWaits(t *testing.T) {

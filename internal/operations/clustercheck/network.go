@@ -156,24 +156,3 @@ func (r *run) checkDNS(ctx context.Context) Result {
 		return cmp.Or(err, expectWord(text, address))
 	}).result(passed("each Pod resolves the name of a new Service"), advice)
 }
-
-// checkLoadBalancer connects from a Pod, because this computer may have no route to the address.
-func (r *run) checkLoadBalancer(ctx context.Context) Result {
-	services, address := r.api.CoreV1().Services(r.namespace), ""
-	err := create(ctx, services.Create, newService("outside", corev1.ServiceTypeLoadBalancer))
-	if err == nil {
-		err = retry(ctx, func() error {
-			service, err := services.Get(ctx, "outside", metav1.GetOptions{})
-			if err != nil || len(service.Status.LoadBalancer.Ingress) == 0 {
-				return cmp.Or(err, errors.New("a Service of type LoadBalancer gets no address"))
-			}
-			address = cmp.Or(service.Status.LoadBalancer.Ingress[0].IP, service.Status.LoadBalancer.Ingress[0].Hostname)
-			return r.connect(ctx, r.pods[0], address)
-		})
-	}
-	if err != nil {
-		advice := "If the check service passes, all addresses are in use, or the load balancer's controller does not run. "
-		return failed(r.withWarning(ctx, err, "Service", "outside"), advice+r.seeWhy())
-	}
-	return passed("a Service gets the address %s, and a Pod reaches it there", address)
-}
