@@ -24,7 +24,7 @@ import (
 var kubernetesFolders = []string{
 	"/etc/kubernetes", "/etc/containerd", "/etc/cni/net.d", "/opt/cni/bin", "/usr/libexec/kubernetes", unitFolder + "/kubelet.service.d",
 	storeFolder, "/var/lib/kubelet", "/var/lib/etcd/member", "/var/lib/cni", "/var/lib/kube-proxy", "/var/log/pods", "/var/log/containers",
-	"/run/containerd", "/run/nri", "/run/cni", "/run/cni-ipam-state", "/run/kubernetes",
+	"/run/containerd", "/run/nri", "/run/cni", "/run/cni-ipam-state", "/run/kubernetes", "/run/slipway-network",
 	"/run/flannel", "/run/calico", "/run/nodeagent", "/var/lib/calico", "/var/log/calico", "/run/cilium",
 	"/run/slipway", "/run/kubeadm", "/run/cluster-api", "/var/lib/cloud/sem", "/var/lib/cloud/instance/sem", "/var/log/slipway-audit",
 }
