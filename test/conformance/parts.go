@@ -34,6 +34,7 @@ var Policies = Part{"policies", `\[sig-network\] Netpol`, 4}
 // excuses name tests that fail for a reason outside Slipway. They still run, and another failure of theirs counts.
 var excuses = []struct{ test, failure, reason string }{
 	{"ImageVolume", "Alpine", "it expects an image of Alpine Linux, and ours is Debian"},
+	{"should not write to root filesystem", "line 1: /file: Read-only file system", "it expects the message of BusyBox's shell, and ours is Bash"},
 }
 
 // selection returns the part's flags for Ginkgo.

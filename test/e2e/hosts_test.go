@@ -47,7 +47,10 @@ func TestHosts(t *testing.T) {
 	}
 	w.mustKubectl(t, "", "taint", "node", w.nodes(t)[0].Name, "node-role.kubernetes.io/control-plane-")
 	p.step("pods", func(t *testing.T) { w.testPods(t, 2) })
-	p.step("check", w.testCheck)
+	p.step("check", func(t *testing.T) {
+		p.mustSlipway("addons", "enable", "demo", "--load-balancer-addresses", p.network.SecondVirtualIP())
+		w.testCheck(t)
+	})
 	p.step("runtime", func(t *testing.T) { w.testBareHost(t, second.Name) })
 	p.step("safe defaults", w.testSafeDefaultsOnHosts)
 	p.step("etcd tools", w.testEtcdTools)
