@@ -48,6 +48,7 @@ const defaultWeight = 100
 //   - log-health-checks: the container's log explains each change of a server's health.
 //   - observe, on-error: a failed connection triggers a check at once, and one failed check then counts as three.
 //   - shutdown-sessions: clients of a failed control plane reconnect at once instead of waiting for a timeout.
+//   - fall 20: the only API server keeps its connections while it is busy, because its clients have no other.
 //   - backup: a terminating control plane still serves while no other does, and HAProxy is the first to notice that.
 const defaultTemplate = `# Written by slipway; changes are overwritten.
 global
@@ -87,6 +88,7 @@ backend kube-apiservers
   default-server check check-ssl verify none inter 2s downinter 500ms fastinter 500ms rise 1 fall 3 observe layer4 error-limit 1 on-error sudden-death on-marked-down shutdown-sessions
 {{- range $name, $server := .BackendServers }}
   server {{ $name }} {{ JoinHostPort $server.Address $server.Port }} weight {{ $server.Weight }}
+{{- if and (eq (len $.BackendServers) 1) (not $.BackupServers) }} fall 20{{ end }}
 {{- end }}
 {{- range $name, $server := .BackupServers }}
   server {{ $name }} {{ JoinHostPort $server.Address $server.Port }} weight {{ $server.Weight }} backup

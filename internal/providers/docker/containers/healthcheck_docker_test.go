@@ -17,8 +17,14 @@ import (
 )
 
 // A busy API server needs longer for a TLS handshake than HAProxy waits for a connection. Its clients must stay
-// connected, unlike those of a server that does not answer at all.
+// connected, unlike those of a server that does not answer at all while there is another.
 func TestHealthCheckInDocker(t *testing.T) {
+	t.Parallel()
+	t.Run("alone", func(t *testing.T) { testHealthCheck(t, true) })
+	t.Run("with another", func(t *testing.T) { testHealthCheck(t, false) })
+}
+
+func testHealthCheck(t *testing.T, alone bool) {
 	t.Parallel()
 	c, network := setUpRealLoadBalancer(t)
 	var answered, toIgnore atomic.Int32
@@ -28,7 +34,11 @@ func TestHealthCheckInDocker(t *testing.T) {
 		}
 		time.Sleep(800 * time.Millisecond)
 	})
-	config, err := HAProxyConfig([]Backend{{Name: "host", Address: network.Gateway.String(), Port: port}})
+	backends := []Backend{{Name: "host", Address: network.Gateway.String(), Port: port}}
+	if !alone {
+		backends = append(backends, Backend{Name: "other", Address: "127.0.0.1", Port: 1, Weight: new(0)})
+	}
+	config, err := HAProxyConfig(backends)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +56,15 @@ func TestHealthCheckInDocker(t *testing.T) {
 		return answered.Load() >= before+2 && !closed.Load()
 	})
 	toIgnore.Store(3) // later checks pass again, so a load balancer with more patience would never close it
-	eventually.True(t, "three checks without an answer close the connection", closed.Load)
+	if !alone {
+		eventually.True(t, "three checks without an answer close the connection", closed.Load)
+		return
+	}
+	before = answered.Load()
+	eventually.True(t, "the server answers again", func() bool { return toIgnore.Load() < 0 && answered.Load() >= before+2 })
+	if closed.Load() {
+		t.Error("the only server has lost its connection")
+	}
 }
 
 // holdConnection opens an idle connection, and returns whether it has failed or was closed.
