@@ -21,6 +21,7 @@ type result struct {
 	Name    string `xml:"name,attr"`
 	Status  string `xml:"status,attr"`
 	Failure string `xml:"failure"`
+	Error   string `xml:"error"`
 }
 
 // Run runs a part, without a second attempt at any test. Its log and report go to a subfolder of reports.
@@ -86,7 +87,7 @@ func judge(t *testing.T, results []result) (passed, ran int) {
 		case reason != "":
 			t.Logf("%s: %s", r.Name, reason)
 		default:
-			t.Errorf("%s: %s: %.1000s", r.Name, r.Status, r.Failure)
+			t.Errorf("%s: %s: %.1000s", r.Name, r.Status, r.Failure+r.Error)
 		}
 	}
 	return passed, ran

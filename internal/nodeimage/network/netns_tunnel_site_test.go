@@ -122,8 +122,8 @@ func (s *site) inside(name string, do func() error) {
 	go func() {
 		runtime.LockOSThread() // the thread ends with the goroutine
 		handle, err := netns.GetFromName("slt-" + name)
-		defer handle.Close()
 		if err == nil {
+			defer handle.Close()
 			err = netns.Set(handle)
 		}
 		if err == nil {

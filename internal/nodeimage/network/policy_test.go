@@ -217,7 +217,7 @@ func (n *policyNode) awaitHealth(want string, podsStart bool) {
 		gate := n.tn.path("run/" + gateName)
 		_, missing := os.Stat(gate)
 		if !strings.Contains(body, want) || podsStart != (missing == nil || !strings.Contains(string(config), `"resolvConf": "`+gate)) {
-			return fmt.Errorf("got %q, %v, %s; want %q, Pods start: %v", body, missing, config, want, podsStart)
+			return fmt.Errorf("got %q, gate exists: %v, %s; want %q, Pods start: %v", body, missing == nil, config, want, podsStart)
 		}
 		return nil
 	})
