@@ -22,8 +22,8 @@ type Part struct {
 
 // Parts have all conformance tests. A test belongs to the first part that matches.
 var Parts = []Part{
-	// These need the nodes for themselves, or both cores of a small machine.
-	{"serial", `\[Serial\]|\[Disruptive\]|Garbage collector|endpoints latency`, 1},
+	// These need the nodes, the namespace controller or both cores of a small machine for themselves.
+	{"serial", `\[Serial\]|\[Disruptive\]|Garbage collector|endpoints latency|OrderedNamespaceDeletion`, 1},
 	{"nodes", `\[sig-(node|storage|network)\]`, 10},
 	{"rest", `.`, 10},
 }
