@@ -35,7 +35,7 @@ func TestBuildImages(t *testing.T) {
 		want    []string
 	}{
 		{"built", nil, []string{
-			"Building slipway/haproxy:latest and slipway/node:" + version + " first, once for all clusters; this takes up to 17 minutes on two cores.",
+			"Building slipway/haproxy:latest and slipway/node:" + version + " first, once for all clusters; this takes up to 18 minutes on two cores.",
 			"slipway/haproxy:latest built: 12 MB", "slipway/node:" + version + " built: 12 MB",
 		}},
 		{"failed", errors.New("no space left"), []string{"Nothing was written to the management cluster", "build image slipway/node:" + version + ": no space left"}},
@@ -102,10 +102,10 @@ func TestCreateBuildsMissingImages(t *testing.T) {
 		code      int
 		clusters  int
 	}{
-		{"--kubernetes-version " + version, errors.New("no space left"), "", exitFailed, 0},
+		{"--kubernetes-version " + version, errors.New("no space left"), version, exitFailed, 0},
 		{"--kubernetes-version v1.2.3", nil, "", exitFailed, 0},
 		{"--pod-cidr 10.0.0.0/30", nil, "", exitUsage, 0},
-		{"--kubernetes-version " + version, nil, "," + version, 0, 1},
+		{"--kubernetes-version " + version, nil, version + ",", 0, 1},
 		{"--kubernetes-version " + version + " --image registry.local/node:mine -n other", nil, "", exitFailed, 1}, // no such namespace
 	} {
 		tool, _, output := newTool()
