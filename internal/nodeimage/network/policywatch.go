@@ -28,7 +28,7 @@ type watched[T runtime.Object] struct {
 	stop       context.CancelFunc
 }
 
-// refusals tells a missing right from an API server that has just started, and forbids everything until it has read the roles.
+// refusals distinguishes a missing right from an API server that has just started, and forbids everything until it has read the roles.
 type refusals struct{ since time.Time }
 
 // lasting takes the result of a request. Without a complete cache, the first refusal counts.
