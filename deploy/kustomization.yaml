@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Installs the controllers with all that they need: kubectl apply --server-side -k deploy
-# docs/scaling.md describes the image and the components.
+# docs/guides/on-kubernetes.md describes the image and the components.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

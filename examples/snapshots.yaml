@@ -1,4 +1,4 @@
-# Saves the etcd of all Clusters in the namespace each hour; docs/snapshots.md explains the steps before.
+# Saves the etcd of all Clusters in the namespace each hour; docs/guides/snapshots.md explains the steps before.
 apiVersion: etcd.slipway.dev/v1alpha1
 kind: EtcdSnapshotPolicy
 metadata:

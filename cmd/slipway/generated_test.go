@@ -28,8 +28,8 @@ func TestRBACIsGenerated(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkGeneratedObjects(t, "rbac/slipway-controllers", "Generated from the declarations of the controllers", objects)
-	checkGeneratedObjects(t, "rbac/slipway-controllers-namespaces", "Besides slipway-controllers.yaml, rights in all namespaces; docs/rights.md describes fewer. Generated", roleBindings())
-	checkGeneratedObjects(t, "rbac/slipway-controllers-sharing", "Besides slipway-controllers.yaml, for processes with --share (docs/scaling.md). Generated", sharingObjects())
+	checkGeneratedObjects(t, "rbac/slipway-controllers-namespaces", "Besides slipway-controllers.yaml, rights in all namespaces; docs/concepts/rbac.md describes fewer. Generated", roleBindings())
+	checkGeneratedObjects(t, "rbac/slipway-controllers-sharing", "Besides slipway-controllers.yaml, for processes with --share (docs/guides/on-kubernetes.md). Generated", sharingObjects())
 	checkGeneratedObjects(t, "inventory/protection", "Keeps clusterctl from installing other controllers over the built-in providers. Generated", protectionObjects(nil))
 }
 
@@ -62,13 +62,13 @@ func marshalObject(object client.Object) ([]byte, error) {
 	return yaml.Marshal(fields)
 }
 
-// docs/dependencies.md matches the declarations of the controllers.
+// docs/development/dependencies.md matches the declarations of the controllers.
 func TestGraphIsGenerated(t *testing.T) {
 	known, err := newScheme()
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkGenerated(t, "../../docs/dependencies.md", "# Dependencies between controllers and kinds\n\n"+
+	checkGenerated(t, "../../docs/development/dependencies.md", "# Dependencies between controllers and kinds\n\n"+
 		"Controllers are round, and kinds are boxes. A kind of a provider has the name of its role in the contract.\n"+
 		"Generated from the declarations of the controllers; `go test ./cmd/slipway -update` writes it.\n\n"+
 		"```mermaid\n"+engine.DependencyGraph(known, declarations()...)+"```\n")

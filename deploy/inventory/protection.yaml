@@ -30,7 +30,7 @@ spec:
       == "slipway-controllers-conversion" || dyn(object).spec.?conversion.?webhook.?clientConfig.?service.?name
       == dyn(oldObject).spec.?conversion.?webhook.?clientConfig.?service.?name)
     message: 'slipway: Slipway is this provider, and a second controller must not
-      manage its clusters; upgrade other providers by name, or see docs/providers.md
+      manage its clusters; upgrade other providers by name, or see docs/guides/providers.md
       to replace a built-in one'
     reason: Forbidden
 ---

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Alert rules for Prometheus; docs/monitoring.md describes them. Each management cluster needs a job whose name starts with "slipway".
+# Alert rules for Prometheus; docs/guides/monitoring.md describes them. Each management cluster needs a job whose name starts with "slipway".
 # Rules on clusters drop the label instance and look back three minutes, so an alert continues when another process takes over.
 groups:
 - name: slipway-clusters

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Besides slipway-controllers.yaml, rights in all namespaces; docs/rights.md describes fewer. Generated; go test ./cmd/slipway -update writes it.
+# Besides slipway-controllers.yaml, rights in all namespaces; docs/concepts/rbac.md describes fewer. Generated; go test ./cmd/slipway -update writes it.
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Besides slipway-controllers.yaml, for processes with --share (docs/scaling.md). Generated; go test ./cmd/slipway -update writes it.
+# Besides slipway-controllers.yaml, for processes with --share (docs/guides/on-kubernetes.md). Generated; go test ./cmd/slipway -update writes it.
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -61,7 +61,7 @@ metadata:
   name: small
 spec:
   template:
-    # New clusters get encrypted Secrets and more; existing ones stay as they are. See docs/safe-defaults.md.
+    # New clusters get encrypted Secrets and more; existing ones stay as they are. See docs/concepts/safe-defaults.md.
     metadata: {annotations: {slipway.dev/safe-defaults: "true"}}
     spec:
       rollout: {before: {certificatesExpiryDays: 30}}

@@ -1,6 +1,6 @@
 # A class of clusters on the Hosts of "slipway host add". The endpoint is a free address of their network:
 #   slipway create cluster one --class hosts --set endpoint=10.0.0.100 --worker-machine-count 2 --wait
-# One control plane needs no endpoint, but can then neither grow nor be replaced; see docs/hosts.md.
+# One control plane needs no endpoint, but can then neither grow nor be replaced; see docs/guides/hosts.md.
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: ClusterClass
 metadata:
@@ -73,7 +73,7 @@ metadata:
   name: hosts
 spec:
   template:
-    # New clusters get encrypted Secrets and more; existing ones stay as they are. See docs/safe-defaults.md.
+    # New clusters get encrypted Secrets and more; existing ones stay as they are. See docs/concepts/safe-defaults.md.
     metadata: {annotations: {slipway.dev/safe-defaults: "true"}}
     spec:
       rollout: {before: {certificatesExpiryDays: 30}}

@@ -1,4 +1,4 @@
-# PostgreSQL from Debian's package on a volume, behind a LoadBalancer and a NetworkPolicy. Apply it to a workload cluster; docs/workloads.md has the steps.
+# PostgreSQL from Debian's package on a volume, behind a LoadBalancer and a NetworkPolicy. Apply it to a workload cluster; docs/guides/workloads.md has the steps.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: postgres}

@@ -217,7 +217,7 @@ func (c *nodeContent) planImage(reference string) (storedImage, error) {
 		image.Layers, image.Entrypoint, image.User = []string{"pause"}, []string{"/pause"}, "65535:65535"
 		return image, nil
 	}
-	return storedImage{}, fmt.Errorf("kubeadm %s uses image %s, which this package cannot build; see docs/checklists/add-a-kubernetes-version.md",
+	return storedImage{}, fmt.Errorf("kubeadm %s uses image %s, which this package cannot build; see docs/development/checklists/add-a-kubernetes-version.md",
 		c.release.version, reference)
 }
 

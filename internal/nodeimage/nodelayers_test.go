@@ -102,7 +102,7 @@ func TestPlanImagesRequiresPinnedVersions(t *testing.T) {
 		"registry.k8s.io/coredns/coredns:v1.14.7": {"coredns:v1.14.7", "internal/nodeimage/v1.37/coredns/go.mod pins v1.14.6"},
 		"registry.k8s.io/etcd:3.7.1-0":            {"etcd:3.7.1-0", "internal/nodeimage/v1.37/etcd/go.mod pins v3.7.0"},
 		"registry.k8s.io/kube-proxy:v1.37.2":      {"kube-proxy:v1.37.2", "pins v1.37.1"},
-		"registry.k8s.io/konnectivity:v1":         {"konnectivity:v1", "docs/checklists/add-a-kubernetes-version.md"},
+		"registry.k8s.io/konnectivity:v1":         {"konnectivity:v1", "docs/development/checklists/add-a-kubernetes-version.md"},
 	} {
 		_, err := testNodeBuild(t).planImages([]string{asked}, nil)
 		expectError(t, err, want...)

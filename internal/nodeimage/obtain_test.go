@@ -350,7 +350,7 @@ func TestEarlierCacheGetsTheToolsOfEtcd(t *testing.T) {
 
 func TestManualListsReleasesThatDifferFromSources(t *testing.T) {
 	t.Setenv(releases.ChecksumsEnvironment, "")
-	page, pageErr := os.ReadFile("../../docs/networks.md")
+	page, pageErr := os.ReadFile("../../docs/guides/proxies.md")
 	set, setErr := runtimeSet(".")
 	all, err := releasesIn(".")
 	succeed(t, pageErr, setErr, err)
@@ -362,7 +362,7 @@ func TestManualListsReleasesThatDifferFromSources(t *testing.T) {
 		official, released := a.official(p)
 		line := fmt.Sprintf("| %s | %s | %s |", p.name, p.version, official.version)
 		if released && official.version != p.version && !bytes.Contains(page, []byte(line)) {
-			t.Errorf("pin the checksums of %s, or add this to docs/networks.md: %s", p, line)
+			t.Errorf("pin the checksums of %s, or add this to docs/guides/proxies.md: %s", p, line)
 		}
 	}
 }

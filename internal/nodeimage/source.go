@@ -184,7 +184,7 @@ func findRelease(sourceDir, version string) (release, error) {
 			return r, nil
 		}
 	}
-	return release{}, fmt.Errorf("build Kubernetes %q: the available versions are %s, and other patch releases of these minor versions; the repository of slipway describes how to add one, in docs/checklists/add-a-kubernetes-version.md", version, strings.Join(versionsOf(releases), ", "))
+	return release{}, fmt.Errorf("build Kubernetes %q: the available versions are %s, and other patch releases of these minor versions; the repository of slipway describes how to add one, in docs/development/checklists/add-a-kubernetes-version.md", version, strings.Join(versionsOf(releases), ", "))
 }
 
 var minorFolder = regexp.MustCompile(`^v1\.[0-9]+$`)

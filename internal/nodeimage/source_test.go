@@ -98,7 +98,7 @@ func TestFindReleaseErrorListsVersions(t *testing.T) {
 	}
 	for _, unsupported := range []string{"v1.38.0", "v1.37", "v1.37.x", "v1.37.99999", "v1.37.2-rc.0"} {
 		_, err = findRelease(dir, unsupported)
-		expectError(t, err, unsupported, "v1.37.1, v1.36.3", "docs/checklists/add-a-kubernetes-version.md")
+		expectError(t, err, unsupported, "v1.37.1, v1.36.3", "docs/development/checklists/add-a-kubernetes-version.md")
 	}
 }
 

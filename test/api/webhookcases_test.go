@@ -13,7 +13,7 @@ const (
 )
 
 // webhookRules lists what the validating and defaulting webhooks of Cluster API v1.14 do, except for classes and topologies, with
-// the counterpart of each. docs/validation.md has the deliberate differences.
+// the counterpart of each. docs/concepts/validation.md has the deliberate differences.
 func webhookRules() []webhookRule {
 	rules := slices.Concat(coreRules, controlPlaneRules, otherRules)
 	for kind, spec := range map[string]string{

@@ -45,7 +45,7 @@ func (r *recoveryTest) editSettings(t *testing.T) (expectKept func()) {
 	}
 }
 
-// testDeletedCluster follows the section "A deleted cluster" of docs/recovery.md.
+// testDeletedCluster follows the section "A deleted cluster" of docs/guides/recovery.md.
 func (r *recoveryTest) testDeletedCluster(t *testing.T) {
 	snapshot, backup := r.snapshot(), filepath.Join(t.TempDir(), "backup.age")
 	restore := []string{"snapshot", "restore", "demo", "--from", snapshot, "--key", r.keyFile, "--yes"}

@@ -17,7 +17,7 @@ func TestHostsLoadBalancer(t *testing.T) {
 	skipUnlessLongEnabled(t)
 	first, second := &testhosts.Host{Name: "first"}, &testhosts.Host{Name: "second", Remote: true}
 	p := newHostPool(t, first, second)
-	manual, err := os.ReadFile(filepath.Join(repoRoot, "docs/hosts.md"))
+	manual, err := os.ReadFile(filepath.Join(repoRoot, "docs/guides/hosts.md"))
 	p.must(err)
 	_, configuration, _ := strings.Cut(string(manual), "```haproxy\n")
 	configuration, _, _ = strings.Cut(configuration, "```")

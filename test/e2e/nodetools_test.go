@@ -118,7 +118,7 @@ func (w *workloadCluster) testRuntime(t *testing.T, node corev1.Node) {
 
 // testEtcdTools runs the manual's commands for a full etcd on the control plane, and the tools in etcd's image.
 func (w *workloadCluster) testEtcdTools(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join(repoRoot, "docs", "etcd-care.md"))
+	page, err := os.ReadFile(filepath.Join(repoRoot, "docs/guides/etcd-maintenance.md"))
 	w.management.must(err)
 	advice, node := regexp.MustCompile("export ETCDCTL[^`]+").Find(page), w.nodes(t)[0].Name
 	w.expectOnNode(t, node, string(advice)+`etcdctl snapshot save /run/test.db; etcdutl snapshot status /run/test.db --write-out table; rm /run/test.db`,

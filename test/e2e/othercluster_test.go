@@ -193,7 +193,7 @@ func buildPinned(t *testing.T, name, module, source string) string {
 	return path
 }
 
-// writeOverlay unpacks the manifests and writes a kustomization that adds this machine's engine to them, as docs/scaling.md
+// writeOverlay unpacks the manifests and writes a kustomization that adds this machine's engine to them, as docs/guides/on-kubernetes.md
 // describes.
 func writeOverlay(t *testing.T, files, group string) string {
 	t.Helper()

@@ -100,7 +100,7 @@ func (m *managementCluster) expectField(kind, cluster, path, want string) {
 	})
 }
 
-// playProviderHabits has test/provider use the core kinds as other providers do; docs/providers.md lists them.
+// playProviderHabits has test/provider use the core kinds as other providers do; docs/guides/providers.md lists them.
 func (m *managementCluster) playProviderHabits() {
 	m.mustKubectl(managedCluster+"---"+managedClass+"---"+rackCluster("own")+ownControlPlane, "apply", "-f", "-")
 

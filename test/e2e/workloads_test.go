@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
-// The names of docs/workloads.md, whose steps these tests follow.
+// The names of docs/guides/workloads.md, whose steps these tests follow.
 const (
 	postgresImage = "postgres-debian:15"
 	postgresClaim = "default/data-postgres-0"

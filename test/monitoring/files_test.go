@@ -39,10 +39,10 @@ func TestPromtool(t *testing.T) {
 }
 
 func TestRulesAreComplete(t *testing.T) {
-	tests, manual, reference := read(t, shipped+"alerts_test.yaml"), read(t, "../../docs/monitoring.md"), read(t, "../../docs/reference/metrics.md")
+	tests, manual, reference := read(t, shipped+"alerts_test.yaml"), read(t, "../../docs/guides/monitoring.md"), read(t, "../../docs/reference/metrics.md")
 	for _, r := range rules(t) {
 		if r.Annotations.Command == "" || !strings.Contains(tests, "- alertname: "+r.Alert+"\n") || !strings.Contains(manual, "`"+r.Alert+"`") {
-			t.Errorf("%s needs a command, a case in alerts_test.yaml in which it fires, and a row in docs/monitoring.md", r.Alert)
+			t.Errorf("%s needs a command, a case in alerts_test.yaml in which it fires, and a row in docs/guides/monitoring.md", r.Alert)
 		}
 		// Some counters have no series in TestQueries, so it would not notice a wrong name.
 		for _, metric := range regexp.MustCompile(`slipway_\w+`).FindAllString(r.Expr, -1) {

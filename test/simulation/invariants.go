@@ -27,7 +27,7 @@ type Violation struct {
 	At time.Duration
 }
 
-// Invariants by name. docs/reliability.md explains each of them.
+// Invariants by name. docs/concepts/reliability.md explains each of them.
 const (
 	invariantPlanRules                = "plans follow the plan rules"
 	invariantSimulator                = "the simulated environment works"

@@ -193,7 +193,7 @@
 - {crds: [ipaddresses], path: spec.address, kind: rule, what: isIP, reason: "An address has to be one."}
 - {crds: [ipaddresses], path: spec.gateway, kind: rule, what: isIP, reason: "As above."}
 
-# Rules of our own: upstream accepts what they refuse (docs/validation.md lists these)
+# Rules of our own: upstream accepts what they refuse (docs/concepts/validation.md lists these)
 
 - {crds: [kubeadmcontrolplanes], path: "", kind: rule, what: compareTo,
    reason: "Upstream bounds the way up only. kubeadm and etcd know no way down, so a control plane that is told to go back would lose machines and never arrive; it is refused where it can be known."}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Gives the controllers rights in some namespaces only, so that they read no Secrets in others. The administrator binds their role in
-# each namespace (docs/rights.md).
+# each namespace (docs/concepts/rbac.md).
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -74,7 +74,7 @@ func defaultsConditions(s *state) []metav1.Condition {
 		return []metav1.Condition{conditions.True(condition, string(secret.Defaults), "")}
 	case hardening.Requested(s.ControlPlane) && !takesDefaults(s.Snapshot):
 		return []metav1.Condition{conditions.True(clusterv1.FieldsIgnoredCondition, "ClusterHasData", "the annotation "+hardening.Annotation+
-			" has no effect, because the first Machine was created without a key for Secrets; follow docs/safe-defaults.md, or set it to false")}
+			" has no effect, because the first Machine was created without a key for Secrets; follow docs/concepts/safe-defaults.md, or set it to false")}
 	}
 	return nil
 }

@@ -93,7 +93,7 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 	onHosts := slices.ContainsFunc(s.Machines, repair.OnHost)
 	switch {
 	case !s.Now.Before(certificates.expires):
-		certificates.nextStep = "renew them on the host with \"kubeadm certs renew all\", and restart it (docs/certificates.md has the steps for its kubelet)"
+		certificates.nextStep = "renew them on the host with \"kubeadm certs renew all\", and restart it (docs/guides/certificates.md has the steps for its kubelet)"
 	case paused:
 		certificates.nextStep = "no rollout renews them while " + cause + "; resume it"
 	case s.Certificates[credentials.ClusterCA].KeyMissing:
@@ -182,7 +182,7 @@ func authorityCertificates(s *state) []expiringCertificate {
 func authorityStep(s *state, certificate Certificate) string {
 	if !s.stackedEtcd || !s.Now.Before(certificate.Expires) {
 		// A rotation would be refused.
-		return "sign a new certificate for the same key, as docs/certificates.md describes"
+		return "sign a new certificate for the same key, as docs/guides/certificates.md describes"
 	}
 	return fmt.Sprintf("replace the authorities with \"slipway rotate authorities %s -n %s\"", s.Cluster.Name, s.Cluster.Namespace)
 }

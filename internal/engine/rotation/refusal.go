@@ -98,7 +98,7 @@ var authorityFiles = []string{
 func controlPlaneRefusal(spec controlplanev1.KubeadmControlPlaneSpec) string {
 	config := spec.KubeadmConfigSpec.ClusterConfiguration
 	if credentials.HasExternalEtcd(config) {
-		return "uses an external etcd, whose authority Slipway cannot replace; renew the certificates as docs/certificates.md describes"
+		return "uses an external etcd, whose authority Slipway cannot replace; renew the certificates as docs/guides/certificates.md describes"
 	}
 	// Kubelets of step 3 may get their certificates from the old authority. In step 5, only their own API server accepts them.
 	const gate = "ControlPlaneKubeletLocalMode"

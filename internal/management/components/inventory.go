@@ -150,7 +150,7 @@ func ProtectionPolicy(name, ownService string, withDocker bool) (*admissionv1.Va
 			Validations: []admissionv1.Validation{{
 				Expression: fmt.Sprintf(`request.kind.kind == "%s" && (dyn(object)%s.orValue("%s") == "%[3]s" || dyn(object)%[2]s == dyn(oldObject)%[2]s)`, crdKind, service, ownService),
 				Message: "slipway: Slipway is this provider, and a second controller must not manage its clusters; " +
-					"upgrade other providers by name, or see docs/providers.md to replace a built-in one",
+					"upgrade other providers by name, or see docs/guides/providers.md to replace a built-in one",
 				Reason: new(metav1.StatusReasonForbidden),
 			}},
 		},

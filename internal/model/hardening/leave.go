@@ -13,7 +13,7 @@ import (
 )
 
 // LeaveAdvice is the remedy for DependsOnDefaults.
-const LeaveAdvice = `add the settings of "Leave Slipway" in docs/safe-defaults.md to the control plane, and wait for its rollout`
+const LeaveAdvice = `add the settings of "Leave Slipway" in docs/concepts/safe-defaults.md to the control plane, and wait for its rollout`
 
 // DependsOnDefaults reports whether new API servers of a control plane would fail under controllers that do not add the defaults.
 // The audit log counts too: until their first rollout, kubeadm-config names a policy that they do not write.

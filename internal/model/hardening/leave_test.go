@@ -11,7 +11,7 @@ import (
 )
 
 func TestDocumentedSettingsEndTheDependence(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/safe-defaults.md")
+	page, err := os.ReadFile("../../../docs/concepts/safe-defaults.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package update updates a node in place, and rolls that back. docs/in-place-nodes.md describes the steps.
+// Package update updates a node in place, and rolls that back. docs/concepts/in-place-nodes.md describes the steps.
 //
 // The controllers' commands prepare an attempt, and a unit of systemd carries it out. All state is in the files below, so each step can be
 // repeated after a kill or a reboot. Earlier versions wrote the same files with a script. An attempt that one of them has prepared has that

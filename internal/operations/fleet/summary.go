@@ -33,7 +33,7 @@ const (
 	Good    Tone = "good"
 )
 
-// The states of a cluster; docs/page.md describes them.
+// The states of a cluster; docs/guides/web-ui.md describes them.
 const (
 	Blocked     = "Blocked"
 	Unavailable = "Unavailable"

@@ -141,7 +141,7 @@ func EndpointNote(infrastructure hostsv1.HostClusterSpec) string {
 		return ""
 	}
 	return hosts.FixedControlPlane + ".\nUpgrades need --in-place, a recovery needs a host at the same address, and the authorities cannot be rotated.\n" +
-		"Only a new cluster can get another endpoint; see docs/hosts.md."
+		"Only a new cluster can get another endpoint; see docs/guides/hosts.md."
 }
 
 // take claims a Host in a copy of the Hosts, as a machine would.

@@ -26,8 +26,8 @@ func (Advisor) forNoHost(cause diagnosis.Problem) []Suggestion {
 	namespace := operations.NamespaceFlag(cause.GetNamespace())
 	if strings.Contains(cause.Condition.Message, hosts.FixedControlPlane) {
 		return []Suggestion{
-			advice("another Host does not help: keep one control plane, and update it in place as docs/in-place.md describes"),
-			advice("if its Machine was deleted, see docs/hosts.md#without-an-endpoint"),
+			advice("another Host does not help: keep one control plane, and update it in place as docs/guides/in-place.md describes"),
+			advice("if its Machine was deleted, see docs/guides/hosts.md#without-an-endpoint"),
 		}
 	}
 	steps := []Suggestion{advice("the machine takes the next Host that is free and fits; add one:"), run("slipway host add USER@ADDRESS --key FILE%s", namespace)}

@@ -23,7 +23,7 @@ import (
 func Policy(ctx context.Context, reader client.Reader, cluster *clusterv1.Cluster) (*etcdv1.EtcdSnapshotPolicy, error) {
 	policy, err := store.PolicyFor(ctx, reader, cluster)
 	if policy == nil && err == nil {
-		err = fmt.Errorf("no EtcdSnapshotPolicy that you may read selects Cluster %s; create one as in docs/snapshots.md", client.ObjectKeyFromObject(cluster))
+		err = fmt.Errorf("no EtcdSnapshotPolicy that you may read selects Cluster %s; create one as in docs/guides/snapshots.md", client.ObjectKeyFromObject(cluster))
 	}
 	return policy, err
 }

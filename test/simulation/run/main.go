@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command run is the driver of package test/simulation. It runs seeds on all cores, and fails if one violates an invariant.
-// make sim calls it; docs/reliability.md has examples.
+// make sim calls it; docs/concepts/reliability.md has examples.
 //
 // test/mutants builds it with known defects, and calls it with -mutants: then it also searches a seed that detects each.
 package main
