@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/operations/adoption"
+	"github.com/slipway-project/slipway/internal/operations/classadoption"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 )
 
@@ -70,7 +70,7 @@ func TestWorkersAdoption(t *testing.T) {
 		"--worker-class demo-gpu=CLASS": nil,
 		"or MachinePool other":          {"demo-gpu": "b", "other": "p"},
 	} {
-		adoption := adoption.WorkersAdoption{Cluster: "demo", Class: classWithWorkers([]string{"a", "b"}, []string{"p"}), Chosen: chosen}
+		adoption := classadoption.WorkersAdoption{Cluster: "demo", Class: classWithWorkers([]string{"a", "b"}, []string{"p"}), Chosen: chosen}
 		workers, err := adoption.AddAll(deployments, pools)
 		checkWorkersTopology(t, workers, err, want)
 	}

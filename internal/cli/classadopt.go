@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/adoption"
+	"github.com/slipway-project/slipway/internal/operations/classadoption"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 
@@ -70,7 +70,7 @@ func (t *tool) adoptCluster(ctx context.Context, flags adoptFlags, name string) 
 	if err != nil {
 		return err
 	}
-	request := adoption.Request{Class: class, Values: flags.class.Values, WorkerClasses: flags.workerClasses}
+	request := classadoption.Request{Class: class, Values: flags.class.Values, WorkerClasses: flags.workerClasses}
 	objects, err := request.Plan(ctx, m.client, tree, simulate.ForecastOptions{
 		Source: simulate.Source{Extensions: m.extensions()}, Scheme: known, Controllers: t.wiring.SimulatedControllers(), Start: t.now(),
 	})
@@ -81,7 +81,7 @@ func (t *tool) adoptCluster(ctx context.Context, flags adoptFlags, name string) 
 		fmt.Fprintf(t.out, "Cluster %s/%s can follow ClusterClass %s; no machine is replaced.\n", cluster.Namespace, cluster.Name, class.Name)
 		return nil
 	}
-	if err := adoption.Apply(ctx, m.client, objects); err != nil {
+	if err := classadoption.Apply(ctx, m.client, objects); err != nil {
 		return err
 	}
 	fmt.Fprintf(t.out, "Cluster %s/%s follows ClusterClass %s. Change it in spec.topology from now on.\n", cluster.Namespace, cluster.Name, class.Name)
