@@ -227,7 +227,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	pool := remote.NewPool()
 	defer pool.Close()
 	machines := hosts.NewClient(pool, mgr.GetAPIReader())
-	saving, restoring := saver.New(ctx, mgr.GetAPIReader(), connections), newRecovery(mgr.GetAPIReader(), docker, machines, options)
+	saving, restoring := saver.New(ctx, mgr.GetAPIReader(), connections), newRestorer(mgr.GetAPIReader(), docker, machines, options)
 	updating := nodeupdate.Operator{Objects: restoring.Objects, Machines: restoring.Machines, Agent: restoring.Agent}
 	operators := map[string]engine.Operator{
 		inplace.System:    updating,

@@ -9,7 +9,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/controllers/etcdrestore"
-	"github.com/slipway-project/slipway/internal/etcddata/recovery"
+	"github.com/slipway-project/slipway/internal/etcddata/restorer"
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -25,7 +25,7 @@ func restoreControllers(systems etcdrestore.Systems, options cli.ControllerOptio
 	return []registeredController{register(etcdrestore.Controller(systems, selfmanaged.Read(os.Getenv).Key))}
 }
 
-func newRecovery(objects client.Reader, docker *containers.Connector, hosts access.Provider, options cli.ControllerOptions) recovery.Operator {
+func newRestorer(objects client.Reader, docker *containers.Connector, hosts access.Provider, options cli.ControllerOptions) restorer.Operator {
 	var providers access.Providers
 	if !options.Disabled.Has(cli.PartDocker) {
 		providers = append(providers, dockermachine.Access{Connector: docker, Objects: objects})
@@ -33,5 +33,5 @@ func newRecovery(objects client.Reader, docker *containers.Connector, hosts acce
 	if !options.Disabled.Has(cli.PartHosts) {
 		providers = append(providers, hosts)
 	}
-	return recovery.Operator{Objects: objects, Machines: providers, Agent: access.Agent{Version: nodeimage.AgentVersion(), Find: nodeimage.FindAgent}}
+	return restorer.Operator{Objects: objects, Machines: providers, Agent: access.Agent{Version: nodeimage.AgentVersion(), Find: nodeimage.FindAgent}}
 }

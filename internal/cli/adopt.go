@@ -19,12 +19,12 @@ import (
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/takeover"
+	"github.com/slipway-project/slipway/internal/operations/adoption"
 	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
-type takeoverFlags struct {
+type adoptionFlags struct {
 	target               targetFlags
 	image, conversionURL string
 	dryRun, undo         bool
@@ -35,7 +35,7 @@ type takeoverFlags struct {
 var withoutProviders = Disabled{PartDocker, PartHosts, PartMemory}
 
 func (t *tool) adoptCommand() *cobra.Command {
-	var flags takeoverFlags
+	var flags adoptionFlags
 	command := &cobra.Command{
 		Use:   "adopt",
 		Short: "Take over a management cluster from Cluster API's controllers",
@@ -54,7 +54,9 @@ after an interruption, or give everything back with --undo. It needs the rights 
 
   slipway adopt --kubeconfig management.kubeconfig --undo`,
 		Args: noArguments,
-		RunE: func(command *cobra.Command, _ []string) error { return t.takeOver(command.Context(), flags) },
+		RunE: func(command *cobra.Command, _ []string) error {
+			return t.adoptManagementCluster(command.Context(), flags)
+		},
 	}
 	flags.target.addClusterFlags(command)
 	f := command.Flags()
@@ -67,7 +69,7 @@ after an interruption, or give everything back with --undo. It needs the rights 
 }
 
 // check validates the flags, and returns the endpoint of the conversion.
-func (f takeoverFlags) check() (*webhook.Endpoint, error) {
+func (f adoptionFlags) check() (*webhook.Endpoint, error) {
 	switch {
 	case f.timeout <= 0:
 		return nil, operations.UsageErrorf("--timeout must be more than 0, not %s", f.timeout)
@@ -83,7 +85,7 @@ func (f takeoverFlags) check() (*webhook.Endpoint, error) {
 	return (&conversionFlags{url: f.conversionURL}).endpoint()
 }
 
-func (t *tool) takeOver(ctx context.Context, flags takeoverFlags) error {
+func (t *tool) adoptManagementCluster(ctx context.Context, flags adoptionFlags) error {
 	conversion, err := flags.check()
 	if err != nil {
 		return err
@@ -92,18 +94,18 @@ func (t *tool) takeOver(ctx context.Context, flags takeoverFlags) error {
 	if err != nil {
 		return err
 	}
-	options := takeover.Options{
+	options := adoption.Options{
 		Client: m.client, NewestVersion: components.ClusterAPIVersion, Patience: flags.timeout,
 		Progress: func(line string) { fmt.Fprintln(t.err, phrase.OneLine(line)) },
 		Install: func(ctx context.Context, objects []client.Object) error {
 			return install.Objects(ctx, m.config, objects)
 		},
-		Forecast: func(ctx context.Context, namespaces []string, crds []*apiextensionsv1.CustomResourceDefinition) (simulate.TakeoverForecast, error) {
-			return t.forecastTakeover(ctx, m, namespaces, crds, flags.timeout)
+		Forecast: func(ctx context.Context, namespaces []string, crds []*apiextensionsv1.CustomResourceDefinition) (simulate.AdoptionForecast, error) {
+			return t.forecastAdoption(ctx, m, namespaces, crds, flags.timeout)
 		},
 	}
 	if flags.undo {
-		if err := takeover.Undo(ctx, options); err != nil {
+		if err := adoption.Undo(ctx, options); err != nil {
 			return err
 		}
 		_, err = fmt.Fprintln(t.out, "Cluster API's managers run this management cluster again.")
@@ -121,20 +123,20 @@ func (t *tool) takeOver(ctx context.Context, flags takeoverFlags) error {
 			return err
 		}
 	}
-	report, err := takeover.Inspect(ctx, options)
+	report, err := adoption.Inspect(ctx, options)
 	if err != nil {
 		return err
 	}
-	if err := printTakeoverReport(t.out, report); err != nil {
+	if err := printAdoptionReport(t.out, report); err != nil {
 		return err
 	}
 	if flags.dryRun {
 		return report.Err()
 	}
-	if err := takeover.Adopt(ctx, options, report); err != nil {
+	if err := adoption.Adopt(ctx, options, report); err != nil {
 		return err
 	}
-	return printTakeoverResult(t.out, flags.target, conversion)
+	return printAdoptionResult(t.out, flags.target, conversion)
 }
 
 // controllerPods returns the objects that run the controllers.
@@ -152,12 +154,12 @@ func controllerPods(image string) ([]client.Object, error) {
 	return objects, err
 }
 
-func (t *tool) forecastTakeover(
+func (t *tool) forecastAdoption(
 	ctx context.Context, m *managementCluster, namespaces []string, crds []*apiextensionsv1.CustomResourceDefinition, limit time.Duration,
-) (simulate.TakeoverForecast, error) {
+) (simulate.AdoptionForecast, error) {
 	known, err := newScheme()
 	if err != nil {
-		return simulate.TakeoverForecast{}, err
+		return simulate.AdoptionForecast{}, err
 	}
 	selected := map[string]bool{}
 	for _, namespace := range namespaces {
@@ -167,9 +169,9 @@ func (t *tool) forecastTakeover(
 	defer done()
 	workloads, err := t.newPlanner(m, planFlags{}).ConnectWorkloads(connected, selected)
 	if err != nil {
-		return simulate.TakeoverForecast{}, err
+		return simulate.AdoptionForecast{}, err
 	}
-	return simulate.ForecastTakeover(ctx, simulate.ForecastOptions{
+	return simulate.ForecastAdoption(ctx, simulate.ForecastOptions{
 		Source: simulate.Source{Reader: m.client, Workloads: workloads, Extensions: m.extensions(), Namespaces: namespaces},
 		Scheme: known, Controllers: t.wiring.SimulatedControllers(), Start: t.now(), Timeout: limit,
 	}, crds)

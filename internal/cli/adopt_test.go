@@ -9,7 +9,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/slipway-project/slipway/internal/operations/takeover"
+	"github.com/slipway-project/slipway/internal/operations/adoption"
 	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
@@ -35,13 +35,13 @@ func TestAdoptUsageErrors(t *testing.T) {
 }
 
 func TestAdoptReportEscapesHostileText(t *testing.T) {
-	forecast := &simulate.TakeoverForecast{Forecast: simulate.Forecast{Notes: []string{hostileText}, Report: simulate.Report{
+	forecast := &simulate.AdoptionForecast{Forecast: simulate.Forecast{Notes: []string{hostileText}, Report: simulate.Report{
 		Summaries: []simulate.Summary{{Object: hostileText, Text: hostileText}}, Actions: []simulate.Action{{Target: hostileText, Reason: hostileText}},
 		Pending: []simulate.PendingObject{{Object: hostileText, Message: hostileText}},
 	}}}
 	var out strings.Builder
-	err := printTakeoverReport(terminal.NewWriter(&out), &takeover.Report{
-		Providers: []takeover.Manager{{Provider: hostileText, Version: hostileText, Name: hostileText}}, Forecast: forecast, Obstacles: []string{hostileText},
+	err := printAdoptionReport(terminal.NewWriter(&out), &adoption.Report{
+		Providers: []adoption.Manager{{Provider: hostileText, Version: hostileText, Name: hostileText}}, Forecast: forecast, Obstacles: []string{hostileText},
 	})
 	if err != nil || strings.Contains(out.String(), "No machine would be replaced") {
 		t.Errorf("got %v and:\n%s", err, &out)

@@ -10,12 +10,12 @@ import (
 	"strings"
 
 	"github.com/slipway-project/slipway/internal/management/webhook"
-	"github.com/slipway-project/slipway/internal/operations/takeover"
+	"github.com/slipway-project/slipway/internal/operations/adoption"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
-func printTakeoverReport(out io.Writer, report *takeover.Report) error {
+func printAdoptionReport(out io.Writer, report *adoption.Report) error {
 	rows := [][]string{{"PROVIDER", "VERSION", "DEPLOYMENT", "AFTER THE SWITCH"}}
 	for _, m := range report.Providers {
 		after := "keeps running"
@@ -63,7 +63,7 @@ func printTakeoverReport(out io.Writer, report *takeover.Report) error {
 	return err
 }
 
-func printTakeoverResult(out io.Writer, target targetFlags, conversion *webhook.Endpoint) error {
+func printAdoptionResult(out io.Writer, target targetFlags, conversion *webhook.Endpoint) error {
 	connection := ""
 	if target.kubeconfig != "" {
 		connection += " --kubeconfig " + shell.Quote(target.kubeconfig)

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
 	"github.com/slipway-project/slipway/internal/operations"
-	"github.com/slipway-project/slipway/internal/operations/takeover"
+	"github.com/slipway-project/slipway/internal/operations/adoption"
 	"github.com/slipway-project/slipway/internal/system/proxies"
 )
 
@@ -171,7 +171,7 @@ func (f *controllersFlags) checkAlone(ctx context.Context, m *managementCluster,
 	if err := checkNoOtherControllers(ctx, m, kubeconfigHomes(f.target.kubeconfig)); err != nil || disabled.Has(PartCore) {
 		return err
 	}
-	return takeover.CheckControllersMayRun(ctx, m.client)
+	return adoption.CheckControllersMayRun(ctx, m.client)
 }
 
 // crashRecord returns a file that outlasts this process. The /dev/shm of a Pod outlasts its containers, and unlike an

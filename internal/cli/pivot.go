@@ -19,9 +19,9 @@ import (
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/adoption"
 	"github.com/slipway-project/slipway/internal/operations/move"
 	"github.com/slipway-project/slipway/internal/operations/pivot"
-	"github.com/slipway-project/slipway/internal/operations/takeover"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -144,7 +144,7 @@ func (t *tool) pivotOptions(source, target *managementCluster, key client.Object
 			if err := install.Objects(ctx, target.config, nil); err != nil { // it checks the version of the server
 				return err
 			}
-			return takeover.CheckControllersMayRun(ctx, target.client)
+			return adoption.CheckControllersMayRun(ctx, target.client)
 		},
 		Install: func(ctx context.Context, disabled []string, further []client.Object) error {
 			objects, err := t.wiring.InstalledObjects(Installation{Disabled: disabled, Conversion: &webhook.Endpoint{}})

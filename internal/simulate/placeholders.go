@@ -47,7 +47,7 @@ func (s *Simulator) placeholderSecrets(namespace string) (map[string]map[string]
 			continue
 		}
 		kubeconfig, err := credentials.NewKubeconfig(cluster.Name, credentials.ServerURL(endpoint.Host, endpoint.Port), atRotationStage(cluster, pairs[credentials.ClusterCA]), credentials.ECDSAP256, s.now, rand.Reader)
-		if err != nil { // other CRDs accept endpoints that are no address; the forecast of a takeover reports them
+		if err != nil { // other CRDs accept endpoints that are no address; the forecast of an adoption reports them
 			continue
 		}
 		secrets[credentials.KubeconfigSecretName(cluster.Name)] = credentials.KubeconfigSecret(namespace, cluster.Name, kubeconfig).Data

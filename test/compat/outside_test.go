@@ -16,7 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/etcddata/recovery"
+	"github.com/slipway-project/slipway/internal/etcddata/restorer"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
@@ -126,7 +126,7 @@ func (b *bench) FindSnapshot(ctx context.Context, cluster *clusterv1.Cluster, na
 ) (restore.Snapshot, error) {
 	switch {
 	case b.Store != "":
-		return recovery.Operator{Objects: b.withStore()}.FindSnapshot(ctx, cluster, name, version, spec)
+		return restorer.Operator{Objects: b.withStore()}.FindSnapshot(ctx, cluster, name, version, spec)
 	case b.Snapshot == "":
 		return restore.Snapshot{}, errors.New("there is no snapshot")
 	}
@@ -201,7 +201,7 @@ func (b *bench) readSnapshot(ctx context.Context, verify restore.Verify) error {
 	if b.Store == "" || verify.Snapshot == "" {
 		return nil
 	}
-	return recovery.Operator{Objects: b.withStore()}.Operate(ctx, verify)
+	return restorer.Operator{Objects: b.withStore()}.Operate(ctx, verify)
 }
 
 func (b *bench) withStore() client.Reader {

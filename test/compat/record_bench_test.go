@@ -30,7 +30,7 @@ import (
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/restore"
-	"github.com/slipway-project/slipway/internal/operations/restoration"
+	"github.com/slipway-project/slipway/internal/operations/restoring"
 	"github.com/slipway-project/slipway/internal/operations/snapshotting"
 	"github.com/slipway-project/slipway/test/ports"
 	"github.com/slipway-project/slipway/test/programs"
@@ -187,10 +187,10 @@ func (p *photographer) restoreSnapshot(b *bench, manual bool) {
 }
 
 func (b *bench) beginRestore(request restore.Request) {
-	command := restoration.NewRequest(answering{b.management, b}, b.cluster(), request)
+	command := restoring.NewRequest(answering{b.management, b}, b.cluster(), request)
 	proposal, err := command.Propose(b.Context())
 	must(b.T, err)
-	fileKey, err := restoration.FileKey(proposal, readKey(b.T, filepath.Join(snapshotsFolder, *record+".key")))
+	fileKey, err := restoring.FileKey(proposal, readKey(b.T, filepath.Join(snapshotsFolder, *record+".key")))
 	must(b.T, err)
 	_, err = command.Approve(b.Context(), fileKey)
 	must(b.T, err)

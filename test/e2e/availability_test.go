@@ -24,7 +24,7 @@ func TestSurvival(t *testing.T) {
 		}
 		return k.waitForCluster(k.key, 1, 1)
 	})
-	withSnapshots := lazily(func() *recoveryTest {
+	withSnapshots := lazily(func() *restoreTest {
 		k.mustKubectl(fmt.Sprintf(healthChecks, k.key.Name), "apply", "-f", "-")
 		return cluster().addSnapshots(k.folderStore(), 1)
 	})

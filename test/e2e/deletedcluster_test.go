@@ -15,7 +15,7 @@ import (
 )
 
 // editSettings changes the ConfigMaps that kubeadm init writes. It returns the check for the time when all control planes are new.
-func (r *recoveryTest) editSettings(t *testing.T) (expectKept func()) {
+func (r *restoreTest) editSettings(t *testing.T) (expectKept func()) {
 	read := func(namespace, name string) *corev1.ConfigMap {
 		found := &corev1.ConfigMap{}
 		if err := r.w.api.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: name}, found); err != nil {
@@ -46,7 +46,7 @@ func (r *recoveryTest) editSettings(t *testing.T) (expectKept func()) {
 }
 
 // testDeletedCluster follows the section "A deleted cluster" of docs/guides/recovery.md.
-func (r *recoveryTest) testDeletedCluster(t *testing.T) {
+func (r *restoreTest) testDeletedCluster(t *testing.T) {
 	snapshot, backup := r.snapshot(), filepath.Join(t.TempDir(), "backup.age")
 	restore := []string{"snapshot", "restore", "demo", "--from", snapshot, "--key", r.keyFile, "--yes"}
 	controlPlane := r.w.controlPlane(t).Name

@@ -178,7 +178,7 @@ func (w *workloadCluster) markMachines(t *testing.T) func(*testing.T) {
 }
 
 // testInPlace changes flags and files of a control plane and a worker with Pods, after a mistake.
-func (r *recoveryTest) testInPlace(t *testing.T) {
+func (r *restoreTest) testInPlace(t *testing.T) {
 	expectSame, pods := r.w.markMachines(t), r.workerState()
 	r.w.chooseInPlace()
 	r.w.configureWorkers(t, "mistake", badKubeletFlag)

@@ -20,7 +20,7 @@ const (
 )
 
 // expectRefused expects a new attempt that ends before its drain, with the same processes on the only control plane.
-func (r *recoveryTest) expectRefused(t *testing.T, change func(), parts ...string) {
+func (r *restoreTest) expectRefused(t *testing.T, change func(), parts ...string) {
 	t.Helper()
 	const processes = `pgrep -f '^(/usr/bin/kubelet |/usr/local/bin/containerd$|etcd |kube-[acs])'; cat /etc/kubernetes/manifests/*.yaml`
 	node, earlier := r.w.nodes(t)[0].Name, map[string]bool{"": true}
@@ -50,7 +50,7 @@ func (r *recoveryTest) expectRefused(t *testing.T, change func(), parts ...strin
 }
 
 // advised returns the arguments of a command that why prints.
-func (r *recoveryTest) advised(t *testing.T, beginning string) (args []string) {
+func (r *restoreTest) advised(t *testing.T, beginning string) (args []string) {
 	t.Helper()
 	eventually(t, 3*time.Minute, "why prints "+beginning, func() string {
 		got := r.slipway("why", "cluster/demo")
@@ -64,12 +64,12 @@ func (r *recoveryTest) advised(t *testing.T, beginning string) (args []string) {
 	return args[2:]
 }
 
-func (r *recoveryTest) retryAsAdvised() {
+func (r *restoreTest) retryAsAdvised() {
 	r.mustKubectl("", r.advised(r.t, "kubectl annotate machine")...)
 }
 
 // testOverrides ends with an API server that has removedGate.
-func (r *recoveryTest) testOverrides(t *testing.T) {
+func (r *restoreTest) testOverrides(t *testing.T) {
 	const copied, dropIn = "/etc/kubernetes/manifests/kube-apiserver.yaml.bak", "/etc/systemd/system/kubelet.service.d/90-own.conf"
 	w, node := r.w, r.w.nodes(t)[0].Name
 	r.expectRefused(t, func() {
@@ -93,14 +93,14 @@ func (r *recoveryTest) testOverrides(t *testing.T) {
 	w.awaitUpdated(t, "test -e /etc/kubernetes/admin.conf || exit 0; pgrep -f '^kube-apiserver .*"+removedGate+"'; "+hasNodeSettings)
 }
 
-func (r *recoveryTest) testRemovedGate(t *testing.T) {
+func (r *restoreTest) testRemovedGate(t *testing.T) {
 	probe := r.w.probeAPI(t)
 	r.expectRefused(t, func() { r.w.upgradeControlPlane(t, "{}") }, "kube-apiserver refuses", "unrecognized feature gate: "+removedGate)
 	probe.expectAvailable()
 }
 
 // testAfterNoReturn takes both ways out: back with the snapshot, and forward with a corrected spec.
-func (r *recoveryTest) testAfterNoReturn(t *testing.T) {
+func (r *restoreTest) testAfterNoReturn(t *testing.T) {
 	w, node := r.w, r.w.nodes(t)[0].Name
 	awaitFailure := func() {
 		w.awaitStep(t, inplace.Failed, "kube-apiserver", "address already in use", "the new etcd has started")

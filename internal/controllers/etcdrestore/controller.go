@@ -28,7 +28,7 @@ type Systems interface {
 	Inspect(ctx context.Context, machines []*clusterv1.Machine) map[string]restore.Member
 	// FindSnapshot returns a snapshot that can run on a machine with this version and configuration; for an empty name the newest one.
 	FindSnapshot(ctx context.Context, cluster *clusterv1.Cluster, name, version string, spec bootstrapv1.KubeadmConfigSpec) (restore.Snapshot, error)
-	// Unattended reports whether the cluster's policy allows a recovery without a user.
+	// Unattended reports whether the cluster's policy allows a restore without a user.
 	Unattended(ctx context.Context, cluster *clusterv1.Cluster) bool
 }
 

@@ -42,7 +42,7 @@ type Snapshot struct {
 	Source plan.Known[restore.Snapshot]
 	// NeedsNewMachine is true if the Source does not match the best survivor.
 	NeedsNewMachine bool
-	// Unattended is true if a policy allows the recovery, and the provider proves the loss.
+	// Unattended is true if a policy allows the restore, and the provider proves the loss.
 	Unattended bool
 	Workload   plan.Known[Workload]
 	// KeySecret is nil unless the user's Secret has keys of snapshots.

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
-// watchQuorum reports a lost quorum, and begins its recovery if a policy allows that.
+// watchQuorum reports a lost quorum, and begins a restore if a policy allows that.
 func watchQuorum(s state) plan.Decision {
 	if !isUnreachable(s.Cluster) || obstacle(s.Snapshot) != "" || quorumProblem(s) == "" {
 		return plan.Converge("NoRestoreNeeded")

@@ -178,7 +178,7 @@ func chooseMember(view etcd.View, attempt int) (string, error) {
 	return nodes[max(attempt, 0)%len(nodes)], nil
 }
 
-// checkKey finds a wrong keySecret before the day on which a recovery needs it.
+// checkKey finds a wrong keySecret before the day on which a restore needs it.
 func (s *Saver) checkKey(ctx context.Context, policy *etcdv1.EtcdSnapshotPolicy, info snapshots.Info) error {
 	keys, err := store.PolicyKey(ctx, s.reader, policy)
 	if keys == nil {

@@ -53,7 +53,7 @@ func TestAdoptAndReturn(t *testing.T) {
 	restored := s.installation()
 	for name, content := range installation {
 		if !reflect.DeepEqual(content, restored[name]) {
-			t.Errorf("%s differs from the state before the takeover", name)
+			t.Errorf("%s differs from the state before the adoption", name)
 		}
 		delete(restored, name)
 	}
