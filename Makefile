@@ -176,7 +176,7 @@ test-page: build $(WEB) ## test the page in Chromium, with clusters in memory
 screenshots: build $(WEB) ## take the pictures of the page in docs/images
 	@$(IN_BROWSER) test/screenshots.ts
 
-# Benchmarks update docs/performance.md. N is the number of clusters in memory, and RUNS that of the runs.
+# docs/development/benchmarks.md describes these. N is the number of clusters in memory, and RUNS that of the runs.
 BENCH = @test/bench/run $(@:bench-%=%) '$(if $(filter command line,$(origin BASE)),$(BASE))' -from-version $(FROM) -kubernetes-version $(VERSION)
 bench-quickstart: images ## measure cluster creation against plain kubeadm
 	$(BENCH) -runs $(or $(RUNS),3)

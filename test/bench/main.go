@@ -75,28 +75,23 @@ type benchmark struct {
 	initialLoad string
 }
 
-// mode is a set of measurements.
-type mode struct {
-	// measure returns the tables.
-	measure func(b *benchmark, ctx context.Context, networkManifest string) (string, error)
-	// makeTarget names the tables in the file.
-	makeTarget string
-}
+// A mode runs a set of measurements, and returns their tables.
+type mode func(b *benchmark, ctx context.Context, networkManifest string) (string, error)
 
 var modes = map[string]mode{
-	"quickstart": {measure: (*benchmark).measureQuickstart, makeTarget: "bench-quickstart"},
-	"compare":    {measure: (*benchmark).measureComparison, makeTarget: "bench-scale BASE"},
-	"distance":   {measure: (*benchmark).measureDistances, makeTarget: "bench-distance"},
-	"growth":     {measure: (*benchmark).measureGrowth, makeTarget: "bench-growth"},
-	"hosts":      {measure: (*benchmark).measureHosts, makeTarget: "bench-hosts"},
-	"move":       {measure: (*benchmark).measureMove, makeTarget: "bench-move"},
-	"scale":      {measure: (*benchmark).measureScale, makeTarget: "bench-scale"},
-	"upgrade":    {measure: (*benchmark).measureUpgrade, makeTarget: "bench-upgrade"},
+	"quickstart": (*benchmark).measureQuickstart,
+	"compare":    (*benchmark).measureComparison,
+	"distance":   (*benchmark).measureDistances,
+	"growth":     (*benchmark).measureGrowth,
+	"hosts":      (*benchmark).measureHosts,
+	"move":       (*benchmark).measureMove,
+	"scale":      (*benchmark).measureScale,
+	"upgrade":    (*benchmark).measureUpgrade,
 }
 
 func main() {
 	b := benchmark{program: "bin/slipway"}
-	var outputPath, modeName string
+	var modeName string
 	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade, distance, scale, growth, compare or move")
 	flag.StringVar(&b.version, "kubernetes-version", nodeimage.PinnedVersions()[0], "Kubernetes version")
 	flag.StringVar(&b.fromVersion, "from-version", nodeimage.PinnedVersions()[1], "Kubernetes version before the upgrade")
@@ -106,7 +101,6 @@ func main() {
 	flag.StringVar(&b.jsonPath, "json", "", "file for the results of mode scale as JSON")
 	flag.StringVar(&b.base, "base", "", "the other slipway of mode compare; the tables show the name of its folder")
 	flag.BoolVar(&b.upstream, "upstream", false, "add Cluster API's managers to mode compare")
-	flag.StringVar(&outputPath, "write", "", "file in which to replace the tables")
 	flag.Parse()
 	ctrllog.SetLogger(logr.Discard())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -126,7 +120,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "bench: -clusters must be at least 2, and -runs at least 1")
 		os.Exit(2)
 	}
-	if err := b.run(ctx, selected, outputPath); err != nil {
+	if err := b.run(ctx, selected); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		stop()
 		os.Exit(1)
@@ -146,7 +140,7 @@ func (b *benchmark) start(ctx context.Context) (err error) {
 	return err
 }
 
-func (b *benchmark) run(ctx context.Context, selected mode, outputPath string) (err error) {
+func (b *benchmark) run(ctx context.Context, measure mode) (err error) {
 	if os.Getenv(processesVariable) != "" {
 		return b.measureBesideUpstream(ctx)
 	}
@@ -163,16 +157,12 @@ func (b *benchmark) run(ctx context.Context, selected mode, outputPath string) (
 	if err := os.WriteFile(networkManifest, []byte(network.Manifest()), 0o600); err != nil {
 		return fmt.Errorf("write network manifest: %w", err)
 	}
-	tables, err := selected.measure(b, ctx, networkManifest)
+	tables, err := measure(b, ctx, networkManifest)
 	if err != nil {
 		return err
 	}
 	fmt.Print(tables)
-	if outputPath == "" {
-		return nil
-	}
-	logf("writing these tables to %s", outputPath)
-	return replaceTables(outputPath, selected.makeTarget, tables)
+	return nil
 }
 
 // logf reports progress.

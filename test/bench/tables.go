@@ -4,7 +4,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"time"
 )
@@ -59,22 +58,4 @@ func listTimes(runs []phaseTimes, phase string) string {
 		times = append(times, formatSeconds(run[phase]))
 	}
 	return strings.Join(times, ", ")
-}
-
-// replaceTables replaces the text between the marks of a make target in a file.
-func replaceTables(path, makeTarget, text string) error {
-	begin, end := "<!-- begin: make "+makeTarget+" -->\n", "<!-- end: make "+makeTarget+" -->\n"
-	content, err := os.ReadFile(path)
-	if err != nil {
-		return fmt.Errorf("read tables: %w", err)
-	}
-	before, rest, hasBegin := strings.Cut(string(content), begin)
-	_, after, hasEnd := strings.Cut(rest, end)
-	if !hasBegin || !hasEnd {
-		return fmt.Errorf("%s must have the lines %q and %q around the tables", path, strings.TrimSpace(begin), strings.TrimSpace(end))
-	}
-	if err := os.WriteFile(path, []byte(before+begin+text+end+after), 0o644); err != nil {
-		return fmt.Errorf("write tables: %w", err)
-	}
-	return nil
 }

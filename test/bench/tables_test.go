@@ -3,8 +3,6 @@
 package main
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -54,41 +52,6 @@ func TestUpgradeTables(t *testing.T) {
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the tables lack %q:\n%s", want, text)
-		}
-	}
-}
-
-// replaceTables does not change the tables of other targets.
-func TestReplaceTables(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "performance.md")
-	const text = "# Figures\n<!-- begin: make bench-quickstart -->\nold\n<!-- end: make bench-quickstart -->\nand\n<!-- begin: make bench-upgrade -->\n<!-- end: make bench-upgrade -->\n"
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := replaceTables(path, "bench-upgrade", "new\n"); err != nil {
-		t.Fatal(err)
-	}
-	got, err := os.ReadFile(path)
-	if want := strings.Replace(text, "upgrade -->\n", "upgrade -->\nnew\n", 1); err != nil || string(got) != want {
-		t.Errorf("%v, got:\n%s", err, got)
-	}
-	if err := replaceTables(path, "bench-other", "new\n"); err == nil || !strings.Contains(err.Error(), "begin: make bench-other") {
-		t.Errorf("a file without the marks returns %v", err)
-	}
-}
-
-func TestDocumentationHasMarks(t *testing.T) {
-	content, err := os.ReadFile("../../docs/performance.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	path := filepath.Join(t.TempDir(), "performance.md")
-	if err := os.WriteFile(path, content, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for _, mode := range modes {
-		if err := replaceTables(path, mode.makeTarget, "new\n"); err != nil {
-			t.Error(err)
 		}
 	}
 }

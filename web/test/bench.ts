@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Measures the page with a fleet in memory, and writes the table to docs/performance.md.
-import { readFileSync, writeFileSync } from "node:fs";
+// Measures the page with a fleet in memory, and prints a table.
+import { readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
@@ -87,8 +87,6 @@ try {
     await page.close();
   }
   record("script, compressed with gzip", gzipSync(readFileSync(join(root, "internal/page/assets/page.js"))).length / 1000, "KB", 300);
-  const path = join(root, "docs/performance.md");
-  writeFileSync(path, readFileSync(path, "utf8").replace(/(?<=<!-- begin: make bench-page -->\n).*?(?=<!-- end)/s, table));
   console.log(table());
 } finally {
   await Promise.all([browser.close(), m.remove()]);
