@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/inventory"
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
+	"github.com/slipway-project/slipway/internal/operations/rollout"
 	"github.com/slipway-project/slipway/internal/operations/upgrade"
 	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
@@ -80,7 +81,7 @@ func (t *tool) prepareRestartOnHosts(ctx context.Context, m *managementCluster, 
 	if err != nil || tree.Cluster == nil {
 		return err
 	}
-	if _, _, err := restartChange(object, tree.Cluster, t.now()); err != nil {
+	if _, _, err := rollout.Restart(object, tree.Cluster, t.now()); err != nil {
 		return err
 	}
 	architectures, err := inventory.CheckRollout(ctx, m.client, tree, clustertree.NewTemplateReader(ctx, m.client, key.Namespace),

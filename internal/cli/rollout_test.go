@@ -3,76 +3,16 @@
 package cli
 
 import (
-	"encoding/json"
-	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
-
-// The golden file has the result of each command for each state.
-func TestRolloutChanges(t *testing.T) {
-	now := time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)
-	truth := true
-	well, paused := &clusterv1.Cluster{}, &clusterv1.Cluster{}
-	well.Name, paused.Name = "demo", "demo"
-	paused.Namespace, paused.Spec.Paused = "team", &truth
-	var out strings.Builder
-	for _, kind := range []schema.GroupVersionKind{clustertree.MachineDeploymentKind, clustertree.KubeadmControlPlaneKind} {
-		for _, state := range []struct {
-			name    string
-			cluster *clusterv1.Cluster
-			change  func(*unstructured.Unstructured)
-		}{
-			{"well", well, func(*unstructured.Unstructured) {}},
-			{"restarted before", well, func(u *unstructured.Unstructured) { setField(t, u, "2026-11-26T11:00:00Z", "spec", "rollout", "after") }},
-			{"restart scheduled", well, func(u *unstructured.Unstructured) { setField(t, u, "2026-11-26T13:00:00Z", "spec", "rollout", "after") }},
-			{"annotated", well, func(u *unstructured.Unstructured) {
-				u.SetAnnotations(map[string]string{clusterv1.PausedAnnotation: ""})
-			}},
-			{"spec.paused", well, func(u *unstructured.Unstructured) { setField(t, u, true, "spec", "paused") }},
-			{"cluster paused", paused, func(*unstructured.Unstructured) {}},
-			{"deleting", well, func(u *unstructured.Unstructured) { at := metav1.NewTime(now); u.SetDeletionTimestamp(&at) }},
-		} {
-			if kind == clustertree.KubeadmControlPlaneKind && state.name == "spec.paused" {
-				continue // the kind has no such field
-			}
-			object := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"clusterName": "demo"}}}
-			object.SetGroupVersionKind(kind)
-			object.SetNamespace("team")
-			object.SetName("demo-x")
-			state.change(object)
-			for _, verb := range []struct {
-				name   string
-				change rolloutChange
-			}{{"restart", restartChange}, {"pause", pauseChange}, {"resume", resumeChange}} {
-				patch, message, err := verb.change(object.DeepCopy(), state.cluster, now)
-				fmt.Fprintf(&out, "%s, %s: %s\n", kind.Kind, state.name, verb.name)
-				if err != nil {
-					fmt.Fprintf(&out, "  error: %s\n", err)
-					continue
-				}
-				if patch != nil {
-					text, err := json.Marshal(patch)
-					if err != nil {
-						t.Fatal(err)
-					}
-					fmt.Fprintf(&out, "  writes %s\n", text)
-				}
-				fmt.Fprintf(&out, "  %s\n", message)
-			}
-		}
-	}
-	checkGolden(t, "rollout.txt", out.String())
-}
 
 func TestParseObjectArgument(t *testing.T) {
 	tool, _, _ := newTool()
@@ -91,12 +31,12 @@ func TestParseObjectArgument(t *testing.T) {
 		}
 	}
 	for _, word := range []string{"machine", "cluster"} {
-		if _, err := parseRolloutKind(word); err == nil || !strings.Contains(err.Error(), "machinedeployment (md)") {
+		if _, err := parseRolloutKind(word, "restart"); err == nil || !strings.Contains(err.Error(), "machinedeployment (md)") {
 			t.Errorf("%s: %v", word, err)
 		}
 	}
 	for word, want := range map[string]schema.GroupVersionKind{"MD": clustertree.MachineDeploymentKind, "kcp": clustertree.KubeadmControlPlaneKind, "machinedeployments": clustertree.MachineDeploymentKind} {
-		if kind, err := parseRolloutKind(word); kind != want || err != nil {
+		if kind, err := parseRolloutKind(word, "restart"); kind != want || err != nil {
 			t.Errorf("%s: %v %v", word, kind, err)
 		}
 	}

@@ -27,6 +27,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/localvolumes"
+	"github.com/slipway-project/slipway/internal/operations/rollout"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -125,7 +126,7 @@ func (m *managementCluster) requestRotation(ctx context.Context, key client.Obje
 	if dryRun {
 		writer.client = client.NewDryRunClient(m.client)
 	}
-	_, err = writer.changeRollout(ctx, clustertree.ClusterKind, key, func(object *unstructured.Unstructured, cluster *clusterv1.Cluster, now time.Time) (map[string]any, string, error) {
+	_, err = rollout.Apply(ctx, writer.client, clustertree.ClusterKind, key, func(object *unstructured.Unstructured, cluster *clusterv1.Cluster, now time.Time) (map[string]any, string, error) {
 		progress, err := authorities.ProgressOf(cluster)
 		if err == nil && progress.Step == 0 {
 			err = m.checkRotation(ctx, object, cluster, now)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/operations/rollout"
 	"github.com/slipway-project/slipway/internal/operations/upgrade"
 )
 
@@ -32,7 +33,7 @@ func TestUpgradeKeepsStrategy(t *testing.T) {
 			t.Errorf("--in-place=%s: got %q (%v), want %q", value, got, err, want)
 		}
 	}
-	if _, _, err := restartChange(controlPlane, nil, time.Now()); !strings.Contains(fmt.Sprint(err), "allows only updates in place") {
+	if _, _, err := rollout.Restart(controlPlane, nil, time.Now()); !strings.Contains(fmt.Sprint(err), "allows only updates in place") {
 		t.Errorf("a restart: got %v", err)
 	}
 }
