@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // slotBytes is the room for one entry. It divides a page, so that a killed process leaves no entry half written.
@@ -71,17 +73,17 @@ func OpenCrashRecord(path, program string, log logr.Logger) (*CrashRecord, error
 // lockFreeFile opens a file, or a numbered one if other processes on this host use it.
 func lockFreeFile(path string) (*os.File, error) {
 	for name, next := path, 2; ; name, next = fmt.Sprint(path, ".", next), next+1 {
-		file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
+		file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|platform.NoFollow, 0o600)
 		if err != nil {
 			return nil, err
 		}
 		// The directory may be open to all users.
-		var info syscall.Stat_t
-		if err = syscall.Fstat(int(file.Fd()), &info); err == nil && int(info.Uid) != os.Geteuid() {
+		info, err := file.Stat()
+		if err == nil && platform.InodeOf(info).User != os.Geteuid() {
 			err = errors.New("it belongs to another user")
 		}
 		if err == nil {
-			if err = syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
+			if err = platform.TryLock(file); err == nil {
 				return file, nil
 			}
 		}

@@ -12,8 +12,9 @@ import (
 	"os/exec"
 	"runtime"
 	"strings"
-	"syscall"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // command is a program that runs as part of a build.
@@ -45,8 +46,8 @@ func (c command) run(ctx context.Context) (string, error) {
 	if c.readLine != nil {
 		process.Stderr = &lines
 	}
-	process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	process.Cancel = func() error { return syscall.Kill(-process.Process.Pid, syscall.SIGKILL) }
+	platform.TieToThread(process)
+	process.Cancel = func() error { return platform.KillGroup(process.Process) }
 	process.WaitDelay = 5 * time.Second
 
 	// The kernel sends the parent-death signal when the thread that started the process ends.

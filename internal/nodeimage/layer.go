@@ -11,8 +11,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // ownership selects the owners of a layer's files.
@@ -88,8 +89,8 @@ func (w *layerWriter) add(path string, entry fs.DirEntry, err error) error {
 		header.Uid, header.Gid = 0, 0
 	}
 	header.ModTime, header.AccessTime, header.ChangeTime = time.Unix(0, 0), time.Time{}, time.Time{}
-	if stat, ok := info.Sys().(*syscall.Stat_t); ok && info.Mode().IsRegular() && stat.Nlink > 1 {
-		key := inode{uint64(stat.Dev), stat.Ino}
+	if stat := platform.InodeOf(info); info.Mode().IsRegular() && stat.Links > 1 {
+		key := inode{stat.Device, stat.Number}
 		if first, ok := w.names[key]; ok {
 			header.Typeflag, header.Linkname, header.Size = tar.TypeLink, first, 0
 		} else {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // unfinishedPrefix is the prefix of directories that are still being built. The holder of the lock can
@@ -47,9 +48,9 @@ func lockCache(ctx context.Context, o Options, cache string) (unlock func(), err
 	}
 	// File modes in images must not depend on the user's umask, so this sets the usual one for the
 	// whole process.
-	before := syscall.Umask(0o022)
+	before := platform.Umask(0o022)
 	return func() {
-		syscall.Umask(before)
+		platform.Umask(before)
 		_ = file.Close()
 	}, nil
 }
@@ -65,12 +66,11 @@ func checkOwners(cache string) error {
 		}
 		dirs = append(dirs, matches...)
 	}
-	const write = 2
 	for _, dir := range dirs {
 		if info, err := os.Stat(dir); err != nil || !info.IsDir() || strings.HasPrefix(dir, filepath.Join(cache, earlierBaseFolder)) {
 			continue
 		}
-		if err := syscall.Access(dir, write); errors.Is(err, syscall.EACCES) {
+		if err := platform.Access(dir, platform.Writable); errors.Is(err, syscall.EACCES) {
 			return foreignFileError(dir, cache)
 		}
 	}
@@ -84,7 +84,7 @@ func foreignFileError(path, cache string) error {
 func waitForLock(ctx context.Context, o Options, file *os.File, path string) error {
 	var waited func(string)
 	for {
-		err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		err := platform.TryLock(file)
 		if err == nil {
 			if waited != nil {
 				waited("")

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 const gibibyte = 1 << 30
@@ -67,8 +69,7 @@ func gibibytes(bytes uint64) string {
 // measureFree returns the free space of the file system of path. path need not exist yet.
 func measureFree(path string) (freeSpace, error) {
 	for {
-		var stat syscall.Statfs_t
-		err := syscall.Statfs(path, &stat)
+		free, _, err := platform.DiskSpace(path)
 		if errors.Is(err, syscall.ENOENT) && path != filepath.Dir(path) {
 			path = filepath.Dir(path)
 			continue
@@ -80,10 +81,6 @@ func measureFree(path string) (freeSpace, error) {
 		if err != nil {
 			return freeSpace{}, err
 		}
-		var device uint64
-		if sys, ok := info.Sys().(*syscall.Stat_t); ok {
-			device = uint64(sys.Dev)
-		}
-		return freeSpace{filesystem: device, bytes: stat.Bavail * uint64(stat.Bsize)}, nil
+		return freeSpace{filesystem: platform.InodeOf(info).Device, bytes: free}, nil
 	}
 }

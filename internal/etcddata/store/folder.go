@@ -11,8 +11,9 @@ import (
 	"os"
 	"path"
 	"strings"
+	"syscall"
 
-	"golang.org/x/sys/unix"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // Marker is the file with which the administrator of a machine allows policies to use a folder. Users who write policies have no other
@@ -57,9 +58,9 @@ func (f folder) in(work func(*os.Root) error) error {
 
 func explainFolderError(err error) error {
 	switch {
-	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
+	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		return errors.New("it is full; make room for one snapshot more than the retention keeps")
-	case errors.Is(err, fs.ErrPermission), errors.Is(err, unix.EROFS):
+	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
 		return fmt.Errorf("%w; give user %d access to it", err, os.Geteuid())
 	}
 	return err
@@ -96,7 +97,7 @@ func (f folder) get(_ context.Context, name string, to io.Writer) error {
 		}
 		defer file.Close()
 		// A verification has to read the disk, not the page cache.
-		_ = unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED)
+		platform.DropCache(file)
 		_, err = io.Copy(to, file)
 		return err
 	})
@@ -135,7 +136,7 @@ func syncDir(root *os.Root, name string) error {
 	}
 	defer dir.Close()
 	// Some network file systems cannot sync a folder.
-	if err := dir.Sync(); !errors.Is(err, unix.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
+	if err := platform.SyncFolder(dir); !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}
 	return nil

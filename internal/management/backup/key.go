@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"filippo.io/age"
+
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 const maxKeyBytes = 1 << 20
@@ -39,6 +41,7 @@ func CreateKey(path string, now time.Time) (recipient string, err error) {
 			err = fmt.Errorf("write key %q: %w", path, err)
 		}
 	}()
+	platform.KeepPrivate(file)
 	// The format of age-keygen, which age reads too.
 	if _, err = fmt.Fprintf(file, "# Key for backups of Slipway. Everyone with this file can read them.\n# created: %s\n# public key: %s\n%s\n",
 		now.UTC().Format(time.RFC3339), recipient, identity); err != nil {

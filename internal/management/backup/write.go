@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,7 +20,8 @@ import (
 	"time"
 
 	"filippo.io/age"
-	"golang.org/x/sys/unix"
+
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // Format is the format that this program writes, and the newest one that it reads.
@@ -110,7 +112,7 @@ func (k fileKind) create(path string, recipients Recipients, fill func(*tar.Writ
 		return 0, fmt.Errorf("write %s %q: %w", k.noun, path, err)
 	}
 	// Drop the page cache, to read from disk.
-	_ = unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED)
+	platform.DropCache(file)
 	if size, err = file.Seek(0, io.SeekEnd); err != nil {
 		return 0, fmt.Errorf("verify %s %q: %w", k.noun, path, err)
 	}
@@ -119,6 +121,9 @@ func (k fileKind) create(path string, recipients Recipients, fill func(*tar.Writ
 	}
 	if err := verify(file, Key{age.NewInjectedFileKeyIdentity(recorder.fileKey)}); err != nil {
 		return 0, fmt.Errorf("verify %s %q: %w", k.noun, path, err)
+	}
+	if err := file.Close(); err != nil { // Windows renames no open file
+		return 0, fmt.Errorf("write %s %q: %w", k.noun, path, err)
 	}
 	if err := renameNoReplace(file.Name(), path); err != nil {
 		return 0, err
@@ -130,16 +135,9 @@ func existsError(path string) error {
 	return fmt.Errorf("%q already exists and is not overwritten: choose another name", path)
 }
 
-// renameNoReplace falls back to two steps on file systems without an atomic operation.
 func renameNoReplace(from, to string) error {
-	err := unix.Renameat2(unix.AT_FDCWD, from, unix.AT_FDCWD, to, unix.RENAME_NOREPLACE)
-	if errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENOSYS) {
-		if _, err := os.Lstat(to); err == nil {
-			return existsError(to)
-		}
-		err = os.Rename(from, to)
-	}
-	if errors.Is(err, unix.EEXIST) {
+	err := platform.RenameNew(from, to)
+	if errors.Is(err, fs.ErrExist) {
 		return existsError(to)
 	}
 	if err != nil {
@@ -235,7 +233,7 @@ func syncFolder(path string) error {
 	}
 	defer func() { _ = folder.Close() }()
 	// Some network file systems do not support this. The file itself is already on disk.
-	if err := folder.Sync(); err != nil && !errors.Is(err, syscall.EINVAL) && !errors.Is(err, syscall.ENOTSUP) {
+	if err := platform.SyncFolder(folder); err != nil && !errors.Is(err, syscall.EINVAL) && !errors.Is(err, syscall.ENOTSUP) {
 		return err
 	}
 	return nil

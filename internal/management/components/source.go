@@ -112,7 +112,8 @@ var (
 
 // Locate resolves NAME, NAME:VERSION, FILE or URL.
 func (c Config) Locate(argument string) (Source, error) {
-	if info, err := os.Stat(argument); !providerName.MatchString(argument) || strings.Contains(argument, "://") || err == nil && !info.IsDir() {
+	if info, err := os.Stat(argument); !providerName.MatchString(argument) || strings.Contains(argument, "://") || filepath.IsAbs(argument) ||
+		err == nil && !info.IsDir() {
 		source := sourceAt(argument)
 		source.Implicit = githubLatest.MatchString(source.URL)
 		return source, nil
@@ -139,7 +140,7 @@ func (c Config) Locate(argument string) (Source, error) {
 		}
 	} else if hasVersion {
 		// clusterctl's repositories have a folder for each version.
-		parts := strings.Split(address, "/")
+		parts := strings.Split(filepath.ToSlash(address), "/")
 		parts[max(len(parts)-2, 0)] = wanted
 		source = sourceAt(strings.Join(parts, "/"))
 	}
@@ -153,7 +154,7 @@ func sourceAt(address string) Source {
 	if strings.Contains(source.Path, "://") {
 		source = Source{URL: address}
 	}
-	for _, part := range slices.Backward(strings.Split(address, "/")) {
+	for _, part := range slices.Backward(strings.Split(filepath.ToSlash(address), "/")) {
 		if isVersion(part) {
 			source.Version = part
 			break

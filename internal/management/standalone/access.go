@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/slipway-project/slipway/internal/system/platform"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -25,17 +25,17 @@ func (d dataDir) checkAccess() error {
 				return nil // the management cluster also runs without an audit log
 			}
 			if err == nil {
-				mode := uint32(unix.R_OK | unix.W_OK)
+				mode := uint32(platform.Readable | platform.Writable)
 				switch {
 				case entry.IsDir():
-					mode |= unix.X_OK
+					mode |= platform.Executable
 				case name == "pki" || slices.Contains(replacedFiles, name) && name != crashRecordFile:
-					mode = unix.R_OK // a start replaces these files and never writes to them, and users may protect keys against changes
+					mode = platform.Readable // a start replaces these files and never writes to them, and users may protect keys against changes
 				}
-				err = unix.Access(path, mode)
+				err = platform.Access(path, mode)
 			}
 			switch {
-			case errors.Is(err, unix.EROFS):
+			case errors.Is(err, syscall.EROFS):
 				return &DamageError{Problem: "the file system of " + string(d) + " is read-only",
 					NextStep: "mount it for writing (the kernel remounts it read-only after disk errors: see dmesg), or set " + HomeVariable + " to a directory on another file system"}
 			case errors.Is(err, fs.ErrPermission):

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/management/backup"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // backupRetryInterval is the longest delay until a failed backup is repeated.
@@ -46,7 +47,7 @@ func (d dataDir) lockSchedule(ctx context.Context) (*os.File, error) {
 		return nil, err
 	}
 	for {
-		err := syscall.Flock(int(folder.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		err := platform.TryLock(folder)
 		if err == nil {
 			return folder, nil
 		}

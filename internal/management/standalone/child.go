@@ -18,6 +18,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/slipway-project/slipway/internal/management/standalone/process"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // The name of a child process is also the name of its binary and its log.
@@ -145,13 +146,8 @@ func (c *child) runOnce() string {
 		c.events.startProcess()
 		command.Stdout = c.events
 	}
-	command.SysProcAttr = &syscall.SysProcAttr{
-		// A process group of its own: Ctrl-C reaches only this process, which stops the children in the
-		// right order.
-		Setpgid: true,
-		// The children also end if this process is killed.
-		Pdeathsig: syscall.SIGKILL,
-	}
+	// Ctrl-C reaches only this process, which stops the children in the right order. They also end if this process is killed.
+	platform.TieToThread(command)
 	command.WaitDelay = time.Second
 	if exit, ok := c.start(command); !ok {
 		return exit
@@ -226,7 +222,7 @@ func (c *child) stop(ctx context.Context) error {
 		close(c.stopping)
 		if c.process != nil {
 			_ = c.process.Signal(syscall.SIGTERM)
-			_ = c.process.Signal(syscall.SIGCONT) // a suspended process handles no other signal
+			_ = c.process.Signal(platform.Continue) // a suspended process handles no other signal
 		}
 	}
 	c.mu.Unlock()

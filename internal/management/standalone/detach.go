@@ -10,10 +10,10 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/slipway-project/slipway/internal/management/standalone/process"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 const (
@@ -113,7 +113,7 @@ func detachedCommand(home dataDir, arguments []string) (*exec.Cmd, int64, error)
 	command.Env = append(os.Environ(), detachedVariable+"=1")
 	command.Stdout, command.Stderr = output, output
 	// A session of its own: signals and the end of the terminal do not reach it.
-	command.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	platform.Detach(command)
 	closeInheritedOnExec()
 	return command, info.Size(), nil
 }
@@ -128,7 +128,7 @@ func closeInheritedOnExec() {
 	}
 	for _, entry := range entries {
 		if fd, err := strconv.Atoi(entry.Name()); err == nil && fd > 2 {
-			syscall.CloseOnExec(fd)
+			platform.CloseOnExec(fd)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"os"
 	"strings"
 
-	"golang.org/x/sys/unix"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // location identifies a data directory. A rename, a link or another mount keeps inode and handle; a
@@ -28,14 +28,11 @@ type location struct {
 }
 
 func (d dataDir) location() (location, error) {
-	var stat unix.Stat_t
-	if err := unix.Stat(string(d), &stat); err != nil {
-		return location{}, fmt.Errorf("find data directory %s: %w", string(d), err)
+	info, err := os.Stat(string(d))
+	if err != nil {
+		return location{}, fmt.Errorf("find data directory: %w", err)
 	}
-	p := location{Path: string(d), Inode: stat.Ino, Machine: machineFingerprint()}
-	if handle, _, err := unix.NameToHandleAt(unix.AT_FDCWD, string(d), 0); err == nil {
-		p.Handle = fmt.Sprintf("%x:%s", handle.Type(), hex.EncodeToString(handle.Bytes()))
-	}
+	p := location{Path: string(d), Inode: platform.InodeOf(info).Number, Handle: platform.FileHandle(string(d)), Machine: machineFingerprint()}
 	p.Host, _ = os.Hostname()
 	return p, nil
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/management/standalone/process"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // ErrLocked means that another process runs the management cluster.
@@ -57,7 +58,7 @@ func acquireLock(ctx context.Context, home dataDir, timeout time.Duration) (*loc
 	}
 	started := time.Now()
 	for {
-		err = syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		err = platform.TryLock(file)
 		if err == nil {
 			break
 		}
@@ -140,7 +141,7 @@ func isLocked(home dataDir) bool {
 		return false
 	}
 	defer func() { _ = file.Close() }()
-	return errors.Is(syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB), syscall.EWOULDBLOCK)
+	return errors.Is(platform.TryLockShared(file), syscall.EWOULDBLOCK)
 }
 
 // readLockHolder returns false if the lock file names no process.

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/slipway-project/slipway/internal/system/files"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // minFreeBytes is the space that a start needs. etcd allocates its write-ahead log in segments of 64
@@ -18,11 +19,11 @@ import (
 const minFreeBytes = 256 << 20
 
 func (d dataDir) freeSpace() (uint64, error) {
-	var stat syscall.Statfs_t
-	if err := syscall.Statfs(string(d), &stat); err != nil {
+	free, _, err := platform.DiskSpace(string(d))
+	if err != nil {
 		return 0, fmt.Errorf("check free space of %s: %w", string(d), err)
 	}
-	return stat.Bavail * uint64(stat.Bsize), nil
+	return free, nil
 }
 
 func (d dataDir) checkFreeSpace(minimum uint64) error {

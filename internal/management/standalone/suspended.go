@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/slipway-project/slipway/internal/management/standalone/process"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // findSuspended returns the processes of a running cluster that a signal has stopped. They keep the lock and their
@@ -44,7 +44,7 @@ func checkNotSuspended(home dataDir, holder process.Identity) error {
 // continueSuspended continues the suspended processes, so that they can stop cleanly, and returns their names.
 func continueSuspended(home dataDir, holder process.Identity) (names []string) {
 	for _, p := range findSuspended(home, holder) {
-		if p.Signal(syscall.SIGCONT) == nil {
+		if p.Signal(platform.Continue) == nil {
 			names = append(names, p.Name)
 		}
 	}

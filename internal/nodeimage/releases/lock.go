@@ -9,6 +9,8 @@ import (
 	"os"
 	"syscall"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // partialSuffix is the suffix of unfinished downloads.
@@ -27,7 +29,7 @@ func partialPath(path, expected string) string {
 func lockPartial(ctx context.Context, path, expected string, progress *progress) (*os.File, error) {
 	name := partialPath(path, expected)
 	for {
-		file, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR|syscall.O_CLOEXEC|syscall.O_NOFOLLOW, 0o644)
+		file, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR|syscall.O_CLOEXEC|platform.NoFollow, 0o644)
 		if err != nil {
 			return nil, fmt.Errorf("open partial download: %w", err)
 		}
@@ -54,7 +56,7 @@ func lockPartial(ctx context.Context, path, expected string, progress *progress)
 }
 
 func tryLock(file *os.File) (bool, error) {
-	err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+	err := platform.TryLock(file)
 	if errors.Is(err, syscall.EWOULDBLOCK) || errors.Is(err, syscall.EINTR) {
 		return false, nil
 	}
@@ -73,7 +75,7 @@ func isAt(file *os.File, name string) bool {
 
 // removeUnlocked removes a partial download that no process uses.
 func removeUnlocked(name string) {
-	file, err := os.OpenFile(name, os.O_RDWR|syscall.O_CLOEXEC|syscall.O_NOFOLLOW, 0)
+	file, err := os.OpenFile(name, os.O_RDWR|syscall.O_CLOEXEC|platform.NoFollow, 0)
 	if err != nil {
 		return
 	}

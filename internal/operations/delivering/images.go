@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/imagestore"
 	"github.com/slipway-project/slipway/internal/providers/nodedelivery"
+	"github.com/slipway-project/slipway/internal/system/platform"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -54,19 +55,20 @@ func (l Loader) Load(ctx context.Context, request Load) ([]string, error) {
 	}
 	store := l.Store
 	if store == "" {
-		folder, err := os.MkdirTemp(cmp.Or(os.Getenv("TMPDIR"), "/var/tmp"), "slipway-images-") // /tmp is often in memory
+		folder, err := os.MkdirTemp(platform.LargeTempDir(), "slipway-images-")
 		if err != nil {
 			return nil, fmt.Errorf("%w; set TMPDIR to a folder with room for the images", err)
 		}
 		defer os.RemoveAll(folder)
 		store = imagestore.Store(folder)
+	} else {
+		defer l.sweep(ctx)
+		hold, err := store.Hold()
+		if err != nil {
+			return nil, err
+		}
+		defer hold.Close()
 	}
-	defer l.sweep(ctx)
-	hold, err := store.Hold()
-	if err != nil {
-		return nil, err
-	}
-	defer hold.Close()
 	images, err := l.read(ctx, store.For(client.ObjectKeyFromObject(l.Cluster)), request)
 	if err != nil {
 		return nil, err

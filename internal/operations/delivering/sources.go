@@ -21,7 +21,7 @@ import (
 )
 
 // looksLikeFile keeps a mistyped path from being reported as a missing image.
-var looksLikeFile = regexp.MustCompile(`^[./~]|\.(tar|tgz|gz|zst|xz|bz2)$`).MatchString
+var looksLikeFile = regexp.MustCompile(`^[./~]|\\|\.(tar|tgz|gz|zst|xz|bz2)$`).MatchString
 
 type opener func() (io.ReadCloser, error)
 

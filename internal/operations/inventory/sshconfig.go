@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // destination is [USER@]ADDRESS[:PORT]. Missing parts are zero.
@@ -83,7 +84,7 @@ func newSSHConfig() sshConfig {
 	var c sshConfig
 	c.program, _ = exec.LookPath("ssh")
 	if account, err := user.Current(); err == nil {
-		c.account, c.accountHome = account.Username, account.HomeDir
+		c.account, c.accountHome = localAccount(account.Username), account.HomeDir
 	}
 	c.home = cmp.Or(os.Getenv("HOME"), c.accountHome)
 	return c
@@ -141,6 +142,9 @@ func (c sshConfig) parse(d destination, output string) (sshSettings, error) {
 	}
 	port, _ := strconv.ParseUint(values["port"], 10, 16)
 	s := sshSettings{destination: destination{values["user"], values["hostname"], int32(port)}, jump: values["proxyjump"], keyAlias: values["hostkeyalias"]}
+	if d.user == "" && localAccount(s.user) == c.account {
+		s.user = c.account
+	}
 	s.defaultUser = d.user == "" && s.user == c.account
 	switch {
 	case values["proxycommand"] != "":
@@ -151,7 +155,7 @@ func (c sshConfig) parse(d destination, output string) (sshSettings, error) {
 	s.identityFiles, s.certificateFiles = c.expand(lists["identityfile"], d, s), c.expand(lists["certificatefile"], d, s)
 	// ssh joins the paths with spaces, which a path can contain too.
 	for _, key := range []string{"userknownhostsfile", "globalknownhostsfile"} {
-		for path := range strings.SplitSeq(strings.NewReplacer(" /", "\n/", " ~/", "\n~/").Replace(values[key]), "\n") {
+		for path := range strings.SplitSeq(nextPath.ReplaceAllString(values[key], "\n$1"), "\n") {
 			if path != "" {
 				s.knownHosts = append(s.knownHosts, c.inHome(path))
 			}
@@ -159,6 +163,23 @@ func (c sshConfig) parse(d destination, output string) (sshSettings, error) {
 	}
 	return s, nil
 }
+
+// localAccount removes the domain from the name of an account of Windows, and writes it in lower case as ssh does there.
+func localAccount(name string) string {
+	if platform.System != "windows" {
+		return name
+	}
+	return strings.ToLower(name[strings.LastIndexByte(name, '\\')+1:])
+}
+
+// programData is the placeholder of Windows' own ssh for the folder with the system's settings.
+const programData = "__PROGRAMDATA__"
+
+var (
+	nextPath = regexp.MustCompile(` (/|~[/\\]|[A-Za-z]:[/\\]|\\\\|` + programData + `)`)
+	// gitDrive is a drive in the paths of the ssh of Git for Windows.
+	gitDrive = regexp.MustCompile(`^/([a-z])/`)
+)
 
 var variableForm = regexp.MustCompile(`\$\{\w+\}`)
 
@@ -176,6 +197,10 @@ func (c sshConfig) expand(paths []string, d destination, s sshSettings) (expande
 
 // inHome makes the paths in the user's home follow $HOME.
 func (c sshConfig) inHome(path string) string {
+	if platform.System == "windows" {
+		path = strings.ReplaceAll(strings.Replace(path, programData, os.Getenv("ProgramData"), 1), `\`, "/")
+		path = gitDrive.ReplaceAllString(path, "$1:/")
+	}
 	if rest, ok := strings.CutPrefix(path, "~/"); ok {
 		return filepath.Join(c.home, rest)
 	}

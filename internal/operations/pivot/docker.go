@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/klauspost/compress/zstd"
 	corev1 "k8s.io/api/core/v1"
@@ -22,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/policy"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // docker gives each control plane the socket of the engine, and the controllers' image from that engine.
@@ -57,9 +57,7 @@ func (d *docker) adapt(pod *corev1.PodSpec) {
 	const path = "/var/run/docker.sock"
 	mount(pod, corev1.HostPathVolumeSource{Path: d.mounted, Type: new(corev1.HostPathSocket)},
 		corev1.VolumeMount{Name: "docker-socket", MountPath: path}, corev1.EnvVar{Name: "DOCKER_HOST", Value: "unix://" + path})
-	if owner, ok := d.socketInfo.Sys().(*syscall.Stat_t); ok {
-		pod.SecurityContext.SupplementalGroups = []int64{int64(owner.Gid)}
-	}
+	pod.SecurityContext.SupplementalGroups = []int64{int64(platform.InodeOf(d.socketInfo).Group)}
 	if d.isolated {
 		pod.Containers[0].Env = append(pod.Containers[0].Env, corev1.EnvVar{Name: containers.IsolatedVariable, Value: "true"})
 	}

@@ -17,6 +17,7 @@ import (
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // OpenStore returns the store at a path or a URL, for a person without a management cluster. The credentials are in variables.
@@ -80,6 +81,7 @@ func Export(ctx context.Context, from *store.Store, cluster types.NamespacedName
 	if err != nil {
 		return fmt.Errorf("--output-file: %w; choose a path that you may write to", err)
 	}
+	platform.KeepPrivate(file)
 	defer func() { _ = os.Remove(file.Name()) }()
 	if err := errors.Join(from.Read(ctx, cluster, name, file, keys...), file.Sync(), file.Close()); err != nil {
 		return err

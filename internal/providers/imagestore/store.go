@@ -26,6 +26,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/delivery"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // Store is a directory with a Folder for each cluster. Clusters share no files, so the digest of another's image gives no access to it.
@@ -44,15 +45,15 @@ func (s Store) Hold() (io.Closer, error) {
 	if err := os.MkdirAll(string(s), 0o700); err != nil {
 		return nil, err
 	}
-	return s.lock(syscall.LOCK_SH)
+	return s.lock(platform.LockShared)
 }
 
-func (s Store) lock(how int) (io.Closer, error) {
+func (s Store) lock(acquire func(*os.File) error) (io.Closer, error) {
 	folder, err := os.Open(string(s))
 	if err != nil {
 		return nil, err
 	}
-	if err := syscall.Flock(int(folder.Fd()), how); err != nil {
+	if err := acquire(folder); err != nil {
 		return nil, errors.Join(err, folder.Close())
 	}
 	return folder, nil
@@ -60,7 +61,7 @@ func (s Store) lock(how int) (io.Closer, error) {
 
 // Sweep removes the files that no Cluster lists, unless a command holds the store. objects must not be a cache.
 func (s Store) Sweep(ctx context.Context, objects client.Reader) error {
-	lock, err := s.lock(syscall.LOCK_EX | syscall.LOCK_NB)
+	lock, err := s.lock(platform.TryLock)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EWOULDBLOCK) {
 		return nil
 	} else if err != nil {
@@ -146,11 +147,14 @@ const reserve = 512 << 20
 
 // put also replaces a damaged file.
 func (f Folder) put(content io.Reader, size int64) (digest.Digest, error) {
-	var disk syscall.Statfs_t
-	if err := cmp.Or(os.MkdirAll(string(f), 0o700), syscall.Statfs(string(f), &disk)); err != nil {
+	if err := os.MkdirAll(string(f), 0o700); err != nil {
 		return "", err
 	}
-	if free := disk.Bavail * uint64(disk.Bsize); disk.Blocks > 0 && free < uint64(size)+reserve {
+	free, total, err := platform.DiskSpace(string(f))
+	if err != nil {
+		return "", err
+	}
+	if total > 0 && free < uint64(size)+reserve {
 		return "", fmt.Errorf("%s has %d MB free, too little for %d MB and a reserve of %d MB; free some space", f, free/1e6, size/1e6, reserve/1_000_000)
 	}
 	file, err := os.CreateTemp(string(f), partPrefix)

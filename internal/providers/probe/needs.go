@@ -9,11 +9,11 @@ import (
 	"os"
 
 	"golang.org/x/sync/errgroup"
-	"golang.org/x/sys/unix"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/providers/probe/needs"
+	"github.com/slipway-project/slipway/internal/system/platform"
 	"github.com/slipway-project/slipway/internal/system/proxies"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -36,7 +36,7 @@ func (c Checker) checkStore(ctx context.Context, question Question) error {
 	count, err := c.CountSnapshots(ctx, of.Folder, cluster)
 	switch {
 	case err != nil:
-	case unix.Access(of.Folder, unix.W_OK) != nil:
+	case platform.Access(of.Folder, platform.Writable) != nil:
 		err = fmt.Errorf("user %d may not write to %s; allow that", os.Geteuid(), of.Folder)
 	case count == 0 && of.HasSnapshots:
 		err = fmt.Errorf("their folder %s lacks the cluster's snapshots; copy its subfolder %s there", of.Folder, cluster)

@@ -10,6 +10,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // Replace replaces the content of a file, or creates it. The new content survives a power failure. A
@@ -29,6 +31,9 @@ func Replace(path string, content []byte, mode fs.FileMode) (err error) {
 	}()
 	if err = temporary.Chmod(mode); err != nil {
 		return err
+	}
+	if mode&0o077 == 0 {
+		platform.KeepPrivate(temporary)
 	}
 	if _, err = temporary.Write(content); err != nil {
 		return err
@@ -52,7 +57,7 @@ func SyncDir(dir string) error {
 		return err
 	}
 	defer func() { _ = handle.Close() }()
-	return handle.Sync()
+	return platform.SyncFolder(handle)
 }
 
 // ReplaceJSON writes a value, which must encode to an object, to a file that only its owner can read.

@@ -16,7 +16,7 @@ const dialTimeout = 10 * time.Second
 // EngineOptions returns the options of a client for the container engine at an address in the format of DOCKER_HOST. The client
 // ignores the variables for proxies, because it also needs direct connections, to run commands in containers.
 func EngineOptions(host string) []client.Opt {
-	if strings.HasPrefix(host, "unix://") {
+	if strings.HasPrefix(host, "unix://") || strings.HasPrefix(host, "npipe://") {
 		return []client.Opt{client.WithTLSClientConfigFromEnv(), client.WithHost(host)}
 	}
 	direct := &http.Client{

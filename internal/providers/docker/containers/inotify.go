@@ -12,10 +12,12 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/moby/moby/client"
-	"golang.org/x/sys/unix"
+
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 const (
@@ -104,27 +106,27 @@ func inotifyLimitError(free, needed, limit int) error {
 func freeInotifyInstances(maximum int) int {
 	probeMu.Lock()
 	defer probeMu.Unlock()
-	var allocated []int
+	var allocated []*os.File
 	defer func() {
-		for _, fd := range allocated {
-			_ = unix.Close(fd)
+		for _, instance := range allocated {
+			_ = instance.Close()
 		}
 	}()
 	for len(allocated) < maximum {
-		fd, err := unix.InotifyInit1(unix.IN_CLOEXEC)
-		if errors.Is(err, unix.EMFILE) {
+		instance, err := platform.OpenInotify()
+		if errors.Is(err, syscall.EMFILE) {
 			// The kernel returns the same error for both limits.
-			file, err := unix.Open("/dev/null", unix.O_RDONLY|unix.O_CLOEXEC, 0)
+			file, err := os.Open(os.DevNull)
 			if err != nil {
 				return maximum
 			}
-			_ = unix.Close(file)
+			_ = file.Close()
 			return len(allocated)
 		}
 		if err != nil {
 			return maximum
 		}
-		allocated = append(allocated, fd)
+		allocated = append(allocated, instance)
 	}
 	return maximum
 }

@@ -158,7 +158,7 @@ func unreachable(server Server, err error) *hosts.Problem {
 		return ofJump
 	case errors.As(err, &name):
 		message, remedy = "the name of %s cannot be resolved", "correct the address or the DNS record"
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, refusedOnWindows):
 		message, remedy = "%s refuses connections", "check the port, and that sshd runs"
 	case errors.As(err, &refused) && refused.Reason == ssh.Prohibited:
 		message, remedy = "sshd forbids the channel to %s", "check AllowTcpForwarding of the jump host, and its PermitOpen"
@@ -171,3 +171,6 @@ func unreachable(server Server, err error) *hosts.Problem {
 	}
 	return &hosts.Problem{Reason: hostsv1.HostUnreachableReason, Message: fmt.Sprintf(message, server), Remedy: remedy}
 }
+
+// refusedOnWindows is WSAECONNREFUSED, which Go does not map to ECONNREFUSED.
+const refusedOnWindows = syscall.Errno(10061)
