@@ -16,9 +16,11 @@ import (
 	"time"
 
 	"github.com/containerd/errdefs"
+	"github.com/moby/moby/api/types/system"
 	"github.com/moby/moby/client"
 
 	"github.com/slipway-project/slipway/internal/system/proxies"
+	"github.com/slipway-project/slipway/internal/system/reachability"
 )
 
 // contentLabel is the image label with the hash of the image's inputs.
@@ -26,9 +28,9 @@ const contentLabel = "slipway.dev/content"
 
 // engine is a connection to the Docker engine, or a compatible one, that stores the images.
 type engine struct {
-	api      *client.Client
-	dataDir  string // the engine's data directory; empty if the engine runs on another host
-	rootless bool
+	api     *client.Client
+	dataDir string // the engine's data directory; empty if the engine runs on another host
+	info    system.Info
 }
 
 func connect(ctx context.Context, host string) (engine, error) {
@@ -41,7 +43,7 @@ func connect(ctx context.Context, host string) (engine, error) {
 		_ = api.Close()
 		return engine{}, fmt.Errorf("get information about the container engine at %s: %w", api.DaemonHost(), err)
 	}
-	e := engine{api: api, rootless: slices.Contains(info.Info.SecurityOptions, "name=rootless")}
+	e := engine{api: api, info: info.Info}
 	if strings.HasPrefix(api.DaemonHost(), "unix://") {
 		if _, err := os.Stat(info.Info.DockerRootDir); err == nil {
 			e.dataDir = info.Info.DockerRootDir
@@ -51,14 +53,23 @@ func connect(ctx context.Context, host string) (engine, error) {
 }
 
 // connectForNodes refuses an engine that cannot run clusters, before their images are built.
-func connectForNodes(ctx context.Context, host string) (engine, error) {
-	e, err := connect(ctx, host)
-	if err == nil && e.rootless {
-		e.close()
-		return engine{}, fmt.Errorf("the container engine at %s is rootless, and cannot run nodes; set DOCKER_HOST to an engine that runs as root",
-			e.api.DaemonHost())
+func connectForNodes(ctx context.Context, o Options) (engine, error) {
+	e, err := connect(ctx, o.Docker)
+	if err != nil {
+		return engine{}, err
 	}
-	return e, err
+	warning, err := reachability.Check(ctx, e.api, e.info)
+	if slices.Contains(e.info.SecurityOptions, "name=rootless") {
+		err = fmt.Errorf("the container engine at %s is rootless, and cannot run nodes; set DOCKER_HOST to an engine that runs as root", e.api.DaemonHost())
+	}
+	if err != nil {
+		e.close()
+		return engine{}, err
+	}
+	if warning != "" {
+		o.notice("%s", warning)
+	}
+	return e, nil
 }
 
 // answerTimeout limits the wait for the first response of an engine.

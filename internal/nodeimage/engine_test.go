@@ -289,15 +289,20 @@ func TestImageConfigurationIsReproducible(t *testing.T) {
 	}
 }
 
-func TestRootlessEngineIsRefusedBeforeTheBuild(t *testing.T) {
+func TestUnfitEngineIsRefusedBeforeTheBuild(t *testing.T) {
 	noGo(t)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Api-Version", "1.47")
-		_, _ = io.WriteString(w, `{"SecurityOptions": ["name=seccomp,profile=builtin", "name=rootless"]}`)
-	}))
-	defer server.Close()
-	for _, build := range []Build{BuildNode, BuildLoadBalancer} {
-		_, err := build(t.Context(), Options{Docker: "tcp://" + server.Listener.Addr().String(), CacheDir: t.TempDir(), Version: PinnedVersions()[0]})
-		expectError(t, err, "rootless", "DOCKER_HOST")
+	for info, want := range map[string][]string{
+		`{"SecurityOptions": ["name=seccomp,profile=builtin", "name=rootless"]}`:     {"rootless", "DOCKER_HOST"},
+		`{"OperatingSystem": "Docker Desktop", "KernelVersion": "6.10.14-linuxkit"}`: {"is Docker Desktop", "install Docker Engine"},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Api-Version", "1.47")
+			_, _ = io.WriteString(w, info)
+		}))
+		defer server.Close()
+		for _, build := range []Build{BuildNode, BuildLoadBalancer} {
+			_, err := build(t.Context(), Options{Docker: "tcp://" + server.Listener.Addr().String(), CacheDir: t.TempDir(), Version: PinnedVersions()[0]})
+			expectError(t, err, want...)
+		}
 	}
 }

@@ -49,7 +49,7 @@ func newLoadBalancerBuild(ctx context.Context, o Options) (*loadBalancerBuild, e
 		return nil, err
 	}
 	b.record = record{dir: filepath.Join(b.cache, "images"), name: "haproxy"}
-	b.engine, err = connectForNodes(ctx, o.Docker)
+	b.engine, err = connectForNodes(ctx, o)
 	return b, err
 }
 

@@ -62,7 +62,7 @@ func newNodeBuild(ctx context.Context, o Options) (*nodeBuild, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, err := connectForNodes(ctx, o.Docker)
+	e, err := connectForNodes(ctx, o)
 	if err != nil {
 		return nil, err
 	}

@@ -49,7 +49,7 @@ var leaves = map[string][]string{
 	"providers/cloudconfig":       {"system/shell"},
 	"providers/hosts/remote":      {"api/hosts/...", "model/hosts"},
 	"providers/docker/policy":     {},
-	"providers/docker/operations": {"model/plan", "providers/docker/containers", "providers/cloudconfig", "providers/docker/policy"},
+	"providers/docker/operations": {"model/plan", "system/reachability", "providers/docker/containers", "providers/cloudconfig", "providers/docker/policy"},
 	"providers/memory/clusters":   {"inmemory/...", "model/bootstrap", "model/credentials", "providers/cloudconfig"},
 }
 

@@ -36,6 +36,7 @@ type fakeEngine struct {
 	ID         string // returned by /info
 	Podman     bool
 	Security   []string
+	System     string
 	LoadAnswer string
 	networks   map[string]*fakeNetwork
 	containers map[string]*fakeContainer
@@ -145,7 +146,7 @@ func (e *fakeEngine) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 		}
 		e.respond(w, map[string]any{"Version": "29.0.0", "ApiVersion": "1.44", "Components": components})
 	case "info":
-		e.respond(w, map[string]any{"ID": e.ID, "SecurityOptions": e.Security})
+		e.respond(w, map[string]any{"ID": e.ID, "SecurityOptions": e.Security, "OperatingSystem": e.System})
 	case "networks":
 		e.network(w, request, parts[1:])
 	case "containers":

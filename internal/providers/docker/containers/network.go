@@ -16,6 +16,8 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
+
+	"github.com/slipway-project/slipway/internal/system/reachability"
 )
 
 // Network describes the management cluster's network.
@@ -107,8 +109,8 @@ const mtuOption = "com.docker.network.driver.mtu"
 // ErrRootless reports an engine whose networks the controllers cannot reach, and in which kubelets lack rights.
 var ErrRootless = errors.New("a rootless container engine cannot run nodes; restart the controllers with DOCKER_HOST set to an engine that runs as root")
 
-// refuseRootless precedes the first container and not the connection, so that existing containers can still be deleted.
-func (c *Client) refuseRootless(ctx context.Context) error {
+// refuseUnfitEngine precedes the first container and not the connection, so that existing containers can still be deleted.
+func (c *Client) refuseUnfitEngine(ctx context.Context) error {
 	info, err := c.api.Info(ctx, client.InfoOptions{})
 	if err != nil {
 		return fmt.Errorf("read the container engine's settings: %w", withHint(err))
@@ -116,13 +118,17 @@ func (c *Client) refuseRootless(ctx context.Context) error {
 	if slices.Contains(info.Info.SecurityOptions, "name=rootless") {
 		return fmt.Errorf("%s: %w", c.engine.Host, ErrRootless)
 	}
-	return nil
+	warning, err := reachability.Check(ctx, c.api, info.Info)
+	if warning != "" {
+		c.log.Info(warning)
+	}
+	return err
 }
 
 // createNetwork creates the network in its recorded subnet if that is free, else in another one.
 func (c *Client) createNetwork(ctx context.Context) (Network, error) {
 	name := c.NetworkName()
-	if err := c.refuseRootless(ctx); err != nil {
+	if err := c.refuseUnfitEngine(ctx); err != nil {
 		return Network{}, err
 	}
 	// The engine's setting mtu, which hosts behind a VPN need, applies only to its default network. Podman has none of this name.

@@ -3,9 +3,12 @@
 package containers
 
 import (
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/slipway-project/slipway/internal/system/reachability"
 )
 
 // ensureNetwork creates the network as the first step of creating a container.
@@ -180,6 +183,15 @@ func TestRootlessEngineIsRefused(t *testing.T) {
 	engine.Security = []string{"name=cgroupns", "name=rootless"}
 	_, err := engine.client(Options{}).CreateMachine(t.Context(), testSpec("one"))
 	if err == nil || !strings.Contains(err.Error(), "rootless") || len(engine.networks)+len(engine.containers) > 0 {
+		t.Errorf("%v; networks %v, containers %v", err, engine.networks, engine.containers)
+	}
+}
+
+func TestDockerDesktopIsRefused(t *testing.T) {
+	engine := newFakeEngine(t)
+	engine.System = "Docker Desktop"
+	_, err := engine.client(Options{}).CreateMachine(t.Context(), testSpec("one"))
+	if !errors.Is(err, reachability.ErrUnreachable) || len(engine.networks)+len(engine.containers) > 0 {
 		t.Errorf("%v; networks %v, containers %v", err, engine.networks, engine.containers)
 	}
 }

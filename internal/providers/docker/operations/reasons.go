@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/policy"
+	"github.com/slipway-project/slipway/internal/system/reachability"
 )
 
 // errorWithReason is an error with a reason for conditions.
@@ -52,7 +53,8 @@ func Reason(err error) string {
 		return "NotAllowedByPolicy"
 	case errors.As(err, &unusable):
 		return "InvalidPolicy"
-	case errors.As(err, &unavailable), errors.As(err, &other), errors.As(err, &copied), errors.As(err, &silent), errors.Is(err, containers.ErrRootless):
+	case errors.As(err, &unavailable), errors.As(err, &other), errors.As(err, &copied), errors.As(err, &silent), errors.Is(err, containers.ErrRootless),
+		errors.Is(err, reachability.ErrUnreachable):
 		return "ContainerEngineUnavailable"
 	case errors.As(err, &image):
 		return "ImageNotAvailable"
