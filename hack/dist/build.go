@@ -28,19 +28,9 @@ type build struct {
 
 func compile(ctx context.Context, r release, arch, folder string) (build, error) {
 	b := build{release: r, arch: arch, folder: folder}
-	fmt.Fprintf(os.Stderr, "Compiling slipway %s for %s\n", r.program, arch)
-	program, err := filepath.Abs(filepath.Join(folder, "bin", "slipway"))
+	err := compileProgram(ctx, r, "linux", arch, filepath.Join(folder, "bin", "slipway"))
 	if err != nil {
 		return b, err
-	}
-	// go build writes the commit into the program, so that slipway version prints it.
-	command := exec.CommandContext(ctx, "go", "build", "-trimpath", "-gcflags=all=-dwarf=false", "-buildvcs=true",
-		"-ldflags", "-s -w -buildid= -X main.version="+r.program, "-o", program, "./cmd/slipway")
-	// These settings change the program; the user's are for this machine.
-	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch, "GOFLAGS=", "GOAMD64=v1", "GOARM64=v8.0", "GOEXPERIMENT=", "GOFIPS140=off")
-	command.Stdout, command.Stderr = os.Stderr, os.Stderr
-	if err := command.Run(); err != nil {
-		return b, fmt.Errorf("compile slipway for %s: %w", arch, err)
 	}
 	options := nodeimage.Options{SourceDir: "internal/nodeimage", Progress: func(phase string, done bool, detail string) {
 		if !done {
@@ -55,6 +45,21 @@ func compile(ctx context.Context, r release, arch, folder string) (build, error)
 	}
 	b.programs, err = executables(folder)
 	return b, err
+}
+
+func compileProgram(ctx context.Context, r release, system, arch, path string) error {
+	fmt.Fprintf(os.Stderr, "Compiling slipway %s for %s/%s\n", r.program, system, arch)
+	// go build writes the commit into the program, so that slipway version prints it.
+	command := exec.CommandContext(ctx, "go", "build", "-trimpath", "-gcflags=all=-dwarf=false", "-buildvcs=true",
+		"-ldflags", "-s -w -buildid= -X main.version="+r.program, "-o", path, "./cmd/slipway")
+	// These settings change the program; the user's are for this machine.
+	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+system, "GOARCH="+arch,
+		"GOFLAGS=", "GOAMD64=v1", "GOARM64=v8.0", "GOEXPERIMENT=", "GOFIPS140=off")
+	command.Stdout, command.Stderr = os.Stderr, os.Stderr
+	if err := command.Run(); err != nil {
+		return fmt.Errorf("compile slipway for %s/%s: %w", system, arch, err)
+	}
+	return nil
 }
 
 // executables returns the paths of the executable files below a folder.

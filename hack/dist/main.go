@@ -2,7 +2,8 @@
 
 // Command dist builds the packages of a release from a checkout: for each architecture a .tar.gz and a .deb with the
 // program, the compiled parts of node images that have no official release, the manual, examples, manual pages and
-// completions, and the bill of materials of each package. Two builds of one commit give the same bytes.
+// completions, and the bill of materials of each package. The clients for macOS and Windows get an archive each.
+// Two builds of one commit give the same bytes.
 package main
 
 import (
@@ -27,20 +28,26 @@ func main() {
 	defer stop()
 	folder := flag.String("output", "bin/dist", "folder of the packages; its content is replaced")
 	architectures := flag.String("arch", "amd64,arm64", "architectures, separated by commas")
+	clients := flag.String("clients", "", "clients for other systems, separated by spaces: "+strings.Join(supportedClients, " "))
 	flag.Parse()
-	if err := run(ctx, *folder, strings.Split(*architectures, ",")); err != nil {
+	if err := run(ctx, *folder, strings.Split(*architectures, ","), strings.Fields(*clients)); err != nil {
 		fmt.Fprintln(os.Stderr, "dist: "+err.Error())
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, folder string, architectures []string) error {
+func run(ctx context.Context, folder string, architectures, clients []string) error {
 	if flag.NArg() > 0 {
 		return fmt.Errorf("unexpected argument %q", flag.Arg(0))
 	}
 	for _, arch := range architectures {
 		if arch != "amd64" && arch != "arm64" {
 			return fmt.Errorf("architecture %q is not supported; use amd64 or arm64", arch)
+		}
+	}
+	for _, target := range clients {
+		if !slices.Contains(supportedClients, target) {
+			return fmt.Errorf("client %q is not supported; use some of: %s", target, strings.Join(supportedClients, " "))
 		}
 	}
 	if err := checkReplaceable(folder); err != nil {
@@ -74,6 +81,11 @@ func run(ctx context.Context, folder string, architectures []string) error {
 			return fmt.Errorf("write the packages for %s: %w", arch, err)
 		}
 		programs[arch] = filepath.Join(b.folder, "bin", "slipway")
+	}
+	for _, target := range clients {
+		if err := buildClient(ctx, r, target, building, packages); err != nil {
+			return fmt.Errorf("write the client for %s: %w", target, err)
+		}
 	}
 	// The controllers for other Kubernetes clusters: an image, a Helm chart and manifests.
 	if _, err := controllers.Write(controllers.Options{Version: r.program, Created: r.date, Programs: programs, Source: "deploy", Dir: packages}); err != nil {

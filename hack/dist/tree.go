@@ -4,8 +4,10 @@ package main
 
 import (
 	"archive/tar"
+	"archive/zip"
 	"bytes"
 	"compress/gzip"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -118,6 +120,26 @@ func (t tree) writeTar(to io.Writer, prefix string, date time.Time) error {
 		return err
 	}
 	return compressed.Close()
+}
+
+// writeZip is like writeTar, without modes and owners.
+func (t tree) writeZip(to io.Writer, date time.Time) error {
+	archive := zip.NewWriter(to)
+	for _, name := range slices.Sorted(maps.Keys(t)) {
+		entry, err := archive.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: date.UTC()})
+		if err != nil {
+			return err
+		}
+		content, _, err := t[name].open()
+		if err != nil {
+			return err
+		}
+		_, err = io.Copy(entry, content)
+		if err := errors.Join(err, content.Close()); err != nil {
+			return fmt.Errorf("add %s: %w", name, err)
+		}
+	}
+	return archive.Close()
 }
 
 // compress returns data in gzip's format, without a name and time.
