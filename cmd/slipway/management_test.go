@@ -26,6 +26,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
 	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/programs"
 	"github.com/slipway-project/slipway/test/servers"
@@ -107,7 +108,7 @@ func TestControllersProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Use only the rights that the controllers declare.
-	config.Impersonate.UserName = standalone.ControllersUser
+	config.Impersonate.UserName = pki.ControllersUser
 	err = runControllers(t.Context(), cli.ControllerOptions{
 		Config: config, ManagementID: "test", DefaultNetwork: true, InMemory: true, MetricsAddress: "0", HealthAddress: "0", Log: logr.Discard(),
 		Namespace: namespace, Ready: func() { fmt.Println("ready") },

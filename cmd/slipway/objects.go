@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/shards"
 	"github.com/slipway-project/slipway/internal/management/components"
-	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	machineadmission "github.com/slipway-project/slipway/internal/model/machines/admission"
 	"github.com/slipway-project/slipway/internal/model/protection"
@@ -153,14 +153,14 @@ func sharingObjects() []client.Object { return shards.Objects(roleName, controll
 // controllerSubjects returns a user in a management cluster of slipway up, and a service account for pods.
 func controllerSubjects() []rbacv1.Subject {
 	return []rbacv1.Subject{
-		{APIGroup: rbacv1.GroupName, Kind: "User", Name: standalone.ControllersUser},
+		{APIGroup: rbacv1.GroupName, Kind: "User", Name: pki.ControllersUser},
 		{Kind: "ServiceAccount", Namespace: metav1.NamespaceSystem, Name: roleName},
 	}
 }
 
 // controllerUsers returns the names of controllerSubjects in requests.
 func controllerUsers() []string {
-	return []string{standalone.ControllersUser, "system:serviceaccount:" + metav1.NamespaceSystem + ":" + roleName}
+	return []string{pki.ControllersUser, "system:serviceaccount:" + metav1.NamespaceSystem + ":" + roleName}
 }
 
 // systemRole returns a role of the controllers in namespace kube-system, and its binding.

@@ -11,7 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 )
 
 // build contains the compiled programs for one architecture.
@@ -32,12 +33,12 @@ func compile(ctx context.Context, r release, arch, folder string) (build, error)
 	if err != nil {
 		return b, err
 	}
-	options := nodeimage.Options{SourceDir: "internal/nodeimage", Progress: func(phase string, done bool, detail string) {
+	options := buildenv.Options{SourceDir: "internal/nodeimage", Progress: func(phase string, done bool, detail string) {
 		if !done {
 			fmt.Fprintln(os.Stderr, strings.TrimSpace(phase+" "+detail))
 		}
 	}}
-	if err := nodeimage.BuildPackaged(ctx, options, arch, filepath.Join(folder, "lib", "slipway")); err != nil {
+	if err := parts.BuildPackaged(ctx, options, arch, filepath.Join(folder, "lib", "slipway")); err != nil {
 		return b, err
 	}
 	if b.tracked, err = trackedFiles(ctx, "."); err != nil {

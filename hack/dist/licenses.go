@@ -18,7 +18,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/gobuild"
 )
 
 // ownModules is the prefix of the modules of this project.
@@ -37,7 +37,7 @@ func linkedModules(programs []string) ([]string, error) {
 		}
 		// The main module of crictl is another project's.
 		for _, module := range append(info.Deps, &info.Main) {
-			module = nodeimage.LinkedModule(module)
+			module = gobuild.LinkedModule(module)
 			if module.Path != "" && !strings.HasPrefix(module.Path, ownModules) {
 				found[module.Path+"@"+module.Version] = true
 			}

@@ -20,7 +20,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/cli"
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/sbom"
 )
 
 const (
@@ -93,14 +93,14 @@ func (b build) writePackage(folder, name, prefix string, write func(*os.File) er
 	if err != nil {
 		return err
 	}
-	contents := nodeimage.PackagedFile{Name: name, Version: b.packages, SHA256: sum, Programs: map[string]string{}}
+	contents := sbom.PackagedFile{Name: name, Version: b.packages, SHA256: sum, Programs: map[string]string{}}
 	for _, program := range b.programs {
 		contents.Programs[prefix+program] = filepath.Join(b.folder, program)
 	}
 	if contents.NPM, _, err = pageLibraries(); err != nil {
 		return err
 	}
-	bill, err := nodeimage.PackageSBOM(contents, b.date)
+	bill, err := sbom.ForPackage(contents, b.date)
 	if err != nil {
 		return err
 	}

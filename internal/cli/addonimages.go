@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/operations/delivering"
 	"github.com/slipway-project/slipway/internal/operations/equipment"
 )
@@ -40,8 +41,8 @@ func (t *tool) deliverAddonImages(ctx context.Context, m *managementCluster, fla
 	for i, architecture := range architectures {
 		path := filepath.Join(folder, fmt.Sprintf("addons-%d.tar", i))
 		load.Sources = append(load.Sources, path)
-		if err := build(ctx, flags.from.options("", p), func(nodeimage.Image) {}, func(ctx context.Context, o nodeimage.Options) (nodeimage.Image, error) {
-			return nodeimage.Image{}, nodeimage.WriteAddonImages(ctx, o, architecture, path)
+		if err := build(ctx, flags.from.options("", p), func(buildenv.Image) {}, func(ctx context.Context, o buildenv.Options) (buildenv.Image, error) {
+			return buildenv.Image{}, nodeimage.WriteAddonImages(ctx, o, architecture, path)
 		}); err != nil {
 			p.failed()
 			return err

@@ -11,7 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/auditlog"
+	"github.com/slipway-project/slipway/internal/management/standalone/backups"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -47,22 +48,22 @@ func (t *tool) audit(flags auditFlags) error {
 	if flags.since <= 0 {
 		return operations.UsageErrorf("--since must be positive, such as 24h")
 	}
-	entries, path, err := standalone.ReadAuditLog(flags.home, t.now().Add(-flags.since))
+	entries, path, err := auditlog.Read(flags.home, t.now().Add(-flags.since))
 	if err != nil {
 		return err
 	}
 	if !flags.all {
-		entries = slices.DeleteFunc(entries, func(e standalone.AuditEntry) bool { return e.Automatic })
+		entries = slices.DeleteFunc(entries, func(e auditlog.Entry) bool { return e.Automatic })
 	}
 	if flags.output != formatTable {
-		return flags.output.print(t.out, append([]standalone.AuditEntry{}, entries...))
+		return flags.output.print(t.out, append([]auditlog.Entry{}, entries...))
 	}
 	if len(entries) == 0 {
 		hint := "see also --since and --all"
 		if flags.all {
 			hint = "see also --since"
 		}
-		newProgress(t.err, t.now).println("No changes in the last %s in %s; %s.", formatInterval(standalone.Duration(flags.since)), path, hint)
+		newProgress(t.err, t.now).println("No changes in the last %s in %s; %s.", formatInterval(backups.Duration(flags.since)), path, hint)
 		return nil
 	}
 	rows := [][]string{{"TIME", "USER", "PROGRAM", "REQUEST", "OBJECT", "RESULT"}}
@@ -77,7 +78,7 @@ func (t *tool) audit(flags auditFlags) error {
 }
 
 // auditedVerb returns create for an apply that created the object.
-func auditedVerb(e standalone.AuditEntry) string {
+func auditedVerb(e auditlog.Entry) string {
 	if e.Code == http.StatusCreated {
 		return "create"
 	}
@@ -85,7 +86,7 @@ func auditedVerb(e standalone.AuditEntry) string {
 }
 
 // auditedObject returns the resource, its subresource if any, and the name of the object.
-func auditedObject(e standalone.AuditEntry) string {
+func auditedObject(e auditlog.Entry) string {
 	if e.Resource == "" {
 		return e.Path
 	}
@@ -104,7 +105,7 @@ func auditedObject(e standalone.AuditEntry) string {
 	return text
 }
 
-func auditResult(e standalone.AuditEntry) string {
+func auditResult(e auditlog.Entry) string {
 	switch {
 	case e.Message != "":
 		return e.Reason + ": " + e.Message

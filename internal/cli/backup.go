@@ -18,7 +18,9 @@ import (
 
 	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/management/standalone"
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/management/standalone/backups"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -114,7 +116,7 @@ func (t *tool) backup(ctx context.Context, path string, flags backupFlags) error
 		size, err = t.backUpClusters(ctx, flags.target, path, recipients, now)
 	} else {
 		noteOtherKubeconfig(flags.home, p)
-		size, err = standalone.Backup(ctx, standalone.BackupOptions{
+		size, err = backups.Create(ctx, backups.Options{
 			Home: flags.home, Path: path, Recipients: recipients, Version: t.wiring.Version, Now: now, BinariesDir: builtBinaries,
 		})
 	}
@@ -136,7 +138,7 @@ func builtBinaries(version string) (string, error) {
 	if !operations.VersionPattern.MatchString(version) {
 		version = operations.DefaultVersion
 	}
-	dir, built, err := nodeimage.BuiltBinaries(nodeimage.Options{Version: version})
+	dir, built, err := parts.BuiltBinaries(buildenv.Options{Version: version})
 	if err == nil && !built {
 		err = fmt.Errorf("the binary does not exist; build it with: slipway image binaries --kubernetes-version %s", version)
 	}
@@ -146,7 +148,7 @@ func builtBinaries(version string) (string, error) {
 // backupRecipients returns the given recipients, or else the stored ones, parsed and as text.
 func backupRecipients(home string, given []string) (backup.Recipients, []string, error) {
 	if len(given) == 0 {
-		state, err := standalone.ReadBackupState(home)
+		state, err := backups.ReadState(home)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -186,7 +188,7 @@ You can also use a key of age-keygen: pass its public key, age1..., to slipway b
 }
 
 func (t *tool) backupKey(path, home string) error {
-	state, err := standalone.ReadBackupState(home)
+	state, err := backups.ReadState(home)
 	if err != nil {
 		return err
 	}
@@ -196,7 +198,7 @@ func (t *tool) backupKey(path, home string) error {
 	}
 	previous := state.Recipients
 	state.Recipients = []string{recipient}
-	saveErr := standalone.WriteBackupSettings(home, state.BackupSettings)
+	saveErr := backups.WriteSettings(home, state.Settings)
 	fmt.Fprintf(t.out, "%s\n", recipient)
 	p := newProgress(t.err, t.now)
 	p.println("The key is in %s. Keep it apart from this machine: without it, no backup can be read.", path)
@@ -277,11 +279,12 @@ Without a folder, print the schedule.`,
 }
 
 func (t *tool) schedule(ctx context.Context, folder string, flags scheduleFlags) error {
-	if flags.every < standalone.MinBackupInterval || flags.every > standalone.MaxBackupInterval {
-		return operations.UsageErrorf("--every must be between %s and %s, such as 24h", formatInterval(standalone.Duration(standalone.MinBackupInterval)), formatInterval(standalone.Duration(standalone.MaxBackupInterval)))
+	if flags.every < backups.MinInterval || flags.every > backups.MaxInterval {
+		return operations.UsageErrorf("--every must be between %s and %s, such as 24h",
+			formatInterval(backups.Duration(backups.MinInterval)), formatInterval(backups.Duration(backups.MaxInterval)))
 	}
-	if flags.keep < 1 || flags.keep > standalone.MaxKeptBackups {
-		return operations.UsageErrorf("--keep must be between 1 and %d", standalone.MaxKeptBackups)
+	if flags.keep < 1 || flags.keep > backups.MaxKept {
+		return operations.UsageErrorf("--keep must be between 1 and %d", backups.MaxKept)
 	}
 	folder, err := filepath.Abs(folder)
 	if err != nil {
@@ -296,7 +299,7 @@ func (t *tool) schedule(ctx context.Context, folder string, flags scheduleFlags)
 	if err != nil {
 		return err
 	}
-	state, err := standalone.ReadBackupState(flags.home)
+	state, err := backups.ReadState(flags.home)
 	if err != nil {
 		return err
 	}
@@ -304,8 +307,9 @@ func (t *tool) schedule(ctx context.Context, folder string, flags scheduleFlags)
 	if state.Schedule != nil { // so that --keep still counts the existing backups
 		series = state.Schedule.Series
 	}
-	next := standalone.BackupSettings{Recipients: recipients, Schedule: &standalone.Schedule{Folder: folder, Every: standalone.Duration(flags.every), Keep: flags.keep, Series: series}}
-	if err := standalone.WriteBackupSettings(flags.home, next); err != nil {
+	next := backups.Settings{Recipients: recipients,
+		Schedule: &backups.Schedule{Folder: folder, Every: backups.Duration(flags.every), Keep: flags.keep, Series: series}}
+	if err := backups.WriteSettings(flags.home, next); err != nil {
 		return err
 	}
 	running, err := standalone.Status(ctx, flags.home)
@@ -319,7 +323,7 @@ func (t *tool) schedule(ctx context.Context, folder string, flags scheduleFlags)
 	}
 	// Back up now, so that the user sees a problem with the folder.
 	p.start("Making the first backup")
-	if _, _, err := standalone.RunScheduledBackup(ctx, flags.home, t.wiring.Version, t.now()); err != nil {
+	if _, _, err := backups.RunScheduled(ctx, flags.home, t.wiring.Version, t.now()); err != nil {
 		p.failed()
 		return fmt.Errorf("%w\nThe schedule is saved, and slipway up retries the backup; see the result with: slipway status%s", err, homeFlag(flags.home))
 	}
@@ -331,13 +335,13 @@ func (t *tool) schedule(ctx context.Context, folder string, flags scheduleFlags)
 }
 
 func (t *tool) disableSchedule(home string) error {
-	state, err := standalone.ReadBackupState(home)
+	state, err := backups.ReadState(home)
 	if err != nil || state.Schedule == nil {
 		return err
 	}
 	folder := state.Schedule.Folder
 	state.Schedule = nil
-	if err := standalone.WriteBackupSettings(home, state.BackupSettings); err != nil {
+	if err := backups.WriteSettings(home, state.Settings); err != nil {
 		return err
 	}
 	newProgress(t.err, t.now).println("The schedule is off. The backups in %s remain.", folder)
@@ -345,7 +349,7 @@ func (t *tool) disableSchedule(home string) error {
 }
 
 func (t *tool) showSchedule(flags scheduleFlags) error {
-	state, err := standalone.ReadBackupState(flags.home)
+	state, err := backups.ReadState(flags.home)
 	if err != nil {
 		return err
 	}
@@ -357,7 +361,7 @@ func (t *tool) showSchedule(flags scheduleFlags) error {
 }
 
 // backupLines describes the schedule, the last backup and its problems.
-func backupLines(state standalone.BackupState, home string, now time.Time) []string {
+func backupLines(state backups.State, home string, now time.Time) []string {
 	schedule, result := state.Schedule, state.Result
 	if schedule == nil {
 		return []string{fmt.Sprintf("no schedule; set one with: slipway backup schedule FOLDER%s", homeFlag(home))}
@@ -378,7 +382,7 @@ func backupLines(state standalone.BackupState, home string, now time.Time) []str
 }
 
 // formatInterval formats a duration without its zero units: 24h, 1h30m.
-func formatInterval(d standalone.Duration) string {
+func formatInterval(d backups.Duration) string {
 	text := time.Duration(d).String()
 	for _, zero := range []string{"m0s", "h0m"} {
 		if short, found := strings.CutSuffix(text, zero); found {
@@ -406,7 +410,7 @@ func (t *tool) runBackupSchedule(ctx context.Context, home string, log logr.Logg
 		ticker := time.NewTicker(scheduleCheckInterval)
 		defer ticker.Stop()
 		for {
-			state, done, err := standalone.RunScheduledBackup(ctx, home, t.wiring.Version, t.now())
+			state, done, err := backups.RunScheduled(ctx, home, t.wiring.Version, t.now())
 			switch {
 			case ctx.Err() != nil:
 				return

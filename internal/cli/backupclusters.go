@@ -17,7 +17,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/backup"
-	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/move"
 	"github.com/slipway-project/slipway/internal/system/terminal"
@@ -56,7 +56,7 @@ func (t *tool) backUpClusters(ctx context.Context, target targetFlags, path stri
 
 // noteOtherKubeconfig keeps a user from backing up only the empty data directory after a pivot.
 func noteOtherKubeconfig(home string, p *progress) {
-	standard, _ := standalone.DefaultHome()
+	standard, _ := datadir.DefaultHome()
 	given := os.Getenv(clientcmd.RecommendedConfigPathEnvVar)
 	if home == "" && given != "" && !slices.Contains(filepath.SplitList(given), filepath.Join(standard, "kubeconfig")) {
 		p.println("Note: this backs up slipway up; for the management cluster of $KUBECONFIG, add --kubeconfig.")

@@ -9,8 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/nodeimage/releases"
 	"github.com/slipway-project/slipway/internal/operations"
 )
@@ -29,11 +30,11 @@ func (b *buildFlags) addFlags(command *cobra.Command) {
 	f.Var(&b.from, "from", "origin of missing programs: official releases, or source to compile them (default: $SLIPWAY_FROM, else releases if the network has them)")
 	f.Var(&b.checksum, "checksum", "checksum of the Kubernetes server archive, for a release that slipway does not know")
 	_ = command.RegisterFlagCompletionFunc("from", cobra.FixedCompletions([]cobra.Completion{
-		cobra.CompletionWithDesc(nodeimage.FromRelease, "download official releases"), cobra.CompletionWithDesc(nodeimage.FromSource, "compile everything"),
+		cobra.CompletionWithDesc(buildenv.FromRelease, "download official releases"), cobra.CompletionWithDesc(buildenv.FromSource, "compile everything"),
 	}, cobra.ShellCompDirectiveNoFileComp))
 	_ = command.RegisterFlagCompletionFunc("checksum", cobra.NoFileCompletions)
 	command.PreRunE = func(*cobra.Command, []string) error {
-		if b.from == nodeimage.FromSource && b.checksum != "" {
+		if b.from == buildenv.FromSource && b.checksum != "" {
 			return operations.UsageErrorf("--checksum is for official releases and has no effect with --from source; omit one of them")
 		}
 		return nil
@@ -45,9 +46,9 @@ func (b *buildFlags) addSourceFlag(command *cobra.Command) {
 }
 
 // options returns the options of a build that reports to p.
-func (b buildFlags) options(version string, p *progress) nodeimage.Options {
+func (b buildFlags) options(version string, p *progress) buildenv.Options {
 	report := p.reporter(nil)
-	return nodeimage.Options{
+	return buildenv.Options{
 		Version: version, SourceDir: b.source, From: string(b.from), Checksum: string(b.checksum),
 		Progress: func(phase string, done bool, detail string) {
 			p.failUnless(phase) // a failed phase has no end
@@ -59,7 +60,7 @@ func (b buildFlags) options(version string, p *progress) nodeimage.Options {
 
 // checkVersion returns an error if a version of Kubernetes can neither be downloaded nor compiled.
 func (b buildFlags) checkVersion(version string) error {
-	return nodeimage.CheckVersion(nodeimage.Options{Version: version, SourceDir: b.source, From: string(b.from), Checksum: string(b.checksum)})
+	return catalog.CheckVersion(buildenv.Options{Version: version, SourceDir: b.source, From: string(b.from), Checksum: string(b.checksum)})
 }
 
 // programOrigin is the value of --from.
@@ -69,15 +70,15 @@ func (o *programOrigin) String() string { return string(*o) }
 
 // Set implements pflag.Value.
 func (o *programOrigin) Set(value string) error {
-	if value != nodeimage.FromRelease && value != nodeimage.FromSource {
-		return fmt.Errorf("unknown origin %q; use %s or %s", value, nodeimage.FromRelease, nodeimage.FromSource)
+	if value != buildenv.FromRelease && value != buildenv.FromSource {
+		return fmt.Errorf("unknown origin %q; use %s or %s", value, buildenv.FromRelease, buildenv.FromSource)
 	}
 	*o = programOrigin(value)
 	return nil
 }
 
 // Type implements pflag.Value.
-func (o *programOrigin) Type() string { return nodeimage.FromRelease + "|" + nodeimage.FromSource }
+func (o *programOrigin) Type() string { return buildenv.FromRelease + "|" + buildenv.FromSource }
 
 // hostArchitecture is the value of --architecture.
 type hostArchitecture string

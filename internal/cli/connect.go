@@ -35,7 +35,7 @@ import (
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
-	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/proxies"
@@ -207,7 +207,7 @@ func parseErrorText(err error) string {
 }
 
 func (f targetFlags) loadKubeconfig() (loaded loadedConfig, origin string, err error) {
-	home, err := standalone.DefaultHome()
+	home, err := datadir.DefaultHome()
 	if err != nil {
 		return loaded, "", err
 	}

@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/adoption"
@@ -244,7 +245,7 @@ func (f controllersFlags) checkNamespaces() error {
 // directories of the kubeconfigs, because slipway up --home writes its kubeconfig into the data directory.
 func kubeconfigHomes(kubeconfig string) []string {
 	var homes []string
-	if home, err := standalone.DefaultHome(); err == nil { // a container may have no home directory
+	if home, err := datadir.DefaultHome(); err == nil { // a container may have no home directory
 		homes = append(homes, home)
 	}
 	for _, path := range findKubeconfig(kubeconfig, os.Getenv(clientcmd.RecommendedConfigPathEnvVar), "").paths {

@@ -16,7 +16,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
+	"github.com/slipway-project/slipway/internal/nodeimage/oci"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
@@ -92,7 +95,7 @@ func (t *tool) imageBuild(ctx context.Context, flags imageFlags, node bool) erro
 	p := newProgress(t.err, t.now)
 	options := flags.from.options(version, p)
 	options.NoCache, options.Docker = flags.noCache, imageEngineHost("")
-	tell := func(image nodeimage.Image) { p.println("%s", builtImageText(image)) }
+	tell := func(image buildenv.Image) { p.println("%s", builtImageText(image)) }
 	if err := nodeimage.BuildAll(ctx, options, tell, imageBuilds(flags, node)...); err != nil {
 		p.failed()
 		return err
@@ -118,7 +121,7 @@ func imageBuilds(flags imageFlags, node bool) []nodeimage.Build {
 	return builds
 }
 
-func builtImageText(image nodeimage.Image) string {
+func builtImageText(image buildenv.Image) string {
 	how := "built"
 	if image.Reused {
 		how = "is up to date"
@@ -184,7 +187,7 @@ func (t *tool) listImagesAndBundles(ctx context.Context) ([]listedImage, error) 
 }
 
 func listImages(ctx context.Context) ([]listedImage, error) {
-	api, err := nodeimage.Connect(ctx, imageEngineHost(""))
+	api, err := oci.Connect(ctx, imageEngineHost(""))
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +211,7 @@ func listImages(ctx context.Context) ([]listedImage, error) {
 			}
 		}
 	}
-	versions, err := nodeimage.Versions("")
+	versions, err := catalog.Versions("")
 	if err != nil && len(images) == 0 {
 		return nil, errors.Join(errors.New("no image exists"), err)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -27,7 +27,7 @@ This needs neither root nor a container engine.`,
 				return err
 			}
 			p := newProgress(t.err, t.now)
-			folder, err := nodeimage.Binaries(command.Context(), from.options(version, p))
+			folder, err := parts.Binaries(command.Context(), from.options(version, p))
 			if err != nil {
 				p.failed()
 				return err

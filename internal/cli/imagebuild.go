@@ -17,6 +17,8 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -40,7 +42,7 @@ func (t *tool) buildImages(ctx context.Context, m *managementCluster, target tar
 	for _, image := range missing {
 		names = append(names, image.Name)
 		if image.Version != "" {
-			minutes = max(minutes, nodeimage.ExpectedMinutes(from.options(image.Version, p), true))
+			minutes = max(minutes, parts.ExpectedMinutes(from.options(image.Version, p), true))
 		}
 	}
 	p.println("Building %s first, once for all clusters; this takes %s.", strings.Join(names, " and "), from.expectedTime(minutes))
@@ -54,7 +56,7 @@ func (t *tool) buildImages(ctx context.Context, m *managementCluster, target tar
 	for _, image := range missing {
 		options := from.options(image.Version, p)
 		options.Docker = imageEngineHost(target.kubeconfig)
-		err := build(ctx, options, func(built nodeimage.Image) { p.println("%s", builtImageText(built)) }, image.Build)
+		err := build(ctx, options, func(built buildenv.Image) { p.println("%s", builtImageText(built)) }, image.Build)
 		if ctx.Err() != nil {
 			p.failed()
 			return withHint(ctx.Err(), "Nothing was written to the management cluster. Run the same command again to continue the build")
@@ -79,14 +81,14 @@ func (t *tool) buildImages(ctx context.Context, m *managementCluster, target tar
 func (b buildFlags) expectedTime(minutes int) string {
 	origin := string(b.from)
 	if origin == "" {
-		origin = os.Getenv(nodeimage.FromEnvironment)
+		origin = os.Getenv(buildenv.FromEnvironment)
 	}
 	switch {
-	case origin == nodeimage.FromRelease:
+	case origin == buildenv.FromRelease:
 		return "a few minutes"
 	case minutes == 0:
 		return "a minute or two"
-	case origin == nodeimage.FromSource:
+	case origin == buildenv.FromSource:
 		return fmt.Sprintf("up to %d minutes on two cores", minutes)
 	}
 	return fmt.Sprintf("a few minutes, or up to %d on two cores if Kubernetes must be compiled", max(minutes, 3))

@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
 )
 
@@ -43,9 +44,9 @@ func TestBuildImages(t *testing.T) {
 	} {
 		tool, _, output := newTool()
 		var versions []string
-		tool.build = func(ctx context.Context, o nodeimage.Options, built func(nodeimage.Image), builds ...nodeimage.Build) error {
+		tool.build = func(ctx context.Context, o buildenv.Options, built func(buildenv.Image), builds ...nodeimage.Build) error {
 			versions = append(versions, o.Version)
-			if o.From != nodeimage.FromSource || o.Checksum != checksum || len(builds) != 1 {
+			if o.From != buildenv.FromSource || o.Checksum != checksum || len(builds) != 1 {
 				t.Errorf("%s: got options %+v", test.name, o)
 			}
 			o.Progress("Compiling", false, "")
@@ -57,10 +58,11 @@ func TestBuildImages(t *testing.T) {
 				return test.failure
 			}
 			o.Progress("Compiling", true, "")
-			built(nodeimage.Image{Reference: missing[len(versions)-1].Name, Size: 12_000_000})
+			built(buildenv.Image{Reference: missing[len(versions)-1].Name, Size: 12_000_000})
 			return nil
 		}
-		err := tool.buildImages(ctx, m, targetFlags{}, buildFlags{from: nodeimage.FromSource, checksum: archiveChecksum(checksum)}, missing, newProgress(output, tool.now))
+		err := tool.buildImages(ctx, m, targetFlags{}, buildFlags{from: buildenv.FromSource, checksum: archiveChecksum(checksum)},
+			missing, newProgress(output, tool.now))
 		if !errors.Is(err, test.failure) {
 			t.Errorf("%s: got error %v", test.name, err)
 		}
@@ -110,7 +112,7 @@ func TestCreateBuildsMissingImages(t *testing.T) {
 	} {
 		tool, _, output := newTool()
 		var built []string
-		tool.build = func(_ context.Context, o nodeimage.Options, _ func(nodeimage.Image), _ ...nodeimage.Build) error {
+		tool.build = func(_ context.Context, o buildenv.Options, _ func(buildenv.Image), _ ...nodeimage.Build) error {
 			if got := clusters(); got != 0 {
 				t.Errorf("%s: %d clusters during the build", test.arguments, got)
 			}
@@ -133,11 +135,11 @@ func TestExpectedTime(t *testing.T) {
 		flag, environment, want string
 	}{
 		{20, "", "", "a few minutes, or up to 20 on two cores if Kubernetes must be compiled"},
-		{20, nodeimage.FromRelease, nodeimage.FromSource, "a few minutes"},
-		{20, "", nodeimage.FromSource, "up to 20 minutes on two cores"},
-		{0, "", nodeimage.FromSource, "a minute or two"},
+		{20, buildenv.FromRelease, buildenv.FromSource, "a few minutes"},
+		{20, "", buildenv.FromSource, "up to 20 minutes on two cores"},
+		{0, "", buildenv.FromSource, "a minute or two"},
 	} {
-		t.Setenv(nodeimage.FromEnvironment, test.environment)
+		t.Setenv(buildenv.FromEnvironment, test.environment)
 		if got := (buildFlags{from: programOrigin(test.flag)}).expectedTime(test.minutes); got != test.want {
 			t.Errorf("%+v: got %q", test, got)
 		}

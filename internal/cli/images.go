@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -29,7 +29,7 @@ import (
 // with such a file is used: it is the one of the kubeconfig. Another management cluster ignores the file.
 func findEngineRecord(homes []string) string {
 	for _, home := range slices.Backward(homes) {
-		path, err := standalone.EngineRecordPath(home)
+		path, err := datadir.EngineRecordPath(home)
 		if err != nil {
 			continue
 		}

@@ -18,6 +18,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/simulate"
@@ -59,7 +60,7 @@ func startFakeEngineWithSeries(t *testing.T, addonSeries string, images ...strin
 // olderVersion returns a version that can be built but is not the default.
 func olderVersion(t *testing.T) string {
 	t.Helper()
-	versions, err := nodeimage.Versions("")
+	versions, err := catalog.Versions("")
 	if err != nil || len(versions) < 2 {
 		t.Fatal(versions, err)
 	}

@@ -16,6 +16,7 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
@@ -45,7 +46,7 @@ type tool struct {
 	out, err io.Writer
 	now      func() time.Time
 	// build replaces nodeimage.BuildAll in tests.
-	build func(context.Context, nodeimage.Options, func(nodeimage.Image), ...nodeimage.Build) error
+	build func(context.Context, buildenv.Options, func(buildenv.Image), ...nodeimage.Build) error
 }
 
 func (t *tool) run(ctx context.Context, arguments []string) int {

@@ -24,6 +24,7 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -37,7 +38,7 @@ func TestMain(m *testing.M) {
 
 func newTool() (t *tool, out, failures *bytes.Buffer) {
 	out, failures = &bytes.Buffer{}, &bytes.Buffer{}
-	refuse := func(context.Context, nodeimage.Options, func(nodeimage.Image), ...nodeimage.Build) error {
+	refuse := func(context.Context, buildenv.Options, func(buildenv.Image), ...nodeimage.Build) error {
 		return errors.New("this test builds no images")
 	}
 	return &tool{wiring: Wiring{Version: "test"}, out: out, err: failures, now: time.Now, build: refuse}, out, failures

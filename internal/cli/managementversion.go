@@ -11,8 +11,11 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/version"
 
-	"github.com/slipway-project/slipway/internal/management/standalone"
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -75,23 +78,23 @@ func chooseVersion(recorded string, buildable []string) (chosen, note string) {
 
 // findBinaries finds or builds the binaries of a version. If the build fails, for example without a network, it uses
 // compatible binaries that already exist; with exactly, only binaries of the same version.
-func findBinaries(ctx context.Context, home string, options nodeimage.Options, exactly bool, p *progress) (managementBinaries, error) {
+func findBinaries(ctx context.Context, home string, options buildenv.Options, exactly bool, p *progress) (managementBinaries, error) {
 	if options.SourceDir == "" {
-		if _, err := nodeimage.FindSource(); err != nil {
-			if dir, built, err := nodeimage.BuiltBinaries(options); err != nil || built {
+		if _, err := catalog.FindSource(); err != nil {
+			if dir, built, err := parts.BuiltBinaries(options); err != nil || built {
 				return managementBinaries{options.Version, dir}, err
 			}
 		}
 	}
-	dir, failure := nodeimage.ManagementBinaries(ctx, options)
+	dir, failure := parts.ManagementBinaries(ctx, options)
 	if failure == nil || ctx.Err() != nil {
 		return managementBinaries{options.Version, dir}, failure
 	}
-	built, err := nodeimage.BuiltVersions(options)
+	built, err := parts.BuiltVersions(options)
 	if err != nil {
 		return managementBinaries{}, errors.Join(failure, err)
 	}
-	recorded, err := standalone.RecordedVersion(home)
+	recorded, err := datadir.RecordedVersion(home)
 	if err != nil {
 		return managementBinaries{}, err
 	}
@@ -104,8 +107,8 @@ func findBinaries(ctx context.Context, home string, options nodeimage.Options, e
 		}
 		found := options
 		found.Version = candidate
-		dir, _, err := nodeimage.BuiltBinaries(found)
-		if err != nil || standalone.CheckBinaries(ctx, home, dir) != nil {
+		dir, _, err := parts.BuiltBinaries(found)
+		if err != nil || supervisor.CheckBinaries(ctx, home, dir) != nil {
 			continue
 		}
 		p.failed()

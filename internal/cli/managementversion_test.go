@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -74,8 +74,8 @@ func fakeBinaryCache(t *testing.T, built map[string]string) string {
 // The new version of the checkout cannot be built without a network.
 func TestFindBinariesFallsBackToBuiltVersion(t *testing.T) {
 	t.Setenv("SLIPWAY_CACHE", fakeBinaryCache(t, map[string]string{"v1.37.0": "3.7.0", "v1.37.3": "3.6.1", "v1.36.3": "3.6.1", "v1.38.0": "3.7.0"}))
-	t.Setenv("PATH", t.TempDir())                             // no Go
-	t.Setenv(nodeimage.FromEnvironment, nodeimage.FromSource) // no downloads
+	t.Setenv("PATH", t.TempDir())                           // no Go
+	t.Setenv(buildenv.FromEnvironment, buildenv.FromSource) // no downloads
 	source := t.TempDir()
 	for path, text := range map[string]string{
 		"v1.37/go.mod":         "module x\nrequire go.etcd.io/etcd/server/v3 v3.7.0\nrequire k8s.io/kubernetes v1.37.9\n",
@@ -106,7 +106,7 @@ func TestFindBinariesFallsBackToBuiltVersion(t *testing.T) {
 		}
 		tool, _, output := newTool()
 		p := newProgress(tool.err, tool.now)
-		found, err := findBinaries(t.Context(), home, nodeimage.Options{Version: c.requested, SourceDir: source}, c.exactly, p)
+		found, err := findBinaries(t.Context(), home, buildenv.Options{Version: c.requested, SourceDir: source}, c.exactly, p)
 		if found.version != c.want || (err == nil) != (c.want != "") {
 			t.Errorf("%s, requested %s (exactly: %v): got %q, want %q; %v", c.settings, c.requested, c.exactly, found.version, c.want, err)
 		}

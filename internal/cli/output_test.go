@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/localetcd"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
@@ -37,7 +38,7 @@ func TestStatusReport(t *testing.T) {
 				{Name: "slipway", PID: 10, Since: now.Add(-time.Hour), Running: true, ResidentBytes: 64 << 20},
 				{Name: "etcd", PID: 11, Since: now.Add(-time.Hour), Restarts: 1, LastExit: "exit status 2"},
 			},
-			Database: &standalone.Database{SizeBytes: 3 << 20, InUseBytes: 2 << 20, QuotaBytes: 2 << 30},
+			Database: &localetcd.Database{SizeBytes: 3 << 20, InUseBytes: 2 << 20, QuotaBytes: 2 << 30},
 		},
 		ContainerEngine: engineSummary{Name: "Docker", Version: "20.10", Host: "unix:///var/run/docker.sock"},
 		Clusters: []clusterSummary{

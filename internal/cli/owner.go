@@ -9,16 +9,17 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // containerEngineOptions returns the options to connect to the container engine of a data directory.
 func containerEngineOptions(home, managementID string) (containers.Options, error) {
-	record, err := standalone.EngineRecordPath(home)
+	record, err := datadir.EngineRecordPath(home)
 	if err != nil {
 		return containers.Options{}, err
 	}
-	claims, place, err := standalone.Claims(home)
+	claims, place, err := datadir.Claims(home)
 	return containers.Options{ManagementID: managementID, RecordPath: record, Claims: claims, Place: place, Logger: logr.Discard()}, err
 }
 

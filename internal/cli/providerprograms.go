@@ -17,6 +17,8 @@ import (
 	"github.com/slipway-project/slipway/internal/management/components"
 	"github.com/slipway-project/slipway/internal/management/components/program"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/ports"
 )
 
 // connectInstaller also finds the data directory, if slipway up runs the management cluster on this machine.
@@ -27,13 +29,13 @@ func (t *tool) connectInstaller(ctx context.Context, flags targetFlags) (compone
 	}
 	installer := components.Installer{Config: m.config, Client: m.client}
 	if state, local := findLocalState(ctx, m, kubeconfigHomes(flags.kubeconfig)); local {
-		dir, err := standalone.ProvidersDir(state.Home)
+		dir, err := datadir.ProvidersDir(state.Home)
 		if err != nil {
 			return installer, err
 		}
 		installer.Store = &program.Store{
 			Dir:      dir,
-			FreePort: func(wanted int, taken ...int) (int, error) { return standalone.FreePort(state.Home, wanted, taken...) },
+			FreePort: func(wanted int, taken ...int) (int, error) { return ports.Free(state.Home, wanted, taken...) },
 			Others: func() ([]appsv1.Deployment, error) {
 				list := &appsv1.DeploymentList{}
 				err := m.client.List(ctx, list, client.HasLabels{clusterv1.ProviderNameLabel})
@@ -68,7 +70,7 @@ func (m *managementCluster) checkEnabled(ctx context.Context, flags targetFlags,
 
 // runPrograms runs the programs of providers beside a management cluster until stop is called.
 func runPrograms(ctx context.Context, home string, m *standalone.ManagementCluster, log logr.Logger) (stop func(), err error) {
-	dir, err := standalone.ProvidersDir(home)
+	dir, err := datadir.ProvidersDir(home)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/management/backup"
-	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/backups"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -65,7 +65,7 @@ func (t *tool) restore(ctx context.Context, path string, flags restoreFlags) err
 	p := newProgress(t.err, t.now)
 	if flags.check {
 		p.start("Checking the backup")
-		manifest, err := standalone.CheckBackup(path, key)
+		manifest, err := backups.Check(path, key)
 		if err != nil {
 			p.failed()
 			return err
@@ -78,7 +78,7 @@ func (t *tool) restore(ctx context.Context, path string, flags restoreFlags) err
 		return nil
 	}
 	p.start("Restoring the management cluster")
-	restored, err := standalone.Restore(ctx, standalone.RestoreOptions{Home: flags.home, Path: path, Key: key, Replace: flags.replace, Now: t.now()})
+	restored, err := backups.Restore(ctx, backups.RestoreOptions{Home: flags.home, Path: path, Key: key, Replace: flags.replace, Now: t.now()})
 	if err != nil {
 		p.failed()
 		return err

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inventory"
@@ -32,7 +33,7 @@ const phaseRestored = "restored"
 // compareRestored runs after a restore, before the controllers. It pauses the clusters whose machines have changed
 // since the backup: controllers would treat a replaced machine as lost, and would not recognize its successor.
 func (t *tool) compareRestored(ctx context.Context, home string, m *standalone.ManagementCluster) error {
-	from, restored, err := standalone.ReadRestoreRecord(home)
+	from, restored, err := datadir.ReadRestoreRecord(home)
 	if err != nil || !restored || from.Compared {
 		return err
 	}
@@ -66,7 +67,7 @@ func (t *tool) compareRestored(ctx context.Context, home string, m *standalone.M
 	if err := m.Report(phaseRestored, true, detail); err != nil {
 		return err
 	}
-	return standalone.MarkRestoreCompared(home)
+	return datadir.MarkRestoreCompared(home)
 }
 
 // compareWithBackup returns the clusters whose containers, hosts or Nodes differ from their restored objects.

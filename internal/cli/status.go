@@ -20,6 +20,9 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/backups"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/localetcd"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -31,12 +34,12 @@ import (
 type statusReport struct {
 	ManagementCluster standalone.State `json:"managementCluster"`
 	// Backups has the schedule and the last result.
-	Backups standalone.BackupState `json:"backups"`
+	Backups backups.State `json:"backups"`
 	// Restored is set if the data came from a backup.
-	Restored        *standalone.RestoreRecord `json:"restored,omitempty"`
-	Clusters        []clusterSummary          `json:"clusters"`
-	ContainerEngine engineSummary             `json:"containerEngine"`
-	Orphans         []orphanSummary           `json:"orphans"`
+	Restored        *datadir.RestoreRecord `json:"restored,omitempty"`
+	Clusters        []clusterSummary       `json:"clusters"`
+	ContainerEngine engineSummary          `json:"containerEngine"`
+	Orphans         []orphanSummary        `json:"orphans"`
 	// Problem describes missing information.
 	Problem string `json:"problem,omitempty"`
 	// onlyHosts is true if there are clusters, and all run on Hosts.
@@ -90,10 +93,10 @@ func (t *tool) status(ctx context.Context, home string, output format) error {
 		return err
 	}
 	report := statusReport{ManagementCluster: state, Clusters: []clusterSummary{}, Orphans: []orphanSummary{}}
-	if report.Backups, err = standalone.ReadBackupState(home); err != nil {
+	if report.Backups, err = backups.ReadState(home); err != nil {
 		report.Problem = operations.ErrorText(err)
 	}
-	if from, restored, _ := standalone.ReadRestoreRecord(home); restored {
+	if from, restored, _ := datadir.ReadRestoreRecord(home); restored {
 		report.Restored = &from
 	}
 	if state.Running && !state.Suspended && state.Kubeconfig != "" {
@@ -342,6 +345,6 @@ func mebibytes(bytes int64) string {
 	return fmt.Sprintf("%d MiB", bytes>>20)
 }
 
-func databaseText(d standalone.Database) string {
+func databaseText(d localetcd.Database) string {
 	return fmt.Sprintf("%.1f MiB, %.1f MiB of it in use, at most %d MiB", float64(d.SizeBytes)/(1<<20), float64(d.InUseBytes)/(1<<20), d.QuotaBytes>>20)
 }

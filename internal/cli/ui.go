@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/fleet"
 	"github.com/slipway-project/slipway/internal/page"
@@ -103,7 +103,7 @@ func (t *tool) newPageServer(ctx context.Context, flags uiFlags) (*page.Server, 
 	if err != nil {
 		return nil, err
 	}
-	session := page.Session{Server: m.config.Host, Namespace: m.namespace, AllowWrites: flags.allowWrites, Versions: nodeimage.PinnedVersions()}
+	session := page.Session{Server: m.config.Host, Namespace: m.namespace, AllowWrites: flags.allowWrites, Versions: catalog.PinnedVersions()}
 	if options.Namespaces[0] != metav1.NamespaceAll {
 		session.Namespaces = options.Namespaces
 	}

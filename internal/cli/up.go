@@ -18,8 +18,14 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/auditlog"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/ports"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
 	"github.com/slipway-project/slipway/internal/management/webhook"
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -103,7 +109,7 @@ The packages can also start it at boot: sudo systemctl enable --now slipway@$USE
 		Args: noArguments,
 		RunE: func(command *cobra.Command, _ []string) error {
 			err := t.up(command.Context(), flags)
-			if err != nil && command.Context().Err() != nil && standalone.ServiceName() != "" {
+			if err != nil && command.Context().Err() != nil && datadir.ServiceName() != "" {
 				// After a failure, systemd would start the service again that slipway down has just stopped.
 				t.reportError(command, err)
 				return nil
@@ -119,13 +125,13 @@ func (flags *upFlags) addFlags(command *cobra.Command) {
 	f := command.Flags()
 	flags.given = f.Changed
 	f.BoolVar(&flags.detach, "detach", false, "run in the background, and return when it is ready")
-	f.StringVar(&flags.listenAddress, standalone.FlagListenAddress, "", "IP address of the API server; 0.0.0.0: all (default: the previous one, else 127.0.0.1)")
-	f.IntVar(&flags.apiServerPort, standalone.FlagAPIServerPort, 0, "port of the API server; 0: the previous one, or a free port")
-	f.IntVar(&flags.etcdPort, standalone.FlagEtcdPort, 0, "port of etcd; 0: the previous one, or a free port")
+	f.StringVar(&flags.listenAddress, ports.FlagListenAddress, "", "IP address of the API server; 0.0.0.0: all (default: the previous one, else 127.0.0.1)")
+	f.IntVar(&flags.apiServerPort, ports.FlagAPIServerPort, 0, "port of the API server; 0: the previous one, or a free port")
+	f.IntVar(&flags.etcdPort, ports.FlagEtcdPort, 0, "port of etcd; 0: the previous one, or a free port")
 	addHomeFlag(command, &flags.home)
-	f.BoolVar(&flags.takeOver, standalone.FlagTakeOver, false, "use this copy of a data directory from now on, and no longer the other one")
-	f.StringVar(&flags.auditPolicy, standalone.FlagAuditPolicy, "", "audit policy file of the API server, default, or none for no audit log (default: the previous one)")
-	_ = command.MarkFlagFilename(standalone.FlagAuditPolicy, "yaml", "yml")
+	f.BoolVar(&flags.takeOver, datadir.FlagTakeOver, false, "use this copy of a data directory from now on, and no longer the other one")
+	f.StringVar(&flags.auditPolicy, auditlog.FlagPolicy, "", "audit policy file of the API server, default, or none for no audit log (default: the previous one)")
+	_ = command.MarkFlagFilename(auditlog.FlagPolicy, "yaml", "yml")
 	flags.from.addSourceFlag(command)
 	flags.from.addFlags(command)
 	f.StringVar(&flags.binaries, "binaries", "", "directory with the binaries; for the background process")
@@ -158,13 +164,13 @@ func (flags *upFlags) check() (err error) {
 	if flags.disable, err = parseDisabled(flags.disable); err != nil {
 		return err
 	}
-	if err := standalone.CheckAddress(flags.listenAddress, flags.apiServerPort, flags.etcdPort); err != nil {
+	if err := ports.CheckAddress(flags.listenAddress, flags.apiServerPort, flags.etcdPort); err != nil {
 		return err
 	}
-	if err := standalone.CheckHome(flags.home, flags.takeOver); err != nil {
+	if err := datadir.CheckHome(flags.home, flags.takeOver); err != nil {
 		return err
 	}
-	return standalone.CheckAuditPolicy(flags.auditPolicy)
+	return auditlog.CheckPolicy(flags.auditPolicy)
 }
 
 func (t *tool) up(ctx context.Context, flags upFlags) error {
@@ -182,16 +188,16 @@ func (t *tool) up(ctx context.Context, flags upFlags) error {
 	if other != nil {
 		flags.replacedClaims = []string{other.Claim}
 	}
-	recorded, err := standalone.RecordedVersion(flags.home)
+	recorded, err := datadir.RecordedVersion(flags.home)
 	if err != nil {
 		return err
 	}
 	note := ""
 	if !versionGiven {
-		buildable, _ := nodeimage.Versions(flags.from.source)
+		buildable, _ := catalog.Versions(flags.from.source)
 		version, note = chooseVersion(recorded, buildable)
 	}
-	if err := standalone.CheckKubernetesVersion(recorded, version); err != nil {
+	if err := supervisor.CheckKubernetesVersion(recorded, version); err != nil {
 		return err
 	}
 	flags.kubernetesVersion = version
@@ -205,7 +211,7 @@ func (t *tool) up(ctx context.Context, flags upFlags) error {
 	began := t.now()
 	if flags.binaries == "" {
 		options := flags.from.options(version, p)
-		if minutes := nodeimage.ExpectedMinutes(options, false); minutes > 0 {
+		if minutes := parts.ExpectedMinutes(options, false); minutes > 0 {
 			p.println("Kubernetes %s is not on this machine yet; getting it takes %s.", version, flags.from.expectedTime(minutes))
 		}
 		found, err := findBinaries(ctx, flags.home, options, versionGiven, p)
@@ -245,9 +251,9 @@ func (t *tool) upDetached(ctx context.Context, flags upFlags, p *progress, began
 // detachedArguments returns the arguments of the background process. It logs its output.
 func detachedArguments(flags upFlags) []string {
 	arguments := []string{"up", "--verbose", "--kubernetes-version", flags.kubernetesVersion, "--binaries", flags.binaries,
-		"--" + standalone.FlagListenAddress, flags.listenAddress,
-		"--" + standalone.FlagAPIServerPort, strconv.Itoa(flags.apiServerPort),
-		"--" + standalone.FlagEtcdPort, strconv.Itoa(flags.etcdPort)}
+		"--" + ports.FlagListenAddress, flags.listenAddress,
+		"--" + ports.FlagAPIServerPort, strconv.Itoa(flags.apiServerPort),
+		"--" + ports.FlagEtcdPort, strconv.Itoa(flags.etcdPort)}
 	if flags.noControllers {
 		arguments = append(arguments, "--"+flagNoControllers)
 	} else {
@@ -263,13 +269,13 @@ func detachedArguments(flags upFlags) []string {
 		arguments = append(arguments, "--source", flags.from.source)
 	}
 	if flags.auditPolicy != "" {
-		arguments = append(arguments, "--"+standalone.FlagAuditPolicy, flags.auditPolicy)
+		arguments = append(arguments, "--"+auditlog.FlagPolicy, flags.auditPolicy)
 	}
 	if flags.disable != nil {
 		arguments = append(arguments, "--disable", Disabled(flags.disable).flagValue())
 	}
 	if flags.takeOver {
-		arguments = append(arguments, "--"+standalone.FlagTakeOver)
+		arguments = append(arguments, "--"+datadir.FlagTakeOver)
 	}
 	return arguments
 }
@@ -318,7 +324,7 @@ func (t *tool) upForeground(ctx context.Context, flags upFlags, p *progress, beg
 		if err := m.MarkReady(); err != nil {
 			log.Error(err, "record readiness")
 		}
-		if standalone.ServiceName() != "" {
+		if datadir.ServiceName() != "" {
 			p.println("The management cluster is ready after %s.", phrase.Duration(t.now().Sub(began)))
 			return
 		}
@@ -388,7 +394,7 @@ Kubeconfig: %s
 To use it:  export KUBECONFIG=%s
 `, kubeconfig, shell.Quote(kubeconfig))
 	if _, err := exec.LookPath("kubectl"); err != nil {
-		if binaries, built, _ := nodeimage.BuiltBinaries(nodeimage.Options{Version: version}); built {
+		if binaries, built, _ := parts.BuiltBinaries(buildenv.Options{Version: version}); built {
 			fmt.Fprintf(t.out, "kubectl:    export PATH=%s:$PATH\n", shell.Quote(binaries))
 		}
 	}
@@ -398,7 +404,7 @@ To use it:  export KUBECONFIG=%s
 func (t *tool) printNextSteps(ctx context.Context, home, kubeconfig, version string) {
 	next := `create cluster demo --worker-machine-count 2 --wait
   slipway create cluster tryout --provider memory --wait    # without a container engine`
-	disabled, _ := standalone.RecordedDisabled(home) // the start has just read the same file
+	disabled, _ := datadir.RecordedDisabled(home) // the start has just read the same file
 	clusters := t.existingClusters(ctx, kubeconfig)
 	if slices.ContainsFunc(clusters, func(c clusterv1.Cluster) bool { return c.Namespace == "default" && c.Name == "demo" }) {
 		next = "describe cluster demo"

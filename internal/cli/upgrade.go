@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
@@ -90,7 +90,7 @@ directly to the last version.`,
 	f.DurationVar(&flags.wait, "wait", 0, "also wait for the workers, at most for this time in total, such as --wait=30m")
 	f.Lookup("wait").NoOptDefVal = upgrade.DefaultWait.String()
 	_ = command.RegisterFlagCompletionFunc("to", func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		versions, _ := nodeimage.Versions("")
+		versions, _ := catalog.Versions("")
 		return versions, cobra.ShellCompDirectiveNoFileComp
 	})
 	return command
@@ -130,7 +130,7 @@ func (t *tool) upgradeCluster(ctx context.Context, flags upgradeFlags, name stri
 	if flags.target.namespace, err = t.findNamespace(ctx, m, clustertree.ClusterKind, name, destructiveUse); err != nil {
 		return err
 	}
-	known, _ := nodeimage.Versions("")
+	known, _ := catalog.Versions("")
 	p := newProgress(t.err, t.now)
 	u := t.newUpgrader(m, client.ObjectKey{Namespace: flags.target.namespace, Name: name}, p)
 	stages, err := u.Stages(ctx, flags.request, known, flags.dryRun)

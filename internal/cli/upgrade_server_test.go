@@ -18,7 +18,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
@@ -247,7 +247,7 @@ func TestUpgradeOnAPIServer(t *testing.T) {
 	// With --dry-run, a missing image is only a note.
 	startFakeContainerEngine(t)
 	printing, printed, notes := newTool()
-	pinned := nodeimage.PinnedVersions()[0]
+	pinned := catalog.PinnedVersions()[0]
 	buildable := "slipway/node:" + pinned
 	line := "upgrade cluster demo --to " + pinned + " --image " + buildable + " --dry-run --kubeconfig " + running.KubeconfigPath()
 	if code := printing.run(t.Context(), strings.Fields(line)); code != 0 || !strings.Contains(printed.String(), "kind: KubeadmControlPlane") ||
@@ -259,7 +259,7 @@ func TestUpgradeOnAPIServer(t *testing.T) {
 // The control plane passes each minor version, and the workers only the last one.
 func TestUpgradeOverSeveralMinorVersions(t *testing.T) {
 	running, m := useManagementCluster(t)
-	known, err := nodeimage.Versions("")
+	known, err := catalog.Versions("")
 	if err != nil || len(known) < 3 {
 		t.Fatalf("versions %v, %v", known, err)
 	}

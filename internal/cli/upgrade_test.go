@@ -16,7 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
@@ -172,7 +172,7 @@ func TestUpgradeMatchesTalkExample(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	u, err := planEditsOf(t, upgrade.Request{Version: nodeimage.PinnedVersions()[0], ControlPlaneOnly: true}, objects)
+	u, err := planEditsOf(t, upgrade.Request{Version: catalog.PinnedVersions()[0], ControlPlaneOnly: true}, objects)
 	if err != nil {
 		t.Fatal(err)
 	}

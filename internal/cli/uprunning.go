@@ -17,6 +17,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/auditlog"
+	"github.com/slipway-project/slipway/internal/management/standalone/ports"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -41,7 +43,7 @@ func (t *tool) reportIfRunning(ctx context.Context, flags upFlags, p *progress) 
 		return true, fmt.Errorf("the management cluster in %s already runs Kubernetes %s; to use %s, stop it first with: slipway down%s",
 			state.Home, state.KubernetesVersion, flags.kubernetesVersion, homeFlag(flags.home))
 	}
-	if same, err := standalone.UsesAuditPolicy(flags.home, flags.auditPolicy); err != nil || !same {
+	if same, err := auditlog.UsesPolicy(flags.home, flags.auditPolicy); err != nil || !same {
 		return true, cmp.Or(err, fmt.Errorf("the management cluster in %s already runs; to change its audit policy, stop it first with: slipway down%s", state.Home, homeFlag(flags.home)))
 	}
 	if others := otherSettings(flags, state); len(others) > 0 {
@@ -66,9 +68,9 @@ func otherSettings(flags upFlags, state standalone.State) (others []string) {
 			others = append(others, shell.Command("--"+name+"=%s", running))
 		}
 	}
-	differs(standalone.FlagListenAddress, flags.listenAddress != "" && !net.ParseIP(flags.listenAddress).Equal(net.ParseIP(state.ListenAddress)), state.ListenAddress)
-	differs(standalone.FlagAPIServerPort, flags.apiServerPort != 0 && flags.apiServerPort != state.APIServerPort, strconv.Itoa(state.APIServerPort))
-	differs(standalone.FlagEtcdPort, flags.etcdPort != 0 && flags.etcdPort != state.EtcdPort, strconv.Itoa(state.EtcdPort))
+	differs(ports.FlagListenAddress, flags.listenAddress != "" && !net.ParseIP(flags.listenAddress).Equal(net.ParseIP(state.ListenAddress)), state.ListenAddress)
+	differs(ports.FlagAPIServerPort, flags.apiServerPort != 0 && flags.apiServerPort != state.APIServerPort, strconv.Itoa(state.APIServerPort))
+	differs(ports.FlagEtcdPort, flags.etcdPort != 0 && flags.etcdPort != state.EtcdPort, strconv.Itoa(state.EtcdPort))
 	differs("disable", flags.disable != nil && !slices.Equal(flags.disable, state.Disabled), Disabled(state.Disabled).flagValue())
 	differs(flagNoControllers, flags.noControllers != state.NoControllers, strconv.FormatBool(state.NoControllers))
 	running := parseUpArguments(state.Arguments)

@@ -5,7 +5,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -15,7 +15,7 @@ const sourceHelp = "checkout of slipway to build from (default: $SLIPWAY_SOURCE,
 func addVersionFlag(command *cobra.Command, version *string) {
 	command.Flags().StringVar(version, "kubernetes-version", operations.DefaultVersion, "version of Kubernetes")
 	_ = command.RegisterFlagCompletionFunc("kubernetes-version", func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		versions, _ := nodeimage.Versions("")
+		versions, _ := catalog.Versions("")
 		return versions, cobra.ShellCompDirectiveNoFileComp
 	})
 }

@@ -13,25 +13,16 @@ import (
 	"strings"
 
 	"github.com/slipway-project/slipway/deploy/addons"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
+	"github.com/slipway-project/slipway/internal/nodeimage/debianbase"
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 )
 
 // AddonsLabel is the label on node images with the tag of the images of storage, load balancer and metrics in their store.
 const AddonsLabel = "slipway.dev/addon-series"
-
-// addonsProgram is the binary of all add-ons.
-const addonsProgram = "slipway-addons"
-
-func addonsPart(source string) part {
-	return part{name: "addons", programs: []program{{
-		output: addonsProgram, pkgs: []string{"."}, tags: "imported",
-		imports: map[string][]string{"github.com/rancher/local-path-provisioner": {"."}, "go.universe.tf/metallb": {"controller", "speaker"}},
-	}}}.compiledFrom(filepath.Join(source, "addons"), "main.go")
-}
-
-func addonsSet(source string) binarySet {
-	return binarySet{name: "addons", parts: []part{addonsPart(source)}}
-}
 
 // writeAddonLayers is like writeImageLayers, for the images that do not depend on the version of Kubernetes.
 func (c *nodeContent) writeAddonLayers(work string) (map[string]string, error) {
@@ -43,11 +34,12 @@ func (c *nodeContent) writeAddonLayers(work string) (map[string]string, error) {
 	return layers, errors.Join(
 		writeUsers(layers["users"]),
 		// CoreDNS verifies resolvers to which it forwards with TLS. An /etc in its own large layer would be read-only for Pods with a user namespace.
-		linkFile(filepath.Join(c.netfilter, authoritiesFile), filepath.Join(layers["users"], authoritiesFile)),
-		placeProgram(c.network, networkProgram, filepath.Join(layers["network"], bin)),
-		placeProgram(c.addons, addonsProgram, filepath.Join(layers["addons"], bin)),
-		symlinkAll(filepath.Join(layers["addons"], bin), map[string]string{
-			"local-path-provisioner": addonsProgram, "metallb-controller": addonsProgram, "metallb-speaker": addonsProgram, "metrics-server": addonsProgram,
+		filetree.Link(filepath.Join(c.netfilter, debianbase.AuthoritiesFile), filepath.Join(layers["users"], debianbase.AuthoritiesFile)),
+		placeProgram(c.network, parts.NetworkProgram, filepath.Join(layers["network"], bin)),
+		placeProgram(c.addons, parts.AddonsProgram, filepath.Join(layers["addons"], bin)),
+		filetree.SymlinkAll(filepath.Join(layers["addons"], bin), map[string]string{
+			"local-path-provisioner": parts.AddonsProgram, "metallb-controller": parts.AddonsProgram,
+			"metallb-speaker": parts.AddonsProgram, "metrics-server": parts.AddonsProgram,
 		}),
 	)
 }
@@ -75,15 +67,15 @@ func (c *nodeContent) planAddonImages(layers map[string]string) ([]storedImage, 
 
 // WriteAddonImages writes the images of the Pod network and of the add-ons to a tar archive in the OCI layout, for nodes that lack them.
 // It obtains the missing programs, and needs neither a container engine nor a version of Kubernetes.
-func WriteAddonImages(ctx context.Context, o Options, architecture, path string) error {
+func WriteAddonImages(ctx context.Context, o buildenv.Options, architecture, path string) error {
 	if !slices.Contains(bundles.Architectures, architecture) {
 		return fmt.Errorf("build the images of add-ons: the architecture is %.40q; use %s", architecture, strings.Join(bundles.Architectures, " or "))
 	}
-	target, native, err := newAcquisitions(o, architecture)
+	target, native, err := parts.NewAcquisitions(o, architecture)
 	if err != nil {
 		return err
 	}
-	unlock, err := lockCache(ctx, o, target.cache)
+	unlock, err := buildenv.LockCache(ctx, o, target.Cache)
 	if err != nil {
 		return err
 	}
@@ -92,7 +84,7 @@ func WriteAddonImages(ctx context.Context, o Options, architecture, path string)
 	if err != nil {
 		return err
 	}
-	stage, err := makeUnfinished(filepath.Join(target.cache, "images", "addons"))
+	stage, err := filetree.MakeUnfinished(filepath.Join(target.Cache, "images", "addons"))
 	if err != nil {
 		return err
 	}
@@ -113,35 +105,35 @@ func WriteAddonImages(ctx context.Context, o Options, architecture, path string)
 }
 
 // obtainAddons returns the part of a node's content that WriteAddonImages needs. The caller holds the cache's lock.
-func obtainAddons(ctx context.Context, target, native *acquisition) (*nodeContent, error) {
-	source, err := target.options.source()
+func obtainAddons(ctx context.Context, target, native *parts.Acquisition) (*nodeContent, error) {
+	source, err := catalog.SourceOf(target.Options)
 	if err != nil {
 		return nil, err
 	}
-	tools, err := runtimeSet(source)
+	tools, err := parts.RuntimeSet(source)
 	if err != nil {
 		return nil, err
 	}
-	tools.needed = []string{"imagestore"}
-	if err := target.ensure(ctx, networkSet(source), addonsSet(source)); err != nil {
+	tools.Needed = []string{"imagestore"}
+	if err := target.Ensure(ctx, parts.NetworkSet(source), parts.AddonsSet(source)); err != nil {
 		return nil, err
 	}
-	if err := native.ensure(ctx, tools); err != nil {
+	if err := native.Ensure(ctx, tools); err != nil {
 		return nil, err
 	}
-	if err := ensureNetfilter(ctx, target.options, target.cache, target.architecture); err != nil {
+	if err := debianbase.EnsureNetfilter(ctx, target.Options, target.Cache, target.Architecture); err != nil {
 		return nil, err
 	}
-	packages, _ := findNetfilter(target.cache, target.architecture)
-	c := &nodeContent{source: source, netfilter: packages.netfilter(), busybox: packages.busybox()}
-	c.locate(target, native, tools, networkSet(source), binarySet{})
+	packages, _ := debianbase.FindNetfilter(target.Cache, target.Architecture)
+	c := &nodeContent{source: source, netfilter: packages.Netfilter(), busybox: packages.Busybox()}
+	c.locate(target, native, tools, parts.NetworkSet(source), parts.Set{})
 	return c, nil
 }
 
 // NodeImageOutdated reports whether the node image of o.Version lacks the images of the add-ons, and was built with this cache. A user's own
 // image under the same name is never outdated, because a build would replace it.
-func NodeImageOutdated(o Options, id string, labels map[string]string) bool {
-	cache, err := o.cacheDir()
+func NodeImageOutdated(o buildenv.Options, id string, labels map[string]string) bool {
+	cache, err := o.Cache()
 	if err != nil || labels[AddonsLabel] == addons.Series {
 		return false
 	}

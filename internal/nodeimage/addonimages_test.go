@@ -11,13 +11,16 @@ import (
 	"testing"
 
 	"github.com/slipway-project/slipway/deploy/addons"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/gobuild"
+	"github.com/slipway-project/slipway/test/buildtest"
 )
 
 // Another version of one basic library makes Go compile client-go and the API server's libraries again, for minutes.
 func TestAddonsShareLibraries(t *testing.T) {
 	required := func(file string) map[string]string {
 		data, err := os.ReadFile(file)
-		succeed(t, err)
+		buildtest.Succeed(t, err)
 		text, _, _ := strings.Cut(string(data), "\nexclude ")
 		versions := map[string]string{}
 		for _, line := range regexp.MustCompile(`(?m)^\t(\S+) (v\S+)`).FindAllStringSubmatch(text, -1) {
@@ -37,24 +40,24 @@ func TestAddonsShareLibraries(t *testing.T) {
 }
 
 func TestImportedCommand(t *testing.T) {
-	other := writeTree(t, map[string]string{
+	other := buildtest.WriteTree(t, map[string]string{
 		"go.mod":       "module example.com/other\n\ngo 1.26.0\n",
 		"tool/main.go": "package main // a command\nimport \"os\"\nfunc main() { os.Stdout.WriteString(word) }\n",
 		"tool/word.go": "package main\nconst word = `called`\n",
 	})
-	module := writeTree(t, map[string]string{
+	module := buildtest.WriteTree(t, map[string]string{
 		"go.mod":  "module example.com/all\n\ngo 1.26.0\nrequire example.com/other v1.2.3\nreplace example.com/other => " + other + "\n",
 		"main.go": "package main\nimport tool \"example.com/other/tool\"\nfunc main() { tool.Main() }\n",
 	})
 	dir := t.TempDir()
-	all := program{output: "all", module: module, pkgs: []string{"."}, imports: map[string][]string{"example.com/other": {"tool"}}}
-	succeed(t, all.build(t.Context(), Options{}, testToolchain(t), "all", dir))
-	if output, err := (command{program: filepath.Join(dir, "all")}).run(t.Context()); output != "called" || err != nil {
+	all := gobuild.Program{Output: "all", Module: module, Packages: []string{"."}, Imports: map[string][]string{"example.com/other": {"tool"}}}
+	buildtest.Succeed(t, all.Build(t.Context(), buildenv.Options{}, testToolchain(t), "all", dir))
+	if output, err := (gobuild.Command{Program: filepath.Join(dir, "all")}).Run(t.Context()); output != "called" || err != nil {
 		t.Errorf("the program prints %q, %v", output, err)
 	}
 	info, err := buildinfo.ReadFile(filepath.Join(dir, "all"))
-	succeed(t, err)
-	if linked := LinkedModule(info.Deps[0]); linked.Path != "example.com/other" || linked.Version != "v1.2.3" {
+	buildtest.Succeed(t, err)
+	if linked := gobuild.LinkedModule(info.Deps[0]); linked.Path != "example.com/other" || linked.Version != "v1.2.3" {
 		t.Errorf("bills of materials would list %+v", linked)
 	}
 	if left, err := os.ReadDir(dir); len(left) != 1 || err != nil {
@@ -63,7 +66,7 @@ func TestImportedCommand(t *testing.T) {
 }
 
 func TestNodeImageOutdated(t *testing.T) {
-	cache := writeTree(t, map[string]string{"images/node-v1.37.1.json": `{"id": "built"}`})
+	cache := buildtest.WriteTree(t, map[string]string{"images/node-v1.37.1.json": `{"id": "built"}`})
 	for name, test := range map[string]struct {
 		version, id, series string
 		want                bool
@@ -73,7 +76,8 @@ func TestNodeImageOutdated(t *testing.T) {
 		"a user's own":  {"v1.37.1", "derived", "", false},
 		"another cache": {"v1.36.1", "built", "", false},
 	} {
-		if got := NodeImageOutdated(Options{CacheDir: cache, Version: test.version}, test.id, map[string]string{AddonsLabel: test.series}); got != test.want {
+		if got := NodeImageOutdated(buildenv.Options{CacheDir: cache, Version: test.version}, test.id,
+			map[string]string{AddonsLabel: test.series}); got != test.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

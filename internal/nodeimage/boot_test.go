@@ -10,11 +10,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
+	"github.com/slipway-project/slipway/internal/nodeimage/gobuild"
+	"github.com/slipway-project/slipway/test/buildtest"
 	"github.com/slipway-project/slipway/test/eventually"
 )
-
-// dockerVariable enables tests that build images and run containers.
-const dockerVariable = "SLIPWAY_TEST_DOCKER"
 
 // ignoredChecks are the preflight checks of kubeadm that fail in a container because they inspect the
 // host.
@@ -50,7 +51,7 @@ type testNode struct {
 }
 
 func (n testNode) docker(stdin string, args ...string) (string, error) {
-	return command{program: "docker", args: args, stdin: strings.NewReader(stdin)}.run(n.t.Context())
+	return gobuild.Command{Program: "docker", Args: args, Stdin: strings.NewReader(stdin)}.Run(n.t.Context())
 }
 
 func (n testNode) run(args ...string) string {
@@ -92,7 +93,7 @@ func (n testNode) expectReady() {
 // removeLater removes the container or network of the node after the test.
 func (n testNode) removeLater(args ...string) {
 	n.t.Cleanup(func() {
-		if _, err := (command{program: "docker", args: append(args, n.name)}).run(context.WithoutCancel(n.t.Context())); err != nil {
+		if _, err := (gobuild.Command{Program: "docker", Args: append(args, n.name)}).Run(context.WithoutCancel(n.t.Context())); err != nil {
 			n.t.Errorf("clean up: %v", err)
 		}
 	})
@@ -152,14 +153,14 @@ func startNode(t *testing.T, image string) testNode {
 
 // TestNodeBootsInDocker builds the newest node image and starts a single-node cluster with it.
 func TestNodeBootsInDocker(t *testing.T) {
-	if os.Getenv(dockerVariable) == "" {
-		t.Skipf("needs a container engine: set %s=1", dockerVariable)
+	if os.Getenv(buildtest.DockerVariable) == "" {
+		t.Skipf("needs a container engine: set %s=1", buildtest.DockerVariable)
 	}
-	versions, err := Versions("")
+	versions, err := catalog.Versions("")
 	if err != nil {
 		t.Fatal(err)
 	}
-	options := Options{Version: versions[0]}
+	options := buildenv.Options{Version: versions[0]}
 	image, err := BuildNode(t.Context(), options)
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,10 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/gobuild"
+	"github.com/slipway-project/slipway/test/buildtest"
 )
 
 func entrypointScript(t *testing.T) string {
@@ -30,7 +34,7 @@ func TestEntrypointIsShell(t *testing.T) {
 	if err != nil {
 		t.Skip(err)
 	}
-	if _, err := (command{program: shell, args: []string{"-n"}, stdin: strings.NewReader(entrypointScript(t))}).run(t.Context()); err != nil {
+	if _, err := (gobuild.Command{Program: shell, Args: []string{"-n"}, Stdin: strings.NewReader(entrypointScript(t))}).Run(t.Context()); err != nil {
 		t.Error(err)
 	}
 }
@@ -57,10 +61,10 @@ func newEntrypointNode(t *testing.T, files, stubs map[string]string) entrypointN
 	if _, err := exec.LookPath("bash"); err != nil {
 		t.Skip(err)
 	}
-	n := entrypointNode{t, writeTree(t, files)}
+	n := entrypointNode{t, buildtest.WriteTree(t, files)}
 	for name, script := range stubs {
 		text := "#!/bin/bash\necho \"" + name + " $*\" >> \"$ROOT/calls\"\n" + script + "\n"
-		if err := writeFile(n.root, "stubs/"+name, []byte(text), 0o755); err != nil {
+		if err := filetree.WriteFile(n.root, "stubs/"+name, []byte(text), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -76,10 +80,10 @@ func (n entrypointNode) run(function string) []string {
 	}
 	script = absolutePaths.Replace(entrypointSteps.ReplaceAllString(script, "")) + function + "\n"
 	_ = os.Remove(filepath.Join(n.root, "calls"))
-	_, err := command{
-		program: "bash", stdin: strings.NewReader(script),
-		env: []string{"ROOT=" + n.root, "PATH=" + filepath.Join(n.root, "stubs") + ":" + os.Getenv("PATH")},
-	}.run(n.t.Context())
+	_, err := gobuild.Command{
+		Program: "bash", Stdin: strings.NewReader(script),
+		Env: []string{"ROOT=" + n.root, "PATH=" + filepath.Join(n.root, "stubs") + ":" + os.Getenv("PATH")},
+	}.Run(n.t.Context())
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -239,7 +243,7 @@ func TestEntrypointRestoresOwners(t *testing.T) {
 	for _, point := range []string{"", `/var/host\040[1]\040files`, "/etc/hostname"} {
 		mounts += "36 35 98:0 / " + n.root + point + " rw,noatime - ext4 /dev/sda1 rw\n"
 	}
-	if err := writeFile(n.root, "proc/self/mountinfo", []byte(mounts), 0o644); err != nil {
+	if err := filetree.WriteFile(n.root, "proc/self/mountinfo", []byte(mounts), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	const uids, gids = 100000, 200000

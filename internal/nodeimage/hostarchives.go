@@ -12,6 +12,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/oci"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 )
 
 // hostRoot is the directory on a host with everything but containerd's root, relative to the root.
@@ -27,7 +30,7 @@ func (c *nodeContent) writeHostArchives(ctx context.Context, dir string) (node, 
 	if err != nil {
 		return node, addons, err
 	}
-	if err := writeFile(tree, hostRoot+"/pause-image", []byte(imageNamed(images, "pause")+"\n"), 0o644); err != nil {
+	if err := filetree.WriteFile(tree, hostRoot+"/pause-image", []byte(imageNamed(images, "pause")+"\n"), 0o644); err != nil {
 		return node, addons, err
 	}
 	export := imageExport{Path: filepath.Join(dir, "addons.tar"), Images: []string{imageNamed(images, "kube-proxy"), imageNamed(images, "coredns")}}
@@ -53,8 +56,8 @@ func (c *nodeContent) placeHostPrograms(root string) error {
 		from, to string
 		names    []string
 	}{
-		{c.kubernetes, "bin", nodePrograms}, {c.runtime, "bin", containerdPrograms}, {c.runtime, "bin", []string{"runc", "crictl"}},
-		{c.runtime, "cni", networkPlugins},
+		{c.kubernetes, "bin", nodePrograms}, {c.runtime, "bin", parts.ContainerdPrograms}, {c.runtime, "bin", []string{"runc", "crictl"}},
+		{c.runtime, "cni", parts.NetworkPlugins},
 	} {
 		for _, name := range group.names {
 			if err := placeProgram(group.from, name, filepath.Join(root, group.to)); err != nil {
@@ -70,8 +73,8 @@ func (c *nodeContent) placeHostPrograms(root string) error {
 func writeHostTree(w io.Writer, tree string) error {
 	archive := tar.NewWriter(w)
 	for _, dir := range []string{hostRoot, containerdRoot} {
-		files := layerWriter{archive: archive, dir: tree, owners: ownedByRoot, names: map[inode]string{}}
-		if err := filepath.WalkDir(filepath.Join(tree, dir), files.add); err != nil {
+		files := oci.LayerWriter{Archive: archive, Dir: tree, Owners: oci.OwnedByRoot, Names: map[oci.Inode]string{}}
+		if err := filepath.WalkDir(filepath.Join(tree, dir), files.Add); err != nil {
 			return err
 		}
 	}

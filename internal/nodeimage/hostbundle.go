@@ -14,16 +14,19 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/deploy/addons"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/nodeimage/debian"
+	"github.com/slipway-project/slipway/internal/nodeimage/debianbase"
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
+	"github.com/slipway-project/slipway/internal/nodeimage/sbom"
 )
-
-// hostAgentProgram is the binary of the agent of hosts.
-const hostAgentProgram = "slipway-host"
 
 // BuildHostBundle returns the bundle for hosts of a Kubernetes version and an architecture ("amd64", "arm64"), and builds it
 // if necessary. The build needs neither root nor a container engine.
-func BuildHostBundle(ctx context.Context, o Options, architecture string) (bundles.Bundle, error) {
+func BuildHostBundle(ctx context.Context, o buildenv.Options, architecture string) (bundles.Bundle, error) {
 	if _, err := HostBundle(architecture)(ctx, o); err != nil {
 		return bundles.Bundle{}, err
 	}
@@ -32,12 +35,12 @@ func BuildHostBundle(ctx context.Context, o Options, architecture string) (bundl
 
 // HostBundle returns the build of BuildHostBundle, for BuildAll.
 func HostBundle(architecture string) Build {
-	return func(ctx context.Context, o Options) (Image, error) {
+	return func(ctx context.Context, o buildenv.Options) (buildenv.Image, error) {
 		b, err := newBundleBuild(o, architecture)
 		if err != nil {
-			return Image{}, err
+			return buildenv.Image{}, err
 		}
-		return findOrBuild(ctx, o, b.target.cache, b)
+		return findOrBuild(ctx, o, b.target.Cache, b)
 	}
 }
 
@@ -48,8 +51,8 @@ func HostBundleName(version, architecture string) string {
 
 // HostAgentOutdated reports whether the cache has a bundle whose agent is not known to be that of the present sources, or that lacks the
 // images of the add-ons.
-func HostAgentOutdated(o Options, architecture string) (bool, error) {
-	cache, err := o.cacheDir()
+func HostAgentOutdated(o buildenv.Options, architecture string) (bool, error) {
+	cache, err := o.Cache()
 	if err != nil {
 		return false, err
 	}
@@ -62,11 +65,11 @@ func HostAgentOutdated(o Options, architecture string) (bool, error) {
 	if bundle.AddonImages != addons.Series {
 		return true, nil
 	}
-	source, err := o.source()
+	source, err := catalog.SourceOf(o)
 	if err != nil {
 		return false, err
 	}
-	present, err := hostAgentPart(source).inputs()
+	present, err := parts.HostAgentPart(source).Inputs()
 	if err != nil {
 		return false, err
 	}
@@ -76,141 +79,143 @@ func HostAgentOutdated(o Options, architecture string) (bool, error) {
 // bundleBuild is one build of a bundle for hosts.
 type bundleBuild struct {
 	nodeContent
-	options Options
+	options buildenv.Options
 	folder  bundleFolder
 
-	target, native *acquisition
-	agentSet       binarySet   // of target
-	nodeSets       []binarySet // of target
-	toolSets       []binarySet // of native
-	kubernetesSet  binarySet
+	target, native *parts.Acquisition
+	agentSet       parts.Set   // of target
+	nodeSets       []parts.Set // of target
+	toolSets       []parts.Set // of native
+	kubernetesSet  parts.Set
 
 	// Set by find.
-	netfilterCopy netfilterCopy
+	netfilterCopy debianbase.NetfilterCopy
 	inputs        bundleInputs
 }
 
-func newBundleBuild(o Options, architecture string) (*bundleBuild, error) {
+func newBundleBuild(o buildenv.Options, architecture string) (*bundleBuild, error) {
 	if !slices.Contains(bundles.Architectures, architecture) {
 		return nil, fmt.Errorf("build a bundle for hosts: the architecture is %.40q; use %s", architecture, strings.Join(bundles.Architectures, " or "))
 	}
-	found, err := o.release()
+	found, err := catalog.ReleaseOf(o)
 	if err != nil {
 		return nil, err
 	}
-	source := filepath.Dir(found.dir)
-	b := &bundleBuild{nodeContent: nodeContent{source: source, release: found}, options: o, agentSet: hostAgentSet(source), kubernetesSet: kubernetesSet(found)}
-	if b.target, b.native, err = newAcquisitions(o, architecture); err != nil {
+	source := filepath.Dir(found.Dir)
+	b := &bundleBuild{nodeContent: nodeContent{source: source, release: found}, options: o, agentSet: parts.HostAgentSet(source),
+		kubernetesSet: parts.KubernetesSet(found)}
+	if b.target, b.native, err = parts.NewAcquisitions(o, architecture); err != nil {
 		return nil, err
 	}
-	b.folder = bundleFolder{cache: b.target.cache, version: found.version, architecture: architecture}
-	runtime, err := runtimeSet(source)
+	b.folder = bundleFolder{cache: b.target.Cache, version: found.Version, architecture: architecture}
+	runtime, err := parts.RuntimeSet(source)
 	if err != nil {
 		return nil, err
 	}
 	imageStore, kubeadm := runtime, b.kubernetesSet
-	imageStore.needed, kubeadm.needed = []string{"imagestore"}, []string{"kubernetes"}
-	for i, p := range runtime.parts {
-		runtime.parts[i].substitute = "" // hosts get no Debian packages
-		if p.name != "imagestore" {
-			runtime.needed = append(runtime.needed, p.name)
+	imageStore.Needed, kubeadm.Needed = []string{"imagestore"}, []string{"kubernetes"}
+	for i, p := range runtime.Parts {
+		runtime.Parts[i].Substitute = "" // hosts get no Debian packages
+		if p.Name != "imagestore" {
+			runtime.Needed = append(runtime.Needed, p.Name)
 		}
 	}
-	network := networkSet(source)
-	b.nodeSets, b.toolSets = []binarySet{runtime, network, b.kubernetesSet, addonsSet(source)}, []binarySet{imageStore, kubeadm}
+	network := parts.NetworkSet(source)
+	b.nodeSets, b.toolSets = []parts.Set{runtime, network, b.kubernetesSet, parts.AddonsSet(source)}, []parts.Set{imageStore, kubeadm}
 	b.locate(b.target, b.native, runtime, network, b.kubernetesSet)
 	return b, nil
 }
 
 // find looks for the bundle that was built from the parts in the cache. It finds none if a part is missing.
-func (b *bundleBuild) find(context.Context) (content string, image Image, found bool, err error) {
-	agent, archives := newContentHash("host agent/1"), newContentHash("host archives/1")
-	hasAgent, agentErr := b.target.hash(agent, b.agentSet)
-	hasNode, nodeErr := b.target.hash(archives, b.nodeSets...)
-	hasTools, toolsErr := b.native.hash(archives, b.toolSets...)
-	b.netfilterCopy, found = findNetfilter(b.target.cache, b.architecture)
+func (b *bundleBuild) find(context.Context) (content string, image buildenv.Image, found bool, err error) {
+	agent, archives := buildenv.NewHash("host agent/1"), buildenv.NewHash("host archives/1")
+	hasAgent, agentErr := b.target.Hash(agent, b.agentSet)
+	hasNode, nodeErr := b.target.Hash(archives, b.nodeSets...)
+	hasTools, toolsErr := b.native.Hash(archives, b.toolSets...)
+	b.netfilterCopy, found = debianbase.FindNetfilter(b.target.Cache, b.architecture)
 	if err := errors.Join(agentErr, nodeErr, toolsErr); err != nil || !hasAgent || !hasNode || !hasTools || !found {
-		return "", Image{}, false, err
+		return "", buildenv.Image{}, false, err
 	}
-	b.netfilter, b.busybox = b.netfilterCopy.netfilter(), b.netfilterCopy.busybox()
-	packages, err := fileSum(b.netfilterCopy.list())
-	agentSources, sourcesErr := hostAgentPart(b.source).inputs()
+	b.netfilter, b.busybox = b.netfilterCopy.Netfilter(), b.netfilterCopy.Busybox()
+	packages, err := filetree.Sum(b.netfilterCopy.List())
+	agentSources, sourcesErr := parts.HostAgentPart(b.source).Inputs()
 	if err := errors.Join(err, sourcesErr, hashBuilder(archives)); err != nil {
-		return "", Image{}, false, err
+		return "", buildenv.Image{}, false, err
 	}
-	archives.add("netfilter", packages)
-	b.inputs = bundleInputs{Agent: agent.sum(), Archives: archives.sum(), AgentSources: agentSources}
-	all := newContentHash("host bundle/1")
-	all.add("files", b.inputs.Agent, b.inputs.Archives)
+	archives.Add("netfilter", packages)
+	b.inputs = bundleInputs{Agent: agent.Sum(), Archives: archives.Sum(), AgentSources: agentSources}
+	all := buildenv.NewHash("host bundle/1")
+	all.Add("files", b.inputs.Agent, b.inputs.Archives)
 	former := b.folder.read()
 	if former.Inputs != b.inputs || former.AddonImages != addons.Series || b.options.NoCache {
-		return all.sum(), Image{}, false, nil
+		return all.Sum(), buildenv.Image{}, false, nil
 	}
 	image = b.folder.describe(former.Bundle)
 	image.Reused = true
-	return all.sum(), image, true, nil
+	return all.Sum(), image, true, nil
 }
 
 // prepare obtains the missing parts and the Debian packages.
 func (b *bundleBuild) prepare(ctx context.Context) error {
-	cache := b.target.cache
-	needs := []spaceNeed{{path: cache, bytes: gibibyte, purpose: "archives"}}
-	if missing, err := b.target.missing(b.kubernetesSet); err != nil {
+	cache := b.target.Cache
+	needs := []buildenv.SpaceNeed{{Path: cache, Bytes: buildenv.Gibibyte, Purpose: "archives"}}
+	if missing, err := b.target.Missing(b.kubernetesSet); err != nil {
 		return err
 	} else if len(missing) > 0 {
-		needs = append(needs, spaceNeed{path: cache, bytes: 2 * gibibyte, purpose: "programs of Kubernetes"})
+		needs = append(needs, buildenv.SpaceNeed{Path: cache, Bytes: 2 * buildenv.Gibibyte, Purpose: "programs of Kubernetes"})
 	}
-	if err := checkSpace(needs, measureFree); err != nil {
+	if err := buildenv.CheckSpace(needs, buildenv.MeasureFree); err != nil {
 		return fmt.Errorf("build %s: %w", b.folder.name(), err)
 	}
 	if err := debian.CheckEnvironment(); err != nil {
 		return err
 	}
-	if err := b.target.ensure(ctx, b.targetSets()...); err != nil {
+	if err := b.target.Ensure(ctx, b.targetSets()...); err != nil {
 		return err
 	}
-	if err := b.native.ensure(ctx, b.toolSets...); err != nil {
+	if err := b.native.Ensure(ctx, b.toolSets...); err != nil {
 		return err
 	}
-	return ensureNetfilter(ctx, b.options, cache, b.architecture)
+	return debianbase.EnsureNetfilter(ctx, b.options, cache, b.architecture)
 }
 
 // targetSets returns the sets of all programs in the bundle.
-func (b *bundleBuild) targetSets() []binarySet { return append([]binarySet{b.agentSet}, b.nodeSets...) }
+func (b *bundleBuild) targetSets() []parts.Set { return append([]parts.Set{b.agentSet}, b.nodeSets...) }
 
 // build writes the files whose inputs have changed, and replaces the bundle.
-func (b *bundleBuild) build(ctx context.Context, content string) (Image, error) {
-	done := b.options.phase("Assembling bundle", b.folder.name())
+func (b *bundleBuild) build(ctx context.Context, content string) (buildenv.Image, error) {
+	done := b.options.Phase("Assembling bundle", b.folder.name())
 	created, err := b.kubeadmDate(ctx)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
-	stage, err := makeUnfinished(b.folder.dir())
+	stage, err := filetree.MakeUnfinished(b.folder.dir())
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	defer os.RemoveAll(stage)
 	next := b.folder.read()
 	if next.Inputs.Archives != b.inputs.Archives || b.options.NoCache {
-		etcd, err := b.target.record(b.kubernetesSet, "etcd")
+		etcd, err := b.target.Record(b.kubernetesSet, "etcd")
 		if err != nil {
-			return Image{}, err
+			return buildenv.Image{}, err
 		}
-		b.release.etcd = etcd.Version // can be another patch release than the sources have
+		b.release.Etcd = etcd.Version // can be another patch release than the sources have
 		if next.Node, next.Addons, err = b.writeHostArchives(ctx, stage); err != nil {
-			return Image{}, fmt.Errorf("assemble %s: %w", b.folder.name(), err)
+			return buildenv.Image{}, fmt.Errorf("assemble %s: %w", b.folder.name(), err)
 		}
 	}
-	if next.Agent, err = writeBundleFile(filepath.Join(stage, "agent"), 0o755, contentOf(filepath.Join(b.target.dir(b.agentSet), hostAgentProgram))); err != nil {
-		return Image{}, fmt.Errorf("assemble %s: %w", b.folder.name(), err)
+	if next.Agent, err = writeBundleFile(filepath.Join(stage, "agent"), 0o755,
+		contentOf(filepath.Join(b.target.Dir(b.agentSet), parts.HostAgentProgram))); err != nil {
+		return buildenv.Image{}, fmt.Errorf("assemble %s: %w", b.folder.name(), err)
 	}
 	next.Inputs, next.AddonImages = b.inputs, addons.Series
 	bill, err := b.sbom(content, created)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	if err := b.folder.replace(next, bill); err != nil {
-		return Image{}, fmt.Errorf("replace %s: %w", b.folder.name(), err)
+		return buildenv.Image{}, fmt.Errorf("replace %s: %w", b.folder.name(), err)
 	}
 	image := b.folder.describe(next.Bundle)
 	done(fmt.Sprintf("%d MB", image.Size/1_000_000))
@@ -219,16 +224,16 @@ func (b *bundleBuild) build(ctx context.Context, content string) (Image, error) 
 
 // sbom returns the bundle's bill of materials.
 func (b *bundleBuild) sbom(content string, created time.Time) ([]byte, error) {
-	packages, err := b.netfilterCopy.toolPackages()
+	packages, err := b.netfilterCopy.ToolPackages()
 	if err != nil {
 		return nil, err
 	}
-	if packages, err = b.netfilterCopy.withBusybox(packages); err != nil {
+	if packages, err = b.netfilterCopy.WithBusybox(packages); err != nil {
 		return nil, err
 	}
-	programs, err := b.target.programs(b.targetSets()...)
+	programs, err := b.target.Programs(b.targetSets()...)
 	if err != nil {
 		return nil, err
 	}
-	return encodeContents(spdxPackage{ID: "SPDXRef-Bundle", Name: b.folder.name(), Version: content, Purpose: "ARCHIVE"}, created, programs, packages)
+	return sbom.EncodeContents(sbom.Package{ID: "SPDXRef-Bundle", Name: b.folder.name(), Version: content, Purpose: "ARCHIVE"}, created, programs, packages)
 }

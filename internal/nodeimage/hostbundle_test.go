@@ -22,98 +22,99 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/slipway-project/slipway/deploy/addons"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
+	"github.com/slipway-project/slipway/internal/nodeimage/debianbase"
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 	"github.com/slipway-project/slipway/internal/nodeimage/releases"
+	"github.com/slipway-project/slipway/test/buildtest"
 )
 
 // otherArchitecture is the supported architecture that this machine does not have.
 var otherArchitecture = map[string]string{"amd64": "arm64", "arm64": "amd64"}[runtime.GOARCH]
 
-func succeed(t *testing.T, steps ...error) {
-	t.Helper()
-	if err := errors.Join(steps...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // bundleFixture is a cache in which one small program, which answers like kubeadm, replaces all parts but imagestore.
 type bundleFixture struct {
-	options Options
-	release release
+	options buildenv.Options
+	release catalog.Release
 	program []byte
 }
 
 func newBundleFixture(t *testing.T) bundleFixture {
 	t.Helper()
-	t.Setenv(FromEnvironment, "")
-	all, err := releasesIn(".")
-	succeed(t, err)
+	t.Setenv(buildenv.FromEnvironment, "")
+	all, err := catalog.ReleasesIn(".")
+	buildtest.Succeed(t, err)
 	r := all[0]
-	source := writeTree(t, map[string]string{"nodeagent/main.go": "1", "nodeagent/alone.mod": "", "nodeagent/alone.sum": "", "network/version.txt": "v0.1.0\n"})
-	for _, dir := range []string{"runtime", "addons", filepath.Base(r.dir)} {
-		succeed(t, os.CopyFS(filepath.Join(source, dir), os.DirFS(dir)))
+	source := buildtest.WriteTree(t, map[string]string{"nodeagent/main.go": "1", "nodeagent/alone.mod": "",
+		"nodeagent/alone.sum": "", "network/version.txt": "v0.1.0\n"})
+	for _, dir := range []string{"runtime", "addons", filepath.Base(r.Dir)} {
+		buildtest.Succeed(t, os.CopyFS(filepath.Join(source, dir), os.DirFS(dir)))
 	}
-	version := fmt.Sprintf(`{"clientVersion": {"gitVersion": %q}}`, r.version)
-	images := fmt.Sprintf("r.io/kube-apiserver:%s r.io/kube-proxy:%[1]s r.io/coredns/coredns:%s r.io/pause:3", r.version, r.coreDNS)
-	kubeadm := writeTree(t, map[string]string{"go.mod": "module example.com/kubeadm\n\ngo 1.26.0\n", "main.go": fmt.Sprintf(
+	version := fmt.Sprintf(`{"clientVersion": {"gitVersion": %q}}`, r.Version)
+	images := fmt.Sprintf("r.io/kube-apiserver:%s r.io/kube-proxy:%[1]s r.io/coredns/coredns:%s r.io/pause:3", r.Version, r.CoreDNS)
+	kubeadm := buildtest.WriteTree(t, map[string]string{"go.mod": "module example.com/kubeadm\n\ngo 1.26.0\n", "main.go": fmt.Sprintf(
 		"package main\nimport \"os\"\nfunc main() { os.Stdout.WriteString(map[string]string{`version`: %q, `config`: %q}[os.Args[1]]) }\n", version, images)})
-	succeed(t, testToolchain(t).build(t.Context(), kubeadm, filepath.Join(kubeadm, "kubeadm"), "", nil, []string{"."}))
+	buildtest.Succeed(t, testToolchain(t).Build(t.Context(), kubeadm, filepath.Join(kubeadm, "kubeadm"), "", nil, []string{"."}))
 	program, err := os.ReadFile(filepath.Join(kubeadm, "kubeadm"))
-	succeed(t, err)
-	return bundleFixture{options: Options{SourceDir: source, CacheDir: t.TempDir(), Version: r.version}, release: r, program: program}
+	buildtest.Succeed(t, err)
+	return bundleFixture{options: buildenv.Options{SourceDir: source, CacheDir: t.TempDir(), Version: r.Version}, release: r, program: program}
 }
 
 // fill puts the missing parts of an architecture into the cache. Each program ends with the mark.
 func (f bundleFixture) fill(t *testing.T, architecture, mark string) {
 	t.Helper()
 	b, err := newBundleBuild(f.options, architecture)
-	succeed(t, err)
+	buildtest.Succeed(t, err)
 	for _, set := range b.targetSets() {
-		missing, err := b.target.missing(set)
-		succeed(t, err)
+		missing, err := b.target.Missing(set)
+		buildtest.Succeed(t, err)
 		for _, p := range missing {
-			stage, record := t.TempDir(), partRecord{Version: p.version, Origin: fromSource, Files: p.programs[0].files()}
-			record.Inputs, err = p.inputs()
+			stage, record := t.TempDir(), parts.Record{Version: p.Version, Origin: parts.FromSource, Files: p.Programs[0].Files()}
+			record.Inputs, err = p.Inputs()
 			content := append(slices.Clone(f.program), mark...)
-			if p.name == "kubernetes" {
+			if p.Name == "kubernetes" {
 				content = append(content, make([]byte, 4<<20)...) // makes its snapshot a large one
 			}
 			for _, name := range record.Files {
-				succeed(t, err, os.WriteFile(filepath.Join(stage, name), content, 0o755))
+				buildtest.Succeed(t, err, os.WriteFile(filepath.Join(stage, name), content, 0o755))
 			}
-			for _, name := range p.links[p.name] {
+			for _, name := range p.Links[p.Name] {
 				record.Files = append(record.Files, name)
-				succeed(t, os.Symlink(p.name, filepath.Join(stage, name)))
+				buildtest.Succeed(t, os.Symlink(p.Name, filepath.Join(stage, name)))
 			}
-			succeed(t, install(stage, b.target.dir(set), set, p.name, record))
+			buildtest.Succeed(t, parts.Install(stage, b.target.Dir(set), set, p.Name, record))
 		}
 	}
 	// One file is both a program in /opt and part of a small snapshot in /var.
-	succeed(t, os.Remove(filepath.Join(b.runtime, "pause")), os.Link(filepath.Join(b.runtime, "runc"), filepath.Join(b.runtime, "pause")))
-	if !b.target.isNative() {
-		succeed(t, os.Chmod(filepath.Join(b.kubernetes, "kubernetes"), 0o644)) // it cannot run here
+	buildtest.Succeed(t, os.Remove(filepath.Join(b.runtime, "pause")), os.Link(filepath.Join(b.runtime, "runc"), filepath.Join(b.runtime, "pause")))
+	if !b.target.IsNative() {
+		buildtest.Succeed(t, os.Chmod(filepath.Join(b.kubernetes, "kubernetes"), 0o644)) // it cannot run here
 	}
-	netfilter := ownNetfilter(f.options.CacheDir, architecture)
-	for _, name := range []string{"usr/lib/ld-linux.so", "usr/lib/libc.so.6", authoritiesFile} {
-		succeed(t, writeFile(netfilter.netfilter(), name, nil, 0o755))
+	netfilter := debianbase.OwnNetfilter(f.options.CacheDir, architecture)
+	for _, name := range []string{"usr/lib/ld-linux.so", "usr/lib/libc.so.6", debianbase.AuthoritiesFile} {
+		buildtest.Succeed(t, filetree.WriteFile(netfilter.Netfilter(), name, nil, 0o755))
 	}
-	root := writeTree(t, map[string]string{busyboxProgram: architecture, busyboxCopyright: "GPL"})
-	succeed(t, os.RemoveAll(netfilter.busybox()), netfilter.extractBusybox(root, []archivedPackage{{debianPackage: debianPackage{Name: busyboxPackage}}}))
-	succeed(t, writeFile(netfilter.netfilter(), "usr/sbin/nft", []byte("nft"), 0o755),
-		os.WriteFile(netfilter.list(), []byte(`{"Node": [{"Name": "nftables", "Version": "1"}]}`), 0o644))
+	root := buildtest.WriteTree(t, map[string]string{debianbase.BusyboxProgram: architecture, debianbase.BusyboxCopyright: "GPL"})
+	buildtest.Succeed(t, os.RemoveAll(netfilter.Busybox()),
+		netfilter.ExtractBusybox(root, []debianbase.ArchivedPackage{{Package: debianbase.Package{Name: debianbase.BusyboxPackage}}}))
+	buildtest.Succeed(t, filetree.WriteFile(netfilter.Netfilter(), "usr/sbin/nft", []byte("nft"), 0o755),
+		os.WriteFile(netfilter.List(), []byte(`{"Node": [{"Name": "nftables", "Version": "1"}]}`), 0o644))
 }
 
 // readBundleArchive returns the headers and the contents of an archive's files by name.
 func readBundleArchive(t *testing.T, file bundles.File) (map[string]*tar.Header, map[string][]byte) {
 	t.Helper()
-	if sum, err := fileSum(file.Path); err != nil || sum != file.SHA256 {
+	if sum, err := filetree.Sum(file.Path); err != nil || sum != file.SHA256 {
 		t.Fatalf("%s has the hash %s, %v", file.Path, sum, err)
 	}
 	input, err := os.Open(file.Path)
-	succeed(t, err)
+	buildtest.Succeed(t, err)
 	defer input.Close()
 	decoder, err := zstd.NewReader(input)
-	succeed(t, err)
+	buildtest.Succeed(t, err)
 	defer decoder.Close()
 	headers, contents := map[string]*tar.Header{}, map[string][]byte{}
 	for archive := tar.NewReader(decoder); ; {
@@ -121,10 +122,10 @@ func readBundleArchive(t *testing.T, file bundles.File) (map[string]*tar.Header,
 		if errors.Is(err, io.EOF) {
 			return headers, contents
 		}
-		succeed(t, err)
+		buildtest.Succeed(t, err)
 		headers[header.Name] = header
 		contents[header.Name], err = io.ReadAll(archive)
-		succeed(t, err)
+		buildtest.Succeed(t, err)
 	}
 }
 
@@ -133,17 +134,17 @@ func TestHostBundle(t *testing.T) {
 	for _, architecture := range []string{runtime.GOARCH, otherArchitecture} {
 		f.fill(t, architecture, architecture)
 		bundle, err := BuildHostBundle(t.Context(), f.options, architecture)
-		succeed(t, err)
+		buildtest.Succeed(t, err)
 		store := checkNodeArchive(t, bundle)
-		want := []string{"r.io/kube-proxy:" + f.release.version, "r.io/coredns/coredns:" + f.release.coreDNS}
+		want := []string{"r.io/kube-proxy:" + f.release.Version, "r.io/coredns/coredns:" + f.release.CoreDNS}
 		if diff := cmp.Diff(want, checkAddonArchive(t, bundle, store)); diff != "" {
 			t.Error(diff)
 		}
 		checkAddonImages(t, f, bundle, store)
 		bill, err := os.ReadFile(filepath.Join(filepath.Dir(bundle.Agent.Path), bundleSBOM))
-		succeed(t, err)
+		buildtest.Succeed(t, err)
 		for name, listed := range map[string]bool{
-			bundle.Agent.SHA256: true, "runc": true, "nftables": true, addonsProgram: true, busyboxPackage: true, imageStoreProgram: false,
+			bundle.Agent.SHA256: true, "runc": true, "nftables": true, parts.AddonsProgram: true, debianbase.BusyboxPackage: true, parts.ImageStoreProgram: false,
 		} {
 			if strings.Contains(string(bill), `"`+name+`"`) != listed {
 				t.Errorf("the bill of materials lists %s: %v", name, !listed)
@@ -158,10 +159,10 @@ func checkAddonImages(t *testing.T, f bundleFixture, bundle bundles.Bundle, stor
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "images.tar")
 	f.options.Version = ""
-	succeed(t, WriteAddonImages(t.Context(), f.options, bundle.Architecture, path))
+	buildtest.Succeed(t, WriteAddonImages(t.Context(), f.options, bundle.Architecture, path))
 	var err error
 	bundle.Addons, err = writeBundleFile(path+".zst", 0o644, compressed(t.Context(), contentOf(path)))
-	succeed(t, err)
+	buildtest.Succeed(t, err)
 	want := append([]string{"slipway.dev/network:v0.1.0", "slipway.dev/network:v0.1"}, addons.Images()...)
 	if diff := cmp.Diff(want, checkAddonArchive(t, bundle, store)); diff != "" {
 		t.Error(diff)
@@ -225,15 +226,15 @@ func checkAddonArchive(t *testing.T, bundle bundles.Bundle, store map[string][]b
 		return data
 	}
 	var index struct{ Manifests []descriptor }
-	succeed(t, json.Unmarshal(contents["index.json"], &index))
+	buildtest.Succeed(t, json.Unmarshal(contents["index.json"], &index))
 	for _, image := range index.Manifests {
 		var manifest struct {
 			Config descriptor
 			Layers []descriptor
 		}
 		var config struct{ Architecture string }
-		succeed(t, json.Unmarshal(blob(image), &manifest))
-		succeed(t, json.Unmarshal(blob(manifest.Config), &config))
+		buildtest.Succeed(t, json.Unmarshal(blob(image), &manifest))
+		buildtest.Succeed(t, json.Unmarshal(blob(manifest.Config), &config))
 		for _, layer := range manifest.Layers {
 			blob(layer)
 		}
@@ -254,7 +255,7 @@ func checkReplacement(t *testing.T, f bundleFixture) {
 			t.Fatalf("%+v, %v; want Reused to be %v", image, err, reused)
 		}
 		bundle, err := bundles.Find(f.options.CacheDir, f.options.Version, runtime.GOARCH)
-		succeed(t, err)
+		buildtest.Succeed(t, err)
 		return bundle
 	}
 	expectOutdated := func(want bool) {
@@ -270,10 +271,10 @@ func checkReplacement(t *testing.T, f bundleFixture) {
 	folder := bundleFolder{cache: f.options.CacheDir, version: first.Version, architecture: first.Architecture}
 	earlier := folder.read()
 	earlier.AddonImages = ""
-	succeed(t, folder.replace(earlier, []byte("{}")))
+	buildtest.Succeed(t, folder.replace(earlier, []byte("{}")))
 	expectOutdated(true)
 	earlier.Inputs.AgentSources, earlier.AddonImages = "", first.AddonImages
-	succeed(t, folder.replace(earlier, []byte("{}")))
+	buildtest.Succeed(t, folder.replace(earlier, []byte("{}")))
 	expectOutdated(true)
 	if same := build(false); same != first {
 		t.Errorf("with the same sources, %+v became %+v", first, same)
@@ -281,7 +282,7 @@ func checkReplacement(t *testing.T, f bundleFixture) {
 	expectOutdated(false)
 
 	before, err := os.Stat(first.Addons.Path)
-	succeed(t, err, writeFile(f.options.SourceDir, "nodeagent/main.go", []byte("2"), 0o644))
+	buildtest.Succeed(t, err, filetree.WriteFile(f.options.SourceDir, "nodeagent/main.go", []byte("2"), 0o644))
 	expectOutdated(true)
 	// These sources cannot be compiled.
 	if _, err := HostBundle(runtime.GOARCH)(t.Context(), f.options); err == nil {
@@ -291,8 +292,8 @@ func checkReplacement(t *testing.T, f bundleFixture) {
 		t.Errorf("after a failed build, %+v became %+v, %v", first, kept, err)
 	}
 	f.fill(t, runtime.GOARCH, "second agent")
-	killed := filepath.Join(f.options.CacheDir, bundles.Folder, unfinishedPrefix+"killed")
-	succeed(t, os.Mkdir(killed, 0o755))
+	killed := filepath.Join(f.options.CacheDir, bundles.Folder, filetree.UnfinishedPrefix+"killed")
+	buildtest.Succeed(t, os.Mkdir(killed, 0o755))
 	second := build(false)
 	expectOutdated(false)
 	if after, err := os.Stat(second.Addons.Path); err != nil || !os.SameFile(before, after) || second.Node != first.Node || second.Agent == first.Agent {
@@ -303,7 +304,7 @@ func checkReplacement(t *testing.T, f bundleFixture) {
 			t.Errorf("%s remains: %v", path, err)
 		}
 	}
-	succeed(t, os.Truncate(second.Addons.Path, 10))
+	buildtest.Succeed(t, os.Truncate(second.Addons.Path, 10))
 	if third := build(false); third.Addons != second.Addons {
 		t.Errorf("the damaged add-on archive %+v became %+v", second.Addons, third.Addons)
 	}
@@ -312,36 +313,14 @@ func checkReplacement(t *testing.T, f bundleFixture) {
 func TestHostBundleRefusals(t *testing.T) {
 	f := newBundleFixture(t)
 	_, err := BuildHostBundle(t.Context(), f.options, "x86_64")
-	expectError(t, err, `"x86_64"`, "amd64 or arm64")
+	buildtest.ExpectError(t, err, `"x86_64"`, "amd64 or arm64")
 
 	// A node image has used Debian's runc.
 	f.fill(t, runtime.GOARCH, "")
-	set, err := runtimeSet(f.options.SourceDir)
-	succeed(t, err, install("", filepath.Join(f.options.CacheDir, "binaries", set.name), set, "runc", partRecord{Origin: fromBase}))
-	startMirror(t, nil)
-	noGo(t)
+	set, err := parts.RuntimeSet(f.options.SourceDir)
+	buildtest.Succeed(t, err, parts.Install("", filepath.Join(f.options.CacheDir, "binaries", set.Name), set, "runc", parts.Record{Origin: parts.FromBase}))
+	buildtest.StartMirror(t, nil)
+	buildtest.NoGo(t)
 	_, err = BuildHostBundle(t.Context(), f.options, runtime.GOARCH)
-	expectError(t, err, "obtain runc", releases.MirrorEnvironment)
-}
-
-func TestProgramsOfAnotherArchitecture(t *testing.T) {
-	t.Setenv(FromEnvironment, "")
-	r := release{version: "v1.36.3", pinned: "v1.36.3", dir: filepath.Join(checkout(t, "v1.36.3"), "internal/nodeimage/v1.36")}
-	set := binarySet{name: r.version, parts: []part{kubernetesPart(r)}}
-	startMirror(t, map[releases.File]map[string]string{
-		releases.Kubernetes(r.version, "amd64"): kubernetesArchive("amd64 "), releases.Kubernetes(r.version, "arm64"): kubernetesArchive("arm64 "),
-	})
-	target, native, err := newAcquisitions(Options{CacheDir: t.TempDir()}, otherArchitecture)
-	succeed(t, err)
-	succeed(t, native.ensure(t.Context(), set), target.ensure(t.Context(), set))
-	for a, architecture := range map[*acquisition]string{target: otherArchitecture, native: runtime.GOARCH} {
-		if content, err := os.ReadFile(filepath.Join(a.dir(set), "kubelet")); err != nil || string(content) != architecture+" kubelet" {
-			t.Errorf("the kubelet for %s is %q, %v", architecture, content, err)
-		}
-	}
-	// This machine's C compiler is of no use.
-	runc := runcPart(".", "v1.5.3")
-	target.from, runc.substitute = FromSource, ""
-	err = target.ensure(t.Context(), binarySet{name: "runtime", parts: []part{runc}})
-	expectError(t, err, "runc v1.5.3 for "+otherArchitecture, "runc."+otherArchitecture, releases.MirrorEnvironment)
+	buildtest.ExpectError(t, err, "obtain runc", releases.MirrorEnvironment)
 }

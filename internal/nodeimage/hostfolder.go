@@ -13,7 +13,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/sbom"
 )
 
 // bundleSBOM is the bill of materials in a bundle's folder.
@@ -40,8 +43,8 @@ func (f bundleFolder) name() string { return HostBundleName(f.version, f.archite
 func (f bundleFolder) dir() string  { return bundles.Dir(f.cache, f.version, f.architecture) }
 func (f bundleFolder) sbom() string { return filepath.Join(f.dir(), bundleSBOM) }
 
-func (f bundleFolder) describe(bundle bundles.Bundle) Image {
-	return Image{Reference: f.name(), Size: bundle.Size(), SBOM: f.sbom()}
+func (f bundleFolder) describe(bundle bundles.Bundle) buildenv.Image {
+	return buildenv.Image{Reference: f.name(), Size: bundle.Size(), SBOM: f.sbom()}
 }
 
 // read returns the bundle in the folder. If anything is missing or unreadable, the result has no inputs and no files, so that
@@ -75,10 +78,10 @@ func (f bundleFolder) replace(next bundleManifest, bill []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := writeSBOM(f.sbom(), bill); err != nil {
+	if err := sbom.Write(f.sbom(), bill); err != nil {
 		return err
 	}
-	if err := replaceFile(filepath.Join(f.dir(), bundles.ManifestFile), append(data, '\n')); err != nil {
+	if err := filetree.ReplaceFile(filepath.Join(f.dir(), bundles.ManifestFile), append(data, '\n')); err != nil {
 		return err
 	}
 	entries, err := os.ReadDir(f.dir())

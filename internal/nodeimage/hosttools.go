@@ -9,15 +9,18 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 )
 
 // placeHostTools makes programs of the images available on a host. They are hard links to the images' files, so they need no space.
 func (c *nodeContent) placeHostTools(root string) error {
 	err := c.placeEtcdTools(filepath.Join(root, "tools/etcd"))
-	for _, name := range etcdTools {
+	for _, name := range parts.EtcdTools {
 		// Through a link, a user who copies another etcdctl to /usr/local/bin would overwrite the server in etcd's image.
 		script := fmt.Appendf(nil, "#!/bin/sh\nexec /%s/tools/etcd/%s \"$@\"\n", hostRoot, name)
-		err = errors.Join(err, writeFile(root, "bin/"+name, script, 0o755))
+		err = errors.Join(err, filetree.WriteFile(root, "bin/"+name, script, 0o755))
 	}
 	return errors.Join(err, c.placeNetfilter(filepath.Join(root, "tools")))
 }
@@ -42,7 +45,7 @@ func (c *nodeContent) placeNetfilter(tools string) error {
 		} else if entry.Name() == "libc.so.6" {
 			libraries = path.Dir(name)
 		}
-		return linkFile(filepath.Join(c.netfilter, name), filepath.Join(tools, "netfilter", name))
+		return filetree.Link(filepath.Join(c.netfilter, name), filepath.Join(tools, "netfilter", name))
 	})
 	if err != nil {
 		return err
@@ -55,7 +58,7 @@ func (c *nodeContent) placeNetfilter(tools string) error {
 		commands["kubelet/"+name] = "xtables-nft-multi " + name
 	}
 	for name, command := range commands {
-		err = errors.Join(err, writeFile(tools, name, fmt.Appendf(nil, netfilterScript, loader, libraries, command), 0o755))
+		err = errors.Join(err, filetree.WriteFile(tools, name, fmt.Appendf(nil, netfilterScript, loader, libraries, command), 0o755))
 	}
 	return err
 }

@@ -4,15 +4,18 @@ package nodeimage
 
 import (
 	"context"
-	"crypto/sha256"
 	"embed"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/oci"
+	"github.com/slipway-project/slipway/internal/nodeimage/sbom"
 )
 
 // files are the files that are copied into images.
@@ -20,18 +23,20 @@ import (
 //go:embed files
 var files embed.FS
 
-// builderSources is the source code of this package. The patterns leave out its tests.
+// builderSources is the source code of this package and of its steps. The patterns leave out their tests.
 //
 //go:embed *[^t].go *[^s]t.go
+//go:embed buildenv/*[^t].go catalog/*[^t].go debianbase/*[^t].go debianbase/*[^s]t.go filetree/*[^t].go gobuild/*[^t].go
+//go:embed oci/*[^t].go parts/*[^t].go sbom/*[^t].go
 var builderSources embed.FS
 
 // Build is BuildNode, BuildLoadBalancer, BuildNetwork or the result of HostBundle.
-type Build func(context.Context, Options) (Image, error)
+type Build func(context.Context, buildenv.Options) (buildenv.Image, error)
 
 // BuildAll builds images in order and passes each to built. Images share their common parts: with
 // NoCache, these are also built only once.
-func BuildAll(ctx context.Context, o Options, built func(Image), builds ...Build) error {
-	o.rebuilt = map[string]bool{}
+func BuildAll(ctx context.Context, o buildenv.Options, built func(buildenv.Image), builds ...Build) error {
+	o = o.Together()
 	for _, build := range builds {
 		image, err := build(ctx, o)
 		if err != nil {
@@ -45,24 +50,24 @@ func BuildAll(ctx context.Context, o Options, built func(Image), builds ...Build
 // builder builds one image. Its methods run in the order find, prepare, find, build.
 type builder interface {
 	// find returns the hash of the image's inputs and the image, if it was built from them before.
-	find(ctx context.Context) (content string, image Image, found bool, err error)
+	find(ctx context.Context) (content string, image buildenv.Image, found bool, err error)
 	// prepare creates the inputs that find can hash only after they exist.
 	prepare(ctx context.Context) error
-	build(ctx context.Context, content string) (Image, error)
+	build(ctx context.Context, content string) (buildenv.Image, error)
 }
 
 // findOrBuild returns the image that b finds, or builds it under the cache's lock.
-func findOrBuild(ctx context.Context, o Options, cache string, b builder) (Image, error) {
+func findOrBuild(ctx context.Context, o buildenv.Options, cache string, b builder) (buildenv.Image, error) {
 	if _, image, found, err := b.find(ctx); found || err != nil {
 		return image, err
 	}
-	unlock, err := lockCache(ctx, o, cache)
+	unlock, err := buildenv.LockCache(ctx, o, cache)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	defer unlock()
 	if err := b.prepare(ctx); err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	// Another process may have built the image while this one waited for the lock.
 	content, image, found, err := b.find(ctx)
@@ -87,47 +92,48 @@ func (r record) stamp() string { return filepath.Join(r.dir, r.name+".json") }
 
 // reusable returns the image in the engine if it was built from content. It checks both the engine and
 // the cache, because the image may have been removed or replaced and the cache cleared.
-func (r record) reusable(ctx context.Context, e engine, reference, content string) (Image, bool, error) {
+func (r record) reusable(ctx context.Context, e oci.Engine, reference, content string) (buildenv.Image, bool, error) {
 	data, err := os.ReadFile(r.stamp())
 	if errors.Is(err, fs.ErrNotExist) {
-		return Image{}, false, nil
+		return buildenv.Image{}, false, nil
 	}
 	if err != nil {
-		return Image{}, false, fmt.Errorf("read image record: %w", err)
+		return buildenv.Image{}, false, fmt.Errorf("read image record: %w", err)
 	}
 	var s stamp
 	if err := json.Unmarshal(data, &s); err != nil || s.Content != content {
-		return Image{}, false, nil
+		return buildenv.Image{}, false, nil
 	}
 	if _, err := os.Stat(r.sbom()); err != nil {
-		return Image{}, false, nil
+		return buildenv.Image{}, false, nil
 	}
-	image, label, err := e.find(ctx, reference)
+	image, label, err := e.Find(ctx, reference)
 	if err != nil || label != content || image.ID != s.ID {
-		return Image{}, false, err
+		return buildenv.Image{}, false, err
 	}
 	image.SBOM, image.Reused = r.sbom(), true
 	return image, true, nil
 }
 
 // finish writes the record of an image that was just loaded and returns the image.
-func (r record) finish(ctx context.Context, e engine, reference, content string, bill []byte) (Image, error) {
-	image, label, err := e.find(ctx, reference)
+func (r record) finish(ctx context.Context, e oci.Engine, reference, content string, bill []byte) (buildenv.Image, error) {
+	image, label, err := e.Find(ctx, reference)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	if label != content {
-		return Image{}, fmt.Errorf("load image %s: the engine reported success but has another image under that name; check whether another program writes it", reference)
+		return buildenv.Image{}, fmt.Errorf("load image %s: the engine reported success but has another image under that name; "+
+			"check whether another program writes it", reference)
 	}
-	if err := writeSBOM(r.sbom(), bill); err != nil {
-		return Image{}, err
+	if err := sbom.Write(r.sbom(), bill); err != nil {
+		return buildenv.Image{}, err
 	}
 	data, err := json.Marshal(stamp{Content: content, ID: image.ID})
 	if err != nil {
-		return Image{}, fmt.Errorf("encode image record: %w", err)
+		return buildenv.Image{}, fmt.Errorf("encode image record: %w", err)
 	}
-	if err := replaceFile(r.stamp(), data); err != nil {
-		return Image{}, err
+	if err := filetree.ReplaceFile(r.stamp(), data); err != nil {
+		return buildenv.Image{}, err
 	}
 	image.SBOM = r.sbom()
 	return image, nil
@@ -135,41 +141,20 @@ func (r record) finish(ctx context.Context, e engine, reference, content string,
 
 // hashBuilder hashes the inputs that all images share: the source code and the embedded files of this
 // package.
-func hashBuilder(hash contentHash) error {
-	err := fs.WalkDir(files, ".", func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
+func hashBuilder(hash buildenv.Hash) error {
+	for _, tree := range []embed.FS{files, builderSources} {
+		err := fs.WalkDir(tree, ".", func(path string, entry fs.DirEntry, err error) error {
+			if err != nil || entry.IsDir() {
+				return err
+			}
+			data, err := tree.ReadFile(path)
+			hash.Add("embedded", path, string(data))
 			return err
-		}
-		data, err := files.ReadFile(path)
-		hash.add("embedded", path, string(data))
-		return err
-	})
-	if err != nil {
-		return fmt.Errorf("hash embedded files: %w", err)
-	}
-	entries, err := builderSources.ReadDir(".")
-	if err != nil {
-		return fmt.Errorf("hash builder: %w", err)
-	}
-	for _, entry := range entries {
-		data, err := builderSources.ReadFile(entry.Name())
+		})
 		if err != nil {
-			return fmt.Errorf("hash builder: %w", err)
+			return fmt.Errorf("hash embedded files: %w", err)
 		}
-		sum := sha256.Sum256(data)
-		hash.add("builder", entry.Name(), hex.EncodeToString(sum[:]))
 	}
-	return nil
-}
-
-// hashBase hashes the list of Debian packages, if they are installed already.
-func hashBase(hash contentHash, cache string) error {
-	b := baseFor(cache)
-	packages, err := os.ReadFile(filepath.Join(b.dir, "packages.json"))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("hash Debian base: %w", err)
-	}
-	hash.add("base", b.key, string(packages))
 	return nil
 }
 
@@ -179,26 +164,17 @@ func writeEmbedded(tree, path, name string, mode fs.FileMode) error {
 	if err != nil {
 		return err
 	}
-	return writeFile(tree, path, content, mode)
-}
-
-// writeFile writes a file to an image's tree.
-func writeFile(tree, path string, content []byte, mode fs.FileMode) error {
-	target := filepath.Join(tree, path)
-	if err := os.MkdirAll(filepath.Dir(target), 0o755); err != nil {
-		return err
-	}
-	return os.WriteFile(target, content, mode)
+	return filetree.WriteFile(tree, path, content, mode)
 }
 
 // writeUsers writes the user database for images without a Debian base.
 func writeUsers(tree string) error {
 	passwd := "root:x:0:0:root:/root:/sbin/nologin\nnobody:x:65534:65534:nobody:/nonexistent:/sbin/nologin\nnonroot:x:65532:65532:nonroot:/home/nonroot:/sbin/nologin\n"
 	group := "root:x:0:\nnobody:x:65534:\nnonroot:x:65532:\n"
-	if err := writeFile(tree, "etc/passwd", []byte(passwd), 0o644); err != nil {
+	if err := filetree.WriteFile(tree, "etc/passwd", []byte(passwd), 0o644); err != nil {
 		return err
 	}
-	if err := writeFile(tree, "etc/group", []byte(group), 0o644); err != nil {
+	if err := filetree.WriteFile(tree, "etc/group", []byte(group), 0o644); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(filepath.Join(tree, "tmp"), 0o777); err != nil {

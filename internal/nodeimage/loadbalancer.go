@@ -10,6 +10,12 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/debianbase"
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/oci"
+	"github.com/slipway-project/slipway/internal/nodeimage/sbom"
 )
 
 // LoadBalancerRepository is the repository of the load balancer's image. Its tags are latest and
@@ -22,12 +28,12 @@ const LoadBalancerConfig = "/usr/local/etc/haproxy/haproxy.cfg"
 
 // BuildLoadBalancer returns the load balancer's image and builds it if necessary. The image contains
 // Debian's HAProxy and its libraries, but no shell.
-func BuildLoadBalancer(ctx context.Context, o Options) (Image, error) {
+func BuildLoadBalancer(ctx context.Context, o buildenv.Options) (buildenv.Image, error) {
 	b, err := newLoadBalancerBuild(ctx, o)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
-	defer b.engine.close()
+	defer b.engine.Close()
 	return findOrBuild(ctx, o, b.cache, b)
 }
 
@@ -35,95 +41,96 @@ const latestLoadBalancer = LoadBalancerRepository + ":latest"
 
 // loadBalancerBuild is one build of the load balancer's image.
 type loadBalancerBuild struct {
-	options Options
+	options buildenv.Options
 	cache   string
-	engine  engine
+	engine  oci.Engine
 	record  record
-	base    base // set by prepare
+	base    debianbase.Base // set by prepare
 }
 
-func newLoadBalancerBuild(ctx context.Context, o Options) (*loadBalancerBuild, error) {
+func newLoadBalancerBuild(ctx context.Context, o buildenv.Options) (*loadBalancerBuild, error) {
 	b := &loadBalancerBuild{options: o}
 	var err error
-	if b.cache, err = o.cacheDir(); err != nil {
+	if b.cache, err = o.Cache(); err != nil {
 		return nil, err
 	}
 	b.record = record{dir: filepath.Join(b.cache, "images"), name: "haproxy"}
-	b.engine, err = connectForNodes(ctx, o)
+	b.engine, err = oci.OpenForNodes(ctx, o)
 	return b, err
 }
 
-func (b *loadBalancerBuild) find(ctx context.Context) (content string, image Image, found bool, err error) {
-	hash := newContentHash("loadbalancer/1")
-	err = errors.Join(hashBuilder(hash), hashBase(hash, b.cache))
+func (b *loadBalancerBuild) find(ctx context.Context) (content string, image buildenv.Image, found bool, err error) {
+	hash := buildenv.NewHash("loadbalancer/1")
+	err = errors.Join(hashBuilder(hash), debianbase.Hash(hash, b.cache))
 	if err != nil || b.options.NoCache {
-		return hash.sum(), Image{}, false, err
+		return hash.Sum(), buildenv.Image{}, false, err
 	}
-	image, found, err = b.record.reusable(ctx, b.engine, latestLoadBalancer, hash.sum())
-	return hash.sum(), image, found, err
+	image, found, err = b.record.reusable(ctx, b.engine, latestLoadBalancer, hash.Sum())
+	return hash.Sum(), image, found, err
 }
 
 // prepare installs the Debian packages.
 func (b *loadBalancerBuild) prepare(ctx context.Context) (err error) {
-	b.base, err = ensureBase(ctx, b.options, b.cache)
+	b.base, err = debianbase.Ensure(ctx, b.options, b.cache)
 	return err
 }
 
-func (b *loadBalancerBuild) build(ctx context.Context, content string) (Image, error) {
-	done := b.options.phase("Assembling image", LoadBalancerRepository)
-	_, packages, err := b.base.packages()
+func (b *loadBalancerBuild) build(ctx context.Context, content string) (buildenv.Image, error) {
+	done := b.options.Phase("Assembling image", LoadBalancerRepository)
+	_, packages, err := b.base.Packages()
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	version := ""
 	for _, p := range packages {
-		if p.Name == loadBalancerPackage {
+		if p.Name == debianbase.LoadBalancerPackage {
 			version = p.Version
 		}
 	}
 	if version == "" {
-		return Image{}, fmt.Errorf("build %s: the base in %s has no package %s; remove that directory and run this again", LoadBalancerRepository, b.base.dir, loadBalancerPackage)
+		return buildenv.Image{}, fmt.Errorf("build %s: the base in %s has no package %s; remove that directory and run this again",
+			LoadBalancerRepository, b.base.Dir, debianbase.LoadBalancerPackage)
 	}
-	stage, err := makeUnfinished(filepath.Join(b.record.dir, b.record.name))
+	stage, err := filetree.MakeUnfinished(filepath.Join(b.record.dir, b.record.name))
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	defer os.RemoveAll(stage)
 	tree := filepath.Join(stage, "tree")
-	if err := os.CopyFS(tree, os.DirFS(b.base.loadBalancer())); err != nil {
-		return Image{}, fmt.Errorf("assemble %s: %w", LoadBalancerRepository, err)
+	if err := os.CopyFS(tree, os.DirFS(b.base.LoadBalancer())); err != nil {
+		return buildenv.Image{}, fmt.Errorf("assemble %s: %w", LoadBalancerRepository, err)
 	}
 	if err := writeEmbedded(tree, LoadBalancerConfig, "haproxy.cfg", 0o644); err != nil {
-		return Image{}, fmt.Errorf("assemble %s: %w", LoadBalancerRepository, err)
+		return buildenv.Image{}, fmt.Errorf("assemble %s: %w", LoadBalancerRepository, err)
 	}
 	if err := writeUsers(tree); err != nil {
-		return Image{}, fmt.Errorf("assemble %s: %w", LoadBalancerRepository, err)
+		return buildenv.Image{}, fmt.Errorf("assemble %s: %w", LoadBalancerRepository, err)
 	}
-	archive := layer{path: filepath.Join(stage, "tree.tar"), origin: "haproxy " + version + " from Debian " + debianSuite}
-	if archive.digest, err = writeLayer(tree, archive.path, ownedByRoot); err != nil {
-		return Image{}, fmt.Errorf("assemble %s: %w", LoadBalancerRepository, err)
+	archive := oci.Layer{Path: filepath.Join(stage, "tree.tar"), Origin: "haproxy " + version + " from Debian " + debianbase.Suite}
+	if archive.Digest, err = oci.WriteLayer(tree, archive.Path, oci.OwnedByRoot); err != nil {
+		return buildenv.Image{}, fmt.Errorf("assemble %s: %w", LoadBalancerRepository, err)
 	}
 	created := time.Unix(0, 0)
-	bill, err := encodeSBOM(LoadBalancerRepository+":"+version, content, created, nil, packages)
+	bill, err := sbom.Encode(LoadBalancerRepository+":"+version, content, created, nil, packages)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	references := []string{latestLoadBalancer, LoadBalancerRepository + ":" + strings.ReplaceAll(version, "+", "-")}
-	err = b.engine.load(ctx, references, imageConfig{
+	err = b.engine.Load(ctx, references, oci.ImageConfig{
 		Env: []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"},
 		// -W starts a master process that replaces its workers on SIGUSR2; -db keeps it in the
 		// foreground.
 		Entrypoint: []string{"haproxy", "-W", "-db", "-f", LoadBalancerConfig},
 		StopSignal: "SIGTERM", // stops immediately; SIGUSR1 would wait for connections, and watches keep theirs open for hours
 		WorkingDir: "/",
-		Labels:     map[string]string{contentLabel: content, "org.opencontainers.image.version": version},
-	}, created, []layer{archive})
+		Labels:     map[string]string{oci.ContentLabel: content, "org.opencontainers.image.version": version},
+	}, created, []oci.Layer{archive})
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	image, err := b.record.finish(ctx, b.engine, latestLoadBalancer, content, bill)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	done(fmt.Sprintf("%d MB", image.Size/1_000_000))
 	return image, nil

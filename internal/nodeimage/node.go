@@ -12,7 +12,14 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/deploy/addons"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/nodeimage/debian"
+	"github.com/slipway-project/slipway/internal/nodeimage/debianbase"
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/oci"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
+	"github.com/slipway-project/slipway/internal/nodeimage/sbom"
 )
 
 // NodeRepository is the repository of node images. Their tag is the Kubernetes version.
@@ -24,55 +31,55 @@ const EtcdLabel = "slipway.dev/etcd-version"
 
 // BuildNode returns the node image of a Kubernetes version, slipway/node:<version>, and builds it if
 // necessary. The image follows the conventions of kind's node images, so that both are interchangeable.
-func BuildNode(ctx context.Context, o Options) (Image, error) {
+func BuildNode(ctx context.Context, o buildenv.Options) (buildenv.Image, error) {
 	b, err := newNodeBuild(ctx, o)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
-	defer b.engine.close()
+	defer b.engine.Close()
 	return findOrBuild(ctx, o, b.cache, b)
 }
 
 // nodeBuild is one build of a node image.
 type nodeBuild struct {
 	nodeContent
-	options   Options
+	options   buildenv.Options
 	cache     string
-	engine    engine
+	engine    oci.Engine
 	record    record
 	reference string
 
-	parts                                 *acquisition
-	runtimeSet, networkSet, kubernetesSet binarySet
+	parts                                 *parts.Acquisition
+	runtimeSet, networkSet, kubernetesSet parts.Set
 
-	base base // set by prepare
+	base debianbase.Base // set by prepare
 }
 
-func newNodeBuild(ctx context.Context, o Options) (*nodeBuild, error) {
-	found, err := o.release()
+func newNodeBuild(ctx context.Context, o buildenv.Options) (*nodeBuild, error) {
+	found, err := catalog.ReleaseOf(o)
 	if err != nil {
 		return nil, err
 	}
-	parts, err := newAcquisition(o)
+	obtained, err := parts.NewAcquisition(o)
 	if err != nil {
 		return nil, err
 	}
-	source := filepath.Dir(found.dir)
-	runtime, err := runtimeSet(source)
+	source := filepath.Dir(found.Dir)
+	runtime, err := parts.RuntimeSet(source)
 	if err != nil {
 		return nil, err
 	}
-	e, err := connectForNodes(ctx, o)
+	e, err := oci.OpenForNodes(ctx, o)
 	if err != nil {
 		return nil, err
 	}
 	b := &nodeBuild{
-		nodeContent: nodeContent{source: source, release: found}, options: o, cache: parts.cache, engine: e, parts: parts,
-		runtimeSet: runtime, networkSet: networkSet(source), kubernetesSet: kubernetesSet(found),
-		record:    nodeRecord(parts.cache, found.version),
-		reference: NodeRepository + ":" + found.version,
+		nodeContent: nodeContent{source: source, release: found}, options: o, cache: obtained.Cache, engine: e, parts: obtained,
+		runtimeSet: runtime, networkSet: parts.NetworkSet(source), kubernetesSet: parts.KubernetesSet(found),
+		record:    nodeRecord(obtained.Cache, found.Version),
+		reference: NodeRepository + ":" + found.Version,
 	}
-	b.locate(parts, parts, b.runtimeSet, b.networkSet, b.kubernetesSet)
+	b.locate(obtained, obtained, b.runtimeSet, b.networkSet, b.kubernetesSet)
 	return b, nil
 }
 
@@ -80,122 +87,122 @@ func nodeRecord(cache, version string) record {
 	return record{dir: filepath.Join(cache, "images"), name: "node-" + version}
 }
 
-func (b *nodeBuild) sets() []binarySet {
-	return []binarySet{b.runtimeSet, b.networkSet, b.kubernetesSet, addonsSet(b.source)}
+func (b *nodeBuild) sets() []parts.Set {
+	return []parts.Set{b.runtimeSet, b.networkSet, b.kubernetesSet, parts.AddonsSet(b.source)}
 }
 
 // find looks for the image that was built from the parts in the cache. It finds none if a part is missing.
-func (b *nodeBuild) find(ctx context.Context) (content string, image Image, found bool, err error) {
-	hash := newContentHash("node/2")
-	complete, err := b.parts.hash(hash, b.sets()...)
+func (b *nodeBuild) find(ctx context.Context) (content string, image buildenv.Image, found bool, err error) {
+	hash := buildenv.NewHash("node/2")
+	complete, err := b.parts.Hash(hash, b.sets()...)
 	if err != nil || !complete {
-		return "", Image{}, false, err
+		return "", buildenv.Image{}, false, err
 	}
-	if err := errors.Join(hashBuilder(hash), hashBase(hash, b.cache)); err != nil || b.options.NoCache {
-		return hash.sum(), Image{}, false, err
+	if err := errors.Join(hashBuilder(hash), debianbase.Hash(hash, b.cache)); err != nil || b.options.NoCache {
+		return hash.Sum(), buildenv.Image{}, false, err
 	}
-	image, found, err = b.record.reusable(ctx, b.engine, b.reference, hash.sum())
-	return hash.sum(), image, found, err
+	image, found, err = b.record.reusable(ctx, b.engine, b.reference, hash.Sum())
+	return hash.Sum(), image, found, err
 }
 
 // prepare installs the Debian packages and obtains the missing parts.
 func (b *nodeBuild) prepare(ctx context.Context) error {
-	needs := []spaceNeed{{path: b.cache, bytes: 3 * gibibyte / 2, purpose: "packages and layers"}}
-	if missing, err := b.parts.missing(b.kubernetesSet); err != nil {
+	needs := []buildenv.SpaceNeed{{Path: b.cache, Bytes: 3 * buildenv.Gibibyte / 2, Purpose: "packages and layers"}}
+	if missing, err := b.parts.Missing(b.kubernetesSet); err != nil {
 		return err
 	} else if len(missing) > 0 {
-		needs = append(needs, spaceNeed{path: b.cache, bytes: 2 * gibibyte, purpose: "programs of Kubernetes"})
+		needs = append(needs, buildenv.SpaceNeed{Path: b.cache, Bytes: 2 * buildenv.Gibibyte, Purpose: "programs of Kubernetes"})
 	}
-	if b.engine.dataDir != "" {
-		needs = append(needs, spaceNeed{path: b.engine.dataDir, bytes: 3 * gibibyte / 2, purpose: "image in the engine"})
+	if b.engine.DataDir != "" {
+		needs = append(needs, buildenv.SpaceNeed{Path: b.engine.DataDir, Bytes: 3 * buildenv.Gibibyte / 2, Purpose: "image in the engine"})
 	}
-	if err := checkSpace(needs, measureFree); err != nil {
+	if err := buildenv.CheckSpace(needs, buildenv.MeasureFree); err != nil {
 		return fmt.Errorf("build %s: %w", b.reference, err)
 	}
 	if err := debian.CheckEnvironment(); err != nil {
 		return err
 	}
 	// The agent is not in the image. The controllers send it, and else their own program, which is ten times as large.
-	programs := func() error { return b.parts.ensure(ctx, append(b.sets(), hostAgentSet(b.source))...) }
+	programs := func() error { return b.parts.Ensure(ctx, append(b.sets(), parts.HostAgentSet(b.source))...) }
 	// The base waits for downloads, and dpkg uses only one core.
-	return alongside(ctx, b.options, programs, func(ctx context.Context, o Options) (err error) {
-		b.base, err = ensureBase(ctx, o, b.cache)
-		b.netfilter, b.busybox = b.base.netfilter(), b.base.busybox()
+	return buildenv.Alongside(ctx, b.options, programs, func(ctx context.Context, o buildenv.Options) (err error) {
+		b.base, err = debianbase.Ensure(ctx, o, b.cache)
+		b.netfilter, b.busybox = b.base.Netfilter(), b.base.Busybox()
 		return err
 	})
 }
 
 // build writes the layers and loads the image.
-func (b *nodeBuild) build(ctx context.Context, content string) (Image, error) {
-	done := b.options.phase("Assembling image", b.reference)
+func (b *nodeBuild) build(ctx context.Context, content string) (buildenv.Image, error) {
+	done := b.options.Phase("Assembling image", b.reference)
 	created, err := b.kubeadmDate(ctx)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
-	etcd, err := b.parts.record(b.kubernetesSet, "etcd")
+	etcd, err := b.parts.Record(b.kubernetesSet, "etcd")
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
-	b.release.etcd = etcd.Version // can be another patch release than the sources have
-	stage, err := makeUnfinished(filepath.Join(b.record.dir, b.record.name))
+	b.release.Etcd = etcd.Version // can be another patch release than the sources have
+	stage, err := filetree.MakeUnfinished(filepath.Join(b.record.dir, b.record.name))
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	defer os.RemoveAll(stage)
 
 	runtimeTree, versionTree := filepath.Join(stage, "runtime"), filepath.Join(stage, "version")
 	if err := b.writeRuntimeTree(runtimeTree); err != nil {
-		return Image{}, fmt.Errorf("assemble runtime layer: %w", err)
+		return buildenv.Image{}, fmt.Errorf("assemble runtime layer: %w", err)
 	}
 	if err := b.writeVersionTree(ctx, versionTree, filepath.Join(stage, "images")); err != nil {
-		return Image{}, fmt.Errorf("assemble Kubernetes layer: %w", err)
+		return buildenv.Image{}, fmt.Errorf("assemble Kubernetes layer: %w", err)
 	}
-	layers := []layer{
-		{path: b.base.rootfs(), origin: "Debian " + debianSuite},
-		{path: filepath.Join(stage, "runtime.tar"), origin: "containerd, network plugins, node configuration"},
-		{path: filepath.Join(stage, "version.tar"), origin: "Kubernetes " + b.release.version + " and its images"},
+	layers := []oci.Layer{
+		{Path: b.base.RootFS(), Origin: "Debian " + debianbase.Suite},
+		{Path: filepath.Join(stage, "runtime.tar"), Origin: "containerd, network plugins, node configuration"},
+		{Path: filepath.Join(stage, "version.tar"), Origin: "Kubernetes " + b.release.Version + " and its images"},
 	}
 	for i, tree := range []string{"", runtimeTree, versionTree} {
 		var err error
 		if tree == "" {
-			layers[i].digest, err = layerDigest(layers[i].path)
+			layers[i].Digest, err = oci.LayerDigest(layers[i].Path)
 		} else {
-			layers[i].digest, err = writeLayer(tree, layers[i].path, ownedByRoot)
+			layers[i].Digest, err = oci.WriteLayer(tree, layers[i].Path, oci.OwnedByRoot)
 		}
 		if err != nil {
-			return Image{}, fmt.Errorf("assemble %s: %w", b.reference, err)
+			return buildenv.Image{}, fmt.Errorf("assemble %s: %w", b.reference, err)
 		}
 	}
 	config, err := b.config(content)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	bill, err := b.sbom(content, created)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	done("")
 
-	done = b.options.phase("Loading image", b.reference)
-	err = b.engine.load(ctx, []string{b.reference}, config, created, layers)
+	done = b.options.Phase("Loading image", b.reference)
+	err = b.engine.Load(ctx, []string{b.reference}, config, created, layers)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	image, err := b.record.finish(ctx, b.engine, b.reference, content, bill)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	done(fmt.Sprintf("%d MB", image.Size/1_000_000))
 	return image, nil
 }
 
 // config returns the image's configuration.
-func (b *nodeBuild) config(content string) (imageConfig, error) {
+func (b *nodeBuild) config(content string) (oci.ImageConfig, error) {
 	agent, _, err := networkTags(b.source)
 	if err != nil {
-		return imageConfig{}, err
+		return oci.ImageConfig{}, err
 	}
-	return imageConfig{
+	return oci.ImageConfig{
 		Env:        []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "container=docker"},
 		Entrypoint: []string{"/usr/local/bin/entrypoint", "/sbin/init"},
 		// Nodes mount overlay file systems in /var, which must not be on the engine's own overlay file
@@ -205,31 +212,31 @@ func (b *nodeBuild) config(content string) (imageConfig, error) {
 		StopSignal: "SIGRTMIN+3",
 		WorkingDir: "/",
 		Labels: map[string]string{
-			contentLabel: content,
-			NetworkLabel: agent,
-			AddonsLabel:  addons.Series,
+			oci.ContentLabel: content,
+			NetworkLabel:     agent,
+			AddonsLabel:      addons.Series,
 			// slipway.dev/kubernetes-version is the label on node images with their version of Kubernetes.
-			"slipway.dev/kubernetes-version":   b.release.version,
-			EtcdLabel:                          b.release.etcd,
+			"slipway.dev/kubernetes-version":   b.release.Version,
+			EtcdLabel:                          b.release.Etcd,
 			"org.opencontainers.image.title":   b.reference,
-			"org.opencontainers.image.version": b.release.version,
+			"org.opencontainers.image.version": b.release.Version,
 		},
 	}, nil
 }
 
 // sbom returns the image's bill of materials.
 func (b *nodeBuild) sbom(content string, created time.Time) ([]byte, error) {
-	packages, _, err := b.base.packages()
+	packages, _, err := b.base.Packages()
 	if err != nil {
 		return nil, err
 	}
-	if packages, err = b.base.withBusybox(packages); err != nil {
+	if packages, err = b.base.WithBusybox(packages); err != nil {
 		return nil, err
 	}
-	programs, err := b.parts.programs(b.sets()...)
+	programs, err := b.parts.Programs(b.sets()...)
 	if err != nil {
 		return nil, err
 	}
-	programs = slices.DeleteFunc(programs, func(p billedProgram) bool { return filepath.Base(p.path) == imageStoreProgram })
-	return encodeSBOM(b.reference, content, created, programs, packages)
+	programs = slices.DeleteFunc(programs, func(p sbom.Program) bool { return filepath.Base(p.Path) == parts.ImageStoreProgram })
+	return sbom.Encode(b.reference, content, created, programs, packages)
 }

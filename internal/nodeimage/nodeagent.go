@@ -14,7 +14,10 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 	"github.com/slipway-project/slipway/internal/nodeimage/sources"
 )
 
@@ -23,10 +26,10 @@ const ownProgram = "/proc/self/exe"
 
 // AgentVersion returns the hash of the agent's sources in this program. It writes nothing, because a Pod has no cache to write.
 var AgentVersion = sync.OnceValue(func() string {
-	hash := newContentHash("part/1")
+	hash := buildenv.NewHash("part/1")
 	tree, _ := txtar.FS(txtar.Parse(sources.Archive)) // a test reads the same archive
-	_ = hash.addSourcesOf(tree, "nodeagent")
-	return hash.sum()
+	_ = hash.AddSourcesOf(tree, "nodeagent")
+	return hash.Sum()
 })
 
 // FindAgent returns a program that is the agent of AgentVersion on nodes of an architecture. It prefers a small one that is at hand to
@@ -52,18 +55,8 @@ func FindAgent(ctx context.Context, architecture string) (string, error) {
 
 // builtAgent looks in the installed package, the compiled programs, and the bundles of all versions of Kubernetes.
 func builtAgent(architecture string) string {
-	var paths []string
-	set, installed := hostAgentSet(""), installedPackage()
-	for _, p := range installed.parts {
-		if p.Inputs == AgentVersion() && architecture == runtime.GOARCH {
-			paths = append(paths, filepath.Join(installed.dir, p.folder(), hostAgentProgram))
-		}
-	}
 	cache, _ := bundles.CacheDir("") // without one, nothing is found
-	dir := (&acquisition{cache: cache, architecture: architecture}).dir(set)
-	if records, _ := readRecords(dir, set.parts); cache != "" && records[set.name].Inputs == AgentVersion() {
-		paths = append(paths, filepath.Join(dir, hostAgentProgram))
-	}
+	paths := parts.CompiledAgents(cache, architecture, AgentVersion())
 	all, _ := bundles.List(cache)
 	for _, bundle := range all {
 		if bundle.Architecture == architecture && HasCurrentAgent(bundle) {
@@ -102,24 +95,24 @@ func isStatic(path string) bool {
 }
 
 func compileAgent(ctx context.Context, architecture string) (string, error) {
-	target, _, err := newAcquisitions(Options{}, architecture)
+	target, _, err := parts.NewAcquisitions(buildenv.Options{}, architecture)
 	if err != nil {
 		return "", err
 	}
-	source, err := unpackSources(sources.Archive, target.cache)
+	source, err := catalog.UnpackSources(sources.Archive, target.Cache)
 	if err != nil {
 		return "", err
 	}
-	unlock, err := lockCache(ctx, Options{}, target.cache)
+	unlock, err := buildenv.LockCache(ctx, buildenv.Options{}, target.Cache)
 	if err != nil {
 		return "", err
 	}
 	defer unlock()
-	if err := target.ensure(ctx, hostAgentSet(source)); err != nil {
+	if err := target.Ensure(ctx, parts.HostAgentSet(source)); err != nil {
 		return "", err
 	}
 	if path := builtAgent(architecture); path != "" {
 		return path, nil
 	}
-	return "", fmt.Errorf("%s has another version, and Go cannot compile this one", target.dir(hostAgentSet(source)))
+	return "", fmt.Errorf("%s has another version, and Go cannot compile this one", target.Dir(parts.HostAgentSet(source)))
 }

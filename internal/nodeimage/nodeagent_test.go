@@ -9,13 +9,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 	"github.com/slipway-project/slipway/internal/nodeimage/sources"
+	"github.com/slipway-project/slipway/test/buildtest"
 )
 
 func TestAgentVersionIsThatOfItsBuilds(t *testing.T) {
-	source, err := unpackSources(sources.Archive, t.TempDir())
-	inputs, hashErr := hostAgentPart(source).inputs()
-	if succeed(t, err, hashErr); inputs != AgentVersion() {
+	source, err := catalog.UnpackSources(sources.Archive, t.TempDir())
+	inputs, hashErr := parts.HostAgentPart(source).Inputs()
+	if buildtest.Succeed(t, err, hashErr); inputs != AgentVersion() {
 		t.Errorf("builds record %s, and the controllers look for %s", inputs, AgentVersion())
 	}
 }
@@ -35,7 +38,7 @@ func TestAgentWithoutGoAndCache(t *testing.T) {
 func TestAgentAloneHasTheVersionsOfTheProgram(t *testing.T) {
 	alone, err := os.ReadFile("../nodeagent/alone.mod")
 	root, rootErr := os.ReadFile("../../go.mod")
-	succeed(t, err, rootErr)
+	buildtest.Succeed(t, err, rootErr)
 	for _, module := range regexp.MustCompile(`\t\S+ v\S+`).FindAllString(string(alone), -1) {
 		if !strings.Contains(string(root), module) {
 			t.Errorf("go.mod does not require%s; copy its lines of go.mod and go.sum to alone.mod and alone.sum", module)

@@ -14,26 +14,24 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/gobuild"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 )
 
-const (
-	// imageStoreProgram writes containerd's image store during the build. It is not part of node
-	// images.
-	imageStoreProgram = "imagestore"
-	// networkProgram is the binary of the pod network's agent.
-	networkProgram = "slipway-network"
-	// containerdRoot is containerd's directory on a node, relative to the root.
-	containerdRoot = "var/lib/containerd"
-)
+// containerdRoot is containerd's directory on a node, relative to the root.
+const containerdRoot = "var/lib/containerd"
 
 // networkEntrypoint is the entry point of the agent's image.
-var networkEntrypoint = []string{"/usr/local/bin/" + networkProgram}
+var networkEntrypoint = []string{"/usr/local/bin/" + parts.NetworkProgram}
 
 // nodeContent is what node images and bundles for hosts have in common: the programs of a node, and the images
 // that are made of them.
 type nodeContent struct {
 	source       string
-	release      release
+	release      catalog.Release
 	architecture string
 	// Directories with the programs of the node's architecture.
 	runtime, network, addons, kubernetes, netfilter, busybox string
@@ -42,10 +40,10 @@ type nodeContent struct {
 }
 
 // locate sets the paths of the programs. native is target unless the node has another architecture than this machine.
-func (c *nodeContent) locate(target, native *acquisition, runtime, network, kubernetes binarySet) {
-	c.architecture, c.addons = target.architecture, target.dir(addonsSet(c.source))
-	c.runtime, c.network, c.kubernetes = target.dir(runtime), target.dir(network), target.dir(kubernetes)
-	c.kubeadm, c.imageStore = filepath.Join(native.dir(kubernetes), "kubeadm"), filepath.Join(native.dir(runtime), imageStoreProgram)
+func (c *nodeContent) locate(target, native *parts.Acquisition, runtime, network, kubernetes parts.Set) {
+	c.architecture, c.addons = target.Architecture, target.Dir(parts.AddonsSet(c.source))
+	c.runtime, c.network, c.kubernetes = target.Dir(runtime), target.Dir(network), target.Dir(kubernetes)
+	c.kubeadm, c.imageStore = filepath.Join(native.Dir(kubernetes), "kubeadm"), filepath.Join(native.Dir(runtime), parts.ImageStoreProgram)
 }
 
 // storedImages returns the images that a node has from its start, and writes their layers under work.
@@ -63,10 +61,10 @@ func (c *nodeContent) storedImages(ctx context.Context, work string) ([]storedIm
 
 // kubeadmImages returns the images that the built kubeadm uses.
 func (c *nodeContent) kubeadmImages(ctx context.Context) ([]string, error) {
-	output, err := command{
-		program: c.kubeadm,
-		args:    []string{"config", "images", "list", "--kubernetes-version", c.release.version},
-	}.run(ctx)
+	output, err := gobuild.Command{
+		Program: c.kubeadm,
+		Args:    []string{"config", "images", "list", "--kubernetes-version", c.release.Version},
+	}.Run(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("list the images of kubeadm: %w", err)
 	}
@@ -76,7 +74,7 @@ func (c *nodeContent) kubeadmImages(ctx context.Context) ([]string, error) {
 // kubeadmDate returns the build date of kubeadm, which depends on its version only. It returns an error if
 // kubeadm has another version, for example because a mirror serves the wrong files.
 func (c *nodeContent) kubeadmDate(ctx context.Context) (time.Time, error) {
-	output, err := command{program: c.kubeadm, args: []string{"version", "-o", "json"}}.run(ctx)
+	output, err := gobuild.Command{Program: c.kubeadm, Args: []string{"version", "-o", "json"}}.Run(ctx)
 	if err != nil {
 		return time.Time{}, fmt.Errorf("read the version of kubeadm: %w", err)
 	}
@@ -89,9 +87,9 @@ func (c *nodeContent) kubeadmDate(ctx context.Context) (time.Time, error) {
 	if err := json.Unmarshal([]byte(output), &reported); err != nil {
 		return time.Time{}, fmt.Errorf("read the version of kubeadm: %w", err)
 	}
-	if version := reported.ClientVersion.GitVersion; version != c.release.version {
+	if version := reported.ClientVersion.GitVersion; version != c.release.Version {
 		return time.Time{}, fmt.Errorf("the programs in %s have the version %.40q instead of %s; replace them with: "+
-			"slipway image binaries --kubernetes-version %[3]s --from release|source", filepath.Dir(c.kubeadm), version, c.release.version)
+			"slipway image binaries --kubernetes-version %[3]s --from release|source", filepath.Dir(c.kubeadm), version, c.release.Version)
 	}
 	return reported.ClientVersion.BuildDate, nil
 }
@@ -107,7 +105,7 @@ func imageNamed(images []storedImage, name string) string {
 	return ""
 }
 
-// storedImage is an image in the input of imageStoreProgram.
+// storedImage is an image in the input of ImageStoreProgram.
 type storedImage struct {
 	Name       string   `json:"name"`
 	Layers     []string `json:"layers"`
@@ -122,15 +120,15 @@ func placeProgram(from, name, to string) error {
 		return err
 	}
 	if target, err := os.Readlink(filepath.Join(from, name)); err == nil {
-		if err := linkFile(filepath.Join(from, target), filepath.Join(to, target)); err != nil && !errors.Is(err, fs.ErrExist) {
+		if err := filetree.Link(filepath.Join(from, target), filepath.Join(to, target)); err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
 		}
 	}
-	return copyLinked(filepath.Join(from, name), filepath.Join(to, name))
+	return filetree.CopyLinked(filepath.Join(from, name), filepath.Join(to, name))
 }
 
 func (c *nodeContent) placeEtcdTools(dir string) error {
-	for _, name := range etcdTools {
+	for _, name := range parts.EtcdTools {
 		if err := placeProgram(c.kubernetes, name, dir); err != nil {
 			return err
 		}
@@ -198,27 +196,27 @@ func (c *nodeContent) planImage(reference string) (storedImage, error) {
 	switch name {
 	case "kube-apiserver", "kube-controller-manager", "kube-scheduler":
 		image.Layers = []string{"users", name}
-		return image, c.checkPin(reference, tag, c.release.version, "go.mod")
+		return image, c.checkPin(reference, tag, c.release.Version, "go.mod")
 	case "kube-proxy":
 		image.Layers = []string{"users", name, "netfilter"}
-		return image, c.checkPin(reference, tag, c.release.version, "go.mod")
+		return image, c.checkPin(reference, tag, c.release.Version, "go.mod")
 	case "etcd":
 		// kubeadm's tag consists of the etcd version and the revision of the image: 3.7.0-0.
 		version, _, _ := strings.Cut(tag, "-")
 		image.Layers = []string{"users", "etcd"}
-		if isLaterPatch("v"+version, c.release.etcd) {
+		if catalog.IsLaterPatch("v"+version, c.release.Etcd) {
 			return image, nil
 		}
-		return image, c.checkPin(reference, "v"+version, c.release.etcd, "etcd/go.mod")
+		return image, c.checkPin(reference, "v"+version, c.release.Etcd, "etcd/go.mod")
 	case "coredns":
 		image.Layers, image.Entrypoint, image.User = []string{"users", "coredns"}, []string{"/coredns"}, "65532:65532"
-		return image, c.checkPin(reference, tag, c.release.coreDNS, "coredns/go.mod")
+		return image, c.checkPin(reference, tag, c.release.CoreDNS, "coredns/go.mod")
 	case "pause":
 		image.Layers, image.Entrypoint, image.User = []string{"pause"}, []string{"/pause"}, "65535:65535"
 		return image, nil
 	}
 	return storedImage{}, fmt.Errorf("kubeadm %s uses image %s, which this package cannot build; see docs/development/checklists/add-a-kubernetes-version.md",
-		c.release.version, reference)
+		c.release.Version, reference)
 }
 
 // checkPin returns an error if kubeadm uses another version of an image than the checkout pins.
@@ -226,27 +224,21 @@ func (c *nodeContent) checkPin(reference, asked, pinned, file string) error {
 	if asked == pinned {
 		return nil
 	}
-	if c.release.version != c.release.pinned {
+	if c.release.Version != c.release.Pinned {
 		return fmt.Errorf("kubeadm %s uses %s, but this slipway provides %s; use a later slipway, or Kubernetes %s",
-			c.release.version, reference, pinned, c.release.pinned)
+			c.release.Version, reference, pinned, c.release.Pinned)
 	}
 	return fmt.Errorf("kubeadm %s uses %s, but internal/nodeimage/%s/%s pins %s; pin the version that kubeadm uses and run go mod tidy there",
-		c.release.version, reference, filepath.Base(c.release.dir), file, pinned)
+		c.release.Version, reference, filepath.Base(c.release.Dir), file, pinned)
 }
 
-// isLaterPatch reports whether a version is a later patch release than another one of the same minor
-// version. Patch releases of etcd use the same data and the same protocol.
-func isLaterPatch(old, later string) bool {
-	return minorOf(old) == minorOf(later) && compareVersions(later, old) > 0
-}
-
-// imageExport is a request to imageStoreProgram for an archive of some images, which containerd can import.
+// imageExport is a request to ImageStoreProgram for an archive of some images, which containerd can import.
 type imageExport struct {
 	Path   string   `json:"path"`
 	Images []string `json:"images"`
 }
 
-// writeImageStore runs imageStoreProgram, which writes containerd's root directory to a node's tree. snapshots is the
+// writeImageStore runs ImageStoreProgram, which writes containerd's root directory to a node's tree. snapshots is the
 // directory on the node for the large ones. export is optional.
 func (c *nodeContent) writeImageStore(ctx context.Context, tree, snapshots string, images []storedImage, export *imageExport) error {
 	spec, err := json.Marshal(struct {
@@ -260,7 +252,7 @@ func (c *nodeContent) writeImageStore(ctx context.Context, tree, snapshots strin
 	if err != nil {
 		return fmt.Errorf("encode image store: %w", err)
 	}
-	if _, err := (command{program: c.imageStore, stdin: bytes.NewReader(spec)}).run(ctx); err != nil {
+	if _, err := (gobuild.Command{Program: c.imageStore, Stdin: bytes.NewReader(spec)}).Run(ctx); err != nil {
 		return fmt.Errorf("write image store: %w", err)
 	}
 	return nil

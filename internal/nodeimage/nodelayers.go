@@ -9,35 +9,30 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 )
 
 // snapshotsPath is the directory on a node with the unpacked files of its preloaded images. It must
 // not be under /var, because /var is a volume that the engine copies for every node.
 const snapshotsPath = "/usr/lib/slipway/snapshots"
 
-// Programs that every node has.
-var (
-	nodePrograms       = []string{"kubelet", "kubeadm", "kubectl"}
-	containerdPrograms = []string{"containerd", "containerd-shim-runc-v2", "ctr"}
-	etcdTools          = []string{"etcdctl", "etcdutl"}
-)
-
-// networkPlugins are the CNI plugins in /opt/cni/bin.
-var networkPlugins = networkPluginsProgram().files()
+var nodePrograms = []string{"kubelet", "kubeadm", "kubectl"}
 
 // writeRuntimeTree writes the layer that does not depend on the Kubernetes version.
 func (b *nodeBuild) writeRuntimeTree(tree string) error {
-	for _, name := range append([]string{"crictl"}, containerdPrograms...) {
-		if err := linkFile(filepath.Join(b.runtime, name), filepath.Join(tree, "usr/local/bin", name)); err != nil {
+	for _, name := range append([]string{"crictl"}, parts.ContainerdPrograms...) {
+		if err := filetree.Link(filepath.Join(b.runtime, name), filepath.Join(tree, "usr/local/bin", name)); err != nil {
 			return err
 		}
 	}
 	// It precedes Debian's runc in the PATH of containerd.
-	if err := linkFile(filepath.Join(b.runtime, "runc"), filepath.Join(tree, "usr/local/sbin/runc")); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := filetree.Link(filepath.Join(b.runtime, "runc"), filepath.Join(tree, "usr/local/sbin/runc")); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	for _, name := range networkPlugins {
-		if err := linkFile(filepath.Join(b.runtime, name), filepath.Join(tree, "opt/cni/bin", name)); err != nil {
+	for _, name := range parts.NetworkPlugins {
+		if err := filetree.Link(filepath.Join(b.runtime, name), filepath.Join(tree, "opt/cni/bin", name)); err != nil {
 			return err
 		}
 	}
@@ -62,7 +57,7 @@ func (b *nodeBuild) writeRuntimeTree(tree string) error {
 			return err
 		}
 	}
-	return symlinkAll(tree, map[string]string{
+	return filetree.SymlinkAll(tree, map[string]string{
 		"etc/systemd/system/multi-user.target.wants/containerd.service": "/etc/systemd/system/containerd.service",
 		"etc/systemd/system/multi-user.target.wants/kubelet.service":    "/etc/systemd/system/kubelet.service",
 		"etc/systemd/system/default.target":                             "/lib/systemd/system/multi-user.target",
@@ -80,7 +75,7 @@ func (b *nodeBuild) writeVersionTree(ctx context.Context, tree, work string) err
 	if err := b.placeEtcdTools(filepath.Join(tree, "usr/local/bin")); err != nil {
 		return err
 	}
-	if err := writeFile(tree, "kind/version", []byte(b.release.version), 0o644); err != nil {
+	if err := filetree.WriteFile(tree, "kind/version", []byte(b.release.Version), 0o644); err != nil {
 		return err
 	}
 	images, err := b.storedImages(ctx, work)
@@ -92,7 +87,7 @@ func (b *nodeBuild) writeVersionTree(ctx context.Context, tree, work string) err
 		return err
 	}
 	config = bytes.ReplaceAll(config, []byte("@PAUSE@"), []byte(imageNamed(images, "pause")))
-	if err := writeFile(tree, "etc/containerd/config.toml", config, 0o644); err != nil {
+	if err := filetree.WriteFile(tree, "etc/containerd/config.toml", config, 0o644); err != nil {
 		return err
 	}
 	return b.writeImageStore(ctx, tree, snapshotsPath, images, nil)

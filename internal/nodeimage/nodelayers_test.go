@@ -10,6 +10,13 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
+	"github.com/slipway-project/slipway/internal/nodeimage/debianbase"
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/oci"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
+	"github.com/slipway-project/slipway/test/buildtest"
 )
 
 // kubeadm137 is the list of images that kubeadm v1.37.1 prints.
@@ -21,16 +28,16 @@ var kubeadm137 = []string{
 
 func testNodeBuild(t *testing.T) *nodeBuild {
 	t.Helper()
-	dir := writeTree(t, map[string]string{
+	dir := buildtest.WriteTree(t, map[string]string{
 		"n/slipway-network": "n", "a/slipway-addons": "a", "k/kubernetes": "k", "k/etcd": "e", "k/coredns": "c",
 		"r/pause": "p", "r/runc": "r", "r/containerd": "c", "r/containerd-shim-runc-v2": "s", "r/ctr": "c",
-		"r/crictl": "c", "k/etcdctl": "c", "k/etcdutl": "u", "base/netfilter/" + authoritiesFile: "a", "r/imagestore": "i",
+		"r/crictl": "c", "k/etcdctl": "c", "k/etcdutl": "u", "base/netfilter/" + debianbase.AuthoritiesFile: "a", "r/imagestore": "i",
 		"base/netfilter/usr/sbin/nft": "nft", "source/network/version.txt": "v0.2.0\n",
 	})
-	for _, name := range networkPlugins {
-		succeed(t, writeFile(dir, "r/"+name, nil, 0o755))
+	for _, name := range parts.NetworkPlugins {
+		buildtest.Succeed(t, filetree.WriteFile(dir, "r/"+name, nil, 0o755))
 	}
-	for _, name := range componentNames {
+	for _, name := range parts.ComponentNames {
 		if err := os.Symlink("kubernetes", filepath.Join(dir, "k", name)); err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +45,7 @@ func testNodeBuild(t *testing.T) *nodeBuild {
 	return &nodeBuild{nodeContent: nodeContent{
 		source: filepath.Join(dir, "source"), kubernetes: filepath.Join(dir, "k"), runtime: filepath.Join(dir, "r"), network: filepath.Join(dir, "n"),
 		netfilter: filepath.Join(dir, "base/netfilter"), kubeadm: filepath.Join(dir, "k/kubeadm"), addons: filepath.Join(dir, "a"), busybox: "busybox",
-		release: release{version: "v1.37.1", pinned: "v1.37.1", dir: "/x/nodeimage/v1.37", etcd: "v3.7.0", coreDNS: "v1.14.6"},
+		release: catalog.Release{Version: "v1.37.1", Pinned: "v1.37.1", Dir: "/x/nodeimage/v1.37", Etcd: "v3.7.0", CoreDNS: "v1.14.6"},
 	}}
 }
 
@@ -105,14 +112,14 @@ func TestPlanImagesRequiresPinnedVersions(t *testing.T) {
 		"registry.k8s.io/konnectivity:v1":         {"konnectivity:v1", "docs/development/checklists/add-a-kubernetes-version.md"},
 	} {
 		_, err := testNodeBuild(t).planImages([]string{asked}, nil)
-		expectError(t, err, want...)
+		buildtest.ExpectError(t, err, want...)
 	}
 }
 
 // The components of an official release are separate files, so each image contains only its own.
 func TestPlanImagesOfReleasedPrograms(t *testing.T) {
 	b, work := testNodeBuild(t), t.TempDir()
-	for _, name := range componentNames {
+	for _, name := range parts.ComponentNames {
 		path := filepath.Join(b.kubernetes, name)
 		if err := errors.Join(os.Remove(path), os.WriteFile(path, []byte(name), 0o755)); err != nil {
 			t.Fatal(err)
@@ -147,7 +154,7 @@ echo '{"clientVersion": {"gitVersion": "` + version + `", "buildDate": "2026-09-
 		}
 		date, err := b.kubeadmDate(t.Context())
 		if !accepted {
-			expectError(t, err, version, "v1.37.1", "slipway image binaries")
+			buildtest.ExpectError(t, err, version, "v1.37.1", "slipway image binaries")
 		} else if err != nil || date.Year() != 2026 {
 			t.Errorf("%v, %v", date, err)
 		}
@@ -157,7 +164,7 @@ echo '{"clientVersion": {"gitVersion": "` + version + `", "buildDate": "2026-09-
 func TestPlanImagesUsesLaterPatchesOfEtcd(t *testing.T) {
 	for pinned, fits := range map[string]bool{"v3.7.0": true, "v3.7.4": true, "v3.7.12": true, "v3.6.14": false, "v3.8.0": false} {
 		b := testNodeBuild(t)
-		b.release.etcd = pinned
+		b.release.Etcd = pinned
 		if _, err := b.planImages([]string{"registry.k8s.io/etcd:3.7.0-0"}, nil); (err == nil) != fits {
 			t.Errorf("etcd %s as image 3.7.0-0: %v", pinned, err)
 		}
@@ -199,7 +206,7 @@ func TestRuntimeTree(t *testing.T) {
 
 func TestNodeImageNetworkLabel(t *testing.T) {
 	config, err := testNodeBuild(t).config("abc")
-	if err != nil || config.Labels["slipway.dev/network"] != "v0.2.0" || config.Labels[AddonsLabel] != "v1" || config.Labels[contentLabel] != "abc" {
+	if err != nil || config.Labels["slipway.dev/network"] != "v0.2.0" || config.Labels[AddonsLabel] != "v1" || config.Labels[oci.ContentLabel] != "abc" {
 		t.Errorf("%v, %v", config.Labels, err)
 	}
 }

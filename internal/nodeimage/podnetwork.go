@@ -11,6 +11,13 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
+	"github.com/slipway-project/slipway/internal/nodeimage/filetree"
+	"github.com/slipway-project/slipway/internal/nodeimage/oci"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
+	"github.com/slipway-project/slipway/internal/nodeimage/sbom"
 )
 
 const (
@@ -46,34 +53,34 @@ func networkReferences(version, series string) []string {
 
 // BuildNetwork returns the image of the pod network's agent and builds it if necessary. The image
 // contains one static binary. The build needs neither root nor Debian packages.
-func BuildNetwork(ctx context.Context, o Options) (Image, error) {
+func BuildNetwork(ctx context.Context, o buildenv.Options) (buildenv.Image, error) {
 	b, err := newNetworkBuild(ctx, o)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
-	defer b.engine.close()
+	defer b.engine.Close()
 	return findOrBuild(ctx, o, b.cache, b)
 }
 
 // networkBuild is one build of the agent's image.
 type networkBuild struct {
-	options       Options
+	options       buildenv.Options
 	cache, source string
 	version       string
 	references    []string // version and series
-	engine        engine
-	parts         *acquisition
-	set           binarySet
+	engine        oci.Engine
+	parts         *parts.Acquisition
+	set           parts.Set
 	record        record
 }
 
-func newNetworkBuild(ctx context.Context, o Options) (*networkBuild, error) {
+func newNetworkBuild(ctx context.Context, o buildenv.Options) (*networkBuild, error) {
 	b := &networkBuild{options: o}
 	var err error
-	if b.cache, err = o.cacheDir(); err != nil {
+	if b.cache, err = o.Cache(); err != nil {
 		return nil, err
 	}
-	if b.source, err = o.source(); err != nil {
+	if b.source, err = catalog.SourceOf(o); err != nil {
 		return nil, err
 	}
 	version, series, err := networkTags(b.source)
@@ -81,71 +88,71 @@ func newNetworkBuild(ctx context.Context, o Options) (*networkBuild, error) {
 		return nil, err
 	}
 	b.version, b.references = version, networkReferences(version, series)
-	b.set, b.record = networkSet(b.source), record{dir: filepath.Join(b.cache, "images"), name: "network"}
-	if b.parts, err = newAcquisition(o); err != nil {
+	b.set, b.record = parts.NetworkSet(b.source), record{dir: filepath.Join(b.cache, "images"), name: "network"}
+	if b.parts, err = parts.NewAcquisition(o); err != nil {
 		return nil, err
 	}
-	b.engine, err = connect(ctx, o.Docker)
+	b.engine, err = oci.Open(ctx, o.Docker)
 	return b, err
 }
 
 // find returns the image only if the engine has it under all references.
-func (b *networkBuild) find(ctx context.Context) (content string, image Image, found bool, err error) {
-	hash := newContentHash("network/2")
-	complete, err := b.parts.hash(hash, b.set)
+func (b *networkBuild) find(ctx context.Context) (content string, image buildenv.Image, found bool, err error) {
+	hash := buildenv.NewHash("network/2")
+	complete, err := b.parts.Hash(hash, b.set)
 	if err != nil || !complete {
-		return "", Image{}, false, err
+		return "", buildenv.Image{}, false, err
 	}
 	if err := hashBuilder(hash); err != nil || b.options.NoCache {
-		return hash.sum(), Image{}, false, err
+		return hash.Sum(), buildenv.Image{}, false, err
 	}
 	for _, reference := range slices.Backward(b.references) {
-		if image, found, err = b.record.reusable(ctx, b.engine, reference, hash.sum()); !found || err != nil {
-			return hash.sum(), Image{}, false, err
+		if image, found, err = b.record.reusable(ctx, b.engine, reference, hash.Sum()); !found || err != nil {
+			return hash.Sum(), buildenv.Image{}, false, err
 		}
 	}
-	return hash.sum(), image, true, nil
+	return hash.Sum(), image, true, nil
 }
 
 // prepare obtains the agent.
-func (b *networkBuild) prepare(ctx context.Context) error { return b.parts.ensure(ctx, b.set) }
+func (b *networkBuild) prepare(ctx context.Context) error { return b.parts.Ensure(ctx, b.set) }
 
-func (b *networkBuild) build(ctx context.Context, content string) (Image, error) {
-	program, reference := filepath.Join(b.parts.dir(b.set), networkProgram), b.references[0]
-	done := b.options.phase("Assembling image", reference)
-	stage, err := makeUnfinished(filepath.Join(b.record.dir, b.record.name))
+func (b *networkBuild) build(ctx context.Context, content string) (buildenv.Image, error) {
+	program, reference := filepath.Join(b.parts.Dir(b.set), parts.NetworkProgram), b.references[0]
+	done := b.options.Phase("Assembling image", reference)
+	stage, err := filetree.MakeUnfinished(filepath.Join(b.record.dir, b.record.name))
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	defer os.RemoveAll(stage)
 	tree := filepath.Join(stage, "tree")
-	if err := linkFile(program, filepath.Join(tree, "usr/local/bin", networkProgram)); err != nil {
-		return Image{}, fmt.Errorf("assemble %s: %w", reference, err)
+	if err := filetree.Link(program, filepath.Join(tree, "usr/local/bin", parts.NetworkProgram)); err != nil {
+		return buildenv.Image{}, fmt.Errorf("assemble %s: %w", reference, err)
 	}
 	if err := writeUsers(tree); err != nil {
-		return Image{}, fmt.Errorf("assemble %s: %w", reference, err)
+		return buildenv.Image{}, fmt.Errorf("assemble %s: %w", reference, err)
 	}
-	archive := layer{path: filepath.Join(stage, "tree.tar"), origin: "pod network agent " + b.version}
-	if archive.digest, err = writeLayer(tree, archive.path, ownedByRoot); err != nil {
-		return Image{}, fmt.Errorf("assemble %s: %w", reference, err)
+	archive := oci.Layer{Path: filepath.Join(stage, "tree.tar"), Origin: "pod network agent " + b.version}
+	if archive.Digest, err = oci.WriteLayer(tree, archive.Path, oci.OwnedByRoot); err != nil {
+		return buildenv.Image{}, fmt.Errorf("assemble %s: %w", reference, err)
 	}
 	created := time.Unix(0, 0)
-	bill, err := encodeSBOM(reference, content, created, []billedProgram{{path: program}}, nil)
+	bill, err := sbom.Encode(reference, content, created, []sbom.Program{{Path: program}}, nil)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
-	err = b.engine.load(ctx, b.references, imageConfig{
+	err = b.engine.Load(ctx, b.references, oci.ImageConfig{
 		Env:        []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"},
 		Entrypoint: networkEntrypoint,
 		WorkingDir: "/",
-		Labels:     map[string]string{contentLabel: content, "org.opencontainers.image.version": b.version},
-	}, created, []layer{archive})
+		Labels:     map[string]string{oci.ContentLabel: content, "org.opencontainers.image.version": b.version},
+	}, created, []oci.Layer{archive})
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	image, err := b.record.finish(ctx, b.engine, reference, content, bill)
 	if err != nil {
-		return Image{}, err
+		return buildenv.Image{}, err
 	}
 	done(fmt.Sprintf("%d MB", image.Size/1_000_000))
 	return image, nil

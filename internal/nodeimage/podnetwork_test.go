@@ -9,17 +9,22 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/debianbase"
+	"github.com/slipway-project/slipway/internal/nodeimage/parts"
+	"github.com/slipway-project/slipway/test/buildtest"
 )
 
 func TestNetworkTags(t *testing.T) {
-	dir := writeTree(t, map[string]string{"network/version.txt": "v0.12.3\n"})
+	dir := buildtest.WriteTree(t, map[string]string{"network/version.txt": "v0.12.3\n"})
 	version, series, err := networkTags(dir)
 	if err != nil || version != "v0.12.3" || series != "v0.12" {
 		t.Errorf("%q, %q, %v", version, series, err)
 	}
 	for _, broken := range []string{"0.1.0", "v0.1", "v0.1.0-beta", ""} {
-		_, _, err := networkTags(writeTree(t, map[string]string{"network/version.txt": broken}))
-		expectError(t, err, "version.txt", "v0.1.0")
+		_, _, err := networkTags(buildtest.WriteTree(t, map[string]string{"network/version.txt": broken}))
+		buildtest.ExpectError(t, err, "version.txt", "v0.1.0")
 	}
 	if _, _, err := networkTags("."); err != nil {
 		t.Errorf("tags of this checkout: %v", err)
@@ -28,14 +33,14 @@ func TestNetworkTags(t *testing.T) {
 
 func TestBuildNetwork(t *testing.T) {
 	testToolchain(t)
-	fake, address := serveEngine(t)
-	source := writeTree(t, map[string]string{
+	fake, address := buildtest.ServeEngine(t)
+	source := buildtest.WriteTree(t, map[string]string{
 		"network/version.txt": "v0.1.0\n",
 		"network/go.mod":      "module example.com/network\n\ngo 1.26.0\n",
 		"network/main.go":     "package main\n\nfunc main() {}\n",
 	})
-	options := Options{SourceDir: source, CacheDir: t.TempDir(), Docker: address}
-	build := func(reused bool) Image {
+	options := buildenv.Options{SourceDir: source, CacheDir: t.TempDir(), Docker: address}
+	build := func(reused bool) buildenv.Image {
 		t.Helper()
 		image, err := BuildNetwork(t.Context(), options)
 		if err != nil {
@@ -51,11 +56,11 @@ func TestBuildNetwork(t *testing.T) {
 		t.Errorf("%+v, %v", first, err)
 	}
 	for _, reference := range []string{"slipway.dev/network:v0.1.0", "slipway.dev/network:v0.1"} {
-		image := fake.images[reference]
-		if image == nil || image.id != first.ID {
+		image := fake.Images[reference]
+		if image == nil || image.ID != first.ID {
 			t.Fatalf("%s is %+v", reference, image)
 		}
-		if diff := cmp.Diff([]string{"/usr/local/bin/slipway-network"}, image.config.Entrypoint); diff != "" {
+		if diff := cmp.Diff([]string{"/usr/local/bin/slipway-network"}, image.Config.Entrypoint); diff != "" {
 			t.Error(diff)
 		}
 	}
@@ -63,7 +68,7 @@ func TestBuildNetwork(t *testing.T) {
 		t.Error("another image was reused")
 	}
 	// Manifests use the series, so the image must have that tag too.
-	delete(fake.images, "slipway.dev/network:v0.1")
+	delete(fake.Images, "slipway.dev/network:v0.1")
 	build(false)
 	build(true)
 
@@ -73,7 +78,8 @@ func TestBuildNetwork(t *testing.T) {
 		t.Fatal(err)
 	}
 	second := build(false)
-	if second.Reference != "slipway.dev/network:v0.1.1" || fake.images["slipway.dev/network:v0.1"].id != second.ID || fake.images["slipway.dev/network:v0.1.0"] == nil {
+	if second.Reference != "slipway.dev/network:v0.1.1" || fake.Images["slipway.dev/network:v0.1"].ID != second.ID ||
+		fake.Images["slipway.dev/network:v0.1.0"] == nil {
 		t.Errorf("%+v", second)
 	}
 }
@@ -83,36 +89,36 @@ func TestBuildNetwork(t *testing.T) {
 func TestBuildAllRebuildsOnce(t *testing.T) {
 	testToolchain(t)
 	cache, p := t.TempDir(), tinyPart(t)
-	set := binarySet{name: "set", parts: []part{p}}
-	b := baseFor(cache)
-	if err := os.MkdirAll(b.dir, 0o755); err != nil {
+	set := parts.Set{Name: "set", Parts: []parts.Part{p}}
+	b := debianbase.In(cache)
+	if err := os.MkdirAll(b.Dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(b.rootfs(), nil, 0o644); err != nil {
+	if err := os.WriteFile(b.RootFS(), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	var made []os.FileInfo
-	build := func(ctx context.Context, o Options) (Image, error) {
-		a, err := newAcquisition(o)
+	build := func(ctx context.Context, o buildenv.Options) (buildenv.Image, error) {
+		a, err := parts.NewAcquisition(o)
 		if err != nil {
-			return Image{}, err
+			return buildenv.Image{}, err
 		}
-		if err := a.ensure(ctx, set); err != nil {
-			return Image{}, err
+		if err := a.Ensure(ctx, set); err != nil {
+			return buildenv.Image{}, err
 		}
-		info, err := os.Stat(filepath.Join(a.dir(set), "tiny"))
+		info, err := os.Stat(filepath.Join(a.Dir(set), "tiny"))
 		if err != nil {
-			return Image{}, err
+			return buildenv.Image{}, err
 		}
 		made = append(made, info)
 		// Pretend that this run has installed the base, so that it is not installed again.
-		o.markRebuilt(b.dir)
-		found, err := ensureBase(ctx, o, cache)
-		return Image{Reference: found.dir}, err
+		o.MarkRebuilt(b.Dir)
+		found, err := debianbase.Ensure(ctx, o, cache)
+		return buildenv.Image{Reference: found.Dir}, err
 	}
 	images := 0
 	for range 2 {
-		if err := BuildAll(t.Context(), Options{NoCache: true, CacheDir: cache}, func(Image) { images++ }, build, build); err != nil {
+		if err := BuildAll(t.Context(), buildenv.Options{NoCache: true, CacheDir: cache}, func(buildenv.Image) { images++ }, build, build); err != nil {
 			t.Fatal(err)
 		}
 	}

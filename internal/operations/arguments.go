@@ -6,11 +6,11 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 )
 
 // DefaultVersion is the version of management and workload clusters if the user passes none.
-var DefaultVersion = nodeimage.PinnedVersions()[0]
+var DefaultVersion = catalog.PinnedVersions()[0]
 
 var VersionPattern = regexp.MustCompile(`^v(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)([-+][-0-9A-Za-z_.+]*)?$`)
 

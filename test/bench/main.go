@@ -40,7 +40,8 @@ import (
 
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/management/standalone"
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
@@ -93,8 +94,8 @@ func main() {
 	b := benchmark{program: "bin/slipway"}
 	var modeName string
 	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade, distance, scale, growth, compare or move")
-	flag.StringVar(&b.version, "kubernetes-version", nodeimage.PinnedVersions()[0], "Kubernetes version")
-	flag.StringVar(&b.fromVersion, "from-version", nodeimage.PinnedVersions()[1], "Kubernetes version before the upgrade")
+	flag.StringVar(&b.version, "kubernetes-version", catalog.PinnedVersions()[0], "Kubernetes version")
+	flag.StringVar(&b.fromVersion, "from-version", catalog.PinnedVersions()[1], "Kubernetes version before the upgrade")
 	flag.IntVar(&b.workers, "workers", 2, "number of workers in the modes quickstart and hosts")
 	flag.IntVar(&b.runs, "runs", 3, "number of runs; the tables show medians")
 	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in the modes scale, growth, compare and move, at least 2")
@@ -174,7 +175,7 @@ func (b *benchmark) slipway(ctx context.Context, arguments ...string) (string, e
 	// SIGTERM allows the command to end cleanly.
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) }
 	command.Env = append(slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "KUBECONFIG=") }),
-		standalone.HomeVariable+"="+b.home, containers.IsolatedVariable+"=true")
+		datadir.HomeVariable+"="+b.home, containers.IsolatedVariable+"=true")
 	var stdout, stderr bytes.Buffer
 	command.Stdout, command.Stderr = &stdout, &stderr
 	if err := command.Run(); err != nil {

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -60,7 +60,7 @@ func withWatchCache(binaries, folder string) error {
 
 // measureBesideUpstream is the run of this program that measureUpstream causes.
 func (b *benchmark) measureBesideUpstream(ctx context.Context) error {
-	b.home, b.program = os.Getenv(standalone.HomeVariable), os.Getenv("SLIPWAY_TEST_PROGRAM")
+	b.home, b.program = os.Getenv(datadir.HomeVariable), os.Getenv("SLIPWAY_TEST_PROGRAM")
 	if err := json.Unmarshal([]byte(os.Getenv(processesVariable)), &b.managers); err != nil {
 		return fmt.Errorf("read %s: %w", processesVariable, err)
 	}

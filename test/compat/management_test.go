@@ -29,7 +29,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/test/ports"
 	"github.com/slipway-project/slipway/test/programs"
 )
@@ -74,7 +74,7 @@ func (m *management) try(arguments ...string) ([]byte, error) {
 	command := exec.Command(m.program, arguments...)
 	command.Dir = filepath.Dir(m.home)
 	command.Env = append(slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "KUBECONFIG=") }),
-		standalone.HomeVariable+"="+m.home, "DOCKER_HOST=unix://"+filepath.Join(filepath.Dir(m.home), "none.sock"))
+		datadir.HomeVariable+"="+m.home, "DOCKER_HOST=unix://"+filepath.Join(filepath.Dir(m.home), "none.sock"))
 	var complaint bytes.Buffer
 	command.Stderr = &complaint
 	output, err := command.Output()
@@ -89,7 +89,7 @@ func (m *management) up(flags ...string) {
 	m.Helper()
 	arguments := append([]string{"up", "--detach"}, flags...)
 	if port := m.settings().APIServerPort; port != 0 && !isFree(port) {
-		arguments = append(arguments, "--"+standalone.FlagAPIServerPort, strconv.Itoa(ports.Free(m.T)))
+		arguments = append(arguments, "--api-server-port", strconv.Itoa(ports.Free(m.T)))
 	}
 	m.Cleanup(func() {
 		if _, err := m.try("down"); err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/go-logr/logr"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/test/programs"
 	"github.com/slipway-project/slipway/test/testhosts"
@@ -44,7 +44,7 @@ var (
 	slipwayPath string
 	// binariesDir contains kubectl of the tested Kubernetes version.
 	binariesDir string
-	version     = envOr("SLIPWAY_E2E_VERSION", nodeimage.PinnedVersions()[0])
+	version     = envOr("SLIPWAY_E2E_VERSION", catalog.PinnedVersions()[0])
 )
 
 func envOr(name, defaultValue string) string {

@@ -15,12 +15,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // talkFrom and talkTo are the versions in examples/talk, which make gen updates.
-var talkFrom, talkTo = nodeimage.PinnedVersions()[1], nodeimage.PinnedVersions()[0]
+var talkFrom, talkTo = catalog.PinnedVersions()[1], catalog.PinnedVersions()[0]
 
 // talkPath returns the path of a file of examples/talk.
 func talkPath(name string) string { return filepath.Join(repoRoot, "examples", "talk", name) }

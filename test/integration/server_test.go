@@ -33,6 +33,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/hosts/host"
 	"github.com/slipway-project/slipway/internal/providers/hosts/hostcluster"
@@ -91,7 +92,7 @@ func installedObjects() ([]client.Object, error) {
 		&rbacv1.ClusterRoleBinding{
 			TypeMeta: bindingMeta, ObjectMeta: metav1.ObjectMeta{Name: "wiring"},
 			RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "wiring"},
-			Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: "User", Name: standalone.ControllersUser}},
+			Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: "User", Name: pki.ControllersUser}},
 		}), nil
 }
 

@@ -28,7 +28,7 @@ var imports = map[string][]string{
 	"etcddata":    {"api/...", "model/...", "system/...", "engine", "management/backup", "providers/access", "nodeagent/protocol"},
 	"operations": {
 		"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/...", "inmemory/apistore", "etcddata/...",
-		"engine/extensions", "management/standalone",
+		"engine/extensions", "management/standalone", "management/standalone/backups", "management/standalone/datadir",
 	},
 	"page": {"api/...", "model/...", "simulate", "operations/..."},
 	"cli": {

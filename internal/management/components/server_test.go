@@ -26,6 +26,7 @@ import (
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/management/components/program"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/ports"
 	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/servers"
 )
@@ -251,7 +252,7 @@ func (s server) testProgram(t *testing.T, text string) {
 	home := filepath.Dir(s.cluster.KubeconfigPath())
 	s.Store = &program.Store{
 		Dir: t.TempDir(), Others: func() ([]appsv1.Deployment, error) { return nil, nil },
-		FreePort: func(wanted int, taken ...int) (int, error) { return standalone.FreePort(home, wanted, taken...) },
+		FreePort: func(wanted int, taken ...int) (int, error) { return ports.Free(home, wanted, taken...) },
 	}
 	expectError(t, s.install(t, text, Source{}, Request{Program: path}), "has 2 Deployments")
 	text = strings.TrimPrefix(text, operator)

@@ -14,17 +14,15 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/localetcd"
+	"github.com/slipway-project/slipway/internal/management/standalone/logfile"
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
 )
 
-// serviceCIDR is a mandatory setting, but the management cluster has no nodes and no pods that would
-// use it. apiServerServiceIP is the IP address of the Service "kubernetes".
-const (
-	serviceCIDR        = "10.96.0.0/24"
-	apiServerServiceIP = "10.96.0.1"
-)
-
-// authenticationFile allows anonymous health checks, and nothing else.
-const authenticationFile = "authentication.yaml"
+const serviceCIDR = "10.96.0.0/24"
 
 const authenticationConfig = `apiVersion: apiserver.config.k8s.io/v1
 kind: AuthenticationConfiguration
@@ -60,26 +58,26 @@ func apiServerArguments(listen net.IP, port, etcdPort int, url string) []string 
 	return []string{
 		"--bind-address=" + listen.String(),
 		"--secure-port=" + strconv.Itoa(port),
-		"--tls-cert-file=" + file(apiServerFile+".crt"),
-		"--tls-private-key-file=" + file(apiServerFile+".key"),
-		"--client-ca-file=" + file(authorityFile+".crt"),
+		"--tls-cert-file=" + file(pki.APIServerFile+".crt"),
+		"--tls-private-key-file=" + file(pki.APIServerFile+".key"),
+		"--client-ca-file=" + file(pki.AuthorityFile+".crt"),
 		// No pod needs the endpoints of the Service "kubernetes". Without these two flags,
 		// kube-apiserver does not start on a machine without a default route.
 		"--advertise-address=127.0.0.1",
 		"--endpoint-reconciler-type=none",
-		"--etcd-servers=" + etcdURL(etcdPort),
-		"--etcd-cafile=" + file(etcdAuthorityFile+".crt"),
-		"--etcd-certfile=" + file(apiServerEtcdClientFile+".crt"),
-		"--etcd-keyfile=" + file(apiServerEtcdClientFile+".key"),
+		"--etcd-servers=" + localetcd.URL(etcdPort),
+		"--etcd-cafile=" + file(pki.EtcdAuthorityFile+".crt"),
+		"--etcd-certfile=" + file(pki.APIServerEtcdClientFile+".crt"),
+		"--etcd-keyfile=" + file(pki.APIServerEtcdClientFile+".key"),
 		"--etcd-compaction-interval=5m",
-		identifyingArguments[apiServerName],
-		"--authentication-config=" + authenticationFile,
+		supervisor.IdentifyingArguments[supervisor.APIServerName],
+		"--authentication-config=" + datadir.AuthenticationFile,
 		"--authorization-mode=RBAC",
 		// New tokens name the first issuer, so they outlast a change of the address. Older tokens name the URL.
 		"--service-account-issuer=https://kubernetes.default.svc",
 		"--service-account-issuer=" + url,
-		"--service-account-key-file=" + file(serviceAccountFile+".key"),
-		"--service-account-signing-key-file=" + file(serviceAccountFile+".key"),
+		"--service-account-key-file=" + file(pki.ServiceAccountFile+".key"),
+		"--service-account-signing-key-file=" + file(pki.ServiceAccountFile+".key"),
 		"--service-cluster-ip-range=" + serviceCIDR,
 		"--disable-admission-plugins=" + strings.Join(disabledAdmissionPlugins, ","),
 		// A single user and one set of controllers need no priority levels; the limit on requests in
@@ -101,8 +99,8 @@ type readinessProbe struct {
 	url    string
 }
 
-func newReadinessProbe(home dataDir, url string) (*readinessProbe, error) {
-	bundle, err := os.ReadFile(home.certificatePath(authorityFile))
+func newReadinessProbe(home datadir.Dir, url string) (*readinessProbe, error) {
+	bundle, err := os.ReadFile(home.CertificatePath(pki.AuthorityFile))
 	if err != nil {
 		return nil, fmt.Errorf("load certificate authority: %w", err)
 	}
@@ -164,7 +162,7 @@ func failedChecks(body string) []string {
 		}
 	}
 	if len(failed) == 0 {
-		return []string{truncateLine(strings.TrimSpace(body))}
+		return []string{logfile.TruncateLine(strings.TrimSpace(body))}
 	}
 	return failed
 }

@@ -17,8 +17,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/management/standalone/auditlog"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/homes"
 )
 
 // auditedObjects are a kind whose errors quote values, and rights for the controllers.
@@ -29,7 +33,7 @@ func auditedObjects() []client.Object {
 	controllersAreAdministrators := &rbacv1.ClusterRoleBinding{
 		TypeMeta: metav1.TypeMeta{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRoleBinding"}, ObjectMeta: metav1.ObjectMeta{Name: "test"},
 		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "cluster-admin"},
-		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: ControllersUser}},
+		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: pki.ControllersUser}},
 	}
 	return []client.Object{strict, controllersAreAdministrators}
 }
@@ -59,14 +63,14 @@ func testAuditLog(t *testing.T, m *ManagementCluster) {
 			t.Fatal(err)
 		}
 	}
-	wrong := writeTemp(t, "apiVersion: test.slipway.dev/v1\nkind: Gadget\nmetadata: {name: wrong, namespace: default}\nword: open-sesame\n")
+	wrong := homes.WriteTemp(t, "apiVersion: test.slipway.dev/v1\nkind: Gadget\nmetadata: {name: wrong, namespace: default}\nword: open-sesame\n")
 	if out, err := tryKubectl(t, m, "create", "-f", wrong); err == nil || !strings.Contains(out, "open-sesame") {
 		t.Fatalf("the API server does not quote the value, so this test proves less: %s", out)
 	}
 	if _, err := tryKubectl(t, m, "delete", "secret", "missing", "--as", "mallory"); err == nil {
 		t.Fatal("mallory may delete Secrets")
 	}
-	entries, path, err := ReadAuditLog(home, time.Time{})
+	entries, path, err := auditlog.Read(home, time.Time{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,10 +98,10 @@ func testAuditLog(t *testing.T, m *ManagementCluster) {
 }
 
 // blockAuditLog replaces the log of a stopped management cluster by a folder.
-func blockAuditLog(t *testing.T, home dataDir) {
+func blockAuditLog(t *testing.T, home datadir.Dir) {
 	t.Helper()
-	remove(t, home.logPath(auditLogName))
-	if err := os.Mkdir(home.logPath(auditLogName), 0o700); err != nil {
+	homes.Remove(t, home.LogPath(datadir.AuditLogName))
+	if err := os.Mkdir(home.LogPath(datadir.AuditLogName), 0o700); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -113,11 +117,11 @@ func testUnwritableAuditLog(t *testing.T, m *ManagementCluster) {
 }
 
 func testWithoutAuditLog(t *testing.T, m *ManagementCluster) {
-	home, path := string(m.home), m.home.logPath(auditLogName)
+	home, path := string(m.home), m.home.LogPath(datadir.AuditLogName)
 	if err := clientOf(t, m).Create(t.Context(), secret("log-off")); err != nil {
 		t.Error(err)
 	}
-	if state, err := Status(t.Context(), home); err != nil || state.AuditLog != nil || exists(path) {
+	if state, err := Status(t.Context(), home); err != nil || state.AuditLog != nil || datadir.Exists(path) {
 		t.Errorf("status without a log: %+v %v", state.AuditLog, err)
 	}
 }

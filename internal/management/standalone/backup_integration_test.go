@@ -19,7 +19,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/management/backup"
+	"github.com/slipway-project/slipway/internal/management/standalone/backups"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/localetcd"
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/homes"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
@@ -34,13 +39,13 @@ func keyPair(t *testing.T) (string, backup.Recipients, backup.Key) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return recipient, recipients, readKeyFile(t, path)
+	return recipient, recipients, homes.ReadKeyFile(t, path)
 }
 
 func backUp(t *testing.T, home string, recipients backup.Recipients) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "one.age")
-	_, err := Backup(t.Context(), BackupOptions{Home: home, Path: path, Recipients: recipients, Now: time.Now(),
+	_, err := backups.Create(t.Context(), backups.Options{Home: home, Path: path, Recipients: recipients, Now: time.Now(),
 		BinariesDir: func(string) (string, error) { return programs.Binaries(t), nil }})
 	if err != nil {
 		t.Fatal(err)
@@ -58,10 +63,10 @@ func TestEtcdContinuesAfterRestore(t *testing.T) {
 	var last int64
 	for round := range 3 {
 		home := t.TempDir()
-		if _, err := Restore(t.Context(), made.options(home)); err != nil {
+		if _, err := backups.Restore(t.Context(), made.options(home)); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := ensurePKI(dataDir(home), certificateSpecs(nil), time.Now(), true); err != nil {
+		if _, err := pki.Ensure(datadir.Dir(home), pki.CertificateSpecs(nil), time.Now(), true); err != nil {
 			t.Fatal(err)
 		}
 		made.path, made.key = backUp(t, home, recipients), key
@@ -79,8 +84,8 @@ func TestEtcdContinuesAfterRestore(t *testing.T) {
 func revisionOf(t *testing.T, made testBackup) int64 {
 	t.Helper()
 	var revision int64
-	if _, err := readBackup(made.path, made.key, func(from io.Reader) error {
-		status, err := checkSnapshot(t.TempDir(), from)
+	if _, err := backups.ReadBackup(made.path, made.key, func(from io.Reader) error {
+		status, err := localetcd.CheckSnapshot(t.TempDir(), from)
 		revision = status.Revision
 		if status.TotalKey < 20 {
 			t.Errorf("%d keys", status.TotalKey)
@@ -103,13 +108,14 @@ func restoreDeletedDirectory(t *testing.T, m *ManagementCluster) (kept, lost *co
 	checkAllFilesListed(t, m.home)
 	_, recipients, key := keyPair(t)
 	path := backUp(t, home, recipients)
-	if _, err := CheckBackup(path, key); err != nil {
+	if _, err := backups.Check(path, key); err != nil {
 		t.Error(err)
 	}
 	if err := c.Create(t.Context(), lost); err != nil { // not in the backup
 		t.Fatal(err)
 	}
-	if _, err := Restore(t.Context(), RestoreOptions{Home: home, Path: path, Key: key, Replace: true, Now: time.Now()}); !errors.Is(err, ErrLocked) {
+	if _, err := backups.Restore(t.Context(), backups.RestoreOptions{Home: home, Path: path, Key: key, Replace: true, Now: time.Now()}); !errors.Is(err,
+		datadir.ErrLocked) {
 		t.Errorf("restore while the cluster runs: %v", err)
 	}
 	if err := m.Stop(t.Context()); err != nil {
@@ -119,7 +125,7 @@ func restoreDeletedDirectory(t *testing.T, m *ManagementCluster) (kept, lost *co
 		t.Fatal(err)
 	}
 
-	restored, err := Restore(t.Context(), RestoreOptions{Home: home, Path: path, Key: key, Now: time.Now()})
+	restored, err := backups.Restore(t.Context(), backups.RestoreOptions{Home: home, Path: path, Key: key, Now: time.Now()})
 	if err != nil || len(restored.Notes) > 0 {
 		t.Fatalf("%+v, %v", restored, err)
 	}
@@ -143,22 +149,22 @@ func testRestored(t *testing.T, m *ManagementCluster, kept, lost *corev1.Secret)
 	if len(changed.ResourceVersion) < len(lost.ResourceVersion) || changed.ResourceVersion <= lost.ResourceVersion && len(changed.ResourceVersion) == len(lost.ResourceVersion) {
 		t.Errorf("resource version %s is not newer than %s", changed.ResourceVersion, lost.ResourceVersion)
 	}
-	if since, restored, err := ReadRestoreRecord(home); err != nil || !restored || since.Compared {
+	if since, restored, err := datadir.ReadRestoreRecord(home); err != nil || !restored || since.Compared {
 		t.Errorf("restore record: %+v, %t, %v", since, restored, err)
 	}
 }
 
-// checkAllFilesListed checks that each file of a data directory is either in backupPaths, or created by
+// checkAllFilesListed checks that each file of a data directory is either in BackupPaths, or created by
 // each start.
-func checkAllFilesListed(t *testing.T, home dataDir) {
+func checkAllFilesListed(t *testing.T, home datadir.Dir) {
 	t.Helper()
-	madeAgain := []string{"etcd", "kubeconfig", "lock", "logs", "state.json", authenticationFile, backupResultFile}
+	madeAgain := []string{"etcd", "kubeconfig", "lock", "logs", "state.json", datadir.AuthenticationFile, datadir.BackupResultFile}
 	entries, err := os.ReadDir(string(home))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, entry := range entries {
-		if name := entry.Name(); !slices.Contains(backupPaths, name) && !slices.Contains(madeAgain, name) && !strings.HasPrefix(name, ".") {
+		if name := entry.Name(); !slices.Contains(datadir.BackupPaths, name) && !slices.Contains(madeAgain, name) && !strings.HasPrefix(name, ".") {
 			t.Errorf("%s is neither in backupPaths nor created by a start", name)
 		}
 	}
@@ -188,21 +194,21 @@ func checkWatchExpires(t *testing.T, m *ManagementCluster, version string) {
 func testScheduledBackups(t *testing.T, m *ManagementCluster) {
 	home, folder := string(m.home), t.TempDir()
 	recipient, _, key := keyPair(t)
-	schedule := &Schedule{Folder: folder, Every: Duration(time.Hour), Keep: 2, Series: backup.NewSeriesID()}
-	if err := WriteBackupSettings(home, BackupSettings{Recipients: []string{recipient}, Schedule: schedule}); err != nil {
+	schedule := &backups.Schedule{Folder: folder, Every: backups.Duration(time.Hour), Keep: 2, Series: backup.NewSeriesID()}
+	if err := backups.WriteSettings(home, backups.Settings{Recipients: []string{recipient}, Schedule: schedule}); err != nil {
 		t.Fatal(err)
 	}
 	now := time.Now()
-	due := func(at time.Time) BackupState {
+	due := func(at time.Time) backups.State {
 		t.Helper()
-		state, _, _ := RunScheduledBackup(t.Context(), home, "v1", at)
+		state, _, _ := backups.RunScheduled(t.Context(), home, "v1", at)
 		return state
 	}
 	for hour := range 4 {
 		due(now.Add(time.Duration(hour) * time.Hour))
 		due(now.Add(time.Duration(hour)*time.Hour + time.Minute)) // not due
 	}
-	state, err := ReadBackupState(home)
+	state, err := backups.ReadState(home)
 	if err != nil || state.Result.Problem != "" || state.Result.Kept != 2 {
 		t.Fatalf("%+v, %v", state, err)
 	}
@@ -211,7 +217,7 @@ func testScheduledBackups(t *testing.T, m *ManagementCluster) {
 	if want := []string{series.Name(now.Add(2 * time.Hour)), series.Name(now.Add(3 * time.Hour))}; err != nil || !slices.Equal(names, want) {
 		t.Errorf("kept %v, %v; want %v", names, err, want)
 	}
-	if _, err := CheckBackup(state.Result.Last, key); err != nil {
+	if _, err := backups.Check(state.Result.Last, key); err != nil {
 		t.Error(err)
 	}
 
@@ -221,7 +227,7 @@ func testScheduledBackups(t *testing.T, m *ManagementCluster) {
 	if state := due(now.Add(4 * time.Hour)); !strings.Contains(state.Result.Problem, "mount") {
 		t.Errorf("missing folder: %+v", state.Result)
 	}
-	if state, err := ReadBackupState(home); err != nil || state.Result.Problem == "" || state.Result.Last == "" {
+	if state, err := backups.ReadState(home); err != nil || state.Result.Problem == "" || state.Result.Last == "" {
 		t.Errorf("state after a failed backup: %+v, %v", state, err)
 	}
 	// The folder is empty if its file system is not mounted.

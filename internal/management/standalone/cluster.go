@@ -18,6 +18,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/auditlog"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/localetcd"
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
+	"github.com/slipway-project/slipway/internal/management/standalone/ports"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
 )
 
 // Phases of a start, in order, as in Options.Progress and State.Phases. Callers add others with Report.
@@ -47,8 +54,8 @@ type Options struct {
 	// are the claims of copies on other hosts.
 	TakeOver       bool
 	ReplacedClaims []string
-	// AuditPolicy is the path of an audit policy, AuditPolicyDefault or AuditPolicyNone. A start records
-	// it; the default is the recorded setting, else AuditPolicyDefault.
+	// AuditPolicy is the path of an audit policy, PolicyDefault or PolicyNone. A start records
+	// it; the default is the recorded setting, else PolicyDefault.
 	AuditPolicy string
 	// Objects are installed before Start returns.
 	Objects []client.Object
@@ -69,7 +76,6 @@ type Options struct {
 }
 
 const (
-	etcdReadyTimeout      = 2 * time.Minute
 	apiServerReadyTimeout = 3 * time.Minute
 	portTimeout           = 3 * time.Second
 )
@@ -77,24 +83,24 @@ const (
 // ManagementCluster is a running management cluster. This process supervises it.
 type ManagementCluster struct {
 	options  Options
-	home     dataDir
+	home     datadir.Dir
 	listen   net.IP
-	settings settings
+	settings datadir.Settings
 	// previous are the settings before this start; nil after it has succeeded. See saveSettings.
-	previous *settings
+	previous *datadir.Settings
 	url      string
 	id       types.UID
 	// kubernetesVersion is the version of the binaries; settings has the version that wrote the data.
 	kubernetesVersion string
-	lock              *lock
-	report            *stateReporter
-	// ownAuditPolicy is the content of the file in Options.AuditPolicy, if any.
+	lock              *datadir.Lock
+	report            *datadir.StateReporter
+	// OwnPolicy is the content of the file in Options.AuditPolicy, if any.
 	ownAuditPolicy []byte
-	etcd           *etcdClient
+	etcd           *localetcd.Client
 	// objects waits for the objects to install; nil after their installation.
 	objects func() ([]client.Object, error)
 
-	etcdChild, apiServerChild, controllerManagerChild *child
+	etcdChild, apiServerChild, controllerManagerChild *supervisor.Child
 
 	webhookListener net.Listener
 	webhookServer   *http.Server
@@ -117,54 +123,54 @@ func Start(ctx context.Context, options Options) (*ManagementCluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m.lock, err = lockForCluster(ctx, m.home, lockTimeout); err != nil {
+	if m.lock, err = datadir.LockForCluster(ctx, m.home, datadir.LockTimeout); err != nil {
 		return nil, err
 	}
-	if err = m.home.checkNoUnfinishedRestore(); err == nil {
-		err = m.home.removeTemporaryFiles()
+	if err = m.home.CheckNoUnfinishedRestore(); err == nil {
+		err = m.home.RemoveTemporaryFiles()
 	}
 	if err != nil {
-		m.lock.release()
+		m.lock.Release()
 		return nil, err
 	}
-	if m.report, err = newStateReporter(m.home, m.options.Progress); err != nil {
-		m.lock.release()
+	if m.report, err = datadir.NewStateReporter(m.home, m.options.Progress); err != nil {
+		m.lock.Release()
 		return nil, err
 	}
 	if err := m.start(ctx); err != nil {
-		m.report.setError(err)
+		m.report.SetError(err)
 		cleanupCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
 		defer cancel()
 		err = errors.Join(err, m.stopProcesses(cleanupCtx))
-		m.report.close()
-		m.lock.release()
+		m.report.Close()
+		m.lock.Release()
 		return nil, err
 	}
 	return m, nil
 }
 
 func prepare(options Options) (*ManagementCluster, error) {
-	home, err := openDataDir(options.Home)
+	home, err := datadir.Open(options.Home)
 	if err != nil {
 		return nil, err
 	}
-	if err := home.check(options.TakeOver); err != nil {
+	if err := home.Check(options.TakeOver); err != nil {
 		return nil, err
 	}
 	if options.ListenAddress == "" {
-		recorded, err := home.readSettings()
+		recorded, err := home.ReadSettings()
 		if err != nil {
 			return nil, err
 		}
 		options.ListenAddress = cmp.Or(recorded.ListenAddress, "127.0.0.1")
 	}
-	if err := CheckAddress(options.ListenAddress, options.APIServerPort, options.EtcdPort); err != nil {
+	if err := ports.CheckAddress(options.ListenAddress, options.APIServerPort, options.EtcdPort); err != nil {
 		return nil, err
 	}
 	if options.BinariesDir, err = filepath.Abs(options.BinariesDir); err != nil {
 		return nil, fmt.Errorf("find the binaries: %w", err)
 	}
-	for _, name := range []string{etcdName, apiServerName, controllerManagerName} {
+	for _, name := range []string{supervisor.EtcdName, supervisor.APIServerName, supervisor.ControllerManagerName} {
 		if _, err := exec.LookPath(filepath.Join(options.BinariesDir, name)); err != nil {
 			return nil, fmt.Errorf("find %s: %w: build the binaries with slipway image binaries", name, err)
 		}
@@ -172,43 +178,43 @@ func prepare(options Options) (*ManagementCluster, error) {
 	if options.Log.GetSink() == nil {
 		options.Log = logr.Discard()
 	}
-	auditPolicy, err := readAuditPolicy(options.AuditPolicy)
+	auditPolicy, err := auditlog.ReadPolicy(options.AuditPolicy)
 	if err != nil {
 		return nil, err
 	}
-	if home, err = home.create(); err != nil {
+	if home, err = home.Create(); err != nil {
 		return nil, err
 	}
-	if err := home.checkFreeSpace(minFreeBytes); err != nil {
+	if err := home.CheckFreeSpace(datadir.MinFreeBytes); err != nil {
 		return nil, err
 	}
 	return &ManagementCluster{options: options, home: home, listen: net.ParseIP(options.ListenAddress), ownAuditPolicy: auditPolicy}, nil
 }
 
 func (m *ManagementCluster) start(ctx context.Context) error {
-	leftovers, err := stopLeftovers(m.home, 10*time.Second)
+	leftovers, err := supervisor.StopLeftovers(m.home, 10*time.Second)
 	if err != nil {
 		return err
 	}
 	for _, l := range leftovers {
-		m.options.Log.Info("stopped a process of an earlier run", "process", l.name, "pid", l.PID)
+		m.options.Log.Info("stopped a process of an earlier run", "process", l.Name, "pid", l.PID)
 	}
-	if m.settings, err = m.home.readSettings(); err != nil {
+	if m.settings, err = m.home.ReadSettings(); err != nil {
 		return err
 	}
 	m.previous = new(m.settings)
-	if m.kubernetesVersion, err = checkBinaries(ctx, m.settings, m.options.BinariesDir); err != nil {
+	if m.kubernetesVersion, err = supervisor.CheckVersions(ctx, m.settings, m.options.BinariesDir); err != nil {
 		return err
 	}
 	if m.settings.EtcdVersion != "" {
-		if err := m.home.checkDatabase(); err != nil {
+		if err := localetcd.CheckDatabase(m.home); err != nil {
 			return err
 		}
 	}
-	if err := m.home.migrate(migrations, Format); err != nil {
+	if err := m.home.Migrate(datadir.Migrations, datadir.Format); err != nil {
 		return err
 	}
-	if err := m.home.claim(ctx, m.options.TakeOver, m.options.ReplacedClaims...); err != nil {
+	if err := m.home.Claim(ctx, m.options.TakeOver, m.options.ReplacedClaims...); err != nil {
 		return err
 	}
 	if err := m.choosePorts(); err != nil {
@@ -225,14 +231,14 @@ func (m *ManagementCluster) start(ctx context.Context) error {
 		{PhaseControllerManager, m.startControllerManager},
 	}
 	for _, step := range steps {
-		if err := m.report.setPhase(step.phase, false, ""); err != nil {
+		if err := m.report.SetPhase(step.phase, false, ""); err != nil {
 			return err
 		}
 		detail, err := step.run(ctx)
 		if err != nil {
 			return err
 		}
-		if err := m.report.setPhase(step.phase, true, detail); err != nil {
+		if err := m.report.SetPhase(step.phase, true, detail); err != nil {
 			return err
 		}
 	}
@@ -254,26 +260,28 @@ func (m *ManagementCluster) Disabled() []string { return m.settings.Disabled }
 func (m *ManagementCluster) URL() string { return m.url }
 
 // KubeconfigPath returns the path of the administrator's kubeconfig.
-func (m *ManagementCluster) KubeconfigPath() string { return m.home.kubeconfigPath() }
+func (m *ManagementCluster) KubeconfigPath() string { return m.home.KubeconfigPath() }
 
 // AdminConfig connects as a member of system:masters.
-func (m *ManagementCluster) AdminConfig() *rest.Config { return restConfig(m.home, m.url, adminFile) }
+func (m *ManagementCluster) AdminConfig() *rest.Config {
+	return pki.RESTConfig(m.home, m.url, pki.AdminFile)
+}
 
 // ControllersConfig connects as ControllersUser.
 func (m *ManagementCluster) ControllersConfig() *rest.Config {
-	config := restConfig(m.home, m.url, controllersFile)
+	config := pki.RESTConfig(m.home, m.url, pki.ControllersFile)
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return longWatches{next} })
 	return config
 }
 
 // Report reports a phase of the caller, such as the start of the controllers.
 func (m *ManagementCluster) Report(phase string, done bool, detail string) error {
-	return m.report.setPhase(phase, done, detail)
+	return m.report.SetPhase(phase, done, detail)
 }
 
 // MarkReady reports that slipway up has started everything. Detach and systemctl start then return.
 func (m *ManagementCluster) MarkReady() error {
-	return errors.Join(m.report.setReady(m.options.NoControllers), notifyReady())
+	return errors.Join(m.report.SetReady(m.options.NoControllers), notifyReady())
 }
 
 // Stop stops kube-controller-manager, kube-apiserver and etcd, in this order. It kills a process that
@@ -283,11 +291,11 @@ func (m *ManagementCluster) Stop(ctx context.Context) error {
 	m.stopOnce.Do(func() {
 		m.stopError = m.stopProcesses(ctx)
 		if m.stopError == nil {
-			m.report.remove()
+			m.report.Remove()
 		}
-		m.report.close()
+		m.report.Close()
 		// Release the lock last, because the next start writes a state of its own.
-		m.lock.release()
+		m.lock.Release()
 	})
 	return m.stopError
 }
@@ -302,9 +310,9 @@ func (m *ManagementCluster) stopProcesses(ctx context.Context) error {
 		m.stopWebhookWatches() // the API server waits for open watches
 	}
 	var problems []error
-	for _, c := range []*child{m.controllerManagerChild, m.apiServerChild, m.etcdChild} {
+	for _, c := range []*supervisor.Child{m.controllerManagerChild, m.apiServerChild, m.etcdChild} {
 		if c != nil {
-			problems = append(problems, c.stop(ctx))
+			problems = append(problems, c.Stop(ctx))
 		}
 	}
 	if m.etcd != nil {
@@ -317,4 +325,25 @@ func (m *ManagementCluster) stopProcesses(ctx context.Context) error {
 		_ = m.webhookListener.Close() // the server may have closed it
 	}
 	return errors.Join(problems...)
+}
+
+// CrashRecordPath returns the file in which the controllers record their reconciles.
+func (m *ManagementCluster) CrashRecordPath() string { return m.home.Path(datadir.CrashRecordFile) }
+
+// ImageStorePath returns the folder with the images that users have loaded into clusters. Backups leave it out, and a restore keeps it.
+func (m *ManagementCluster) ImageStorePath() string { return m.home.Path(datadir.ImagesFolder) }
+
+// StartProgram starts a process. The caller stops it before the management cluster.
+func (m *ManagementCluster) StartProgram(options supervisor.ProgramOptions) (*supervisor.Program, error) {
+	return supervisor.StartProgram(m.home, options, m.options.Log)
+}
+
+// saveSettings records the settings. Until the start has succeeded, the file keeps the previous address, ports and
+// disabled parts: a start without flags must not repeat a failure, also if the process is killed.
+func (m *ManagementCluster) saveSettings() error {
+	s := m.settings
+	if p := m.previous; p != nil {
+		s.ListenAddress, s.APIServerPort, s.EtcdPort, s.Disabled = p.ListenAddress, p.APIServerPort, p.EtcdPort, p.Disabled
+	}
+	return m.home.WriteSettings(s)
 }

@@ -30,8 +30,12 @@ import (
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
+	"github.com/slipway-project/slipway/internal/management/standalone/localetcd"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/homes"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
@@ -140,7 +144,7 @@ func testRunningCluster(t *testing.T, m *ManagementCluster) {
 	assertAnonymousSeesHealthOnly(t, m)
 	assertHealthyWhilePolicyLoads(t, m)
 
-	if err := startError(t, m); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), strconv.Itoa(os.Getpid())) {
+	if err := startError(t, m); !errors.Is(err, datadir.ErrLocked) || !strings.Contains(err.Error(), strconv.Itoa(os.Getpid())) {
 		t.Errorf("second start: %v", err)
 	}
 	state := healthyStatus(t, home)
@@ -150,14 +154,14 @@ func testRunningCluster(t *testing.T, m *ManagementCluster) {
 	for _, p := range state.Processes {
 		t.Logf("%s: %d MiB", p.Name, p.ResidentBytes>>20)
 	}
-	if recorded, err := m.home.readSettings(); err != nil || recorded.KubernetesVersion == "" || recorded.KubernetesVersion != state.KubernetesVersion {
+	if recorded, err := m.home.ReadSettings(); err != nil || recorded.KubernetesVersion == "" || recorded.KubernetesVersion != state.KubernetesVersion {
 		t.Errorf("recorded settings: %+v %v", recorded, err)
 	}
 }
 
 func testStoppedCluster(t *testing.T, m *ManagementCluster) {
 	home := string(m.home)
-	if left, _ := findLeftovers(dataDir(home)); len(left) != 0 {
+	if left, _ := supervisor.FindLeftovers(datadir.Dir(home)); len(left) != 0 {
 		t.Errorf("remaining processes after stop: %v", left)
 	}
 	if state, _ := Status(t.Context(), home); state.Running || !strings.Contains(state.Message, "slipway up") {
@@ -230,7 +234,8 @@ func assertHealthyWhilePolicyLoads(t *testing.T, m *ManagementCluster) {
 func testGarbageCollectionAndNamespaceDeletion(t *testing.T, m *ManagementCluster) {
 	c := clientOf(t, m)
 	ctx := t.Context()
-	if out := kubectl(t, m, "apply", "-f", writeTemp(t, "apiVersion: test.slipway.dev/v1\nkind: Widget\nmetadata: {name: owner, namespace: default}\n")); !strings.Contains(out, "created") {
+	if out := kubectl(t, m, "apply", "-f", homes.WriteTemp(t,
+		"apiVersion: test.slipway.dev/v1\nkind: Widget\nmetadata: {name: owner, namespace: default}\n")); !strings.Contains(out, "created") {
 		t.Fatalf("apply: %s", out)
 	}
 	uid := strings.TrimSpace(kubectl(t, m, "get", "widget", "owner", "-o", "jsonpath={.metadata.uid}"))
@@ -265,30 +270,30 @@ func testGarbageCollectionAndNamespaceDeletion(t *testing.T, m *ManagementCluste
 
 func testChildIsRestarted(t *testing.T, m *ManagementCluster) {
 	c := clientOf(t, m)
-	kill := func(victim *child) {
-		before := victim.record()
+	kill := func(victim *supervisor.Child) {
+		before := victim.Record()
 		if err := before.Signal(syscall.SIGKILL); err != nil {
 			t.Fatal(err)
 		}
-		eventually.True(t, victim.name+" restarts", func() bool {
-			now := victim.record()
+		eventually.True(t, victim.Name+" restarts", func() bool {
+			now := victim.Record()
 			return now.Restarts == before.Restarts+1 && now.IsAlive()
 		})
 	}
-	awaitRecovery := func(from string, restarted *child, restarts int, lastExit string) {
+	awaitRecovery := func(from string, restarted *supervisor.Child, restarts int, lastExit string) {
 		eventually.True(t, "the secret is readable after "+from, func() bool {
 			return c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "kept"}, &corev1.Secret{}) == nil
 		})
 		eventually.True(t, "status is healthy after "+from, func() bool {
 			state, err := Status(t.Context(), string(m.home))
 			return err == nil && state.Healthy && slices.ContainsFunc(state.Processes, func(p Process) bool {
-				return p.Name == restarted.name && p.Restarts == restarts && strings.Contains(p.LastExit, lastExit)
+				return p.Name == restarted.Name && p.Restarts == restarts && strings.Contains(p.LastExit, lastExit)
 			})
 		})
 	}
-	for _, victim := range []*child{m.apiServerChild, m.etcdChild, m.controllerManagerChild} {
+	for _, victim := range []*supervisor.Child{m.apiServerChild, m.etcdChild, m.controllerManagerChild} {
 		kill(victim)
-		awaitRecovery("the restart of "+victim.name, victim, 1, "signal 9")
+		awaitRecovery("the restart of "+victim.Name, victim, 1, "signal 9")
 	}
 
 	probe, err := newReadinessProbe(m.home, m.url)
@@ -308,8 +313,8 @@ func testChildIsRestarted(t *testing.T, m *ManagementCluster) {
 // startLeftoverEtcd starts a child process like one that remained after a crash. The channel receives its end.
 func startLeftoverEtcd(t *testing.T, stopped *ManagementCluster) <-chan error {
 	home, port := string(stopped.home), stopped.settings.EtcdPort
-	stray := exec.CommandContext(t.Context(), filepath.Join(programs.Binaries(t), etcdName), etcdArguments(port)...)
-	stray.Args[0], stray.Dir = etcdName, home
+	stray := exec.CommandContext(t.Context(), filepath.Join(programs.Binaries(t), supervisor.EtcdName), localetcd.Arguments(port)...)
+	stray.Args[0], stray.Dir = supervisor.EtcdName, home
 	if err := stray.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -340,23 +345,23 @@ func TestBusyPortIsReported(t *testing.T) {
 
 func testStartReportsCause(t *testing.T, m *ManagementCluster) {
 	// kube-apiserver exits at once because of this file, and the error must explain why.
-	intact := keepFile(t, m.home.encryptionPath())
+	intact := keepFile(t, m.home.EncryptionPath())
 	broken := bytes.Replace(intact, []byte("apiVersion: apiserver.config.k8s.io/v1"), []byte("apiVersion: nonsense"), 1)
 	if bytes.Equal(broken, intact) {
 		t.Fatalf("unexpected apiVersion in %s", intact)
 	}
-	if err := os.WriteFile(m.home.encryptionPath(), broken, 0o600); err != nil {
+	if err := os.WriteFile(m.home.EncryptionPath(), broken, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	err := startError(t, m)
 	if text := err.Error(); !strings.Contains(text, "encryption") || !strings.Contains(text, "kube-apiserver.log") || strings.Contains(text, "not ready within") {
 		t.Errorf("invalid configuration: %v", err)
 	}
-	if left, _ := findLeftovers(m.home); len(left) != 0 {
+	if left, _ := supervisor.FindLeftovers(m.home); len(left) != 0 {
 		t.Errorf("remaining processes after a failed start: %v", left)
 	}
 	// A start must not replace a missing key.
-	if err := os.Remove(m.home.encryptionPath()); err != nil {
+	if err := os.Remove(m.home.EncryptionPath()); err != nil {
 		t.Fatal(err)
 	}
 	if err := startError(t, m); !strings.Contains(err.Error(), "backup") {
@@ -366,15 +371,6 @@ func testStartReportsCause(t *testing.T, m *ManagementCluster) {
 	if err != nil || !strings.Contains(state.Message, "backup") {
 		t.Errorf("status after failed start: %+v %v", state, err)
 	}
-}
-
-func writeTemp(t *testing.T, text string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "object.yaml")
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
 }
 
 // healthyStatus asks repeatedly, because Status gives the servers only seconds.

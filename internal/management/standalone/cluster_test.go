@@ -7,6 +7,11 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/ports"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
+	"github.com/slipway-project/slipway/test/homes"
 )
 
 func TestInvalidOptions(t *testing.T) {
@@ -24,12 +29,12 @@ func TestInvalidOptions(t *testing.T) {
 }
 
 func TestListenAddressIsKept(t *testing.T) {
-	home := newHome(t)
+	home := homes.New(t)
 	working := fakeBinaries(t, nil)
 	for _, step := range []struct{ recorded, given, want string }{
 		{"", "", "127.0.0.1"}, {"0.0.0.0", "", "0.0.0.0"}, {"0.0.0.0", "127.0.0.2", "127.0.0.2"},
 	} {
-		if err := home.writeSettings(settings{ListenAddress: step.recorded}); err != nil {
+		if err := home.WriteSettings(datadir.Settings{ListenAddress: step.recorded}); err != nil {
 			t.Fatal(err)
 		}
 		m, err := prepare(Options{Home: string(home), BinariesDir: working, ListenAddress: step.given})
@@ -40,23 +45,23 @@ func TestListenAddressIsKept(t *testing.T) {
 }
 
 func TestFailedStartKeepsSettings(t *testing.T) {
-	home := newHome(t)
-	before := settings{ListenAddress: "127.0.0.1", APIServerPort: 1, Disabled: []string{"docker"}}
-	if err := home.writeSettings(before); err != nil {
+	home := homes.New(t)
+	before := datadir.Settings{ListenAddress: "127.0.0.1", APIServerPort: 1, Disabled: []string{"docker"}}
+	if err := home.WriteSettings(before); err != nil {
 		t.Fatal(err)
 	}
-	port, err := choosePort(net.IPv4(127, 0, 0, 2), home)
+	port, err := ports.Choose(net.IPv4(127, 0, 0, 2), home)
 	if err != nil {
 		t.Fatal(err)
 	}
 	// Read the file during the start too: the process may be killed then.
 	check := func(phase string, _ bool, _ string) {
-		if got, err := home.readSettings(); err != nil || !reflect.DeepEqual(got, before) {
+		if got, err := home.ReadSettings(); err != nil || !reflect.DeepEqual(got, before) {
 			t.Errorf("settings at %s: %+v, %v", phase, got, err)
 		}
 	}
 	_, err = Start(t.Context(), Options{
-		Home: string(home), BinariesDir: fakeBinaries(t, map[string]string{etcdName: "exit 1"}),
+		Home: string(home), BinariesDir: fakeBinaries(t, map[string]string{supervisor.EtcdName: "exit 1"}),
 		ListenAddress: "127.0.0.2", APIServerPort: port, Disabled: []string{}, Progress: check,
 	})
 	if err == nil || !strings.Contains(err.Error(), "etcd: exit status 1") {

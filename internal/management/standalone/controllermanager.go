@@ -6,6 +6,9 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
 )
 
 // controllerRoles maps the enabled controllers of kube-controller-manager to their roles. The first
@@ -19,7 +22,7 @@ var controllerRoles = map[string]string{
 
 func controllerManagerArguments() []string {
 	return []string{
-		identifyingArguments[controllerManagerName],
+		supervisor.IdentifyingArguments[supervisor.ControllerManagerName],
 		"--controllers=garbage-collector-controller,namespace-controller,clusterrole-aggregation-controller",
 		// The lock on the data directory replaces the lease, which would delay a start after a crash
 		// until it expires.
@@ -43,7 +46,7 @@ func controllerManagerRoleBindings() []client.Object {
 			TypeMeta:   metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: "ClusterRoleBinding"},
 			ObjectMeta: metav1.ObjectMeta{Name: "slipway:core:" + controller},
 			RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
-			Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: controllerManagerUser}},
+			Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: pki.ControllerManagerUser}},
 		})
 	}
 	return bindings

@@ -16,23 +16,26 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/homes"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
 // withEtcd returns a directory with the real etcd, and an API server that exits at once.
 func withEtcd(t *testing.T) string {
 	t.Helper()
-	etcd := filepath.Join(programs.BinariesWithoutFsync(t), etcdName)
-	dir := fakeBinaries(t, map[string]string{apiServerName: `[ "$1" = --version ] && echo Kubernetes v1.37.1 || echo Error: no API server here`})
-	if err := errors.Join(os.Remove(filepath.Join(dir, etcdName)), os.Symlink(etcd, filepath.Join(dir, etcdName))); err != nil {
+	etcd := filepath.Join(programs.BinariesWithoutFsync(t), supervisor.EtcdName)
+	dir := fakeBinaries(t, map[string]string{supervisor.APIServerName: `[ "$1" = --version ] && echo Kubernetes v1.37.1 || echo Error: no API server here`})
+	if err := errors.Join(os.Remove(filepath.Join(dir, supervisor.EtcdName)), os.Symlink(etcd, filepath.Join(dir, supervisor.EtcdName))); err != nil {
 		t.Fatal(err)
 	}
 	return dir
 }
 
 // startWithoutAPIServer returns nil if etcd started and only the API server failed.
-func startWithoutAPIServer(t *testing.T, home dataDir, binaries string) error {
+func startWithoutAPIServer(t *testing.T, home datadir.Dir, binaries string) error {
 	t.Helper()
 	_, err := Start(t.Context(), Options{Home: string(home), BinariesDir: binaries})
 	if err == nil {
@@ -45,25 +48,25 @@ func startWithoutAPIServer(t *testing.T, home dataDir, binaries string) error {
 }
 
 // useEtcd runs the steps of a start up to etcd, and stops it after use has returned.
-func useEtcd(t *testing.T, home dataDir, binaries string, use func(*ManagementCluster)) {
+func useEtcd(t *testing.T, home datadir.Dir, binaries string, use func(*ManagementCluster)) {
 	t.Helper()
 	m, err := prepare(Options{Home: string(home), BinariesDir: binaries})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m.lock, err = lockForCluster(t.Context(), m.home, lockTimeout); err != nil {
+	if m.lock, err = datadir.LockForCluster(t.Context(), m.home, datadir.LockTimeout); err != nil {
 		t.Fatal(err)
 	}
-	defer m.lock.release()
+	defer m.lock.Release()
 	defer func() {
 		if err := m.stopProcesses(context.Background()); err != nil {
 			t.Error(err)
 		}
 	}()
-	if m.report, err = newStateReporter(m.home, nil); err != nil {
+	if m.report, err = datadir.NewStateReporter(m.home, nil); err != nil {
 		t.Fatal(err)
 	}
-	if m.settings, err = m.home.readSettings(); err != nil {
+	if m.settings, err = m.home.ReadSettings(); err != nil {
 		t.Fatal(err)
 	}
 	if err := m.choosePorts(); err != nil { // a failed start has recorded none
@@ -87,7 +90,7 @@ func fill(t *testing.T, m *ManagementCluster) {
 
 func sums(t *testing.T, dir string) map[string]string {
 	t.Helper()
-	found := content(t, dir)
+	found := homes.Content(t, dir)
 	for path, text := range found {
 		found[path] = fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
 	}
@@ -97,16 +100,16 @@ func sums(t *testing.T, dir string) map[string]string {
 func TestDamagedDatabaseIsReportedAndUnchanged(t *testing.T) {
 	t.Parallel()
 	binaries := withEtcd(t)
-	home := newHome(t)
+	home := homes.New(t)
 	if err := startWithoutAPIServer(t, home, binaries); err != nil {
 		t.Fatal(err)
 	}
 	useEtcd(t, home, binaries, func(m *ManagementCluster) { fill(t, m) })
 	saved := filepath.Join(t.TempDir(), "etcd")
-	run(t, "cp", "-a", home.path("etcd"), saved)
+	homes.Run(t, "cp", "-a", home.Path("etcd"), saved)
 
 	one := func(pattern string) string {
-		paths, err := filepath.Glob(home.path("etcd", "member", pattern))
+		paths, err := filepath.Glob(home.Path("etcd", "member", pattern))
 		if err != nil || len(paths) == 0 {
 			t.Fatalf("no %s: %v", pattern, err)
 		}
@@ -129,13 +132,13 @@ func TestDamagedDatabaseIsReportedAndUnchanged(t *testing.T) {
 	}
 	zero, flip := func(byte) byte { return 0 }, func(b byte) byte { return ^b }
 	for name, damage := range map[string]func() error{
-		"no data":                      func() error { return os.RemoveAll(home.path("etcd", "member")) },
+		"no data":                      func() error { return os.RemoveAll(home.Path("etcd", "member")) },
 		"no database":                  func() error { return os.Remove(one("snap/db")) },
 		"empty database":               func() error { return os.Truncate(one("snap/db"), 0) },
 		"truncated database":           func() error { return os.Truncate(one("snap/db"), 4096) },
 		"database starting with zeros": func() error { return overwrite(one("snap/db"), 0, 8192, zero) },
 		"database with flipped pages":  func() error { return overwrite(one("snap/db"), 16384, 1<<20, flip) },
-		"no log":                       func() error { return os.RemoveAll(home.path("etcd", "member", "wal")) },
+		"no log":                       func() error { return os.RemoveAll(home.Path("etcd", "member", "wal")) },
 		"empty log":                    func() error { return os.Truncate(one("wal/0*.wal"), 0) },
 		"truncated log":                func() error { return os.Truncate(one("wal/0*.wal"), 300000) },
 		"log starting with zeros":      func() error { return overwrite(one("wal/0*.wal"), 0, 4096, zero) },
@@ -143,27 +146,27 @@ func TestDamagedDatabaseIsReportedAndUnchanged(t *testing.T) {
 		"log with a flipped byte":      func() error { return overwrite(one("wal/0*.wal"), 400000, 1, flip) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			if err := os.RemoveAll(home.path("etcd")); err != nil {
+			if err := os.RemoveAll(home.Path("etcd")); err != nil {
 				t.Fatal(err)
 			}
-			run(t, "cp", "-a", saved, home.path("etcd"))
+			homes.Run(t, "cp", "-a", saved, home.Path("etcd"))
 			if err := damage(); err != nil {
 				t.Fatal(err)
 			}
-			before := sums(t, home.path("etcd"))
+			before := sums(t, home.Path("etcd"))
 			err := startWithoutAPIServer(t, home, binaries)
-			if !errors.As(err, new(*DamageError)) || !strings.Contains(err.Error(), "slipway restore FILE") || strings.Contains(err.Error(), "goroutine") {
+			if !errors.As(err, new(*datadir.DamageError)) || !strings.Contains(err.Error(), "slipway restore FILE") || strings.Contains(err.Error(), "goroutine") {
 				t.Errorf("start: %v", err)
 			}
-			if diff := cmp.Diff(before, sums(t, home.path("etcd"))); diff != "" {
+			if diff := cmp.Diff(before, sums(t, home.Path("etcd"))); diff != "" {
 				t.Errorf("changed: %s", diff)
 			}
 		})
 	}
-	if err := os.RemoveAll(home.path("etcd")); err != nil {
+	if err := os.RemoveAll(home.Path("etcd")); err != nil {
 		t.Fatal(err)
 	}
-	run(t, "cp", "-a", saved, home.path("etcd"))
+	homes.Run(t, "cp", "-a", saved, home.Path("etcd"))
 	// After a power failure, the log may end with a partial record, which etcd drops.
 	if err := startWithoutAPIServer(t, home, binaries); err != nil {
 		t.Errorf("undamaged database: %v", err)
@@ -200,9 +203,7 @@ func TestFullDiskRecovery(t *testing.T) {
 	if err := file.Close(); err != nil {
 		t.Fatal(err)
 	}
-	m.etcdChild.mu.Lock()
-	_ = m.etcdChild.process.Kill() // its restart needs space
-	m.etcdChild.mu.Unlock()
+	_ = m.etcdChild.Record().Signal(os.Kill) // its restart needs space
 	eventually.True(t, "the status reports the full disk", func() bool {
 		state, err := Status(t.Context(), home)
 		return err == nil && !state.Healthy && strings.Contains(state.Message, "the disk of "+home+" is full: free some space")

@@ -10,6 +10,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
+	"github.com/slipway-project/slipway/test/homes"
 )
 
 // The output of the processes explains full disks and damage that only they detect, whatever the exit
@@ -22,10 +27,10 @@ func TestKnownCausesInOutput(t *testing.T) {
 		`{"level":"error","msg":"both meta pages are invalid, meta0: invalid database"}`:                          "slipway restore FILE",
 		`{"level":"fatal","error":"read etcd/member/snap/db: input/output error"}`:                                "dmesg",
 	} {
-		home := newHome(t)
-		dir := fakeBinaries(t, map[string]string{apiServerName: "echo Kubernetes v1.37.1", etcdName: "echo '" + printed + "'" + trace})
+		home := homes.New(t)
+		dir := fakeBinaries(t, map[string]string{supervisor.APIServerName: "echo Kubernetes v1.37.1", supervisor.EtcdName: "echo '" + printed + "'" + trace})
 		_, err := Start(t.Context(), Options{Home: string(home), BinariesDir: dir})
-		if !errors.As(err, new(*DamageError)) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "some.go") {
+		if !errors.As(err, new(*datadir.DamageError)) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "some.go") {
 			t.Errorf("%s: %v", printed, err)
 		}
 		if state, err := Status(t.Context(), string(home)); err != nil || !strings.Contains(state.Message, want) {
@@ -35,43 +40,44 @@ func TestKnownCausesInOutput(t *testing.T) {
 }
 
 func TestDamagedFilesAreReportedAndUnchanged(t *testing.T) {
-	whole := newHome(t)
-	dir := fakeBinaries(t, map[string]string{apiServerName: "echo Kubernetes v1.37.1", etcdName: "exit 1"})
-	start := func(home dataDir) error {
+	whole := homes.New(t)
+	dir := fakeBinaries(t, map[string]string{supervisor.APIServerName: "echo Kubernetes v1.37.1", supervisor.EtcdName: "exit 1"})
+	start := func(home datadir.Dir) error {
 		_, err := Start(t.Context(), Options{Home: string(home), BinariesDir: dir})
 		return err
 	}
 	if err := start(whole); !strings.Contains(err.Error(), "it printed nothing") {
 		t.Fatal(err)
 	}
-	if err := os.MkdirAll(whole.path("etcd", "member"), 0o700); err != nil {
+	if err := os.MkdirAll(whole.Path("etcd", "member"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct {
-		damage func(dataDir) error
+		damage func(datadir.Dir) error
 		want   string
 	}{
-		"empty settings":                {func(d dataDir) error { return os.Truncate(d.settingsPath(), 0) }, "slipway up --kubernetes-version"},
-		"invalid settings":              {func(d dataDir) error { return os.WriteFile(d.settingsPath(), []byte("{\x00"), 0o600) }, "mv "},
-		"no encryption key":             {func(d dataDir) error { return os.Remove(d.encryptionPath()) }, "move the data directory away"},
-		"empty encryption key":          {func(d dataDir) error { return os.Truncate(d.encryptionPath(), 0) }, "slipway restore FILE"},
-		"truncated encryption key":      {func(d dataDir) error { return os.Truncate(d.encryptionPath(), 90) }, "slipway restore FILE"},
-		"authority without key":         {func(d dataDir) error { return os.Remove(d.keyPath(authorityFile)) }, d("pki/ca.crt")},
-		"empty authority":               {func(d dataDir) error { return os.Truncate(d.certificatePath(etcdAuthorityFile), 0) }, d("pki/etcd-ca.crt")},
-		"truncated service account key": {func(d dataDir) error { return os.Truncate(d.keyPath(serviceAccountFile), 10) }, "delete it"},
+		"empty settings":                {func(d datadir.Dir) error { return os.Truncate(d.SettingsPath(), 0) }, "slipway up --kubernetes-version"},
+		"invalid settings":              {func(d datadir.Dir) error { return os.WriteFile(d.SettingsPath(), []byte("{\x00"), 0o600) }, "mv "},
+		"no encryption key":             {func(d datadir.Dir) error { return os.Remove(d.EncryptionPath()) }, "move the data directory away"},
+		"empty encryption key":          {func(d datadir.Dir) error { return os.Truncate(d.EncryptionPath(), 0) }, "slipway restore FILE"},
+		"truncated encryption key":      {func(d datadir.Dir) error { return os.Truncate(d.EncryptionPath(), 90) }, "slipway restore FILE"},
+		"authority without key":         {func(d datadir.Dir) error { return os.Remove(d.KeyPath(pki.AuthorityFile)) }, d("pki/ca.crt")},
+		"empty authority":               {func(d datadir.Dir) error { return os.Truncate(d.CertificatePath(pki.EtcdAuthorityFile), 0) }, d("pki/etcd-ca.crt")},
+		"truncated service account key": {func(d datadir.Dir) error { return os.Truncate(d.KeyPath(pki.ServiceAccountFile), 10) }, "delete it"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			home := copyOf(t, whole)
-			if err := os.Remove(home.path(ownerFile)); err != nil {
+			if err := os.Remove(home.Path(datadir.OwnerFile)); err != nil {
 				t.Fatal(err)
 			}
 			if err := c.damage(home); err != nil {
 				t.Fatal(err)
 			}
 			keep := func() map[string]string {
-				files := content(t, string(home))
+				files := homes.Content(t, string(home))
 				for path := range files {
-					if name := filepath.Base(path); name == ownerFile || name == filepath.Base(home.statePath()) || name == filepath.Base(home.lockPath()) || strings.Contains(path, "/logs/") {
+					if name := filepath.Base(path); name == datadir.OwnerFile || name == filepath.Base(home.StatePath()) ||
+						name == filepath.Base(home.LockPath()) || strings.Contains(path, "/logs/") {
 						delete(files, path)
 					}
 				}
@@ -89,21 +95,3 @@ func TestDamagedFilesAreReportedAndUnchanged(t *testing.T) {
 }
 
 func d(path string) string { return "/" + path }
-
-func TestDataDirectoryOfAnotherUser(t *testing.T) {
-	home := newHome(t)
-	if err := os.WriteFile(home.settingsPath(), []byte("{}"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if os.Getuid() != 0 {
-		if err := os.Chmod(home.settingsPath(), 0); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := asNobody(home.checkAccess); !errors.As(err, new(*DamageError)) || !strings.Contains(err.Error(), "sudo chown -R") || !strings.Contains(err.Error(), string(home)) {
-		t.Errorf("got %v", err)
-	}
-	if err := home.checkAccess(); os.Getuid() == 0 && err != nil {
-		t.Errorf("owner has no access: %v", err)
-	}
-}

@@ -7,37 +7,32 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
+	"github.com/slipway-project/slipway/test/homes"
 )
 
-func TestTemporaryFileTarget(t *testing.T) {
-	for name, want := range map[string]string{
-		".state.json.123": "state.json", ".kubeconfig.4": "kubeconfig", ".kube-apiserver.crt.0012": "kube-apiserver.crt",
-		"state.json.123": "", ".state.json": "", ".state.json.": "", ".123": "", "..123": "", ".": "", "": "", ".state.json.12x": "",
-	} {
-		if got := temporaryFileTarget(name); got != want {
-			t.Errorf("%q: target %q, want %q", name, got, want)
-		}
-	}
-}
-
 func TestTemporaryFilesAreRemoved(t *testing.T) {
-	home := newHome(t)
+	home := homes.New(t)
 	var temporary []string
-	for _, path := range append(ownPaths(home), home.keyPath(etcdFile), home.certificatePath(etcdFile), home.path("pki", controllerManagerFile+".kubeconfig")) {
-		file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*") // like writeFile
+	for _, path := range append(ownPaths(home), home.KeyPath(pki.EtcdFile), home.CertificatePath(pki.EtcdFile),
+		home.Path("pki", pki.ControllerManagerFile+".kubeconfig")) {
+		file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*") // like WriteFile
 		if err != nil {
 			t.Fatal(err)
 		}
 		_ = file.Close()
 		temporary = append(temporary, file.Name())
 	}
-	others := []string{home.path(".thesis.txt.1"), home.path(".profile"), home.statePath()}
+	others := []string{home.Path(".thesis.txt.1"), home.Path(".profile"), home.StatePath()}
 	for _, other := range others {
 		if err := os.WriteFile(other, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	broken := fakeBinaries(t, map[string]string{apiServerName: "exit 1"})
+	broken := fakeBinaries(t, map[string]string{supervisor.APIServerName: "exit 1"})
 	if _, err := Start(t.Context(), Options{Home: string(home), BinariesDir: broken}); err == nil {
 		t.Fatal("start succeeded")
 	}
@@ -53,10 +48,10 @@ func TestTemporaryFilesAreRemoved(t *testing.T) {
 	}
 }
 
-func ownPaths(home dataDir) []string {
+func ownPaths(home datadir.Dir) []string {
 	var paths []string
-	for _, name := range replacedFiles {
-		paths = append(paths, home.path(name))
+	for _, name := range datadir.ReplacedFiles {
+		paths = append(paths, home.Path(name))
 	}
 	return paths
 }
@@ -69,11 +64,12 @@ func TestDirectoryWithForeignFilesIsRejected(t *testing.T) {
 	if err := os.Chmod(foreign, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	_, created := dataDir(foreign).create()
-	_, asked := RecordedVersion(foreign)
+	_, created := datadir.Dir(foreign).Create()
+	_, asked := datadir.RecordedVersion(foreign)
 	_, detached := Detach(t.Context(), Options{Home: foreign}, nil)
 	for name, err := range map[string]error{"create": created, "recorded version": asked, "detach": detached} {
-		if err == nil || !strings.Contains(err.Error(), foreign) || !strings.Contains(err.Error(), "thesis.txt") || !strings.Contains(err.Error(), HomeVariable) {
+		if err == nil || !strings.Contains(err.Error(), foreign) || !strings.Contains(err.Error(), "thesis.txt") ||
+			!strings.Contains(err.Error(), datadir.HomeVariable) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -89,7 +85,7 @@ func TestDirectoryWithForeignFilesIsRejected(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(cleaned, ".state.json.4711"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := dataDir(cleaned).create(); err != nil {
+	if _, err := datadir.Dir(cleaned).Create(); err != nil {
 		t.Error(err)
 	}
 	for name, own := range map[string]string{"empty": "", "new file system": "lost+found", "interrupted": "etcd", "with settings": "settings.json", "locked": "lock"} {
@@ -105,19 +101,8 @@ func TestDirectoryWithForeignFilesIsRejected(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if _, err := dataDir(home).create(); err != nil {
+		if _, err := datadir.Dir(home).Create(); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-	}
-}
-
-func TestCommand(t *testing.T) {
-	standard, other := t.TempDir(), filepath.Join(t.TempDir(), "other home")
-	t.Setenv(HomeVariable, standard)
-	if got := dataDir(standard).command("up"); got != "slipway up" {
-		t.Errorf("default directory: %s", got)
-	}
-	if got, want := dataDir(other).command("up"), "slipway up --home '"+other+"'"; got != want {
-		t.Errorf("got %s, want %s", got, want)
 	}
 }

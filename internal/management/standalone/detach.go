@@ -12,16 +12,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/logfile"
 	"github.com/slipway-project/slipway/internal/management/standalone/process"
 	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
-const (
-	// detachedVariable is set for the background process.
-	detachedVariable = "SLIPWAY_DETACHED"
-	// slipwayLogName is the log of the background process.
-	slipwayLogName = "slipway"
-)
+// slipwayLogName is the log of the background process.
+const slipwayLogName = "slipway"
 
 // Detach runs this program with other arguments in the background, and returns when that process has
 // called MarkReady. The process must start the same data directory. It logs to logs/slipway.log there.
@@ -32,18 +30,18 @@ const (
 // If the process ends early, the error contains its reason or its last output. When the context ends,
 // Detach stops the process.
 func Detach(ctx context.Context, options Options, arguments []string) (State, error) {
-	home, err := openDataDir(options.Home)
+	home, err := datadir.Open(options.Home)
 	if err != nil {
 		return State{}, err
 	}
-	if err := home.check(options.TakeOver); err != nil {
+	if err := home.Check(options.TakeOver); err != nil {
 		return State{}, err
 	}
-	if home, err = home.create(); err != nil {
+	if home, err = home.Create(); err != nil {
 		return State{}, err
 	}
-	if holder, running := findLastingCluster(ctx, home); running {
-		return State{}, lockedError(home, holder, true)
+	if holder, running := datadir.FindLastingCluster(ctx, home); running {
+		return State{}, datadir.LockedError(home, holder, true)
 	}
 	command, logOffset, err := detachedCommand(home, arguments)
 	if err != nil {
@@ -69,8 +67,8 @@ func Detach(ctx context.Context, options Options, arguments []string) (State, er
 			hasExited = true
 		default:
 		}
-		var record runState
-		isOwnState := readJSON(home.statePath(), &record) == nil && record.Identity == id
+		var record datadir.RunState
+		isOwnState := datadir.ReadJSON(home.StatePath(), &record) == nil && record.Identity == id
 		if isOwnState {
 			reportPhases(record.Phases, reported, options.Progress)
 		}
@@ -80,7 +78,7 @@ func Detach(ctx context.Context, options Options, arguments []string) (State, er
 		case isOwnState && record.Ready:
 			return Status(ctx, string(home))
 		}
-		if sleepErr := sleep(ctx, 50*time.Millisecond); sleepErr != nil {
+		if sleepErr := process.Sleep(ctx, 50*time.Millisecond); sleepErr != nil {
 			// A canceled context would kill the process at once.
 			if _, err := terminateProcess(context.WithoutCancel(ctx), id, downTimeout); err != nil {
 				return State{}, errors.Join(sleepErr, err)
@@ -91,18 +89,18 @@ func Detach(ctx context.Context, options Options, arguments []string) (State, er
 }
 
 // detachedCommand also returns the size of the log, where the new output will begin.
-func detachedCommand(home dataDir, arguments []string) (*exec.Cmd, int64, error) {
+func detachedCommand(home datadir.Dir, arguments []string) (*exec.Cmd, int64, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, 0, fmt.Errorf("find own binary: %w", err)
 	}
-	path := home.logPath(slipwayLogName)
-	if err := copyTruncate(path, maxLogBytes); err != nil {
+	path := home.LogPath(slipwayLogName)
+	if err := logfile.CopyTruncate(path, logfile.MaxBytes); err != nil {
 		return nil, 0, err
 	}
 	output, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	if err != nil {
-		return nil, 0, explainWriteError(fmt.Errorf("open log: %w", err))
+		return nil, 0, datadir.ExplainWriteError(fmt.Errorf("open log: %w", err))
 	}
 	info, err := output.Stat()
 	if err != nil {
@@ -110,7 +108,7 @@ func detachedCommand(home dataDir, arguments []string) (*exec.Cmd, int64, error)
 		return nil, 0, fmt.Errorf("open log: %w", err)
 	}
 	command := exec.Command(self, arguments...)
-	command.Env = append(os.Environ(), detachedVariable+"=1")
+	command.Env = append(os.Environ(), datadir.DetachedVariable+"=1")
 	command.Stdout, command.Stderr = output, output
 	// A session of its own: signals and the end of the terminal do not reach it.
 	platform.Detach(command)
@@ -134,7 +132,7 @@ func closeInheritedOnExec() {
 }
 
 // reportPhases reports each start and each end of a phase once.
-func reportPhases(phases []Phase, reported map[string]bool, progress func(string, bool, string)) {
+func reportPhases(phases []datadir.Phase, reported map[string]bool, progress func(string, bool, string)) {
 	if progress == nil {
 		return
 	}
@@ -150,7 +148,7 @@ func reportPhases(phases []Phase, reported map[string]bool, progress func(string
 	}
 }
 
-func detachedStartError(home dataDir, exit error, record runState, isOwnState bool, logOffset int64) error {
+func detachedStartError(home datadir.Dir, exit error, record datadir.RunState, isOwnState bool, logOffset int64) error {
 	if isOwnState && record.Error != "" {
 		return errors.New(record.Error)
 	}
@@ -158,12 +156,13 @@ func detachedStartError(home dataDir, exit error, record runState, isOwnState bo
 	if exit != nil {
 		status = exit.Error()
 	}
-	lines, _ := tailFile(home.logPath(slipwayLogName), logOffset, 10)
+	lines, _ := logfile.Tail(home.LogPath(slipwayLogName), logOffset, 10)
 	if len(lines) == 0 {
-		return fmt.Errorf("the background process ended before it was ready (%s) and printed nothing: for more output, run: %s", status, home.command("up"))
+		return fmt.Errorf("the background process ended before it was ready (%s) and printed nothing: for more output, run: %s", status, home.Command("up"))
 	}
-	return fmt.Errorf("the background process ended before it was ready (%s); last lines of %s:\n%s", status, home.logPath(slipwayLogName), strings.Join(lines, "\n"))
+	return fmt.Errorf("the background process ended before it was ready (%s); last lines of %s:\n%s",
+		status, home.LogPath(slipwayLogName), strings.Join(lines, "\n"))
 }
 
 // LogPath returns the log of the background process.
-func (s State) LogPath() string { return dataDir(s.Home).logPath(slipwayLogName) }
+func (s State) LogPath() string { return datadir.Dir(s.Home).LogPath(slipwayLogName) }

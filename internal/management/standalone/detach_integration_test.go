@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
 	"github.com/slipway-project/slipway/test/eventually"
 	"github.com/slipway-project/slipway/test/programs"
 )
@@ -37,15 +39,15 @@ func TestKillDetachedProcess(t *testing.T) {
 		t.Fatalf("Detach: %+v, phases %v", state, phases)
 	}
 	healthyStatus(t, home)
-	if _, err := Detach(t.Context(), Options{Home: home}, arguments); !errors.Is(err, ErrLocked) {
+	if _, err := Detach(t.Context(), Options{Home: home}, arguments); !errors.Is(err, datadir.ErrLocked) {
 		t.Errorf("second Detach: %v", err)
 	}
-	killed, _ := findRunningCluster(dataDir(home))
+	killed, _ := datadir.FindRunningCluster(datadir.Dir(home))
 	if err := killed.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
 	// The lock and the ports may still be in use. A start has dealt with them when it reaches the API server.
-	if err := startWithoutAPIServer(t, dataDir(home), dir); err != nil {
+	if err := startWithoutAPIServer(t, datadir.Dir(home), dir); err != nil {
 		t.Fatalf("start after SIGKILL: %v", err)
 	}
 	again, err := Detach(t.Context(), Options{Home: home}, arguments)
@@ -56,12 +58,12 @@ func TestKillDetachedProcess(t *testing.T) {
 		t.Errorf("after SIGKILL: ID %s, want %s; URL %s, want %s", again.ManagementClusterID, state.ManagementClusterID, again.URL, state.URL)
 	}
 	// The kernel kills the child processes when their parent ends.
-	killed, _ = findRunningCluster(dataDir(home))
+	killed, _ = datadir.FindRunningCluster(datadir.Dir(home))
 	if err := killed.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
 	eventually.True(t, "the child processes end with their parent", func() bool {
-		left, err := findLeftovers(dataDir(home))
+		left, err := supervisor.FindLeftovers(datadir.Dir(home))
 		return err == nil && len(left) == 0 && !killed.IsAlive()
 	})
 	if state, err := Status(t.Context(), home); err != nil || state.Running || !strings.Contains(state.Message, "without a clean stop") {
@@ -95,10 +97,10 @@ func TestCanceledDetach(t *testing.T) {
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("canceled Detach: %v", err)
 	}
-	if by, running := findRunningCluster(dataDir(home)); running {
+	if by, running := datadir.FindRunningCluster(datadir.Dir(home)); running {
 		t.Errorf("process %d still runs", by.PID)
 	}
-	if left, err := findLeftovers(dataDir(home)); err != nil || len(left) != 0 {
+	if left, err := supervisor.FindLeftovers(datadir.Dir(home)); err != nil || len(left) != 0 {
 		t.Errorf("left: %v %v", left, err)
 	}
 }

@@ -11,7 +11,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/management/standalone/process"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
 )
 
 type DownResult struct {
@@ -39,33 +41,33 @@ const downTimeout = 45 * time.Second
 // Down signals only the process that holds the lock, even if the directory was deleted while it ran. In
 // a copy of a data directory it returns a *CopyError.
 func Down(ctx context.Context, home string) (DownResult, error) {
-	dir, err := openDataDir(home)
+	dir, err := datadir.Open(home)
 	if err != nil {
 		return DownResult{}, err
 	}
-	if _, err := dir.format(); err != nil {
+	if _, err := dir.Format(); err != nil {
 		return DownResult{}, err
 	}
 	var result DownResult
-	holder, running := findRunningCluster(dir)
+	holder, running := datadir.FindRunningCluster(dir)
 	if !running {
-		if holder.Identity, running, err = dir.findClusterOfDeletedDir(); err != nil {
+		if holder.Identity, running, err = dir.FindClusterOfDeletedDir(); err != nil {
 			return result, err
 		}
 	}
 	if running {
 		result.Running, result.PID = true, holder.PID
-		var record runState
-		if readJSON(dir.statePath(), &record) == nil && record.Identity == holder.Identity {
+		var record datadir.RunState
+		if datadir.ReadJSON(dir.StatePath(), &record) == nil && record.Identity == holder.Identity {
 			result.Service = record.Service
 		}
-		result.Continued = continueSuspended(dir, holder.Identity)
+		result.Continued = datadir.ContinueSuspended(dir, holder.Identity)
 		if result.Killed, err = terminateProcess(ctx, holder.Identity, downTimeout); err != nil {
 			return result, err
 		}
-	} else if result.Note = dir.restoreMessage(); result.Note != "" {
+	} else if result.Note = dir.RestoreMessage(); result.Note != "" {
 		return result, nil // the restore has stopped the remaining processes
-	} else if err := dir.checkNotCopy(false); err != nil {
+	} else if err := dir.CheckNotCopy(false); err != nil {
 		return result, err
 	}
 	// Without the lock, the remaining processes may belong to a new start.
@@ -73,24 +75,24 @@ func Down(ctx context.Context, home string) (DownResult, error) {
 	if err != nil || lock == nil {
 		return result, err
 	}
-	defer lock.release()
-	leftovers, err := stopLeftovers(dir, 10*time.Second)
+	defer lock.Release()
+	leftovers, err := supervisor.StopLeftovers(dir, 10*time.Second)
 	for _, l := range leftovers {
-		result.Leftovers = append(result.Leftovers, l.name)
+		result.Leftovers = append(result.Leftovers, l.Name)
 	}
 	if err == nil {
-		_ = os.Remove(dir.statePath())
+		_ = os.Remove(dir.StatePath())
 	}
 	return result, err
 }
 
 // existingLock returns nil if there is no lock file, or if another process holds the lock.
-func existingLock(ctx context.Context, dir dataDir) (*lock, error) {
-	if _, err := os.Stat(dir.lockPath()); errors.Is(err, fs.ErrNotExist) {
+func existingLock(ctx context.Context, dir datadir.Dir) (*datadir.Lock, error) {
+	if _, err := os.Stat(dir.LockPath()); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	lock, err := acquireLock(ctx, dir, lockTimeout)
-	if errors.Is(err, ErrLocked) {
+	lock, err := datadir.AcquireLock(ctx, dir, datadir.LockTimeout)
+	if errors.Is(err, datadir.ErrLocked) {
 		return nil, nil
 	}
 	return lock, err
@@ -107,7 +109,7 @@ func terminateProcess(ctx context.Context, id process.Identity, limit time.Durat
 		return false, fmt.Errorf("stop process %d: %w", id.PID, err)
 	}
 	for id.IsAlive() {
-		if sleep(ctx, 25*time.Millisecond) == nil {
+		if process.Sleep(ctx, 25*time.Millisecond) == nil {
 			continue
 		}
 		// SIGHUP ends a Go program at once too, and systemd restarts a service after SIGKILL.

@@ -13,6 +13,9 @@ import (
 	"github.com/go-logr/logr/testr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/encryption"
+	"github.com/slipway-project/slipway/test/homes"
 	"github.com/slipway-project/slipway/test/programs"
 )
 
@@ -26,35 +29,36 @@ func TestObjectsOfOlderVersionsAreEncrypted(t *testing.T) {
 		manifest += fmt.Sprintf("---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: map-%03d, namespace: default}\ndata: {word: open-sesame, fill: %s}\n", i, strings.Repeat("x", 30<<10))
 	}
 	home := t.TempDir()
-	dir, err := dataDir(home).create()
+	dir, err := datadir.Dir(home).Create()
 	if err != nil {
 		t.Fatal(err)
 	}
-	older := newEncryptionConfiguration(bytes.Repeat([]byte("k"), 32))
+	older := encryption.NewConfiguration(bytes.Repeat([]byte("k"), 32))
 	older.Resources[0].Resources = []string{"secrets"}
-	if err := writeEncryption(dir.encryptionPath(), older); err != nil {
+	if err := encryption.Write(dir.EncryptionPath(), older); err != nil {
 		t.Fatal(err)
 	}
 	m := startLikeOlderVersion(t, home, definition)
-	kubectl(t, m, "create", "-f", writeTemp(t, manifest))
+	kubectl(t, m, "create", "-f", homes.WriteTemp(t, manifest))
 	for _, key := range []string{config, first, last} {
 		if raw, err := m.etcd.Get(t.Context(), key); err != nil || len(raw.Kvs) != 1 || !bytes.Contains(raw.Kvs[0].Value, []byte("open-sesame")) {
 			t.Fatalf("%s is already encrypted, so this test proves nothing: %v %v", key, raw, err)
 		}
 	}
 	// The first start with this version was killed after some objects.
-	configuration, err := m.home.readEncryption()
+	configuration, err := encryption.Read(m.home)
 	if err != nil {
 		t.Fatal(err)
 	}
-	key, err := m.home.encryptingKey(configuration, "secrets")
+	key, err := encryption.EncryptingKey(m.home, configuration, "secrets")
 	if err != nil || key == nil {
 		t.Fatal(key, err)
 	}
-	if err := m.apiServerChild.stop(t.Context()); err != nil {
+	if err := m.apiServerChild.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if found, changed, err := m.etcd.encryptValues(t.Context(), "/registry/configmaps/default/map-0", *key); err != nil || found != 100 || changed != 100 {
+	if found, changed, err := encryption.EncryptValues(t.Context(), m.etcd, "/registry/configmaps/default/map-0", *key); err != nil ||
+		found != 100 || changed != 100 {
 		t.Fatal(found, changed, err)
 	}
 	if err := m.Stop(t.Context()); err != nil {
@@ -78,7 +82,7 @@ func TestObjectsOfOlderVersionsAreEncrypted(t *testing.T) {
 	if err := m.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if database, err := os.ReadFile(dir.path("etcd", "member", "snap", "db")); err != nil || bytes.Contains(database, []byte("open-sesame")) {
+	if database, err := os.ReadFile(dir.Path("etcd", "member", "snap", "db")); err != nil || bytes.Contains(database, []byte("open-sesame")) {
 		t.Errorf("the database still contains the plain text (%v)", err)
 	}
 	useEtcd(t, dir, programs.Binaries(t), func(m *ManagementCluster) { // a start encrypts in this step
@@ -93,9 +97,9 @@ func TestObjectsOfOlderVersionsAreEncrypted(t *testing.T) {
 // startLikeOlderVersion encrypts Secrets only.
 func startLikeOlderVersion(t *testing.T, home string, definition client.Object) *ManagementCluster {
 	t.Helper()
-	keep := encryptedResources
-	encryptedResources = []string{"secrets"}
-	defer func() { encryptedResources = keep }()
+	keep := encryption.Resources
+	encryption.Resources = []string{"secrets"}
+	defer func() { encryption.Resources = keep }()
 	return startCluster(t, Options{Home: home, Objects: []client.Object{definition}})
 }
 
@@ -114,12 +118,12 @@ func assertEncrypted(t *testing.T, m *ManagementCluster, key string) int64 {
 
 // kube-apiserver also starts with a wrong key, but cannot read any Secret.
 func testWrongEncryptionKeyIsReported(t *testing.T, stopped *ManagementCluster) {
-	path := stopped.home.encryptionPath()
+	path := stopped.home.EncryptionPath()
 	keepFile(t, path)
-	if err := writeEncryption(path, newEncryptionConfiguration(make([]byte, 32))); err != nil {
+	if err := encryption.Write(path, encryption.NewConfiguration(make([]byte, 32))); err != nil {
 		t.Fatal(err)
 	}
-	if err := startError(t, stopped); !errors.As(err, new(*DamageError)) || !strings.Contains(err.Error(), path) {
+	if err := startError(t, stopped); !errors.As(err, new(*datadir.DamageError)) || !strings.Contains(err.Error(), path) {
 		t.Errorf("start with a wrong key: %v", err)
 	}
 }

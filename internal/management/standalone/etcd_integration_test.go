@@ -18,20 +18,20 @@ func testMaintainEtcd(t *testing.T, m *ManagementCluster) {
 			t.Fatal(err)
 		}
 	}
-	status, before, err := m.etcd.readStatus(ctx)
+	status, before, err := m.etcd.ReadStatus(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := m.etcd.Compact(ctx, status.Header.Revision, clientv3.WithCompactPhysical()); err != nil {
 		t.Fatal(err)
 	}
-	if did, err := m.etcd.maintain(ctx); err != nil || !strings.Contains(did, "defragmented") {
+	if did, err := m.etcd.Maintain(ctx); err != nil || !strings.Contains(did, "defragmented") {
 		t.Errorf("maintain: %q %v", did, err)
 	}
-	if _, after, err := m.etcd.readStatus(ctx); err != nil || after.SizeBytes > before.SizeBytes/2 {
+	if _, after, err := m.etcd.ReadStatus(ctx); err != nil || after.SizeBytes > before.SizeBytes/2 {
 		t.Errorf("size %d after, %d before, %v", after.SizeBytes, before.SizeBytes, err)
 	}
-	if did, err := m.etcd.maintain(ctx); err != nil || did != "" {
+	if did, err := m.etcd.Maintain(ctx); err != nil || did != "" {
 		t.Errorf("maintain without anything to do: %q %v", did, err)
 	}
 	// At its quota, etcd accepts no writes until maintain has run.
@@ -42,7 +42,7 @@ func testMaintainEtcd(t *testing.T, m *ManagementCluster) {
 	if _, err := m.etcd.Put(ctx, "word", "x"); err == nil {
 		t.Fatal("etcd accepts writes at its quota, so this test proves nothing")
 	}
-	if did, err := m.etcd.maintain(ctx); err != nil || !strings.Contains(did, "quota") {
+	if did, err := m.etcd.Maintain(ctx); err != nil || !strings.Contains(did, "quota") {
 		t.Errorf("maintain at the quota: %q %v", did, err)
 	}
 	if _, err := m.etcd.Put(ctx, "word", "x"); err != nil {

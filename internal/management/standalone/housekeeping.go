@@ -6,6 +6,11 @@ import (
 	"context"
 	"os"
 	"time"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/logfile"
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
+	"github.com/slipway-project/slipway/internal/management/standalone/process"
 )
 
 const (
@@ -22,7 +27,7 @@ func (m *ManagementCluster) startHousekeeping() {
 	m.stopHousekeeping = cancel
 	runEvery := func(interval time.Duration, task string, run func(context.Context) error) {
 		m.housekeeping.Go(func() {
-			for sleep(ctx, interval) == nil {
+			for process.Sleep(ctx, interval) == nil {
 				runCtx, cancelRun := context.WithTimeout(ctx, 5*time.Minute)
 				if err := run(runCtx); err != nil && ctx.Err() == nil {
 					m.options.Log.Error(err, "housekeeping failed and is retried", "task", task, "in", interval.String())
@@ -33,22 +38,22 @@ func (m *ManagementCluster) startHousekeeping() {
 	}
 	m.housekeeping.Go(func() { m.repeatInterruptedStarts(ctx) })
 	runEvery(etcdMaintenanceInterval, "maintain etcd", func(ctx context.Context) error {
-		summary, err := m.etcd.maintain(ctx)
+		summary, err := m.etcd.Maintain(ctx)
 		if summary != "" {
 			m.options.Log.Info("maintained etcd", "summary", summary)
 		}
 		return err
 	})
 	runEvery(renewalInterval, "renew certificates", func(context.Context) error { return m.renewCertificates(time.Now()) })
-	if os.Getenv(detachedVariable) != "" {
+	if os.Getenv(datadir.DetachedVariable) != "" {
 		runEvery(logRotationInterval, "rotate own log", func(context.Context) error {
-			return copyTruncate(m.home.logPath(slipwayLogName), maxLogBytes)
+			return logfile.CopyTruncate(m.home.LogPath(slipwayLogName), logfile.MaxBytes)
 		})
 	}
 }
 
 func (m *ManagementCluster) renewCertificates(now time.Time) error {
-	written, err := ensurePKI(m.home, certificateSpecs(apiServerHosts(m.listen)), now, false)
+	written, err := pki.Ensure(m.home, pki.CertificateSpecs(pki.APIServerHosts(m.listen)), now, false)
 	if err != nil {
 		return err
 	}
@@ -56,7 +61,7 @@ func (m *ManagementCluster) renewCertificates(now time.Time) error {
 		return nil
 	}
 	m.options.Log.Info("renewed certificates", "files", written)
-	return writeKubeconfig(m.home, m.url)
+	return pki.WriteKubeconfig(m.home, m.url)
 }
 
 // repeatInterruptedStarts restarts kube-apiserver if etcd ends during its start. A step of that start does not repeat a failed
@@ -66,12 +71,12 @@ func (m *ManagementCluster) repeatInterruptedStarts(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-m.etcdChild.exits:
+		case <-m.etcdChild.Exits:
 		}
 		if probe, err := newReadinessProbe(m.home, m.url); err != nil {
 			m.options.Log.Error(err, "check whether kube-apiserver is starting")
 		} else if probe.isStarting(ctx) {
-			m.apiServerChild.restart("killed by slipway, because etcd ended during its start")
+			m.apiServerChild.Restart("killed by slipway, because etcd ended during its start")
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/go-logr/logr/testr"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/auditlog"
 )
 
 // TestLifecycle runs one data directory three times, because each start takes seconds: new, after a stop, and from a backup.
@@ -53,7 +55,7 @@ func TestLifecycle(t *testing.T) {
 	step("UnwritableAuditLog", testUnwritableAuditLog)
 
 	kept, lost := restoreDeletedDirectory(t, m)
-	m = startAgain(t, m, AuditPolicyNone)
+	m = startAgain(t, m, auditlog.PolicyNone)
 	step("BackupAndRestore", func(t *testing.T, m *ManagementCluster) { testRestored(t, m, kept, lost) })
 	step("WithoutAuditLog", testWithoutAuditLog)
 	step("ScheduledBackups", testScheduledBackups)

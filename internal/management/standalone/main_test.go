@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-project/slipway/test/programs"
 )
 
-// asProcess is the first argument that makes the test binary a process which tests can kill. The second is its task: run, restore
+// asProcess is the first argument that makes the test binary a process which tests can kill. The second is its task: run
 // or broken. The third is the data directory to run.
 const asProcess = "as-process"
 
@@ -30,13 +30,6 @@ func runProcess(task string) int {
 	if task == "broken" {
 		fmt.Println("Error: broken on purpose")
 		return 3
-	}
-	if task == "restore" {
-		if err := restoreFromEnvironment(ctx); err != nil {
-			fmt.Println("Error:", err)
-			return 1
-		}
-		return 0
 	}
 	m, err := Start(ctx, Options{Home: os.Args[3], BinariesDir: os.Getenv(programs.BinariesVariable)})
 	if err != nil {

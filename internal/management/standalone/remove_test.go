@@ -12,19 +12,23 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/localetcd"
 	"github.com/slipway-project/slipway/internal/management/standalone/process"
 	"github.com/slipway-project/slipway/test/eventually"
+	"github.com/slipway-project/slipway/test/homes"
 )
 
-func homeToRemove(t *testing.T, names ...string) dataDir {
+func homeToRemove(t *testing.T, names ...string) datadir.Dir {
 	t.Helper()
-	d := newHome(t)
+	d := homes.New(t)
 	for _, name := range names {
-		if err := errors.Join(os.MkdirAll(filepath.Dir(d.path(name)), 0o700), os.WriteFile(d.path(name), nil, 0o600)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(d.Path(name)), 0o700), os.WriteFile(d.Path(name), nil, 0o600)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := errors.Join(d.writeSettings(settings{ManagementClusterID: "one"}), d.migrate(migrations, Format), d.claim(t.Context(), false)); err != nil {
+	if err := errors.Join(d.WriteSettings(datadir.Settings{ManagementClusterID: "one"}), d.Migrate(datadir.Migrations, datadir.Format),
+		d.Claim(t.Context(), false)); err != nil {
 		t.Fatal(err)
 	}
 	return d
@@ -38,7 +42,7 @@ func TestRemoveKnowsAllFiles(t *testing.T) {
 	var code string
 	for _, path := range paths {
 		if !strings.HasSuffix(path, "_test.go") {
-			code += content(t, path)[path]
+			code += homes.Content(t, path)[path]
 		}
 	}
 	names := map[string]bool{}
@@ -49,7 +53,7 @@ func TestRemoveKnowsAllFiles(t *testing.T) {
 			names[constant[1]] = true
 		}
 	}
-	for _, name := range ownFiles {
+	for _, name := range datadir.OwnFiles {
 		if !names[name] {
 			t.Errorf("found no use of %s", name)
 		}
@@ -64,17 +68,17 @@ func TestRemoveAfterEachInterruption(t *testing.T) {
 	for limit, done := 0, false; !done; limit++ {
 		d := homeToRemove(t, "lock", "etcd/member/snap/db", "pki/ca.crt", "state.json", ".state.json.123", "replaced-20261201T000000Z-2/pki/ca.key")
 		calls := 0
-		done = d.removeFiles("one", func(path string) error {
+		done = d.RemoveFiles("one", func(path string) error {
 			if calls++; calls > limit {
 				return errors.New("killed")
 			}
 			return os.RemoveAll(path)
 		}) == nil
 		left, err := ReadContents(string(d))
-		if err != nil || left.ID == "" && !done && !slices.Equal(left.Files, []string{"lock"}) || limit > 0 && d.hasData() {
+		if err != nil || left.ID == "" && !done && !slices.Equal(left.Files, []string{"lock"}) || limit > 0 && d.HasData() {
 			t.Errorf("after %d removals: %+v, %v", limit, left, err)
 		}
-		if err := Remove(t.Context(), string(d), proceed); err != nil || !done && exists(string(d)) {
+		if err := Remove(t.Context(), string(d), proceed); err != nil || !done && datadir.Exists(string(d)) {
 			t.Errorf("the repetition after %d removals leaves the directory: %v", limit, err)
 		}
 	}
@@ -83,7 +87,8 @@ func TestRemoveAfterEachInterruption(t *testing.T) {
 func TestRemoveKeepsOtherFiles(t *testing.T) {
 	const previous, unknown = "replaced-20261201T000000Z", "replaced-20261202T000000Z"
 	d := homeToRemove(t, ".kubeconfig.swp", "backup.age", previous+"/format", unknown+"/etcd/member/snap/db", "replaced-parts", "slipway.key")
-	if err := errors.Join(dataDir(d.path(previous)).writeSettings(settings{ManagementClusterID: "two"}), Remove(t.Context(), string(d), proceed)); err != nil {
+	if err := errors.Join(datadir.Dir(d.Path(previous)).WriteSettings(datadir.Settings{ManagementClusterID: "two"}),
+		Remove(t.Context(), string(d), proceed)); err != nil {
 		t.Fatal(err)
 	}
 	left, err := ReadContents(string(d))
@@ -95,10 +100,10 @@ func TestRemoveKeepsOtherFiles(t *testing.T) {
 
 func TestRemoveKeepsTheTargetOfALink(t *testing.T) {
 	d, link := homeToRemove(t), filepath.Join(t.TempDir(), "link")
-	if err := errors.Join(os.Symlink(string(d), link), Remove(t.Context(), link, proceed)); err != nil || exists(d.settingsPath()) {
+	if err := errors.Join(os.Symlink(string(d), link), Remove(t.Context(), link, proceed)); err != nil || datadir.Exists(d.SettingsPath()) {
 		t.Fatalf("not removed: %v", err)
 	}
-	if _, err := dataDir(link).create(); err != nil {
+	if _, err := datadir.Dir(link).Create(); err != nil {
 		t.Error(err)
 	}
 }
@@ -109,23 +114,23 @@ func TestRemoveExcludesOtherCommands(t *testing.T) {
 
 func testRemoveExcludesOtherCommands(t *testing.T) {
 	d := homeToRemove(t)
-	restore, err := acquireLock(t.Context(), d, 0)
+	restore, err := datadir.AcquireLock(t.Context(), d, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := Remove(t.Context(), string(d), proceed); err == nil || !exists(d.settingsPath()) {
+	if err := Remove(t.Context(), string(d), proceed); err == nil || !datadir.Exists(d.SettingsPath()) {
 		t.Fatalf("removed a locked directory: %v", err)
 	}
-	restore.release()
+	restore.Release()
 
 	started := make(chan error, 1)
 	err = Remove(t.Context(), string(d), func() error {
 		go func() {
-			_, err := lockForCluster(t.Context(), d, etcdReadyTimeout)
+			_, err := datadir.LockForCluster(t.Context(), d, localetcd.ReadyTimeout)
 			started <- err
 		}()
 		eventually.True(t, "the start waits for the lock", func() bool {
-			return len(slices.DeleteFunc(process.OpenFiles(os.Getpid()), func(path string) bool { return path != d.lockPath() })) == 2
+			return len(slices.DeleteFunc(process.OpenFiles(os.Getpid()), func(path string) bool { return path != d.LockPath() })) == 2
 		})
 		return nil
 	})

@@ -16,7 +16,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/management/standalone/auditlog"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/encryption"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
+	"github.com/slipway-project/slipway/internal/management/standalone/localetcd"
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
+	"github.com/slipway-project/slipway/internal/management/standalone/ports"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
 )
 
 // choosePorts checks all ports before any process uses them.
@@ -32,26 +39,26 @@ func (m *ManagementCluster) choosePorts() error {
 	}
 	var err error
 	if s.APIServerPort == 0 {
-		if s.APIServerPort, err = choosePort(m.listen, m.home, s.EtcdPort); err != nil {
+		if s.APIServerPort, err = ports.Choose(m.listen, m.home, s.EtcdPort); err != nil {
 			return err
 		}
-	} else if err := checkPort(m.listen, s.APIServerPort, FlagAPIServerPort, portTimeout); err != nil {
+	} else if err := ports.Check(m.listen, s.APIServerPort, ports.FlagAPIServerPort, portTimeout); err != nil {
 		// Copied kubeconfigs contain the recorded port, so only the user may change it.
 		return err
 	}
 	if s.EtcdPort != 0 {
-		err = checkPort(loopback, s.EtcdPort, FlagEtcdPort, portTimeout)
+		err = ports.Check(loopback, s.EtcdPort, ports.FlagEtcdPort, portTimeout)
 		if err != nil && m.options.EtcdPort != 0 {
 			return err
 		}
 	}
 	if s.EtcdPort == 0 || err != nil {
-		if s.EtcdPort, err = choosePort(loopback, m.home, s.APIServerPort); err != nil {
+		if s.EtcdPort, err = ports.Choose(loopback, m.home, s.APIServerPort); err != nil {
 			return err
 		}
 	}
 	if s.APIServerPort == s.EtcdPort {
-		return fmt.Errorf("etcd and kube-apiserver cannot both use port %d: choose another one with --%s", s.EtcdPort, FlagEtcdPort)
+		return fmt.Errorf("etcd and kube-apiserver cannot both use port %d: choose another one with --%s", s.EtcdPort, ports.FlagEtcdPort)
 	}
 	if m.options.Webhook != nil {
 		if err := m.listenForWebhook(&s); err != nil {
@@ -67,23 +74,23 @@ func (m *ManagementCluster) choosePorts() error {
 }
 
 func (m *ManagementCluster) ensureCredentials(context.Context) (string, error) {
-	written, err := ensurePKI(m.home, certificateSpecs(apiServerHosts(m.listen)), time.Now(), true)
+	written, err := pki.Ensure(m.home, pki.CertificateSpecs(pki.APIServerHosts(m.listen)), time.Now(), true)
 	if err != nil {
 		return "", err
 	}
-	if _, err := ensureEncryption(m.home); err != nil {
+	if _, err := encryption.Ensure(m.home); err != nil {
 		return "", err
 	}
 	if err := m.ensureAuditPolicy(); err != nil {
 		return "", err
 	}
-	if err := writeFile(m.home.path(authenticationFile), []byte(authenticationConfig), 0o600); err != nil {
+	if err := datadir.WriteFile(m.home.Path(datadir.AuthenticationFile), []byte(authenticationConfig), 0o600); err != nil {
 		return "", err
 	}
-	if err := writeControllerManagerKubeconfig(m.home, m.url); err != nil {
+	if err := pki.WriteControllerManagerKubeconfig(m.home, m.url); err != nil {
 		return "", err
 	}
-	if err := writeKubeconfig(m.home, m.url); err != nil {
+	if err := pki.WriteKubeconfig(m.home, m.url); err != nil {
 		return "", err
 	}
 	if len(written) == 0 {
@@ -92,44 +99,46 @@ func (m *ManagementCluster) ensureCredentials(context.Context) (string, error) {
 	return "new: " + strings.Join(written, ", "), nil
 }
 
-func (m *ManagementCluster) newChild(name string, arguments []string) (*child, error) {
-	c, err := newChild(name, m.home, m.options.BinariesDir, arguments, m.options.Log, m.report.setProcess)
+func (m *ManagementCluster) newChild(name string, arguments []string) (*supervisor.Child, error) {
+	c, err := supervisor.NewChild(name, m.home, m.options.BinariesDir, arguments, m.options.Log, m.report.SetProcess)
 	if err == nil {
-		go c.run()
+		go c.Run()
 	}
 	return c, err
 }
 
 func (m *ManagementCluster) startEtcd(ctx context.Context) (string, error) {
 	var err error
-	if m.etcdChild, err = m.newChild(etcdName, etcdArguments(m.settings.EtcdPort)); err != nil {
+	if m.etcdChild, err = m.newChild(supervisor.EtcdName, localetcd.Arguments(m.settings.EtcdPort)); err != nil {
 		return "", err
 	}
-	if m.etcd, err = newEtcdClient(m.home, m.settings.EtcdPort); err != nil {
+	if m.etcd, err = localetcd.NewClient(m.home, m.settings.EtcdPort); err != nil {
 		return "", err
 	}
-	if err := m.etcdChild.awaitReady(ctx, startLimit(etcdReadyTimeout), m.etcd.checkReady); err != nil {
+	if err := m.etcdChild.AwaitReady(ctx, startLimit(localetcd.ReadyTimeout), m.etcd.CheckReady); err != nil {
 		return "", err
 	}
 	// Maintain etcd now, because there are no writes yet.
-	if summary, err := m.etcd.maintain(ctx); err != nil {
+	if summary, err := m.etcd.Maintain(ctx); err != nil {
 		m.options.Log.Error(err, "maintain etcd")
 	} else if summary != "" {
 		m.options.Log.Info("maintained etcd", "summary", summary)
 	}
-	status, _, err := m.etcd.readStatus(ctx)
+	status, _, err := m.etcd.ReadStatus(ctx)
 	if err != nil {
 		return "", err
 	}
-	if err := m.checkEncryption(ctx); err != nil {
+	if err := encryption.Check(ctx, m.home, m.etcd); err != nil {
 		return "", err
 	}
-	if err := m.encryptStoredObjects(ctx); err != nil {
+	encrypted, err := encryption.EncryptStoredObjects(ctx, m.home, m.etcd, m.settings.EncryptedResources, m.options.Log)
+	if err != nil {
 		if ctx.Err() != nil {
 			return "", err
 		}
 		m.options.Log.Error(err, "encrypt the objects that an older slipway stored; the next start continues")
 	}
+	m.settings.EncryptedResources = append(m.settings.EncryptedResources, encrypted...)
 	m.settings.EtcdVersion = status.Version
 	return "v" + status.Version, m.saveSettings()
 }
@@ -150,7 +159,7 @@ func (m *ManagementCluster) startAPIServer(ctx context.Context) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	if err := m.apiServerChild.awaitReady(ctx, startLimit(apiServerReadyTimeout), probe.checkStarted); err != nil {
+	if err := m.apiServerChild.AwaitReady(ctx, startLimit(apiServerReadyTimeout), probe.checkStarted); err != nil {
 		return "", err
 	}
 	c, err := client.New(m.AdminConfig(), client.Options{})
@@ -158,7 +167,7 @@ func (m *ManagementCluster) startAPIServer(ctx context.Context) (string, error) 
 		return "", fmt.Errorf("create client: %w", err)
 	}
 	// The API server creates kube-system shortly after it is ready.
-	err = m.apiServerChild.awaitReady(ctx, startLimit(time.Minute), func(ctx context.Context) error {
+	err = m.apiServerChild.AwaitReady(ctx, startLimit(time.Minute), func(ctx context.Context) error {
 		var system corev1.Namespace
 		if err := c.Get(ctx, client.ObjectKey{Name: "kube-system"}, &system); err != nil {
 			return fmt.Errorf("read namespace kube-system: %w", err)
@@ -173,25 +182,26 @@ func (m *ManagementCluster) startAPIServer(ctx context.Context) (string, error) 
 	if err := m.saveSettings(); err != nil {
 		return "", err
 	}
-	m.report.setCluster(string(m.id), m.url, m.settings)
+	m.report.SetCluster(string(m.id), m.url, m.settings)
 	return m.settings.KubernetesVersion, nil
 }
 
 // runAPIServer connects kube-apiserver with the audit log, unless the user disabled that.
 func (m *ManagementCluster) runAPIServer() (err error) {
 	arguments := apiServerArguments(m.listen, m.settings.APIServerPort, m.settings.EtcdPort, m.url)
-	if m.settings.AuditPolicy == AuditPolicyNone {
-		m.apiServerChild, err = m.newChild(apiServerName, arguments)
+	if m.settings.AuditPolicy == auditlog.PolicyNone {
+		m.apiServerChild, err = m.newChild(supervisor.APIServerName, arguments)
 		return err
 	}
-	c, err := newChild(apiServerName, m.home, m.options.BinariesDir, append(arguments, auditArguments...), m.options.Log, m.report.setProcess)
+	c, err := supervisor.NewChild(supervisor.APIServerName, m.home, m.options.BinariesDir, append(arguments, auditlog.Arguments...),
+		m.options.Log, m.report.SetProcess)
 	if err != nil {
 		return err
 	}
-	path := m.home.logPath(auditLogName)
-	m.report.setAuditLog(AuditLogState{Path: path})
-	c.events = newAuditLog(m.home, c.output, func(problem string) {
-		m.report.setAuditLog(AuditLogState{Path: path, Problem: problem})
+	path := m.home.LogPath(datadir.AuditLogName)
+	m.report.SetAuditLog(datadir.AuditLogState{Path: path})
+	c.Events = auditlog.NewWriter(m.home, c.Output, func(problem string) {
+		m.report.SetAuditLog(datadir.AuditLogState{Path: path, Problem: problem})
 		if problem == "" {
 			m.options.Log.Info("the audit log is written again", "path", path)
 			return
@@ -199,7 +209,7 @@ func (m *ManagementCluster) runAPIServer() (err error) {
 		m.options.Log.Error(errors.New(problem), "the audit log is not written, and the management cluster continues without it", "path", path)
 	})
 	m.apiServerChild = c
-	go c.run()
+	go c.Run()
 	return nil
 }
 
@@ -208,7 +218,7 @@ func (m *ManagementCluster) prepareObjects() {
 	facts := Facts{WebhookURL: webhookURL(m.settings.WebhookPort), Disabled: m.settings.Disabled}
 	m.objects = sync.OnceValues(func() (objects []client.Object, err error) {
 		if m.options.ObjectsFor != nil {
-			if facts.CABundle, err = os.ReadFile(m.home.certificatePath(authorityFile)); err != nil {
+			if facts.CABundle, err = os.ReadFile(m.home.CertificatePath(pki.AuthorityFile)); err != nil {
 				return nil, fmt.Errorf("load certificate authority: %w", err)
 			}
 			if objects, err = m.options.ObjectsFor(facts); err != nil {
@@ -236,13 +246,13 @@ func (m *ManagementCluster) installObjects(ctx context.Context) (string, error) 
 
 func (m *ManagementCluster) startControllerManager(ctx context.Context) (string, error) {
 	var err error
-	m.controllerManagerChild, err = m.newChild(controllerManagerName, controllerManagerArguments())
+	m.controllerManagerChild, err = m.newChild(supervisor.ControllerManagerName, controllerManagerArguments())
 	if err != nil {
 		return "", err
 	}
 	// It has no health endpoint, so wait only for its start.
-	return "", m.controllerManagerChild.awaitReady(ctx, time.Minute, func(context.Context) error {
-		if !m.controllerManagerChild.record().IsAlive() {
+	return "", m.controllerManagerChild.AwaitReady(ctx, time.Minute, func(context.Context) error {
+		if !m.controllerManagerChild.Record().IsAlive() {
 			return errors.New("not started yet")
 		}
 		return nil

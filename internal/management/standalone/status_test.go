@@ -8,6 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/test/homes"
 )
 
 func TestStatusAndDownWithoutDirectory(t *testing.T) {
@@ -26,8 +29,8 @@ func TestStatusAndDownWithoutDirectory(t *testing.T) {
 
 // The external resources of a stopped cluster have its ID.
 func TestStatusHasIDOfStoppedCluster(t *testing.T) {
-	home := newHome(t)
-	if err := home.writeSettings(settings{ManagementClusterID: "an-id"}); err != nil {
+	home := homes.New(t)
+	if err := home.WriteSettings(datadir.Settings{ManagementClusterID: "an-id"}); err != nil {
 		t.Fatal(err)
 	}
 	if state, err := Status(t.Context(), string(home)); err != nil || state.Running || state.ManagementClusterID != "an-id" {
@@ -36,7 +39,7 @@ func TestStatusHasIDOfStoppedCluster(t *testing.T) {
 }
 
 func TestStatusAfterInterruptedRestore(t *testing.T) {
-	home := newHome(t)
+	home := homes.New(t)
 	expect := func(parts ...string) {
 		t.Helper()
 		state, err := Status(t.Context(), string(home))
@@ -47,21 +50,21 @@ func TestStatusAfterInterruptedRestore(t *testing.T) {
 			}
 		}
 	}
-	if err := errors.Join(os.Mkdir(home.path(stagingFolder), 0o700), os.Mkdir(home.path("etcd", "member"), 0o700)); err != nil {
+	if err := errors.Join(os.Mkdir(home.Path(datadir.StagingFolder), 0o700), os.Mkdir(home.Path("etcd", "member"), 0o700)); err != nil {
 		t.Fatal(err)
 	}
 	expect("interrupted before it changed the data", "slipway restore FILE --key KEY-FILE --replace", "slipway up")
-	if err := home.movePreviousData(unfinishedRestore{PreviousData: previousDataPrefix + "1"}); err != nil {
+	if err := home.MovePreviousData(datadir.UnfinishedRestore{PreviousData: datadir.PreviousDataPrefix + "1"}); err != nil {
 		t.Fatal(err)
 	}
 	expect("was interrupted (the previous data is in", "slipway restore FILE --key KEY-FILE --replace")
-	lock, err := acquireLock(t.Context(), home, lockTimeout)
+	lock, err := datadir.AcquireLock(t.Context(), home, datadir.LockTimeout)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer lock.release()
+	defer lock.Release()
 	expect("is in progress")
-	if err := CheckHome(string(home), false); err == nil || !strings.Contains(err.Error(), "is in progress") {
+	if err := datadir.CheckHome(string(home), false); err == nil || !strings.Contains(err.Error(), "is in progress") {
 		t.Errorf("a start during a restore: %v", err)
 	}
 }

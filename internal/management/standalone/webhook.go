@@ -14,6 +14,10 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
+	"github.com/slipway-project/slipway/internal/management/standalone/ports"
 )
 
 // Facts are the results of a start on which the installed objects depend.
@@ -28,7 +32,7 @@ type Facts struct {
 func webhookURL(port int) string { return "https://127.0.0.1:" + strconv.Itoa(port) }
 
 // listenForWebhook keeps the recorded port if it is free, because a change rewrites all CRDs.
-func (m *ManagementCluster) listenForWebhook(s *settings) (err error) {
+func (m *ManagementCluster) listenForWebhook(s *datadir.Settings) (err error) {
 	listen := func() error {
 		m.webhookListener, err = net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(s.WebhookPort)))
 		return err
@@ -36,11 +40,11 @@ func (m *ManagementCluster) listenForWebhook(s *settings) (err error) {
 	if s.WebhookPort != 0 && s.WebhookPort != s.APIServerPort && s.WebhookPort != s.EtcdPort && listen() == nil {
 		return nil
 	}
-	if s.WebhookPort, err = choosePort(net.IPv4(127, 0, 0, 1), m.home, s.APIServerPort, s.EtcdPort); err != nil {
+	if s.WebhookPort, err = ports.Choose(net.IPv4(127, 0, 0, 1), m.home, s.APIServerPort, s.EtcdPort); err != nil {
 		return err
 	}
 	if err := listen(); err != nil {
-		return fmt.Errorf("listen for webhook requests: %w; start again with: %s", err, m.home.command("up"))
+		return fmt.Errorf("listen for webhook requests: %w; start again with: %s", err, m.home.Command("up"))
 	}
 	return nil
 }
@@ -59,7 +63,7 @@ func (m *ManagementCluster) startWebhook() error {
 		ErrorLog: slog.NewLogLogger(logr.ToSlogHandler(log), slog.LevelInfo),
 		// Each connection reads the files, so that it gets a renewed certificate.
 		TLSConfig: &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			pair, err := tls.LoadX509KeyPair(m.home.certificatePath(webhookFile), m.home.keyPath(webhookFile))
+			pair, err := tls.LoadX509KeyPair(m.home.CertificatePath(pki.WebhookFile), m.home.KeyPath(pki.WebhookFile))
 			return &pair, err
 		}},
 	}
@@ -70,14 +74,4 @@ func (m *ManagementCluster) startWebhook() error {
 		}
 	}()
 	return nil
-}
-
-// RecordedDisabled returns the value of Options.Disabled that the last start used.
-func RecordedDisabled(home string) ([]string, error) {
-	dir, err := openDataDir(home)
-	if err != nil {
-		return nil, err
-	}
-	recorded, err := dir.readSettings()
-	return recorded.Disabled, err
 }

@@ -15,7 +15,7 @@ import (
 	cerrdefs "github.com/containerd/errdefs"
 
 	"github.com/slipway-project/slipway/internal/model/delivery"
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/oci"
 	"github.com/slipway-project/slipway/internal/providers/imagestore"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -77,7 +77,7 @@ func (l Loader) find(ctx context.Context, source string) (opener, error) {
 	if _, err := delivery.FullName(source); err != nil {
 		return nil, fmt.Errorf("there is no such file, and %w", err)
 	}
-	api, err := nodeimage.Connect(ctx, l.Engine)
+	api, err := oci.Connect(ctx, l.Engine)
 	if err != nil {
 		return nil, fmt.Errorf("%s is no file, and images need a container engine: %w", source, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -54,7 +55,7 @@ func OutdatedImages(ctx context.Context, engine containers.Options, names []stri
 			continue
 		}
 		image, err := docker.Image(ctx, name)
-		if err == nil && image.Exists && nodeimage.NodeImageOutdated(nodeimage.Options{Version: build.Version}, image.ID, image.Labels) {
+		if err == nil && image.Exists && nodeimage.NodeImageOutdated(buildenv.Options{Version: build.Version}, image.ID, image.Labels) {
 			build.Renewal = true
 			renewals = append(renewals, build)
 		}

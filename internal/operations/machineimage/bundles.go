@@ -8,6 +8,7 @@ import (
 	"io/fs"
 
 	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -43,7 +44,7 @@ func OutdatedBundles(sourceDir string, versions, architectures []string) ([]Buil
 		for _, architecture := range architectures {
 			build := BundleBuild(version, architecture)
 			var err error
-			if build.Renewal, err = nodeimage.HostAgentOutdated(nodeimage.Options{Version: version, SourceDir: sourceDir}, architecture); err != nil {
+			if build.Renewal, err = nodeimage.HostAgentOutdated(buildenv.Options{Version: version, SourceDir: sourceDir}, architecture); err != nil {
 				return nil, fmt.Errorf("check the agent of the bundle %s: %w", build.Name, err)
 			}
 			if build.Renewal {

@@ -8,13 +8,13 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
 // useEngine does not call use if no engine answers and the management cluster has used none.
 func (p *Plan) useEngine(ctx context.Context, use func(*containers.Client) error) error {
-	record, err := standalone.EngineRecordPath(p.Home)
+	record, err := datadir.EngineRecordPath(p.Home)
 	if err != nil {
 		return err
 	}
@@ -23,7 +23,7 @@ func (p *Plan) useEngine(ctx context.Context, use func(*containers.Client) error
 		return nil
 	}
 	options := containers.Options{ManagementID: p.ID, RecordPath: record}
-	if options.Claims, options.Place, err = standalone.Claims(p.Home); err != nil {
+	if options.Claims, options.Place, err = datadir.Claims(p.Home); err != nil {
 		return err
 	}
 	if recordedID == p.ID {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -18,7 +18,7 @@ func (p *Plan) Refusal() error {
 		return nil
 	}
 	var home string
-	if !standalone.IsDefaultHome(p.Home) {
+	if !datadir.IsDefaultHome(p.Home) {
 		home = shell.Command(" --home %s", p.Home)
 	}
 	anyway := "To reset anyway, and leave such machines running without management: slipway reset --orphan" + home

@@ -13,13 +13,15 @@ import (
 	"strings"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/backups"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // Options select the management cluster.
 type Options struct {
-	// Home is the data directory; the default is standalone.DefaultHome.
+	// Home is the data directory; the default is datadir.DefaultHome.
 	Home string
 	// Orphan skips the objects, and with them all refusals.
 	Orphan bool
@@ -45,7 +47,7 @@ func Inspect(ctx context.Context, options Options) (*Plan, error) {
 	p := &Plan{options: options}
 	err := p.read(ctx)
 	// After a restore, the other copy can be a subfolder of this one.
-	var copied *standalone.CopyError
+	var copied *datadir.CopyError
 	if errors.As(err, &copied) && !strings.HasPrefix(copied.Other, p.Home+"/") || errors.As(err, new(*containers.OwnerConflictError)) {
 		err = fmt.Errorf("%w\nTo remove only this copy, with all files in it and without containers: rm -r %s", err, shell.Quote(p.Home))
 	}
@@ -56,7 +58,7 @@ func (p *Plan) read(ctx context.Context) (err error) {
 	if p.Contents, err = standalone.ReadContents(p.options.Home); err != nil || !p.Exists() {
 		return err
 	}
-	if backups, _ := standalone.ReadBackupState(p.Home); backups.Schedule != nil {
+	if backups, _ := backups.ReadState(p.Home); backups.Schedule != nil {
 		p.BackupFolder = backups.Schedule.Folder
 	}
 	if p.ID == "" {

@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
@@ -249,7 +249,7 @@ func nodeImage() string {
 	if image := os.Getenv("SLIPWAY_TEST_NODE_IMAGE"); image != "" {
 		return image
 	}
-	return containers.NodeImage(nodeimage.PinnedVersions()[0])
+	return containers.NodeImage(catalog.PinnedVersions()[0])
 }
 
 func TestSameResultAsCloudInitInDocker(t *testing.T) {

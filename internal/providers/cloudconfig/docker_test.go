@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/test/eventually"
@@ -300,7 +300,7 @@ runcmd:
 	if diagnosis, err := client.Diagnose(t.Context(), machine.Key); err != nil || diagnosis.Cause != nil {
 		t.Errorf("the diagnosis of a healthy node is %+v, %v", diagnosis, err)
 	}
-	text = strings.Replace(text, "v1.37.1", nodeimage.PinnedVersions()[0], 1)
+	text = strings.Replace(text, "v1.37.1", catalog.PinnedVersions()[0], 1)
 	steps, err := cloudconfig.Parse([]byte(text), cloudconfig.Metadata{LocalHostname: machine.Name, InstanceID: machine.OwnerUID})
 	if err != nil {
 		t.Fatal(err)

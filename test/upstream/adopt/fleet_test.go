@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 )
 
 // TestFleet provides upstream's managers for a benchmark. It runs a command of test/bench with the data directory and the managers'
@@ -29,7 +30,7 @@ func TestFleet(t *testing.T) {
 	encoded, err := json.Marshal(processes)
 	s.must(err)
 	bench := s.command(arguments[0], arguments[1:]...)
-	bench.Env = append(os.Environ(), standalone.HomeVariable+"="+s.home, "SLIPWAY_TEST_PROCESSES="+string(encoded))
+	bench.Env = append(os.Environ(), datadir.HomeVariable+"="+s.home, "SLIPWAY_TEST_PROCESSES="+string(encoded))
 	bench.Stdout, bench.Stderr = os.Stdout, os.Stderr
 	s.must(bench.Run())
 }

@@ -23,6 +23,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/auditlog"
 )
 
 const (
@@ -52,7 +53,7 @@ func startServer(t *testing.T) *server {
 	enableLoopback(t)
 	s := &server{t: t, folder: t.ArtifactDir(), home: t.TempDir()}
 	cluster, err := standalone.Start(t.Context(), standalone.Options{
-		Home: s.home, BinariesDir: os.Getenv(binariesVariable), AuditPolicy: standalone.AuditPolicyNone, NoControllers: true, Log: logr.Discard(),
+		Home: s.home, BinariesDir: os.Getenv(binariesVariable), AuditPolicy: auditlog.PolicyNone, NoControllers: true, Log: logr.Discard(),
 	})
 	s.must(err)
 	t.Cleanup(func() { s.must(cluster.Stop(context.Background())) })

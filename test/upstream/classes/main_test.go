@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/auditlog"
 )
 
 const (
@@ -119,7 +120,7 @@ type apiServer struct {
 
 // start installs the objects, and the CRDs of the providers' kinds.
 func (s *apiServer) start(ctx context.Context, options standalone.Options) (err error) {
-	options.BinariesDir, options.AuditPolicy, options.Log = os.Getenv(binariesVariable), standalone.AuditPolicyNone, logr.Discard()
+	options.BinariesDir, options.AuditPolicy, options.Log = os.Getenv(binariesVariable), auditlog.PolicyNone, logr.Discard()
 	options.Objects = append(providerCRDs(), options.Objects...)
 	if s.cluster, err = standalone.Start(ctx, options); err != nil {
 		return err

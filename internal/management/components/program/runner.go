@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
 )
 
 const interval = 500 * time.Millisecond
@@ -27,7 +27,7 @@ type Runner struct {
 	// Deployments returns the Deployments of all providers, in a stable order.
 	Deployments func() []*appsv1.Deployment
 	// Start starts a supervised process.
-	Start func(standalone.ProgramOptions) (*standalone.Program, error)
+	Start func(supervisor.ProgramOptions) (*supervisor.Program, error)
 	Log   logr.Logger
 }
 

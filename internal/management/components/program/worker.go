@@ -22,7 +22,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
 )
 
 // CrashesUntilFailed is the number of restarts after which a provider that is not ready counts as failed. One crash can be
@@ -46,7 +46,7 @@ type worker struct {
 	*Runner
 	provider string
 
-	process *standalone.Program
+	process *supervisor.Program
 	// uid and template are the ones that the files and the process were made for.
 	uid      types.UID
 	template corev1.PodTemplateSpec
@@ -143,7 +143,7 @@ func (w *worker) start(ctx context.Context, p pod, path string) error {
 	if err != nil {
 		return err
 	}
-	w.process, err = w.Start(standalone.ProgramOptions{Name: w.provider, Path: path, Dir: p.root, Arguments: arguments, Environment: environment})
+	w.process, err = w.Start(supervisor.ProgramOptions{Name: w.provider, Path: path, Dir: p.root, Arguments: arguments, Environment: environment})
 	return err
 }
 
@@ -169,7 +169,7 @@ func (w *worker) check(ctx context.Context, deployment *appsv1.Deployment) healt
 }
 
 // probe checks the readiness and the webhooks, and restarts a process whose liveness probe fails, as a kubelet would.
-func (w *worker) probe(ctx context.Context, deployment *appsv1.Deployment, state standalone.ProgramState) {
+func (w *worker) probe(ctx context.Context, deployment *appsv1.Deployment, state supervisor.ProgramState) {
 	container, port := Manager(&deployment.Spec.Template.Spec), portOf(deployment, healthPortName)
 	w.probed, w.probeProblem = time.Now(), ""
 	if webhooks := portOf(deployment, webhookPortName); webhooks != 0 && !handshakes(ctx, webhooks) {

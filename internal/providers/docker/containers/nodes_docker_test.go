@@ -17,7 +17,7 @@ import (
 
 	"github.com/moby/moby/client"
 
-	"github.com/slipway-project/slipway/internal/nodeimage"
+	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 )
 
 // These tests need real nodes: SLIPWAY_TEST_DOCKER and the newest node image or SLIPWAY_TEST_NODE_IMAGE.
@@ -33,7 +33,7 @@ func newTestNodeOf(t *testing.T, c *Client, spec MachineSpec) Machine {
 	t.Helper()
 	spec.Image = os.Getenv("SLIPWAY_TEST_NODE_IMAGE")
 	if spec.Image == "" {
-		spec.Image = NodeImage(nodeimage.PinnedVersions()[0])
+		spec.Image = NodeImage(catalog.PinnedVersions()[0])
 	}
 	if image, err := c.Image(t.Context(), spec.Image); err != nil || !image.Exists {
 		t.Skipf("needs the node image %s (%v): slipway image build", spec.Image, err)
