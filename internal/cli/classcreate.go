@@ -4,7 +4,6 @@ package cli
 
 import (
 	"context"
-	"slices"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -15,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/operations/creation/submit"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
@@ -74,48 +74,23 @@ func (t *tool) prepareClassHosts(ctx context.Context, m *managementCluster, flag
 	if err := m.checkEnabled(ctx, flags.target, PartHosts); err != nil {
 		return err
 	}
-	all, err := m.chooseRanges(ctx, &spec, flags)
+	all, err := submit.ChooseRanges(ctx, m.client, &spec, flags.options())
 	if err != nil {
 		return err
 	}
 	cluster.Spec.ClusterNetwork = creation.ClusterManifest(spec).Spec.ClusterNetwork
 	return t.prepareHosts(ctx, m, flags, cluster, spec.Version, all, objects, func() error {
-		return m.dryRunCreate(ctx, spec, []*unstructured.Unstructured{plan.Intent(clustertree.ClusterKind, cluster)})
+		return submit.Check(ctx, m.client, spec, []*unstructured.Unstructured{plan.Intent(clustertree.ClusterKind, cluster)})
 	})
 }
 
 // buildClassImages builds the missing images of the machines, and records their names in flags.
 func (t *tool) buildClassImages(ctx context.Context, m *managementCluster, flags *createFlags, objects topology.Objects, version string) error {
-	names := []string{containers.DefaultLoadBalancerImage}
-	templates := []*unstructured.Unstructured{objects.ControlPlaneMachines}
-	for _, workers := range objects.Workers {
-		templates = append(templates, workers.Infrastructure)
+	var inContainers bool
+	if flags.nodeImages, inContainers = creation.NodeImages(objects, version); !inContainers {
+		return nil
 	}
-	for _, template := range templates {
-		if template == nil {
-			continue
-		}
-		path := []string{"spec", "template", "spec", "customImage"}
-		switch template.GetKind() {
-		case "DevMachineTemplate":
-			path = []string{"spec", "template", "spec", "backend", "docker", "customImage"}
-		case "DevMachinePool":
-			path = []string{"spec", "backend", "docker", "customImage"}
-		case "DockerMachinePool":
-			path = []string{"spec", "template", "customImage"}
-		case "DockerMachineTemplate":
-		default:
-			return nil // machines of another provider
-		}
-		image, _, _ := unstructured.NestedString(template.Object, path...)
-		if image == "" {
-			image = containers.NodeImage(version)
-		}
-		if !slices.Contains(names, image) {
-			names = append(names, image)
-		}
-	}
-	flags.nodeImages = names[1:]
+	names := append([]string{containers.DefaultLoadBalancerImage}, flags.nodeImages...)
 	missing, err := imageCheck{names: names, from: flags.from, local: m.isLocal(), dryRun: flags.dryRun}.findBuilds(ctx, m.containerEngine(flags.target), t.printNote)
 	if err != nil || len(missing) == 0 || flags.dryRun {
 		return err
@@ -131,7 +106,9 @@ func (t *tool) applyClusterOfClass(ctx context.Context, m *managementCluster, sp
 	if flags.dryRun {
 		return t.printManifests(spec, flags, objects)
 	}
-	applied, created, err := m.createObjects(ctx, spec, flags, func() ([]*unstructured.Unstructured, error) { return objects, m.dryRunCreate(ctx, spec, objects) })
+	applied, created, err := submit.Create(ctx, m.client, spec, flags.options(), func() ([]*unstructured.Unstructured, error) {
+		return objects, submit.Check(ctx, m.client, spec, objects)
+	})
 	if err != nil {
 		return err
 	}

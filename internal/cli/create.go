@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -22,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/operations/creation/submit"
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/system/phrase"
@@ -51,6 +50,13 @@ type createFlags struct {
 	isNew bool
 	// nodeImages are the images of the cluster's containers.
 	nodeImages []string
+}
+
+func (flags *createFlags) options() submit.Options {
+	return submit.Options{
+		IsNew: flags.isNew, ReplicasGiven: flags.replicasGiven, PodsGiven: flags.podsGiven, ServicesGiven: flags.servicesGiven,
+		Registries: flags.registries.Registries,
+	}
 }
 
 func (t *tool) createCommand() *cobra.Command {
@@ -208,7 +214,7 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 	}
 	if len(missing) > 0 {
 		// A build takes minutes, so the objects are checked before it, and again after it.
-		if _, err := m.checkObjects(ctx, &spec); err != nil {
+		if _, err := submit.CheckedManifests(ctx, m.client, &spec); err != nil {
 			return err
 		}
 		if err := t.buildImages(ctx, m, flags.target, flags.from, missing, newProgress(t.err, t.now)); err != nil {
@@ -225,30 +231,20 @@ func (t *tool) beginCluster(ctx context.Context, m *managementCluster, spec crea
 		return false, fmt.Errorf("read Cluster %s: %w", key, err)
 	}
 	t.warnOfNamesake(ctx, m, clustertree.ClusterKind, spec.Name)
-	return err != nil, m.checkNamespace(ctx, spec.Namespace)
-}
-
-// checkObjects returns the objects of a cluster after the server has validated them.
-func (m *managementCluster) checkObjects(ctx context.Context, spec *creation.Spec) (objects []*unstructured.Unstructured, err error) {
-	if spec.HasDefaultNetwork() {
-		if spec.WithResourceSet, err = creation.NeedsResourceSet(ctx, m.client, *spec); err != nil {
-			return nil, err
-		}
-	}
-	if objects, err = m.withoutRemovedChecks(ctx, creation.Manifests(*spec)); err != nil {
-		return nil, err
-	}
-	return objects, m.dryRunCreate(ctx, *spec, objects)
+	return err != nil, creation.CheckNamespace(ctx, m.client, spec.Namespace)
 }
 
 // applyCluster writes the objects of a cluster and waits for it if requested.
 func (t *tool) applyCluster(ctx context.Context, m *managementCluster, spec creation.Spec, flags createFlags) error {
-	applied, created, err := m.createObjects(ctx, spec, flags, func() ([]*unstructured.Unstructured, error) { return m.checkObjects(ctx, &spec) })
+	applied, created, err := submit.Create(ctx, m.client, spec, flags.options(), func() ([]*unstructured.Unstructured, error) {
+		return submit.CheckedManifests(ctx, m.client, &spec)
+	})
 	if err != nil {
 		return err
 	}
-	kept := keptReplicasNotes(spec, applied)
-	spec.ControlPlanes, spec.Workers = replicasOf(applied, clustertree.KubeadmControlPlaneKind), replicasOf(applied, clustertree.MachineDeploymentKind)
+	kept := submit.KeptReplicasNotes(spec, applied)
+	spec.ControlPlanes = submit.ReplicasOf(applied, clustertree.KubeadmControlPlaneKind)
+	spec.Workers = submit.ReplicasOf(applied, clustertree.MachineDeploymentKind)
 	if flags.output != formatTable {
 		if err := printObjects(t.out, flags.output, applied); err != nil {
 			return err
@@ -325,19 +321,4 @@ func printObjects(out io.Writer, output format, objects []*unstructured.Unstruct
 	}
 	_, err := terminal.Unwrap(out).Write(text.Bytes())
 	return err
-}
-
-func (m *managementCluster) checkNamespace(ctx context.Context, name string) error {
-	namespace := &corev1.Namespace{}
-	err := m.client.Get(ctx, client.ObjectKey{Name: name}, namespace)
-	switch {
-	case apierrors.IsNotFound(err):
-		return fmt.Errorf("namespace %s does not exist; create it with: kubectl create namespace %s", name, shell.Quote(name))
-	case apierrors.IsForbidden(err): // rights in a namespace need not include the namespace itself
-	case err != nil:
-		return fmt.Errorf("read namespace %s: %w", name, err)
-	case namespace.DeletionTimestamp != nil:
-		return fmt.Errorf("namespace %s is being deleted; wait for its deletion, or use another one", name)
-	}
-	return nil
 }

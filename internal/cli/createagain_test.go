@@ -58,14 +58,14 @@ func TestCreateAgainKeepsRepairs(t *testing.T) {
 			unstructured.RemoveNestedField(object.Object, "spec", "rollout")
 		}
 	}
-	if _, err := m.applyObjects(t.Context(), earlier); err != nil {
+	if _, err := creation.Write(t.Context(), m.client, earlier); err != nil {
 		t.Fatal(err)
 	}
 	create("earlier")
 	expect("earlier", 0)
 
 	interrupted := manifests("interrupted")
-	if _, err := m.applyObjects(t.Context(), interrupted[:len(interrupted)-1]); err != nil {
+	if _, err := creation.Write(t.Context(), m.client, interrupted[:len(interrupted)-1]); err != nil {
 		t.Fatal(err)
 	}
 	create("interrupted")

@@ -4,68 +4,32 @@ package cli
 
 import (
 	"context"
-	"fmt"
-	"slices"
-
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/topology"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/operations/creation/submit"
 	"github.com/slipway-project/slipway/internal/operations/equipment"
 	"github.com/slipway-project/slipway/internal/operations/inventory"
 )
 
 // createClusterOnHosts checks the Hosts and builds their bundles before it writes anything.
 func (t *tool) createClusterOnHosts(ctx context.Context, m *managementCluster, spec creation.Spec, flags createFlags) error {
-	all, err := m.chooseRanges(ctx, &spec, flags)
+	all, err := submit.ChooseRanges(ctx, m.client, &spec, flags.options())
 	if err != nil {
 		return err
 	}
-	objects := creation.Manifests(spec)
-	ofKind := func(kind string) *unstructured.Unstructured {
-		return objects[slices.IndexFunc(objects, func(object *unstructured.Unstructured) bool { return object.GetKind() == kind })]
-	}
-	template := ofKind(hostsv1.HostMachineTemplateKind) // both are equal
 	cluster := creation.ClusterManifest(spec)
-	if err := t.prepareHosts(ctx, m, flags, cluster, spec.Version, all, topology.Objects{
-		Infrastructure: ofKind(hostsv1.HostClusterKind), ControlPlane: ofKind(clustertree.KubeadmControlPlaneKind.Kind), ControlPlaneMachines: template,
-		Workers: []topology.Workers{{Object: ofKind(clusterv1.MachineDeploymentKind), Infrastructure: template}},
-	}, func() error {
-		_, err := m.checkObjects(ctx, &spec)
+	if err := t.prepareHosts(ctx, m, flags, cluster, spec.Version, all, submit.ObjectsOnHosts(spec), func() error {
+		_, err := submit.CheckedManifests(ctx, m.client, &spec)
 		return err
 	}); err != nil {
 		return err
 	}
 	spec.AddressSubnet = cluster.Annotations[addons.SubnetAnnotation]
 	return t.applyCluster(ctx, m, spec, flags)
-}
-
-// chooseRanges sets the ranges of Pods and Services for which the user passed no flag, and returns the Hosts. An existing cluster keeps its own.
-func (m *managementCluster) chooseRanges(ctx context.Context, spec *creation.Spec, flags createFlags) ([]hostsv1.Host, error) {
-	all, err := inventory.List(ctx, m.client, spec.Namespace)
-	if err != nil {
-		return nil, err
-	}
-	if flags.isNew {
-		spec.AvoidNetworks(all, flags.podsGiven, flags.servicesGiven)
-		return all, nil
-	}
-	existing := &clusterv1.Cluster{}
-	if err := m.client.Get(ctx, client.ObjectKey{Namespace: spec.Namespace, Name: spec.Name}, existing); err != nil {
-		return nil, fmt.Errorf("read Cluster %s: %w", spec.Name, err)
-	}
-	if blocks := existing.Spec.ClusterNetwork.Pods.CIDRBlocks; len(blocks) == 1 && !flags.podsGiven {
-		spec.PodCIDR = blocks[0]
-	}
-	if blocks := existing.Spec.ClusterNetwork.Services.CIDRBlocks; len(blocks) == 1 && !flags.servicesGiven {
-		spec.ServiceCIDR = blocks[0]
-	}
-	return all, nil
 }
 
 // prepareHosts refuses a new cluster that cannot run on the Hosts, annotates it with the subnet of its load balancer, and provides its bundles.

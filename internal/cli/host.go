@@ -15,6 +15,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/inventory"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
@@ -54,7 +55,7 @@ Add an address again to update its Host, such as its keys or labels. Settings wi
 			if err != nil {
 				return err
 			}
-			if err := m.checkNamespace(ctx, v.Namespace); err != nil {
+			if err := creation.CheckNamespace(ctx, m.client, v.Namespace); err != nil {
 				return err
 			}
 			return t.printChecked(v.Add(ctx, request))

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/inventory"
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/operations/rollout"
@@ -72,8 +73,8 @@ func (t *tool) prepareRestartOnHosts(ctx context.Context, m *managementCluster, 
 	if err != nil {
 		return err
 	}
-	paths := machineSpecPaths[kind]
-	reference, _, _ := unstructured.NestedMap(object.Object, paths.template...)
+	paths := creation.MachineSpecPaths[kind]
+	reference, _, _ := unstructured.NestedMap(object.Object, paths.Template...)
 	if clustertree.ReferenceKind(reference) != clustertree.HostMachineTemplateKind.GroupKind() {
 		return nil
 	}
@@ -89,7 +90,7 @@ func (t *tool) prepareRestartOnHosts(ctx context.Context, m *managementCluster, 
 	if err != nil {
 		return withHint(err, "Nothing was written to the management cluster")
 	}
-	version, _, _ := unstructured.NestedString(object.Object, paths.version...)
+	version, _, _ := unstructured.NestedString(object.Object, paths.Version...)
 	need := bundleNeed{target: flags, versions: []string{versions.Full(version)}, architectures: architectures}
 	return t.provideBundles(ctx, m, need, nil, newProgress(t.err, t.now))
 }

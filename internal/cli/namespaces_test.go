@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/operations/creation/submit"
 )
 
 // commandLine runs commands against one management cluster.
@@ -134,10 +135,10 @@ func testTwins(c commandLine) {
 			})
 		}
 		other, spec, checks := creation.Manifests(request(1, 2)), request(1, 5), 0
-		_, created, err := c.m.createObjects(c.Context(), spec, createFlags{isNew: true}, func() ([]*unstructured.Unstructured, error) {
-			objects, err := c.m.checkObjects(c.Context(), &spec)
+		_, created, err := submit.Create(c.Context(), c.m.client, spec, submit.Options{IsNew: true}, func() ([]*unstructured.Unstructured, error) {
+			objects, err := submit.CheckedManifests(c.Context(), c.m.client, &spec)
 			if checks++; checks == 1 && err == nil {
-				_, err = c.m.applyObjects(c.Context(), other[:min(written, len(other))])
+				_, err = creation.Write(c.Context(), c.m.client, other[:min(written, len(other))])
 			}
 			return objects, err
 		})
@@ -169,7 +170,7 @@ func testTwins(c commandLine) {
 		object := &unstructured.Unstructured{Object: map[string]any{
 			"apiVersion": "v1", "kind": "Secret", "metadata": map[string]any{"namespace": "default", "name": "twin"}, "stringData": map[string]any{"a": want.value},
 		}}
-		if created, err := c.m.createFromFile(c.Context(), object); created != want.created || (err != nil) != want.fails {
+		if created, err := submit.CreateFromFile(c.Context(), c.m.client, object); created != want.created || (err != nil) != want.fails {
 			c.Errorf("file %d: created %t, %v", i, created, err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/operations/creation/submit"
 	"github.com/slipway-project/slipway/internal/operations/delivering"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -69,16 +70,9 @@ func (f *registriesFlag) Set(name string) (err error) {
 	return err
 }
 
-func (f *registriesFlag) check(spec creation.Spec) error {
-	if f.Registries != nil && (spec.InMemory || spec.OtherProvider) {
-		return operations.UsageErrorf("--registries is for clusters of containers or hosts")
-	}
-	return nil
-}
-
 // printManifests is the dry run of create cluster.
 func (t *tool) printManifests(spec creation.Spec, flags createFlags, objects []*unstructured.Unstructured) error {
-	if err := flags.registries.check(spec); err != nil {
+	if err := submit.CheckRegistries(spec, flags.registries.Registries); err != nil {
 		return err
 	}
 	if flags.registries.Annotate(objects[0]); flags.registries.Registries != nil {

@@ -273,7 +273,7 @@ func (m *managementCluster) writeFleet(ctx context.Context, flags fleetFlags, ma
 			for number := range numbers {
 				objects := manifests(flags.clusterName(number))
 				objects[0].SetLabels(map[string]string{fleetLabel: flags.name})
-				if _, err := m.applyObjects(ctx, objects); err != nil {
+				if _, err := creation.Write(ctx, m.client, objects); err != nil {
 					cancel(err)
 					return
 				}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/fleet"
 	"github.com/slipway-project/slipway/internal/page"
 )
@@ -96,7 +97,7 @@ func (t *tool) newPageServer(ctx context.Context, flags uiFlags) (*page.Server, 
 	options := fleet.Options{Namespaces: []string{m.namespace}, ManagementID: m.id, Now: t.now}
 	options.Client, err = client.NewWithWatch(m.config, client.Options{Scheme: m.client.Scheme(), Mapper: m.client.RESTMapper()})
 	if err == nil && flags.target.namespaceFlag.Changed {
-		err = m.checkNamespace(ctx, m.namespace)
+		err = creation.CheckNamespace(ctx, m.client, m.namespace)
 	} else if err == nil {
 		options.Namespaces, err = fleet.ReadableNamespaces(ctx, m.client, append(options.Namespaces, m.ownNamespaces...))
 	}

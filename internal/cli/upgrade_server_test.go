@@ -132,7 +132,7 @@ func (c fakeControllers) createCluster(ctx context.Context, change func(*creatio
 		r.Version, r.Workers = "v1.36.3", 1
 		change(r)
 	})
-	if _, err := c.management.applyObjects(ctx, creation.Manifests(spec)); err != nil {
+	if _, err := creation.Write(ctx, c.management.client, creation.Manifests(spec)); err != nil {
 		c.t.Fatal(err)
 	}
 	deployment := &clusterv1.MachineDeployment{}
@@ -306,7 +306,7 @@ func minorBefore(of string) string {
 func TestCommandsOnAPIServer(t *testing.T) {
 	running, m := useManagementCluster(t)
 	target := targetFlags{kubeconfig: running.KubeconfigPath(), namespace: "default"}
-	if _, err := m.applyObjects(t.Context(), creation.Manifests(newClusterSpec(t, func(*creation.Request) {}))); err != nil {
+	if _, err := creation.Write(t.Context(), m.client, creation.Manifests(newClusterSpec(t, func(*creation.Request) {}))); err != nil {
 		t.Fatal(err)
 	}
 	var watched outputBuffer

@@ -172,7 +172,7 @@ func TestWaitEndsWhenManagementClusterStops(t *testing.T) {
 	began := time.Now()
 	quick := func() time.Time { return began.Add(10 * time.Since(began)) }
 	held := newClusterSpec(t, func(r *creation.Request) { r.Name = "held" })
-	if _, err := m.applyObjects(t.Context(), creation.Manifests(held)); err != nil {
+	if _, err := creation.Write(t.Context(), m.client, creation.Manifests(held)); err != nil {
 		t.Fatal(err)
 	}
 	cluster := &clusterv1.Cluster{}
@@ -252,13 +252,13 @@ func TestCreateAgainKeepsReplicas(t *testing.T) {
 		if err != nil || !strings.Contains(output, "already exists: 1 control-plane machine, "+phrase.Plural(int(count), "worker")) {
 			t.Errorf("scaled to %d: %s %v", count, output, err)
 		}
-		if suggested := strings.Contains(output, "kubectl scale machinedeployment demo-workers --replicas=2"); suggested != (count != 2) {
+		if suggested := strings.Contains(output, "slipway scale machinedeployment demo-workers --replicas=2"); suggested != (count != 2) {
 			t.Errorf("scaled to %d: got output %s", count, output)
 		}
 		if replicas, generation := read(); replicas != count || generation != scaled {
 			t.Errorf("scaled to %d, got %d after create; generation %d, was %d", count, replicas, generation, scaled)
 		}
-		if output, err = create(createFlags{}); err != nil || strings.Contains(output, "kubectl scale") {
+		if output, err = create(createFlags{}); err != nil || strings.Contains(output, "slipway scale") {
 			t.Errorf("without numbers of machines: %s %v", output, err)
 		}
 	}
@@ -279,9 +279,9 @@ func TestCreateAgainKeepsReplicas(t *testing.T) {
 		t.Fatal(output, err)
 	}
 	for _, object := range creation.Manifests(spec) {
-		if at, made := machineSpecPaths[object.GroupVersionKind()]; made {
+		if at, made := creation.MachineSpecPaths[object.GroupVersionKind()]; made {
 			change := map[string]any{}
-			_ = unstructured.SetNestedField(change, "v1.37.1", at.version...)
+			_ = unstructured.SetNestedField(change, "v1.37.1", at.Version...)
 			if err := operations.PatchUnchanged(t.Context(), m.client, object, change); err != nil {
 				t.Fatal(err)
 			}

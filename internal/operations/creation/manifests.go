@@ -273,3 +273,9 @@ func ResourceSetManifest(p Spec) *addonsv1.ClusterResourceSet {
 		},
 	}
 }
+
+// MachineSpecPaths lists the fields with the version and the machine template reference.
+var MachineSpecPaths = map[schema.GroupVersionKind]struct{ Version, Template []string }{
+	clustertree.KubeadmControlPlaneKind: {[]string{"spec", "version"}, []string{"spec", "machineTemplate", "spec", "infrastructureRef"}},
+	clustertree.MachineDeploymentKind:   {[]string{"spec", "template", "spec", "version"}, []string{"spec", "template", "spec", "infrastructureRef"}},
+}

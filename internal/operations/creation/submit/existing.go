@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package cli
+package submit
 
 import (
 	"context"
@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
-// scalableKinds maps the kinds with spec.replicas to their names for kubectl.
+// scalableKinds maps the kinds with spec.replicas to their names on the command line.
 var scalableKinds = map[schema.GroupVersionKind]string{clustertree.KubeadmControlPlaneKind: "kubeadmcontrolplane", clustertree.MachineDeploymentKind: "machinedeployment"}
 
 // keepReplicas copies spec.replicas from the existing object. Without it, server-side apply would reset a value that
@@ -50,11 +50,11 @@ func keepCertificateRenewal(object, live *unstructured.Unstructured) {
 
 // withoutRemovedChecks omits the MachineHealthChecks of a cluster that is complete, because the user may have changed or removed
 // them, and earlier versions created none. A cluster is complete with its MachineDeployment, the last object.
-func (m *managementCluster) withoutRemovedChecks(ctx context.Context, objects []*unstructured.Unstructured) ([]*unstructured.Unstructured, error) {
+func withoutRemovedChecks(ctx context.Context, c client.Client, objects []*unstructured.Unstructured) ([]*unstructured.Unstructured, error) {
 	last := objects[len(objects)-1]
 	live := &unstructured.Unstructured{}
 	live.SetGroupVersionKind(last.GroupVersionKind())
-	err := m.client.Get(ctx, client.ObjectKeyFromObject(last), live)
+	err := c.Get(ctx, client.ObjectKeyFromObject(last), live)
 	if apierrors.IsNotFound(err) {
 		return objects, nil
 	}
@@ -66,24 +66,24 @@ func (m *managementCluster) withoutRemovedChecks(ctx context.Context, objects []
 	}), nil
 }
 
-// keptReplicasNotes explains which requested numbers of machines create cluster ignores, and how to scale.
-func keptReplicasNotes(spec creation.Spec, objects []*unstructured.Unstructured) []string {
+// KeptReplicasNotes explains which requested numbers of machines create cluster ignores, and how to scale.
+func KeptReplicasNotes(spec creation.Spec, objects []*unstructured.Unstructured) []string {
 	var notes []string
 	for _, requested := range creation.Manifests(spec) {
 		kind := requested.GroupVersionKind()
-		want, have := replicasOf([]*unstructured.Unstructured{requested}, kind), replicasOf(objects, kind)
+		want, have := ReplicasOf([]*unstructured.Unstructured{requested}, kind), ReplicasOf(objects, kind)
 		// A Cluster with a topology has no such objects.
 		present := slices.ContainsFunc(objects, func(object *unstructured.Unstructured) bool { return object.GroupVersionKind() == kind })
 		if scalableKinds[kind] == "" || !present || want == have {
 			continue
 		}
-		notes = append(notes, fmt.Sprintf("%s %s keeps %s instead of %d; to change that: kubectl scale %s %s%s --replicas=%d",
+		notes = append(notes, fmt.Sprintf("%s %s keeps %s instead of %d; to change that: slipway scale %s %s%s --replicas=%d",
 			kind.Kind, requested.GetName(), phrase.Plural(int(have), "replica"), want, scalableKinds[kind], shell.Quote(requested.GetName()), operations.NamespaceFlag(spec.Namespace), want))
 	}
 	return notes
 }
 
-func replicasOf(objects []*unstructured.Unstructured, kind schema.GroupVersionKind) int32 {
+func ReplicasOf(objects []*unstructured.Unstructured, kind schema.GroupVersionKind) int32 {
 	for _, object := range objects {
 		if object.GroupVersionKind() == kind {
 			count, _, _ := unstructured.NestedInt64(object.Object, "spec", "replicas")
@@ -93,34 +93,28 @@ func replicasOf(objects []*unstructured.Unstructured, kind schema.GroupVersionKi
 	return 0
 }
 
-// machineSpecPaths lists the fields with the version and the machine template reference.
-var machineSpecPaths = map[schema.GroupVersionKind]struct{ version, template []string }{
-	clustertree.KubeadmControlPlaneKind: {[]string{"spec", "version"}, []string{"spec", "machineTemplate", "spec", "infrastructureRef"}},
-	clustertree.MachineDeploymentKind:   {[]string{"spec", "template", "spec", "version"}, []string{"spec", "template", "spec", "infrastructureRef"}},
-}
-
 // keepTemplateNames uses the template names of the existing objects. Names contain the version at creation, and an
 // upgrade may keep the template; the version and the content of the template must match, not its name.
-func (m *managementCluster) keepTemplateNames(ctx context.Context, objects []*unstructured.Unstructured) error {
+func keepTemplateNames(ctx context.Context, c client.Client, objects []*unstructured.Unstructured) error {
 	for _, object := range objects {
-		at, made := machineSpecPaths[object.GroupVersionKind()]
+		at, made := creation.MachineSpecPaths[object.GroupVersionKind()]
 		if !made {
 			continue
 		}
 		live := &unstructured.Unstructured{}
 		live.SetGroupVersionKind(object.GroupVersionKind())
-		if err := m.client.Get(ctx, client.ObjectKeyFromObject(object), live); client.IgnoreNotFound(err) != nil {
+		if err := c.Get(ctx, client.ObjectKeyFromObject(object), live); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("read %s %s: %w", object.GetKind(), object.GetName(), err)
 		}
 		text := func(of *unstructured.Unstructured, path []string, more ...string) string {
 			found, _, _ := unstructured.NestedString(of.Object, slices.Concat(path, more)...)
 			return found
 		}
-		kind, requested, existing := text(object, at.template, "kind"), text(object, at.template, "name"), text(live, at.template, "name")
-		if existing == "" || existing == requested || text(live, at.version) != text(object, at.version) || text(live, at.template, "kind") != kind {
+		kind, requested, existing := text(object, at.Template, "kind"), text(object, at.Template, "name"), text(live, at.Template, "name")
+		if existing == "" || existing == requested || text(live, at.Version) != text(object, at.Version) || text(live, at.Template, "kind") != kind {
 			continue
 		}
-		_ = unstructured.SetNestedField(object.Object, existing, append(slices.Clone(at.template), "name")...) // it has a reference
+		_ = unstructured.SetNestedField(object.Object, existing, append(slices.Clone(at.Template), "name")...) // it has a reference
 		for _, template := range objects {
 			if template.GetKind() == kind && template.GetName() == requested {
 				template.SetName(existing)
@@ -131,9 +125,9 @@ func (m *managementCluster) keepTemplateNames(ctx context.Context, objects []*un
 }
 
 // specDifference lists the fields that differ from the live object, as " (...)"; empty if the dry run fails.
-func (m *managementCluster) specDifference(ctx context.Context, object, live *unstructured.Unstructured) string {
+func specDifference(ctx context.Context, c client.Client, object, live *unstructured.Unstructured) string {
 	applied := object.DeepCopy()
-	if err := m.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(applied), operations.FieldOwner, client.DryRunAll, client.ForceOwnership); err != nil {
+	if err := c.Apply(ctx, client.ApplyConfigurationFromUnstructured(applied), operations.FieldOwner, client.DryRunAll, client.ForceOwnership); err != nil {
 		return ""
 	}
 	var fields []string
