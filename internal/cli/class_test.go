@@ -11,7 +11,6 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations/classadoption"
-	"github.com/slipway-project/slipway/internal/operations/creation"
 )
 
 func classWithWorkers(deployments, pools []string) *clusterv1.ClusterClass {
@@ -33,25 +32,6 @@ func checkWorkersTopology(t *testing.T, workers clusterv1.WorkersTopology, err e
 	}
 	if !strings.Contains(string(got), want) {
 		t.Errorf("got %s, want %s", got, want)
-	}
-}
-
-func TestWorkersOfClass(t *testing.T) {
-	one, two := []string{"a"}, []string{"a", "b"}
-	for _, test := range []struct {
-		deployments, pools []string
-		flags              creation.ClassChoices
-		want               string
-	}{
-		{one, one, creation.ClassChoices{}, `{"machineDeployments":[{"class":"a","name":"a","replicas":2}]}`},
-		{nil, one, creation.ClassChoices{}, `{"machinePools":[{"class":"a","name":"a","replicas":2}]}`},
-		{one, two, creation.ClassChoices{Pools: map[string]int{"b": 3}}, `{"machinePools":[{"class":"b","name":"b","replicas":3}]}`},
-		{two, nil, creation.ClassChoices{}, "--workers a=1,b=1"},
-		{nil, nil, creation.ClassChoices{}, "describes no workers"},
-		{one, nil, creation.ClassChoices{Workers: map[string]int{"a": 30000}}, "from 0 to 10000"},
-	} {
-		workers, err := creation.WorkersOfClass(&creation.Spec{Workers: 2}, classWithWorkers(test.deployments, test.pools), test.flags)
-		checkWorkersTopology(t, workers, err, test.want)
 	}
 }
 

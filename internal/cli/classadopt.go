@@ -14,7 +14,8 @@ import (
 )
 
 func (t *tool) classCommand() *cobra.Command {
-	return commandGroup("class", "Move clusters to ClusterClasses", "  slipway class adopt demo --class small", t.classAdoptCommand())
+	return commandGroup("class", "List ClusterClasses (cluster templates), and move clusters to them",
+		"  slipway class list\n  slipway class describe small\n  slipway class adopt demo --class small", t.classAdoptCommand())
 }
 
 type adoptFlags struct {

@@ -24,7 +24,7 @@ import (
 func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) error {
 	ctx := command.Context()
 	if flags.class.class == "" {
-		return operations.UsageErrorf("--set, --workers and --pools need a class: add --class NAME")
+		return operations.UsageErrorf("--set, --workers CLASS=NUMBER and --pools need a class: add --class NAME")
 	}
 	for _, name := range []string{"provider", "image", "endpoint", "load-balancer", "host-selector"} {
 		if command.Flags().Changed(name) {
@@ -32,7 +32,7 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 		}
 	}
 	if flags.request.Workers > 0 && len(flags.class.Workers)+len(flags.class.Pools) > 0 {
-		return operations.UsageErrorf("--worker-machine-count: --workers and --pools state all workers; add the number there, such as --workers CLASS=%d", flags.request.Workers)
+		return operations.UsageErrorf("with --pools or numbers by class, all workers need a class; write --workers CLASS=%d", flags.request.Workers)
 	}
 	spec, err := flags.request.Validate()
 	if err != nil {
@@ -100,6 +100,9 @@ func (t *tool) buildClassImages(ctx context.Context, m *managementCluster, flags
 
 func (t *tool) applyClusterOfClass(ctx context.Context, m *managementCluster, spec creation.Spec, cluster *clusterv1.Cluster, flags createFlags) error {
 	objects, err := creation.ManifestsOfClass(ctx, m.client, spec, cluster)
+	if err == nil && flags.onServer {
+		err = submit.Check(ctx, m.client, spec, objects)
+	}
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,7 +12,16 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
-func (t *tool) rootCommand() *cobra.Command {
+func (t *tool) rootCommand() *cobra.Command { return acceptAllForms(t.plainCommands()) }
+
+// acceptAllForms changes the whole tree, so that no new command can forget a form of arguments or flags.
+func acceptAllForms(root *cobra.Command) *cobra.Command {
+	forEachCommand(root, acceptFlagForms)
+	forEachCommand(root, acceptKinds)
+	return root
+}
+
+func (t *tool) plainCommands() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "slipway",
 		Short: "Operate Kubernetes clusters with Kubernetes",
@@ -48,8 +58,14 @@ objects, and controllers create workload clusters from them.`,
 			root.AddCommand(command)
 		}
 	}
-	useDecimalFlags(root)
 	return root
+}
+
+func forEachCommand(command *cobra.Command, visit func(*cobra.Command)) {
+	visit(command)
+	for _, child := range command.Commands() {
+		forEachCommand(child, visit)
+	}
 }
 
 // commandGroup returns a command that only has subcommands.
@@ -60,7 +76,7 @@ func commandGroup(name, short, example string, children ...*cobra.Command) *cobr
 			if len(arguments) == 0 {
 				return nil
 			}
-			return unknownCommandError(command, arguments[0])
+			return unknownCommandError(command, arguments...)
 		},
 		RunE: func(command *cobra.Command, _ []string) error {
 			return operations.UsageErrorf("%s needs a subcommand: %s", command.CommandPath(), strings.Join(subcommandNames(command), ", "))
@@ -85,7 +101,7 @@ func noArguments(command *cobra.Command, arguments []string) error {
 		return nil
 	}
 	if command.HasSubCommands() {
-		return unknownCommandError(command, arguments[0])
+		return unknownCommandError(command, arguments...)
 	}
 	return operations.UsageErrorf("%s takes no arguments: %q", command.CommandPath(), arguments[0])
 }
@@ -97,17 +113,18 @@ func oneName(kind string) cobra.PositionalArgs {
 			return operations.UsageErrorf("%s needs the name of a %s", command.CommandPath(), kind)
 		case len(arguments) > 1:
 			return operations.UsageErrorf("%s takes one name of a %s, not %d: %s%s",
-				command.CommandPath(), kind, len(arguments), strings.Join(arguments, " "), optionalValueHint(command))
+				command.CommandPath(), kind, len(arguments), strings.Join(arguments, " "), optionalValueHint(command, arguments))
 		}
 		return nil
 	}
 }
 
 // optionalValueHint is for "--wait 5m": the value of a flag that works without one counts as an argument.
-func optionalValueHint(command *cobra.Command) string {
+func optionalValueHint(command *cobra.Command, arguments []string) string {
 	var forms []string
 	command.Flags().Visit(func(flag *pflag.Flag) {
-		if flag.NoOptDefVal != "" && flag.Value.Type() != "bool" && flag.Value.String() == flag.NoOptDefVal {
+		isMode := flag.Name == "dry-run" && slices.ContainsFunc(arguments, func(word string) bool { return dryRunModes[word] != "" })
+		if flag.NoOptDefVal != "" && (flag.Value.Type() != "bool" || isMode) && flag.Value.String() == flag.NoOptDefVal {
 			forms = append(forms, "--"+flag.Name+"=VALUE")
 		}
 	})

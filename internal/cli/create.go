@@ -6,11 +6,14 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -46,6 +49,8 @@ type createFlags struct {
 	// podsGiven and servicesGiven are true if the user passed these ranges.
 	podsGiven, servicesGiven bool
 	class                    classFlags
+	// onServer is true for --dry-run=server.
+	onServer bool
 	// isNew is true if the Cluster was missing when the command began.
 	isNew bool
 	// nodeImages are the images of the cluster's containers.
@@ -60,7 +65,7 @@ func (flags *createFlags) options() submit.Options {
 }
 
 func (t *tool) createCommand() *cobra.Command {
-	command := commandGroup("create", "Create clusters", "  slipway create cluster demo --worker-machine-count 2 --wait", t.createClusterCommand())
+	command := commandGroup("create", "Create a cluster from flags, or objects from YAML files", "  slipway create cluster demo --workers 2 --wait", t.createClusterCommand())
 	t.addCreateFiles(command)
 	return command
 }
@@ -95,18 +100,18 @@ MetalLB needs --load-balancer-addresses. With --network none, --wait returns whe
 Missing images or bundles are built first, which takes minutes the first time, also without --wait.
 
 Run the command again to resume. It does not change an existing cluster; to change the number of
-machines, use kubectl scale.`,
+machines, use slipway scale cluster, and for other changes slipway apply.`,
 		Example: `  # one control-plane machine and two workers; return when all nodes are Ready
-  slipway create cluster demo --worker-machine-count 2 --wait
+  slipway create cluster demo --workers 2 --wait
 
   # try a cluster without a container engine
   slipway create cluster tryout --provider memory --wait
 
-  # three control planes on your own hosts, with a virtual IP
-  slipway create cluster prod --provider hosts --endpoint 10.0.0.100 --control-plane-machine-count 3 --wait
+  # high availability (HA): three control planes on your own hosts, with a virtual IP
+  slipway create cluster prod --provider hosts --endpoint 10.0.0.100 --control-planes 3 --wait
 
   # a cluster of a ClusterClass, with values for its variables
-  slipway create cluster demo --class small --set cpu=4 --wait
+  slipway create cluster demo --class small --set cpu=4 --label env=prod --wait
 
   # only print the objects
   slipway create cluster demo --kubernetes-version ` + operations.DefaultVersion + ` --dry-run -o yaml`,
@@ -116,6 +121,7 @@ machines, use kubectl scale.`,
 			changed := command.Flags().Changed
 			flags.replicasGiven = changed("control-plane-machine-count") || changed("worker-machine-count")
 			flags.podsGiven, flags.servicesGiven = changed("pod-cidr"), changed("service-cidr")
+			flags.onServer = isServerDryRun(command)
 			if flags.class.isUsed() {
 				return t.createClusterOfClass(command, flags)
 			}
@@ -133,8 +139,9 @@ func (flags *createFlags) addFlags(command *cobra.Command) {
 	flags.from.addFlags(command)
 	f := command.Flags()
 	addVersionFlag(command, &flags.request.Version)
-	f.IntVar(&flags.request.ControlPlanes, "control-plane-machine-count", 1, "number of control-plane machines: 1, 3, 5 or 7")
+	f.IntVar(&flags.request.ControlPlanes, "control-plane-machine-count", 1, "number of control-plane machines: 1, 3, 5 or 7; also written --control-planes")
 	f.IntVar(&flags.request.Workers, "worker-machine-count", 0, "number of worker machines")
+	f.StringArrayVar(&flags.request.Labels, "label", nil, "label of the Cluster, such as env=prod; may be repeated")
 	f.StringVar(&flags.request.PodCIDR, "pod-cidr", creation.DefaultPodCIDR, "pod network")
 	f.StringVar(&flags.request.ServiceCIDR, "service-cidr", creation.DefaultServiceCIDR, "service network")
 	f.StringVar(&flags.request.Provider, "provider", creation.ProviderDocker, "infrastructure of the machines: docker, hosts or memory")
@@ -142,14 +149,33 @@ func (flags *createFlags) addFlags(command *cobra.Command) {
 	f.BoolVar(&flags.request.LoadBalancer, "load-balancer", false, "for hosts: --endpoint is your load balancer, in front of port 6443 of the control planes")
 	f.StringVar(&flags.request.HostSelector, "host-selector", "", "for hosts: use only Hosts with these labels, such as rack=a")
 	f.StringVar(&flags.request.Image, "image", "", "node image (default: slipway/node:<version>)")
-	f.StringVar(&flags.request.Network, "network", creation.NetworkDefault, "pod network: default, or none to install your own")
+	f.StringVar(&flags.request.Network, "network", creation.NetworkDefault, "pod network (CNI): default, or none to install your own")
 	f.StringVar(&flags.request.Addons, "addons", "", "some of storage,load-balancer,metrics, or none (default: all that need no further flag)")
 	f.StringVar(&flags.request.Addresses, "load-balancer-addresses", "", addressesHelp)
 	f.BoolVar(&flags.request.HealthChecks, "health-checks", true, "replace unhealthy machines automatically")
-	f.BoolVar(&flags.dryRun, "dry-run", false, "print the objects without writing them; needs no management cluster")
+	f.BoolVar(&flags.dryRun, "dry-run", false, "print the objects without writing them; with --dry-run=server, the management cluster validates them")
 	addWaitFlag(command, &flags.wait, "wait until all nodes are Ready")
-	f.Var(&flags.registries, "registries", "mirrors, authorities and credentials of registries, as for slipway registries set")
+	f.Var(&flags.registries, "registries", "mirrors, CA certificates and credentials of registries, as for slipway registries set")
 	flags.class.addFlags(command)
+	workers := f.Lookup("workers")
+	workers.Value = workersValue{workers.Value, f}
+	workers.Usage = "`number` of worker machines, such as 2; with --class also by their class, such as small=3,large=1"
+}
+
+// workersValue passes a plain number to --worker-machine-count.
+type workersValue struct {
+	pflag.Value
+	flags *pflag.FlagSet
+}
+
+func (v workersValue) Set(text string) error {
+	if strings.Contains(text, "=") {
+		return v.Value.Set(text)
+	}
+	if v.flags.Set("worker-machine-count", text) != nil {
+		return errors.New("write a number, or CLASS=NUMBER with --class")
+	}
+	return nil
 }
 
 func addWaitFlag(command *cobra.Command, wait *time.Duration, help string) {
@@ -168,7 +194,7 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 	if flags.wait < 0 {
 		return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
 	}
-	if flags.dryRun {
+	if flags.dryRun && !flags.onServer {
 		spec.WithResourceSet = spec.HasDefaultNetwork()
 		if err := t.printManifests(spec, flags, creation.Manifests(spec)); err != nil {
 			return err
@@ -197,7 +223,7 @@ func (t *tool) createCluster(ctx context.Context, flags createFlags) error {
 	if spec.Hosts != nil {
 		return t.createClusterOnHosts(ctx, m, spec, flags)
 	}
-	if spec.InMemory {
+	if spec.InMemory || flags.dryRun {
 		return t.applyCluster(ctx, m, spec, flags)
 	}
 	flags.nodeImages = []string{spec.NodeImage()}
@@ -236,6 +262,13 @@ func (t *tool) beginCluster(ctx context.Context, m *managementCluster, spec crea
 
 // applyCluster writes the objects of a cluster and waits for it if requested.
 func (t *tool) applyCluster(ctx context.Context, m *managementCluster, spec creation.Spec, flags createFlags) error {
+	if flags.dryRun {
+		objects, err := submit.CheckedManifests(ctx, m.client, &spec)
+		if err != nil {
+			return err
+		}
+		return t.printManifests(spec, flags, objects)
+	}
 	applied, created, err := submit.Create(ctx, m.client, spec, flags.options(), func() ([]*unstructured.Unstructured, error) {
 		return submit.CheckedManifests(ctx, m.client, &spec)
 	})

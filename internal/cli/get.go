@@ -219,7 +219,7 @@ func (t *tool) getKubeconfigCommand() *cobra.Command {
 	var output format
 	var file string
 	command := &cobra.Command{
-		Use:   "kubeconfig NAME",
+		Use:   "kubeconfig CLUSTER",
 		Short: "Print the kubeconfig of a cluster",
 		Long: `Print the kubeconfig of a cluster, or write it to a file. It grants all rights in the cluster:
 --output-file creates a file that only you can read.`,

@@ -12,57 +12,99 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
-// unknownCommandError suggests a similar command, or the only subcommand.
-func unknownCommandError(command *cobra.Command, argument string) error {
-	have := subcommandNames(command)
-	path := command.CommandPath()
-	if closest := similarNames(argument, have); len(closest) > 0 {
-		return operations.UsageErrorf("unknown command %q; did you mean: %s %s?", argument, path, closest[0])
+// unknownCommandError names the command for the purpose of the arguments, or one with a similar spelling, or else all.
+func unknownCommandError(command *cobra.Command, arguments ...string) error {
+	word, _, _ := strings.Cut(arguments[0], "/")
+	have, path := subcommandNames(command), command.CommandPath()
+	if advice := adviceFor(command, word); advice != "" {
+		return operations.UsageErrorf("unknown command %q; %s", word, advice)
 	}
-	if len(have) == 1 {
-		return operations.UsageErrorf("unknown command %q; did you mean: %s %s %s?", argument, path, have[0], argument)
+	if other := swappedCommand(command.Root(), slices.Concat(pathOf(command), []string{word}, arguments[1:])); other != nil {
+		return operations.UsageErrorf("unknown command %q; did you mean: %s %s?", word, other.Parent().CommandPath(), other.Use)
 	}
-	return operations.UsageErrorf("unknown command %q; %s has: %s", argument, path, strings.Join(have, ", "))
+	if closest := misspelled(word, have); len(closest) > 0 {
+		return operations.UsageErrorf("unknown command %q; did you mean: %s %s?", word, path, strings.Join(closest, " or "+path+" "))
+	}
+	err := operations.UsageErrorf("unknown command %q; %s has: %s", word, path, strings.Join(have, ", "))
+	if child := subcommand(command, "cluster"); child != nil && len(arguments) == 1 && word == arguments[0] && kindOfWord(word) == nil {
+		return withHint(err, "For a cluster with this name: %s %s", child.CommandPath(), shell.Quote(word))
+	}
+	return err
+}
+
+// swappedCommand finds "create cluster" for "cluster create", and "host remove" for "delete host".
+func swappedCommand(root *cobra.Command, words []string) *cobra.Command {
+	if len(words) < 2 {
+		return nil
+	}
+	if group := subcommand(root, words[1]); group != nil {
+		return subcommand(group, words[0])
+	}
+	return nil
 }
 
 // flagError explains a wrong flag. For an unknown one it suggests similar flags, or the subcommand that has it.
 func flagError(command *cobra.Command, err error) error {
+	if word, _ := placeholder(command); word == "" && command.HasSubCommands() && command.Flags().NArg() > 0 {
+		return unknownCommandError(command, command.Flags().Args()...) // the flag is only a consequence
+	}
 	var unknown *pflag.NotExistError
-	if !errors.As(err, &unknown) || unknown.GetSpecifiedShortnames() != "" {
+	if !errors.As(err, &unknown) {
 		return operations.UsageErrorf("%s", err)
 	}
 	name := unknown.GetSpecifiedName()
+	typed := "--" + name
+	if unknown.GetSpecifiedShortnames() != "" {
+		typed = "-" + name
+	}
+	if advice := adviceFor(command, typed); advice != "" {
+		return operations.UsageErrorf("unknown flag %s; %s", typed, advice)
+	}
+	var owners, have []string
 	for _, child := range command.Commands() {
-		if child.Flags().Lookup(name) != nil {
-			return operations.UsageErrorf("--%s is a flag of: %s", name, child.CommandPath())
+		if child.Flags().Lookup(name) != nil || len(typed) == 2 && child.Flags().ShorthandLookup(name) != nil {
+			owners = append(owners, child.CommandPath())
 		}
 	}
-	var have []string
-	command.Flags().VisitAll(func(flag *pflag.Flag) { have = append(have, flag.Name) })
-	if closest := similarFlags(name, have); len(closest) > 0 {
-		return operations.UsageErrorf("unknown flag --%s; did you mean --%s?", name, strings.Join(closest, " or --"))
+	if len(owners) > 0 {
+		return operations.UsageErrorf("%s is a flag of: %s", typed, strings.Join(owners, ", "))
 	}
-	return operations.UsageErrorf("unknown flag --%s", name)
+	command.Flags().VisitAll(func(flag *pflag.Flag) {
+		if !flag.Hidden {
+			have = append(have, flag.Name)
+		}
+	})
+	if closest := similarFlags(name, have); len(closest) > 0 {
+		return operations.UsageErrorf("unknown flag %s; did you mean --%s?", typed, strings.Join(closest, " or --"))
+	}
+	return operations.UsageErrorf("unknown flag %s", typed)
 }
 
-// similarFlags returns the flags with a similar spelling, and the ones that contain all words of the name.
+// misspelled returns the names that differ by a typing error. A name that only contains the word, or is a part of it, usually has another
+// meaning: --name and --namespace, --to-kubeconfig and --kubeconfig.
+func misspelled(word string, names []string) []string {
+	letters := func(text string) []byte { return slices.Sorted(slices.Values([]byte(text))) }
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		distance := editDistance(word, name)
+		return len(word) < 3 || distance > 2 || distance == 2 && len(name) < 9 && !slices.Equal(letters(word), letters(name))
+	})
+}
+
+// similarFlags returns the flags with a similar spelling, or else the ones that contain all words of the name.
 func similarFlags(name string, have []string) []string {
-	found := similarNames(name, have)
-	for _, flag := range have {
-		words := strings.Split(flag, "-")
-		all := !slices.ContainsFunc(strings.Split(name, "-"), func(given string) bool {
-			return !slices.ContainsFunc(words, func(word string) bool {
-				return len(word) > 2 && len(given) > 2 && (strings.HasPrefix(word, given) || strings.HasPrefix(given, word))
-			})
-		})
-		if all && !slices.Contains(found, flag) {
-			found = append(found, flag)
-		}
+	if found := misspelled(name, have); len(found) > 0 {
+		return found
 	}
-	return found
+	return slices.DeleteFunc(slices.Clone(have), func(flag string) bool {
+		words := strings.Split(flag, "-")
+		return slices.ContainsFunc(strings.Split(name, "-"), func(given string) bool {
+			return !slices.Contains(words, given) && !slices.Contains(words, strings.TrimSuffix(given, "s"))
+		})
+	})
 }
 
 // exampleObject returns an example of a KIND/NAME argument, with the user's word if possible.

@@ -34,7 +34,7 @@ func (f *moveFlags) addFlags(command *cobra.Command) {
 	f.namespaceFlag.Usage, f.namespaceFlag.DefValue = "move only the clusters of this namespace; with CLUSTER, its namespace (default: that of the context)", ""
 	set := command.Flags()
 	set.BoolVarP(&f.allNamespaces, "all-namespaces", "A", false, "move the clusters of all namespaces, as without CLUSTER and --namespace")
-	set.StringVar(&f.to, "to", "", "kubeconfig of the management cluster to move to")
+	set.StringVar(&f.to, "to", "", "kubeconfig of the management cluster to move to; also written --to-kubeconfig")
 	set.StringVar(&f.toContext, "to-context", "", "context of the kubeconfig of --to")
 	set.StringVar(&f.toFile, "to-file", "", "new encrypted file to move to")
 	set.StringVar(&f.fromFile, "from-file", "", "file of --to-file to move from")
@@ -62,6 +62,7 @@ func (f *moveFlags) complete(set *pflag.FlagSet, arguments []string) error {
 			return operations.UsageErrorf("--%s is empty; pass a value, or omit the flag", flag.Name)
 		}
 	}
+	f.given = f.without("cluster").given // it is among the arguments
 	if len(arguments) > 0 {
 		if f.name = arguments[0]; f.name == "" {
 			return operations.UsageErrorf("the name of the cluster is empty; to move all clusters, omit it")

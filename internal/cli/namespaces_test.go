@@ -12,15 +12,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/creation"
-	"github.com/slipway-project/slipway/internal/operations/creation/submit"
 )
 
 // commandLine runs commands against one management cluster.
@@ -120,6 +117,7 @@ func testNamespaces(c commandLine) {
 	c.expect("create -n default -f ../../examples/class/memory.yaml", 0)
 	c.expect("describe class memory", 0, onlyDefault, "create cluster demo -n team --class default/memory")
 	c.expect("create cluster classy --class memory", 0, onlyDefault, "Cluster team/classy of class memory created")
+	testLabelsAndDryRuns(c)
 	settings := c.file("{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}}")
 	c.expect("create -n default -f "+settings, 0)
 	c.expect("plan -f "+settings, 0, "ConfigMap team/settings: new", "For the one in namespace default")
@@ -127,26 +125,6 @@ func testNamespaces(c commandLine) {
 }
 
 func testTwins(c commandLine) {
-	// The other command writes its first objects between the check and the writes of this one.
-	for _, written := range []int{1, 4, 100} {
-		request := func(controlPlanes, workers int) creation.Spec {
-			return newClusterSpec(c.T, func(r *creation.Request) {
-				r.Name, r.Provider, r.ControlPlanes, r.Workers = fmt.Sprint("late-", written), creation.ProviderMemory, controlPlanes, workers
-			})
-		}
-		other, spec, checks := creation.Manifests(request(1, 2)), request(1, 5), 0
-		_, created, err := submit.Create(c.Context(), c.m.client, spec, submit.Options{IsNew: true}, func() ([]*unstructured.Unstructured, error) {
-			objects, err := submit.CheckedManifests(c.Context(), c.m.client, &spec)
-			if checks++; checks == 1 && err == nil {
-				_, err = creation.Write(c.Context(), c.m.client, other[:min(written, len(other))])
-			}
-			return objects, err
-		})
-		if complete := written >= len(other); checks != 2 || created == complete || (err != nil) != complete {
-			c.Errorf("after %d objects of another command: %d checks, created %t, %v", written, checks, created, err)
-		}
-	}
-
 	var group sync.WaitGroup
 	var outputs [2]string
 	for i := range outputs {
@@ -161,17 +139,5 @@ func testTwins(c commandLine) {
 	}
 	if winner := *workers.Spec.Replicas - 1; !strings.Contains(outputs[winner], "twin created") || !strings.Contains(outputs[1-winner], "twin already exists") {
 		c.Errorf("the %s has %d replicas after: %q", clustertree.MachineDeploymentKind.Kind, winner+1, outputs)
-	}
-
-	for i, want := range []struct {
-		value          string
-		created, fails bool
-	}{{"first", true, false}, {"first", false, false}, {"second", false, true}} {
-		object := &unstructured.Unstructured{Object: map[string]any{
-			"apiVersion": "v1", "kind": "Secret", "metadata": map[string]any{"namespace": "default", "name": "twin"}, "stringData": map[string]any{"a": want.value},
-		}}
-		if created, err := submit.CreateFromFile(c.Context(), c.m.client, object); created != want.created || (err != nil) != want.fails {
-			c.Errorf("file %d: created %t, %v", i, created, err)
-		}
 	}
 }

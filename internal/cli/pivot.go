@@ -36,7 +36,7 @@ type pivotFlags struct {
 func (t *tool) pivotCommand() *cobra.Command {
 	var flags pivotFlags
 	command := &cobra.Command{
-		Use:   "pivot NAME",
+		Use:   "pivot CLUSTER",
 		Short: "Move the management cluster into a cluster that it has created",
 		Long: `Make a workload cluster the management cluster of itself and of all other clusters. The command checks the
 cluster, brings the controllers to its control planes, installs the providers, and then moves all objects. The

@@ -79,5 +79,8 @@ func (t *tool) printManifests(spec creation.Spec, flags createFlags, objects []*
 		t.printNote("the Secret with the registry settings is not printed; machines wait until you run: %s",
 			shell.Command("slipway registries set FILE --cluster %s%s", spec.Name, operations.NamespaceFlag(spec.Namespace)))
 	}
+	for _, object := range objects {
+		object.SetResourceVersion("") // the mark of submit.Check
+	}
 	return printObjects(t.out, flags.output, objects)
 }

@@ -47,7 +47,7 @@ func (t *tool) rotateCommand() *cobra.Command {
 func (t *tool) rotateAuthoritiesCommand() *cobra.Command {
 	var flags rotateFlags
 	command := &cobra.Command{
-		Use:   "authorities NAME",
+		Use:   "authorities CLUSTER",
 		Short: "Replace the certificate authorities of a cluster",
 		Long: `Replace the certificate authorities of a cluster (Kubernetes, etcd, front proxy) and its service account key,
 while its API keeps answering. The controllers replace each control-plane machine three times and each worker

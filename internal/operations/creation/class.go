@@ -51,7 +51,7 @@ func ClusterOfClass(spec *Spec, class *clusterv1.ClusterClass, chosen ClassChoic
 		return nil, err
 	}
 	cluster := ClusterManifest(*spec)
-	cluster.Labels, cluster.Annotations = nil, nil // they depend on the infrastructure
+	cluster.Labels, cluster.Annotations = maps.Clone(spec.Labels), nil // the others depend on the infrastructure
 	cluster.Spec.InfrastructureRef, cluster.Spec.ControlPlaneRef = clusterv1.ContractVersionedObjectReference{}, clusterv1.ContractVersionedObjectReference{}
 	cluster.Spec.Topology = clusterv1.Topology{
 		ClassRef: clusterv1.ClusterClassRef{Name: class.Name}, Version: spec.Version, Variables: variables,
@@ -155,6 +155,7 @@ func readTemplates(ctx context.Context, c client.Reader, class *clusterv1.Cluste
 // NeedsResourceSet reports whether no ClusterResourceSet in the namespace selects the cluster. Such a cluster would
 // have no pod network.
 func NeedsResourceSet(ctx context.Context, c client.Reader, spec Spec) (bool, error) {
+	spec.Labels = nil // a set that they select, such as one for monitoring, need not bring a network
 	sets := &addonsv1.ClusterResourceSetList{}
 	if err := c.List(ctx, sets, client.InNamespace(spec.Namespace)); err != nil {
 		return false, fmt.Errorf("list ClusterResourceSets: %w", err)

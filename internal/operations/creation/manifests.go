@@ -50,6 +50,8 @@ type Spec struct {
 	WithResourceSet bool // create the ClusterResourceSet of the pod network
 	Image           string
 	HealthChecks    bool // create MachineHealthChecks
+	// Labels are the user's labels of the Cluster.
+	Labels map[string]string
 	Pods
 	// AddressSubnet is the subnet of Hosts that contains Addresses; may be empty.
 	AddressSubnet string

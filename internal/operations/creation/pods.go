@@ -66,13 +66,15 @@ func (p Spec) HasDefaultNetwork() bool { return p.hasImages() && !p.hasOwnNetwor
 
 func (p Spec) hasOwnNetwork() bool { return p.Network == equipment.None && !p.InMemory }
 
-// podMetadata returns the labels and annotations of the Cluster that give Pods a network, a Node and the add-ons.
+// podMetadata returns the labels and annotations of the Cluster that give Pods a network, a Node and the add-ons, with the user's labels.
 func (p Spec) podMetadata() (labels, annotations map[string]string) {
 	annotations = map[string]string{
 		addons.SelectionAnnotation: strings.Join(p.selection(), ","), addons.AddressesAnnotation: p.Addresses, addons.SubnetAnnotation: p.AddressSubnet,
 	}
+	labels = maps.Clone(p.Labels)
 	if p.HasDefaultNetwork() {
 		labels, annotations[addons.PoliciesAnnotation] = map[string]string{NetworkLabel: NetworkDefault}, "true"
+		maps.Copy(labels, p.Labels)
 	}
 	if p.hasOwnNetwork() {
 		annotations[addons.OwnNetworkAnnotation] = "true"
@@ -99,11 +101,12 @@ func KeepPodMetadata(object, live *unstructured.Unstructured) {
 		}
 	}
 	if HasOwnNetwork(live) {
-		object.SetLabels(nil)
+		unstructured.RemoveNestedField(object.Object, "metadata", "labels", NetworkLabel)
 	}
-	if value, found := live.GetLabels()[NetworkLabel]; found && len(object.GetLabels()) == 0 {
-		object.SetLabels(map[string]string{NetworkLabel: value})
+	if value, found := live.GetLabels()[NetworkLabel]; found && object.GetLabels()[NetworkLabel] == "" {
+		_ = unstructured.SetNestedField(object.Object, value, "metadata", "labels", NetworkLabel)
 	}
+	keepLabels(object, live)
 }
 
 // HasOwnNetwork reports whether a Cluster was created with --network none.
@@ -135,5 +138,5 @@ func PodNotes(spec Spec, cluster metav1.Object) []string {
 	if spec.Addons != "" && !slices.Equal(present, spec.selection()) || spec.Addresses != "" && spec.Addresses != addons.Addresses(cluster) {
 		notes = append(notes, "The cluster keeps its add-ons and their addresses; to change them, see: slipway addons --help")
 	}
-	return notes
+	return append(notes, labelNotes(spec, cluster)...)
 }

@@ -24,6 +24,8 @@ type Request struct {
 	PodCIDR, ServiceCIDR string
 	Provider             string
 	HealthChecks         bool
+	// Labels are lists of KEY=VALUE for the Cluster.
+	Labels []string
 	Pods
 	// Endpoint, LoadBalancer and HostSelector are for ProviderHosts.
 	Endpoint, HostSelector string
@@ -66,6 +68,9 @@ func (r Request) Validate() (Spec, error) {
 	}
 	p.InMemory = r.Provider == ProviderMemory
 	var err error
+	if p.Labels, err = parseLabels(r.Labels); err != nil {
+		return p, err
+	}
 	if p.Hosts, err = r.validateHosts(); err != nil {
 		return p, err
 	}
