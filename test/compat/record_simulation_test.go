@@ -27,6 +27,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/test/simulation"
+	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
 // These scenarios of test/simulation reach all steps. The last one leaves a healthy cluster with three control planes.
@@ -125,7 +126,7 @@ func (p *photographer) take(api *apistore.Store, kind string, object *unstructur
 // simulate runs the scenarios, and returns a function for benches with the cluster of the last one.
 func (p *photographer) simulate(empty *apistore.Store) (healthy func() *bench) {
 	var s spy
-	runner, err := simulation.NewRunnerOf(s.controllers(p))
+	runner, err := core.NewRunnerOf(s.controllers(p))
 	must(p.T, err)
 	p.scene = func() (moment, *apistore.Store) { return s.scene(p.T) }
 	for _, runs := range []struct {

@@ -11,6 +11,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/test/simulation/messages"
 )
 
 // The check must detect a decision that reads a message, and accept one that quotes it.
@@ -46,7 +47,7 @@ func TestDecisionsThatReadMessages(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := ignoresMessages(engine.Controller[snapshot, clusterv1.ClusterStatus]{Plan: func(s snapshot) plan.Plan[clusterv1.ClusterStatus] {
+			c := messages.Checked(engine.Controller[snapshot, clusterv1.ClusterStatus]{Plan: func(s snapshot) plan.Plan[clusterv1.ClusterStatus] {
 				decided := plan.Plan[clusterv1.ClusterStatus]{Outcome: plan.Outcome{Kind: plan.Waiting, Reason: test.reason(s)}}
 				if test.message != nil {
 					decided.Status.Conditions = []metav1.Condition{{Type: "Available", Message: test.message(s)}}

@@ -5,6 +5,8 @@ package simulation
 import (
 	"strings"
 	"testing"
+
+	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
 // A user who tries every advice also gets out of a wait that should not exist. So each scenario names lines of its log, in their order, that must
@@ -14,7 +16,7 @@ func TestMixedScenarios(t *testing.T) {
 	unaided := map[string][]string{
 		"the API server exits behind the point of no return": {failed},
 		"a flag is corrected without an API":                 {failed, cured, answers},
-		"the snapshot from before the upgrade is restored":   {failed, "returns to {version:" + oldVersion, answers, "at step RolledBack"},
+		"the snapshot from before the upgrade is restored":   {failed, "returns to {version:" + core.OldVersion, answers, "at step RolledBack"},
 		"a flag is corrected during a recovery":              {failed, "restore is at step Starting", cured, answers, "restore is at step Done"},
 		"a broken control plane is to be replaced":           {failed, cured, answers, "creates instance"},
 		"the only control plane is deleted without an API":   {failed, "slipway recover cluster"},
@@ -23,8 +25,8 @@ func TestMixedScenarios(t *testing.T) {
 		"the new programs refuse a flag":                     {"at step RolledBack: the new programs refuse"},
 	}
 	r, kind := setUp(t, "mixed")
-	for name, scenario := range mixedScenarios {
-		result := r.run(kind, 1, scenario, true)
+	for name, scenario := range kind.Scenarios {
+		result := r.RunScenario(kind, 1, scenario, true)
 		rest, _, _ := strings.Cut(result.Log, "the user follows the advice")
 		complete := len(unaided[name]) > 0
 		for _, line := range unaided[name] {

@@ -9,8 +9,8 @@ import (
 
 func TestMoveScenarios(t *testing.T) {
 	r, kind := setUp(t, "moves")
-	for name, scenario := range moveScenarios {
-		result := r.run(kind, 1, scenario, true)
+	for name, scenario := range kind.Scenarios {
+		result := r.RunScenario(kind, 1, scenario, true)
 		if result.Violation != nil || !strings.Contains(result.Log, "B is responsible now") {
 			t.Errorf("%s:\n%s", name, result)
 		}

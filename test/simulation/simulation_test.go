@@ -16,13 +16,14 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/machineset"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/simulate"
+	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
 // sharedRunner is used by all tests, because its settled clusters are expensive to create.
-var sharedRunner = sync.OnceValues(NewRunner)
+var sharedRunner = sync.OnceValues(core.NewRunner)
 
 // setUp lets a test run beside the others, and returns the Runner and a kind of runs.
-func setUp(t *testing.T, name string) (*Runner, *Kind) {
+func setUp(t *testing.T, name string) (*core.Runner, *core.Kind) {
 	t.Helper()
 	t.Parallel()
 	r, errRunner := sharedRunner()
@@ -54,7 +55,7 @@ func TestRunsAreDeterministic(t *testing.T) {
 	}
 }
 
-func checkDeterministic(t *testing.T, r *Runner, kind *Kind, line string, seeds ...uint64) {
+func checkDeterministic(t *testing.T, r *core.Runner, kind *core.Kind, line string, seeds ...uint64) {
 	t.Helper()
 	var logs [2]string
 	for i := range logs {
@@ -80,19 +81,19 @@ func TestScenarios(t *testing.T) {
 	for name, scenario := range scenarios {
 		t.Run(name, func(t *testing.T) {
 			r, kind := setUp(t, "main")
-			for _, d := range scenario.steps {
-				if _, exists := stepTypes[d.Name]; !exists {
+			for _, d := range scenario.Steps {
+				if _, exists := core.StepTypes[d.Name]; !exists {
 					t.Fatalf("unknown step %q", d.Name)
 				}
 			}
 			seeds := []uint64{1}
 			// Only scenarios have classes, so they get more orders of events. Fleets take longer, and make sim has them.
-			if scenario.start.ofClass && !scenario.start.inFleet {
+			if scenario.Start.OfClass && !scenario.Start.InFleet {
 				seeds = append(seeds, 0, 2)
 			}
 			for _, seed := range seeds {
-				if r.run(kind, seed, scenario, false).Violation != nil {
-					t.Error(r.run(kind, seed, scenario, true))
+				if r.RunScenario(kind, seed, scenario, false).Violation != nil {
+					t.Error(r.RunScenario(kind, seed, scenario, true))
 				}
 			}
 		})
@@ -103,9 +104,9 @@ func TestScenarios(t *testing.T) {
 func TestClusterThatDoesNotSettle(t *testing.T) {
 	shipped, kind := setUp(t, "main")
 	r := *shipped
-	r.settled, r.controllers = &sync.Map{}, func(bool) []simulate.Controller { return nil }
-	result := r.run(kind, 1, scenario{start: small}, false)
-	if !result.Violates(invariantConvergence) || !strings.Contains(result.Violation.Message, "without any fault") {
+	r.Settled, r.Controllers = &sync.Map{}, func(bool) []simulate.Controller { return nil }
+	result := r.RunScenario(kind, 1, core.Scenario{Start: core.Small}, false)
+	if !result.Violates(core.InvariantConvergence) || !strings.Contains(result.Violation.Message, "without any fault") {
 		t.Error(result)
 	}
 }
@@ -120,7 +121,7 @@ func TestDefectIsFound(t *testing.T) {
 		c.Plan = func(s machineset.Snapshot) (decided plan.Plan[clusterv1.MachineSetStatus]) {
 			decided = planned(s)
 			for _, action := range decided.Actions {
-				if create, ok := action.(plan.Create); ok && create.Object.GetKind() == machineKind.Kind {
+				if create, ok := action.(plan.Create); ok && create.Object.GetKind() == core.MachineKind.Kind {
 					twin := &unstructured.Unstructured{Object: create.Object.DeepCopy().Object}
 					twin.SetName(create.Object.GetName() + "-twin")
 					decided.Actions = append(decided.Actions, plan.Create{Object: twin, Reason: "by mistake"})
@@ -129,21 +130,21 @@ func TestDefectIsFound(t *testing.T) {
 			}
 			return decided
 		}
-		controllers := shippedControllers(next)
-		controllers[3] = adapt(next, c)
+		controllers := core.ShippedControllers(next)
+		controllers[3] = core.Adapt(next, c)
 		return controllers
 	}
 	shipped, kind := setUp(t, "main")
-	shipped.prepare(1, small) // with correct controllers
+	shipped.Prepare(1, core.Small) // with correct controllers
 	r := *shipped
-	r.controllers = defective
-	found := r.run(kind, 1, scenario{start: small, steps: []Step{
-		at(1, "the clock jumps", 0, 0), at(5, "the user scales the workers", 0, 3), at(60, "the cloud is slow", time.Second, 0),
+	r.Controllers = defective
+	found := r.RunScenario(kind, 1, core.Scenario{Start: core.Small, Steps: []core.Step{
+		core.At(1, "the clock jumps", 0, 0), core.At(5, "the user scales the workers", 0, 3), core.At(60, "the cloud is slow", time.Second, 0),
 	}}, false)
-	if !found.Violates(invariantMaxMachines) {
+	if !found.Violates(core.InvariantMaxMachines) {
 		t.Fatalf("a MachineSet controller that creates Machines twice is not detected:\n%s", found)
 	}
-	shrunk := r.shrink(found, small)
+	shrunk := r.ShrinkFrom(found, core.Small)
 	if len(shrunk.Steps) != 1 || !strings.Contains(shrunk.Log, "INVARIANT VIOLATED") {
 		t.Errorf("want one step:\n%s", shrunk)
 	}

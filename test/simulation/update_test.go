@@ -36,9 +36,9 @@ func TestUpdateScenarios(t *testing.T) {
 		"an unreliable extension updates":                  {"at step Done: preKubeadmCommands", ""},
 	}
 	r, kind := setUp(t, "updates")
-	for name, scenario := range updateScenarios {
+	for name, scenario := range kind.Scenarios {
 		want := expected[name]
-		result := r.run(kind, 1, scenario, true)
+		result := r.RunScenario(kind, 1, scenario, true)
 		wrongRemedy := slices.ContainsFunc([]string{newMachine, retry, "by hand"}, func(remedy string) bool {
 			return strings.Contains(result.Log, remedy) != (remedy == want.remedy)
 		})
@@ -52,8 +52,8 @@ func TestUpdateScenarios(t *testing.T) {
 
 func TestUpdatesByExtensionAreDeterministic(t *testing.T) {
 	r, kind := setUp(t, "updates")
-	scenario := updateScenarios["an unreliable extension updates"]
-	if first, second := r.run(kind, 3, scenario, true), r.run(kind, 3, scenario, true); first.String() != second.String() {
+	scenario := kind.Scenarios["an unreliable extension updates"]
+	if first, second := r.RunScenario(kind, 3, scenario, true), r.RunScenario(kind, 3, scenario, true); first.String() != second.String() {
 		t.Errorf("two runs of one seed differ:\n%s\n%s", first, second)
 	}
 }

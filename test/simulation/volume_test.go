@@ -16,8 +16,8 @@ func TestVolumeScenarios(t *testing.T) {
 		"a volume follows the consent and the deletion": 2,
 	}
 	r, kind := setUp(t, "volumes")
-	for name, scenario := range volumeScenarios {
-		result := r.run(kind, 1, scenario, true)
+	for name, scenario := range kind.Scenarios {
+		result := r.RunScenario(kind, 1, scenario, true)
 		given := strings.Count(result.Log, volumes.ConsentAnnotation+" is")
 		if result.Violation != nil || given != consents[name] || !strings.Contains(result.Log, "gets the volume") {
 			t.Errorf("%s: %d consents, want %d:\n%s", name, given, consents[name], result)

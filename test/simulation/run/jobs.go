@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-project/slipway/test/simulation"
+	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
 // longSeeds is the number of seeds of each kind in the set "all".
@@ -16,7 +17,7 @@ const longSeeds = 1000
 
 // job is one run.
 type job struct {
-	kind *simulation.Kind
+	kind *core.Kind
 	seed uint64
 }
 
@@ -28,7 +29,7 @@ func selectJobs(kindName, seeds string) ([]job, error) {
 		if err != nil {
 			return nil, err
 		}
-		kinds = []*simulation.Kind{kind}
+		kinds = []*core.Kind{kind}
 	}
 	var jobs []job
 	for _, kind := range kinds {
@@ -43,7 +44,7 @@ func selectJobs(kindName, seeds string) ([]job, error) {
 	return jobs, nil
 }
 
-func selectSeeds(kind *simulation.Kind, text string) ([]uint64, error) {
+func selectSeeds(kind *core.Kind, text string) ([]uint64, error) {
 	if count, named := map[string]uint64{"ci": kind.SeedsInCI, "all": longSeeds}[text]; named {
 		seeds := append(seedRange(1, count), kind.Regressions...)
 		slices.Sort(seeds)

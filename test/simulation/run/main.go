@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command run is the driver of package test/simulation. It runs seeds on all cores, and fails if one violates an invariant.
-// make sim calls it; docs/concepts/reliability.md has examples.
+// make sim calls it; docs/development/simulation.md has examples.
 //
 // test/mutants builds it with known defects, and calls it with -mutants: then it also searches a seed that detects each.
 package main
@@ -18,6 +18,7 @@ import (
 	"strconv"
 
 	"github.com/slipway-project/slipway/test/simulation"
+	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
 func main() {
@@ -72,18 +73,18 @@ func parseOptions(arguments []string) (o options, err error) {
 }
 
 func run(o options) error {
-	runner, err := simulation.NewRunner()
+	runner, err := core.NewRunner()
 	if err != nil {
 		return err
 	}
 	return newDriver(runner, os.Stdout).run(o)
 }
 
-// runner is a simulation.Runner.
+// runner is a core.Runner.
 type runner interface {
-	Run(kind *simulation.Kind, seed uint64, withLog bool) simulation.Result
-	Settle(kind *simulation.Kind, seed uint64)
-	Shrink(found simulation.Result) simulation.Result
+	Run(kind *core.Kind, seed uint64, withLog bool) core.Result
+	Settle(kind *core.Kind, seed uint64)
+	Shrink(found core.Result) core.Result
 }
 
 // driver prints the progress. Its errors end the output, and name the invariant and the command that repeats the failure.
@@ -91,11 +92,11 @@ type driver struct {
 	runner runner
 	out    io.Writer
 	// results holds the runs without a mutant, so that none runs twice.
-	results map[job]simulation.Result
+	results map[job]core.Result
 }
 
 func newDriver(r runner, out io.Writer) *driver {
-	return &driver{runner: r, out: out, results: map[job]simulation.Result{}}
+	return &driver{runner: r, out: out, results: map[job]core.Result{}}
 }
 
 func (d *driver) run(o options) error {
@@ -107,7 +108,7 @@ func (d *driver) run(o options) error {
 		if err != nil {
 			return err
 		}
-		return violationsOf([]simulation.Result{d.printRun(job{kind, o.seed}, o.shrink)})
+		return violationsOf([]core.Result{d.printRun(job{kind, o.seed}, o.shrink)})
 	}
 	jobs, err := selectJobs(o.kind, cmp.Or(o.seeds, "all"))
 	if err != nil {
@@ -116,7 +117,7 @@ func (d *driver) run(o options) error {
 	return violationsOf(d.runAll(jobs))
 }
 
-func (d *driver) printRun(j job, shrink bool) simulation.Result {
+func (d *driver) printRun(j job, shrink bool) core.Result {
 	result := d.runner.Run(j.kind, j.seed, true)
 	if shrink {
 		result = d.runner.Shrink(result)

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-project/slipway/test/mutants/active"
 	"github.com/slipway-project/slipway/test/mutants/mutant"
 	"github.com/slipway-project/slipway/test/simulation"
+	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
 // runMutants runs the selected seeds without a mutant, and then the mutants. These run one at a time, because a variable of the
@@ -47,13 +48,13 @@ func (d *driver) printMutatedRun(mutants []mutant.Mutant, o options) error {
 	kind, err := simulation.KindNamed(mutants[0].Kind)
 	if err == nil {
 		j := job{kind, o.seed}
-		d.withMutant(mutants[0], j, func() simulation.Result { return d.printRun(j, o.shrink) })
+		d.withMutant(mutants[0], j, func() core.Result { return d.printRun(j, o.shrink) })
 	}
 	return err
 }
 
 // withMutant runs a job from a cluster that was settled without the mutant.
-func (d *driver) withMutant(m mutant.Mutant, j job, run func() simulation.Result) simulation.Result {
+func (d *driver) withMutant(m mutant.Mutant, j job, run func() core.Result) core.Result {
 	d.runner.Settle(j.kind, j.seed)
 	active.Mutant = m.Name
 	defer func() { active.Mutant = "" }()
@@ -84,10 +85,10 @@ func (d *driver) killAll(mutants []mutant.Mutant, tries int) error {
 
 // kill tries seeds until one violates the mutant's own invariant, and none without the mutant. A violation of another invariant
 // does not show that the check of its own works.
-func (d *driver) kill(m mutant.Mutant, kind *simulation.Kind, seeds []uint64) bool {
+func (d *driver) kill(m mutant.Mutant, kind *core.Kind, seeds []uint64) bool {
 	for i, seed := range seeds {
 		j := job{kind, seed}
-		mutated := d.withMutant(m, j, func() simulation.Result { return d.runner.Run(kind, seed, false) })
+		mutated := d.withMutant(m, j, func() core.Result { return d.runner.Run(kind, seed, false) })
 		switch {
 		case mutated.Violation == nil:
 		case !mutated.Violates(m.Invariant):
@@ -111,8 +112,8 @@ func (d *driver) passes(j job) bool {
 }
 
 // promisingSeeds returns the seeds to try: that of the mutant, then the ones with its scenario, with its step, and all others.
-func promisingSeeds(kind *simulation.Kind, m mutant.Mutant, count int) (seeds []uint64) {
-	hasStep := func(step simulation.Step) bool { return strings.Contains(step.Name, m.Step) }
+func promisingSeeds(kind *core.Kind, m mutant.Mutant, count int) (seeds []uint64) {
+	hasStep := func(step core.Step) bool { return strings.Contains(step.Name, m.Step) }
 	for _, promises := range []func(seed uint64) bool{
 		func(seed uint64) bool { return seed == m.Seed },
 		func(seed uint64) bool { return m.Scenario != "" && kind.ScenarioOfSeed(seed) == m.Scenario },

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/test/mutants/active"
 	"github.com/slipway-project/slipway/test/mutants/mutant"
 	"github.com/slipway-project/slipway/test/simulation"
+	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
 // fakeRunner records runs as "KIND SEED MUTANT", and violates the invariant that a function returns.
@@ -25,24 +26,24 @@ type fakeRunner struct {
 	violated func(seed uint64) string
 }
 
-func (f *fakeRunner) Run(kind *simulation.Kind, seed uint64, _ bool) simulation.Result {
+func (f *fakeRunner) Run(kind *core.Kind, seed uint64, _ bool) core.Result {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.runs = append(f.runs, strings.TrimSpace(fmt.Sprintln(kind.Name, seed, active.Mutant)))
-	result := simulation.Result{Kind: kind, Seed: seed}
+	result := core.Result{Kind: kind, Seed: seed}
 	if f.violated != nil && f.violated(seed) != "" {
-		result.Violation = &simulation.Violation{Invariant: f.violated(seed), Message: strings.Repeat("a line\n", 50)}
+		result.Violation = &core.Violation{Invariant: f.violated(seed), Message: strings.Repeat("a line\n", 50)}
 	}
 	return result
 }
 
-func (f *fakeRunner) Settle(*simulation.Kind, uint64) {
+func (f *fakeRunner) Settle(*core.Kind, uint64) {
 	if active.Mutant != "" {
 		panic("a cluster is settled with a mutant")
 	}
 }
 
-func (f *fakeRunner) Shrink(found simulation.Result) simulation.Result { return found }
+func (f *fakeRunner) Shrink(found core.Result) core.Result { return found }
 
 func (f *fakeRunner) drive(arguments string) error {
 	o, err := parseOptions(strings.Fields(arguments))
@@ -145,9 +146,17 @@ func TestMutantsRepeatNoSeed(t *testing.T) {
 
 // Each mutant needs a unique name, a description, and an existing invariant, step and scenario.
 func TestMutantsAreDocumented(t *testing.T) {
-	invariants, err := os.ReadFile("../invariants.go")
-	if err != nil {
-		t.Fatal(err)
+	paths := []string{"../core/invariants.go"}
+	for _, kind := range simulation.Kinds[1:] {
+		paths = append(paths, "../"+kind.Name+"/kind.go")
+	}
+	var invariants []byte
+	for _, path := range paths {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		invariants = append(invariants, text...)
 	}
 	names := map[string]bool{}
 	for _, m := range mutant.All() {
@@ -161,7 +170,7 @@ func TestMutantsAreDocumented(t *testing.T) {
 		if !strings.Contains(string(invariants), "= "+strconv.Quote(m.Invariant)) {
 			t.Errorf("mutant %s: unknown invariant %q", m.Name, m.Invariant)
 		}
-		if !slices.ContainsFunc(simulation.StepNames(), func(step string) bool { return strings.Contains(step, m.Step) }) {
+		if !slices.ContainsFunc(core.StepNames(), func(step string) bool { return strings.Contains(step, m.Step) }) {
 			t.Errorf("mutant %s: unknown step %q", m.Name, m.Step)
 		}
 		if kind, err := simulation.KindNamed(m.Kind); err != nil || m.Scenario != "" && !slices.Contains(kind.ScenarioNames(), m.Scenario) {

@@ -13,10 +13,11 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/test/simulation"
+	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
 // runAll runs one kind after the other, so that it can print the cost of each.
-func (d *driver) runAll(jobs []job) (all []simulation.Result) {
+func (d *driver) runAll(jobs []job) (all []core.Result) {
 	for _, kind := range simulation.Kinds {
 		ofKind := slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return j.kind != kind })
 		if len(ofKind) == 0 {
@@ -38,8 +39,8 @@ func (d *driver) runAll(jobs []job) (all []simulation.Result) {
 }
 
 // runParallel runs jobs without a mutant on all cores, and returns their results in the same order.
-func (d *driver) runParallel(jobs []job) []simulation.Result {
-	results, queue := make([]simulation.Result, len(jobs)), make(chan int)
+func (d *driver) runParallel(jobs []job) []core.Result {
+	results, queue := make([]core.Result, len(jobs)), make(chan int)
 	var workers sync.WaitGroup
 	var mu sync.Mutex
 	for range runtime.GOMAXPROCS(0) {
@@ -64,13 +65,13 @@ func (d *driver) runParallel(jobs []job) []simulation.Result {
 }
 
 // describeViolation returns a single line.
-func describeViolation(result simulation.Result) string {
+func describeViolation(result core.Result) string {
 	message := strings.Join(strings.Fields(result.Violation.Message), " ")
 	return fmt.Sprintf("seed %d of %s violates %q: %.300s", result.Seed, result.Kind.Name, result.Violation.Invariant, message)
 }
 
 // violationsOf returns nil if all invariants held.
-func violationsOf(results []simulation.Result) error {
+func violationsOf(results []core.Result) error {
 	var failures []string
 	for _, result := range results {
 		if result.Violation != nil {

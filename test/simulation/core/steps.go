@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package core
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// Step is one user action or fault of a run.
+type Step struct {
+	// At is the time since the start of the run.
+	At time.Duration
+	// Name is a key of StepTypes.
+	Name string
+	// Duration is zero for steps that have an immediate effect only.
+	Duration time.Duration
+	// Choice selects the target among several candidates.
+	Choice int
+}
+
+func (step Step) String() string {
+	at := fmt.Sprintf("%3d:%02d  %s", int(step.At.Minutes()), int(step.At.Seconds())%60, step.Name)
+	if step.Duration > 0 && StepTypes[step.Name].MaxDuration > 0 {
+		at += fmt.Sprintf(", for %s", step.Duration.Truncate(time.Second))
+	}
+	return at
+}
+
+// StepType defines a kind of user action or fault.
+type StepType struct {
+	DrawSeed uint64
+	// Weight is the frequency relative to other steps; 0 for steps that are never drawn.
+	Weight      int
+	MaxDuration time.Duration
+	Do          func(sim *Simulation, step Step)
+}
+
+// StepTypes has the steps of all kinds of runs, by name.
+var StepTypes = map[string]StepType{}
+
+func init() { AddSteps(userActions, classActions, poolActions, faults) }
+
+// AddSteps is for the init function of a kind of runs. Its steps need the weight 0, or the main kind would draw them.
+func AddSteps(groups ...map[string]StepType) {
+	for _, group := range groups {
+		maps.Copy(StepTypes, group)
+	}
+}
+
+// PickName picks a random name. Each entry has a DrawSeed, an arbitrary number that must never change:
+// every name draws from its own sequence, so that a new or renamed entry leaves most runs as they are.
+func PickName[T any](seed, turn uint64, entries map[string]T, draw func(T) (drawSeed uint64, weight int)) string {
+	picked, least := "", math.Inf(1)
+	for name, entry := range entries {
+		drawSeed, weight := draw(entry)
+		number := rand.New(rand.NewPCG(drawSeed, seed<<8|turn)).ExpFloat64() / float64(weight)
+		if number < least || number == least && name < picked {
+			picked, least = name, number
+		}
+	}
+	return picked
+}
+
+// StepNames returns the names of all user actions and faults, sorted.
+func StepNames() []string { return slices.Sorted(maps.Keys(StepTypes)) }
+
+// ScheduleSteps schedules all steps and returns the time at which the last one is over.
+func (sim *Simulation) ScheduleSteps(steps []Step) time.Time {
+	end := sim.Now
+	for _, step := range steps {
+		sim.After(step.At, func() {
+			sim.Logf("* %s", step.Name)
+			StepTypes[step.Name].Do(sim, step)
+		})
+		if over := sim.Now.Add(step.At + step.Duration); over.After(end) {
+			end = over
+		}
+	}
+	return end
+}
+
+// During calls begin now and end after the duration of the step.
+func (sim *Simulation) During(step Step, begin, end func()) {
+	begin()
+	sim.After(step.Duration, func() {
+		sim.Logf("* it is over: %s", step.Name)
+		end()
+	})
+}
