@@ -109,7 +109,7 @@ guard: ## compare the writes and allocations for one cluster with the committed 
 fuzz:
 	@cd $(DIR) && GOWORK=$$([ "$$(GOWORK=off go env GOMOD)" = $(CURDIR)/go.mod ] || echo off) $(FAST_GO) test -run '^$$' -fuzz '^$(RUN)$$' -fuzztime $(or $(TIME),1m)
 
-# docs/concepts/reliability.md describes KIND, SEED, SEEDS, SHRINK, TRIES and ONLY.
+# docs/development/simulation.md describes KIND, SEED, SEEDS, SHRINK, TRIES and ONLY.
 SIM_FLAGS = -kind=$(KIND) -seeds=$(SEEDS) $(if $(SEED),-seed=$(SEED)) $(if $(SHRINK),-shrink)
 sim: ## run the controllers in seeded simulations with faults (KIND=moves, SEEDS=1-300, or SEED=42 for one with its log)
 	@go run ./test/simulation/run $(SIM_FLAGS)
