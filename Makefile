@@ -55,7 +55,7 @@ quickstart: prerequisites build ## start a management cluster and create the clu
 		"Try next:" \
 		"  export PATH=$$PWD/bin:\$$PATH KUBECONFIG=$(HOME_DIR)/kubeconfig" \
 		"  slipway describe cluster quickstart                               # its objects and their state" \
-		"  kubectl scale machinedeployment quickstart-workers --replicas=3   # add a worker" \
+		"  slipway scale cluster quickstart --workers 3                      # add a worker" \
 		"  kubectl --kubeconfig bin/quickstart.kubeconfig get nodes --watch  # end it with Ctrl-C" \
 		"  slipway delete cluster quickstart --wait" \
 		"make clean removes the clusters and their data."
@@ -175,6 +175,13 @@ test-page: build $(WEB) ## test the page in Chromium, with clusters in memory
 	@export $(LESS_GC); $(IN_BROWSER) --test --test-reporter=spec test/page.test.ts
 screenshots: build $(WEB) ## take the pictures of the page in docs/images
 	@$(IN_BROWSER) test/screenshots.ts
+
+site: $(WEB) ## build the manual as a site in bin/site; fails for a dead link
+	@cd web && node --import tsx site/build.ts
+serve-site: site ## serve it on this machine, which its search needs
+	@cd web && npx vite preview --host 127.0.0.1 --outDir ../bin/site
+test-site: site ## test its search, diagrams and menu in Chromium
+	@hack/prerequisites browser; cd web; node --import tsx --test --test-reporter=spec test/site.test.ts
 
 # docs/development/benchmarks.md describes these. N is the number of clusters in memory, and RUNS that of the runs.
 BENCH = @test/bench/run $(@:bench-%=%) '$(if $(filter command line,$(origin BASE)),$(BASE))' -from-version $(FROM) -kubernetes-version $(VERSION)
