@@ -11,14 +11,11 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/clientcmd"
-	"k8s.io/utils/ptr"
 
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
-	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/backupcheck"
 	"github.com/slipway-project/slipway/internal/operations/move"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
@@ -65,27 +62,13 @@ func noteOtherKubeconfig(home string, p *progress) {
 
 // compareImported prints how the machines of the clusters from a backup have changed since.
 func (t *tool) compareImported(ctx context.Context, m *managementCluster, flags targetFlags, report move.Report) error {
-	differences, err := t.compareWithBackup(ctx, m, m.containerEngine(flags))
+	differences, err := backupcheck.Imported(ctx, t.newPlanner(m, planFlags{}), m.containerEngine(flags), report)
 	if err != nil {
-		return fmt.Errorf("the clusters are imported and paused, but were not compared with their machines: %w", err)
-	}
-	clusters := &clusterv1.ClusterList{}
-	if err := m.client.List(ctx, clusters); err != nil {
-		return fmt.Errorf("list Clusters: %w", err)
+		return err
 	}
 	fmt.Fprintln(t.out, "Clusters from a backup or a forced import arrive paused. Resume them only if their former management cluster can never start again.")
-	for _, cluster := range clusters.Items {
-		root := move.Ref{Kind: clustertree.ClusterKind.Kind, Namespace: cluster.Namespace, Name: cluster.Name}
-		imported := slices.ContainsFunc(report.Results, func(result move.Result) bool { return result.Root == root && result.State == move.Moved })
-		if !imported || !ptr.Deref(cluster.Spec.Paused, false) { // the user may have resumed it after an earlier import
-			continue
-		}
-		d := backupDifference{cluster: types.NamespacedName{Namespace: root.Namespace, Name: root.Name}}
-		if at := slices.IndexFunc(differences, func(other backupDifference) bool { return other.cluster == d.cluster }); at >= 0 {
-			d = differences[at]
-		}
-		d.moved = false // the engine still names the lost management cluster
-		fmt.Fprintln(t.out, "  "+terminal.EscapeLine(d.text()))
+	for _, d := range differences {
+		fmt.Fprintln(t.out, "  "+terminal.EscapeLine(d.String()))
 	}
 	return nil
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/slipway-project/slipway/internal/management/components"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -190,21 +189,11 @@ func (t *tool) confirmRollout(ctx context.Context, flags pivotFlags, reason stri
 
 // copyProviders installs the published components again, because the source's objects have its certificates and may name programs.
 func (t *tool) copyProviders(ctx context.Context, source, target *managementCluster, flags pivotFlags, p *progress) error {
-	wanted, err := components.List(ctx, source.client, t.now())
+	missing, err := pivot.MissingProviders(ctx, source.client, target.client, t.now())
 	if err != nil {
 		return err
 	}
-	present, err := components.List(ctx, target.client, t.now())
-	if err != nil {
-		return err
-	}
-	for _, provider := range wanted {
-		isReady := func(other components.Provider) bool {
-			return other.Name == provider.Name && other.Health == components.Ready
-		}
-		if provider.Health == components.BuiltInHealth || slices.ContainsFunc(present, isReady) {
-			continue
-		}
+	for _, provider := range missing {
 		p.done("")
 		err := t.installProvider(ctx, nil, provider.Name+":"+provider.Version, providerFlags{target: targetFlags{kubeconfig: flags.file}, timeout: flags.timeout})
 		if err != nil {

@@ -5,53 +5,27 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io/fs"
-	"os"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/pivot"
-	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
-// connectPivotTarget connects to the workload cluster. A repeated command may have only the file, because the move takes the Secret from
-// the source. The text is the kubeconfig, unless the file or the source has it already.
+// connectPivotTarget connects to the workload cluster. The text is the kubeconfig, unless the file or the source has it already.
 func connectPivotTarget(ctx context.Context, source *managementCluster, key client.ObjectKey, flags pivotFlags) (*managementCluster, []byte, error) {
 	if own, err := pivot.FindOwn(ctx, source.client); err == nil && own.Key == key {
 		return source, nil, nil
 	}
-	saved, err := os.ReadFile(flags.file)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, fmt.Errorf("--output-file: %w", err)
+	config, text, err := pivot.TargetConfig(ctx, source.client, key, flags.file)
+	if errors.Is(err, pivot.ErrNoKubeconfig) {
+		err = missingPivotTarget(ctx, source, key)
 	}
-	secret := &corev1.Secret{}
-	err = source.client.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: credentials.KubeconfigSecretName(key.Name)}, secret)
-	if client.IgnoreNotFound(err) != nil {
-		return nil, nil, fmt.Errorf("read the kubeconfig of Cluster %s: %w", key, err)
-	}
-	text, fromSecret := secret.Data[credentials.KubeconfigKey], err == nil
-	if !fromSecret {
-		if text = saved; len(saved) == 0 {
-			return nil, nil, missingPivotTarget(ctx, source, key)
-		}
-	}
-	config, err := inlineConfig(text)
 	if err != nil {
-		return nil, nil, fmt.Errorf("the kubeconfig of Cluster %s cannot be used: %s", key, phrase.OneLine(err.Error()))
-	}
-	if old, err := inlineConfig(saved); len(saved) > 0 && (err != nil || old.Host != config.Host) {
-		return nil, nil, fmt.Errorf("%s exists and is not a kubeconfig of Cluster %s; remove it, or choose another file with --output-file", flags.file, key)
+		return nil, nil, err
 	}
 	target, err := connectTo(ctx, config, originPivot)
-	if !fromSecret {
-		text = nil
-	}
 	return target, text, err
 }
 
@@ -61,20 +35,4 @@ func missingPivotTarget(ctx context.Context, source *managementCluster, key clie
 		return err
 	}
 	return operations.KubeconfigNotFound(cluster, client.ObjectKey{Namespace: key.Namespace, Name: credentials.KubeconfigSecretName(key.Name)})
-}
-
-// inlineConfig refuses a kubeconfig that names files or programs, because other users may write its Secret.
-func inlineConfig(text []byte) (*rest.Config, error) {
-	if _, err := credentials.ParseKubeconfig(text); err != nil {
-		return nil, err
-	}
-	config, err := clientcmd.RESTConfigFromKubeConfig(text)
-	if err != nil {
-		return nil, err
-	}
-	if config.ExecProvider != nil || config.AuthProvider != nil {
-		return nil, errors.New("its user authenticates by running a program")
-	}
-	config.QPS, config.UserAgent, config.WarningHandlerWithContext = -1, "slipway", operations.ServerWarnings{}
-	return config, nil
 }

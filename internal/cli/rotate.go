@@ -3,31 +3,19 @@
 package cli
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/engine/rotation"
 	"github.com/slipway-project/slipway/internal/model/authorities"
-	"github.com/slipway-project/slipway/internal/model/conditions"
-	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/localvolumes"
-	"github.com/slipway-project/slipway/internal/operations/rollout"
+	"github.com/slipway-project/slipway/internal/operations/rotating"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -91,14 +79,14 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 		return err
 	}
 	key, p, began := client.ObjectKeyFromObject(cluster), newProgress(t.err, t.now), t.now()
-	request, started, err := m.requestRotation(ctx, key, began, flags.dryRun)
+	request, started, err := rotating.Request(ctx, m.client, key, began, flags.dryRun)
 	if err != nil {
 		return err
 	}
 	if !started {
 		p.println("A rotation of the authorities of Cluster %s is already in progress.", key)
 	}
-	for _, note := range manualRotationTasks(tree) {
+	for _, note := range rotating.ManualTasks(tree) {
 		p.println("%s", note)
 	}
 	if flags.dryRun {
@@ -112,71 +100,12 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 	}
 	if err := t.waitFor(ctx, m, clusterWait{
 		key: key, timeout: flags.wait, operation: "rotation", targetState: "ready with new authorities", kinds: clustertree.Kinds(), problems: diagnosis.Problems,
-		steps: func(tree clustertree.Tree) []diagnosis.Step { return rotationSteps(tree.Cluster, request) },
+		steps: func(tree clustertree.Tree) []diagnosis.Step { return rotating.Steps(tree.Cluster, request) },
 	}, p); err != nil {
 		return err
 	}
 	p.println("Cluster %s has new authorities after %s. Get a kubeconfig that trusts only them with: %s", key, phrase.Duration(t.now().Sub(began)), kubeconfig)
 	return nil
-}
-
-// requestRotation annotates a Cluster, unless a rotation is pending. It returns the request that the last rotation will have.
-func (m *managementCluster) requestRotation(ctx context.Context, key client.ObjectKey, now time.Time, dryRun bool) (request string, started bool, err error) {
-	writer := *m
-	if dryRun {
-		writer.client = client.NewDryRunClient(m.client)
-	}
-	_, err = rollout.Apply(ctx, writer.client, clustertree.ClusterKind, key, func(object *unstructured.Unstructured, cluster *clusterv1.Cluster, now time.Time) (map[string]any, string, error) {
-		progress, err := authorities.ProgressOf(cluster)
-		if err == nil && progress.Step == 0 {
-			err = m.checkRotation(ctx, object, cluster, now)
-		}
-		if err != nil {
-			return nil, "", fmt.Errorf("cannot rotate the authorities of Cluster %s: %w", key, err)
-		}
-		if started = !authorities.Pending(cluster); !started {
-			request = cmp.Or(cluster.Annotations[clusterv1.RotateAuthoritiesAnnotation], progress.Request)
-			return nil, "", nil
-		}
-		request = now.UTC().Format(time.RFC3339Nano)
-		return map[string]any{"metadata": map[string]any{"annotations": map[string]any{clusterv1.RotateAuthoritiesAnnotation: request}}}, "", nil
-	}, now)
-	return request, started, err
-}
-
-func (m *managementCluster) checkRotation(ctx context.Context, object *unstructured.Unstructured, cluster *clusterv1.Cluster, now time.Time) error {
-	switch cause, resume := operations.PausedBy(object, cluster); {
-	case cluster.DeletionTimestamp != nil:
-		return errors.New("it is being deleted")
-	case cause != "":
-		return fmt.Errorf("it is paused by %s; resume it first with: %s", cause, resume)
-	case !ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false):
-		return fmt.Errorf("its control plane is not initialized yet; see: %s", shell.Command("slipway why cluster/%s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace)))
-	}
-	refusal, err := rotation.Refusal(ctx, m.client, cluster, now)
-	switch {
-	case refusal != "":
-		return errors.New(refusal)
-	case apierrors.IsForbidden(err):
-		return nil // the user need not read Secrets: the controller makes the same checks
-	default:
-		return err
-	}
-}
-
-// manualRotationTasks names the Machines that the user has to replace.
-func manualRotationTasks(tree clustertree.Tree) []string {
-	names := map[string][]string{}
-	for _, machine := range tree.Machines {
-		if task := authorities.ManualTask(&machine, tree.MachineSets, tree.MachineDeployments); task != "" {
-			names[task] = append(names[task], machine.Name)
-		}
-	}
-	var notes []string
-	for _, task := range slices.Sorted(maps.Keys(names)) {
-		notes = append(notes, fmt.Sprintf("No controller replaces %s. Steps 2 and 4 wait for you: %s.", plan.JoinFirst(names[task], 3, ", "), task))
-	}
-	return notes
 }
 
 func rotationRows(tree clustertree.Tree) [][]string {
@@ -189,18 +118,4 @@ func rotationRows(tree clustertree.Tree) [][]string {
 		rows = append(rows, []string{fmt.Sprint(i + 1), replaced, one.Title})
 	}
 	return rows
-}
-
-// rotationSteps returns the progress of one request.
-func rotationSteps(cluster *clusterv1.Cluster, request string) []diagnosis.Step {
-	progress, _ := authorities.ProgressOf(cluster) // the condition reports the error
-	detail := "no controller has started the rotation yet"
-	if condition := conditions.Find(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition); condition != nil {
-		_, detail, _ = strings.Cut(condition.Message, ": ") // the title names the step already
-	}
-	var list []diagnosis.Step
-	for i, one := range authorities.Steps() {
-		list = append(list, diagnosis.Step{Title: one.Title, Done: progress.Request == request && (progress.Step == 0 || progress.Step > i+1), Detail: detail})
-	}
-	return list
 }

@@ -28,11 +28,11 @@ var imports = map[string][]string{
 	"etcddata":    {"api/...", "model/...", "system/...", "engine", "management/backup", "providers/access", "nodeagent/protocol"},
 	"operations": {
 		"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/...", "inmemory/apistore", "etcddata/...",
-		"engine/extensions", "management/standalone", "management/standalone/backups", "management/standalone/datadir",
+		"engine/extensions", "engine/rotation", "management/components", "management/standalone", "management/standalone/backups", "management/standalone/datadir",
 	},
 	"page": {"api/...", "model/...", "simulate", "operations/..."},
 	"cli": {
-		"api/...", "model/...", "system/...", "page", "deploy/...", "engine", "engine/extensions", "engine/rotation", "simulate", "management/...",
+		"api/...", "model/...", "system/...", "page", "deploy/...", "engine", "engine/extensions", "simulate", "management/...",
 		"operations/...", "nodeimage/...", "providers/...", "etcddata/...",
 	},
 	"cmd": {

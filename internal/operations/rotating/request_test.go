@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package cli
+package rotating
 
 import (
+	"context"
 	"crypto/rand"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -11,8 +13,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
@@ -30,7 +34,7 @@ type rotationObjects struct {
 
 var rotatedKey = client.ObjectKey{Namespace: "team", Name: "demo"}
 
-func rotationManagement(t *testing.T, change func(*rotationObjects)) *managementCluster {
+func rotationManagement(t *testing.T, change func(*rotationObjects)) client.WithWatch {
 	t.Helper()
 	meta := metav1.ObjectMeta{Namespace: "team", Name: "demo"}
 	o := rotationObjects{
@@ -49,15 +53,15 @@ func rotationManagement(t *testing.T, change func(*rotationObjects)) *management
 		o.secrets = append(o.secrets, credentials.PairSecret("team", "demo", purpose, pair))
 	}
 	change(&o)
-	known, err := newScheme()
-	if err != nil {
+	known := runtime.NewScheme()
+	if err := errors.Join(corev1.AddToScheme(known), clusterv1.AddToScheme(known), bootstrapv1.AddToScheme(known), controlplanev1.AddToScheme(known)); err != nil {
 		t.Fatal(err)
 	}
 	builder := fake.NewClientBuilder().WithScheme(known).WithObjects(o.cluster, o.controlPlane, o.template, workers)
 	for _, secret := range o.secrets {
 		builder.WithObjects(secret)
 	}
-	return &managementCluster{client: builder.Build()}
+	return builder.Build()
 }
 
 func TestRotationRefusals(t *testing.T) {
@@ -87,7 +91,7 @@ func TestRotationRefusals(t *testing.T) {
 			o.template.Spec.Template.Spec.JoinConfiguration.Discovery.BootstrapToken.CACertHashes = []string{"sha256:0"}
 		},
 	} {
-		if _, _, err := rotationManagement(t, change).requestRotation(t.Context(), rotatedKey, time.Now(), false); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := Request(t.Context(), rotationManagement(t, change), rotatedKey, time.Now(), false); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("the error is %v, want %q", err, want)
 		}
 	}
@@ -97,7 +101,7 @@ func TestRotationIsRequestedOnce(t *testing.T) {
 	m := rotationManagement(t, func(*rotationObjects) {})
 	var requests []string
 	for i, call := range []struct{ dryRun, starts bool }{{true, true}, {false, true}, {false, false}} {
-		request, started, err := m.requestRotation(t.Context(), rotatedKey, time.Now().Add(time.Duration(i)*time.Second), call.dryRun)
+		request, started, err := Request(t.Context(), m, rotatedKey, time.Now().Add(time.Duration(i)*time.Second), call.dryRun)
 		if err != nil || started != call.starts {
 			t.Fatalf("call %d: started %t, error %v", i, started, err)
 		}
@@ -111,8 +115,21 @@ func TestRotationIsRequestedOnce(t *testing.T) {
 func TestRotationSteps(t *testing.T) {
 	for progress, firstOpen := range map[string]int{`{"request":"earlier"}`: 0, `{"request":"now","step":3}`: 2, `{"request":"now"}`: -1} {
 		cluster := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{clusterv1.AuthorityRotationAnnotation: progress}}}
-		if got := slices.IndexFunc(rotationSteps(cluster, "now"), func(s diagnosis.Step) bool { return !s.Done }); got != firstOpen {
+		if got := slices.IndexFunc(Steps(cluster, "now"), func(s diagnosis.Step) bool { return !s.Done }); got != firstOpen {
 			t.Errorf("%s: the first open step has the index %d, want %d", progress, got, firstOpen)
 		}
+	}
+}
+
+func TestConcurrentRequestIsFollowed(t *testing.T) {
+	var first string
+	racing := interceptor.NewClient(rotationManagement(t, func(*rotationObjects) {}), interceptor.Funcs{
+		Patch: func(ctx context.Context, c client.WithWatch, object client.Object, patch client.Patch, options ...client.PatchOption) error {
+			first, _, _ = Request(ctx, c, rotatedKey, time.Now().Add(time.Second), false)
+			return c.Patch(ctx, object, patch, options...)
+		},
+	})
+	if request, started, err := Request(t.Context(), racing, rotatedKey, time.Now(), false); err != nil || started || request != first {
+		t.Errorf("got request %q, started %t, error %v; want to follow %q", request, started, err, first)
 	}
 }
