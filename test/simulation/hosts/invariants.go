@@ -23,7 +23,7 @@ import (
 // claimKey is a claim on one host.
 type claimKey struct{ host, id string }
 
-// living returns the machines with a provider ID for a host that nobody has deleted, by site and name. Those in a move count.
+// living returns the machines with a provider ID for a host that are not being deleted, by site and name. Machines in a move count.
 func (d *datacenter) living(host string) map[string]claimKey {
 	found := map[string]claimKey{}
 	for _, s := range d.sites {
@@ -138,7 +138,7 @@ func (s *site) logState(before, after *unstructured.Unstructured) {
 	}
 }
 
-// checkAlone checks that at most one machine of all sites has a host for good.
+// checkAlone checks that at most one machine of all sites has a host permanently.
 func (d *datacenter) checkAlone(host string) {
 	var names []string
 	for name, key := range d.living(host) {

@@ -69,7 +69,7 @@ func (d *datacenter) run(seed uint64, steps []core.Step) {
 			end = over
 		}
 	}
-	// The check plans with new inspections, so the identities of the hosts must be those in the statuses.
+	// The check plans with new inspections, so the identities of the hosts must match the statuses.
 	if seed%10 == 0 && !slices.ContainsFunc(steps, func(step core.Step) bool { return step.Name == cloneStep }) {
 		sim.CheckWakeups(seed, end)
 	}

@@ -37,7 +37,7 @@ type site struct {
 	*core.Simulation
 	center *datacenter
 	name   string
-	// controlPlanes, workers and version are what the user wants.
+	// controlPlanes, workers and version are the requests of the user.
 	controlPlanes, workers int
 	version                string
 	machinesCreated        int

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-project/slipway/test/simulation/core"
 )
 
-// followMessages does what the objects ask of their user, who sees neither the hosts nor the controllers.
+// followMessages follows the advice in the objects like a user, who sees neither the hosts nor the controllers.
 func (s *site) followMessages() {
 	if len(s.arriving) > 0 {
 		return

@@ -27,7 +27,7 @@ import (
 	"github.com/slipway-project/slipway/test/simulation/updates"
 )
 
-// advisedUser knows no more than the output of slipway why, and which of their own flags is wrong.
+// advisedUser has only the output of slipway why, and remembers which of their own flags is wrong.
 type advisedUser struct {
 	watching bool
 	// tried counts each advice that the user has followed. Among alternatives, they choose the least tried one.
@@ -36,7 +36,7 @@ type advisedUser struct {
 	events     map[types.UID]*unstructured.Unstructured
 	notBefore  time.Time
 	lastAnswer string
-	// toldOfLoss is true if no copy of the data can be used, and a command has said so.
+	// toldOfLoss is true if no copy of the data can be used, and a command has reported that.
 	toldOfLoss bool
 }
 
@@ -179,7 +179,7 @@ func correctFlag(s *updates.Settings) {
 	}
 }
 
-// earlierSettings are those of the Machine whose update has failed, or else of one that the change has not reached.
+// earlierSettings returns the settings of the Machine whose update has failed, or else of one that the change has not reached.
 func (m *run) earlierSettings(g *updates.Group) updates.Settings {
 	u, earlier := m.updates, m.updates.Wanted[g]
 	for _, machine := range m.sim.Invariants.Machines(func(machine *clusterv1.Machine) bool { return updates.GroupOf(machine) == g }) {

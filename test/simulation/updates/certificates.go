@@ -29,7 +29,7 @@ func (u *Run) checkRenewal(n *Node, record inplace.Record) {
 	}
 }
 
-// hasLastingCertificates reports whether a node has certificates that are not due, and its Machine says so.
+// hasLastingCertificates reports whether a node has certificates that are not due, and its Machine records that.
 func (u *Run) hasLastingCertificates(machine string, annotations map[string]string) bool {
 	actual := u.expiries[machine]
 	recorded, _ := time.Parse(time.RFC3339, annotations[clusterv1.MachineCertificatesExpiryDateAnnotation])

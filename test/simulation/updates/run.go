@@ -29,7 +29,7 @@ type Run struct {
 	restores *restores.Run
 	// Wanted are the user's settings for each group.
 	Wanted map[*Group]Settings
-	// expiries are those of the certificates on nodes, if a step or an update has changed them.
+	// expiries are the ends of the certificates on nodes, if a step or an update has changed them.
 	expiries map[string]time.Time
 	// cordoned has the names of the Nodes that the user has cordoned.
 	cordoned map[string]bool
