@@ -3,24 +3,27 @@
 package cli
 
 import (
+	"bufio"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"slices"
+	"io"
+	"os"
 	"time"
 
 	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/conditions"
-	"github.com/slipway-project/slipway/internal/model/protection"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/deletion"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/inventory"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
+	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
 func (t *tool) deleteCommand() *cobra.Command {
@@ -30,18 +33,26 @@ func (t *tool) deleteCommand() *cobra.Command {
 func (t *tool) deleteClusterCommand() *cobra.Command {
 	var flags targetFlags
 	var wait time.Duration
+	var dryRun, interactive bool
 	command := &cobra.Command{
 		Use:   "cluster NAME",
 		Short: "Delete a cluster and its machines",
 		Long: `Delete a cluster: first its workers, then its control plane, then its infrastructure. --wait shows each
 deleted object. Hosts are cleaned and become available; one that cannot be cleaned is quarantined.
-The data of local volumes is deleted too.`,
-		Example: `  slipway delete cluster demo
+The data of local volumes is deleted too.
+
+--dry-run lists the data that would be deleted and the data that stays, and fails if the deletion would be
+refused. --interactive prints the same list, and deletes the cluster only if you answer yes.`,
+		Example: `  slipway delete cluster demo --dry-run
+  slipway delete cluster demo --interactive
   slipway delete cluster demo --wait=5m`,
 		Args: oneName("cluster"),
 		RunE: func(command *cobra.Command, arguments []string) error {
 			if wait < 0 {
 				return operations.UsageErrorf("--wait must not be negative: %s", wait)
+			}
+			if dryRun || interactive {
+				return t.previewDeletion(command.Context(), flags, arguments[0], dryRun, wait)
 			}
 			return t.deleteCluster(command.Context(), flags, arguments[0], wait)
 		},
@@ -49,6 +60,8 @@ The data of local volumes is deleted too.`,
 	}
 	flags.addFlags(command)
 	addWaitFlag(command, &wait, "wait until all objects are deleted")
+	command.Flags().BoolVar(&dryRun, "dry-run", false, "list the data that would be deleted, and change nothing")
+	command.Flags().BoolVarP(&interactive, "interactive", "i", false, "list the data that would be deleted, and ask for confirmation")
 	return command
 }
 
@@ -57,11 +70,59 @@ func (t *tool) deleteCluster(ctx context.Context, flags targetFlags, name string
 	if err != nil {
 		return err
 	}
-	key := client.ObjectKeyFromObject(cluster)
-	if protection.Protected(cluster) {
-		lift := shell.Command("kubectl annotate cluster %s%s %s-", key.Name, operations.NamespaceFlag(key.Namespace), clusterv1.DeletionProtectionAnnotation)
-		return withHint(fmt.Errorf("Cluster %s is protected from deletion", key), "To lift the protection, run: %s", lift)
+	return t.startDeletion(ctx, m, cluster, wait)
+}
+
+// previewDeletion prints the effects. Unless it is a dry run, it then asks, and deletes the Cluster that it has shown.
+func (t *tool) previewDeletion(ctx context.Context, flags targetFlags, name string, dryRun bool, wait time.Duration) error {
+	m, cluster, err := t.findCluster(ctx, flags, name, destructiveUse)
+	if err != nil {
+		return err
 	}
+	effects, err := deletion.Preview(ctx, m.client, cluster)
+	if err != nil {
+		return err
+	}
+	key, out := client.ObjectKeyFromObject(cluster), t.err
+	if dryRun {
+		out = t.out
+	}
+	printSection(out, fmt.Sprintf("Deleting Cluster %s would delete:", key), effects.Deleted)
+	printSection(out, "It would keep:", effects.Kept)
+	printSection(out, "Warnings:", effects.Warnings)
+	if err := deletion.Check(ctx, m.client, cluster); err != nil {
+		return withLiftHint(err)
+	}
+	if dryRun {
+		fmt.Fprintln(t.err, "Nothing was deleted (dry run).")
+		return nil
+	}
+	// As with kubectl, the answer may come from a pipe.
+	user := &prompt{ctx, t.err, bufio.NewReader(os.Stdin)}
+	if yes, err := user.confirm(terminal.EscapeLine(fmt.Sprintf("Delete Cluster %s?", key))); err != nil || !yes {
+		return cmp.Or(err, fmt.Errorf("Cluster %s was not deleted, because the answer was not yes", key))
+	}
+	return t.startDeletion(ctx, m, cluster, wait)
+}
+
+func printSection(out io.Writer, title string, items []string) {
+	if len(items) > 0 {
+		fmt.Fprintln(out, terminal.EscapeLine(title))
+	}
+	for _, item := range items {
+		fmt.Fprintln(out, "  - "+terminal.EscapeLine(item))
+	}
+}
+
+func withLiftHint(err error) error {
+	if protected := (*deletion.ProtectedError)(nil); errors.As(err, &protected) {
+		return withHint(err, "To lift the protection, run: %s", protected.Lift)
+	}
+	return err
+}
+
+func (t *tool) startDeletion(ctx context.Context, m *managementCluster, cluster *clusterv1.Cluster, wait time.Duration) error {
+	key := client.ObjectKeyFromObject(cluster)
 	p := newProgress(t.err, t.now)
 	// Start the watch before the deletion, to see all objects. The wait timeout begins after the deletion request.
 	var watched *clusterTreeWatch
@@ -76,10 +137,8 @@ func (t *tool) deleteCluster(ctx context.Context, flags targetFlags, name string
 		defer watched.close()
 	}
 	again := cluster.DeletionTimestamp != nil
-	uid := cluster.UID
-	err = m.client.Delete(ctx, cluster, client.Preconditions{UID: &uid}, client.PropagationPolicy(metav1.DeletePropagationBackground))
-	if client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("delete Cluster %s: %w", key, err)
+	if err := deletion.Delete(ctx, m.client, cluster); err != nil {
+		return withLiftHint(err)
 	}
 	if resume := operations.ResumeCommand(cluster); resume != "" {
 		p.println("Cluster %s is paused; its deletion begins after: %s", key, resume)
@@ -89,7 +148,7 @@ func (t *tool) deleteCluster(ctx context.Context, flags targetFlags, name string
 		if again {
 			message = "Cluster %s is already being deleted; see the remaining objects with: slipway describe cluster %s%s"
 		}
-		p.println(message, key, shell.Quote(name), operations.NamespaceFlag(key.Namespace))
+		p.println(message, key, shell.Quote(key.Name), operations.NamespaceFlag(key.Namespace))
 		return nil
 	}
 	probe := m.newLivenessProbe("deletion", key, t.now)
@@ -147,12 +206,12 @@ func (t *tool) waitForDeletion(ctx, limit context.Context, w *clusterTreeWatch, 
 			p.failed()
 			return err
 		}
-		for _, gone := range deletedObjects(last, current) {
+		for _, gone := range deletion.Gone(last, current) {
 			p.println("   deleted: %s", gone)
 		}
 		last = current
 		if current.Cluster != nil && current.Cluster.UID == cluster.UID {
-			p.setDetail(deletionDetail(current))
+			p.setDetail(deletion.Detail(current))
 			continue
 		}
 		p.done("")
@@ -161,79 +220,15 @@ func (t *tool) waitForDeletion(ctx, limit context.Context, w *clusterTreeWatch, 
 	}
 }
 
-// deletionDetail returns the reason why the deletion is not finished.
-func deletionDetail(tree clustertree.Tree) string {
-	condition := conditions.Find(tree.Cluster.Status.Conditions, clusterv1.DeletingCondition)
-	if condition == nil || condition.Status != metav1.ConditionTrue {
-		return ""
-	}
-	if condition.Message != "" {
-		return phrase.FirstLine(condition.Message)
-	}
-	return condition.Reason
-}
-
 func deletionTimeoutError(ctx context.Context, key client.ObjectKey, wait time.Duration, last clustertree.Tree) error {
 	see := shell.Command("slipway describe cluster %s%s --show-conditions", key.Name, operations.NamespaceFlag(key.Namespace))
 	if ctx.Err() != nil {
 		return fmt.Errorf("interrupted; the deletion of Cluster %s continues, see: %s", key, see)
 	}
-	left := objectNames(last)
+	left := deletion.Remaining(last)
 	cause := ""
-	if list := deletionProblems(last); len(list) > 0 {
+	if list := deletion.Problems(last); len(list) > 0 {
 		cause = ": " + diagnosis.ProblemDetails(list[0])
 	}
 	return withHint(fmt.Errorf("Cluster %s still exists after %s, with %s left%s", key, wait, phrase.Plural(len(left), "object"), cause), "The deletion continues; for details, run: %s", see)
-}
-
-// deletionProblems returns the Deleting conditions of the remaining objects. Machines are first, because the others
-// wait for them.
-func deletionProblems(tree clustertree.Tree) []diagnosis.Problem {
-	var objects []clustertree.Object
-	for _, machine := range tree.Machines {
-		if infra := tree.InfraMachines[machine.Name]; infra != nil {
-			objects = append(objects, clustertree.Of(infra))
-		}
-		objects = append(objects, clustertree.OfMachine(machine))
-	}
-	for _, pool := range tree.MachinePools {
-		objects = append(objects, clustertree.OfMachinePool(pool))
-	}
-	for _, other := range tree.Others {
-		objects = append(objects, clustertree.Of(other))
-	}
-	if tree.Infrastructure != nil {
-		objects = append(objects, clustertree.Of(tree.Infrastructure))
-	}
-	if tree.Cluster != nil {
-		objects = append(objects, clustertree.OfCluster(tree.Cluster))
-	}
-	var list []diagnosis.Problem
-	for _, object := range objects {
-		if found := conditions.Find(object.Conditions, clusterv1.DeletingCondition); found != nil && found.Status == metav1.ConditionTrue && found.Message != "" {
-			list = append(list, diagnosis.Problem{Object: object, Condition: *found})
-		}
-	}
-	return list
-}
-
-// objectNames returns the objects of the tree that are deleted with the Cluster, as "Kind/name", sorted.
-func objectNames(tree clustertree.Tree) []string {
-	var list []string
-	for _, object := range tree.Objects() {
-		if object.Kind != clustertree.ClusterResourceSetKind.Kind { // other Clusters may use it
-			list = append(list, object.String())
-		}
-	}
-	slices.Sort(list)
-	return slices.Compact(list)
-}
-
-// deletedObjects returns the objects that are missing in the newer tree.
-func deletedObjects(before, after clustertree.Tree) []string {
-	left := objectNames(after)
-	return slices.DeleteFunc(objectNames(before), func(name string) bool {
-		_, exists := slices.BinarySearch(left, name)
-		return exists
-	})
 }

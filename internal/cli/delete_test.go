@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/operations/deletion"
 )
 
 // The command refuses a protected Cluster, and deletes another even if the wait times out at once.
@@ -66,4 +68,38 @@ func TestPausedClusterIsReported(t *testing.T) {
 			t.Errorf("%q is missing in:\n%s", want, stderr)
 		}
 	}
+}
+
+func TestDeleteOnlyAfterConsent(t *testing.T) {
+	running, m := useManagementCluster(t)
+	c := commandLine{t, m, running.KubeconfigPath()}
+	c.expect("create cluster asked --provider memory", 0)
+	first, err := m.getCluster(t.Context(), "default", "asked")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func(original *os.File) { os.Stdin = original }(os.Stdin)
+	answer := func(text, flags string, code int, want string) {
+		if os.Stdin, err = os.Open(c.file(text)); err != nil {
+			t.Fatal(err)
+		}
+		defer os.Stdin.Close()
+		c.expect("delete cluster asked "+flags, code, "The data of etcd", want)
+	}
+	answer("yes\n", "--dry-run -i --wait", 0, "Nothing was deleted")
+	for _, text := range []string{"", "\n", "no\n"} {
+		answer(text, "-i", 1, "was not deleted")
+	}
+	answer("y\r\n", "--interactive", 0, "is being deleted")
+	c.expect("describe cluster asked", 1, "does not exist")
+
+	successor := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "asked"}, Spec: first.Spec}
+	successor.Annotations = map[string]string{clusterv1.DeletionProtectionAnnotation: "true"}
+	if err := m.client.Create(t.Context(), successor); err != nil {
+		t.Fatal(err)
+	}
+	if err := deletion.Delete(t.Context(), m.client, first); err == nil || !strings.Contains(err.Error(), "another Cluster") {
+		t.Errorf("the consent for one Cluster covers its successor: %v", err)
+	}
+	answer("", "--dry-run", 1, "To lift the protection")
 }

@@ -72,7 +72,7 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway rollout restart":    {{"md", hostileName}},
 		"slipway rollout pause":      {{"kcp", hostileName}, {"md", hostileName}},
 		"slipway rollout resume":     {{"kcp", hostileName}, {"md", hostileName}},
-		"slipway delete cluster":     {{hostileName}, {"other"}},
+		"slipway delete cluster":     {{hostileName}, {hostileName, "--dry-run"}, {"other"}},
 		"slipway create cluster":     {{"demo", "--provider", "memory"}, {"demo", "--dry-run"}, {hostileName}, {"demo", "-n", hostileText}, {"demo", "--class", hostileName, "--set", hostileText + "=1"}},
 		"slipway addons list":        {{hostileName}, {hostileName, "-o", "yaml"}, {"other"}},
 		"slipway addons enable":      {{hostileName, hostileText}, {hostileName, "--load-balancer-addresses", hostileText}},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
+	"github.com/slipway-project/slipway/internal/operations/deletion"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 )
 
@@ -115,7 +116,7 @@ func TestDeletedObjects(t *testing.T) {
 	var left []string
 	after := before
 	after.Machines = before.Machines[:1]
-	for _, gone := range deletedObjects(before, after) {
+	for _, gone := range deletion.Gone(before, after) {
 		kind, _, _ := strings.Cut(gone, "/")
 		left = append(left, kind)
 	}
@@ -123,7 +124,7 @@ func TestDeletedObjects(t *testing.T) {
 	if diff := cmp.Diff(want, left); diff != "" {
 		t.Errorf("deleted objects (-want +got):\n%s", diff)
 	}
-	if gone := deletedObjects(after, before); len(gone) > 0 {
+	if gone := deletion.Gone(after, before); len(gone) > 0 {
 		t.Errorf("new objects are listed as deleted: %v", gone)
 	}
 }
