@@ -206,6 +206,7 @@ func (m *moveTest) testResumption() {
 			return c.Delete(ctx, object, options...)
 		},
 	})
+	options.TargetName = "https://target.example.com"
 	spec := m.source.cluster().Spec
 	m.expect(move.Interrupted, errLost.Error())(move.Run(m.Context(), options))
 	m.expect(move.Interrupted, "it has moved")(move.Rollback(m.Context(), m.options()))
@@ -215,6 +216,17 @@ func (m *moveTest) testResumption() {
 	again := &clusterv1.Cluster{ObjectMeta: m.source.meta("memory"), Spec: spec}
 	if err := m.source.client.Create(m.Context(), again); !strings.Contains(fmt.Sprint(err), "remove the key "+again.Namespace+"_memory") {
 		m.Fatalf("creating the Cluster in the source again: %v", err)
+	}
+	if err := move.Whereabouts(m.Context(), m.source.client, client.ObjectKeyFromObject(again)); !strings.Contains(fmt.Sprint(err), options.TargetName) {
+		m.Fatalf("the source does not name the target: %v", err)
+	}
+	editor := interceptor.NewClient(m.source.client.(client.WithWatch), interceptor.Funcs{
+		Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
+			return apierrors.NewForbidden(corev1.Resource("configmaps"), "", errors.New("no role"))
+		},
+	})
+	if move.Whereabouts(m.Context(), editor, client.ObjectKeyFromObject(again)) == nil {
+		m.Fatal("a user who may not read the fence does not learn of the move")
 	}
 
 	// The field managers have moved too, so an apply can remove a field.

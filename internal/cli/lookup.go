@@ -19,6 +19,8 @@ import (
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/move"
 )
 
 // oneObject validates the arguments of commands for one object: KIND/NAME or KIND NAME.
@@ -111,6 +113,11 @@ func (m *managementCluster) getObject(ctx context.Context, kind schema.GroupVers
 	}
 	if !apierrors.IsNotFound(err) {
 		return nil, fmt.Errorf("read %s %s: %w", kind.Kind, key, err)
+	}
+	if kind.GroupKind() == clustertree.ClusterKind.GroupKind() {
+		if moved := move.Whereabouts(ctx, m.client, key); moved != nil {
+			return nil, moved
+		}
 	}
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))

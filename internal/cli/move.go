@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -141,8 +142,11 @@ func (t *tool) moveOptions(ctx context.Context, m *managementCluster, flags move
 		return options, fmt.Errorf("the source has no namespace %q; list its clusters with: slipway get clusters -A", namespace)
 	}
 	options.Source = own
+	if flags.toFile != "" {
+		options.TargetName, err = filepath.Abs(flags.toFile)
+	}
 	if flags.to != "" {
-		options.Target, err = connectMoveTarget(ctx, flags.to, flags.toContext)
+		options.Target, options.TargetName, err = connectMoveTarget(ctx, flags.to, flags.toContext)
 		if err != nil && flags.rollback {
 			err = withHint(err, "To roll back without the target: %s", flags.without("to").without("to-context").commandLine())
 		}
@@ -162,16 +166,17 @@ func (t *tool) moveSelection(ctx context.Context, m *managementCluster, flags mo
 }
 
 // connectMoveTarget uses only the given file: neither $KUBECONFIG nor the kubeconfig of slipway up.
-func connectMoveTarget(ctx context.Context, kubeconfig, contextName string) (client.Client, error) {
+func connectMoveTarget(ctx context.Context, kubeconfig, contextName string) (c client.Client, name string, err error) {
 	loaded, err := kubeconfigSource{paths: []string{kubeconfig}, origin: originTo, explicit: true}.loadConfig(contextName)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	m, err := connectTo(ctx, loaded.Config, originTo)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	return m.moveClient()
+	c, err = m.moveClient()
+	return c, move.ServerName(m.config.Host), err
 }
 
 // moveClient returns a client for a side of a move.

@@ -138,7 +138,8 @@ func (t *tool) pivotOptions(source, target *managementCluster, key client.Object
 	o = pivot.Options{
 		Key: key, Update: source.id == target.id, Image: flags.image, Version: t.wiring.Version, Engine: source.containerEngine(flags.target),
 		DryRun: flags.dryRun, AcceptChanges: flags.acceptChanges, Patience: flags.timeout, ReadTree: t.newUpgrader(source, key, p).ReadTree,
-		Begin: p.start, Detail: p.setDetail, Note: func(text string) { p.println("Note: %s.", text) },
+		TargetName: fmt.Sprintf("%s (Cluster %s, which manages itself)", move.ServerName(target.config.Host), key.Name),
+		Begin:      p.start, Detail: p.setDetail, Note: func(text string) { p.println("Note: %s.", text) },
 		CheckTarget: func(ctx context.Context) error {
 			if err := install.Objects(ctx, target.config, nil); err != nil { // it checks the version of the server
 				return err

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/move"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -133,6 +134,9 @@ func (m *managementCluster) getCluster(ctx context.Context, namespace, name stri
 	}
 	if client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("read Cluster %s/%s: %w", namespace, name, err)
+	}
+	if moved := move.Whereabouts(ctx, m.client, client.ObjectKey{Namespace: namespace, Name: name}); moved != nil {
+		return nil, moved
 	}
 	list := &clusterv1.ClusterList{}
 	if err := m.listVisible(ctx, list, namespace); err != nil {

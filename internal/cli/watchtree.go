@@ -4,6 +4,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/move"
 	"github.com/slipway-project/slipway/internal/operations/outline"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/terminal"
@@ -59,7 +61,7 @@ func (t *tool) watchTree(ctx context.Context, m *managementCluster, cluster *clu
 			return ignoreCanceled(ctx, err)
 		}
 		if tree.Cluster == nil {
-			p.println("Cluster %s was deleted.", key)
+			p.println("%s.", cmp.Or(move.Whereabouts(ctx, m.client, key), fmt.Errorf("Cluster %s was deleted", key)))
 			return nil
 		}
 		if err := printer.print(tree); err != nil {

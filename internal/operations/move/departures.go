@@ -31,6 +31,8 @@ type departure struct {
 	Moves    int       `json:"moves"`
 	// To is the id of the target.
 	To string `json:"to"`
+	// Place is Options.TargetName. Earlier versions did not record it.
+	Place string `json:"place,omitempty"`
 }
 
 func (d departure) Valid() bool { return d.FirstUID != "" && d.To != "" }
@@ -40,7 +42,7 @@ func (m *mover) recordDeparture(ctx context.Context, j *job) error {
 	if !ok || !is(j.root, clusterKind) {
 		return nil
 	}
-	record := departure{FirstUID: lifecycle.FirstUID(j.root), Moves: movesOf(j.root), To: m.to}
+	record := departure{FirstUID: lifecycle.FirstUID(j.root), Moves: movesOf(j.root), To: m.to, Place: m.TargetName}
 	return client.IgnoreNotFound(fence.set(ctx, clusterNames([]*job{j}), records.Encode(record)))
 }
 

@@ -17,7 +17,9 @@ func TestOutdatedFiles(t *testing.T) {
 	for range 3 {
 		stays = append(stays, m.newCopy(stays[len(stays)-1], nil))
 	}
-	left := func(moves int, to string) string { return records.Encode(departure{"Cluster/a", moves, to}) }
+	left := func(moves int, to string) string {
+		return records.Encode(departure{FirstUID: "Cluster/a", Moves: moves, To: to})
+	}
 	for name, test := range map[string]struct {
 		stay       int
 		by, fenced string
@@ -29,7 +31,7 @@ func TestOutdatedFiles(t *testing.T) {
 		"rolled back, and moved":        {1, "here", left(1, "other"), true},
 		"exported from here":            {1, "here", left(1, fileID), false},
 		"exported by its next manager":  {3, "other", left(2, "other"), false},
-		"another cluster of the name":   {0, "other", records.Encode(departure{"another", 5, "other"}), false},
+		"another cluster of the name":   {0, "other", records.Encode(departure{FirstUID: "another", Moves: 5, To: "other"}), false},
 		"an earlier version moved it":   {0, "other", "moved", true},
 		"an earlier version wrote it":   {0, "here", "moved", false},
 		"returns to an earlier version": {1, "other", "moved", false},
@@ -54,7 +56,8 @@ func (s fencedSide) Get(_ context.Context, _ client.ObjectKey, into client.Objec
 
 func TestFreeHostsFollowAfterAnInterruption(t *testing.T) {
 	for fenced, follows := range map[string]bool{
-		records.Encode(departure{"Cluster/a", 0, "there"}): true, fencedValue: true, records.Encode(departure{"another", 0, "there"}): false, "": false,
+		records.Encode(departure{FirstUID: "Cluster/a", To: "there"}): true, fencedValue: true,
+		records.Encode(departure{FirstUID: "another", To: "there"}): false, "": false,
 	} {
 		m := &mover{Options: Options{Source: fencedSide{value: fenced}}}
 		m.source, m.target = graphOf(t, "Host spare"), graphOf(t, "Cluster a\nHostMachine waiting <Cluster/a")

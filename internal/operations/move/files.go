@@ -27,7 +27,7 @@ func (m *mover) export(ctx context.Context, write func([]*object) error) error {
 	if err := m.loadSource(ctx); err != nil {
 		return err
 	}
-	if err := m.survey(); err != nil {
+	if err := m.survey(ctx); err != nil {
 		return err
 	}
 	jobs := m.addJobs(func(*object) bool { return true })
@@ -137,7 +137,7 @@ func (m *mover) importAll(ctx context.Context, objects []*object) error {
 		own[i] = o.DeepCopy()
 	}
 	m.source = newGraph(m.Kinds, own)
-	if err := m.survey(); err != nil {
+	if err := m.survey(ctx); err != nil {
 		return err
 	}
 	if err := m.loadTarget(ctx); err != nil {

@@ -114,7 +114,7 @@ func (m *mover) addJobs(accept func(root *object) bool) []*job {
 }
 
 // survey notes the objects for the report. It returns an error if the selected Cluster does not exist, or a mark is unreadable.
-func (m *mover) survey() error {
+func (m *mover) survey(ctx context.Context) error {
 	var units []*unit
 	for _, u := range m.source.units {
 		if m.Selection.includes(u.root) {
@@ -122,6 +122,11 @@ func (m *mover) survey() error {
 		}
 	}
 	if m.Selection.Name != "" && len(units) == 0 {
+		if _, ok := m.Fence.(policyFence); ok && m.Source != nil {
+			if moved := Whereabouts(ctx, m.Source, client.ObjectKey(m.Selection)); moved != nil {
+				return moved
+			}
+		}
 		return fmt.Errorf("the source has no Cluster %s/%s; it may have moved already", m.Selection.Namespace, m.Selection.Name)
 	}
 	m.left = m.source.bystanders(units)

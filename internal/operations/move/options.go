@@ -44,6 +44,8 @@ type Options struct {
 	// Source and Target have no cache. One of them is nil for a file.
 	Source, Target client.Client
 	Selection      Selection
+	// TargetName is the URL of the target's server or the path of the file, for users who look for a Cluster in the source.
+	TargetName string
 	// DryRun stops after the checks.
 	DryRun bool
 	// Force is for a move whose other side is lost. Rollback then resumes a cluster after the commit, or removes the copy of a move to this

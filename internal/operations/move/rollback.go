@@ -29,7 +29,7 @@ func (m *mover) rollback(ctx context.Context) error {
 	if err := m.loadSource(ctx); err != nil {
 		return err
 	}
-	if err := m.survey(); err != nil {
+	if err := m.survey(ctx); err != nil {
 		return err
 	}
 	if m.left = nil; m.Target != nil {

@@ -30,7 +30,7 @@ func (m *mover) run(ctx context.Context) error {
 	if err := m.loadSource(ctx); err != nil {
 		return err
 	}
-	if err := m.survey(); err != nil {
+	if err := m.survey(ctx); err != nil {
 		return err
 	}
 	if err := m.moveAll(ctx, m.addJobs(func(root *object) bool { return is(root, clusterKind) })); err != nil {

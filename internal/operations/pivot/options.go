@@ -19,6 +19,8 @@ type Options struct {
 	// Source is the management cluster, and Target the workload cluster of the Cluster with this Key. Neither has a cache.
 	Source, Target client.Client
 	Key            types.NamespacedName
+	// TargetName is as for a move.
+	TargetName string
 	// Update means that both are the same cluster, which manages itself already.
 	Update bool
 	// Image is in a registry. If it is empty, the image is made from Program, which has this Version.
