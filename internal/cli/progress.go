@@ -27,6 +27,9 @@ type progress struct {
 	mu     sync.Mutex
 	phase  string
 	detail string
+	// cause is the last one that was printed, and quietSince the time of the last detail or cause.
+	cause      string
+	quietSince time.Time
 	// amount is the finished part of the open phase; it replaces detail on a terminal.
 	amount string
 	// amountLogged is the time of the last line with an amount.
@@ -70,7 +73,7 @@ func (p *progress) start(name string) {
 	}
 	p.finishLocked("✓", "")
 	p.phase, p.detail, p.amount, p.started = name, "", "", p.now()
-	p.amountLogged = p.started
+	p.amountLogged, p.quietSince, p.cause = p.started, p.started, ""
 	if p.columns == 0 {
 		p.printLine("%s ...", name)
 		return
@@ -101,11 +104,31 @@ func (p *progress) setDetail(detail string) {
 	if p.phase == "" || detail == p.detail {
 		return
 	}
-	p.detail = detail
+	p.detail, p.quietSince = detail, p.now()
 	if p.columns > 0 {
 		p.draw()
 	} else if detail != "" {
-		p.printLine("  %s: %s (%s)", p.phase, detail, phrase.Duration(p.now().Sub(p.started)))
+		p.printLine("  %s: %s (%s)", p.phase, detail, phrase.Duration(p.quietSince.Sub(p.started)))
+	}
+}
+
+// stallInterval is the time without progress after which a phase names its cause.
+const stallInterval = time.Minute
+
+// setCause prints why the open phase waits, if it has stalled. The caller repeats it while the phase is open.
+func (p *progress) setCause(cause string) {
+	if cause == "" {
+		return
+	}
+	p.mu.Lock()
+	phase, now, started := p.phase, p.now(), p.started
+	due := phase != "" && cause != p.cause && now.Sub(p.quietSince) >= stallInterval
+	if due {
+		p.cause, p.quietSince = cause, now
+	}
+	p.mu.Unlock()
+	if due {
+		p.println("  %s: still waiting after %s: %s", phase, phrase.Duration(now.Sub(started)), phrase.OneLine(cause))
 	}
 }
 

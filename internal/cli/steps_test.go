@@ -22,7 +22,7 @@ func TestCreationSteps(t *testing.T) {
 	forEachRecordedTree(t, func(t *testing.T, name string, tree clustertree.Tree, _ time.Time) {
 		var out strings.Builder
 		for _, s := range creation.Steps(tree) {
-			fmt.Fprintf(&out, "%s done=%t %s\n", s.Title, s.Done, s.Detail)
+			fmt.Fprintf(&out, "%s done=%t %s\n", s.Title, s.Done, s.Detail+s.Cause)
 		}
 		out.WriteString("\nproblems:\n")
 		// Users see only the first problem; the others show the order.

@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/move"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -65,6 +67,7 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 	defer probe.ticker.Stop()
 	watcher := &problemTracker{gracePeriod: problemGracePeriod, firstSeen: map[string]time.Time{}, replaced: map[string]bool{}}
 	var current clustertree.Tree
+	var list []diagnosis.Step
 	// The timer only ends a grace period; events trigger everything else.
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -81,6 +84,7 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 				p.failed()
 				return err
 			}
+			showSteps(p, list) // a step that stalls causes no event
 			continue
 		case <-timer.C:
 		case <-w.changed:
@@ -93,9 +97,10 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 		current = read
 		if current.Cluster == nil || current.Cluster.DeletionTimestamp != nil {
 			p.failed()
-			return fmt.Errorf("Cluster %s was deleted; create it again with: slipway create cluster %s%s", a.key, shell.Quote(a.key.Name), operations.NamespaceFlag(a.key.Namespace))
+			return cmp.Or(move.Whereabouts(ctx, m.client, a.key), fmt.Errorf("Cluster %s was deleted; create it again with: slipway create cluster %s%s",
+				a.key, shell.Quote(a.key.Name), operations.NamespaceFlag(a.key.Namespace)))
 		}
-		list := a.steps(current)
+		list = a.steps(current)
 		showSteps(p, list)
 		if diagnosis.AllDone(list) {
 			p.done("")
@@ -181,6 +186,7 @@ func showSteps(p *progress, list []diagnosis.Step) {
 		}
 		p.start(step.Title)
 		p.setDetail(step.Detail)
+		p.setCause(step.Cause)
 		return
 	}
 }

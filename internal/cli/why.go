@@ -121,23 +121,14 @@ func explanationText(e remedy.Explanation, now time.Time, width int) string {
 	case e.Child != nil:
 		line("%s itself waits for nothing.", e.Object)
 	}
-	for i, each := range e.Chain {
-		lead := ""
-		if i > 0 {
-			lead = "└─ because of "
-		}
-		since := ""
-		if at := each.Condition.LastTransitionTime; !at.IsZero() {
-			since = ", since " + age(now, at.Time)
-		}
-		line("%s%s: %s is %s (%s%s)", lead, each.Object, each.Condition.Type, each.Condition.Status, each.Condition.Reason, since)
-		if each.Condition.Message != "" {
-			text.WriteString(indentForeignText(each.Condition.Message, width))
-		}
-	}
+	text.WriteString(chainText(e, now, width))
 	if e.RootCause != "" {
 		text.WriteString("\n")
-		if cause := "Root cause: " + phrase.OneLine(e.RootCause); width == 0 {
+		title := "Root cause: "
+		if e.InProgress(now) {
+			title = "In progress: "
+		}
+		if cause := title + phrase.OneLine(e.RootCause); width == 0 {
 			line("%s", cause)
 		} else {
 			text.WriteString(strings.TrimPrefix(indentForeignText(cause, width), margin))
@@ -145,6 +136,8 @@ func explanationText(e remedy.Explanation, now time.Time, width int) string {
 		switch {
 		case e.NeedsAction:
 			line("This needs action. Next:")
+		case e.InProgress(now):
+			line("This is a normal step, and needs no action. If it lasts for minutes:")
 		case e.Replacement != "":
 			line("No action is needed: %s. For details:", e.Replacement)
 		default:
@@ -175,6 +168,25 @@ func explanationText(e remedy.Explanation, now time.Time, width int) string {
 		text.WriteString("\n")
 		line("Warning: %s: %s, since %s", warning.Object, warning.Condition.Reason, age(now, warning.Condition.LastTransitionTime.Time))
 		text.WriteString(indentForeignText(warning.Condition.Message, width))
+	}
+	return text.String()
+}
+
+// chainText leaves out the messages for a change in progress, because they only list its later steps.
+func chainText(e remedy.Explanation, now time.Time, width int) string {
+	var text strings.Builder
+	lead := ""
+	for i, message := range e.Messages() {
+		c, since := e.Chain[i].Condition, ""
+		if !c.LastTransitionTime.IsZero() {
+			since = ", since " + age(now, c.LastTransitionTime.Time)
+		}
+		fmt.Fprintln(&text, terminal.EscapeLine(fmt.Sprintf("%s%s: %s is %s (%s%s)", lead, e.Chain[i].Object, c.Type, c.Status, c.Reason, since)))
+		if lead = "└─ because of "; e.InProgress(now) {
+			lead = "└─ waits for "
+		} else if message != "" {
+			text.WriteString(indentForeignText(message, width))
+		}
 	}
 	return text.String()
 }

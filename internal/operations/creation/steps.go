@@ -53,13 +53,13 @@ func Problems(tree clustertree.Tree) []diagnosis.Problem {
 // availabilityStep is needed because nodes can be Ready while parts of the control plane are still
 // starting.
 func availabilityStep(tree clustertree.Tree) diagnosis.Step {
-	s := diagnosis.Step{Title: "Availability", Detail: "not reported yet"}
+	s := diagnosis.Step{Title: "Availability", Cause: "not reported yet"}
 	if available := conditions.Find(tree.Cluster.Status.Conditions, clusterv1.AvailableCondition); available != nil {
 		s.Done = available.Status == metav1.ConditionTrue
-		s.Detail = diagnosis.DropRepeatedCauses(strings.TrimPrefix(phrase.FirstLine(available.Message), "* "))
+		s.Cause = diagnosis.DropRepeatedCauses(strings.TrimPrefix(phrase.FirstLine(available.Message), "* "))
 	}
 	if s.Done {
-		s.Detail = ""
+		s.Cause = ""
 	}
 	return s
 }
@@ -67,7 +67,7 @@ func availabilityStep(tree clustertree.Tree) diagnosis.Step {
 func infrastructureStep(tree clustertree.Tree) diagnosis.Step {
 	s := diagnosis.Step{Title: "Infrastructure", Done: ptr.Deref(tree.Cluster.Status.Initialization.InfrastructureProvisioned, false)}
 	if !s.Done {
-		s.Detail = firstProblem(diagnosis.InfrastructureProblems(tree))
+		s.Cause = firstProblem(diagnosis.InfrastructureProblems(tree))
 	}
 	return s
 }
@@ -75,7 +75,7 @@ func infrastructureStep(tree clustertree.Tree) diagnosis.Step {
 func controlPlaneStep(tree clustertree.Tree) diagnosis.Step {
 	s := diagnosis.Step{Title: "Control plane", Done: ptr.Deref(tree.Cluster.Status.Initialization.ControlPlaneInitialized, false)}
 	if !s.Done {
-		s.Detail = firstProblem(diagnosis.ControlPlaneProblems(tree))
+		s.Cause = firstProblem(diagnosis.ControlPlaneProblems(tree))
 	}
 	return s
 }

@@ -51,7 +51,7 @@ func (p Problem) Lag() time.Duration {
 // AddonSteps returns the step that is done when the add-ons run in the version of the control plane. There is none for clusters
 // without add-ons, in memory, or under controllers that do not report them.
 func AddonSteps(tree clustertree.Tree) []Step {
-	const title = "Add-ons"
+	const title, starting = "Add-ons", "waiting for their Pods to start"
 	ready := conditions.Find(tree.Cluster.Status.Conditions, addons.ReadyCondition)
 	switch problems := AddonProblems(tree); {
 	case ready == nil || ready.Reason == addons.NoneReason:
@@ -60,10 +60,12 @@ func AddonSteps(tree clustertree.Tree) []Step {
 		return []Step{{Title: title + " are not awaited (" + ready.Message + ")", Done: true}}
 	case ready.Reason == addons.LackingReason:
 		return []Step{{Title: title + " are incomplete (" + ready.Message + "); see: slipway addons enable --help", Done: true}}
+	case len(problems) > 0 && !problems[0].NeedsAction:
+		return []Step{{Title: title, Detail: starting, Cause: problems[0].Condition.Message}}
 	case len(problems) > 0:
 		return []Step{{Title: title, Detail: problems[0].Condition.Message}}
 	}
-	return []Step{{Title: title, Done: ready.Reason != addons.UpgradePendingReason, Detail: ready.Message}}
+	return []Step{{Title: title, Done: ready.Reason != addons.UpgradePendingReason, Detail: starting, Cause: ready.Message}}
 }
 
 // withAddons makes the add-ons the root cause if nothing else is wrong, or if only they need action: a network Pod that

@@ -15,8 +15,10 @@ import (
 type Step struct {
 	Title string
 	Done  bool
-	// Detail is the reason why the step is not done.
+	// Detail is the progress of a step that is not done.
 	Detail string
+	// Cause is the message of a condition. These read as failures in each normal start, so it is shown only when the progress stalls.
+	Cause string
 }
 
 func AllDone(list []Step) bool {

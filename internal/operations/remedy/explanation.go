@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -36,6 +37,26 @@ type Explanation struct {
 	Warnings []explainedCause `json:"warnings,omitempty"`
 	// AlsoNotReady lists other objects that are not ready.
 	AlsoNotReady []string `json:"notDoneEither,omitempty"`
+
+	ordinaryUntil time.Time
+}
+
+// InProgress reports whether the root cause is a normal step of a creation, a rollout or an update, and has not taken unusually long.
+func (e Explanation) InProgress(now time.Time) bool {
+	return !e.NeedsAction && now.Before(e.ordinaryUntil)
+}
+
+// Messages returns the message of each link of the Chain, without the parts that follow again.
+func (e Explanation) Messages() []string {
+	messages := make([]string, len(e.Chain))
+	for i, link := range e.Chain {
+		messages[i] = link.Condition.Message
+	}
+	messages = diagnosis.StateOnce(messages, e.RootCause)
+	if e.Replacement != "" { // the root cause is this message without its needless advice
+		messages[len(messages)-1] = ""
+	}
+	return messages
 }
 
 type explainedCause struct {
@@ -103,6 +124,7 @@ func (a Advisor) explainProblem(start clustertree.Object, chain diagnosis.Chain)
 		e.Chain = append(e.Chain, explainedCause{Object: problem.String(), Condition: problem.Condition})
 	}
 	e.stateConnectionOnce(cause)
+	e.ordinaryUntil = diagnosis.OrdinaryUntil(a.Tree, cause)
 	if paused := diagnosis.RolloutPaused(start); paused != nil && chain.Problems[0].Condition.Type != paused.Type {
 		e.Notes = append(e.Notes, fmt.Sprintf("%s is also paused (spec.paused) and does not replace machines; resume it with: slipway rollout resume machinedeployment/%s%s",
 			start, shell.Quote(start.GetName()), operations.NamespaceFlag(start.GetNamespace())))

@@ -49,7 +49,7 @@ func (u Upgrader) startingStep(tree clustertree.Tree) diagnosis.Step {
 	}
 	summary := conditions.Find(clustertree.Of(tree.ControlPlane).Conditions, controlplanev1.ControlPlaneComponentsHealthyCondition)
 	if summary != nil && summary.Status == metav1.ConditionFalse && slices.ContainsFunc(tree.ControlPlaneMachines(), hasStarting) {
-		step.Done, step.Detail = false, phrase.OneLine(summary.Message)
+		step.Done, step.Cause = false, phrase.OneLine(summary.Message)
 	}
 	return step
 }

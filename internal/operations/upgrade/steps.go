@@ -48,7 +48,10 @@ func rolloutStep(title string, strategy inplace.Strategy, list []clusterv1.Machi
 	for _, machine := range list {
 		switch record := inplace.RecordOf(&machine); {
 		case record.Active():
-			old, updating = old+1, "Machine "+machine.Name+": "+phrase.OneLine(record.Message(&machine))
+			old, updating, s.Cause = old+1, "updating Machine "+machine.Name, "Machine "+machine.Name+": "+phrase.OneLine(record.Message(&machine))
+			if record.Problem != "" {
+				updating, s.Cause = s.Cause, ""
+			}
 		case record.Ended() || conditions.HasStatus(machine.Status.Conditions, clusterv1.UpdatingCondition, metav1.ConditionTrue):
 			old++
 		case machine.DeletionTimestamp != nil || machine.Spec.Version != to || conditions.HasStatus(machine.Status.Conditions, clusterv1.UpToDateCondition, metav1.ConditionFalse):
@@ -70,7 +73,7 @@ func rolloutStep(title string, strategy inplace.Strategy, list []clusterv1.Machi
 	if updating != "" {
 		details = append(details, updating)
 	} else if len(problems) > 0 {
-		details = append(details, diagnosis.ProblemSummary(problems[0]))
+		s.Cause = diagnosis.ProblemSummary(problems[0])
 	}
 	s.Detail = strings.Join(details, "; ")
 	return s
@@ -184,7 +187,7 @@ func settledStep(tree clustertree.Tree, to string) diagnosis.Step {
 		return s
 	}
 	if err := validateControlPlaneSettled(tree, to); err != nil {
-		s.Detail = phrase.OneLine(err.Error())
+		s.Cause = phrase.OneLine(err.Error())
 		return s
 	}
 	// The API accepts the next minor version only when the status has this one.

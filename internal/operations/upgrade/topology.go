@@ -91,7 +91,7 @@ func (e Edit) addTopologyStrategies(body map[string]any, whole bool) {
 
 // topologyStep is done when the class has passed the version to all workers, except the ones that a user has excluded.
 func topologyStep(tree clustertree.Tree, to string) diagnosis.Step {
-	s := diagnosis.Step{Title: "Topology", Detail: "its controller has not observed the change yet"}
+	s := diagnosis.Step{Title: "Topology", Cause: "its controller has not observed the change yet"}
 	found := conditions.Find(tree.Cluster.Status.Conditions, clusterv1.TopologyReconciledCondition)
 	if found == nil || found.ObservedGeneration < tree.Cluster.Generation {
 		return s
@@ -102,7 +102,7 @@ func topologyStep(tree clustertree.Tree, to string) diagnosis.Step {
 		return owned
 	})
 	s.Done = complete || found.Reason == clusterv1.MachineDeploymentsUpgradeDeferredReason || found.Reason == clusterv1.MachinePoolsUpgradeDeferredReason
-	s.Detail = phrase.OneLine(found.Message)
+	s.Cause = phrase.OneLine(found.Message)
 	return s
 }
 

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnosis
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slipway-project/slipway/internal/system/phrase"
+)
+
+// labelsOnly matches the names of conditions and objects with which an owner quotes a message.
+var labelsOnly = regexp.MustCompile(`^[ *]*([A-Z]\w*( [^ :]+)?: [ *]*)*$`)
+
+// minRepeated keeps a short end of a sentence from matching by chance.
+const minRepeated = 24
+
+// StateOnce returns the messages of a chain without the parts that a later message or the root cause repeats.
+func StateOnce(messages []string, rootCause string) []string {
+	result, later := make([]string, len(messages)), phrase.OneLine(rootCause)
+	for i, message := range slices.Backward(messages) {
+		var lines []string
+		for line := range strings.SplitSeq(message, "\n") {
+			if line = withoutRepeatedEnd(line, later); line != "" {
+				lines = append(lines, line)
+			}
+		}
+		result[i], later = strings.Join(lines, "\n"), later+"\n"+phrase.OneLine(message)
+	}
+	return result
+}
+
+func withoutRepeatedEnd(line, later string) string {
+	for end, more := strings.TrimLeft(line, " *"), true; more; _, end, more = strings.Cut(end, ": ") {
+		switch start := strings.TrimSuffix(line, end); {
+		case !strings.Contains(later, phrase.OneLine(end)):
+		case labelsOnly.MatchString(start):
+			return ""
+		case len(end) >= minRepeated:
+			return start + "see below"
+		}
+	}
+	return line
+}
