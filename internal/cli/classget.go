@@ -25,57 +25,6 @@ import (
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
-func (t *tool) getClassesCommand() *cobra.Command {
-	var flags targetFlags
-	var output format
-	command := &cobra.Command{
-		Use:     "classes",
-		Aliases: []string{"class", "clusterclasses"},
-		Short:   "List ClusterClasses",
-		Example: `  slipway get classes --all-namespaces`,
-		Args:    noArguments,
-		RunE: func(command *cobra.Command, _ []string) error {
-			return t.getClasses(command.Context(), flags, output)
-		},
-	}
-	flags.addFlags(command)
-	command.Flags().BoolVarP(&flags.allNamespaces, "all-namespaces", "A", false, "list the classes of all namespaces")
-	output.addFlag(command)
-	return command
-}
-
-func (t *tool) getClasses(ctx context.Context, flags targetFlags, output format) error {
-	m, err := t.connect(ctx, flags)
-	if err != nil {
-		return err
-	}
-	list := &clusterv1.ClusterClassList{}
-	if err := t.listSelected(ctx, m, flags, list, classKind); err != nil {
-		return err
-	}
-	if output != formatTable {
-		return t.printList(output, list, clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind))
-	}
-	if len(list.Items) == 0 {
-		fmt.Fprintln(t.err, "No classes; apply one, such as examples/class, or see all with: slipway get classes --all-namespaces")
-		return nil
-	}
-	clusters := &clusterv1.ClusterList{}
-	if err := m.listVisible(ctx, clusters, m.namespace); err != nil {
-		return fmt.Errorf("list Clusters: %w", err)
-	}
-	rows := [][]string{{"NAMESPACE", "NAME", "CLUSTERS", "VARIABLES", "STATE", "AGE"}}
-	for i := range list.Items {
-		class := &list.Items[i]
-		rows = append(rows, []string{
-			class.Namespace, class.Name, strconv.Itoa(len(clustersOf(class, clusters.Items))), strconv.Itoa(len(topology.VariablesOf(class))),
-			diagnosis.ClassState(class),
-			age(t.now(), class.CreationTimestamp.Time),
-		})
-	}
-	return writeTable(t.out, rows)
-}
-
 func clustersOf(class *clusterv1.ClusterClass, all []clusterv1.Cluster) []*clusterv1.Cluster {
 	var found []*clusterv1.Cluster
 	for i := range all {

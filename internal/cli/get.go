@@ -3,9 +3,8 @@
 package cli
 
 import (
-	"bytes"
+	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,254 +13,238 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/conditions"
-	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/diagnosis"
-	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/operations/listing"
 	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
 func (t *tool) getCommand() *cobra.Command {
-	return commandGroup("get", "List clusters and classes, and get kubeconfigs",
+	return commandGroup("get", "List clusters, machines, hosts, classes and snapshots; get manifests and kubeconfigs",
 		`  slipway get clusters
-  slipway get classes
-  slipway get kubeconfig demo --output-file demo.kubeconfig`,
-		t.getClustersCommand(), t.getClassesCommand(), t.getKubeconfigCommand())
+  slipway get machines --cluster demo --watch
+  slipway get manifest demo > demo.yaml
+  slipway get kubeconfig demo --merge`,
+		t.getClustersCommand(), t.getMachinesCommand(), t.getHostsCommand(), t.getClassesCommand(), t.getSnapshotsCommand(),
+		t.getManifestCommand(), t.getKubeconfigCommand())
 }
 
-func (t *tool) getClustersCommand() *cobra.Command {
-	var flags targetFlags
-	var output format
-	command := &cobra.Command{
-		Use:     "clusters",
-		Aliases: []string{"cluster"},
-		Short:   "List clusters",
-		Example: `  slipway get clusters
-  slipway get clusters --all-namespaces -o json`,
-		Args: func(_ *cobra.Command, arguments []string) error {
-			if len(arguments) > 0 {
-				return operations.UsageErrorf("slipway get clusters lists all clusters; for one, use: slipway describe cluster %s", shell.Quote(arguments[0]))
-			}
-			return nil
-		},
-		RunE: func(command *cobra.Command, _ []string) error {
-			return t.getClusters(command.Context(), flags, output)
-		},
-	}
-	flags.addFlags(command)
-	command.Flags().BoolVarP(&flags.allNamespaces, "all-namespaces", "A", false, "list the clusters of all namespaces")
-	output.addFlag(command)
-	return command
+// listFlags are the flags of all lists.
+type listFlags struct {
+	target            targetFlags
+	output            listFormat
+	selector, cluster string
+	watch             bool
 }
 
-func (t *tool) getClusters(ctx context.Context, flags targetFlags, output format) error {
-	m, err := t.connect(ctx, flags)
-	if err != nil {
-		return err
-	}
-	list := &clusterv1.ClusterList{}
-	if err := t.listSelected(ctx, m, flags, list, clustertree.ClusterKind); err != nil {
-		return err
-	}
-	if output != formatTable {
-		return t.printList(output, list, clustertree.ClusterKind)
-	}
-	if len(list.Items) == 0 {
-		where := "namespace " + m.namespace
-		if flags.allNamespaces {
-			where = "any namespace"
-		}
-		fmt.Fprintf(t.err, "No clusters in %s; create one with: slipway create cluster demo%s\n", where, operations.NamespaceFlag(m.namespace))
-		return nil
-	}
-	if err := writeTable(t.out, clusterRows(list.Items, flags.allNamespaces, t.now())); err != nil {
-		return err
-	}
-	for _, cluster := range list.Items {
-		for _, hint := range []string{certificatesHint(cluster), stoppedUpdateHint(cluster), addonsHint(cluster)} {
-			if hint != "" {
-				fmt.Fprintln(t.err, terminal.EscapeLine(hint))
-			}
-		}
-	}
-	return nil
+func (f *listFlags) addFlags(command *cobra.Command, listed, labeled string) {
+	f.target.addFlags(command)
+	f.output.addFlag(command)
+	command.Flags().BoolVarP(&f.target.allNamespaces, "all-namespaces", "A", false, "list the "+listed+" of all namespaces")
+	command.Flags().StringVarP(&f.selector, "selector", "l", "", "select "+labeled+" by labels, such as stage=canary or 'team in (a,b)'")
+	command.Flags().BoolVarP(&f.watch, "watch", "w", false, "after the list, print each change until Ctrl-C")
 }
 
-// listSelected lists the objects in the namespaces that the flags select.
-func (t *tool) listSelected(ctx context.Context, m *managementCluster, flags targetFlags, list client.ObjectList, kind schema.GroupVersionKind) error {
-	if err := m.checkInstalled(); err != nil {
-		return err
-	}
-	var where []client.ListOption
-	if !flags.allNamespaces {
-		where = append(where, client.InNamespace(m.namespace))
-	}
-	if err := m.client.List(ctx, list, where...); err != nil {
-		return fmt.Errorf("list objects of kind %s: %w", kind.Kind, err)
-	}
-	if m.searchesDefault && !flags.allNamespaces && meta.LenList(list) == 0 && len(m.listNames(ctx, kind, metav1.NamespaceDefault)) > 0 {
-		t.warnf("namespace %s of the context has no %s, but namespace default has. To list these, add: -n default", m.namespace, kind.Kind)
-	}
-	return nil
+func (t *tool) addClusterFilter(command *cobra.Command, flags *listFlags, listed string) {
+	command.Flags().StringVar(&flags.cluster, "cluster", "", "list only the "+listed+" of this cluster")
+	_ = command.RegisterFlagCompletionFunc("cluster", t.completeClusters(&flags.target))
 }
 
-// printList prints objects as kubectl does: with their kind, and without managed fields.
-func (t *tool) printList(output format, list client.ObjectList, kind schema.GroupVersionKind) error {
-	list.GetObjectKind().SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
-	if err := meta.EachListItem(list, func(item runtime.Object) error {
-		item.GetObjectKind().SetGroupVersionKind(kind)
-		item.(client.Object).SetManagedFields(nil)
-		return nil
-	}); err != nil {
-		return err
-	}
-	return output.print(t.out, list)
+// listedKind describes the list of one kind.
+type listedKind struct {
+	kind   schema.GroupVersionKind
+	empty  client.ObjectList
+	plural string
+	// ofClusters adds --cluster.
+	ofClusters bool
+	// rows returns the heading, and a row for each object.
+	rows func(context.Context, *lister, []client.Object) ([][]string, error)
+	// none returns the message for a namespace without objects.
+	none func(context.Context, *lister) string
+	// hints returns lines for the end of the table. It may be nil.
+	hints func(client.Object) []string
 }
 
-// certificatesHint returns a line about certificates that a user has to renew; empty if there are none.
-func certificatesHint(cluster clusterv1.Cluster) string {
-	expiring := conditions.Find(cluster.Status.Conditions, clusterv1.CertificatesExpiringCondition)
-	if expiring == nil || expiring.Status != metav1.ConditionTrue {
-		return ""
+// listCommand completes a command that lists all objects of a kind, or the named ones.
+func (t *tool) listCommand(command *cobra.Command, kind listedKind) *cobra.Command {
+	var flags listFlags
+	flags.addFlags(command, kind.plural, kind.plural)
+	if kind.ofClusters {
+		t.addClusterFilter(command, &flags, kind.plural)
 	}
-	state := "expire soon"
-	if expiring.Reason == clusterv1.CertificatesExpiredReason {
-		state = "have expired"
-	}
-	return fmt.Sprintf("Certificates of %s %s; see: %s", cluster.Name, state, whyCommandFor(cluster))
-}
-
-// stoppedUpdateHint returns a line about an update in place that waits for a user; empty if there is none. Such a cluster is usually available.
-func stoppedUpdateHint(cluster clusterv1.Cluster) string {
-	if !slices.ContainsFunc(cluster.Status.Conditions, diagnosis.AsksAboutUpdate) {
-		return ""
-	}
-	return fmt.Sprintf("An update in place of %s has stopped; see: %s", cluster.Name, whyCommandFor(cluster))
-}
-
-// addonsHint returns a line about add-ons that are not ready, which no column shows; empty if there are none.
-func addonsHint(cluster clusterv1.Cluster) string {
-	if !diagnosis.LacksAddons(&cluster) {
-		return ""
-	}
-	return fmt.Sprintf("The Pod network, kube-proxy, CoreDNS or another add-on of %s is not ready; see: %s", cluster.Name, whyCommandFor(cluster))
-}
-
-func whyCommandFor(cluster clusterv1.Cluster) string {
-	return shell.Command("slipway why cluster/%s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))
-}
-
-// clusterRows formats the table of slipway get clusters.
-func clusterRows(clusters []clusterv1.Cluster, withNamespace bool, now time.Time) [][]string {
-	heading := []string{"NAME", "PHASE", "AVAILABLE", "CONTROL PLANE", "WORKERS", "VERSION", "AGE"}
-	if withNamespace {
-		heading = append([]string{"NAMESPACE"}, heading...)
-	}
-	rows := [][]string{heading}
-	slices.SortFunc(clusters, func(a, b clusterv1.Cluster) int {
-		return strings.Compare(a.Namespace+"/"+a.Name, b.Namespace+"/"+b.Name)
-	})
-	for _, cluster := range clusters {
-		available := "Unknown"
-		if condition := conditions.Find(cluster.Status.Conditions, clusterv1.AvailableCondition); condition != nil {
-			available = string(condition.Status)
-		}
-		var controlPlane, workers, version string
-		if counted := cluster.Status.ControlPlane; counted != nil {
-			controlPlane, version = readyText(counted.ReadyReplicas, counted.DesiredReplicas), versionsText(counted.Versions)
-		}
-		if counted := cluster.Status.Workers; counted != nil {
-			workers = readyText(counted.ReadyReplicas, counted.DesiredReplicas)
-		}
-		row := []string{cluster.Name, orDash(cluster.Status.Phase), available, orDash(controlPlane), orDash(workers), orDash(version), age(now, cluster.CreationTimestamp.Time)}
-		if withNamespace {
-			row = append([]string{cluster.Namespace}, row...)
-		}
-		rows = append(rows, row)
-	}
-	return rows
-}
-
-func readyText(ready, desired *int32) string {
-	if desired == nil {
-		return ""
-	}
-	return fmt.Sprintf("%d/%d", ptr.Deref(ready, 0), *desired)
-}
-
-func versionsText(versions []clusterv1.StatusVersion) string {
-	var list []string
-	for _, version := range versions {
-		list = append(list, version.Version)
-	}
-	return strings.Join(list, ",")
-}
-
-func orDash(text string) string {
-	if text == "" {
-		return "-"
-	}
-	return text
-}
-
-func (t *tool) getKubeconfigCommand() *cobra.Command {
-	var flags targetFlags
-	var output format
-	var file string
-	command := &cobra.Command{
-		Use:   "kubeconfig CLUSTER",
-		Short: "Print the kubeconfig of a cluster",
-		Long: `Print the kubeconfig of a cluster, or write it to a file. It grants all rights in the cluster:
---output-file creates a file that only you can read.`,
-		Example: `  slipway get kubeconfig demo --output-file demo.kubeconfig
-  kubectl --kubeconfig demo.kubeconfig get nodes`,
-		Args: oneName("cluster"),
-		RunE: func(command *cobra.Command, arguments []string) error {
-			return t.getKubeconfig(command.Context(), flags, arguments[0], output, file)
-		},
-		ValidArgsFunction: t.completeClusters(&flags),
-	}
-	flags.addFlags(command)
-	output.addFlag(command)
-	command.Flags().StringVar(&file, "output-file", "", "write to this file, readable only by you, instead of standard output")
-	_ = command.MarkFlagFilename("output-file")
-	return command
-}
-
-func (t *tool) getKubeconfig(ctx context.Context, flags targetFlags, name string, output format, file string) error {
-	m, cluster, err := t.findCluster(ctx, flags, name, harmlessUse)
-	if err != nil {
-		return err
-	}
-	text, err := operations.ReadKubeconfig(ctx, m.client, cluster)
-	if err != nil {
-		return err
-	}
-	if output == formatJSON {
-		converted, err := yaml.YAMLToJSON(text)
+	command.Args, command.ValidArgsFunction = cobra.ArbitraryArgs, t.completeNames(&flags.target, kind.kind)
+	command.RunE = func(command *cobra.Command, names []string) error {
+		l, err := t.newLister(command.Context(), flags, kind, names)
 		if err != nil {
-			key := client.ObjectKey{Namespace: cluster.Namespace, Name: credentials.KubeconfigSecretName(name)}
-			return fmt.Errorf("Secret %s has an invalid kubeconfig (%s); delete the Secret to create it again", key, phrase.OneLine(err.Error()))
-		}
-		var printed bytes.Buffer
-		if err := output.print(&printed, json.RawMessage(converted)); err != nil {
 			return err
 		}
-		text = printed.Bytes()
+		return l.list(command.Context())
 	}
-	if file != "" {
-		return writePrivateFile(file, text)
+	return command
+}
+
+// lister is one run of a list command.
+type lister struct {
+	*tool
+	listFlags
+	listedKind
+	m     *managementCluster
+	query listing.Query
+}
+
+func (t *tool) newLister(ctx context.Context, flags listFlags, kind listedKind, names []string) (*lister, error) {
+	selector, err := labels.Parse(flags.selector)
+	if err != nil {
+		return nil, operations.UsageErrorf("--selector: %s; write it like stage=canary or 'team in (a,b)'", err)
 	}
-	_, err = terminal.Unwrap(t.out).Write(text)
-	return err
+	if len(names) > 0 && flags.selector != "" {
+		return nil, operations.UsageErrorf("select %s either by name or with --selector", kind.plural)
+	}
+	m, err := t.connect(ctx, flags.target)
+	if err == nil {
+		err = m.checkInstalled()
+	}
+	if err != nil {
+		return nil, err
+	}
+	query := listing.Query{Empty: kind.empty, Namespace: m.namespace, Labels: selector, Names: names, Cluster: flags.cluster}
+	switch {
+	case flags.target.allNamespaces:
+		query.Namespace = ""
+	case flags.cluster != "":
+		query.Namespace, err = t.findNamespace(ctx, m, clustertree.ClusterKind, flags.cluster, harmlessUse)
+	case len(names) == 1:
+		query.Namespace, err = t.findNamespace(ctx, m, kind.kind, names[0], harmlessUse)
+	}
+	return &lister{t, flags, kind, m, query}, err
+}
+
+func (l *lister) where() string {
+	if l.query.Namespace == "" {
+		return "any namespace"
+	}
+	return "namespace " + l.query.Namespace
+}
+
+// read returns the selected objects. A name that does not exist is an error.
+func (l *lister) read(ctx context.Context) (client.ObjectList, error) {
+	list, err := l.query.List(ctx, l.m.client)
+	if err != nil {
+		return nil, fmt.Errorf("list objects of kind %s: %w", l.kind.Kind, err)
+	}
+	switch missing := l.query.Missing(list); {
+	case len(missing) > 0:
+		err = l.notFound(ctx, missing[0])
+	case meta.LenList(list) > 0 || l.target.allNamespaces:
+	case l.cluster != "":
+		_, err = l.m.getCluster(ctx, l.query.Namespace, l.cluster)
+	case l.m.searchesDefault && l.selector == "" && len(l.m.listNames(ctx, l.kind, metav1.NamespaceDefault)) > 0:
+		l.warnf("namespace %s of the context has no %s, but namespace default has. To list these, add: -n default", l.m.namespace, l.kind.Kind)
+	}
+	return list, err
+}
+
+func (l *lister) notFound(ctx context.Context, name string) error {
+	namespace := cmp.Or(l.query.Namespace, l.m.namespace)
+	if l.ofClusters && slices.Contains(l.m.listNames(ctx, clustertree.ClusterKind, namespace), name) {
+		return fmt.Errorf("%s is a Cluster; to list its %s, replace the name with: --cluster %s", name, l.plural, shell.Quote(name))
+	}
+	_, err := l.m.getObject(ctx, l.kind, client.ObjectKey{Namespace: namespace, Name: name})
+	return cmp.Or(err, fmt.Errorf("%s %s is not among the selected %s", l.kind.Kind, name, l.plural))
+}
+
+func (l *lister) list(ctx context.Context) error {
+	list, err := l.read(ctx)
+	if err != nil {
+		return err
+	}
+	objects, printer := listing.Items(list), l.newListPrinter(l.output.format)
+	switch {
+	case len(objects) > 0 || !l.output.isTable():
+	case l.selector != "" || l.cluster != "":
+		fmt.Fprintf(l.err, "No %s in %s match the selection.\n", l.plural, terminal.EscapeLine(l.where()))
+	default:
+		fmt.Fprintln(l.err, terminal.EscapeLine(l.none(ctx, l)))
+	}
+	switch {
+	case l.watch:
+		return l.watchList(ctx, printer)
+	case l.output.isData() && len(l.query.Names) == 1 && !l.target.allNamespaces:
+		return l.output.print(l.out, printable(objects[0], l.kind))
+	case l.output.isData():
+		list.GetObjectKind().SetGroupVersionKind(l.kind.GroupVersion().WithKind(l.kind.Kind + "List"))
+		for _, object := range objects {
+			printable(object, l.kind)
+		}
+		return l.output.print(l.out, list)
+	}
+	if err := l.send(ctx, printer.update, objects...); err != nil || l.hints == nil || !l.output.isTable() {
+		return err
+	}
+	for _, object := range objects {
+		for _, hint := range l.hints(object) {
+			if hint != "" {
+				fmt.Fprintln(l.err, terminal.EscapeLine(hint))
+			}
+		}
+	}
+	return nil
+}
+
+func (l *lister) watchList(ctx context.Context, printer *listPrinter) error {
+	c, err := client.NewWithWatch(l.m.config, client.Options{Scheme: l.m.client.Scheme(), Mapper: l.m.client.RESTMapper()})
+	if err != nil {
+		return err
+	}
+	return listing.Watcher{
+		Query: l.query, Client: c, Pause: time.Second, Patience: livenessProbeTimeout,
+		Replace: func(objects []client.Object) error { return l.send(ctx, printer.replace, objects...) },
+		Change: func(object client.Object, gone bool) error {
+			if gone {
+				return printer.remove(entryKey(object))
+			}
+			return l.send(ctx, printer.update, object)
+		},
+	}.Run(ctx)
+}
+
+// send passes objects to a method of a listPrinter.
+func (l *lister) send(ctx context.Context, to func([]string, []listEntry) error, objects ...client.Object) (err error) {
+	slices.SortFunc(objects, func(a, b client.Object) int { return strings.Compare(entryKey(a), entryKey(b)) })
+	rows := make([][]string, len(objects)+1)
+	if l.output.isTable() && len(objects) > 0 {
+		if rows, err = l.rows(ctx, l, objects); err != nil {
+			return err
+		}
+	}
+	entries := make([]listEntry, len(objects))
+	for i, object := range objects {
+		entries[i] = listEntry{
+			key: entryKey(object), name: strings.ToLower(l.kind.GroupKind().String()) + "/" + object.GetName(),
+			version: object.GetResourceVersion(), cells: rows[i+1], value: printable(object, l.kind),
+		}
+	}
+	return to(rows[0], entries)
+}
+
+func entryKey(object client.Object) string { return client.ObjectKeyFromObject(object).String() }
+
+// printable changes an object as kubectl does: it adds the kind, and removes the managed fields.
+func printable(object client.Object, kind schema.GroupVersionKind) client.Object {
+	object.GetObjectKind().SetGroupVersionKind(kind)
+	object.SetManagedFields(nil)
+	return object
+}
+
+func valuesOf[T any](objects []client.Object) []T {
+	values := make([]T, len(objects))
+	for i, object := range objects {
+		values[i] = *any(object).(*T)
+	}
+	return values
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -78,22 +77,6 @@ Add an address again to update its Host, such as its keys or labels. Settings wi
 	return command
 }
 
-func (t *tool) hostListCommand() *cobra.Command {
-	var flags targetFlags
-	var output tableOrFormat
-	command := &cobra.Command{
-		Use: "list", Short: "List Hosts with their states", Args: noArguments,
-		Example: "  slipway host list\n  slipway host list --all-namespaces -o wide",
-		RunE: func(command *cobra.Command, _ []string) error {
-			return t.listHosts(command.Context(), flags, output.format)
-		},
-	}
-	flags.addFlags(command)
-	command.Flags().BoolVarP(&flags.allNamespaces, "all-namespaces", "A", false, "list the Hosts of all namespaces")
-	output.addFlag(command)
-	return command
-}
-
 func (t *tool) hostCheckCommand() *cobra.Command {
 	return t.hostVerbCommand(&cobra.Command{
 		Use: "check [NAME...]", Short: "Check Hosts, and print each finding with its remedy", Args: cobra.ArbitraryArgs,
@@ -103,7 +86,7 @@ Host has an error, or is neither Available nor Claimed.`,
 	}, func(ctx context.Context, v inventory.Inventory, names []string) error {
 		checked, err := v.Check(ctx, names)
 		if err == nil && len(checked) == 0 {
-			t.printNoHosts("namespace "+v.Namespace, v.Namespace)
+			fmt.Fprintln(t.err, noHostsText("namespace "+v.Namespace, v.Namespace))
 		}
 		return t.printChecked(checked, err)
 	})
@@ -191,67 +174,6 @@ func (t *tool) openInventory(ctx context.Context, flags targetFlags) (*managemen
 		v.Confirm, v.Passphrase = user.confirm, user.passphrase
 	}
 	return m, v, nil
-}
-
-func (t *tool) listHosts(ctx context.Context, flags targetFlags, output format) error {
-	m, err := t.connect(ctx, flags)
-	if err != nil {
-		return err
-	}
-	list := &hostsv1.HostList{}
-	if err := t.listSelected(ctx, m, flags, list, clustertree.HostKind); err != nil {
-		return err
-	}
-	switch {
-	case output == formatJSON || output == formatYAML:
-		return t.printList(output, list, clustertree.HostKind)
-	case len(list.Items) == 0 && flags.allNamespaces:
-		t.printNoHosts("any namespace", m.namespace)
-		return nil
-	case len(list.Items) == 0:
-		t.printNoHosts("namespace "+m.namespace, m.namespace)
-		return nil
-	}
-	return writeTable(t.out, hostRows(list.Items, flags.allNamespaces, output == formatWide))
-}
-
-func (t *tool) printNoHosts(where, namespace string) {
-	fmt.Fprintf(t.err, "No Hosts in %s; add some with: slipway host add USER@ADDRESS --key FILE%s\n", where, operations.NamespaceFlag(namespace))
-}
-
-func hostRows(list []hostsv1.Host, withNamespace, wide bool) [][]string {
-	rows := [][]string{{"NAMESPACE", "NAME", "ADDRESS", "STATE", "CLUSTER", "CPUS", "MEMORY", "FINDINGS", "MACHINE", "FAILURE DOMAIN", "ARCHITECTURE", "SYSTEM"}}
-	const narrow = 8
-	for _, host := range list {
-		system, claim, cpus, memory := host.Status.System, hostsv1.HostClaim{}, "", ""
-		if host.Spec.Claim != nil {
-			claim = *host.Spec.Claim
-		}
-		if system.CPUs > 0 {
-			cpus, memory = strconv.Itoa(int(system.CPUs)), fmt.Sprintf("%.1fGi", float64(system.Memory.Value())/(1<<30))
-		}
-		var checks []string
-		for _, finding := range host.Status.Findings {
-			checks = append(checks, string(finding.Check))
-		}
-		row := []string{
-			host.Namespace, host.Name, host.Spec.Address, string(host.Status.State), claim.Cluster, cpus, memory, strings.Join(slices.Compact(checks), ","),
-			claim.Machine, host.Spec.FailureDomain, system.Architecture, system.OperatingSystem,
-		}
-		for i := range row {
-			row[i] = orDash(row[i])
-		}
-		rows = append(rows, row)
-	}
-	for i := range rows {
-		if !wide {
-			rows[i] = rows[i][:narrow]
-		}
-		if !withNamespace {
-			rows[i] = rows[i][1:]
-		}
-	}
-	return rows
 }
 
 // printChecked prints the results of a check, and adds the Hosts with problems to its error.

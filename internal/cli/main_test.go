@@ -72,10 +72,10 @@ func TestUsageErrors(t *testing.T) {
 	for _, line := range []string{
 		"nonsense", "image", "image nonsense", "create cluster", "create cluster a b", "create cluster a --nonsense",
 		"create cluster a --wait 5m", "upgrade cluster a --in-place if-possible",
-		"create cluster a --wait=-1m", "get clusters extra", "get clusters -o wide", "completion", "completion tcsh", "up extra",
+		"create cluster a --wait=-1m", "get clusters -o table", "completion", "completion tcsh", "up extra",
 		"up --kubernetes-version 1.37", "delete cluster a --wait=x",
 		"up --from mirror", "image build --checksum sha512:12", "create cluster a --from source --checksum " + strings.Repeat("a1", 32),
-		"descibe cluster a", "create a", "upgrade a --to v1.37.1", "create cluster a --workers two", "create cluster a --worker-count 2", "why a", "get cluster a",
+		"descibe cluster a", "create a", "upgrade a --to v1.37.1", "create cluster a --workers two", "create cluster a --worker-count 2", "why a",
 		"backup", "backup a b", "backup key", "backup schedule a --keep 0", "backup schedule a --every 1s", "backup schedule a --off", "backup a --recipient b", "restore", "restore a",
 		"init --infrastructure docker", "cluster create a", "delete host a", "delete machine/a", "describe a", "describe md/a", "class nonsense", "gte clusters",
 		"pivot a --to-kubeconfig b", "move --to-directory a", "snapshot create a --name b", "create cluster -f a", "create cluster a --name b",

@@ -120,24 +120,28 @@ func writePrivateFile(path string, text []byte) (err error) {
 const maxCellWidth = 400
 
 // writeTable writes rows in aligned columns; the first row is the heading. Rows may have fewer cells.
-func writeTable(out io.Writer, rows [][]string) error {
-	var widths []int
+func writeTable(out io.Writer, rows [][]string) error { return new(table).write(out, rows) }
+
+// table aligns later rows with earlier ones.
+type table struct{ widths []int }
+
+func (t *table) write(out io.Writer, rows [][]string) error {
 	cells := make([][]string, len(rows))
 	for r, row := range rows {
 		for i, cell := range row {
-			if i == len(widths) {
-				widths = append(widths, 0)
+			if i == len(t.widths) {
+				t.widths = append(t.widths, 0)
 			}
 			cell = terminal.Truncate(terminal.EscapeLine(cell), maxCellWidth)
 			cells[r] = append(cells[r], cell)
-			widths[i] = max(widths[i], terminal.Width(cell))
+			t.widths[i] = max(t.widths[i], terminal.Width(cell))
 		}
 	}
 	var text strings.Builder
 	for _, row := range cells {
 		var line strings.Builder
 		for i, cell := range row {
-			line.WriteString(terminal.Pad(cell, widths[i]+3))
+			line.WriteString(terminal.Pad(cell, t.widths[i]+3))
 		}
 		text.WriteString(strings.TrimRight(line.String(), " ") + "\n")
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
-	"github.com/slipway-project/slipway/internal/model/snapshots"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/snapshotting"
 )
@@ -85,7 +84,11 @@ type snapshotStoreFlags struct {
 
 func (f *snapshotStoreFlags) addFlags(command *cobra.Command) {
 	f.target.addFlags(command)
-	command.Flags().StringVar(&f.place, "store", "", "a folder, or a bucket like https://s3.example.com/BUCKET/PREFIX (default: the store of the policy)")
+	addStoreFlag(command, &f.place)
+}
+
+func addStoreFlag(command *cobra.Command, place *string) {
+	command.Flags().StringVar(place, "store", "", "a folder, or a bucket like https://s3.example.com/BUCKET/PREFIX (default: the store of the policy)")
 }
 
 // snapshotOwner is a Cluster with its first UID, which is unknown with --store.
@@ -114,60 +117,6 @@ func (t *tool) openSnapshotStore(ctx context.Context, flags snapshotStoreFlags, 
 	}
 	opened, err := store.Open(ctx, m.client, policy)
 	return opened, snapshotOwner{client.ObjectKeyFromObject(cluster), lifecycle.FirstUID(cluster)}, err
-}
-
-func (t *tool) snapshotListCommand() *cobra.Command {
-	var flags snapshotStoreFlags
-	var output format
-	command := &cobra.Command{
-		Use:     "list CLUSTER",
-		Short:   "List the snapshots of a cluster's etcd",
-		Long:    "List the snapshots of a cluster, newest first. This needs no key.\n\n" + snapshotStoreHelp,
-		Example: "  slipway snapshot list demo\n  slipway snapshot list demo --store /mnt/snapshots",
-		Args:    oneName("cluster"),
-		RunE: func(command *cobra.Command, arguments []string) error {
-			return t.listSnapshots(command.Context(), flags, arguments[0], output)
-		},
-		ValidArgsFunction: t.completeClusters(&flags.target),
-	}
-	flags.addFlags(command)
-	output.addFlag(command)
-	return command
-}
-
-func (t *tool) listSnapshots(ctx context.Context, flags snapshotStoreFlags, name string, output format) error {
-	from, cluster, err := t.openSnapshotStore(ctx, flags, name, nil)
-	if err != nil {
-		return err
-	}
-	list, damaged, err := from.Survey(ctx, cluster.key)
-	if err != nil {
-		return err
-	}
-	for _, problem := range damaged {
-		fmt.Fprintf(t.err, "Warning: %v.\n", problem)
-	}
-	if output != formatTable {
-		return output.print(t.out, append([]snapshots.Info{}, list...))
-	}
-	if len(list) == 0 {
-		fmt.Fprintf(t.err, "No snapshots of cluster %s in %s.\n", cluster.key, from)
-		return nil
-	}
-	rows := [][]string{{"NAME", "AGE", "REASON", "KUBERNETES", "ETCD", "REVISION", "NODES", "SIZE"}}
-	for _, info := range list {
-		rows = append(rows, []string{
-			info.Name, age(t.now(), info.Time), info.Reason, info.KubernetesVersion, info.EtcdVersion,
-			fmt.Sprint(info.Revision), fmt.Sprint(len(info.Nodes)), formatSize(info.Size),
-		})
-	}
-	if origins := snapshotting.Origins(list, cluster.uid); origins != nil {
-		fmt.Fprintf(t.err, "Several Clusters have had the name %s; the column CLUSTER distinguishes them by their UIDs.\n", name)
-		for i, origin := range append([]string{"CLUSTER"}, origins...) {
-			rows[i] = append(rows[i], origin)
-		}
-	}
-	return writeTable(t.out, rows)
 }
 
 type snapshotVerifyFlags struct {

@@ -173,7 +173,7 @@ func TestBystanders(t *testing.T) {
 		ConfigMap kube-root-ca.crt`)
 	m := &mover{Options: Options{Selection: Selection{"default", "a"}}, source: g}
 	m.addJobs(func(*object) bool { return true })
-	if err := m.survey(ctx); err != nil {
+	if err := m.survey(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if got, want := fmt.Sprint(m.report().Left), "[Cluster default/b Issuer default/ca Secret default/notes]"; got != want {

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package listing
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/delivery"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/protection"
+	"github.com/slipway-project/slipway/internal/model/registries"
+	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+)
+
+// stateAnnotations are records of controllers, and requests of commands. A file with an old value would reset the record or repeat
+// the request. Unknown annotations stay in a manifest, because an apply can remove a setting that it lacks.
+var stateAnnotations = []string{
+	corev1.LastAppliedConfigAnnotation, "cluster.x-k8s.io/conversion-data", clusterv1.V1Beta1FieldsAnnotation,
+	clusterv1.RevisionAnnotation, machines.NextOrdinalAnnotation, inplace.RolloutAnnotation,
+	clusterv1.OriginAnnotation, clusterv1.ManagementIDAnnotation, topology.MovesAnnotation,
+	clusterv1.RotateAuthoritiesAnnotation, clusterv1.AuthorityRotationAnnotation,
+	clusterv1.EtcdRestoreRequestAnnotation, clusterv1.EtcdRestoreAnnotation, etcdv1.SnapshotRequestAnnotation, etcdv1.SnapshotsAnnotation,
+	controlplanev1.EtcdCareAnnotation, controlplanev1.InitializedAnnotation, controlplanev1.RemediationInProgressAnnotation,
+	topology.RevisionAnnotation, topology.DoneRevisionAnnotation, topology.VariablesAnnotation,
+	runtimev1.PendingHooksAnnotation, runtimev1.OkToDeleteAnnotation, runtimev1.AllowedUpgradeAnnotation, runtimev1.AllowedStepAnnotation,
+	addons.ReportAnnotation, addons.ProvidedAddressesAnnotation, delivery.ImagesAnnotation, registries.ChangedAnnotation,
+}
+
+// Manifest returns the objects of a cluster that users edit, without the objects that a class or a controller creates. Applying it changes nothing.
+func Manifest(tree clustertree.Tree, read clustertree.TemplateReader) ([]*unstructured.Unstructured, error) {
+	if _, moving := tree.Cluster.Annotations[clusterv1.MoveAnnotation]; moving {
+		return nil, fmt.Errorf("Cluster %s is moving, and its manifest would pause it again later; first %s", tree.Cluster.Name, operations.ResumeCommand(tree.Cluster))
+	}
+	e := exporter{read: read, seen: map[string]bool{}}
+	for _, kind := range []schema.GroupKind{
+		clustertree.ClusterKind.GroupKind(), clustertree.MachineDeploymentKind.GroupKind(), clustertree.MachineSetKind.GroupKind(),
+		clustertree.MachinePoolKind, clustertree.MachineHealthCheckKind.GroupKind(),
+	} {
+		for _, object := range tree.Objects() {
+			if object.Kind != kind.Kind || object.Kind == clustertree.MachineSetKind.Kind && metav1.GetControllerOf(object) != nil {
+				continue
+			}
+			if err := e.add(kind, object.GetName()); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return e.objects, nil
+}
+
+type exporter struct {
+	read    clustertree.TemplateReader
+	seen    map[string]bool
+	objects []*unstructured.Unstructured
+}
+
+// add reads an object again, because the types of a tree drop the fields of later versions. The objects that it refers to follow it.
+func (e *exporter) add(kind schema.GroupKind, name string) error {
+	id := kind.String() + "/" + name
+	if e.seen[id] {
+		return nil
+	}
+	e.seen[id] = true
+	object, err := e.read(kind, name)
+	if err != nil || object == nil {
+		return err
+	}
+	_, ofClass := object.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]
+	if kind != clustertree.ClusterKind.GroupKind() && (ofClass || object.GetDeletionTimestamp() != nil) {
+		return nil
+	}
+	e.objects = append(e.objects, editable(object))
+	for _, reference := range clustertree.References(clustertree.OfUnstructured(object)) {
+		if err := e.add(reference.Kind, reference.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func editable(live *unstructured.Unstructured) *unstructured.Unstructured {
+	object := live.DeepCopy()
+	delete(object.Object, "status")
+	delete(object.Object, "metadata")
+	unstructured.RemoveNestedField(object.Object, "spec", "providerIDList") // the present hosts of a pool
+	object.SetNamespace(live.GetNamespace())
+	object.SetName(live.GetName())
+	object.SetLabels(live.GetLabels())
+	annotations := live.GetAnnotations()
+	maps.DeleteFunc(annotations, func(key, value string) bool {
+		return slices.Contains(stateAnnotations, key) || key == clusterv1.DeletionProtectionAnnotation && value == protection.Inherited
+	})
+	if len(annotations) > 0 {
+		object.SetAnnotations(annotations)
+	}
+	return object
+}
