@@ -20,7 +20,7 @@ import (
 )
 
 func (t *tool) accessCommand() *cobra.Command {
-	return commandGroup("access", "Give teammates limited rights in the management cluster",
+	return commandGroup("access", "Give teammates limited rights (RBAC) in the management cluster",
 		"  slipway access grant alice --edit team-a --output-file alice.kubeconfig", t.accessGrantCommand(), t.accessListCommand(), t.accessRevokeCommand())
 }
 

@@ -19,7 +19,7 @@ import (
 // parseLine does everything that precedes the work of a command.
 func parseLine(words ...string) (*cobra.Command, error) {
 	root := Commands(Wiring{Version: "test"})
-	command, rest, err := root.Find(respell(root, words))
+	command, rest, err := root.Find(Respell(root, words))
 	if err != nil {
 		return command, err
 	}
@@ -46,7 +46,7 @@ func meaning(line string) string {
 			return nil
 		}
 	})
-	acceptAllForms(root).SetArgs(respell(root, strings.Fields(line)))
+	acceptAllForms(root).SetArgs(Respell(root, strings.Fields(line)))
 	if err := root.Execute(); err != nil {
 		return "error: " + err.Error()
 	}
@@ -199,7 +199,7 @@ func TestArgumentKindsMatchTheAPI(t *testing.T) {
 	}
 }
 
-// respell may move flags, but a lost --dry-run or a new --yes would be dangerous.
+// Respell may move flags, but a lost --dry-run or a new --yes would be dangerous.
 func FuzzRespell(f *testing.F) {
 	for _, line := range []string{"-n a delete --dry-run cluster/b", "delete cluster/--yes", "__complete get -", "help class list", "get -- -A", "-é"} {
 		f.Add(line)
@@ -209,8 +209,18 @@ func FuzzRespell(f *testing.F) {
 		return slices.DeleteFunc(words, func(word string) bool { return len(word) < 2 || word[0] != '-' || strings.HasPrefix(word, "--wait") })
 	}
 	f.Fuzz(func(t *testing.T, line string) {
-		if got, want := flags(respell(root, strings.Split(line, " "))), flags(strings.Split(line, " ")); !slices.Equal(got, want) {
+		if got, want := flags(Respell(root, strings.Split(line, " "))), flags(strings.Split(line, " ")); !slices.Equal(got, want) {
 			t.Errorf("%q: got the flags %q", line, got)
 		}
 	})
+}
+
+func TestRootHelpHasSearchedWords(t *testing.T) {
+	tool, out, _ := newTool()
+	tool.run(t.Context(), []string{"--help"})
+	for _, word := range []string{"web UI", "RBAC", "(CA)", "binaries", "air gap", "bare metal", "kubeconfig", "diagnose"} {
+		if !strings.Contains(out.String(), word) {
+			t.Errorf("slipway --help lacks %q", word)
+		}
+	}
 }

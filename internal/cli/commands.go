@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -11,6 +12,35 @@ import (
 
 	"github.com/slipway-project/slipway/internal/operations"
 )
+
+const firstSteps = `  # start a management cluster, and create a cluster; add --provider memory to try it without Docker
+  slipway up --detach
+  slipway create cluster demo --workers 2 --wait
+
+  # list clusters and machines, and get a kubeconfig for kubectl
+  slipway get clusters
+  slipway get machines
+  slipway get kubeconfig demo --output-file demo.kubeconfig
+
+  # scale
+  slipway scale cluster demo --workers 3 --wait
+
+  # change other settings: edit the file, and confirm the plan
+  slipway get manifest demo > demo.yaml
+  slipway apply -f demo.yaml
+  slipway rollout status cluster/demo
+
+  # upgrade a cluster that has an older version of Kubernetes
+  slipway upgrade cluster demo --to %s --wait
+
+  # diagnose a problem, in the terminal or in the web UI
+  slipway describe cluster demo
+  slipway why cluster demo
+  slipway logs MACHINE
+  slipway ui
+
+  # delete
+  slipway delete cluster demo --wait`
 
 func (t *tool) rootCommand() *cobra.Command { return acceptAllForms(t.plainCommands()) }
 
@@ -26,10 +56,11 @@ func (t *tool) plainCommands() *cobra.Command {
 		Use:   "slipway",
 		Short: "Operate Kubernetes clusters with Kubernetes",
 		Long: `Slipway creates and operates Kubernetes clusters from declarative objects. A management cluster stores the
-objects, and controllers create workload clusters from them.`,
-		Example: `  slipway up --detach
-  slipway create cluster demo --worker-machine-count 2 --wait
-  slipway describe cluster demo`,
+objects, and controllers create workload clusters from them.
+
+Name an object as for kubectl: cluster demo, or cluster/demo. Commands use the management cluster of
+--kubeconfig, else that of $KUBECONFIG, else that of slipway up.`,
+		Example:           fmt.Sprintf(firstSteps, operations.DefaultVersion),
 		Args:              noArguments,
 		RunE:              func(command *cobra.Command, _ []string) error { return command.Help() },
 		SilenceErrors:     true,

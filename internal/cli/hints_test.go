@@ -41,7 +41,7 @@ func TestMessagesNameRealCommands(t *testing.T) {
 			match[1] = proseAfterCommand.ReplaceAllString(" "+match[1], "")
 			checked++
 			words, _, _ := strings.Cut(match[1], "%")
-			command, rest, _ := root.Find(respell(root, strings.Fields(strings.TrimSuffix(words, "."))))
+			command, rest, _ := root.Find(Respell(root, strings.Fields(strings.TrimSuffix(words, "."))))
 			if word, _ := placeholder(command); command.HasSubCommands() && word == "" && len(rest) > 0 && rest[0][0] != '-' {
 				t.Errorf("%s: slipway %s: no such command", path, match[1])
 			}

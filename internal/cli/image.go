@@ -25,7 +25,7 @@ import (
 )
 
 func (t *tool) imageCommand() *cobra.Command {
-	return commandGroup("image", "Build node images and bundles for hosts, and load your own images",
+	return commandGroup("image", "Build node images, Kubernetes binaries and bundles for hosts, and load your own images",
 		`  slipway image build --kubernetes-version `+operations.DefaultVersion+`
   slipway image list`,
 		t.imageBuildCommand(), t.imageBinariesCommand(), t.imageListCommand(), t.imageLoadCommand(), t.imageForgetCommand())

@@ -56,7 +56,7 @@ func (t *tool) run(ctx context.Context, arguments []string) int {
 	// All commands print through these writers, so foreign text is always escaped.
 	t.out, t.err = terminal.NewWriter(t.out), terminal.NewWriter(t.err)
 	root := t.rootCommand()
-	root.SetArgs(respell(root, arguments))
+	root.SetArgs(Respell(root, arguments))
 	root.SetOut(t.out)
 	root.SetErr(t.err)
 	command, err := root.ExecuteContextC(ctx)

@@ -48,7 +48,7 @@ machine is replaced. The first settings and new credentials restart containerd, 
 	}, func(ctx context.Context, call deliveryCall) error {
 		return t.setRegistries(ctx, call, nil, "Removed the registry settings")
 	})
-	return commandGroup("registries", "Set the mirrors, authorities and credentials of image registries", example, set, unset)
+	return commandGroup("registries", "Set the mirrors, CAs and credentials of image registries, such as for an air gap", example, set, unset)
 }
 
 func (t *tool) setRegistries(ctx context.Context, call deliveryCall, settings delivering.Registries, result string) error {

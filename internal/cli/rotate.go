@@ -29,7 +29,7 @@ type rotateFlags struct {
 }
 
 func (t *tool) rotateCommand() *cobra.Command {
-	return commandGroup("rotate", "Replace credentials of clusters", "  slipway rotate authorities demo --wait", t.rotateAuthoritiesCommand())
+	return commandGroup("rotate", "Replace the certificate authorities (CA) of clusters", "  slipway rotate authorities demo --wait", t.rotateAuthoritiesCommand())
 }
 
 func (t *tool) rotateAuthoritiesCommand() *cobra.Command {

@@ -20,7 +20,7 @@ import (
 )
 
 func (t *tool) snapshotCommand() *cobra.Command {
-	return commandGroup("snapshot", "Work with snapshots of a cluster's etcd", "  slipway snapshot create demo\n  slipway snapshot list demo",
+	return commandGroup("snapshot", "Back up and restore a cluster's etcd", "  slipway snapshot create demo\n  slipway snapshot list demo",
 		t.snapshotCreateCommand(), t.snapshotListCommand(), t.snapshotVerifyCommand(), t.snapshotRestoreCommand())
 }
 

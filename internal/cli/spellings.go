@@ -23,15 +23,15 @@ var commandSynonyms = map[string]string{
 	"list": "get", "ls": "get", "snapshot save": "snapshot create",
 }
 
-// respell returns a command line as cobra expects it: first the names of the commands, then flags and arguments. Cobra cannot
+// Respell returns a command line as cobra expects it: first the names of the commands, then flags and arguments. Cobra cannot
 // find a command in "describe cluster/demo" or "get -A clusters".
-func respell(root *cobra.Command, line []string) []string {
+func Respell(root *cobra.Command, line []string) []string {
 	if last := len(line) - 1; last > 0 {
 		switch line[0] {
 		case "help":
-			return slices.Concat(line[:1], respell(root, line[1:]))
+			return slices.Concat(line[:1], Respell(root, line[1:]))
 		case cobra.ShellCompRequestCmd, cobra.ShellCompNoDescRequestCmd: // the last word is incomplete
-			return slices.Concat(line[:1], respell(root, line[1:last]), line[last:])
+			return slices.Concat(line[:1], Respell(root, line[1:last]), line[last:])
 		}
 	}
 	command := root

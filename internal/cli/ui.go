@@ -32,7 +32,7 @@ func (t *tool) uiCommand() *cobra.Command {
 	var flags uiFlags
 	command := &cobra.Command{
 		Use:   "ui",
-		Short: "Open a page with all clusters, their problems, and plans of changes",
+		Short: "Open the web UI, a dashboard with all clusters, their problems, and plans of changes",
 		Long: `Serve a page on this machine's loopback address until Ctrl-C, and open it in the browser. It works with the
 rights of the kubeconfig, and writes nothing without --allow-writes. Each printed link works once.
 
