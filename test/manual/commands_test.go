@@ -45,7 +45,7 @@ func checkCall(arguments []string, whole bool) error {
 	root := cli.Commands(cli.Wiring{Version: "test"})
 	root.InitDefaultHelpCmd()
 	root.InitDefaultVersionFlag()
-	command, rest, err := root.Find(arguments)
+	command, rest, err := root.Find(cli.Respell(root, arguments))
 	if err != nil {
 		return err
 	}
