@@ -151,7 +151,7 @@ func TestSpellingsOfOtherPrograms(t *testing.T) {
 		"create cluster a --workers b=2":             "create cluster [a] workers=[b=2]",
 		"create cluster --name a":                    "create cluster [a]",
 		"get kubeconfig --name a":                    "get kubeconfig [a]",
-		"snapshot list --cluster a":                  "snapshot list [a]",
+		"volume list --cluster a":                    "volume list [a]",
 		"image load a/b --name cluster/c":            "image load [a/b] cluster=c",
 		"class list -A":                              "get classes [] all-namespaces=true",
 		"hosts ls":                                   "host list []",

@@ -28,7 +28,7 @@ func TestGuessesGetWorkingAdvice(t *testing.T) {
 
 var (
 	// proseAfterCommand continues a sentence about the program or a command.
-	proseAfterCommand = regexp.MustCompile(` (and|or|needs|takes|cannot|does|writes|data) .*`)
+	proseAfterCommand = regexp.MustCompile(` (and|or|needs|takes|cannot|does|writes|follows|data) .*`)
 	commandInText     = regexp.MustCompile(`(?:^|: |run |with |use |\(|  )slipway ([a-z][^|>;,:()#&'"\n]*?)(?:[|>;,:()#&'"\n]|[.?] |[.?]?$)`)
 	flagInText        = regexp.MustCompile(` --([a-z][a-z-]*)`)
 )
@@ -43,11 +43,11 @@ func TestMessagesNameRealCommands(t *testing.T) {
 			words, _, _ := strings.Cut(match[1], "%")
 			command, rest, _ := root.Find(Respell(root, strings.Fields(strings.TrimSuffix(words, "."))))
 			if word, _ := placeholder(command); command.HasSubCommands() && word == "" && len(rest) > 0 && rest[0][0] != '-' {
-				t.Errorf("%s: slipway %s: no such command", path, match[1])
+				t.Errorf("%s: slipway%s: no such command", path, match[1])
 			}
 			for _, flag := range flagInText.FindAllStringSubmatch(match[1], -1) {
 				if flag[1] != "help" && command.Flags().Lookup(flag[1]) == nil {
-					t.Errorf("%s: slipway %s: %s has no --%s", path, match[1], command.CommandPath(), flag[1])
+					t.Errorf("%s: slipway%s: %s has no --%s", path, match[1], command.CommandPath(), flag[1])
 				}
 			}
 		}
