@@ -30,6 +30,7 @@ func TestCRDs(t *testing.T) {
 	t.Run("examples", func(t *testing.T) { testExamples(t, s) })
 	t.Run("edited arguments", func(t *testing.T) { testEditedArguments(t, s) })
 	t.Run("rules of webhooks", func(t *testing.T) { testWebhookRules(t, s) })
+	t.Run("replicas of classes", func(t *testing.T) { testReplicasPolicies(t, s) })
 	t.Run("records", func(t *testing.T) { testRecordPolicy(t, s) })
 }
 

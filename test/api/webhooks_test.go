@@ -73,7 +73,7 @@ func installPolicies(t *testing.T, s *server) {
 	}
 	claim := baseObject(t, "IPAddressClaim")
 	setFields(t, claim, []string{"metadata={name: stored, namespace: default}"})
-	for _, object := range append(slices.Concat(admission.Objects(), protection.RecordObjects()), claim) {
+	for _, object := range append(slices.Concat(admission.Objects(), protection.RecordObjects(), protection.ReplicasObjects()), claim) {
 		if err := c.Create(t.Context(), object); err != nil {
 			t.Fatal(err)
 		}

@@ -17,7 +17,7 @@ const name = "slipway-deletion-protection"
 
 // Objects returns the policies with their bindings.
 func Objects() []client.Object {
-	return slices.Concat(objectPolicy(), namespacePolicy(), RecordObjects())
+	return slices.Concat(objectPolicy(), namespacePolicy(), RecordObjects(), ReplicasObjects())
 }
 
 // objectPolicy is for Clusters, and for objects with a Cluster's label, because the kinds of providers can be in any API group.

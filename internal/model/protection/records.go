@@ -17,6 +17,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
+const byOthers = `!request.?options.?fieldManager.orValue("").startsWith("slipway-")`
+
 // RecordObjects returns the policy that keeps other clients from changing the records of unfinished operations. It is against accidents, so
 // it recognizes Slipway by the field manager: commands run with the rights of their users. Moves guard their Clusters themselves.
 func RecordObjects() []client.Object {
@@ -24,7 +26,7 @@ func RecordObjects() []client.Object {
 	core := clusterv1.GroupVersion.Group
 	policy := newPolicy("slipway-records", admissionv1.Ignore, &admissionv1.MatchResources{}, nil)
 	policy.Spec.MatchConditions = []admissionv1.MatchCondition{
-		{Name: "others", Expression: `!request.?options.?fieldManager.orValue("").startsWith("slipway-")`},
+		{Name: "others", Expression: byOthers},
 		{Name: "not-deleted", Expression: `!has(oldObject.metadata.deletionTimestamp)`},
 	}
 	// CEL cannot parse JSON. The expression idle recognizes the text of a record on which no operation depends.
