@@ -5,6 +5,8 @@ apiVersion: cluster.x-k8s.io/v1beta2
 kind: ClusterClass
 metadata:
   name: hosts
+  annotations:
+    slipway.dev/public-variables: endpoint # no secret, so plans show its value
 spec:
   infrastructure:
     templateRef: {apiVersion: infrastructure.slipway.dev/v1alpha1, kind: HostClusterTemplate, name: hosts}

@@ -4,6 +4,8 @@ apiVersion: cluster.x-k8s.io/v1beta2
 kind: ClusterClass
 metadata:
   name: memory
+  annotations:
+    slipway.dev/public-variables: startup # no secret, so plans show its value
 spec:
   infrastructure:
     templateRef: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: DevClusterTemplate, name: memory}

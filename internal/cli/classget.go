@@ -13,12 +13,14 @@ import (
 
 	"github.com/spf13/cobra"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/topology/disclosure"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -102,17 +104,17 @@ func (t *tool) describeClass(ctx context.Context, flags targetFlags, name string
 func variableRows(class *clusterv1.ClusterClass) [][]string {
 	rows := [][]string{{"VARIABLE", "TYPE", "DEFAULT", "REQUIRED", "DESCRIPTION"}}
 	for _, variable := range topology.VariablesOf(class) {
-		rows = appendVariable(rows, variable.Name, variable.Schema.OpenAPIV3Schema, variable.Required != nil && *variable.Required, 0)
+		rows = appendVariable(rows, variable.Name, variable.Schema.OpenAPIV3Schema, ptr.Deref(variable.Required, false), disclosure.IsPublic(class, variable.Name), 0)
 	}
 	return rows
 }
 
 // appendVariable adds a variable and the fields of objects, down to two levels.
-func appendVariable(rows [][]string, name string, schema clusterv1.JSONSchemaProps, required bool, level int) [][]string {
+func appendVariable(rows [][]string, name string, schema clusterv1.JSONSchemaProps, required, public bool, level int) [][]string {
 	const maxLevel = 2
 	value := "-"
 	if schema.Default != nil {
-		value = defaultText(schema)
+		value = defaultText(schema, public)
 	}
 	kind := schema.Type
 	if schema.Type == "array" && schema.Items != nil {
@@ -128,15 +130,15 @@ func appendVariable(rows [][]string, name string, schema clusterv1.JSONSchemaPro
 	}
 	slices.Sort(fields)
 	for _, field := range fields {
-		rows = appendVariable(rows, name+"."+field, schema.Properties[field], slices.Contains(schema.Required, field), level+1)
+		rows = appendVariable(rows, name+"."+field, schema.Properties[field], slices.Contains(schema.Required, field), public, level+1)
 	}
 	return rows
 }
 
 // defaultText returns the default of a variable as JSON. Like any value of a variable, it may be a secret.
-func defaultText(schema clusterv1.JSONSchemaProps) string {
+func defaultText(schema clusterv1.JSONSchemaProps, public bool) string {
 	var value any
-	if slices.ContainsFunc(schema.Enum, func(member clusterv1.JSON) bool { return bytes.Equal(member.Raw, schema.Default.Raw) }) {
+	if public || slices.ContainsFunc(schema.Enum, func(member clusterv1.JSON) bool { return bytes.Equal(member.Raw, schema.Default.Raw) }) {
 		return string(schema.Default.Raw)
 	}
 	_ = utiljson.Unmarshal(schema.Default.Raw, &value) // the server stores only JSON

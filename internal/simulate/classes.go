@@ -125,9 +125,9 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	for _, key := range append(slices.Clone(classes), clusters...) {
 		namespaces[key.Namespace] = true
 	}
-	harmless := enumMembers(ctx, options)
+	visible := visibilityFor(ctx, options)
 	for _, dryRun := range options.DryRuns {
-		forecast.Changes = append(forecast.Changes, Diff(dryRun.Before, dryRun.After, harmless...))
+		forecast.Changes = append(forecast.Changes, visible.diff(dryRun.Before, dryRun.After))
 	}
 	options.Source.Namespaces = slices.Sorted(maps.Keys(namespaces))
 	crds, err := ReadCRDs(ctx, options.Source.Reader, nil)
@@ -141,7 +141,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	if err != nil {
 		return forecast, err
 	}
-	simulator.enumMembers = harmless
+	simulator.visible = visible
 	if err := simulator.copyForClasses(ctx, options.Source); err != nil {
 		return forecast, fmt.Errorf("copy the management cluster: %w", err)
 	}
@@ -282,7 +282,7 @@ func (s *Simulator) addEffect(ctx context.Context, effect *ClusterEffect, before
 		return
 	}
 	var fields []string
-	for _, change := range Diff(before, after, s.enumMembers...).Fields {
+	for _, change := range s.visible.diff(before, after).Fields {
 		if !isBookkeeping(change.Path) {
 			fields = append(fields, after.GetKind()+" "+change.String())
 		}

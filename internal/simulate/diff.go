@@ -13,9 +13,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/topology/disclosure"
 )
 
 // Change lists how an apply changes one object.
@@ -26,6 +29,9 @@ type Change struct {
 	New    bool          `json:"new,omitempty"`
 	Fields []FieldChange `json:"fields,omitempty"`
 }
+
+// Any reports whether the apply has an effect on the object.
+func (c Change) Any() bool { return c.New || len(c.Fields) > 0 }
 
 // FieldChange is one changed field. From is nil for an added field, To for a removed one. Values that
 // may be secret are not shown.
@@ -70,13 +76,26 @@ const redacted = plan.Redacted
 // Diff compares two states of an object; before is nil for a new one. It ignores the status and the
 // metadata that the server maintains.
 func Diff(before, after *unstructured.Unstructured, enumMembers ...string) Change {
+	return visibility{texts: enumMembers}.diff(before, after)
+}
+
+// visibility selects the values that a plan shows although their fields can contain secrets. The data of Secrets is never among them.
+type visibility struct {
+	all   bool
+	texts []string
+}
+
+func (v visibility) diff(before, after *unstructured.Unstructured) Change {
 	change := Change{Object: displayName(after.GetKind(), types.NamespacedName{Namespace: after.GetNamespace(), Name: after.GetName()})}
 	if before == nil {
 		change.New = true
 		return change
 	}
 	d := differ{secret: after.GetKind() == "Secret", redactor: plan.RedactorFor(before, after)}
-	d.redactor.EnumMembers = enumMembers
+	d.redactor.EnumMembers = v.texts
+	if d.all = v.all && !d.secret; d.all {
+		d.redactor = plan.Redactor{}
+	}
 	d.compare(userFields(before), userFields(after), "", nil)
 	change.Fields = d.changes
 	return change
@@ -102,9 +121,9 @@ func userFields(object *unstructured.Unstructured) map[string]any {
 
 // differ collects the changed fields of one object.
 type differ struct {
-	secret   bool
-	redactor plan.Redactor
-	changes  []FieldChange
+	secret, all bool
+	redactor    plan.Redactor
+	changes     []FieldChange
 }
 
 // compare gets the path twice: for people, and as the names of fields, without those of items.
@@ -120,7 +139,7 @@ func (d *differ) compare(before, after any, path string, fields []string) {
 		}
 		return
 	}
-	if mayBeSecret(path, d.secret) {
+	if !d.all && mayBeSecret(path, d.secret) {
 		d.changes = append(d.changes, FieldChange{Path: path[1:], From: redact(before), To: redact(after)})
 		return
 	}
@@ -144,9 +163,9 @@ func namesOfBoth(left, right map[string]any) []string {
 	return slices.Compact(names)
 }
 
-// enumMembers returns the texts that the variables of classes list as their choices. None of them is a secret. Without the
+// visibilityFor allows the texts that the variables of classes list as their choices, and the values of public variables. Without the
 // right to list classes, a plan only shows less.
-func enumMembers(ctx context.Context, options ForecastOptions) []string {
+func visibilityFor(ctx context.Context, options ForecastOptions) visibility {
 	var members []string
 	var collect func(value any, inEnum bool)
 	collect = func(value any, inEnum bool) {
@@ -178,8 +197,23 @@ func enumMembers(ctx context.Context, options ForecastOptions) []string {
 	for _, class := range classes.Items {
 		variables, _, _ := unstructured.NestedFieldNoCopy(class.Object, "spec", "variables")
 		collect(variables, false)
+		members = append(members, publicTexts(&class, options.DryRuns)...)
 	}
-	return members
+	return visibility{all: options.ShowValues, texts: members}
+}
+
+func publicTexts(class *unstructured.Unstructured, dryRuns []DryRunResult) []string {
+	texts := disclosure.Texts(class, class.Object["spec"])
+	for _, run := range dryRuns {
+		for _, object := range []*unstructured.Unstructured{run.Before, run.After} {
+			cluster := &clusterv1.Cluster{}
+			if object != nil && object.GetKind() == clusterv1.ClusterKind && fromUnstructured(object, cluster) &&
+				topology.ClassOf(cluster) == client.ObjectKeyFromObject(class) {
+				texts = append(texts, disclosure.Texts(class, object.Object["spec"])...)
+			}
+		}
+	}
+	return texts
 }
 
 // itemsByName returns nil unless each item of a list has a name of its own.

@@ -33,6 +33,8 @@ type ForecastOptions struct {
 	DryRuns     []DryRunResult
 	// Details includes the secondary actions that accompany actions on machines.
 	Details bool
+	// ShowValues includes the values that may be secret, except the data of Secrets.
+	ShowValues bool
 	// KeepRevisions leaves Clusters at their revisions of classes. Without the other Clusters, each would be in the next wave.
 	KeepRevisions bool
 	// Timeout limits the real time of the simulation; 0 means no limit. The forecast is partial after a
@@ -77,9 +79,9 @@ func RunForecast(ctx context.Context, options ForecastOptions) (Forecast, error)
 	for _, namespace := range options.Source.Namespaces {
 		namespaces[namespace] = true
 	}
-	harmless := enumMembers(ctx, options)
+	visible := visibilityFor(ctx, options)
 	for _, dryRun := range options.DryRuns {
-		forecast.Changes = append(forecast.Changes, Diff(dryRun.Before, dryRun.After, harmless...))
+		forecast.Changes = append(forecast.Changes, visible.diff(dryRun.Before, dryRun.After))
 		kind := dryRun.After.GroupVersionKind().GroupKind()
 		options.Source.Kinds = append(options.Source.Kinds, kind)
 		classNamespace, _, _ := unstructured.NestedString(dryRun.After.Object, "spec", "topology", "classRef", "namespace")

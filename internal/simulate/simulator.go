@@ -47,8 +47,8 @@ type Options struct {
 // Simulator runs controllers on a management cluster in memory, with simulated infrastructure and
 // workload clusters.
 type Simulator struct {
-	// enumMembers are the values of variables that effects may show.
-	enumMembers []string
+	// visible has the values of variables that effects may show.
+	visible visibility
 
 	// Store is the API of the management cluster.
 	Store *apistore.Store

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/topology/disclosure"
 )
 
 // Field is a variable of a class, or a field in one, for a form.
@@ -39,12 +40,12 @@ func Fields(class *clusterv1.ClusterClass, values []clusterv1.ClusterVariable) (
 		if at := slices.IndexFunc(values, func(v clusterv1.ClusterVariable) bool { return v.Name == variable.Name }); at >= 0 {
 			value = decoded(values[at].Value)
 		}
-		all = appendFields(all, variable.Name, variable.Schema.OpenAPIV3Schema, ptr.Deref(variable.Required, false), value)
+		all = appendFields(all, variable.Name, variable.Schema.OpenAPIV3Schema, ptr.Deref(variable.Required, false), disclosure.IsPublic(class, variable.Name), value)
 	}
 	return all
 }
 
-func appendFields(all []Field, path string, schema clusterv1.JSONSchemaProps, required bool, value any) []Field {
+func appendFields(all []Field, path string, schema clusterv1.JSONSchemaProps, required, public bool, value any) []Field {
 	if value == nil && schema.Default != nil {
 		value = decoded(*schema.Default)
 	}
@@ -52,7 +53,7 @@ func appendFields(all []Field, path string, schema clusterv1.JSONSchemaProps, re
 	if names := slices.Sorted(maps.Keys(schema.Properties)); len(names) > 0 && !strings.ContainsAny(strings.Join(names, ""), ".=") {
 		inner, _ := value.(map[string]any)
 		for _, name := range names {
-			all = appendFields(all, path+"."+name, schema.Properties[name], required && slices.Contains(schema.Required, name), inner[name])
+			all = appendFields(all, path+"."+name, schema.Properties[name], required && slices.Contains(schema.Required, name), public, inner[name])
 		}
 		return all
 	}
@@ -70,6 +71,8 @@ func appendFields(all []Field, path string, schema clusterv1.JSONSchemaProps, re
 	case value == nil:
 	case field.Password:
 		field.Present = plan.Redacted
+	case public:
+		field.Present = valueText(value)
 	default:
 		field.Present = valueText(plan.Redactor{EnumMembers: field.Choices}.Variable(value))
 	}
