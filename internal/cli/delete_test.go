@@ -54,7 +54,7 @@ func TestPausedClusterIsReported(t *testing.T) {
 	if err := m.client.Create(t.Context(), cluster); err != nil {
 		t.Fatal(err)
 	}
-	const resume = `kubectl patch cluster held --type merge -p '{"spec":{"paused":null}}'`
+	const resume = `slipway rollout resume cluster/held`
 	if got := summarizeCluster(*cluster).Message; !strings.HasPrefix(got, "paused") || !strings.HasSuffix(got, resume) {
 		t.Errorf("status: %q", got)
 	}

@@ -80,6 +80,9 @@ func testHosts(c commandLine) {
 		c.Errorf("network: %+v", network)
 	}
 	c.expect(ofClass+"10.244.0.100", 1, "HostCluster a has the endpoint")
+	c.expect("scale cluster a -n metal --workers 1", 1, "too few free Hosts")
+	c.expect("scale cluster a -n metal --workers 1 --force", 0, "scales from 0 to 1", "will wait")
+	c.expect("scale cluster a -n metal --workers 0", 0, "!Warning")
 
 	// The manifest does not name the agent's sources, and the build fails.
 	writeBundle(c.T, operations.DefaultVersion, "arm64")

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,6 +29,8 @@ type planFlags struct {
 	fieldManager   string
 	forceConflicts bool
 	details        bool
+	pruneFields    bool
+	showValues     bool
 	failIfBlocked  bool
 	output         format
 	timeout        time.Duration
@@ -44,7 +47,7 @@ func (t *tool) planCommand() *cobra.Command {
 		Long: `Show the effects of applying files: the changed fields, then the machines that would be created, updated and
 deleted, in order and with reasons, and the final state or the problem that prevents it. For a changed
 ClusterClass or one of its templates, and for Clusters that get another class, it shows the effects on
-each Cluster instead.
+each Cluster instead. To carry out the plan, pass the same files to slipway apply.
 
 The management cluster validates the files like "kubectl apply --server-side --dry-run=server". Then the
 controllers run in memory on a copy of its objects, with simulated infrastructure and nodes that always
@@ -71,18 +74,25 @@ Machines on Hosts get the real Hosts, so the plan shows if there are too few.`,
 			return t.planFiles(command.Context(), command.InOrStdin(), flags)
 		},
 	}
+	flags.addFlags(command, "timeout")
+	command.AddCommand(t.planClusterCommand())
+	return command
+}
+
+// addFlags adds the flags that plan and apply share.
+func (flags *planFlags) addFlags(command *cobra.Command, timeoutName string) {
 	flags.target.addFlags(command)
 	flags.output.addFlag(command)
 	f := command.Flags()
 	f.StringSliceVarP(&flags.files, "filename", "f", nil, "files or folders with objects, as YAML or JSON; - for standard input")
-	f.StringVar(&flags.fieldManager, "field-manager", "kubectl", "owner of the fields, as for kubectl apply --server-side")
+	f.StringVar(&flags.fieldManager, "field-manager", changes.DefaultManager, "owner of the fields, as for kubectl apply --server-side")
 	f.BoolVar(&flags.forceConflicts, "force-conflicts", false, "take over fields of other owners, as for kubectl apply --server-side")
 	f.BoolVar(&flags.details, "details", false, "also show secondary writes, such as templates, and the Machines that a changed class replaces")
-	f.DurationVar(&flags.timeout, "timeout", defaultPlanTimeout, "end the simulation after this time, with a partial result; 0: no limit")
+	f.BoolVar(&flags.pruneFields, "prune-fields", false, "remove the fields that commands have set in the objects and that the files lack")
+	f.BoolVar(&flags.showValues, "show-values", false, "show values that may be secret, such as variables of classes; never the data of Secrets")
+	f.DurationVar(&flags.timeout, timeoutName, defaultPlanTimeout, "end the simulation after this time, with a partial result; 0: no limit")
 	addFailIfBlockedFlag(command, &flags.failIfBlocked)
 	_ = command.MarkFlagFilename("filename", "yaml", "yml", "json")
-	command.AddCommand(t.planClusterCommand())
-	return command
 }
 
 func (t *tool) planFiles(ctx context.Context, in io.Reader, flags planFlags) error {
@@ -90,26 +100,39 @@ func (t *tool) planFiles(ctx context.Context, in io.Reader, flags planFlags) err
 	if err != nil {
 		return err
 	}
-	m, err := t.connect(ctx, flags.target)
+	m, err := t.connectForFiles(ctx, flags.target, objects)
 	if err != nil {
-		return err
-	}
-	flags.target.namespace = m.namespace
-	for _, given := range objects {
-		t.warnOfNamesakeInFile(ctx, m, given)
-	}
-	if err := m.checkInstalled(); err != nil {
 		return err
 	}
 	proposal, err := t.newPlanner(m, flags).Plan(ctx, objects, remarks...)
 	if err != nil {
 		return err
 	}
-	forecast := proposal.Forecast
+	if proposal.TakesFromCommands() {
+		t.printNote("the files change fields that a command has set. slipway apply does that; kubectl apply --server-side needs --force-conflicts.")
+	}
+	return t.showForecast(proposal.Forecast, flags)
+}
+
+func (t *tool) connectForFiles(ctx context.Context, flags targetFlags, objects []changes.Write) (*managementCluster, error) {
+	m, err := t.connect(ctx, flags)
+	if err != nil {
+		return nil, err
+	}
+	for _, given := range objects {
+		t.warnOfNamesakeInFile(ctx, m, given)
+	}
+	return m, m.checkInstalled()
+}
+
+func (t *tool) showForecast(forecast simulate.Forecast, flags planFlags) (err error) {
 	if flags.output != formatTable {
 		err = flags.output.print(t.out, forecast)
 	} else {
-		_, err = io.WriteString(t.out, forecast.Text())
+		text := forecast.Text()
+		if _, err = io.WriteString(t.out, text); !flags.showValues && strings.Contains(text, plan.Redacted) {
+			t.printNote("--show-values shows the hidden values, except the data of Secrets.")
+		}
 	}
 	if err != nil || !flags.failIfBlocked {
 		return err
@@ -121,7 +144,7 @@ func (t *tool) newPlanner(m *managementCluster, flags planFlags) changes.Planner
 	return changes.Planner{
 		Client: m.client, Namespace: m.namespace, Controllers: t.wiring.SimulatedControllers, Connect: t.wiring.ConnectWorkloads, Now: t.now,
 		FieldManager: flags.fieldManager, ForceConflicts: flags.forceConflicts, Details: flags.details, Timeout: flags.timeout,
-		Extensions: m.extensions(),
+		Extensions: m.extensions(), ShowValues: flags.showValues, PruneFields: flags.pruneFields, TakeFromCommands: len(flags.files) > 0,
 		CheckImages: func(ctx context.Context, forecast *simulate.Forecast) {
 			addImagesToForecast(ctx, m, flags.target, forecast)
 			addBundlesToForecast(m, forecast)
@@ -180,15 +203,20 @@ func (m *managementCluster) extensions() extensions.Transport {
 	return (&extensions.HTTPS{Services: m.client, APIServer: m.config}).Send
 }
 
-// planControllers returns the next steps of each controller for the objects of a Cluster.
-func (t *tool) planControllers(ctx context.Context, m *managementCluster, cluster client.ObjectKey) ([]simulate.ControllerPlan, error) {
+// planControllers returns the next steps of each controller for the objects of a Cluster. If names select some controllers, these must
+// not need the workload cluster.
+func (t *tool) planControllers(ctx context.Context, m *managementCluster, cluster client.ObjectKey, names ...string) ([]simulate.ControllerPlan, error) {
 	known, err := newScheme()
 	if err != nil {
 		return nil, err
 	}
 	connected, done := context.WithCancel(ctx)
 	defer done()
-	workloads, err := t.newPlanner(m, planFlags{}).ConnectWorkloads(connected, map[string]bool{cluster.Namespace: true})
+	planner := t.newPlanner(m, planFlags{})
+	if len(names) > 0 {
+		planner.Connect = nil
+	}
+	workloads, err := planner.ConnectWorkloads(connected, map[string]bool{cluster.Namespace: true})
 	if err != nil {
 		return nil, err
 	}
@@ -198,7 +226,10 @@ func (t *tool) planControllers(ctx context.Context, m *managementCluster, cluste
 		return nil, err
 	}
 	bench.Operators = map[string]engine.Operator{hooks.System: preview}
-	return simulate.PlanCluster(ctx, bench, t.wiring.SimulatedControllers(), cluster)
+	controllers := slices.DeleteFunc(t.wiring.SimulatedControllers(), func(c simulate.Controller) bool {
+		return len(names) > 0 && !slices.Contains(names, c(bench).Name())
+	})
+	return simulate.PlanCluster(ctx, bench, controllers, cluster)
 }
 
 // controllerPlansText formats the next steps. It omits controllers without any, unless full is set.

@@ -152,7 +152,6 @@ func TestPlanOnManagementCluster(t *testing.T) {
 
 	testClientSideApply(t, tool, direct, m, flags)
 	testInvalidFiles(t, tool, m, flags)
-	testApplyPlan(t, tool, direct)
 	if len(recorder.forbidden) > 0 {
 		t.Errorf("forbidden requests: %v", recorder.forbidden)
 	}

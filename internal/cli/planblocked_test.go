@@ -56,6 +56,7 @@ func testSecretVariables(c commandLine) {
 	if !strings.Contains(manifest, "hunter2-second") {
 		c.Errorf("the manifest lacks the value:\n%s", manifest)
 	}
+	c.expect("plan --show-values -f "+c.file(manifest), 0, "hunter2-first -> hunter2-second")
 	for _, format := range []string{"--details", "-o json"} {
 		c.expect("plan --force-conflicts "+format+" -f "+c.file(strings.Replace(manifest, "north", "south", 1)), 0, "variables.password.value", "south", "!hunter2")
 	}

@@ -158,17 +158,7 @@ func (t *tool) upgradeCluster(ctx context.Context, flags upgradeFlags, name stri
 func (t *tool) newUpgrader(m *managementCluster, key client.ObjectKey, p *progress) upgrade.Upgrader {
 	return upgrade.Upgrader{
 		Client: m.client, Key: key, Now: t.now, Report: p.println,
-		ReadTree: func(ctx context.Context) (clustertree.Tree, error) {
-			cluster, err := m.getCluster(ctx, key.Namespace, key.Name)
-			if err != nil {
-				return clustertree.Tree{}, err
-			}
-			tree, err := m.readClusterTree(ctx, cluster)
-			if err == nil && tree.Cluster == nil {
-				err = clusterNotFound(key.Namespace, key.Name, nil)
-			}
-			return tree, err
-		},
+		ReadTree: m.treeReader(key),
 		Wait: func(ctx context.Context, phase upgrade.Phase) error {
 			kinds, err := m.upgradeKinds(ctx, key)
 			if err != nil {
@@ -178,6 +168,21 @@ func (t *tool) newUpgrader(m *managementCluster, key client.ObjectKey, p *progre
 				key: key, timeout: phase.Timeout, operation: "upgrade", targetState: "upgraded", kinds: kinds, steps: phase.Steps, problems: phase.Problems,
 			}, p)
 		},
+	}
+}
+
+// treeReader reads the objects of a Cluster, which must exist.
+func (m *managementCluster) treeReader(key client.ObjectKey) func(context.Context) (clustertree.Tree, error) {
+	return func(ctx context.Context) (clustertree.Tree, error) {
+		cluster, err := m.getCluster(ctx, key.Namespace, key.Name)
+		if err != nil {
+			return clustertree.Tree{}, err
+		}
+		tree, err := m.readClusterTree(ctx, cluster)
+		if err == nil && tree.Cluster == nil {
+			err = clusterNotFound(key.Namespace, key.Name, nil)
+		}
+		return tree, err
 	}
 }
 

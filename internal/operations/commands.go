@@ -33,7 +33,7 @@ func ResumeCommand(cluster *clusterv1.Cluster) string {
 		return "repeat the slipway move or pivot that has paused it, or roll that back, also without its target: " + RollbackCommand(cluster)
 	}
 	if ptr.Deref(cluster.Spec.Paused, false) {
-		return shell.Command(`kubectl patch cluster %s%s --type merge -p '{"spec":{"paused":null}}'`, cluster.Name, namespace)
+		return shell.Command("slipway rollout resume cluster/%s%s", cluster.Name, namespace)
 	}
 	if _, annotated := cluster.Annotations[clusterv1.PausedAnnotation]; annotated {
 		return shell.Command("kubectl annotate cluster %s%s %s-", cluster.Name, namespace, clusterv1.PausedAnnotation)

@@ -4,6 +4,8 @@ package e2e
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -15,7 +17,7 @@ const dockerClass = "../../examples/class/docker.yaml"
 
 func (m *managementCluster) createClusterOfClass(key client.ObjectKey) *workloadCluster {
 	m.mustKubectl("", "create", "namespace", key.Namespace)
-	m.mustKubectl("", "apply", "--server-side", "-n", key.Namespace, "-f", dockerClass)
+	m.mustSlipway("apply", "--yes", "-n", key.Namespace, "-f", dockerClass)
 	m.mustSlipway("create", "cluster", key.Name, "-n", key.Namespace, "--class", "small", "--kubernetes-version", version, "--worker-machine-count", "1", "--wait")
 	m.connectWorkload(key).expectAddonsRunNow(m.t, version)
 	return m.waitForCluster(key, 1, 1)
@@ -24,8 +26,12 @@ func (m *managementCluster) createClusterOfClass(key client.ObjectKey) *workload
 // testClassVariable changes a variable, which replaces only the worker.
 func (w *workloadCluster) testClassVariable(t *testing.T) {
 	controlPlane, worker := w.machineNames(t, true)[0], w.machineNames(t, false)[0]
-	w.management.mustKubectl("", "patch", "cluster", w.key.Name, "-n", w.key.Namespace, "--type=merge",
-		"-p", `{"spec":{"topology":{"variables":[{"name":"maxPods","value":50}]}}}`)
+	m := w.management
+	manifest := strings.Replace(m.mustSlipway("get", "manifest", w.key.Name, "-n", w.key.Namespace), "value: 110", "value: 50", 1)
+	got := m.run(nil, manifest, slipwayPath, "apply", "-f", "-", "--yes", "--wait")
+	if !strings.Contains(got.stdout, "110 -> 50") || !strings.Contains(got.stderr, "is complete") || slices.Contains(w.machineNames(t, false), worker) {
+		t.Fatalf("apply has not waited for the replacement of %s: %s", worker, got)
+	}
 	w.waitForReplacement(t, 1, 1, worker)
 	if got := w.machineNames(t, true)[0]; got != controlPlane {
 		t.Errorf("the control plane was replaced: %s instead of %s", got, controlPlane)

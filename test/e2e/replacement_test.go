@@ -13,7 +13,8 @@ import (
 func (w *workloadCluster) testAvailability(t *testing.T) {
 	m, controlPlane := w.management, w.controlPlane(t).Name
 	stopRequests := w.expectAllAnswered(t)
-	m.mustKubectl("", "scale", "kubeadmcontrolplane", controlPlane, "--replicas=3")
+	m.mustSlipway("scale", "cluster", w.key.Name, "--control-planes=3")
+	m.mustSlipway("rollout", "status", "kcp/"+controlPlane, "--timeout=8m")
 	m.waitForCluster(w.key, 3, 1)
 	w.expectVoters(t, 3)
 	stopRequests()

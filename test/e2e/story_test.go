@@ -33,7 +33,7 @@ func (m *managementCluster) stage(name string, run func(*testing.T)) {
 func (w *workloadCluster) scaleWorkers(workers int) {
 	m := w.management
 	m.t.Helper()
-	m.mustKubectl("", "scale", "machinedeployment", w.key.Name+"-workers", "-n", w.key.Namespace, fmt.Sprint("--replicas=", workers))
+	m.mustSlipway("scale", "machinedeployment", w.key.Name+"-workers", "-n", w.key.Namespace, fmt.Sprint("--replicas=", workers))
 	m.waitForCluster(w.key, 1, workers)
 }
 

@@ -145,10 +145,7 @@ func (e *editor) patch(object clustertree.Object, change map[string]any) {
 		maps.Copy(fields, e.patches[at].Object.Object["spec"].(map[string]any))
 		e.patches = slices.Delete(e.patches, at, at+1)
 	}
-	e.patches = append(e.patches, Write{Position: object.String(), edited: object, Object: &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": object.Content()["apiVersion"], "kind": object.Kind,
-		"metadata": map[string]any{"namespace": object.GetNamespace(), "name": object.GetName()}, "spec": fields,
-	}}})
+	e.patches = append(e.patches, Patch(object, fields))
 	e.patches[len(e.patches)-1].Object.SetAnnotations((&unstructured.Unstructured{Object: change}).GetAnnotations())
 }
 

@@ -5,6 +5,7 @@
 package changes
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -49,9 +50,13 @@ type Planner struct {
 	// FieldManager and ForceConflicts are as for kubectl apply --server-side.
 	FieldManager   string
 	ForceConflicts bool
-	// Details and Timeout are as in simulate.ForecastOptions.
-	Details bool
-	Timeout time.Duration
+	// TakeFromCommands allows files to change the fields that commands have set, and PruneFields to remove them.
+	TakeFromCommands, PruneFields bool
+	// Narrow leaves the other clusters of a namespace out of a plan that affects only one.
+	Narrow bool
+	// Details, ShowValues and Timeout are as in simulate.ForecastOptions.
+	Details, ShowValues bool
+	Timeout             time.Duration
 
 	// only is the one Cluster that a change can affect; empty if unknown.
 	only client.ObjectKey
@@ -61,30 +66,56 @@ type Planner struct {
 	withoutWarnings bool
 }
 
+// Validate returns a proposal without a simulation. It depends only on the written objects.
+func (p Planner) Validate(ctx context.Context, writes []Write) (*Proposal, error) {
+	isNamespace := func(w Write) bool {
+		return w.Object.GroupVersionKind().GroupKind() == schema.GroupKind{Kind: "Namespace"}
+	}
+	first := slices.DeleteFunc(slices.Clone(writes), func(w Write) bool { return !isNamespace(w) })
+	proposal := &Proposal{planner: p, writes: append(first, slices.DeleteFunc(slices.Clone(writes), isNamespace)...), basis: &basis{}}
+	forecast, newNamespaces := &proposal.Forecast, map[string]bool{}
+	for i := range proposal.writes {
+		var warnings []string
+		w := &proposal.writes[i]
+		w.inNewNamespace = newNamespaces[cmp.Or(w.Object.GetNamespace(), p.Namespace)]
+		result, err := p.DryRun(operations.CollectWarnings(ctx, &warnings), w)
+		if err != nil {
+			return nil, err
+		}
+		if isNamespace(*w) && w.before == nil {
+			newNamespaces[w.Object.GetName()] = true
+		}
+		// Files with a manager of their own describe only a part of an object.
+		if len(w.kept) > 0 && p.FieldManager == DefaultManager {
+			forecast.Warnings = append(forecast.Warnings, fmt.Sprintf("%s keeps fields that a command has set and the file lacks: %s. "+
+				"To remove them, add --prune-fields.", w, plan.JoinFirst(w.kept, 5, ", ")))
+		}
+		proposal.results, forecast.Notes = append(proposal.results, result), append(forecast.Notes, w.notes(result, warnings)...)
+	}
+	return proposal, nil
+}
+
 // Plan validates the writes on the management cluster with dry runs, and simulates the controllers from that state. The
 // forecast begins with the given notes.
 func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Proposal, error) {
-	proposal := &Proposal{planner: p, writes: slices.Clone(writes)}
+	proposal, err := p.Validate(ctx, writes)
+	if err != nil {
+		return nil, err
+	}
+	notes = append(notes, proposal.Forecast.Notes...)
 	namespaces := map[string]bool{}
 	reader := &planReader{Reader: p.Client, namespaces: namespaces}
 	proposal.basis = newBasis(reader, p.only, p.Index)
 	question := simulate.ForecastOptions{
 		Source: simulate.Source{Reader: proposal.basis, Extensions: p.Extensions}, Scheme: p.Client.Scheme(), Controllers: p.Controllers(), Start: p.Now(),
-		Details: p.Details, Timeout: p.Timeout, KeepRevisions: p.keepRevision,
+		Details: p.Details, Timeout: p.Timeout, KeepRevisions: p.keepRevision, ShowValues: p.ShowValues, DryRuns: proposal.results,
 	}
-	for i := range proposal.writes {
-		var warnings []string
-		result, err := p.DryRun(operations.CollectWarnings(ctx, &warnings), &proposal.writes[i])
-		if err != nil {
-			return nil, err
-		}
-		notes = append(notes, proposal.writes[i].notes(result, warnings)...)
-		question.DryRuns = append(question.DryRuns, result)
+	for _, result := range proposal.results {
 		namespaces[result.After.GetNamespace()] = true
 	}
-	var hazards []string
+	hazards := proposal.Forecast.Warnings
 	if !p.withoutWarnings {
-		hazards = p.UpgradeWarnings(ctx, upgradeTargets(question.DryRuns))
+		hazards = append(hazards, p.UpgradeWarnings(ctx, upgradeTargets(question.DryRuns))...)
 	}
 	classes, err := simulate.AffectedClasses(ctx, reader, question.DryRuns)
 	if err != nil {
@@ -103,6 +134,10 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 		proposal.Forecast = simulate.Forecast{Changes: effects.Changes, Notes: append(notes, effects.Notes...), Warnings: hazards, Classes: &effects}
 		return proposal, err
 	}
+	if p.Narrow {
+		p = p.narrowed(ctx, proposal)
+		proposal.basis.only, question.KeepRevisions = p.only, p.keepRevision
+	}
 	connected, done := context.WithCancel(ctx)
 	defer done()
 	if question.Source.Workloads, err = p.ConnectWorkloads(connected, namespaces); err != nil {
@@ -115,6 +150,10 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	// Other clusters claim and release Hosts all the time.
 	if !slices.ContainsFunc(proposal.Forecast.Hosts, func(host simulate.Host) bool { return host.Object.GetKind() == hostsv1.HostMachineKind }) {
 		maps.DeleteFunc(proposal.basis.lists, func(key listKey, _ map[string]version) bool { return key.kind.Kind == hostsv1.HostKind+"List" })
+	}
+	// New templates, classes and Secrets replace no machine, so a busy namespace must not keep a user from adding them.
+	if p.Narrow && len(proposal.Clusters()) == 0 && !slices.ContainsFunc(proposal.results, mayAffectOthers) {
+		clear(proposal.basis.lists)
 	}
 	p.CheckImages(ctx, &proposal.Forecast)
 	return proposal, nil

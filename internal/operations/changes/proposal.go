@@ -28,7 +28,18 @@ type Proposal struct {
 
 	planner Planner
 	writes  []Write
+	results []simulate.DryRunResult
 	basis   *basis
+}
+
+// Changed returns the number of objects that the writes create or change.
+func (p *Proposal) Changed() (count int) {
+	for _, change := range p.Forecast.Changes {
+		if change.Any() {
+			count++
+		}
+	}
+	return count
 }
 
 // Apply carries out the planned writes, unless the objects have changed. Kubernetes has no transaction of several objects: after

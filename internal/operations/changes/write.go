@@ -5,7 +5,9 @@ package changes
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -14,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
@@ -28,6 +31,20 @@ type Write struct {
 	edited metav1.Object
 	// before is the object at the dry run; nil if it did not exist.
 	before *unstructured.Unstructured
+	// force takes over the fields that earlier commands have set.
+	force bool
+	// inNewNamespace is true if an earlier write creates the namespace.
+	inNewNamespace bool
+	// kept are the fields that the file lacks, and that stay.
+	kept []string
+}
+
+// Patch returns the write that merges fields into the spec of an object, unless that spec has changed since it was read.
+func Patch(object clustertree.Object, spec map[string]any) Write {
+	return Write{Position: object.String(), edited: object, Object: &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": object.Content()["apiVersion"], "kind": object.Kind,
+		"metadata": map[string]any{"namespace": object.GetNamespace(), "name": object.GetName()}, "spec": spec,
+	}}}
 }
 
 func (w Write) String() string { return w.Object.GetKind() + " " + w.Object.GetName() }
@@ -52,10 +69,26 @@ func (p Planner) DryRun(ctx context.Context, w *Write) (none simulate.DryRunResu
 	if w.edited != nil && (w.before == nil || versionOf(w.before) != versionOf(w.edited)) {
 		return none, outdated(w.String())
 	}
+	stale := w.edited == nil && w.cleanExport()
 	if err := DropNulls(ctx, p.Client, w.Object, mapping.Resource); err != nil {
 		return none, fmt.Errorf("%s: %w", w.Position, err)
 	}
-	after, err := p.send(ctx, client.NewDryRunClient(p.Client), *w, w.Object.GetResourceVersion())
+	after, err := p.try(ctx, *w)
+	if p.TakeFromCommands && conflictsOnlyWithCommands(err) {
+		w.force = true
+		after, err = p.try(ctx, *w)
+	}
+	if err == nil && p.TakeFromCommands && w.edited == nil && w.before != nil {
+		after, err = p.pruneFields(ctx, w, after)
+	}
+	if stale && !p.ForceConflicts && (apierrors.IsConflict(err) || err == nil && simulate.Diff(w.before, after).Any()) {
+		return none, fmt.Errorf("%s: %s has changed or was deleted since the file was saved from it; get it again and repeat your edit, "+
+			"or overwrite it with: --force-conflicts", w.Position, w)
+	}
+	if apierrors.IsNotFound(err) && w.before == nil && w.Object.GetNamespace() != "" {
+		return none, fmt.Errorf("%s: %s; choose another namespace, or add this object to the files: {apiVersion: v1, kind: Namespace, metadata: {name: %s}}",
+			w.Position, operations.ErrorText(err), w.Object.GetNamespace())
+	}
 	if apierrors.IsConflict(err) {
 		return none, fmt.Errorf("%s: %s: %s; to take over these fields, as with kubectl apply --server-side, add: --force-conflicts",
 			w.Position, w, phrase.OneLine(operations.InnermostText(err)))
@@ -64,6 +97,21 @@ func (p Planner) DryRun(ctx context.Context, w *Write) (none simulate.DryRunResu
 		return none, fmt.Errorf("%s: %w", w.Position, w.withoutSecrets(err))
 	}
 	return inStoredVersion(simulate.DryRunResult{Before: w.before.DeepCopy(), After: after})
+}
+
+// try sends a dry run. The server validates nothing in a namespace that does not exist yet, so one that every cluster has replaces that.
+func (p Planner) try(ctx context.Context, w Write) (*unstructured.Unstructured, error) {
+	namespace := w.Object.GetNamespace()
+	substitute := w.inNewNamespace && namespace != ""
+	if substitute {
+		w.Object = w.Object.DeepCopy()
+		w.Object.SetNamespace(metav1.NamespacePublic)
+	}
+	after, err := p.send(ctx, client.NewDryRunClient(p.Client), w, w.Object.GetResourceVersion())
+	if substitute {
+		after.SetNamespace(namespace)
+	}
+	return after, err
 }
 
 // read returns nil for an object that does not exist.
@@ -83,10 +131,10 @@ func (p Planner) send(ctx context.Context, c client.Writer, w Write, resourceVer
 	object, owner := w.Object.DeepCopy(), client.FieldOwner(p.FieldManager)
 	object.SetResourceVersion(resourceVersion)
 	if w.edited != nil {
-		return object, c.Patch(ctx, object, client.Merge, owner)
+		return object, c.Patch(ctx, object, client.Merge, operations.FieldOwner)
 	}
 	options := []client.ApplyOption{owner}
-	if p.ForceConflicts {
+	if p.ForceConflicts || w.force {
 		options = append(options, client.ForceOwnership)
 	}
 	return object, c.Apply(ctx, client.ApplyConfigurationFromUnstructured(object), options...)
@@ -94,5 +142,9 @@ func (p Planner) send(ctx context.Context, c client.Writer, w Write, resourceVer
 
 // withoutSecrets also hides the stored values, which a refusal can quote although the write does not contain them.
 func (w Write) withoutSecrets(err error) error {
+	// The server prints a value of a wrong type, such as a password of digits without quotes.
+	if text, _, printed := strings.Cut(err.Error(), ", got &"); printed && w.Object.GetKind() == "Secret" {
+		return errors.New(text)
+	}
 	return operations.WithoutSecrets(operations.WithoutSecrets(err, w.Object), cmp.Or(w.before, w.Object))
 }

@@ -97,16 +97,23 @@ func editable(live *unstructured.Unstructured) *unstructured.Unstructured {
 	object := live.DeepCopy()
 	delete(object.Object, "status")
 	delete(object.Object, "metadata")
-	unstructured.RemoveNestedField(object.Object, "spec", "providerIDList") // the present hosts of a pool
 	object.SetNamespace(live.GetNamespace())
 	object.SetName(live.GetName())
 	object.SetLabels(live.GetLabels())
-	annotations := live.GetAnnotations()
+	object.SetAnnotations(live.GetAnnotations())
+	DropState(object)
+	return object
+}
+
+// DropState removes the annotations and the fields of the spec that a file must not set back.
+func DropState(object *unstructured.Unstructured) {
+	unstructured.RemoveNestedField(object.Object, "spec", "providerIDList") // the present hosts of a pool
+	annotations := object.GetAnnotations()
 	maps.DeleteFunc(annotations, func(key, value string) bool {
 		return slices.Contains(stateAnnotations, key) || key == clusterv1.DeletionProtectionAnnotation && value == protection.Inherited
 	})
-	if len(annotations) > 0 {
-		object.SetAnnotations(annotations)
+	if len(annotations) == 0 {
+		annotations = nil
 	}
-	return object
+	object.SetAnnotations(annotations)
 }

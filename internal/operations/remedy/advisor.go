@@ -208,7 +208,7 @@ func deleteMachine(namespace, name string) Suggestion {
 func (a Advisor) forMissingReplicas(cause diagnosis.Problem) []Suggestion {
 	return []Suggestion{
 		advice("set the number of machines:"),
-		run("kubectl scale %s %s%s --replicas=1", kubectlResource(cause.Object), cause.GetName(), operations.NamespaceFlag(cause.GetNamespace())),
+		run("slipway scale %s %s%s --replicas=1", kubectlResource(cause.Object), cause.GetName(), operations.NamespaceFlag(cause.GetNamespace())),
 	}
 }
 

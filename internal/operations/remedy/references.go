@@ -35,7 +35,7 @@ func suggestCreation(r clustertree.Reference) []Suggestion {
 	missing := r.From.String() + " refers to " + r.Kind.Kind + " " + r.Name + " in " + r.Field + ", which does not exist. "
 	if manifest := exampleManifest(r); manifest != "" {
 		return []Suggestion{
-			advice(missing + "Create it, for example:"), run("echo %s | kubectl apply --server-side -f -", manifest),
+			advice(missing + "Create it, for example:"), run("echo %s | slipway apply --yes -f -", manifest),
 			advice("or refer to an existing one:"), run("kubectl get %s%s", strings.ToLower(r.Kind.Kind), namespace),
 		}
 	}

@@ -69,7 +69,7 @@ func Restart(object *unstructured.Unstructured, cluster *clusterv1.Cluster, now 
 		}
 	}
 	after := now.UTC().Format(time.RFC3339)
-	message := fmt.Sprintf("%s replaces its machines created before %s; see the progress with: slipway describe cluster %s%s --watch",
+	message := fmt.Sprintf("%s replaces its machines created before %s; see the progress with: slipway rollout status cluster/%s%s",
 		title, after, shell.Quote(clustertree.ClusterNameOf(object)), operations.NamespaceFlag(object.GetNamespace()))
 	return map[string]any{"spec": map[string]any{"rollout": map[string]any{"after": after}}}, message, nil
 }

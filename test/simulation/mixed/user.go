@@ -138,7 +138,7 @@ var advice = []struct {
 	{"delete a Machine", regexp.MustCompile(`\$ kubectl delete machine\S* (\S+)`), func(m *run, _ *updates.Group, words []string) {
 		m.sim.DeleteIfExists(core.MachineKind, words[1])
 	}},
-	{"resume", regexp.MustCompile(`\$ kubectl patch cluster c .*"paused":null`), func(m *run, _ *updates.Group, _ []string) {
+	{"resume", regexp.MustCompile(`\$ slipway rollout resume cluster/c\b`), func(m *run, _ *updates.Group, _ []string) {
 		m.sim.RemoveField(core.ClusterKind, core.ClusterName, "spec", "paused")
 	}},
 	{"recover", regexp.MustCompile(`\$ slipway recover cluster c()( --again)?`), restoresAsAdvised},

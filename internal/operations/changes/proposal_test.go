@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package cli
+package changes
 
 import (
 	"context"
@@ -15,7 +15,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 )
 
@@ -34,28 +33,28 @@ func (c *racingClient) Apply(ctx context.Context, object runtime.ApplyConfigurat
 	return c.Client.Apply(ctx, object, options...)
 }
 
-// testApplyPlan applies plans for two ConfigMaps while other things happen.
-func testApplyPlan(t *testing.T, tool *tool, m *managementCluster) {
-	ctx, racing, planner := t.Context(), &racingClient{Client: m.client}, tool.newPlanner(m, planFlags{fieldManager: "kubectl", forceConflicts: true})
-	planner.Client = racing
+// TestApply applies plans for two ConfigMaps while other things happen.
+func TestApply(t *testing.T) {
+	f := newFixture(t)
+	ctx, racing, planner := t.Context(), &racingClient{Client: f.Client}, f.Planner
+	planner.Client, planner.ForceConflicts = racing, true
 	configMap := func(name string) *corev1.ConfigMap {
-		return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}
+		return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: f.Namespace, Name: name}}
 	}
 	patch := func(object client.Object, text string) error {
-		return m.client.Patch(ctx, object, client.RawPatch(types.MergePatchType, []byte(text)))
+		return f.Client.Patch(ctx, object, client.RawPatch(types.MergePatchType, []byte(text)))
 	}
-	demo, writes := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo"}}, 0
+	demo, writes := &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: f.Namespace, Name: "demo"}}, 0
 	for _, step := range []struct {
 		name                   string
 		afterPlan, beforeWrite func() error
 		message, values        string
 	}{
-		{name: "the name is taken", beforeWrite: func() error { return m.client.Create(ctx, configMap("a")) }, message: "ConfigMap a has changed"},
-		{name: "the last object appears", afterPlan: func() error { return m.client.Create(ctx, configMap("b")) }, message: "ConfigMap b has changed"},
+		{name: "the name is taken", beforeWrite: func() error { return f.Client.Create(ctx, configMap("a")) }, message: "ConfigMap a has changed"},
+		{name: "the last object appears", afterPlan: func() error { return f.Client.Create(ctx, configMap("b")) }, message: "ConfigMap b has changed"},
 		{name: "another object changes", afterPlan: func() error { return patch(demo, `{"spec":{"paused":true}}`) }, message: "Cluster demo has changed"},
-		{name: "a strategy changes", message: "demo-control-plane has changed", afterPlan: func() error {
-			controlPlane := &controlplanev1.KubeadmControlPlane{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo-control-plane"}}
-			return patch(controlPlane, `{"metadata":{"annotations":{"slipway.dev/update-strategy":"Replace"}}}`)
+		{name: "a strategy changes", message: "Cluster demo has changed", afterPlan: func() error {
+			return patch(demo, `{"metadata":{"annotations":{"slipway.dev/update-strategy":"Replace"}}}`)
 		}},
 		{name: "a write overtakes", beforeWrite: func() error { return patch(configMap("a"), `{"data":{"k":"x"}}`) }, message: "a has changed", values: "x"},
 		{name: "the second write fails", message: "wrote only ConfigMap a", values: "1", beforeWrite: func() error {
@@ -77,7 +76,7 @@ func testApplyPlan(t *testing.T, tool *tool, m *managementCluster) {
 		racing.before = step.beforeWrite
 		message, values := fmt.Sprint(proposal.Apply(ctx)), ""
 		for _, stored := range []*corev1.ConfigMap{configMap("a"), configMap("b")} {
-			if err := m.client.Get(ctx, client.ObjectKeyFromObject(stored), stored); client.IgnoreNotFound(err) != nil {
+			if err := f.Client.Get(ctx, client.ObjectKeyFromObject(stored), stored); client.IgnoreNotFound(err) != nil {
 				t.Fatal(err)
 			}
 			values += stored.Data["k"]

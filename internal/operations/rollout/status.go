@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/utils/ptr"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/versions"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/upgrade"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+)
+
+// Status decides whether the machines of a cluster are as specified.
+type Status struct {
+	// Only limits it to some groups, as "Kind/name".
+	Only []string
+}
+
+func (s Status) groups(tree clustertree.Tree) []Group {
+	return slices.DeleteFunc(Groups(tree), func(g Group) bool { return len(s.Only) > 0 && !slices.Contains(s.Only, g.String()) })
+}
+
+// Steps returns a step for each group, and one for the work of a class.
+func (s Status) Steps(tree clustertree.Tree) (steps []diagnosis.Step) {
+	cause := ""
+	if problems := s.Problems(tree); len(problems) > 0 {
+		cause = diagnosis.ProblemSummary(problems[0])
+	}
+	add := func(title, open string) {
+		steps = append(steps, diagnosis.Step{Title: title, Done: open == "", Detail: open, Cause: cause})
+	}
+	if len(s.Only) == 0 && tree.ControlPlane == nil && tree.Cluster.Spec.ControlPlaneRef.IsDefined() {
+		add("Control plane", "it does not exist yet")
+	}
+	// The groups look complete until the class has changed them.
+	found := conditions.Find(tree.Cluster.Status.Conditions, clusterv1.TopologyReconciledCondition)
+	if tree.Cluster.Spec.Topology.IsDefined() && (remainingTopology(tree.Cluster) == notObserved || diagnosis.TopologyFailed(*found)) {
+		add("Topology", remainingTopology(tree.Cluster))
+		return steps
+	}
+	for _, group := range s.groups(tree) {
+		if group.ControlPlane {
+			add("Control plane", group.remainingWork(tree))
+		} else {
+			add("Workers "+group.GetName(), group.remainingWork(tree))
+		}
+	}
+	if len(s.Only) == 0 && tree.Cluster.Spec.Topology.IsDefined() {
+		add("Topology", remainingTopology(tree.Cluster))
+	}
+	return steps
+}
+
+const notObserved = "its controller has not observed the change yet"
+
+func remainingTopology(cluster *clusterv1.Cluster) string {
+	switch found := conditions.Find(cluster.Status.Conditions, clusterv1.TopologyReconciledCondition); {
+	case found == nil || found.ObservedGeneration < cluster.Generation:
+		return notObserved
+	case found.Status == metav1.ConditionTrue, isDeferred(found.Reason):
+		return ""
+	default:
+		return cmp.Or(phrase.OneLine(found.Message), found.Reason)
+	}
+}
+
+func isDeferred(reason string) bool {
+	return reason == clusterv1.MachineDeploymentsUpgradeDeferredReason || reason == clusterv1.MachinePoolsUpgradeDeferredReason
+}
+
+// lags is false for providers that report no generation.
+func lags(object clustertree.Object) bool {
+	observed := object.ObservedGeneration()
+	return observed < object.GetGeneration() && (observed > 0 || object.Content()["status"] == nil)
+}
+
+// remainingWork is empty for a complete group. It also counts the Machines, because the numbers in a status follow them with a delay.
+func (g Group) remainingWork(tree clustertree.Tree) string {
+	pool := tree.InfraPools[g.GetName()]
+	switch {
+	case g.GetDeletionTimestamp() != nil:
+		return "it is being deleted"
+	case lags(g.Object), g.Kind == clusterv1.MachinePoolKind && pool != nil && lags(clustertree.Of(pool)):
+		return notObserved
+	case g.ControlPlane && len(g.Machines) == 0 && g.Kind != clustertree.KubeadmControlPlaneKind.Kind:
+		if step := upgrade.ControlPlaneStep(tree, tree.ControlPlane.DesiredVersion()); !step.Done {
+			return step.Detail
+		}
+	}
+	current := ptr.Deref(g.Current, int32(len(g.Machines)))
+	desired, complete := ptr.Deref(g.Desired, current), min(ptr.Deref(g.UpToDate, current), ptr.Deref(g.Available, current))
+	if len(g.Machines) > 0 {
+		current = max(current, int32(len(g.Machines)))
+		complete = min(complete, int32(len(slices.DeleteFunc(slices.Clone(g.Machines), isIncomplete))))
+	}
+	text := fmt.Sprintf("%d of %s up to date and available", min(complete, desired), phrase.Plural(int(desired), "machine"))
+	switch {
+	case current > desired:
+		return fmt.Sprintf("%s, %d to delete", text, current-desired)
+	case complete < desired:
+		return text
+	case conditions.HasStatus(g.Conditions, clusterv1.RollingOutCondition, metav1.ConditionTrue):
+		return "it still reports a rollout"
+	case g.awaitsVersion(tree.Cluster):
+		return "it waits for its upgrade to " + tree.Cluster.Spec.Topology.Version
+	}
+	return ""
+}
+
+func isIncomplete(machine clusterv1.Machine) bool {
+	list := machine.Status.Conditions
+	return machine.DeletionTimestamp != nil || inplace.RecordOf(&machine).Active() ||
+		conditions.HasStatus(list, clusterv1.UpToDateCondition, metav1.ConditionFalse) ||
+		!conditions.HasStatus(list, clusterv1.AvailableCondition, metav1.ConditionTrue)
+}
+
+// awaitsVersion reports whether a class will upgrade the group after others.
+func (g Group) awaitsVersion(cluster *clusterv1.Cluster) bool {
+	path := []string{"spec", "template", "spec", "version"}
+	if g.ControlPlane {
+		path = []string{"spec", "version"}
+	}
+	version, _, _ := unstructured.NestedString(g.Content(), path...)
+	_, ofClass := g.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]
+	return ofClass && versions.IsOlder(version, cluster.Spec.Topology.Version) && remainingTopology(cluster) != ""
+}
+
+// Problems returns the problems of the Cluster and of the incomplete groups.
+func (s Status) Problems(tree clustertree.Tree) []diagnosis.Problem {
+	list, rest := diagnosis.ClusterProblems(tree), upgrade.WithoutReplacedMachines(tree)
+	if !ptr.Deref(tree.Cluster.Status.Initialization.InfrastructureProvisioned, false) {
+		list = append(list, diagnosis.InfrastructureProblems(tree)...)
+	}
+	for _, group := range s.groups(tree) {
+		if group.remainingWork(tree) == "" {
+			continue
+		}
+		switch object := group.Object.Object.(type) {
+		case *clusterv1.MachineDeployment:
+			list = append(list, diagnosis.MachineDeploymentProblems(rest, *object)...)
+			// A paused MachineDeployment still scales.
+			if cause, resume := operations.PausedBy(group.Unstructured(), nil); cause != "" &&
+				conditions.HasStatus(group.Conditions, clusterv1.RollingOutCondition, metav1.ConditionTrue) {
+				paused := conditions.True(clusterv1.PausedCondition, clusterv1.PausedReason, "resume it with: "+resume)
+				list = append(list, diagnosis.Problem{Object: group.Object, Condition: paused, NeedsAction: true})
+			}
+		case *clusterv1.MachinePool:
+			list = append(list, diagnosis.MachinePoolProblems(rest, *object)...)
+		case *clusterv1.MachineSet:
+			list = append(list, diagnosis.WorkerProblems(rest)...)
+		default:
+			list = append(list, diagnosis.ControlPlaneProblems(rest)...)
+		}
+	}
+	return diagnosis.ActionFirst(list)
+}
+
+// Summary describes a complete rollout.
+func (s Status) Summary(tree clustertree.Tree) string {
+	count := 0
+	for _, group := range s.groups(tree) {
+		count += int(ptr.Deref(group.Current, 0))
+	}
+	subject := cmp.Or(strings.Join(s.Only, " and "), "Cluster/"+tree.Cluster.Name)
+	return fmt.Sprintf("The rollout of %s is complete: %s up to date and available.", subject, phrase.Plural(count, "machine"))
+}
