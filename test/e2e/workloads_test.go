@@ -164,6 +164,9 @@ func (d *database) testReplacementWaits(t *testing.T) {
 	if got := m.slipway("why", "cluster/"+d.key.Name); !strings.Contains(got.stdout, postgresClaim) {
 		t.Errorf("why does not name the claim: %s", got)
 	}
+	if got := m.slipway("delete", "cluster", d.key.Name, "--dry-run"); !strings.Contains(got.stdout, postgresClaim) {
+		t.Errorf("the dry run of a deletion does not name the claim: %s", got)
+	}
 	d.expectRows(t)
 	d.expectVersions(t, true, talkTo)
 	if now := d.machineNames(t, false); !slices.Equal(now, workers) || d.runningPods(t, "postgres")[0].UID != pod.UID {
