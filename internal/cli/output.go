@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/slipway-project/slipway/internal/system/files"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -85,7 +86,7 @@ func (f *format) print(out io.Writer, value any) error {
 }
 
 // writePrivateFile replaces a file atomically with one that only its owner can read.
-func writePrivateFile(path string, text []byte) (err error) {
+func writePrivateFile(path string, text []byte) error {
 	if info, statErr := os.Stat(path); statErr == nil && !info.Mode().IsRegular() {
 		return fmt.Errorf("--output-file: %s is not a file; choose another path", path)
 	}
@@ -93,27 +94,10 @@ func writePrivateFile(path string, text []byte) (err error) {
 	if resolved, linkErr := filepath.EvalSymlinks(path); linkErr == nil {
 		path = resolved
 	}
-	temporary, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*") // 0600
-	if err != nil {
-		return fmt.Errorf("--output-file: write %s: %w; choose a path that you may write to", path, err)
+	if err := files.Replace(path, text, 0o600); err != nil {
+		return fmt.Errorf("--output-file: %w; choose a path that you may write to", err)
 	}
-	defer func() {
-		if err != nil {
-			_ = temporary.Close()
-			_ = os.Remove(temporary.Name())
-			err = fmt.Errorf("--output-file: write %s: %w", path, err)
-		}
-	}()
-	if _, err = temporary.Write(text); err != nil {
-		return err
-	}
-	if err = temporary.Sync(); err != nil {
-		return err
-	}
-	if err = temporary.Close(); err != nil {
-		return err
-	}
-	return os.Rename(temporary.Name(), path)
+	return nil
 }
 
 // maxCellWidth has room for a kind, a name and a command, and truncates endless text.

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"reflect"
 	"slices"
@@ -36,8 +37,9 @@ type document struct {
 	config *clientcmdapi.Config
 }
 
-// The messages of parsers can quote credentials.
-var errInvalid = errors.New("it is not a valid kubeconfig; correct it, or choose another file with --output-file")
+func invalid(cause any) error {
+	return fmt.Errorf("it is not a valid kubeconfig (%v); correct it first", cause)
+}
 
 func parse(text []byte) (*document, error) {
 	d := &document{text: text}
@@ -53,11 +55,15 @@ func parse(text []byte) (*document, error) {
 			}
 		}
 	}
-	if err != nil && !errors.Is(err, io.EOF) || len(d.file.Content) == 0 || d.root().Kind != yamlv3.MappingNode {
-		return nil, errInvalid
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, invalid(err)
 	}
+	if len(d.file.Content) == 0 || d.root().Kind != yamlv3.MappingNode {
+		return nil, invalid("it has no fields")
+	}
+	// This error can quote credentials.
 	if d.config, err = clientcmd.Load(text); err != nil {
-		return nil, errInvalid
+		return nil, invalid("a wrong apiVersion, kind or value, or a repeated name; kubectl config view has the details")
 	}
 	return d, nil
 }

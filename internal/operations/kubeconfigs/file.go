@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/system/files"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 const (
@@ -44,7 +45,10 @@ func rewrite(ctx context.Context, path string, change func([]byte) ([]byte, erro
 	if err := files.Replace(target, text, 0o600); err != nil || before == nil {
 		return false, err
 	}
-	return isShared(before), keepOwner(target, before)
+	if owner := platform.InodeOf(before); os.Geteuid() == 0 { // after sudo, the user could not read the file
+		err = os.Lchown(target, owner.User, owner.Group)
+	}
+	return platform.System != "windows" && before.Mode().Perm()&0o044 != 0, err
 }
 
 // lock creates the file with which kubectl excludes other writers.

@@ -67,7 +67,7 @@ func Merge(ctx context.Context, r Request) (Result, error) {
 	if !m.visible {
 		m.result.Command = shell.Command("kubectl --kubeconfig %s --context %s get nodes", m.result.File, m.result.Context)
 	} else if len(r.List) > 0 {
-		m.note("slipway follows the current context of $KUBECONFIG. If you switch it, name the management cluster's with --context.")
+		m.note("Slipway follows the current context of $KUBECONFIG. If you switch it, name the management cluster's with --context.")
 	}
 	return m.result, nil
 }

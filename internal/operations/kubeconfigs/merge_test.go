@@ -170,7 +170,7 @@ func TestRefusalsChangeNothing(t *testing.T) {
 		return func(r *Request) { r.Kubeconfig = bytes.Replace(r.Kubeconfig, []byte("token: a"), []byte(user), 1) }
 	}
 	for want, change := range map[string]func(*Request){
-		"not a valid":     func(r *Request) { r.File = write(t, "users: [") },
+		"line 1":          func(r *Request) { r.File = write(t, "users: [") },
 		"several YAML":    func(r *Request) { r.File = write(t, usersFile+"---\n"+usersFile) },
 		"anchor":          func(r *Request) { r.File = write(t, "x: &all [{name: a, user: {token: mine}}]\nusers: *all\n") },
 		"read-only":       func(r *Request) { check(t, os.Chmod(r.File, 0o400)) },
