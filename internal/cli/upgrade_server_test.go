@@ -325,7 +325,7 @@ func TestCommandsOnAPIServer(t *testing.T) {
 		{"rollout resume kcp/demo-control-plane", "is resumed."},
 		{"rollout restart kcp/demo-control-plane", "replaces its machines"},
 		{"rollout restart kcp/demo-control-plain", "did you mean demo-control-plane?"},
-		{"why cluster/demo", "Root cause: DockerCluster/demo: no controller has reported a condition yet"},
+		{"why cluster/demo", ": DockerCluster/demo: no controller has reported a condition yet"},
 		{"why kcp demo-control-plane -o json", `"object": "KubeadmControlPlane/demo-control-plane"`},
 		{"why dockermachinetemplate/demo-workers-v1-37-1", "is ready."},
 		{"why machin/demo", `does not serve kind "machin"; did you mean machine`},

@@ -110,3 +110,14 @@ func TestWhyDuringAnUpdate(t *testing.T) {
 		}
 	}
 }
+
+func TestWhyWaitsBrieflyForAController(t *testing.T) {
+	tree, _ := readRecordedTree(t, "testdata/objects/ready.yaml")
+	machine := &tree.Machines[0]
+	machine.Status.Conditions = nil
+	for after, want := range map[time.Duration]string{time.Second: "In progress: ", time.Minute: "Root cause: "} {
+		if got := explainObjects(t, tree, machine.CreationTimestamp.Add(after), "Machine/"+machine.Name); !strings.Contains(got, want) {
+			t.Errorf("after %s: want %q in:\n%s", after, want, got)
+		}
+	}
+}

@@ -17,20 +17,21 @@ import (
 )
 
 // A Machine usually starts or is updated within usualStart, and is drained or deleted within usualStop.
-const usualStart, usualStop = 5 * time.Minute, time.Minute
+// A controller reacts within usualReaction.
+const usualStart, usualStop, usualReaction = 5 * time.Minute, time.Minute, 20 * time.Second
 
 // ordinaryReasons occur in each creation and rollout. An unknown reason, as of another provider, may be a failure.
 var ordinaryReasons = []string{
 	"NotReady", "NotAvailable", "NotProvisioned", "NotCompleted", "Provisioning", "LoadingImages", "Bootstrapping",
-	"NodeDoesNotExist", "NodeNotReady", "NodeNotHealthy",
+	"NotReported", "NodeDoesNotExist", "NodeNotReady", "NodeNotHealthy",
 	clusterv1.RollingOutReason, clusterv1.ScalingUpReason, clusterv1.ScalingDownReason, clusterv1.DeletingReason, "DrainingNode", "DeletingNode",
 }
 
 // troubleWords is needed because the reasons of summaries are the same for a failure.
 var troubleWords = regexp.MustCompile(`(?i)\b(blocked|cannot|fail(s|ed|ing)|refuse[sd]|denied|exit code|timed out|does not answer)\b`)
 
-// OrdinaryUntil returns the time until which a root cause is a normal step of a change; zero if it is none. That requires Machines
-// that start, stop or are updated, and no other Machine that is not ready.
+// OrdinaryUntil returns the time until which a root cause is a normal step of a change; zero if it is none. Each Machine must
+// be ready, or be starting, stopping or in an update.
 func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 	c := root.Condition
 	usual := slices.Contains(ordinaryReasons, c.Reason) || strings.HasPrefix(c.Reason, "WaitingFor") || inplace.RecordOf(root).Active()
@@ -57,6 +58,10 @@ func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 		default:
 			limits = append(limits, machine.CreationTimestamp.Add(usualStart))
 		}
+	}
+	// Between two Machines of a rollout, all are ready.
+	if c.Reason == "NotReported" || len(limits) == 0 && negativePolarityConditions[c.Type] {
+		limits = append(limits, c.LastTransitionTime.Add(usualReaction))
 	}
 	if len(limits) == 0 {
 		return time.Time{}

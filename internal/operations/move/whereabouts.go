@@ -35,7 +35,7 @@ func Whereabouts(ctx context.Context, c client.Client, key client.ObjectKey) err
 		return nil
 	}
 	if last, _ := records.Decode[departure](value); last.To == fileID {
-		return fmt.Errorf("%s; unless another management cluster has imported it, import it with: slipway move --from-file %s --key KEY",
+		return fmt.Errorf("%s; unless another management cluster has imported it, import it with: slipway move --from-file %s --key KEY-FILE",
 			departureText(key, value), shell.Quote(cmp.Or(last.Place, "FILE")))
 	}
 	return fmt.Errorf("%s; choose that one with --kubeconfig or --context", departureText(key, value))
