@@ -33,7 +33,9 @@ func (t *tool) getClustersCommand() *cobra.Command {
   slipway get cluster demo --watch
   slipway get clusters -l stage=canary -o name
   slipway get clusters --all-namespaces -o json`,
-	}, listedKind{kind: clustertree.ClusterKind, empty: &clusterv1.ClusterList{}, plural: "clusters", rows: listedClusterRows, none: noClusters, hints: clusterHints})
+	}, listedKind{
+		kind: clustertree.ClusterKind, empty: &clusterv1.ClusterList{}, plural: "clusters", rows: listedClusterRows, none: noClusters, hints: clusterHints,
+	})
 }
 
 func listedClusterRows(_ context.Context, l *lister, objects []client.Object) ([][]string, error) {
@@ -115,7 +117,9 @@ func clusterRows(clusters []clusterv1.Cluster, withNamespace bool, now time.Time
 		if counted := cluster.Status.Workers; counted != nil {
 			workers = readyText(counted.ReadyReplicas, counted.DesiredReplicas)
 		}
-		row := []string{cluster.Name, orDash(cluster.Status.Phase), available, orDash(controlPlane), orDash(workers), orDash(version), age(now, cluster.CreationTimestamp.Time)}
+		row := []string{
+			cluster.Name, orDash(cluster.Status.Phase), available, orDash(controlPlane), orDash(workers), orDash(version), age(now, cluster.CreationTimestamp.Time),
+		}
 		if withNamespace {
 			row = append([]string{cluster.Namespace}, row...)
 		}

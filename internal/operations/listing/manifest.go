@@ -44,7 +44,8 @@ var stateAnnotations = []string{
 // Manifest returns the objects of a cluster that users edit, without the objects that a class or a controller creates. Applying it changes nothing.
 func Manifest(tree clustertree.Tree, read clustertree.TemplateReader) ([]*unstructured.Unstructured, error) {
 	if _, moving := tree.Cluster.Annotations[clusterv1.MoveAnnotation]; moving {
-		return nil, fmt.Errorf("Cluster %s is moving, and its manifest would pause it again later; first %s", tree.Cluster.Name, operations.ResumeCommand(tree.Cluster))
+		return nil, fmt.Errorf("Cluster %s is moving, and its manifest would pause it again later; first %s",
+			tree.Cluster.Name, operations.ResumeCommand(tree.Cluster))
 	}
 	e := exporter{read: read, seen: map[string]bool{}}
 	for _, kind := range []schema.GroupKind{

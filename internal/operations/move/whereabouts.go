@@ -24,7 +24,7 @@ import (
 func Whereabouts(ctx context.Context, c client.Client, key client.ObjectKey) error {
 	fenced, err := readFence(ctx, c)
 	value, found := fenced[fenceKey(key)]
-	if apierrors.IsForbidden(err) { // the fence also answers users who may only create Clusters
+	if apierrors.IsForbidden(err) { // the fence also answers the editors of a namespace
 		probe := named(clusterKind, key.Namespace, key.Name)
 		probe.Object["spec"] = map[string]any{"infrastructureRef": map[string]any{"apiGroup": "example.com", "kind": "Probe", "name": "probe"}}
 		if err := c.Create(ctx, probe, client.DryRunAll); err != nil && strings.Contains(err.Error(), hasMovedText) {
