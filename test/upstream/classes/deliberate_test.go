@@ -15,7 +15,7 @@ import (
 // deliberate is a difference that Slipway has on purpose.
 type deliberate struct {
 	id string
-	// explanation is a part of the sentence in docs/guides/classes.md that explains it.
+	// explanation is a part of the sentence in docs/concepts/class-rules.md that explains it.
 	explanation string
 	matches     func(d difference) bool
 }
@@ -181,14 +181,14 @@ func explain(d difference) string {
 }
 
 func TestDeliberateDifferencesAreDocumented(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/guides/classes.md")
+	text, err := os.ReadFile("../../../docs/concepts/class-rules.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	manual := strings.Join(strings.Fields(string(text)), " ")
 	for _, known := range deliberateDifferences {
 		if known.explanation == "" || !strings.Contains(manual, known.explanation) {
-			t.Errorf("docs/guides/classes.md does not explain the difference %q: it lacks %q", known.id, known.explanation)
+			t.Errorf("docs/concepts/class-rules.md does not explain the difference %q: it lacks %q", known.id, known.explanation)
 		}
 	}
 }
