@@ -36,17 +36,18 @@ func homeToRemove(t *testing.T, names ...string) datadir.Dir {
 
 func proceed() error { return nil }
 
-// TestRemoveKnowsAllFiles finds the names in this package's code, because many files exist only after a certain command.
+// TestRemoveKnowsAllFiles finds the names in the code of these packages, because many files exist only after a certain command.
 func TestRemoveKnowsAllFiles(t *testing.T) {
 	paths, _ := filepath.Glob("*.go")
+	below, _ := filepath.Glob("*/*.go")
 	var code string
-	for _, path := range paths {
+	for _, path := range append(paths, below...) {
 		if !strings.HasSuffix(path, "_test.go") {
 			code += homes.Content(t, path)[path]
 		}
 	}
 	names := map[string]bool{}
-	for _, use := range regexp.MustCompile(`\b(?:d|dir|home)\.path\((?:"([^"]+)"|(\w+))`).FindAllStringSubmatch(code, -1) {
+	for _, use := range regexp.MustCompile(`\b(?:d|dir|home)\.Path\((?:"([^"]+)"|(?:datadir\.)?(\w+))`).FindAllStringSubmatch(code, -1) {
 		if use[1] != "" {
 			names[use[1]] = true
 		} else if constant := regexp.MustCompile(`\b` + use[2] + ` += "([^"]+)"`).FindStringSubmatch(code); constant != nil {

@@ -299,8 +299,8 @@ func TestEarlierCacheGetsTheToolsOfEtcd(t *testing.T) {
 func TestManualListsReleasesThatDifferFromSources(t *testing.T) {
 	t.Setenv(releases.ChecksumsEnvironment, "")
 	page, pageErr := os.ReadFile("../../../docs/guides/proxies.md")
-	set, setErr := RuntimeSet(".")
-	all, err := catalog.ReleasesIn(".")
+	set, setErr := RuntimeSet("..")
+	all, err := catalog.ReleasesIn("..")
 	buildtest.Succeed(t, pageErr, setErr, err)
 	for _, r := range all {
 		set.Parts = append(set.Parts, etcdPart(r))
@@ -317,7 +317,7 @@ func TestManualListsReleasesThatDifferFromSources(t *testing.T) {
 
 func TestContainerdIsStaticIfTheMirrorHasIt(t *testing.T) {
 	buildtest.NoGo(t)
-	set := Set{Name: "runtime", Parts: []Part{containerdPart(".", "v2.4.2")}}
+	set := Set{Name: "runtime", Parts: []Part{containerdPart("..", "v2.4.2")}}
 	files := map[releases.File]map[string]string{}
 	for _, added := range []releases.Program{releases.ContainerdWithGlibc, releases.ContainerdRuntime} {
 		files[releases.Release(added, "v2.4.2", runtime.GOARCH)] = archivedIn("bin/", ContainerdPrograms...)
@@ -349,7 +349,7 @@ func TestProgramsOfAnotherArchitecture(t *testing.T) {
 		}
 	}
 	// This machine's C compiler is of no use.
-	runc := runcPart(".", "v1.5.3")
+	runc := runcPart("..", "v1.5.3")
 	target.from, runc.Substitute = buildenv.FromSource, ""
 	err = target.Ensure(t.Context(), Set{Name: "runtime", Parts: []Part{runc}})
 	buildtest.ExpectError(t, err, "runc v1.5.3 for "+otherArchitecture, "runc."+otherArchitecture, releases.MirrorEnvironment)

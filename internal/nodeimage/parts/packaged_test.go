@@ -9,7 +9,7 @@ import (
 
 // Packages contain the programs without official releases.
 func TestPackagedParts(t *testing.T) {
-	parts, err := packagedParts(".", "arm64")
+	parts, err := packagedParts("..", "arm64")
 	if err != nil {
 		t.Fatal(err)
 	}

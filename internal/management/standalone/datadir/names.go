@@ -5,6 +5,7 @@ package datadir
 // AuthenticationFile allows anonymous health checks, and nothing else.
 const AuthenticationFile = "authentication.yaml"
 
+// AuditLogName is the name of the audit log for LogPath.
 const AuditLogName = "audit"
 
 // AuditPolicyFile is the policy in use. A start replaces it if it is the default.
