@@ -10,7 +10,7 @@ SHELL := bash
 MAKEFLAGS += --no-print-directory
 .PHONY: $(shell sed -n 's/^\([a-z0-9-]*\):.*/\1/p' Makefile)
 
-# All builds use the flags of internal/nodeimage/toolchain.go, so that they share Go's build cache with that of Kubernetes. Git refuses
+# All builds use the flags of internal/nodeimage/gobuild/toolchain.go, so that they share Go's build cache with that of Kubernetes. Git refuses
 # to run in a checkout of another user; go build would then fail without -buildvcs=false.
 export CGO_ENABLED := 0
 SHARED_FLAGS := -trimpath -gcflags=all=-dwarf=false
@@ -25,6 +25,7 @@ KUBERNETES := $(shell sed -n 's/^\tk8s\.io\/kubernetes \(v[0-9.]*\)$$/\1/p' inte
 VERSION := $(lastword $(KUBERNETES))
 FROM := $(lastword $(filter-out $(lastword $(KUBERNETES)),$(KUBERNETES)))
 ARCH := amd64,arm64
+CLIENTS = $(if $(filter amd64 arm64,$(ARCH)),,darwin/amd64 darwin/arm64 windows/amd64)
 IMAGE := SLIPWAY_SOURCE=$$PWD bin/slipway image
 WITH_PROGRAMS = SLIPWAY_TEST_BINARIES=$$($(IMAGE) binaries --kubernetes-version $(VERSION)); export SLIPWAY_TEST_BINARIES SLIPWAY_TEST_PROGRAM=$$PWD/bin/slipway
 HOME_DIR = $${SLIPWAY_HOME:-$$HOME/.slipway}
@@ -79,8 +80,8 @@ controllers-image: build ## write the image of the controllers for other Kuberne
 	done
 	go run ./deploy/release/run -dir bin "$${programs[@]}"
 
-dist: go ## build the packages of a release in bin/dist (ARCH=amd64 for one architecture)
-	@$(FAST_GO) run ./hack/dist -arch $(ARCH)
+dist: go ## build the packages of a release in bin/dist (ARCH=amd64 for one architecture of Linux, and no CLIENTS)
+	@$(FAST_GO) run ./hack/dist -arch $(ARCH) -clients '$(CLIENTS)'
 
 check: checks ## run linters, and check generated files, modules and the rules of the source tree
 	@hack/lint/check.sh
@@ -149,7 +150,7 @@ test-sharing: checks build ## kill, pause and stop three processes that share th
 	bin/checks test -count=1 -timeout 60m -v -run TestProcessesShareClusters ./cmd/slipway
 test-dist: dist ## build the packages of the last commit again in another folder, and compare them
 	@copy=$$(mktemp -d) && trap 'rm -rf "$$copy"' EXIT
-	git clone --quiet . "$$copy" && go -C "$$copy" run ./hack/dist -arch $(ARCH)
+	git clone --quiet . "$$copy" && go -C "$$copy" run ./hack/dist -arch $(ARCH) -clients '$(CLIENTS)'
 	diff bin/dist/SHA256SUMS "$$copy/bin/dist/SHA256SUMS" && echo "Both builds have the same checksums."
 test-install: ARCH = $(shell go env GOARCH)
 test-install: export SLIPWAY_FROM := source

@@ -3,7 +3,7 @@
 # Checks format, line length, shell scripts, lint (including go vet), tidiness of all modules, go install, generated files and project rules.
 # It changes nothing in the tree. Run it from any folder:
 #
-#   hack/lint/check.sh              all steps but page: format length shell rules lint tidy install generated
+#   hack/lint/check.sh              all steps but page: format length shell rules lint clients tidy install generated
 #   hack/lint/check.sh lint tidy    only these steps
 #
 # It requires Go and its module cache, or a network to fill it.
@@ -83,6 +83,9 @@ check_tidy() {
 	return $code
 }
 
+# check_clients keeps the program compiling for macOS and Windows.
+check_clients() { go run ./hack/crosscheck darwin/arm64,windows/amd64 ./cmd/slipway; }
+
 check_install() { hack/module check; }
 
 # check_generated generates files in a copy of the tree and compares them. make test compares those that tests generate.
@@ -115,7 +118,7 @@ check_page() {
 
 failed=()
 steps=("$@")
-[ ${#steps[@]} -gt 0 ] || steps=(format length shell rules lint tidy install generated)
+[ ${#steps[@]} -gt 0 ] || steps=(format length shell rules lint clients tidy install generated)
 for step in "${steps[@]}"; do
 	declare -F "check_$step" >/dev/null || { echo "check.sh: unknown step $step; see the head of this file" >&2; exit 2; }
 	began=$SECONDS

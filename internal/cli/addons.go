@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/equipment"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 type addonsFlags struct {
@@ -131,6 +132,9 @@ func (t *tool) changeAddons(ctx context.Context, flags addonsFlags, name string)
 		return err
 	}
 	if t.noteSubnet(flags.change.Addresses, cluster.Annotations[addons.SubnetAnnotation]); flags.change.Enable && !equipment.HasImages(tree.Cluster) {
+		if err := platform.RequireLinux("building the images of the add-ons", whereImagesAre); err != nil {
+			return err
+		}
 		if err := t.deliverAddonImages(ctx, m, flags, tree.Cluster); err != nil {
 			return withHint(err, "The add-ons are unchanged; run the command again to continue")
 		}

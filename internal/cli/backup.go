@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/platform"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -154,6 +155,9 @@ func backupRecipients(home string, given []string) (backup.Recipients, []string,
 		}
 		given = state.Recipients
 	}
+	if len(given) == 0 && !platform.IsLinux() { // only a data directory stores a public key
+		return nil, nil, errors.New("pass a public key with --recipient; to create a key and print its public key, run: slipway backup key slipway.key")
+	}
 	if len(given) == 0 {
 		return nil, nil, errors.New("no key to encrypt the backup; create one with: slipway backup key slipway.key\nor pass an existing public key with --recipient")
 	}
@@ -202,6 +206,10 @@ func (t *tool) backupKey(path, home string) error {
 	fmt.Fprintf(t.out, "%s\n", recipient)
 	p := newProgress(t.err, t.now)
 	p.println("The key is in %s. Keep it apart from this machine: without it, no backup can be read.", path)
+	if saveErr != nil && !platform.IsLinux() {
+		p.println("Next: slipway backup FILE --kubeconfig KUBECONFIG --recipient %s", recipient)
+		return nil
+	}
 	if saveErr != nil {
 		p.println("The public key was not saved (%s); pass it with --recipient.", phrase.OneLine(saveErr.Error()))
 		return nil

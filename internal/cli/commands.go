@@ -42,7 +42,9 @@ const firstSteps = `  # start a management cluster, and create a cluster; add --
   # delete
   slipway delete cluster demo --wait`
 
-func (t *tool) rootCommand() *cobra.Command { return acceptAllForms(t.plainCommands()) }
+func (t *tool) rootCommand() *cobra.Command {
+	return acceptAllForms(refuseLinuxCommands(t.plainCommands()))
+}
 
 // acceptAllForms changes the whole tree, so that no new command can forget a form of arguments or flags.
 func acceptAllForms(root *cobra.Command) *cobra.Command {

@@ -38,6 +38,7 @@ import (
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/platform"
 	"github.com/slipway-project/slipway/internal/system/proxies"
 )
 
@@ -145,6 +146,10 @@ func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
 		}
 	}
 	if existing == 0 {
+		if !platform.IsLinux() {
+			return none, fmt.Errorf("kubeconfig %s does not exist; copy the kubeconfig of a management cluster there, or pass it with %s; "+
+				"slipway access grant creates one on the Linux machine of slipway up", where, fileFlag)
+		}
 		if s.origin == originUp {
 			return none, fmt.Errorf("no management cluster has been started yet (%s does not exist); start one with: slipway up", where)
 		}
@@ -275,6 +280,10 @@ func connectTo(ctx context.Context, config *rest.Config, origin string) (*manage
 func unreachableError(host, origin, cause string) error {
 	if origin == originPivot {
 		return fmt.Errorf("%s does not answer at %s (%s); wait until it is ready, and run the command on a machine that reaches it", origin, host, cause)
+	}
+	if !platform.IsLinux() {
+		return fmt.Errorf("no management cluster answers at %s (%s; the address is from %s); check that it runs, and that this machine reaches that address",
+			host, cause, origin)
 	}
 	if origin == originUp {
 		return fmt.Errorf("no management cluster answers at %s (%s); start one with: slipway up", host, cause)

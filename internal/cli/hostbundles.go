@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/operations/pivot"
 	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // bundleNeed has the bundles that a change of a cluster on hosts needs.
@@ -25,6 +26,10 @@ type bundleNeed struct {
 // before it. A management cluster that manages itself then gets the bundles.
 func (t *tool) provideBundles(ctx context.Context, m *managementCluster, need bundleNeed, validate func() error, p *progress) error {
 	own, _ := pivot.FindOwn(ctx, m.client) // a user without this right cannot send bundles either
+	if own.OnHosts && !platform.IsLinux() {
+		t.printNote("only Linux builds bundles and sends them to the management cluster; if machines report BundleNotAvailable, repeat the command on Linux")
+		return nil
+	}
 	reachesControllers, all := own.OnHosts || m.isLocal(), need.versions
 	if need.addonsOf != "" {
 		all = append([]string{need.addonsOf}, all...)

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/simulate"
 	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // findEngineRecord returns the file that records the container engine of a management cluster. The last data directory
@@ -51,6 +52,9 @@ func (m *managementCluster) containerEngine(flags targetFlags) containers.Option
 
 // isLocal reports whether the management cluster runs on this machine.
 func (m *managementCluster) isLocal() bool {
+	if !platform.IsLinux() { // loopback leads to a tunnel or a virtual machine there
+		return false
+	}
 	address, err := url.Parse(m.config.Host)
 	if err != nil || m.config.ServerName != "" { // a teammate's kubeconfig, whose address can be a tunnel on loopback
 		return false
@@ -99,6 +103,14 @@ func findMissingImages(ctx context.Context, engine containers.Options, names []s
 // findBuilds returns the missing and outdated images that must be built. An image that cannot be built here is an error. The
 // engine can pull other images. If no engine answers here, the controllers may still reach one, so that is only a note.
 func (c imageCheck) findBuilds(ctx context.Context, engine containers.Options, note func(string, ...any)) ([]machineimage.Build, error) {
+	if !platform.IsLinux() {
+		for _, name := range c.names {
+			if build, ours := machineimage.FindBuild(name); ours {
+				note("if the machine of the management cluster lacks image %s, run there: %s", name, build.Command)
+			}
+		}
+		return nil, nil
+	}
 	missing, err := findMissingImages(ctx, engine, c.names)
 	if err != nil {
 		if ctx.Err() != nil {
@@ -143,6 +155,9 @@ func (c imageCheck) findBuilds(ctx context.Context, engine containers.Options, n
 // noteImages prints a note for images that are missing here. The manifests may be for another machine, so missing
 // images are no error.
 func (t *tool) noteImages(ctx context.Context, flags targetFlags, spec creation.Spec, from buildFlags) {
+	if !platform.IsLinux() {
+		return
+	}
 	engine := (&managementCluster{}).containerEngine(flags)
 	missing, err := findMissingImages(ctx, engine, []string{spec.NodeImage()})
 	if err != nil {

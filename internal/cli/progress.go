@@ -12,6 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/platform"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -54,7 +55,7 @@ func terminalWidth(w io.Writer) int {
 // terminalSize returns the size of a terminal in characters and lines, or 0 for other writers.
 func terminalSize(w io.Writer) (width, height int) {
 	file, ok := terminal.Unwrap(w).(*os.File)
-	if !ok || !term.IsTerminal(int(file.Fd())) || os.Getenv("TERM") == "dumb" {
+	if !ok || !term.IsTerminal(int(file.Fd())) || os.Getenv("TERM") == "dumb" || !platform.EnableEscapes(file) {
 		return 0, 0
 	}
 	width, height, err := term.GetSize(int(file.Fd()))

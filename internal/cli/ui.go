@@ -6,10 +6,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"os"
-	"os/exec"
-	"runtime"
-	"syscall"
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -20,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/fleet"
 	"github.com/slipway-project/slipway/internal/page"
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 type uiFlags struct {
@@ -75,7 +72,7 @@ func (t *tool) servePage(ctx context.Context, flags uiFlags) error {
 		if !first {
 			fmt.Fprintln(t.err, "A browser has used the link. For another browser:")
 		} else if !flags.noBrowser {
-			go openBrowser(link)
+			go func() { _ = platform.OpenBrowser(link) }() // the link is printed too
 		}
 		first = false
 		fmt.Fprintln(t.out, link)
@@ -83,6 +80,7 @@ func (t *tool) servePage(ctx context.Context, flags uiFlags) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	go server.Fleet.Run(ctx)
+	page.SetMediaTypes()
 	return server.Serve(ctx, listener)
 }
 
@@ -112,17 +110,4 @@ func (t *tool) newPageServer(ctx context.Context, flags uiFlags) (*page.Server, 
 	watched := fleet.New(options)
 	planner.Index = watched
 	return &page.Server{Session: session, Fleet: watched, Planner: planner}, nil
-}
-
-// openBrowser does nothing without a desktop, where xdg-open would spend the link on a browser for text.
-func openBrowser(link string) {
-	program := "xdg-open"
-	if runtime.GOOS == "darwin" {
-		program = "open"
-	} else if os.Getenv("DISPLAY")+os.Getenv("WAYLAND_DISPLAY") == "" {
-		return
-	}
-	command := exec.Command(program, link)
-	command.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // Ctrl-C must not end the browser
-	_ = command.Run()                                        // the link is printed too
 }
