@@ -28,8 +28,10 @@ func TestRBACIsGenerated(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkGeneratedObjects(t, "rbac/slipway-controllers", "Generated from the declarations of the controllers", objects)
-	checkGeneratedObjects(t, "rbac/slipway-controllers-namespaces", "Besides slipway-controllers.yaml, rights in all namespaces; docs/concepts/rbac.md describes fewer. Generated", roleBindings())
-	checkGeneratedObjects(t, "rbac/slipway-controllers-sharing", "Besides slipway-controllers.yaml, for processes with --share (docs/guides/on-kubernetes.md). Generated", sharingObjects())
+	checkGeneratedObjects(t, "rbac/slipway-controllers-namespaces",
+		"Besides slipway-controllers.yaml, rights in all namespaces; docs/concepts/rbac.md describes fewer. Generated", roleBindings())
+	checkGeneratedObjects(t, "rbac/slipway-controllers-sharing",
+		"Besides slipway-controllers.yaml, for processes with --share (docs/guides/on-kubernetes.md). Generated", sharingObjects())
 	checkGeneratedObjects(t, "inventory/protection", "Keeps clusterctl from installing other controllers over the built-in providers. Generated", protectionObjects(nil))
 }
 

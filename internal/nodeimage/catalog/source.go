@@ -124,7 +124,7 @@ func versionsOf(releases []Release) []string {
 	return versions
 }
 
-// ReleasesIn returns the releases in sourceDir or its default. Those of the embedded sources have no
+// ReleasesIn returns the releases in sourceDir or its default. Releases of the embedded sources have no
 // absolute path.
 func ReleasesIn(sourceDir string) ([]Release, error) {
 	if sourceDir == "" {

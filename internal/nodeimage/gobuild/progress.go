@@ -24,7 +24,7 @@ const (
 )
 
 // compilation measures the progress of one go build: "go build -v" prints the path of each package that
-// it starts to compile, and "go list" says which packages are not in Go's build cache. Both run at the
+// it starts to compile, and "go list" prints the packages that are not in Go's build cache. Both run at the
 // same time, so that the list delays nothing. It is safe for concurrent use.
 type compilation struct {
 	now     func() time.Time
@@ -209,7 +209,7 @@ func (t Toolchain) watchCompilation(ctx context.Context, dir, tags string, packa
 	}
 }
 
-// lineFilter is a writer that passes lines to read, and writes those to rest for which read returns false.
+// lineFilter is a writer that passes lines to read, and then to rest if read returns false.
 type lineFilter struct {
 	read func(line string) bool
 	rest *TailWriter

@@ -121,7 +121,7 @@ func TestCompilationEstimate(t *testing.T) {
 	}
 }
 
-// TestCompilationOfModule compares the packages that go list announces with those that go build compiles.
+// TestCompilationOfModule compares the packages that go list announces with the ones that go build compiles.
 func TestCompilationOfModule(t *testing.T) {
 	tools := testToolchain(t)
 	path := fmt.Sprintf("example.com/m%d", time.Now().UnixNano()) // not in Go's build cache

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeimage/sources"
 )
 
-// TestEmbeddedSourcesAreComplete compares what builds see in the unpacked sources and in the checkout:
+// TestEmbeddedSourcesAreComplete compares the inputs of builds in the unpacked sources and in the checkout:
 // hashes, packages, and the files that packages embed.
 func TestEmbeddedSourcesAreComplete(t *testing.T) {
 	tools := testToolchain(t)

@@ -104,7 +104,7 @@ func TestReleasesWithoutGo(t *testing.T) {
 		t.Errorf("built %v, %v", built, err)
 	}
 
-	// Without the network, what is in the cache stays in use, whoever starts next.
+	// Without the network, the programs in the cache stay in use for all later starts.
 	mirror.Close()
 	for _, from := range []string{"", buildenv.FromRelease} {
 		again := newTestAcquisition(t, buildenv.Options{CacheDir: cache, From: from})

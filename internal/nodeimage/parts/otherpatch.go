@@ -45,7 +45,7 @@ func compileOtherPatch(ctx context.Context, o buildenv.Options, t gobuild.Toolch
 	return p.compile(ctx, o, t, dir)
 }
 
-// requirePatch changes the versions of Kubernetes and its staging modules in a go.mod file. Those of v1.37.1 are v0.37.1.
+// requirePatch changes the versions of Kubernetes and its staging modules in a go.mod file. For v1.37.1 these modules have v0.37.1.
 func requirePatch(file, pinned, wanted string) error {
 	text, err := os.ReadFile(file)
 	if err != nil {

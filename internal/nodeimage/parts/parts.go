@@ -23,7 +23,7 @@ type Part struct {
 	Version string
 	// exact is true if other patch releases do not fit.
 	exact bool
-	// anyRelease is true if all official releases fit, not only those of the same minor version.
+	// anyRelease is true if all official releases fit, not only releases of the same minor version.
 	anyRelease bool
 	// Substitute is the program in the images' Debian packages that serves if the part cannot be obtained.
 	Substitute string

@@ -41,7 +41,7 @@ type Record struct {
 	Origin  string `json:"origin"`
 	// Inputs is the hash of the sources of a compiled part (part.inputs).
 	Inputs string `json:"inputs,omitempty"`
-	// URL and Checksum are those of a release file.
+	// URL and Checksum identify a release file.
 	URL      string `json:"url,omitempty"`
 	Checksum string `json:"checksum,omitempty"`
 	// Libraries are the C compiler and libraries of a compiled part, with their versions.

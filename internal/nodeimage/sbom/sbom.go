@@ -72,7 +72,7 @@ const noAssertion = "NOASSERTION"
 type Program struct {
 	Path    string // on this machine
 	Version string // empty if the program's build information has it
-	// URL and checksum ("sha256:<hex>") are those of the release file with the program. Empty for compiled
+	// URL and Checksum ("sha256:<hex>") identify the release file with the program. Empty for compiled
 	// programs.
 	URL, Checksum string
 	// Libraries are the C compiler and libraries of the program: "libseccomp-dev 2.5.4-1".

@@ -100,7 +100,7 @@ func (l *Writer) Close() {
 // messagesWithoutContents are the reasons of errors that name objects and users only.
 var messagesWithoutContents = []metav1.StatusReason{metav1.StatusReasonForbidden, metav1.StatusReasonUnauthorized, metav1.StatusReasonNotFound, metav1.StatusReasonAlreadyExists}
 
-// withoutContents removes messages that quote values of the object, such as those of the validation,
+// withoutContents removes messages that quote values of the object, such as errors of the validation,
 // from events of the level Metadata.
 func withoutContents(event []byte) []byte {
 	if !bytes.Contains(event, []byte(`"status":"Failure"`)) {
