@@ -21,8 +21,8 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/nodedelivery"
 )
 
-// deliveryControllers belong to the providers whose machines run commands.
-func deliveryControllers(options cli.ControllerOptions) []registeredController {
+// kindsWithAccess returns the infrastructure machines on which this process runs commands.
+func kindsWithAccess(options cli.ControllerOptions) []string {
 	var kinds []string
 	if !options.Disabled.Has(cli.PartDocker) {
 		kinds = append(kinds, "DockerMachine", "DevMachine")
@@ -30,6 +30,12 @@ func deliveryControllers(options cli.ControllerOptions) []registeredController {
 	if !options.Disabled.Has(cli.PartHosts) {
 		kinds = append(kinds, hostsv1.HostMachineKind)
 	}
+	return kinds
+}
+
+// deliveryControllers belong to the providers whose machines run commands.
+func deliveryControllers(options cli.ControllerOptions) []registeredController {
+	kinds := kindsWithAccess(options)
 	if len(kinds) == 0 {
 		return nil
 	}

@@ -45,6 +45,11 @@ type Node struct {
 	Name, Address string
 	// Stream runs a program as root. stdin may be nil. The program may continue after an error.
 	Stream func(ctx context.Context, argv []string, stdin io.Reader, stdout io.Writer) (stderr []byte, exitCode int, err error)
+	// Inspect is Stream for programs that change nothing, and also works before the installation has ended. They get the Unix time at which
+	// the host became this machine in SLIPWAY_SINCE. It is nil if Stream serves for that.
+	Inspect func(ctx context.Context, argv []string, stdin io.Reader, stdout io.Writer) (stderr []byte, exitCode int, err error)
+	// Console returns the last lines of the console, also of a machine that has stopped; may be nil.
+	Console func(context.Context) (string, error)
 	// Updater serves updates in place.
 	Updater Updater
 }

@@ -33,7 +33,7 @@ func (c *Client) Diagnose(ctx context.Context, machine Key) (Diagnosis, error) {
 		if found, err = c.readMachine(ctx, machine); err != nil || !found.Exists {
 			return err
 		}
-		console, err = c.consoleTail(ctx, found.Container)
+		console, err = c.ConsoleTail(ctx, found.Container)
 		return err
 	})
 	if err != nil {
@@ -63,8 +63,8 @@ const (
 	clockTolerance = time.Second
 )
 
-// consoleTail returns the last console lines since the container's last start.
-func (c *Client) consoleTail(ctx context.Context, container Container) (string, error) {
+// ConsoleTail returns the last console lines since the container's last start.
+func (c *Client) ConsoleTail(ctx context.Context, container Container) (string, error) {
 	options := client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: fmt.Sprint(diagnosisLines)}
 	if !container.Started.IsZero() {
 		options.Since = container.Started.Add(-clockTolerance).Format(time.RFC3339Nano)

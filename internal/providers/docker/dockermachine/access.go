@@ -43,6 +43,8 @@ func (a Access) Connect(ctx context.Context, machine *clusterv1.Machine) (access
 	switch {
 	case err != nil:
 		return access.Node{}, err
+	case snapshot.DockerMachine.Spec.ProviderID == "":
+		return access.Node{}, errors.New("its container has not started yet")
 	case snapshot.DockerMachine.Spec.ProviderID != snapshot.ProviderID || container.TakenBy != "":
 		return access.Node{}, errors.New("its container is not known")
 	case !container.Exists:
@@ -50,7 +52,10 @@ func (a Access) Connect(ctx context.Context, machine *clusterv1.Machine) (access
 	}
 	node := docker.Node(container.Key)
 	snapshot.Machine = machine
-	return access.Node{Name: node.Name(), Address: container.Address.String(), Stream: node.Stream, Updater: updater{snapshot, docker, container}}, nil
+	return access.Node{
+		Name: node.Name(), Address: container.Address.String(), Stream: node.Stream, Updater: updater{snapshot, docker, container},
+		Console: func(ctx context.Context) (string, error) { return docker.ConsoleTail(ctx, container.Container) },
+	}, nil
 }
 
 // StopAPIServer returns the handover of a container. The API server finishes open requests and asks its clients to reconnect, which takes

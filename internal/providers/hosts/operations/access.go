@@ -20,6 +20,9 @@ import (
 // installedScript runs its other arguments. Before the installation has recorded the host's state, a release would not undo their changes.
 const installedScript = `hold "$1"; [ -e "$dir/done/install" ] || fail "the installation has not ended"; shift; "$@" 8<&-`
 
+// inspectingScript holds no lock, so a reader of logs never delays a release.
+const inspectingScript = `ours "$1"; shift; SLIPWAY_SINCE=$(stat -c %Y "$dir/claim") "$@"`
+
 // Connect implements access.Provider. It never proves that a machine is gone: a host that does not answer may run.
 func (c *Client) Connect(ctx context.Context, machine *clusterv1.Machine) (access.Node, error) {
 	ref, object, host := machine.Spec.InfrastructureRef, &hostsv1.HostMachine{}, &hostsv1.Host{}
@@ -40,12 +43,15 @@ func (c *Client) Connect(ctx context.Context, machine *clusterv1.Machine) (acces
 	if err != nil {
 		return access.Node{}, err
 	}
+	through := func(script string) func(context.Context, []string, io.Reader, io.Writer) ([]byte, int, error) {
+		return func(ctx context.Context, argv []string, stdin io.Reader, stdout io.Writer) ([]byte, int, error) {
+			held := []string{"/bin/sh", "-c", prologue + script, "sh", object.Spec.Claim.ID}
+			return c.pool.Node(target).Stream(ctx, append(held, argv...), stdin, stdout)
+		}
+	}
 	return access.Node{
 		Name: host.Status.System.Hostname, Address: hosts.NodeAddress(host.Status.System).Addr().String(),
 		Updater: updater{client: c, host: host, version: machine.Spec.Version, providerID: object.Spec.ProviderID, nodeName: machine.Status.NodeRef.Name},
-		Stream: func(ctx context.Context, argv []string, stdin io.Reader, stdout io.Writer) ([]byte, int, error) {
-			held := []string{"/bin/sh", "-c", prologue + installedScript, "sh", object.Spec.Claim.ID}
-			return c.pool.Node(target).Stream(ctx, append(held, argv...), stdin, stdout)
-		},
+		Stream:  through(installedScript), Inspect: through(inspectingScript),
 	}, nil
 }
