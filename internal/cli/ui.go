@@ -31,7 +31,7 @@ func (t *tool) uiCommand() *cobra.Command {
 		Use:   "ui",
 		Short: "Open the web UI, a dashboard with all clusters, their problems, and plans of changes",
 		Long: `Serve a page on this machine's loopback address until Ctrl-C, and open it in the browser. It works with the
-rights of the kubeconfig, and writes nothing without --allow-writes. Each printed link works once.
+rights of the kubeconfig, and changes no cluster without --allow-writes. Each printed link works once.
 
 It shows all namespaces. If you may not list all, it shows the namespaces of your contexts in the kubeconfig.`,
 		Example: `  slipway ui
@@ -46,7 +46,7 @@ It shows all namespaces. If you may not list all, it shows the namespaces of you
 	flags.target.namespaceFlag.Usage, flags.target.namespaceFlag.DefValue = "show only this namespace", ""
 	f := command.Flags()
 	f.IntVar(&flags.port, "port", 0, "port on 127.0.0.1 (default: a free one)")
-	f.BoolVar(&flags.allowWrites, "allow-writes", false, "allow the page to apply plans")
+	f.BoolVar(&flags.allowWrites, "allow-writes", false, "allow the page to apply plans, and to pause and delete clusters")
 	f.BoolVar(&flags.noBrowser, "no-browser", false, "only print the link")
 	return command
 }

@@ -75,6 +75,11 @@ func (s *Server) handler(address string) http.Handler {
 	api.Handle("POST /api/plan", answer(s.plan))
 	api.Handle("POST /api/apply", answer(s.apply))
 	api.Handle("POST /api/kubeconfig", answer(s.kubeconfig))
+	api.Handle("POST /api/document", answer(s.document))
+	api.Handle("POST /api/logs", answer(s.logs))
+	api.Handle("POST /api/pause", answer(s.pause))
+	api.Handle("POST /api/deletion", answer(s.previewDeletion))
+	api.Handle("POST /api/delete", answer(s.delete))
 	files, _ := fs.Sub(assets, "assets") // the name is valid
 	g := newGuard(address, s.ShowLink)
 	all := http.NewServeMux()

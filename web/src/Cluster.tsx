@@ -6,7 +6,7 @@ import { Machines, Versions } from "./Machines";
 import { Badge, Card, Failure, Limited, Time, Title } from "./parts";
 import { post } from "./server";
 import { withKeys } from "./text";
-import type { Cluster, Event, Member, Row, Summary } from "./types";
+import type { Cluster, Event, Member, Row, Session, Summary } from "./types";
 import { WhyCard } from "./Why";
 
 async function downloadKubeconfig({ namespace, name }: Summary) {
@@ -15,7 +15,38 @@ async function downloadKubeconfig({ namespace, name }: Summary) {
   setTimeout(() => URL.revokeObjectURL(href), 10_000);
 }
 
-export function ClusterView({ cluster }: { cluster: Cluster }) {
+function Actions({ cluster: { summary, paused }, session, report }: { cluster: Cluster; session: Session; report: (failure: string) => void }) {
+  const { namespace, name } = summary;
+  const run = (action: Promise<unknown>) =>
+    action.then(
+      () => report(""),
+      (error) => report(error.message),
+    );
+  const below = (view: string) => link(`cluster/${keyOf(summary)}/${view}`);
+  return (
+    <div className="actions">
+      <button type="button" onClick={() => run(downloadKubeconfig(summary))}>
+        Download kubeconfig
+      </button>
+      <a className="button" href={below("yaml")}>
+        YAML
+      </a>
+      {session.allowWrites && (
+        <button type="button" onClick={() => run(post("pause", { namespace, name, paused: !paused }))}>
+          {paused ? "Resume" : "Pause"}
+        </button>
+      )}
+      <a className="button" href={below("delete")}>
+        Delete…
+      </a>
+      <a className="button primary" href={below("plan")}>
+        Plan a change
+      </a>
+    </div>
+  );
+}
+
+export function ClusterView({ cluster, session }: { cluster: Cluster; session: Session }) {
   const { summary, why, lives = [] } = cluster;
   const asked = useAddress().query.has("why");
   const [failure, setFailure] = useState("");
@@ -33,6 +64,11 @@ export function ClusterView({ cluster }: { cluster: Cluster }) {
     Endpoint: cluster.endpoint,
     Created: <Time at={summary.created} />,
     "Last snapshot": cluster.lastSnapshot && <Time at={cluster.lastSnapshot} />,
+    Labels: summary.labels?.map((label) => (
+      <a key={label} className="badge neutral" title="Show the clusters with this label" href={link("", { label })}>
+        {label}
+      </a>
+    )),
   };
   return (
     <>
@@ -40,22 +76,7 @@ export function ClusterView({ cluster }: { cluster: Cluster }) {
         <span role="status">
           <Badge tone={summary.tone}>{summary.state}</Badge>
         </span>
-        <div className="actions">
-          <button
-            type="button"
-            onClick={() =>
-              downloadKubeconfig(summary).then(
-                () => setFailure(""),
-                (error) => setFailure(error.message),
-              )
-            }
-          >
-            Download kubeconfig
-          </button>
-          <a className="button primary" href={link(`cluster/${keyOf(summary)}/plan`)}>
-            Plan a change
-          </a>
-        </div>
+        <Actions cluster={cluster} session={session} report={setFailure} />
       </Title>
       <Failure text={failure} />
       <dl className="facts">
@@ -90,7 +111,7 @@ export function ClusterView({ cluster }: { cluster: Cluster }) {
           {cluster.members && <Members members={cluster.members} />}
         </div>
       </div>
-      <Machines lives={lives} />
+      <Machines cluster={keyOf(summary)} lives={lives} />
       <Events events={cluster.events ?? []} />
     </>
   );

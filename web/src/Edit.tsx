@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { keyOf, link } from "./address";
 import { Count, countsIn, Input, textIn, Variables, Version, valuesIn } from "./inputs";
 import { PlanForm } from "./PlanForm";
-import { Title } from "./parts";
+import { Subtitle } from "./parts";
 import type { Cluster, Session } from "./types";
 
 export function EditView({ cluster, session }: { cluster: Cluster; session: Session }) {
@@ -13,13 +12,7 @@ export function EditView({ cluster, session }: { cluster: Cluster; session: Sess
   });
   return (
     <>
-      <Title text={`Change ${name}`}>
-        <div className="actions">
-          <a className="button" href={link(`cluster/${keyOf(cluster.summary)}`)}>
-            Back to the cluster
-          </a>
-        </div>
-      </Title>
+      <Subtitle text={`Change ${name}`} cluster={cluster.summary} />
       <PlanForm session={session} read={read}>
         <p className="muted">Empty fields keep their values.</p>
         <div className="fields">

@@ -13,8 +13,9 @@ const facets = [
   { name: "version", label: "Version", of: (c: Summary) => c.versions ?? ["none"] },
   { name: "class", label: "Class", of: (c: Summary) => [c.class ?? "none"] },
   { name: "infrastructure", label: "Infrastructure", of: (c: Summary) => [c.infrastructure || "none"] },
+  { name: "label", label: "Label", of: (c: Summary) => c.labels ?? ["none"] },
 ];
-const groupings = [{ name: "state", of: (c: Summary) => [c.state] }, ...facets];
+const groupings = [{ name: "state", of: (c: Summary) => [c.state] }, ...facets.filter(({ name }) => name !== "label")];
 
 export function FleetView({ clusters, session }: { clusters: Summary[]; session: Session }) {
   const { query } = useAddress();
@@ -22,7 +23,7 @@ export function FleetView({ clusters, session }: { clusters: Summary[]; session:
   const all = clusters.toSorted(urgentFirst);
   const shown = all.filter(
     (c) =>
-      matches(query, c.state, [keyOf(c), c.cause, c.class, c.infrastructure, c.versions?.join(" ")]) &&
+      matches(query, c.state, [keyOf(c), c.cause, c.class, c.infrastructure, c.versions?.join(" "), c.labels?.join(" ")]) &&
       facets.every(({ name, of }) => !query.get(name) || of(c).includes(query.get(name) ?? "")),
   );
   const grouping = groupings.find(({ name }) => name === query.get("group"));

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { link } from "./address";
 import { Badge, Bar, Card, Limited, Time } from "./parts";
 import { compare, duration } from "./text";
 import type { Life } from "./types";
 
 const steps = ["created", "booted", "joined", "ready", "drained", "gone"] as const;
 
-export function Machines({ lives }: { lives: Life[] }) {
+export function Machines({ cluster, lives }: { cluster: string; lives: Life[] }) {
   const rank = (life: Life) => ["bad", "busy", "good", "neutral"].indexOf(life.tone);
   const first = 30;
   return (
@@ -16,7 +17,7 @@ export function Machines({ lives }: { lives: Life[] }) {
         {(shown) => (
           <ul className="rows">
             {shown.map((life) => (
-              <TimeLine key={life.name + life.created} life={life} />
+              <TimeLine key={life.name + life.created} cluster={cluster} life={life} />
             ))}
           </ul>
         )}
@@ -25,7 +26,7 @@ export function Machines({ lives }: { lives: Life[] }) {
   );
 }
 
-function TimeLine({ life }: { life: Life }) {
+function TimeLine({ cluster, life }: { cluster: string; life: Life }) {
   return (
     <li className={`life ${life.tone}`}>
       <div>
@@ -34,6 +35,18 @@ function TimeLine({ life }: { life: Life }) {
           {life.controlPlane ? "control plane" : "worker"} · {life.version}
           {life.tone === "bad" && (life.update ? " · needs attention" : " · not ready")}
         </div>
+        {!life.gone && (
+          <div className="actions muted">
+            {life.addresses && <span>{life.addresses}</span>}
+            {life.host && <span>Host {life.host}</span>}
+            <a aria-label={`Logs of ${life.name}`} href={link(`cluster/${cluster}/logs`, { machine: life.name })}>
+              Logs
+            </a>
+            <a aria-label={`YAML of ${life.name}`} href={link(`cluster/${cluster}/yaml`, { object: `Machine/${life.name}` })}>
+              YAML
+            </a>
+          </div>
+        )}
         {life.update && <small>{life.update}</small>}
       </div>
       <ol>

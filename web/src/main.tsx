@@ -6,9 +6,11 @@ import { link, useAddress } from "./address";
 import { ClassesView } from "./Classes";
 import { ClusterView } from "./Cluster";
 import { CreateView } from "./Create";
+import { DeleteView } from "./Delete";
 import { EditView } from "./Edit";
 import { FleetView } from "./Fleet";
 import { HostsView } from "./Hosts";
+import { LogsView, YamlView } from "./Inspect";
 import { ManifestView } from "./Manifest";
 import { Failure, Loading, Notes, Title } from "./parts";
 import { useWatch, type Watched } from "./server";
@@ -17,6 +19,8 @@ import type { Class, Cluster, Host, Session, Summary } from "./types";
 function view<T>(watch: string, show: (items: T[], session: Session) => ReactNode) {
   return { watch, show: (items: unknown[], session: Session) => show(items as T[], session) };
 }
+
+const clusterViews = new Map(Object.entries({ plan: EditView, yaml: YamlView, logs: LogsView, delete: DeleteView }));
 
 function viewAt(path: string) {
   const [section, namespace = "", name = "", action] = path.split("/");
@@ -32,7 +36,8 @@ function viewAt(path: string) {
               </p>
             </>
           );
-        return action ? <EditView cluster={cluster} session={session} /> : <ClusterView cluster={cluster} />;
+        const View = clusterViews.get(action ?? "") ?? ClusterView;
+        return <View cluster={cluster} session={session} />;
       });
     case "classes":
       return view<Class>("classes", (classes) => <ClassesView classes={classes} />);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type ReactNode, useEffect, useId, useState } from "react";
+import { keyOf, link } from "./address";
 import { duration, withKeys } from "./text";
 
 export function Title({ text, children }: { text: string; children?: ReactNode }) {
@@ -12,6 +13,17 @@ export function Title({ text, children }: { text: string; children?: ReactNode }
       <h1>{text}</h1>
       {children}
     </div>
+  );
+}
+
+/** Subtitle is the Title of a view below a cluster. */
+export function Subtitle({ text, cluster }: { text: string; cluster: { namespace: string; name: string } }) {
+  return (
+    <Title text={text}>
+      <a className="button" href={link(`cluster/${keyOf(cluster)}`)}>
+        Back to the cluster
+      </a>
+    </Title>
   );
 }
 

@@ -67,3 +67,19 @@ export async function post<T>(action: string, request: unknown, signal?: AbortSi
   if (!response.ok) throw new Error((await response.text()).trim());
   return response.json();
 }
+
+/** useAnswer posts a request that changes nothing, again when it differs. Until the answer comes, last has the one before. */
+export function useAnswer<T>(action: string, request: unknown) {
+  const [round, setRound] = useState(0);
+  const [state, setState] = useState<{ asked?: string; answer?: T; failure?: string }>({});
+  const asked = JSON.stringify({ request, round });
+  useEffect(() => {
+    const stop = new AbortController();
+    post<T>(action, JSON.parse(asked).request, stop.signal).then(
+      (answer) => stop.signal.aborted || setState({ asked, answer }),
+      (error) => stop.signal.aborted || setState({ asked, failure: error.message }),
+    );
+    return () => stop.abort();
+  }, [action, asked]);
+  return { ...(state.asked === asked ? state : {}), last: state.answer, reload: () => setRound(round + 1) };
+}

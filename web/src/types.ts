@@ -52,6 +52,7 @@ export interface ClassRollout {
 export interface Cluster {
   summary: Summary;
   endpoint?: string;
+  paused: boolean;
   version: string;
   tree: Row;
   why: Why;
@@ -74,6 +75,18 @@ export interface ClusterEffect {
   postponed?: string;
 }
 
+export interface Deletion {
+  uid: string;
+  effects: Effects;
+  refusal?: string;
+}
+
+export interface Document {
+  objects?: string[];
+  yaml: string;
+  command: string;
+}
+
 export interface Edit {
   namespace: string;
   name: string;
@@ -81,6 +94,12 @@ export interface Edit {
   inPlace?: string;
   replicas?: Record<string, number>;
   values?: string[];
+}
+
+export interface Effects {
+  deleted: string[] | null;
+  kept: string[] | null;
+  warnings: string[] | null;
 }
 
 export interface Event {
@@ -153,12 +172,25 @@ export interface Life {
   drained?: string;
   gone?: string;
   update?: string;
+  addresses?: string;
+  host?: string;
 }
 
 export interface Link {
   object: string;
   status: string;
   message?: string;
+}
+
+export interface Log {
+  source: string;
+  text: string;
+  cut: boolean;
+}
+
+export interface Logs {
+  logs?: Log[];
+  problem?: string;
 }
 
 export interface Manifest {
@@ -258,6 +290,7 @@ export interface Summary {
   ready: number;
   desired: number;
   created: string;
+  labels?: string[];
 }
 
 export interface Update {

@@ -71,6 +71,9 @@ const state = (name: string) => page.getByRole("status").getByText(name, { exact
 const condition = (type: string, status: string, reason: string, message: string) => ({ type, status, reason, message, lastTransitionTime: new Date() });
 const field = (object: string, path: string) => m.kubectl(`get ${object} -o`, `jsonpath={${path}}`);
 
+const send = (tab: Page, action: string, request: object) =>
+  tab.evaluate(async ({ action, request }) => (await fetch(`/api/${action}`, { method: "POST", body: JSON.stringify(request) })).text(), { action, request });
+
 async function edit(cluster: string, values: Record<string, string>) {
   await visit(page, `cluster/${cluster}`);
   await state("Ready");
@@ -252,6 +255,51 @@ test("variables change as pasted, and the secret beside them stays in the server
   }
 });
 
+test("labels filter the fleet, and YAML hides secrets", async () => {
+  await m.kubectl("label cluster formed tier=gold");
+  await visit(page, "cluster/default/formed");
+  await page.getByRole("link", { name: "tier=gold" }).click();
+  await line(page, "default/formed").waitFor();
+  assert.equal(await page.locator("a.line").count(), 1);
+  await line(page, "default/formed").click();
+  await page.getByRole("link", { name: "YAML", exact: true }).click();
+  const text = await page.locator("pre").innerText();
+  assert.ok(text.includes("token: (not shown)") && !text.includes(secret), text);
+  await inspect();
+  assert.ok((await m.kubectl((await page.locator("code").innerText()).replace("kubectl ", ""))).includes(secret));
+  await page.getByRole("combobox").selectOption(`KubeadmControlPlane/${await field("cluster formed", ".spec.controlPlaneRef.name")}`);
+  await page.locator("pre", { hasText: "kubeadmConfigSpec" }).waitFor();
+});
+
+test("a cluster is paused, resumed and deleted", async () => {
+  await m.slipway("create cluster brief --provider memory --wait");
+  await visit(page, "cluster/default/brief");
+  await page.getByRole("link", { name: "Logs of" }).first().click();
+  await page.getByRole("alert").getByText("machines in memory").waitFor();
+  await page.getByRole("link", { name: "Back to the cluster" }).click();
+  await press(page, "Pause");
+  await state("Paused");
+  assert.equal(await field("cluster brief", ".spec.paused"), "true");
+  await press(page, "Resume");
+  await state("Ready");
+
+  await m.kubectl("annotate cluster brief slipway.dev/deletion-protection=true");
+  await page.getByRole("link", { name: "Delete…" }).click();
+  await page.getByRole("alert").getByText("protected").waitFor();
+  assert.equal(await page.getByLabel("To confirm").count(), 0);
+  await m.kubectl("annotate cluster brief slipway.dev/deletion-protection-");
+  await page.reload();
+  await card(page, "Will be deleted").waitFor();
+  await page.getByLabel("To confirm").fill("plain");
+  assert.ok(await page.getByRole("button", { name: "Delete this cluster" }).isDisabled());
+  assert.match(await send(page, "delete", { namespace: "default", name: "brief", uid: "earlier" }), /another cluster has this name/);
+  await page.getByLabel("To confirm").fill("brief");
+  await inspect();
+  await press(page, "Delete this cluster");
+  await line(page, "default/plain").waitFor();
+  await line(page, "default/brief").waitFor({ state: "detached" });
+});
+
 test("a change of a class moves in waves", async () => {
   await m.kubectl("create namespace team");
   await m.slipway("create cluster second -n team --class default/memory --wait");
@@ -310,6 +358,8 @@ test("a user who may read one namespace sees only that", async () => {
   await line(tab, "team/second").click();
   await press(tab, "Download kubeconfig");
   await tab.getByRole("alert").getByText("forbidden").waitFor();
+  assert.equal(await tab.getByRole("button", { name: "Pause" }).count(), 0);
+  for (const action of ["pause", "delete"]) assert.match(await send(tab, action, { namespace: "team", name: "second" }), /read-only/);
   await visit(tab, "cluster/default/plain");
   await tab.getByText("no such cluster").waitFor();
   await visit(tab, "");
@@ -349,6 +399,27 @@ test("a machine shows the step of its update in place, and a failure", async () 
     await page.locator(".life", { hasText: want }).waitFor();
     await inspect();
   }
+});
+
+test("a machine shows its address, and its logs as text", async () => {
+  const infrastructureRef = { apiGroup: "infrastructure.slipway.dev", kind: "HostMachine", name: "stuck" };
+  const spec = { clusterName: "formed", bootstrap: { dataSecretName: "none" }, infrastructureRef };
+  await m.apply(JSON.stringify({ apiVersion: "cluster.x-k8s.io/v1beta2", kind: "Machine", metadata: { name: "stuck" }, spec }));
+  await m.patch("machine stuck --subresource status", { status: { addresses: [{ type: "InternalIP", address: "192.0.2.7" }] } });
+  await visit(page, "cluster/default/formed");
+  await page.locator(".life", { hasText: "192.0.2.7" }).getByRole("link", { name: "Logs" }).click();
+  // The test answers in place of the controllers.
+  let request = "";
+  while (!request) {
+    assert.deepEqual(await page.getByRole("alert").allInnerTexts(), []);
+    request = (await m.kubectl("get secrets -l slipway.dev/log-request -o name")).trim();
+  }
+  const parts = [{ source: "bootstrap", text: btoa(`${"a long line ".repeat(2000)}\n${html}\n`) }, { source: "kubelet" }];
+  await m.patch(request, { stringData: { "answer-0": JSON.stringify({ parts }) } });
+  await card(page, "bootstrap").getByText(html).waitFor();
+  await card(page, "kubelet").getByText("No lines yet").waitFor();
+  assert.ok(await page.evaluate('document.querySelector("pre").scrollTop > 0'));
+  await inspect();
 });
 
 test("Hosts are free, claimed or quarantined", async () => {

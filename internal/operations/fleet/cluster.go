@@ -35,6 +35,8 @@ import (
 type Cluster struct {
 	Summary  Summary `json:"summary"`
 	Endpoint string  `json:"endpoint,omitempty"`
+	// Paused is spec.paused.
+	Paused bool `json:"paused"`
 	// Version is the desired one of the control plane.
 	Version string           `json:"version"`
 	Tree    Row              `json:"tree"`
@@ -123,7 +125,7 @@ func (f *Fleet) describe(ctx context.Context, key client.ObjectKey, described *r
 		c.Fields = creation.Fields(class, tree.Cluster.Spec.Topology.Variables)
 	}
 	saved, _ := snapshots.RecordOf(tree.Cluster)
-	c.LastSnapshot = saved.Saved.Time
+	c.LastSnapshot, c.Paused = saved.Saved.Time, ptr.Deref(tree.Cluster.Spec.Paused, false)
 	asking, done := context.WithTimeout(ctx, time.Second)
 	defer done()
 	advisor := remedy.Advisor{Tree: tree, ManagementID: f.ManagementID, ReadTemplate: clustertree.NewTemplateReader(asking, f.Client, key.Namespace)}

@@ -5,6 +5,7 @@ package fleet
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -36,6 +37,9 @@ type Life struct {
 	Gone         time.Time `json:"gone,omitzero"`
 	// Update is the way of an outdated Machine, or the step of its update in place.
 	Update string `json:"update,omitempty"`
+	// Addresses are the IP addresses, separated by commas. Host is the claimed Host.
+	Addresses string `json:"addresses,omitempty"`
+	Host      string `json:"host,omitempty"`
 
 	uid      types.UID
 	draining bool
@@ -63,7 +67,9 @@ func livesOf(tree clustertree.Tree, earlier []Life, now time.Time) (lives []Life
 		if infra := tree.InfraMachines[machine.Name]; infra != nil {
 			provided = infra.Conditions()
 		}
-		lives = append(lives, left[machine.UID].continued(&machine, provided, now))
+		life := left[machine.UID].continued(&machine, provided, now)
+		life.Addresses, life.Host = addressesOf(&machine), tree.HostOf(machine.Name)
+		lives = append(lives, life)
 		delete(left, machine.UID)
 	}
 	slices.SortStableFunc(lives, func(a, b Life) int { return a.Created.Compare(b.Created) })
@@ -112,6 +118,16 @@ func (l Life) continued(machine *clusterv1.Machine, provided []metav1.Condition,
 		l.Tone = Busy
 	}
 	return l
+}
+
+func addressesOf(machine *clusterv1.Machine) string {
+	var all []string
+	for _, one := range machine.Status.Addresses {
+		if (one.Type == clusterv1.MachineInternalIP || one.Type == clusterv1.MachineExternalIP) && !slices.Contains(all, one.Address) {
+			all = append(all, one.Address)
+		}
+	}
+	return strings.Join(all, ", ")
 }
 
 func updateText(machine *clusterv1.Machine, update inplace.Record) string {

@@ -4,6 +4,7 @@ package fleet
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -66,6 +67,8 @@ type Summary struct {
 	Ready          int32     `json:"ready"`
 	Desired        int32     `json:"desired"`
 	Created        time.Time `json:"created"`
+	// Labels are "key=value", without the ones that controllers give to every Cluster.
+	Labels []string `json:"labels,omitempty"`
 
 	// revision and doneRevision are as in the annotations of package topology.
 	revision, doneRevision string
@@ -80,6 +83,11 @@ func summarize(tree clustertree.Tree, complete bool, lives []Life, now time.Time
 		Infrastructure: strings.TrimSuffix(cluster.Spec.InfrastructureRef.Kind, clusterv1.ClusterKind),
 		revision:       cluster.Annotations[topology.RevisionAnnotation], doneRevision: cluster.Annotations[topology.DoneRevisionAnnotation],
 		available: isTrue(cluster.Status.Conditions, clusterv1.AvailableCondition),
+	}
+	for _, key := range slices.Sorted(maps.Keys(cluster.Labels)) {
+		if key != clusterv1.ClusterNameLabel && key != clusterv1.ClusterTopologyOwnedLabel {
+			s.Labels = append(s.Labels, key+"="+cluster.Labels[key])
+		}
 	}
 	if cluster.Spec.Topology.IsDefined() {
 		s.Class = topology.ClassOf(cluster).String()
