@@ -72,6 +72,8 @@ func TestTeammates(t *testing.T) {
 	bob.expect(0, "describe cluster one", "one-control-plane")
 	bob.expect(0, "why cluster/one")
 	bob.expect(1, "get kubeconfig one", "forbidden")
+	bob.expect(0, "support-bundle --output-file "+filepath.Join(bob.folder, "bundle"), "Secrets in team", "machines in memory")
+	checkLogs(alice, bob)
 	bob.expect(1, "delete cluster one", "forbidden")
 	checkLimits(alice)
 	alice.expect(0, "delete cluster one --wait")
@@ -117,6 +119,15 @@ func checkEditor(u *testUser) {
 	}
 	u.expect(0, "create -f "+class)
 	u.expect(0, "plan -f "+class, "You may not list all namespaces")
+}
+
+// checkLogs asks for a machine without a HostMachine, which only the controllers notice.
+func checkLogs(editor, viewer *testUser) {
+	editor.mustKubectl(`---
+{apiVersion: cluster.x-k8s.io/v1beta2, kind: Machine, metadata: {name: lost}, spec: {clusterName: none, bootstrap: {dataSecretName: none},
+  infrastructureRef: {apiGroup: infrastructure.slipway.dev, kind: HostMachine, name: none}}}`, "create -f -")
+	editor.expect(1, "logs lost", `"none" not found`)
+	viewer.expect(1, "logs lost", "logs can contain secrets")
 }
 
 // checkLimits tries the requests that would lead to the host or to other namespaces.

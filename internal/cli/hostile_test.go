@@ -85,6 +85,8 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway addons list":        {{hostileName}, {hostileName, "-o", "yaml"}, {"other"}},
 		"slipway addons enable":      {{hostileName, hostileText}, {hostileName, "--load-balancer-addresses", hostileText}},
 		"slipway addons disable":     {{hostileName, "metrics", "--timeout=100ms"}, {hostileText, "metrics"}},
+		"slipway logs":               {{hostileName}, {hostileText}, {hostileName, "--source", hostileText}},
+		"slipway support-bundle":     {{"--output-file", manifest + ".tar.gz", "--max-machines=0"}, {hostileText, "--output-file", manifest + "/" + hostileText}},
 		"slipway volume list":        {{hostileName}, {hostileName, "-o", "json"}},
 		"slipway volume discard":     {{hostileName}, {hostileText}},
 		"slipway host add":           {{hostileText}, {server.address, "--key", hostileText}, {server.address, "--label", hostileText}},

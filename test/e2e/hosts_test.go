@@ -53,6 +53,7 @@ func TestHosts(t *testing.T) {
 	})
 	p.step("runtime", func(t *testing.T) { w.testBareHost(t, second.Name) })
 	p.step("safe defaults", w.testSafeDefaultsOnHosts)
+	p.step("logs", w.testLogs)
 	p.step("etcd tools", w.testEtcdTools)
 	p.deleteAndCompare("demo")
 }

@@ -70,6 +70,7 @@ func TestTalk(t *testing.T) {
 	m.step("nodes", w.testNodes)
 	m.step("components", w.testComponents)
 	m.step("runtime", func(t *testing.T) { w.testRuntime(t, w.nodes(t)[1]) })
+	m.step("logs", w.testLogs)
 	m.step("etcd tools", w.testEtcdTools)
 	m.step("image load", w.testImageLoad)
 	m.stage("outage", w.testOutage)

@@ -49,12 +49,11 @@ func (a Advisor) forHostMachine(cause diagnosis.Problem) []Suggestion {
 			_ = runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, host)
 		}
 	}
-	logs := advice(`on Host ` + name + `, "journalctl -u slipway-bootstrap -u kubelet" shows the logs`)
 	owner := metav1.GetControllerOf(cause)
 	if owner == nil {
 		return hostSteps(host)
 	}
-	replace := deleteMachine(cause.GetNamespace(), owner.Name)
+	logs, replace := machineLogs(cause.GetNamespace(), owner.Name), deleteMachine(cause.GetNamespace(), owner.Name)
 	switch reason := cause.Condition.Reason; reason {
 	case hostsv1.BundleNotAvailableReason:
 		for _, machine := range a.Tree.Machines {

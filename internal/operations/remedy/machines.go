@@ -173,25 +173,26 @@ func (a Advisor) forLoadBalancer(cause diagnosis.Problem) []Suggestion {
 	return []Suggestion{run("docker logs --tail 50 %s", name)}
 }
 
+func machineLogs(namespace, name string) Suggestion {
+	return run("slipway logs %s%s", name, operations.NamespaceFlag(namespace))
+}
+
 // forContainer handles a machine that is a container.
 func (a Advisor) forContainer(cause diagnosis.Problem) []Suggestion {
 	if !machineimage.UsesContainers(cause.Object) {
 		return nil
 	}
-	deleted := diagnosis.ContainerDeleted(cause.Object)
+	deleted, owner := diagnosis.ContainerDeleted(cause.Object), metav1.GetControllerOf(cause)
 	var steps []Suggestion
 	switch {
 	case deleted: // it has no logs
+	case owner != nil && (cause.Condition.Type == infrav1.BootstrapCompletedCondition || cause.Condition.Type == ""):
+		steps = append(steps, machineLogs(cause.GetNamespace(), owner.Name))
 	case a.ManagementID == "":
 		return []Suggestion{findContainer(cause.Object)}
 	default:
-		name := a.machineContainer(cause.Object)
-		steps = append(steps, run("docker logs --tail 50 %s", name))
-		if cause.Condition.Type == infrav1.BootstrapCompletedCondition || cause.Condition.Type == "" {
-			steps = append(steps, run("docker exec %s journalctl --no-pager -u kubelet -n 50", name))
-		}
+		steps = append(steps, run("docker logs --tail 50 %s", a.machineContainer(cause.Object)))
 	}
-	owner := metav1.GetControllerOf(cause)
 	failed := cause.Condition.Type == infrav1.BootstrapCompletedCondition && cause.Condition.Reason == infrav1.FailedReason
 	if owner == nil || !deleted && !failed {
 		return steps
