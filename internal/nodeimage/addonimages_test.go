@@ -43,6 +43,7 @@ func TestImportedCommand(t *testing.T) {
 	other := buildtest.WriteTree(t, map[string]string{
 		"go.mod":       "module example.com/other\n\ngo 1.26.0\n",
 		"tool/main.go": "package main // a command\nimport \"os\"\nfunc main() { os.Stdout.WriteString(word) }\n",
+		"tool/more.go": "package main\nimport _ \"example.com/large\"\n",
 		"tool/word.go": "package main\nconst word = `called`\n",
 	})
 	module := buildtest.WriteTree(t, map[string]string{
@@ -51,6 +52,7 @@ func TestImportedCommand(t *testing.T) {
 	})
 	dir := t.TempDir()
 	all := gobuild.Program{Output: "all", Module: module, Packages: []string{"."}, Imports: map[string][]string{"example.com/other": {"tool"}}}
+	all.Omitted = map[string][]string{"example.com/other": {"tool/more.go"}}
 	buildtest.Succeed(t, all.Build(t.Context(), buildenv.Options{}, testToolchain(t), "all", dir))
 	if output, err := (gobuild.Command{Program: filepath.Join(dir, "all")}).Run(t.Context()); output != "called" || err != nil {
 		t.Errorf("the program prints %q, %v", output, err)

@@ -5,7 +5,7 @@
 // Command slipway-addons is all programs of the add-ons in one binary, so that nodes store their libraries once. The name by
 // which it is called selects the program.
 //
-// Three of them are packages main. Package nodeimage makes copies that can be imported (importable.go), and sets the build tag.
+// Three of them are packages main. Package gobuild makes copies that can be imported, and leaves out unused files of libraries.
 package main
 
 import (

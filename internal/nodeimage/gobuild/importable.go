@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -18,16 +19,20 @@ import (
 
 var mainClause = regexp.MustCompile(`(?m)^package main\b`)
 
-// copyWithImports copies a module to dir, where it can import packages main of other modules and call their function Main. commands has
-// the folders of these packages by module. Go allows no overlays in its module cache, so copies replace the modules.
-func (t Toolchain) copyWithImports(ctx context.Context, module, dir string, commands map[string][]string) error {
-	if err := os.CopyFS(dir, os.DirFS(module)); err != nil {
+// copyChanged copies the module of a program to dir, where it can import packages main of other modules and call their function Main, and
+// where its omitted files are missing. Go allows no overlays in its module cache, so copies replace the modules. Their unchanged packages
+// still come from the build cache.
+func (t Toolchain) copyChanged(ctx context.Context, p Program, dir string) error {
+	if err := os.CopyFS(dir, os.DirFS(p.Module)); err != nil {
 		return err
 	}
 	run := func(args ...string) (string, error) {
 		return Command{Dir: dir, Env: t.Environment(), Program: t.Path, Args: args}.Run(ctx)
 	}
-	for path, folders := range commands {
+	changed := map[string][]string{}
+	maps.Copy(changed, p.Imports)
+	maps.Copy(changed, p.Omitted)
+	for path := range changed {
 		// The download is compared with go.sum.
 		if _, err := run("mod", "download", path); err != nil {
 			return err
@@ -43,7 +48,12 @@ func (t Toolchain) copyWithImports(ctx context.Context, module, dir string, comm
 		if err := os.CopyFS(filepath.Join(dir, path), os.DirFS(original.Dir)); err != nil {
 			return err
 		}
-		for _, folder := range folders {
+		for _, file := range p.Omitted[path] {
+			if err := os.Remove(filepath.Join(dir, path, file)); err != nil {
+				return err
+			}
+		}
+		for _, folder := range p.Imports[path] {
 			if err := exportMain(filepath.Join(dir, path, folder)); err != nil {
 				return err
 			}

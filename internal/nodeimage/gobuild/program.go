@@ -21,6 +21,7 @@ type Program struct {
 	Alone    bool     // the directory is a part of the root module, and has alone.mod instead
 	Tags     string
 	Imports  map[string][]string                                // folders of the packages main that it imports, by module
+	Omitted  map[string][]string                                // files of libraries that it compiles without, by module
 	C        bool                                               // contains C code
 	Version  func(context.Context, Toolchain) ([]string, error) // linker settings for -X
 }
@@ -56,10 +57,10 @@ func (p Program) Build(ctx context.Context, o buildenv.Options, t Toolchain, par
 		}
 		p.Module = module
 	}
-	if p.Imports != nil {
+	if p.Imports != nil || p.Omitted != nil {
 		module := filepath.Join(dir, ".module")
 		defer os.RemoveAll(module)
-		if err := t.copyWithImports(ctx, p.Module, module, p.Imports); err != nil {
+		if err := t.copyChanged(ctx, p, module); err != nil {
 			return fmt.Errorf("copy the sources of %s: %w", part, err)
 		}
 		p.Module = module

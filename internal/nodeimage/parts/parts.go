@@ -281,5 +281,9 @@ func addonsPart(source string) Part {
 	return Part{Name: "addons", Programs: []gobuild.Program{{
 		Output: AddonsProgram, Packages: []string{"."}, Tags: "imported",
 		Imports: map[string][]string{"github.com/rancher/local-path-provisioner": {"."}, "go.universe.tf/metallb": {"controller", "speaker"}},
+		// metrics-server uses neither admission nor etcd, and the imports of these files would double the time to compile it.
+		Omitted: map[string][]string{"k8s.io/apiserver": {
+			"pkg/server/plugins.go", "pkg/server/options/admission.go", "pkg/server/options/etcd.go", "pkg/server/options/recommended.go",
+		}},
 	}}}.CompiledFrom(filepath.Join(source, "addons"), "main.go")
 }
