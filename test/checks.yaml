@@ -9,7 +9,7 @@ ci:
   required: true
   run: for need in go images engine tests; do hack/prerequisites $need; done; ! command -v micromamba >/dev/null || hack/prerequisites s3
 - {name: build, run: make build, required: true}
-- {name: check, run: make check check-page}
+- {name: check, run: make check check-page site}
 - {name: images, run: make images, required: true}
 - {name: simulation, run: make sim-mutants SEEDS=ci TRIES=5, beside: true}
 - {name: install, run: hack/module try-install, beside: true}
@@ -67,6 +67,11 @@ shards:
 - name: workloads
   prepare: make images from-images
   e2e: [TestWorkloads, TestHostsWorkloads, TestHostsLoadBalancer]
+- name: manual
+  prepare: make images from-images && hack/prerequisites prometheus
+  e2e: [TestTutorial, TestProductionPath]
+  steps:
+  - {name: site, run: make test-site}
 - {name: conformance-nodes, prepare: make images, e2e: [TestConformance/nodes]}
 - {name: conformance-rest, prepare: make images, e2e: [TestConformance/rest]}
 - {name: conformance-serial, prepare: make images, e2e: [TestConformance/serial]}
