@@ -146,7 +146,8 @@ func checkCommandsParse(t *testing.T, text string) {
 func TestSpellingsOfOtherPrograms(t *testing.T) {
 	for line, want := range map[string]string{
 		"move --to-kubeconfig b --to-kubeconfig-context c --kubeconfig-context d": "move [] context=d to=b to-context=c",
-		"create cluster a --workers 02 --control-planes 3":                        "create cluster [a] control-plane-machine-count=3 worker-machine-count=2 workers=[]",
+		"create cluster a --workers 02 --control-planes 3": "create cluster [a] " +
+			"control-plane-machine-count=3 worker-machine-count=2 workers=[]",
 
 		"create cluster a --workers b=2":             "create cluster [a] workers=[b=2]",
 		"create cluster --name a":                    "create cluster [a]",

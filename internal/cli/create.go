@@ -65,7 +65,8 @@ func (flags *createFlags) options() submit.Options {
 }
 
 func (t *tool) createCommand() *cobra.Command {
-	command := commandGroup("create", "Create a cluster from flags, or objects from YAML files", "  slipway create cluster demo --workers 2 --wait", t.createClusterCommand())
+	command := commandGroup("create", "Create a cluster from flags, or objects from YAML files",
+		"  slipway create cluster demo --workers 2 --wait", t.createClusterCommand())
 	t.addCreateFiles(command)
 	return command
 }

@@ -20,7 +20,8 @@ func TestCompareMachines(t *testing.T) {
 		return m
 	}
 	made := func(name, uid string) containers.Machine {
-		return containers.Machine{Key: types.NamespacedName{Namespace: "default", Name: name}, Container: containers.Container{Exists: true, Name: "c-" + name, OwnerUID: uid}}
+		return containers.Machine{Key: types.NamespacedName{Namespace: "default", Name: name},
+			Container: containers.Container{Exists: true, Name: "c-" + name, OwnerUID: uid}}
 	}
 	// A copy of clusterctl move is younger than its container.
 	copied, older := object("a", "3"), made("a", "1")
@@ -34,10 +35,12 @@ func TestCompareMachines(t *testing.T) {
 		there   []containers.Machine
 		want    Difference
 	}{
-		"the same":                     {[]infrav1.DockerMachine{object("a", "1"), unborn}, []containers.Machine{made("a", "1")}, Difference{}},
-		"replaced after the backup":    {[]infrav1.DockerMachine{object("a", "1")}, []containers.Machine{made("b", "2")}, Difference{machinesWithoutContainer: []string{"a"}, unknownContainers: []string{"c-b"}}},
-		"replaced under the same name": {[]infrav1.DockerMachine{object("a", "1")}, []containers.Machine{made("a", "2")}, Difference{machinesWithoutContainer: []string{"a"}, unknownContainers: []string{"c-a"}}},
-		"moved by clusterctl":          {[]infrav1.DockerMachine{copied}, []containers.Machine{older}, Difference{}},
+		"the same": {[]infrav1.DockerMachine{object("a", "1"), unborn}, []containers.Machine{made("a", "1")}, Difference{}},
+		"replaced after the backup": {[]infrav1.DockerMachine{object("a", "1")}, []containers.Machine{made("b", "2")},
+			Difference{machinesWithoutContainer: []string{"a"}, unknownContainers: []string{"c-b"}}},
+		"replaced under the same name": {[]infrav1.DockerMachine{object("a", "1")}, []containers.Machine{made("a", "2")},
+			Difference{machinesWithoutContainer: []string{"a"}, unknownContainers: []string{"c-a"}}},
+		"moved by clusterctl": {[]infrav1.DockerMachine{copied}, []containers.Machine{older}, Difference{}},
 		"moved, then replaced": {
 			[]infrav1.DockerMachine{copied}, []containers.Machine{younger},
 			Difference{machinesWithoutContainer: []string{"a"}, unknownContainers: []string{"c-a"}},

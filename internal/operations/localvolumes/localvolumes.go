@@ -72,7 +72,8 @@ func CheckRotation(cluster *clusterv1.Cluster, list []clusterv1.Machine) error {
 		all[i] = &list[i]
 	}
 	if held := volumes.Message(volumes.CopyData, all...); held != "" && !authorities.Pending(cluster) {
-		return fmt.Errorf("a rotation replaces all machines and cannot be undone, and %s\nTo move the data during the rotation instead, see docs/guides/volumes.md", held)
+		return fmt.Errorf("a rotation replaces all machines and cannot be undone, and %s\n"+
+			"To move the data during the rotation instead, see docs/guides/volumes.md", held)
 	}
 	return nil
 }

@@ -55,7 +55,8 @@ func check(ctx context.Context, c client.Client, object *unstructured.Unstructur
 	case cause != "":
 		return fmt.Errorf("it is paused by %s; resume it first with: %s", cause, resume)
 	case !ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false):
-		return fmt.Errorf("its control plane is not initialized yet; see: %s", shell.Command("slipway why cluster/%s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace)))
+		return fmt.Errorf("its control plane is not initialized yet; see: %s",
+			shell.Command("slipway why cluster/%s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace)))
 	}
 	refusal, err := rotation.Refusal(ctx, c, cluster, now)
 	switch {

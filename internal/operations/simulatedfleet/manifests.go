@@ -37,7 +37,8 @@ func OfClass(ctx context.Context, c client.Client, spec creation.Spec, class *cl
 		return nil, err
 	}
 	if !spec.InMemory {
-		return nil, operations.UsageErrorf("--class: ClusterClass %s describes real machines; choose a class of clusters in memory, such as examples/class/memory.yaml", class.Name)
+		return nil, operations.UsageErrorf("--class: ClusterClass %s describes real machines; "+
+			"choose a class of clusters in memory, such as examples/class/memory.yaml", class.Name)
 	}
 	return func(name string) []*unstructured.Unstructured {
 		intent := plan.Intent(clustertree.ClusterKind, cluster)

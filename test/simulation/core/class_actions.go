@@ -121,7 +121,8 @@ var classActions = map[string]StepType{
 	}},
 	"the user sets a secret variable and removes it": {MaxDuration: 5 * time.Minute, Do: func(sim *Simulation, step Step) {
 		variable := []map[string]any{
-			{"name": "password", "value": PlantedSecret + "-is-too-long"}, {"name": "pasword", "value": PlantedSecret}, {"name": "password", "value": PlantedSecret + ": a: b"},
+			{"name": "password", "value": PlantedSecret + "-is-too-long"}, {"name": "pasword", "value": PlantedSecret},
+			{"name": "password", "value": PlantedSecret + ": a: b"},
 			{"name": "password", "value": PlantedSecret},
 		}[step.Choice%4]
 		sim.During(step, func() { sim.SetField(ClusterKind, ClusterName, []any{variable}, "spec", "topology", "variables") },
@@ -130,7 +131,8 @@ var classActions = map[string]StepType{
 	"the user deletes the variables of the class and restores them": {MaxDuration: 5 * time.Minute, Do: func(sim *Simulation, step Step) {
 		if class := sim.Find(ClassKind, ClassName); class != nil {
 			variables, _, _ := unstructured.NestedSlice(class.Object, "spec", "variables")
-			sim.During(step, func() { sim.RemoveField(ClassKind, ClassName, "spec", "variables") }, func() { sim.SetField(ClassKind, ClassName, variables, "spec", "variables") })
+			sim.During(step, func() { sim.RemoveField(ClassKind, ClassName, "spec", "variables") },
+				func() { sim.SetField(ClassKind, ClassName, variables, "spec", "variables") })
 		}
 	}},
 	"the user deletes the class by force and restores it": {MaxDuration: 5 * time.Minute, Do: func(sim *Simulation, step Step) {

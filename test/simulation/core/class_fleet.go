@@ -59,7 +59,8 @@ func (sim *Simulation) onClassChange(before, after *unstructured.Unstructured) {
 		sim.After(sim.RandomDuration(30*time.Second, time.Minute), func() {
 			if current := FindSame(sim.Store, after); current != nil && current.GetGeneration() == after.GetGeneration() {
 				sim.applyHostedStatus(current, map[string]any{
-					"observedGeneration": current.GetGeneration(), "replicas": int64(1), "upToDateReplicas": int64(1), "readyReplicas": int64(1), "availableReplicas": int64(1),
+					"observedGeneration": current.GetGeneration(),
+					"replicas":           int64(1), "upToDateReplicas": int64(1), "readyReplicas": int64(1), "availableReplicas": int64(1),
 				})
 			}
 		})

@@ -80,7 +80,8 @@ func rewordConditions(status any) {
 // ShippedControllers returns new controllers for one process.
 func ShippedControllers(next bool) []simulate.Controller {
 	return []simulate.Controller{
-		Adapt(next, cluster.Controller()), Adapt(next, kubeadmcontrolplane.Controller()), Adapt(next, machinedeployment.Controller()), Adapt(next, machineset.Controller()),
+		Adapt(next, cluster.Controller()), Adapt(next, kubeadmcontrolplane.Controller()),
+		Adapt(next, machinedeployment.Controller()), Adapt(next, machineset.Controller()),
 		Adapt(next, machine.Controller()), Adapt(next, machinehealthcheck.Controller()), Adapt(next, kubeadmconfig.Controller()),
 		Adapt(next, clusterresourceset.Controller()), Adapt(next, clusterresourceset.BindingController()),
 		Adapt(next, authorityrotation.Controller()),

@@ -183,7 +183,8 @@ func (inv *Invariants) checkStatus(before, after *unstructured.Unstructured) {
 	if cached != nil && observed > cached.GetGeneration() {
 		previous, _, _ := unstructured.NestedInt64(StatusOf(before), "observedGeneration")
 		if previous != observed {
-			inv.sim.ReportViolation(invariantObservedGeneration, "%s shows observedGeneration %d, but its controller has only seen %d", KindAndName(after), observed, cached.GetGeneration())
+			inv.sim.ReportViolation(invariantObservedGeneration, "%s shows observedGeneration %d, but its controller has only seen %d",
+				KindAndName(after), observed, cached.GetGeneration())
 		}
 	}
 }
@@ -216,7 +217,8 @@ func (inv *Invariants) checkCreated(object *unstructured.Unstructured) {
 			}
 		}
 	}
-	if cluster := sim.ObservedByActor(ClusterKind.GroupKind(), ClusterKey); cluster != nil && cluster.GetDeletionTimestamp() != nil && object.GetKind() == MachineKind.Kind {
+	if cluster := sim.ObservedByActor(ClusterKind.GroupKind(), ClusterKey); cluster != nil && cluster.GetDeletionTimestamp() != nil &&
+		object.GetKind() == MachineKind.Kind {
 		sim.ReportViolation(invariantNoCreateWhileDeleting, "%s creates %s while the Cluster is terminating", actor, KindAndName(object))
 	}
 	switch object.GetKind() {
@@ -284,7 +286,8 @@ func (inv *Invariants) checkMachineGone(machine *unstructured.Unstructured) {
 		sim.ReportViolation(invariantNoLeftovers, "%s is deleted, but its host still runs", KindAndName(machine))
 	}
 	node := sim.Workload.Store.Find(NodeKind.GroupKind(), types.NamespacedName{Name: machine.GetName()})
-	reachable := sim.Workload.Reachable() && sim.Workload.Connected && sim.Now.Sub(sim.Workload.connectedSince) > GracePeriod && sim.Now.Sub(inv.sim.Actor.Process.startedAt) > GracePeriod
+	reachable := sim.Workload.Reachable() && sim.Workload.Connected &&
+		sim.Now.Sub(sim.Workload.connectedSince) > GracePeriod && sim.Now.Sub(inv.sim.Actor.Process.startedAt) > GracePeriod
 	nodesCurrent := sim.Workload.StaleNodes == nil && sim.Now.Sub(sim.Workload.nodesCurrentSince) > GracePeriod
 	cleanupPossible := reachable && nodesCurrent && !inv.clusterDeleting() && !inv.controlPlaneDeleting() && sim.APIFaults == (APIFaults{})
 	inv.CleanupBlocked[machine.GetName()] = !cleanupPossible

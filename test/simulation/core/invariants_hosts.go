@@ -32,7 +32,8 @@ func (inv *Invariants) checkInstanceTerminated(i *Instance) {
 		}
 		return
 	}
-	if pods := sim.Workload.AppPodsOn(i.Name); pods > 0 && sim.Workload.Node(i) != nil && nodeReadyStatus(sim.Workload.Node(i)) == "True" && !inv.controlPlaneDeleting() {
+	if pods := sim.Workload.AppPodsOn(i.Name); pods > 0 && sim.Workload.Node(i) != nil && nodeReadyStatus(sim.Workload.Node(i)) == "True" &&
+		!inv.controlPlaneDeleting() {
 		sim.ReportViolation(invariantEviction, "instance %s is terminated with %d Pods of the application", i.Name, pods)
 	}
 }
@@ -49,7 +50,8 @@ func (inv *Invariants) checkMemberRemoval(removed Member) {
 	if inv.clusterDeleting() {
 		return
 	}
-	if machine := sim.Find(MachineKind, removed.Instance.Name); !removed.Started() && removed.Instance.Running && machine != nil && machine.GetDeletionTimestamp() == nil {
+	if machine := sim.Find(MachineKind, removed.Instance.Name); !removed.Started() && removed.Instance.Running &&
+		machine != nil && machine.GetDeletionTimestamp() == nil {
 		sim.ReportViolation(invariantJoiningMemberKept, "%s removes member %s, which was just added", sim.Actor, removed.Instance.Name)
 	}
 	voters, healthy := 0, 0
@@ -62,7 +64,8 @@ func (inv *Invariants) checkMemberRemoval(removed Member) {
 			healthy++
 		}
 	}
-	if sim.Workload.Etcd.Leader == removed.ID && removed.Running && healthy > 0 && sim.APIFaults == (APIFaults{}) && sim.Now.Sub(sim.Workload.LeaderSince) > GracePeriod/3 {
+	if sim.Workload.Etcd.Leader == removed.ID && removed.Running && healthy > 0 && sim.APIFaults == (APIFaults{}) &&
+		sim.Now.Sub(sim.Workload.LeaderSince) > GracePeriod/3 {
 		sim.ReportViolation(InvariantLeaderHandover, "%s removes member %s, which is the leader", sim.Actor, removed.Instance.Name)
 	}
 	if healthy < etcdmodel.Quorum(voters) {

@@ -161,7 +161,8 @@ func (inv *Invariants) checkAvailable(deleted *clusterv1.Machine, set *metav1.Ow
 	if _, marked := deleted.Annotations[clusterv1.DeleteMachineAnnotation]; marked {
 		return // the user wants this Machine deleted, whatever the state of the others
 	}
-	if i := inv.sim.InstanceOfMachine(deleted.Name); i == nil || !i.Registered || !i.Running || inv.sim.Now.Sub(i.RestartedAt) < GracePeriod || inv.maybeNotCounted(deleted, owner) {
+	if i := inv.sim.InstanceOfMachine(deleted.Name); i == nil || !i.Registered || !i.Running ||
+		inv.sim.Now.Sub(i.RestartedAt) < GracePeriod || inv.maybeNotCounted(deleted, owner) {
 		return // it is not serving, or its controllers may not have seen that it is
 	}
 	deployment := inv.sim.Find(clusterv1.GroupVersion.WithKind(clusterv1.MachineDeploymentKind), metav1.GetControllerOf(owner).Name)
@@ -170,7 +171,8 @@ func (inv *Invariants) checkAvailable(deleted *clusterv1.Machine, set *metav1.Ow
 	}
 	desired := int64(1 << 30)
 	group := deployment.GroupVersionKind().GroupKind()
-	for _, state := range inv.sim.StatesSince(group, client.ObjectKeyFromObject(deployment), min(inv.sim.Actor.ChangesSeen[group], inv.changesWhenScaled(owner, group))) {
+	for _, state := range inv.sim.StatesSince(group, client.ObjectKeyFromObject(deployment),
+		min(inv.sim.Actor.ChangesSeen[group], inv.changesWhenScaled(owner, group))) {
 		if state != nil {
 			replicas, _, _ := unstructured.NestedInt64(state.Object, "spec", "replicas")
 			unavailable, _, _ := unstructured.NestedInt64(state.Object, MaxUnavailableField...)
@@ -214,7 +216,8 @@ func (inv *Invariants) maybeNotCounted(machine *clusterv1.Machine, set *unstruct
 	earlier := int64(0)
 	for _, other := range inv.sim.Store.All(MachineKind.GroupKind()) {
 		controller := metav1.GetControllerOf(other)
-		if i := inv.sim.InstanceOfMachine(other.GetName()); controller != nil && controller.UID == set.GetUID() && i != nil && i.Registered && i.RegisteredAt.Before(since) {
+		if i := inv.sim.InstanceOfMachine(other.GetName()); controller != nil && controller.UID == set.GetUID() &&
+			i != nil && i.Registered && i.RegisteredAt.Before(since) {
 			earlier++
 		}
 	}

@@ -123,7 +123,8 @@ func (c *WorkloadCluster) setNodeStatus(i *Instance, ready string) {
 	}
 	conditions := []any{}
 	for _, condition := range [][2]string{{"MemoryPressure", pressure}, {"DiskPressure", pressure}, {"PIDPressure", pressure}, {"Ready", ready}} {
-		conditions = append(conditions, map[string]any{"type": condition[0], "status": condition[1], "reason": "Kubelet", "lastTransitionTime": c.Timestamp(), "lastHeartbeatTime": c.Timestamp()})
+		conditions = append(conditions, map[string]any{"type": condition[0], "status": condition[1], "reason": "Kubelet",
+			"lastTransitionTime": c.Timestamp(), "lastHeartbeatTime": c.Timestamp()})
 	}
 	c.Store.MustModify(node, "status", func(content map[string]any) {
 		content["status"] = map[string]any{

@@ -179,7 +179,8 @@ func (sim *Simulation) Logf(format string, arguments ...any) {
 		return
 	}
 	passed := sim.Now.Sub(sim.startedAt).Truncate(time.Millisecond)
-	fmt.Fprintf(sim.Log, "%4d:%06.3f  %s%s\n", int(passed.Minutes()), (passed % time.Minute).Seconds(), strings.Repeat("  ", sim.Interleaved), fmt.Sprintf(format, arguments...))
+	fmt.Fprintf(sim.Log, "%4d:%06.3f  %s%s\n", int(passed.Minutes()), (passed % time.Minute).Seconds(),
+		strings.Repeat("  ", sim.Interleaved), fmt.Sprintf(format, arguments...))
 }
 
 // OnChange is called by the store of the management cluster after each change.

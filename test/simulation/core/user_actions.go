@@ -37,7 +37,8 @@ var userActions = map[string]StepType{
 		sim.SetField(DeploymentKind, WorkersName, []string{"c-1", "c-2"}[step.Choice%2], "spec", "template", "spec", "infrastructureRef", "name")
 	}},
 	"the user pauses the Cluster": {DrawSeed: 0xa49bb2380ae5ccef, Weight: 3, MaxDuration: 4 * time.Minute, Do: func(sim *Simulation, step Step) {
-		sim.During(step, func() { sim.SetField(ClusterKind, ClusterName, true, "spec", "paused") }, func() { sim.SetField(ClusterKind, ClusterName, false, "spec", "paused") })
+		sim.During(step, func() { sim.SetField(ClusterKind, ClusterName, true, "spec", "paused") },
+			func() { sim.SetField(ClusterKind, ClusterName, false, "spec", "paused") })
 	}},
 	"the user deletes a worker Machine":        {DrawSeed: 0x9b8f3e0fd244d24d, Weight: 4, Do: func(sim *Simulation, step Step) { sim.deleteMachine(step, false) }},
 	"the user deletes a control plane Machine": {DrawSeed: 0xcafdf66c5e20208a, Weight: 4, Do: func(sim *Simulation, step Step) { sim.deleteMachine(step, true) }},
@@ -58,25 +59,27 @@ var userActions = map[string]StepType{
 			sim.RemoveField(MachineKind, machine.GetName(), "metadata", "labels", "pool")
 		}
 	}},
-	"the user deletes the machine template and creates it again": {DrawSeed: 0x7ed22b2a8077b8f1, Weight: 3, MaxDuration: 3 * time.Minute, Do: func(sim *Simulation, step Step) {
-		template := sim.Find(TemplateKind, "c-1")
-		if template == nil {
-			return
-		}
-		sim.DeleteObject(template)
-		sim.After(step.Duration, func() { sim.Recreate(template, "spec") })
-	}},
+	"the user deletes the machine template and creates it again": {DrawSeed: 0x7ed22b2a8077b8f1, Weight: 3, MaxDuration: 3 * time.Minute,
+		Do: func(sim *Simulation, step Step) {
+			template := sim.Find(TemplateKind, "c-1")
+			if template == nil {
+				return
+			}
+			sim.DeleteObject(template)
+			sim.After(step.Duration, func() { sim.Recreate(template, "spec") })
+		}},
 	"the user deletes the kubeconfig": {DrawSeed: 0x6a8dcb92ade2231f, Weight: 2, Do: func(sim *Simulation, _ Step) {
 		sim.DeleteIfExists(SecretKind, credentials.KubeconfigSecretName(ClusterName))
 	}},
-	"the user deletes a certificate authority and restores it": {DrawSeed: 0x6784123b84569036, Weight: 2, MaxDuration: 3 * time.Minute, Do: func(sim *Simulation, step Step) {
-		purposes := credentials.Purposes()
-		if secret := sim.Find(SecretKind, credentials.SecretName(ClusterName, purposes[step.Choice%len(purposes)])); secret != nil {
-			sim.Logf("  Secret: %s", KindAndName(secret))
-			sim.DeleteObject(secret)
-			sim.After(step.Duration, func() { sim.Recreate(secret, "type", "data") })
-		}
-	}},
+	"the user deletes a certificate authority and restores it": {DrawSeed: 0x6784123b84569036, Weight: 2, MaxDuration: 3 * time.Minute,
+		Do: func(sim *Simulation, step Step) {
+			purposes := credentials.Purposes()
+			if secret := sim.Find(SecretKind, credentials.SecretName(ClusterName, purposes[step.Choice%len(purposes)])); secret != nil {
+				sim.Logf("  Secret: %s", KindAndName(secret))
+				sim.DeleteObject(secret)
+				sim.After(step.Duration, func() { sim.Recreate(secret, "type", "data") })
+			}
+		}},
 	"the user cordons a worker and deletes its Machine": {DrawSeed: 0x1cec83b26cba967a, Weight: 2, Do: func(sim *Simulation, step Step) {
 		machine := sim.chooseMachine(step, false)
 		if machine == nil {
@@ -87,16 +90,17 @@ var userActions = map[string]StepType{
 		}
 		sim.After(2*time.Second, func() { sim.DeleteIfExists(MachineKind, machine.GetName()) })
 	}},
-	"the user requests the remediation of a Machine": {DrawSeed: 0xd5cf1de3be813a03, Weight: 2, MaxDuration: 5 * time.Minute, Do: func(sim *Simulation, step Step) {
-		machine := sim.chooseMachine(step, step.Choice%2 == 0)
-		if machine == nil {
-			return
-		}
-		sim.SetField(MachineKind, machine.GetName(), "", "metadata", "annotations", clusterv1.RemediateMachineAnnotation)
-		sim.After(step.Duration, func() { // a user who learns that it is impossible takes the request back
-			sim.RemoveField(MachineKind, machine.GetName(), "metadata", "annotations", clusterv1.RemediateMachineAnnotation)
-		})
-	}},
+	"the user requests the remediation of a Machine": {DrawSeed: 0xd5cf1de3be813a03, Weight: 2, MaxDuration: 5 * time.Minute,
+		Do: func(sim *Simulation, step Step) {
+			machine := sim.chooseMachine(step, step.Choice%2 == 0)
+			if machine == nil {
+				return
+			}
+			sim.SetField(MachineKind, machine.GetName(), "", "metadata", "annotations", clusterv1.RemediateMachineAnnotation)
+			sim.After(step.Duration, func() { // a user who learns that it is impossible takes the request back
+				sim.RemoveField(MachineKind, machine.GetName(), "metadata", "annotations", clusterv1.RemediateMachineAnnotation)
+			})
+		}},
 	"the user adds a finalizer to a worker Machine": {DrawSeed: 0xd15374e4fd181a75, Weight: 2, MaxDuration: 4 * time.Minute, Do: func(sim *Simulation, step Step) {
 		machine := sim.chooseMachine(step, false)
 		if machine == nil || machine.GetDeletionTimestamp() != nil {
@@ -117,15 +121,18 @@ var userActions = map[string]StepType{
 			sim.DeleteIfExists(SecretKind, machine.GetName())
 		}
 	}},
-	"the user deletes the Cluster with --cascade=orphan and applies it again": {DrawSeed: 0x14b06b122bc6bec6, Weight: 2, MaxDuration: 3 * time.Minute, Do: func(sim *Simulation, step Step) {
-		sim.deleteOrphaning(step, ClusterKind, ClusterName)
-	}},
-	"the user deletes the control plane with --cascade=orphan and applies it again": {DrawSeed: 0x5be9d81b208238ff, Weight: 1, MaxDuration: 3 * time.Minute, Do: func(sim *Simulation, step Step) {
-		sim.deleteOrphaning(step, ControlPlaneKind, ControlPlaneName)
-	}},
-	"the user deletes the workers with --cascade=orphan and applies them again": {DrawSeed: 0x39e73752fb8fb12e, Weight: 1, MaxDuration: 3 * time.Minute, Do: func(sim *Simulation, step Step) {
-		sim.deleteOrphaning(step, DeploymentKind, WorkersName)
-	}},
+	"the user deletes the Cluster with --cascade=orphan and applies it again": {DrawSeed: 0x14b06b122bc6bec6, Weight: 2, MaxDuration: 3 * time.Minute,
+		Do: func(sim *Simulation, step Step) {
+			sim.deleteOrphaning(step, ClusterKind, ClusterName)
+		}},
+	"the user deletes the control plane with --cascade=orphan and applies it again": {DrawSeed: 0x5be9d81b208238ff, Weight: 1, MaxDuration: 3 * time.Minute,
+		Do: func(sim *Simulation, step Step) {
+			sim.deleteOrphaning(step, ControlPlaneKind, ControlPlaneName)
+		}},
+	"the user deletes the workers with --cascade=orphan and applies them again": {DrawSeed: 0x39e73752fb8fb12e, Weight: 1, MaxDuration: 3 * time.Minute,
+		Do: func(sim *Simulation, step Step) {
+			sim.deleteOrphaning(step, DeploymentKind, WorkersName)
+		}},
 	"the user rotates the authorities": {Do: func(sim *Simulation, step Step) {
 		sim.RotationRequested = true
 		sim.SetField(ClusterKind, ClusterName, step.At.String(), "metadata", "annotations", clusterv1.RotateAuthoritiesAnnotation)

@@ -194,7 +194,8 @@ func (c *WakeupChecker) checkObject(object *unstructured.Unstructured, server *a
 }
 
 // checkChange replaces an object and then reverts the change. changed is nil for a deletion.
-func (c *WakeupChecker) checkChange(object, changed *unstructured.Unstructured, description string, server *apistore.Store, readers []*baseline, woken wokenKeysFunc) {
+func (c *WakeupChecker) checkChange(object, changed *unstructured.Unstructured, description string, server *apistore.Store,
+	readers []*baseline, woken wokenKeysFunc) {
 	unwoken := func(before, after *unstructured.Unstructured) (found []*baseline) {
 		keys := map[int][]engine.Key{}
 		for _, b := range readers {

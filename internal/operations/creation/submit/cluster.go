@@ -66,7 +66,8 @@ func Create(ctx context.Context, c client.Client, spec creation.Spec, options Op
 		}
 		incomplete := objects[len(objects)-1].GetResourceVersion() == operations.OnlyIfNew
 		if kept := KeptReplicasNotes(spec, objects); len(kept) > 0 && (contested || incomplete && options.ReplicasGiven) {
-			return nil, false, fmt.Errorf("Cluster %s/%s already exists: another command has begun it with other numbers of machines; choose another name, or repeat the command with the same numbers (%s)",
+			return nil, false, fmt.Errorf("Cluster %s/%s already exists: another command has begun it with other numbers of machines; "+
+				"choose another name, or repeat the command with the same numbers (%s)",
 				spec.Namespace, spec.Name, strings.Join(kept, "; "))
 		}
 		if applied, err = creation.Write(ctx, c, objects); err == nil {
