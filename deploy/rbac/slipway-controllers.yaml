@@ -1332,6 +1332,127 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: slipway-class-scale
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - controlplane.cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - '*/scale'
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - machinedeployments/scale
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - machinepools/scale
+  paramKind:
+    apiVersion: cluster.x-k8s.io/v1beta2
+    kind: Cluster
+  validations:
+  - expression: '!(request.resource.resource == "machinedeployments" ? params.spec.?topology.?workers.?machineDeployments.orValue([]).exists(g,
+      g.?replicas.orValue(object.?spec.?replicas.orValue(0)) != object.?spec.?replicas.orValue(0)
+      && ["cluster.x-k8s.io/cluster-name=" + params.metadata.name, "topology.cluster.x-k8s.io/deployment-name="
+      + g.name].all(label, label in dyn(oldObject).?status.?selector.orValue("").split(",")))
+      : request.resource.resource == "machinepools" ? params.spec.?topology.?workers.?machinePools.orValue([]).exists(g,
+      g.?replicas.orValue(object.?spec.?replicas.orValue(0)) != object.?spec.?replicas.orValue(0)
+      && request.name.matches("^" + params.metadata.name + "-" + g.name + "-[a-z0-9]{5}$"))
+      : params.spec.?controlPlaneRef.?name.orValue("") == request.name && params.spec.?topology.?controlPlane.?replicas.orValue(object.?spec.?replicas.orValue(0))
+      != object.?spec.?replicas.orValue(0))'
+    message: 'slipway: the topology of the Cluster sets this number back; change it
+      with: slipway scale KIND/NAME --replicas NUMBER'
+    messageExpression: '"slipway: the topology of the Cluster sets this number back;
+      change it with: slipway scale " + request.resource.resource + "/" + request.name
+      + " -n " + request.namespace + " --replicas " + string(object.?spec.?replicas.orValue(0))'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-class-scale
+spec:
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: slipway-class-scale
+  validationActions:
+  - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-class-replicas
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: '!request.?options.?fieldManager.orValue("").startsWith("slipway-")
+      && oldObject.?spec.?replicas.orValue(0) != object.?spec.?replicas.orValue(0)'
+    name: scaled-by-others
+  matchConstraints:
+    objectSelector:
+      matchExpressions:
+      - key: topology.cluster.x-k8s.io/owned
+        operator: Exists
+    resourceRules:
+    - apiGroups:
+      - controlplane.cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - '*'
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - machinedeployments
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - machinepools
+  validations:
+  - expression: '!(dyn(oldObject.metadata).?managedFields.orValue([]).exists(m, m.manager
+      == "slipway-topology" && m.?fieldsV1[?"f:spec"][?"f:replicas"].hasValue()))'
+    message: 'slipway: the topology of the Cluster sets this number back; change it
+      with: slipway scale KIND/NAME --replicas NUMBER'
+    messageExpression: '"slipway: the topology of the Cluster sets this number back;
+      change it with: slipway scale " + request.resource.resource + "/" + request.name
+      + " -n " + request.namespace + " --replicas " + string(object.?spec.?replicas.orValue(0))'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-class-replicas
+spec:
+  policyName: slipway-class-replicas
+  validationActions:
+  - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: slipway-docker-policy
 spec:
   failurePolicy: Ignore
