@@ -82,7 +82,10 @@ func TestAddonsAreFollowed(t *testing.T) {
 func TestMetricsOfEachServer(t *testing.T) {
 	t.Parallel()
 	server := realServer.Get(t)
-	for _, node := range []string{"down", "up"} {
+	for _, node := range []string{"down", "gone", "up"} {
+		if node != "gone" {
+			createUntilCleanup(t, directClient(t, server), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node}})
+		}
 		createUntilCleanup(t, directClient(t, server), systemPodOn(node, node, map[string]string{"component": "kube-apiserver", "tier": "control-plane"}))
 	}
 	c := connectToReal(t, func(_ context.Context, pod string, _ int) (net.Conn, error) {

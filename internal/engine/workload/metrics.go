@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -38,7 +39,11 @@ func (c *Connections) APIServerMetrics(ctx context.Context, cluster engine.Key, 
 	if err := link.client.List(ctx, pods, client.InNamespace(metav1.NamespaceSystem), labels); err != nil {
 		return nil, err
 	}
-	results := make([]engine.ServerMetrics, min(len(pods.Items), maxAPIServers))
+	// The Pods of a replaced machine outlive its Node by up to a minute.
+	pods.Items = slices.DeleteFunc(pods.Items[:min(len(pods.Items), maxAPIServers)], func(pod corev1.Pod) bool {
+		return apierrors.IsNotFound(link.client.Get(ctx, client.ObjectKey{Name: pod.Spec.NodeName}, &corev1.Node{}))
+	})
+	results := make([]engine.ServerMetrics, len(pods.Items))
 	var all sync.WaitGroup
 	for i := range results {
 		all.Go(func() {
