@@ -37,9 +37,9 @@ type plantedServer struct {
 	client.Client
 	objects []unstructured.Unstructured
 	quotes  string
-	// forbidden and hanging are kinds. silent controllers answer no request for logs.
-	forbidden, hanging string
-	silent             bool
+	// forbidden, hanging and failing are kinds. silent controllers answer no request for logs.
+	forbidden, hanging, failing string
+	silent                      bool
 }
 
 func must(t *testing.T, err error) {
@@ -106,6 +106,8 @@ func (s *plantedServer) List(ctx context.Context, into client.ObjectList, option
 	switch list.GetKind() {
 	case s.forbidden + "List":
 		return apierrors.NewForbidden(corev1.Resource(s.forbidden), "", errors.New("no right"))
+	case s.failing + "List":
+		return errors.New("the webhook is down")
 	case s.hanging + "List":
 		<-ctx.Done()
 		return ctx.Err()
@@ -175,7 +177,9 @@ func TestMissingPartsAreListed(t *testing.T) {
 	collect(t, options, cluster, log+": refused", "missing.txt: events in team: the time has run out")
 	s.silent = true
 	collect(t, options, cluster, log, "missing.txt: the controllers do not answer")
-	s.silent, s.forbidden = false, "Secret"
+	s.silent, s.failing = false, "KubeadmConfig"
+	collect(t, options, cluster, log, "missing.txt: the webhook is down", "missing.txt: their logs can quote Secrets")
+	s.failing, s.forbidden = "", "Secret"
 	collect(t, options, cluster, log, "missing.txt: can still quote", "missing.txt: their logs can quote Secrets")
 	s.objects[1].SetLabels(map[string]string{"a": strings.Repeat("x", 1<<20)})
 	options.Namespace, options.Cluster = "", ""

@@ -36,7 +36,7 @@ func (c *collector) addMachines(ctx context.Context) {
 		case err != nil:
 		case count >= c.MaxMachines:
 			err = fmt.Errorf("the limit of %d machines is reached; name a cluster, or raise --max-machines", c.MaxMachines)
-		case c.unlearned[machine.Namespace]:
+		case c.unlearned[""], c.unlearned[machine.Namespace]:
 			err = errors.New("their logs can quote Secrets or objects that could not be read to remove their values")
 		}
 		if c.miss(folder, cmp.Or(context.Cause(ctx), err)) {

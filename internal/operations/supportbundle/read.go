@@ -26,7 +26,7 @@ import (
 // readObjects also learns from the objects that are not selected, because the log of the controllers is about all.
 func (c *collector) readObjects(ctx context.Context, learner *redaction.Learner) {
 	var all []*unstructured.Unstructured
-	namespaces := sets.New[string]()
+	namespaces := c.providerNamespaces(ctx)
 	visit := func(object *unstructured.Unstructured) {
 		learner.LearnObject(object)
 		all = append(all, object)
@@ -67,6 +67,20 @@ func (c *collector) readObjects(ctx context.Context, learner *redaction.Learner)
 			c.events = append(c.events, event)
 		}))
 	}
+}
+
+// providerNamespaces may have no object of Cluster API, but they have the credentials that the logs of providers can quote.
+func (c *collector) providerNamespaces(ctx context.Context) sets.Set[string] {
+	names := sets.New[string]()
+	err := c.Server.list(ctx, corev1.SchemeGroupVersion.WithKind("Namespace"), metav1.NamespaceAll, func(namespace *unstructured.Unstructured) {
+		if namespace.GetLabels()[clusterv1.ProviderNameLabel] != "" {
+			names.Insert(namespace.GetName())
+		}
+	})
+	if !errors.Is(err, errForbidden) && c.miss("the namespaces of providers", err) {
+		c.unlearned[""] = true
+	}
+	return names
 }
 
 // discover returns the kinds of Cluster API, of its providers and of Slipway.

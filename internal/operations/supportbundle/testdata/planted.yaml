@@ -73,6 +73,8 @@
   spec: {clientConfig: {url: "https://example.com/PLANT"}, settings: {a: PLANT}}
 - {apiVersion: etcd.slipway.dev/v1alpha1, kind: EtcdSnapshotPolicy, metadata: {name: daily}, spec: {store: {s3: {endpoint: "https://a:PLANT@s3"}}}}
 - {apiVersion: v1, kind: Secret, metadata: {name: ssh, annotations: {a: PLANT}}, data: {name: PLANT64, ssh-privatekey: PLANT64}}
+- {apiVersion: v1, kind: Namespace, metadata: {name: cloud-system, labels: {cluster.x-k8s.io/provider: infrastructure-cloud}}}
+- {apiVersion: v1, kind: Secret, metadata: {name: account, namespace: cloud-system}, data: {credentials: PLANT64}}
 - {apiVersion: v1, kind: ConfigMap, metadata: {name: addon}, data: {a.yaml: "kind: Secret\ndata:\n  a: PLANT64\n  b: PLANT"}, binaryData: {b: PLANT64}}
 - {apiVersion: events.k8s.io/v1, kind: Event, metadata: {name: a}, regarding: {kind: Cluster, name: demo, uid: demo}, note: "refused: QUOTES"}
 - {apiVersion: events.k8s.io/v1, kind: Event, metadata: {name: b}, regarding: {name: demo-gone, uid: gone}, note: "runcmd[0]: a\nplanted-and-deleted"}
