@@ -11,10 +11,12 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/changes"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/rollout"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/simulate"
@@ -35,8 +37,9 @@ func (t *tool) applyCommand() *cobra.Command {
 		Short: "Show the effects of files, ask, and apply them",
 		Long: `Create or change the objects of files: Clusters, classes, Hosts, Secrets, Namespaces, and any other kind of the
 management cluster. The command shows the plan of slipway plan, asks, and then writes exactly that. If objects of the
-plan have changed meanwhile, it refuses; with --yes it shows a new plan and applies that one. Missing node images and
-bundles of the planned machines are built first. After an interruption, run the command again.
+plan have changed meanwhile, it refuses; with --yes it shows a new plan and applies that one, unless it would undo
+the other change. Missing node images and bundles of the planned machines are built first.
+After an interruption, run the command again.
 
 It uses server-side apply. A file can change the fields that commands such as create, scale and upgrade have set, and
 with --prune-fields remove them. Fields of controllers and other tools need --force-conflicts. Objects that are
@@ -129,7 +132,8 @@ func (t *tool) newReview(ctx context.Context, m *managementCluster, flags applyF
 			shown = true
 			return t.showForecast(proposal.Forecast, flags.planFlags)
 		},
-		Prepare: func(proposal *changes.Proposal) error { return t.provideForPlan(ctx, m, flags, proposal) },
+		ReadTree: func(key client.ObjectKey) (clustertree.Tree, error) { return m.treeReader(key)(ctx) },
+		Prepare:  func(proposal *changes.Proposal) error { return t.provideForPlan(ctx, m, flags, proposal) },
 	}
 	if !flags.yes {
 		review.Ask = func(*changes.Proposal) (bool, error) {

@@ -149,7 +149,7 @@ func (e *editor) patch(object clustertree.Object, change map[string]any) {
 	e.patches[len(e.patches)-1].Object.SetAnnotations((&unstructured.Unstructured{Object: change}).GetAnnotations())
 }
 
-func (e *editor) scale() error {
+func (e *editor) scale() (err error) {
 	groups := Groups(e.tree)
 	for _, id := range slices.Sorted(maps.Keys(e.Replicas)) {
 		at, number := slices.IndexFunc(groups, func(group Group) bool { return group.ID == id }), e.Replicas[id]
@@ -159,9 +159,16 @@ func (e *editor) scale() error {
 		case number < 0 || number > creation.MaxGroupMachines:
 			return fmt.Errorf("%s: set a number of machines from 0 to %d", groups[at].Title, creation.MaxGroupMachines)
 		case groups[at].inTopology != nil:
-			*groups[at].inTopology = new(int32(number))
+			if object, found := e.autoscaled(groups[at]); found {
+				err = e.scaleObject(object, number)
+			} else {
+				*groups[at].inTopology = new(int32(number))
+			}
 		case int(*groups[at].Replicas) != number:
-			e.patch(groups[at].object, map[string]any{"spec": map[string]any{"replicas": int64(number)}})
+			err = e.scaleObject(groups[at].object, number)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
@@ -199,7 +206,7 @@ func (e *editor) upgrade(read clustertree.TemplateReader) error {
 	if err != nil {
 		return err
 	}
-	e.notes = edits.Notes
+	e.notes = append(e.notes, edits.Notes...)
 	for _, edit := range edits.AllEdits() {
 		if edit.Template != nil && !slices.ContainsFunc(e.templates, func(w Write) bool { return w.Position == edit.NewTemplate }) {
 			e.templates = append(e.templates, Write{Object: edit.Template, Position: edit.NewTemplate})

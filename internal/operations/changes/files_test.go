@@ -8,7 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 func TestFilesTakeFieldsOnlyFromCommands(t *testing.T) {
@@ -70,7 +77,8 @@ func TestReview(t *testing.T) {
 		plans   int
 		want    error
 	}{
-		{answer(false), "other", 1, ErrDeclined}, {answer(true), "demo", 1, ErrOutdated}, {answer(true), "other", 1, nil}, {nil, "demo", 2, nil},
+		{answer(false), "other", 1, ErrDeclined}, {answer(true), "demo", 1, ErrOutdated}, {answer(true), "other", 1, nil},
+		{nil, "demo", 1, ErrOutdated},
 	} {
 		label, plans := fmt.Sprint("team: t", i), 0
 		writes, _, err := ReadManifest("file", []byte(edited(demoCluster, "team: a", label)))
@@ -99,5 +107,51 @@ func TestNewObjectInBusyNamespace(t *testing.T) {
 	f.apply(edited(demoCluster, "v1.37.1", "v1.37.2"), "v1.37.1 -> v1.37.2")
 	if err := proposal.Apply(t.Context()); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestNewPlanKeepsOtherChange(t *testing.T) {
+	f, plans := newFixture(t), 0
+	writes, _, err := ReadManifest("file", []byte(edited(demoCluster, "team: a", "team: b")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = f.PlanAndApply(t.Context(), writes, nil, Review{Prepare: func(*Proposal) error { return nil }, Show: func(*Proposal) error {
+		plans++
+		f.as("slipway-cli").apply(edited(demoCluster, "name: b,", "name: b, replicas: 7,"), "Changes:")
+		return nil
+	}})
+	if got := f.export(); err != nil || plans != 2 || !strings.Contains(got, "team: b") || !strings.Contains(got, "replicas: 7") {
+		t.Errorf("got %v after %d plans:\n%s", err, plans, got)
+	}
+}
+
+func TestTemplatesPrecedeTheirClass(t *testing.T) {
+	var proposal Proposal
+	for _, kind := range []string{"Namespace", "ClusterClass", "DevMachineTemplate"} {
+		proposal.writes = append(proposal.writes, Write{Object: &unstructured.Unstructured{Object: map[string]any{"kind": kind}}})
+	}
+	if got := fmt.Sprint(proposal.inOrder()); got != "[Namespace  DevMachineTemplate  ClusterClass ]" {
+		t.Error(got)
+	}
+}
+
+func TestRefusedVersions(t *testing.T) {
+	at := func(version string) *unstructured.Unstructured {
+		return &unstructured.Unstructured{Object: map[string]any{"kind": "KubeadmControlPlane", "spec": map[string]any{"version": version, "clusterName": "demo"}}}
+	}
+	proposal := Proposal{results: []simulate.DryRunResult{{Before: at("v1.36.1"), After: at("v1.37.1")}}}
+	err := proposal.checkVersions(func(client.ObjectKey) (clustertree.Tree, error) {
+		return clustertree.Tree{Cluster: &clusterv1.Cluster{}, ControlPlane: &contract.Object{Unstructured: at("v1.36.1")}}, nil
+	})
+	if !strings.Contains(fmt.Sprint(err), "wait until it is Available") {
+		t.Errorf("got %v", err)
+	}
+	proposal.Forecast.Hosts = []simulate.Host{{Version: "v1.37.1", Object: &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2", "kind": "DockerMachine",
+		"spec": map[string]any{"clusterName": "demo", "customImage": "slipway/node:v1.36.1"},
+	}}}}
+	if err := proposal.checkImageVersions(); !strings.Contains(fmt.Sprint(err), "would not start") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -54,7 +55,7 @@ func (p *Proposal) Apply(ctx context.Context) error {
 		}
 	}
 	var written []string
-	for i, w := range p.writes {
+	for i, w := range p.inOrder() {
 		if err := p.write(ctx, w, i == 0); err != nil && i > 0 {
 			return fmt.Errorf("wrote only %s: %w", plan.JoinFirst(written, 10, ", "), err)
 		} else if err != nil {
@@ -63,6 +64,17 @@ func (p *Proposal) Apply(ctx context.Context) error {
 		written = append(written, w.String())
 	}
 	return nil
+}
+
+// inOrder puts new templates first, so that no controller reports them as missing. They need their namespaces.
+func (p *Proposal) inOrder() []Write {
+	rank := func(w Write) int {
+		if kind := w.Object.GetKind(); kind == "Namespace" || w.before == nil && isTemplate(kind) {
+			return 0
+		}
+		return 1
+	}
+	return slices.SortedStableFunc(slices.Values(p.writes), func(a, b Write) int { return rank(a) - rank(b) })
 }
 
 func (p *Proposal) write(ctx context.Context, w Write, first bool) error {

@@ -4,11 +4,16 @@ package changes
 
 import (
 	"context"
+	"fmt"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/versions"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/operations/upgrade"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
@@ -28,4 +33,43 @@ func (p Planner) ForecastUpgrade(ctx context.Context, cluster *clusterv1.Cluster
 		return simulate.Forecast{}, err
 	}
 	return proposal.Forecast, nil
+}
+
+// checkVersions refuses the versions of control planes that an upgrade refuses.
+func (p *Proposal) checkVersions(readTree func(client.ObjectKey) (clustertree.Tree, error)) error {
+	for _, result := range p.results {
+		if result.Before == nil || clusterOf(result.Before) == "" {
+			continue
+		}
+		from, _, _ := unstructured.NestedString(result.Before.Object, "spec", "version")
+		to, _, _ := unstructured.NestedString(result.After.Object, "spec", "version")
+		if to == "" || from == to {
+			continue
+		}
+		tree, err := readTree(client.ObjectKey{Namespace: result.Before.GetNamespace(), Name: clusterOf(result.Before)})
+		if err == nil && tree.ControlPlane != nil && tree.ControlPlane.GetUID() == result.Before.GetUID() {
+			err = upgrade.Request{Version: versions.Full(to)}.ValidateVersion(tree)
+		}
+		if err != nil {
+			return fmt.Errorf("nothing was applied: %w", err)
+		}
+	}
+	return p.checkImageVersions()
+}
+
+// checkImageVersions finds a file that changes the version, and keeps the image of the old one.
+func (p *Proposal) checkImageVersions() error {
+	targets := upgradeTargets(p.results)
+	for _, host := range p.Forecast.Hosts {
+		path, cluster := machineimage.Path(host.Object), client.ObjectKey{Namespace: host.Machine.Namespace, Name: clusterOf(host.Object)}
+		if path == nil || !versions.Same(targets[cluster], host.Version) {
+			continue
+		}
+		edit := upgrade.Edit{Kind: clustertree.ClusterKind, Namespace: cluster.Namespace, Name: cluster.Name, To: versions.Full(host.Version)}
+		edit.Image, _, _ = unstructured.NestedString(host.Object.Object, path...)
+		if err := edit.ValidateImage(); err != nil {
+			return fmt.Errorf("nothing was applied: %w", err)
+		}
+	}
+	return nil
 }

@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/utils/ptr"
@@ -165,21 +164,10 @@ func numberInTopology(cluster *clusterv1.Cluster, group rollout.Group) *int32 {
 }
 
 func (p *Plan) checkAutoscaler(change Change, force bool) error {
-	annotations := change.GetAnnotations()
-	if manager, managed := annotations[clusterv1.ReplicasManagedByAnnotation]; managed && manager != "false" && !force {
-		return fmt.Errorf("the provider's autoscaler sets the number of %s (annotation %s); change it there, or add --force",
-			change, clusterv1.ReplicasManagedByAnnotation)
+	warnings, err := changes.CheckAutoscaler(change.Object, int(change.To))
+	if err != nil && !force {
+		return fmt.Errorf("%w, or add --force", err)
 	}
-	low, errLow := strconv.Atoi(annotations[clusterv1.AutoscalerMinSizeAnnotation])
-	high, errHigh := strconv.Atoi(annotations[clusterv1.AutoscalerMaxSizeAnnotation])
-	if errLow != nil || errHigh != nil {
-		return nil
-	}
-	limits := fmt.Sprintf("the cluster autoscaler keeps %s between %d and %d machines", change, low, high)
-	if (int(change.To) < low || int(change.To) > high) && !force {
-		return fmt.Errorf("%s; change the annotations %s and %s, or add --force",
-			limits, clusterv1.AutoscalerMinSizeAnnotation, clusterv1.AutoscalerMaxSizeAnnotation)
-	}
-	p.Warnings = append(p.Warnings, limits+", and may change the number again")
+	p.Warnings = append(p.Warnings, warnings...)
 	return nil
 }

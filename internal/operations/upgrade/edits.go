@@ -143,7 +143,7 @@ func (r Request) PlanEdits(tree clustertree.Tree, read clustertree.TemplateReade
 	planned := plannedTemplates{read: read}
 	note, err := r.chooseTemplate(&edit, tree.Cluster, r.ControlPlaneTemplate, "--control-plane-template", planned.get)
 	if err == nil {
-		err = edit.validateImage()
+		err = edit.ValidateImage()
 	}
 	if err == nil && !hasHostedControlPlane(tree) {
 		err = r.chooseStrategy(&u, &edit, tree.ControlPlane, controlPlaneObstacle(tree))
@@ -172,7 +172,7 @@ func (r Request) PlanEdits(tree clustertree.Tree, read clustertree.TemplateReade
 		}
 		note, err := r.chooseTemplate(&edit, tree.Cluster, r.WorkersTemplate, "--workers-template", planned.get)
 		if err == nil {
-			err = cmp.Or(edit.validateImage(), r.chooseStrategy(&u, &edit, &deployment, deploymentObstacle(deployment)))
+			err = cmp.Or(edit.ValidateImage(), r.chooseStrategy(&u, &edit, &deployment, deploymentObstacle(deployment)))
 		}
 		if err != nil {
 			return u, err

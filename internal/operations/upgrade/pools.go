@@ -37,7 +37,7 @@ func (r Request) addPoolEdits(u *Plan, tree clustertree.Tree) error {
 		default:
 			note, err := r.choosePoolImage(&edit, infrastructure.Unstructured)
 			err = cmp.Or(r.validateWorkers(&pool, edit, tree.MachinesOfSet(&pool)), err)
-			if err := cmp.Or(err, edit.validateImage(), r.chooseStrategy(u, &edit, &pool, poolObstacle)); err != nil {
+			if err := cmp.Or(err, edit.ValidateImage(), r.chooseStrategy(u, &edit, &pool, poolObstacle)); err != nil {
 				return err
 			}
 			u.Workers = append(u.Workers, edit)

@@ -22,8 +22,8 @@ import (
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
-// validateImage rejects an image of another version, for repositories whose tags are Kubernetes versions.
-func (e Edit) validateImage() error {
+// ValidateImage rejects an image of another version, for repositories whose tags are Kubernetes versions.
+func (e Edit) ValidateImage() error {
 	repository, tag, _ := strings.Cut(e.Image, ":")
 	tag, _, _ = strings.Cut(tag, "@")
 	if repository != containers.NodeRepository && repository != "kindest/node" {
@@ -51,6 +51,11 @@ func (r Request) validateCluster(tree clustertree.Tree) error {
 	if cause, resume := operations.PausedBy(tree.ControlPlane.Unstructured, tree.Cluster); cause != "" {
 		return fmt.Errorf("%s is paused by %s; resume it first with: %s", controlPlaneName(tree), cause, resume)
 	}
+	return r.ValidateVersion(tree)
+}
+
+// ValidateVersion returns an error if the existing control plane of a tree cannot go to the version now.
+func (r Request) ValidateVersion(tree clustertree.Tree) error {
 	from := versions.Full(tree.ControlPlane.DesiredVersion())
 	if from == "" || from == r.Version || tree.Cluster.Spec.Topology.IsDefined() {
 		return nil
