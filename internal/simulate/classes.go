@@ -38,6 +38,8 @@ type ClusterEffect struct {
 	Machines []string `json:"replacedMachines,omitempty"`
 	// rollingOut are the objects that would replace them.
 	rollingOut []types.UID
+	// lacksValue is true if a changed object has the text of a variable without a value.
+	lacksValue bool
 	// Ways cover the groups of machines with a strategy for updates in place.
 	Ways []Way `json:"ways,omitempty"`
 	// Changes are the changed fields of the Cluster's objects.
@@ -176,11 +178,22 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	}
 	simulator.nameReplacedMachines(forecast.Effects)
 	simulator.addVolumes(&forecast)
+	forecast.warnOfMissingValues()
 	forecast.Notes = simulator.extensionNotes(options.DryRuns)
 	for i := range forecast.Rollouts {
 		forecast.Rollouts[i].stopAtRefusal(forecast.Effects)
 	}
 	return forecast, nil
+}
+
+// missingValue is the text that Go templates write for an unknown variable.
+const missingValue = "<no value>"
+
+func (f *ClassForecast) warnOfMissingValues() {
+	if at := slices.IndexFunc(f.Effects, func(effect ClusterEffect) bool { return effect.lacksValue }); at >= 0 {
+		f.Warnings = append(f.Warnings, fmt.Sprintf("Objects of Cluster %s would contain %q. Check the names of the variables in the patches of its class.",
+			f.Effects[at].Cluster, missingValue))
+	}
 }
 
 // ClustersOfClasses returns the Clusters that use some classes.
@@ -271,6 +284,7 @@ func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedNam
 
 // addEffect adds the changes of one object. A new template is compared with the one that it replaces.
 func (s *Simulator) addEffect(ctx context.Context, effect *ClusterEffect, before, after *unstructured.Unstructured) {
+	effect.lacksValue = effect.lacksValue || strings.Contains(fmt.Sprint(after.Object["spec"]), missingValue)
 	kind := after.GroupVersionKind().GroupKind()
 	if before == nil {
 		if previous := after.GetAnnotations()[topology.ReplacesAnnotation]; previous != "" {

@@ -47,7 +47,9 @@ func (r Report) Text() string {
 	if len(r.Ways) > 0 {
 		out.WriteString("\nWays:\n" + WaysText(r.Ways, "  "))
 	}
-	out.WriteString("\nReached:\n")
+	if len(r.Summaries) > 0 {
+		out.WriteString("\nReached:\n")
+	}
 	for _, summary := range r.Summaries {
 		fmt.Fprintf(&out, "  %s: %s\n", summary.Object, summary.Text)
 	}

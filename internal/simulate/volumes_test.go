@@ -170,11 +170,11 @@ func TestVolumesInForecastOfClass(t *testing.T) {
 	for _, before := range s.Store.All(template) {
 		if _, owned := before.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]; !owned {
 			after := before.DeepCopy()
-			set([]any{"true"}, "spec", "template", "spec", "postKubeadmCommands")(after.Object)
+			set([]any{"echo <no value>"}, "spec", "template", "spec", "postKubeadmCommands")(after.Object)
 			dryRuns = append(dryRuns, DryRunResult{Before: before, After: after})
 		}
 	}
-	expectText(t, s.classPreview(t, dryRuns...), "Warnings:", atRisk)
+	expectText(t, s.classPreview(t, dryRuns...), "Warnings:", atRisk, "names of the variables")
 }
 
 func TestVolumesHoldRepairOfPoolDuringMoves(t *testing.T) {
