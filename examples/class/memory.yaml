@@ -80,7 +80,8 @@ apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
 kind: DevMachinePoolTemplate
 metadata:
   name: memory
-spec: {template: {spec: {backend: {inMemory: {}}}}}
+# A pool is changed in place, and server-side apply cannot remove the last field of inMemory again.
+spec: {template: {spec: {backend: {inMemory: {vm: {provisioning: {startupDuration: 0s}}}}}}}
 ---
 apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
 kind: KubeadmConfigTemplate
