@@ -116,7 +116,9 @@ func printSection(out io.Writer, title string, items []string) {
 
 func withLiftHint(err error) error {
 	if protected := (*deletion.ProtectedError)(nil); errors.As(err, &protected) {
-		return withHint(err, "To lift the protection, run: %s", protected.Lift)
+		save := shell.Command("slipway get manifest %s%s", protected.Cluster.Name, operations.NamespaceFlag(protected.Cluster.Namespace))
+		err = withHint(withHint(err, "To lift the protection, run: %s", protected.Lift), "Without kubectl, save the output of: %s", save)
+		return withHint(err, `Set the Cluster's annotation to "false" there, and run: slipway apply -f FILE --force-conflicts`)
 	}
 	return err
 }

@@ -146,7 +146,11 @@ func (t *tool) createFleet(ctx context.Context, flags fleetFlags) error {
 		return err
 	}
 	p.done("")
-	p.println("%s are Available after %s.", phrase.Plural(flags.clusters, "cluster"), phrase.Duration(t.now().Sub(began)))
+	verb := "are"
+	if flags.clusters == 1 {
+		verb = "is"
+	}
+	p.println("%s %s Available after %s.", phrase.Plural(flags.clusters, "cluster"), verb, phrase.Duration(t.now().Sub(began)))
 	return nil
 }
 
