@@ -85,7 +85,7 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway addons list":        {{hostileName}, {hostileName, "-o", "yaml"}, {"other"}},
 		"slipway addons enable":      {{hostileName, hostileText}, {hostileName, "--load-balancer-addresses", hostileText}},
 		"slipway addons disable":     {{hostileName, "metrics", "--timeout=100ms"}, {hostileText, "metrics"}},
-		"slipway logs":               {{hostileName}, {hostileText}, {hostileName, "--source", hostileText}},
+		"slipway logs":               {{hostileName}, {hostileText}, {hostileName, "--component", hostileText}},
 		"slipway support-bundle":     {{"--output-file", manifest + ".tar.gz", "--max-machines=0"}, {hostileText, "--output-file", manifest + "/" + hostileText}},
 		"slipway volume list":        {{hostileName}, {hostileName, "-o", "json"}},
 		"slipway volume discard":     {{hostileName}, {hostileText}},

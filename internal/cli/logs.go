@@ -34,7 +34,7 @@ Tokens, keys and passwords are redacted if they have a known form. To share logs
   console      the last 200 lines of a container's console, also if it has stopped`,
 		Example: `  slipway get machines
   slipway logs demo-workers-x7k2p-4zq8d
-  slipway logs demo-workers-x7k2p-4zq8d --source kubelet --tail 20 --follow`,
+  slipway logs demo-workers-x7k2p-4zq8d --component kubelet --tail 20 --follow`,
 		Args:              oneName("Machine"),
 		ValidArgsFunction: t.completeNames(&flags, clustertree.MachineKind),
 		RunE: func(command *cobra.Command, arguments []string) error {
@@ -44,10 +44,10 @@ Tokens, keys and passwords are redacted if they have a known form. To share logs
 	}
 	flags.addFlags(command)
 	f := command.Flags()
-	f.StringVar(&sources, "source", nodelogs.Bootstrap+","+nodelogs.Kubelet, "logs to print, separated by commas: "+strings.Join(nodelogs.Sources, ", "))
+	f.StringVar(&sources, "component", nodelogs.Bootstrap+","+nodelogs.Kubelet, "logs to print, separated by commas: "+strings.Join(nodelogs.Sources, ", "))
 	f.IntVar(&options.Tail, "tail", 100, fmt.Sprintf("lines from the end of each log; -1 for the limit of %d", nodelogs.MaxLines))
 	f.BoolVarP(&options.Follow, "follow", "f", false, "also print new lines, until Ctrl-C")
-	_ = command.RegisterFlagCompletionFunc("source", cobra.FixedCompletions(nodelogs.Sources, cobra.ShellCompDirectiveNoFileComp))
+	_ = command.RegisterFlagCompletionFunc("component", cobra.FixedCompletions(nodelogs.Sources, cobra.ShellCompDirectiveNoFileComp))
 	return command
 }
 

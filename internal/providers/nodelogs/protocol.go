@@ -56,15 +56,15 @@ func (r Request) Validate() error {
 	for at, source := range r.Sources {
 		switch {
 		case !slices.Contains(Sources, source):
-			return fmt.Errorf("--source: unknown log %.40q; use some of: %s", source, strings.Join(Sources, ", "))
+			return fmt.Errorf("--component: unknown log %.40q; use some of: %s", source, strings.Join(Sources, ", "))
 		case slices.Index(r.Sources, source) != at:
-			return fmt.Errorf("--source names %s twice", source)
+			return fmt.Errorf("--component names %s twice", source)
 		case source == Console && r.Follow:
 			return errors.New("the console cannot be followed; omit --follow")
 		}
 	}
 	if len(r.Sources) == 0 {
-		return fmt.Errorf("--source needs some of: %s", strings.Join(Sources, ", "))
+		return fmt.Errorf("--component needs some of: %s", strings.Join(Sources, ", "))
 	}
 	if r.Tail < 0 || r.Tail > MaxLines {
 		return fmt.Errorf("--tail must be from 0 to %d, not %d", MaxLines, r.Tail)
