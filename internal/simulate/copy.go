@@ -111,6 +111,7 @@ func (s *Simulator) Copy(ctx context.Context, source Source) (CopyResult, error)
 
 // copyManagementObjects copies the objects of the simulator's CRDs.
 func (s *Simulator) copyManagementObjects(ctx context.Context, source Source, crds []*apiextensionsv1.CustomResourceDefinition) error {
+	source.Reader = &momentReader{Reader: source.Reader}
 	var hostsRefused error
 	for _, crd := range crds {
 		// No simulated controller reads clusterctl's inventory, and users of single namespaces may not.
