@@ -327,3 +327,12 @@ func TestDiff(t *testing.T) {
 		})
 	}
 }
+
+func TestSummaryNamesFirstCause(t *testing.T) {
+	for message, want := range map[string]string{"": "NotAvailable", "* A: x\n* B: y": "A: x", "* A:\n  * m: x\n  * n: y\n* B: z": "A: m: x; n: y"} {
+		_, got := clusterAvailability([]metav1.Condition{{Type: clusterv1.AvailableCondition, Reason: "NotAvailable", Message: message}})
+		if got != "not Available: "+want {
+			t.Errorf("%q: got %q", message, got)
+		}
+	}
+}

@@ -169,6 +169,9 @@ func clusterAvailability(list []metav1.Condition) (bool, string) {
 	case condition.Status == metav1.ConditionTrue:
 		return true, "Available"
 	default:
-		return false, fmt.Sprintf("not Available: %s %s", condition.Reason, strings.Join(strings.Fields(condition.Message), " "))
+		// The message is a list, whose later items mostly follow from the first.
+		first, _, _ := strings.Cut(strings.TrimPrefix(condition.Message, "* "), "\n* ")
+		first = strings.NewReplacer(": * ", ": ", " * ", "; ").Replace(strings.Join(strings.Fields(first), " "))
+		return false, "not Available: " + cmp.Or(first, condition.Reason)
 	}
 }
