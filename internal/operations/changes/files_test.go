@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -153,5 +154,28 @@ func TestRefusedVersions(t *testing.T) {
 	}}}}
 	if err := proposal.checkImageVersions(); !strings.Contains(fmt.Sprint(err), "would not start") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestWorkerDowngrade(t *testing.T) {
+	at := func(version string) *unstructured.Unstructured {
+		return &unstructured.Unstructured{Object: map[string]any{"metadata": map[string]any{"uid": "pool"}, "spec": map[string]any{
+			"clusterName": "demo", "template": map[string]any{"spec": map[string]any{"version": version}},
+		}}}
+	}
+	for _, test := range []struct {
+		version, node string
+		refused       bool
+	}{{"v1.37.1", "node", true}, {"v1.37.1", "", false}, {"v1.36.1", "node", false}} {
+		pool, machine := clusterv1.MachinePool{}, clusterv1.Machine{}
+		pool.UID, machine.OwnerReferences = "pool", []metav1.OwnerReference{{UID: "pool", Controller: new(true)}}
+		machine.Spec.Version, machine.Status.NodeRef.Name = test.version, test.node
+		proposal := Proposal{results: []simulate.DryRunResult{{Before: at("v1.37.1"), After: at("v1.36.1")}}}
+		err := proposal.checkVersions(func(client.ObjectKey) (clustertree.Tree, error) {
+			return clustertree.Tree{MachinePools: []clusterv1.MachinePool{pool}, Machines: []clusterv1.Machine{machine}}, nil
+		})
+		if strings.HasSuffix(fmt.Sprint(err), "downgrades; choose v1.37.1 or newer") != test.refused {
+			t.Errorf("%+v: got %v", test, err)
+		}
 	}
 }

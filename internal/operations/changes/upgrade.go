@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
+	"github.com/slipway-project/slipway/internal/operations/rollout"
 	"github.com/slipway-project/slipway/internal/operations/upgrade"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
@@ -35,11 +36,14 @@ func (p Planner) ForecastUpgrade(ctx context.Context, cluster *clusterv1.Cluster
 	return proposal.Forecast, nil
 }
 
-// checkVersions refuses the versions of control planes that an upgrade refuses.
+// checkVersions refuses the versions that an upgrade refuses.
 func (p *Proposal) checkVersions(readTree func(client.ObjectKey) (clustertree.Tree, error)) error {
 	for _, result := range p.results {
 		if result.Before == nil || clusterOf(result.Before) == "" {
 			continue
+		}
+		if err := checkWorkerVersion(result, readTree); err != nil {
+			return fmt.Errorf("nothing was applied: %w", err)
 		}
 		from, _, _ := unstructured.NestedString(result.Before.Object, "spec", "version")
 		to, _, _ := unstructured.NestedString(result.After.Object, "spec", "version")
@@ -55,6 +59,29 @@ func (p *Proposal) checkVersions(readTree func(client.ObjectKey) (clustertree.Tr
 		}
 	}
 	return p.checkImageVersions()
+}
+
+// checkWorkerVersion refuses a downgrade. A file may take back a version with which no Node has joined, such as a mistyped one.
+func checkWorkerVersion(result simulate.DryRunResult, readTree func(client.ObjectKey) (clustertree.Tree, error)) error {
+	workers := result.Before
+	from, _, _ := unstructured.NestedString(workers.Object, "spec", "template", "spec", "version")
+	to, _, _ := unstructured.NestedString(result.After.Object, "spec", "template", "spec", "version")
+	if !versions.IsOlder(to, from) {
+		return nil
+	}
+	tree, err := readTree(client.ObjectKey{Namespace: workers.GetNamespace(), Name: clusterOf(workers)})
+	if err != nil {
+		return err
+	}
+	for _, group := range rollout.Groups(tree) {
+		for _, machine := range group.Machines {
+			if group.GetUID() == workers.GetUID() && machine.Status.NodeRef.Name != "" && versions.IsOlder(to, machine.Spec.Version) {
+				return fmt.Errorf("Machine %s of %s is at %s, and %s is older: Kubernetes does not support downgrades; choose %[3]s or newer",
+					machine.Name, group.String(), machine.Spec.Version, to)
+			}
+		}
+	}
+	return nil
 }
 
 // checkImageVersions finds a file that changes the version, and keeps the image of the old one.
