@@ -33,7 +33,7 @@ func (s Status) groups(tree clustertree.Tree) []Group {
 	return slices.DeleteFunc(Groups(tree), func(g Group) bool { return len(s.Only) > 0 && !slices.Contains(s.Only, g.String()) })
 }
 
-// Steps returns a step for each group, and one for the work of a class.
+// Steps returns a step for each group, one for the work of a class, and a last one while the Cluster is not Available.
 func (s Status) Steps(tree clustertree.Tree) (steps []diagnosis.Step) {
 	cause := ""
 	if problems := s.Problems(tree); len(problems) > 0 {
@@ -60,6 +60,12 @@ func (s Status) Steps(tree clustertree.Tree) (steps []diagnosis.Step) {
 	}
 	if len(s.Only) == 0 && tree.Cluster.Spec.Topology.IsDefined() {
 		add("Topology", remainingTopology(tree.Cluster))
+	}
+	// The Cluster follows its machines with a delay, and has further checks.
+	available := conditions.Find(tree.Cluster.Status.Conditions, clusterv1.AvailableCondition)
+	if len(s.Only) == 0 && diagnosis.AllDone(steps) && available != nil && available.Status != metav1.ConditionTrue {
+		cause = cmp.Or(cause, strings.TrimPrefix(phrase.FirstLine(available.Message), "* "))
+		add("Availability", "the Cluster is not Available yet")
 	}
 	return steps
 }

@@ -49,6 +49,8 @@ Machine, metadata: {name: m, ownerReferences: [{uid: s, controller: true}]}, spe
 func TestSteps(t *testing.T) {
 	for _, test := range []struct{ old, changed, want string }{
 		{"", "", "Workers a true ;Topology true ;[]"},
+		{"5}]", "5}, {type: Available, status: Unknown}]", "Topology true ;Availability false"},
+		{"5}]", "5}, {type: Available, status: 'True'}]", "Topology true ;[]"},
 		{"generation: 5", "generation: 6", "Topology false its controller"},
 		{"generation: 2", "generation: 3", "Workers a false its controller"},
 		{"demo, replicas: 1", "demo, replicas: 3", "1 of 3 machines"},
