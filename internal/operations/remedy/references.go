@@ -39,7 +39,10 @@ func suggestCreation(r clustertree.Reference) []Suggestion {
 			advice("or refer to an existing one:"), run("kubectl get %s%s", strings.ToLower(r.Kind.Kind), namespace),
 		}
 	}
-	return []Suggestion{advice(missing + "Create it from its manifest, or refer to an existing one:"), run("kubectl get %s%s", strings.ToLower(r.Kind.String()), namespace)}
+	return []Suggestion{
+		advice(missing + "Create it from its manifest with slipway apply -f FILE, or refer to an existing one:"),
+		run("kubectl get %s%s", strings.ToLower(r.Kind.String()), namespace),
+	}
 }
 
 // exampleManifest returns a manifest of the missing object, like slipway create cluster writes it; empty for kinds that
