@@ -138,6 +138,9 @@ func noArguments(command *cobra.Command, arguments []string) error {
 	if command.HasSubCommands() {
 		return unknownCommandError(command, arguments...)
 	}
+	if command.CommandPath() == "slipway status" {
+		return operations.UsageErrorf("slipway status takes no arguments: %q; for the state of one cluster: slipway describe cluster NAME", arguments[0])
+	}
 	return operations.UsageErrorf("%s takes no arguments: %q", command.CommandPath(), arguments[0])
 }
 

@@ -40,6 +40,8 @@ var guesses = []struct{ command, words, advice string }{
 	{"create cluster", "-f --filename --config", "for a file with the objects of a cluster: slipway create -f FILE"},
 	{"create cluster", "--flavor --template --values", "templates are ClusterClasses: slipway create cluster NAME --class CLASS --set KEY=VALUE"},
 	{"create cluster", "--nodes --replicas --agents --servers", "to set the size: slipway create cluster NAME --control-planes 3 --workers 2"},
+	{"scale cluster", "--replicas --nodes --count", "set one or both numbers with: slipway scale cluster NAME --workers 3 --control-planes 3"},
+	{"up", "-d --daemon --background", "to run in the background: slipway up --detach"},
 	{"move", "--to-directory", "clusters move into one encrypted file: slipway move --to-file FILE; to keep them here: slipway backup FILE"},
 	{"move", "--from-directory", "only Slipway's own files can be imported: slipway move --from-file FILE --key KEY-FILE"},
 	{"pivot", "--to --to-kubeconfig", "the target is the cluster that you name; for another management cluster: slipway move --to KUBECONFIG"},

@@ -109,7 +109,7 @@ func similarFlags(name string, have []string) []string {
 
 // exampleObject returns an example of a KIND/NAME argument, with the user's word if possible.
 func exampleObject(command *cobra.Command, word string) string {
-	if command.Name() == "why" && word != "" && !strings.Contains(word, "/") {
+	if (command.Name() == "why" || command.Name() == "status") && word != "" && !strings.Contains(word, "/") {
 		return fmt.Sprintf("cluster/%s", word)
 	}
 	return "machinedeployment/demo-workers"

@@ -32,7 +32,7 @@ Tokens, keys and passwords are redacted if they have a known form. To share logs
   containerd   the journal of the container runtime
   agent        the installation of a host, its virtual address, and updates in place
   console      the last 200 lines of a container's console, also if it has stopped`,
-		Example: `  slipway get machines
+		Example: `  slipway get machines -o wide    # with the name of each node
   slipway logs demo-workers-x7k2p-4zq8d
   slipway logs demo-workers-x7k2p-4zq8d --component kubelet --tail 20 --follow`,
 		Args:              oneName("Machine"),

@@ -3,6 +3,8 @@
 package cli
 
 import (
+	"strings"
+
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
@@ -13,7 +15,8 @@ const sourceHelp = "checkout of slipway to build from (default: $SLIPWAY_SOURCE,
 
 // addVersionFlag adds --kubernetes-version, which completes to the buildable versions.
 func addVersionFlag(command *cobra.Command, version *string) {
-	command.Flags().StringVar(version, "kubernetes-version", operations.DefaultVersion, "version of Kubernetes")
+	usage := "version of Kubernetes, such as " + strings.Join(catalog.PinnedVersions(), " or ")
+	command.Flags().StringVar(version, "kubernetes-version", operations.DefaultVersion, usage)
 	_ = command.RegisterFlagCompletionFunc("kubernetes-version", func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		versions, _ := catalog.Versions("")
 		return versions, cobra.ShellCompDirectiveNoFileComp
