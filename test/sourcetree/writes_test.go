@@ -36,11 +36,11 @@ func TestCommandsDoNotWrite(t *testing.T) {
 	}
 
 	for statement, want := range map[string]int{
-		`c.Delete(nil, nil)`:                          1,
-		`c.Status().Patch(nil, nil, nil)`:             1,
-		`send := c.Create; send(nil, nil)`:            1,
-		`struct{ client.Writer }{c}.Apply(nil, nil)`:  1,
-		`r.Post()`:                                    1,
+		`c.Delete(nil, nil)`:                         1,
+		`c.Status().Patch(nil, nil, nil)`:            1,
+		`send := c.Create; send(nil, nil)`:           1,
+		`struct{ client.Writer }{c}.Apply(nil, nil)`: 1,
+		`r.Post()`: 1,
 		`operations.PatchUnchanged(nil, c, nil, nil)`: 1,
 		`c.List(nil, nil); r.Get()`:                   0,
 		`var plan interface{ Apply() }; plan.Apply()`: 0,

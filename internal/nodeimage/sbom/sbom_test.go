@@ -52,7 +52,10 @@ func buildProgram(t *testing.T) string {
 
 func TestSBOM(t *testing.T) {
 	program := buildProgram(t)
-	debian := []debianbase.Package{{"runc", "1.1.5+ds1-1+deb12u1", "amd64"}, {"libc6", "2.36-9", "amd64"}}
+	debian := []debianbase.Package{
+		{Name: "runc", Version: "1.1.5+ds1-1+deb12u1", Architecture: "amd64"},
+		{Name: "libc6", Version: "2.36-9", Architecture: "amd64"},
+	}
 	build := func() []byte {
 		bill, err := Encode("slipway/node:v1.37.1", "abc", time.Unix(0, 0),
 			[]Program{{Path: program, Version: "v1.2.3", URL: "https://dl.k8s.io/v1/program.tar.gz", Checksum: "sha512:0f"}}, debian)
