@@ -86,7 +86,8 @@ func TestManualPagesOfSlipway(t *testing.T) {
 		t.Skip("groff is not installed")
 	}
 	folder := t.TempDir()
-	arguments := []string{"-man", "-Tascii", "-ww"}
+	// Without -P-cbou, the letters of bold words such as flags have backspaces between them.
+	arguments := []string{"-man", "-Tascii", "-P-cbou", "-ww"}
 	for name, page := range pages {
 		path := filepath.Join(folder, name)
 		if err := os.WriteFile(path, page, 0o644); err != nil {
