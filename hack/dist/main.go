@@ -30,7 +30,7 @@ func main() {
 	architectures := flag.String("arch", "amd64,arm64", "architectures, separated by commas")
 	clients := flag.String("clients", "", "clients for other systems, separated by spaces: "+strings.Join(supportedClients, " "))
 	flag.Parse()
-	if err := run(ctx, *folder, strings.Split(*architectures, ","), strings.Fields(*clients)); err != nil {
+	if err := run(ctx, *folder, strings.Split(*architectures, ","), strings.Fields(strings.ReplaceAll(*clients, ",", " "))); err != nil {
 		fmt.Fprintln(os.Stderr, "dist: "+err.Error())
 		os.Exit(1)
 	}
