@@ -66,7 +66,7 @@ func newApt(t *testing.T, architecture string, updates []string) func(arguments 
 	if err != nil {
 		t.Fatal(err)
 	}
-	keyring, err := filepath.Abs("debian/archive-keyring.gpg")
+	keyring, err := filepath.Abs("../debian/archive-keyring.gpg")
 	if err != nil {
 		t.Fatal(err)
 	}
