@@ -53,7 +53,7 @@ async function measure(page: Page) {
   record("highest resident memory of `slipway ui`", Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${child.pid}/status`, "utf8"))?.[1]) / 1024, "MiB");
 
   await visit(page, "cluster/fleet/fleet-00001/plan");
-  await page.getByLabel("Workers").fill("5");
+  await page.locator("form").getByLabel("Workers").fill("5");
   start = performance.now();
   await plan(page);
   await card(page, "Steps").getByText("creates 4 machines").waitFor();

@@ -69,6 +69,8 @@ async function inspect(tab = page) {
 
 const state = (name: string) => page.getByRole("status").getByText(name, { exact: true }).waitFor();
 const condition = (type: string, status: string, reason: string, message: string) => ({ type, status, reason, message, lastTransitionTime: new Date() });
+// The former view stays for a moment after a click, and its links have labels such as "Logs of plain-workers".
+const input = (label: string) => page.locator("form").getByLabel(label);
 const field = (object: string, path: string) => m.kubectl(`get ${object} -o`, `jsonpath={${path}}`);
 
 const send = (tab: Page, action: string, request: object) =>
@@ -78,7 +80,7 @@ async function edit(cluster: string, values: Record<string, string>) {
   await visit(page, `cluster/${cluster}`);
   await state("Ready");
   await page.getByRole("link", { name: "Plan a change" }).click();
-  for (const [label, value] of Object.entries(values)) await page.getByLabel(label).fill(value);
+  for (const [label, value] of Object.entries(values)) await input(label).fill(value);
 }
 
 /** apply plans again, as a user does, if controllers were still completing objects. */
@@ -322,7 +324,7 @@ ${memoryClass.replaceAll("DevMachineTemplate, name: memory", "DevMachineTemplate
   // The plan of a waiting cluster does not anticipate its wave.
   await page.getByRole("list", { name: "Waiting" }).getByRole("link").click();
   await page.getByRole("link", { name: "Plan a change" }).click();
-  await page.getByLabel("Control plane").fill("3");
+  await input("Control plane").fill("3");
   await plan(page);
   assert.match(await card(page, "Steps").innerText(), /creates 2 machines and deletes 0/);
   await card(page, "Notes").getByText("waits for a change of its class").waitFor();
