@@ -79,6 +79,8 @@ func (n *Node) Locked(path string, patience time.Duration, work func()) {
 	for deadline := n.Now().Add(patience); n.OK(); n.Sleep(50 * time.Millisecond) {
 		if syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil {
 			work()
+			// Closing alone would leave the lock with a child process that another goroutine is just starting.
+			n.Fail(syscall.Flock(int(file.Fd()), syscall.LOCK_UN))
 			return
 		}
 		if n.Now().After(deadline) {
