@@ -27,6 +27,7 @@ shards:
   prepare: make images from-images
   e2e: [TestUpgrade, TestUpgradeClass, TestUpgradeCommand]
   steps:
+  - {name: unknown minor, run: make e2e RUN=TestUnknownMinor, tests: [test/e2e TestUnknownMinor]}
   - name: older kubeadm
     run: make test-servers PACKAGES=./internal/model/bootstrap VERSION=$(make from-version)
     tests: [internal/model/bootstrap TestKubeadmAccepts/init-v1beta3, internal/model/bootstrap TestKubeadmAccepts/join-v1beta3]

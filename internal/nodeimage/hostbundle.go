@@ -36,7 +36,7 @@ func BuildHostBundle(ctx context.Context, o buildenv.Options, architecture strin
 // HostBundle returns the build of BuildHostBundle, for BuildAll.
 func HostBundle(architecture string) Build {
 	return func(ctx context.Context, o buildenv.Options) (buildenv.Image, error) {
-		b, err := newBundleBuild(o, architecture)
+		b, err := newBundleBuild(ctx, o, architecture)
 		if err != nil {
 			return buildenv.Image{}, err
 		}
@@ -93,7 +93,7 @@ type bundleBuild struct {
 	inputs        bundleInputs
 }
 
-func newBundleBuild(o buildenv.Options, architecture string) (*bundleBuild, error) {
+func newBundleBuild(ctx context.Context, o buildenv.Options, architecture string) (*bundleBuild, error) {
 	if !slices.Contains(bundles.Architectures, architecture) {
 		return nil, fmt.Errorf("build a bundle for hosts: the architecture is %.40q; use %s", architecture, strings.Join(bundles.Architectures, " or "))
 	}
@@ -102,11 +102,14 @@ func newBundleBuild(o buildenv.Options, architecture string) (*bundleBuild, erro
 		return nil, err
 	}
 	source := filepath.Dir(found.Dir)
-	b := &bundleBuild{nodeContent: nodeContent{source: source, release: found}, options: o, agentSet: parts.HostAgentSet(source),
-		kubernetesSet: parts.KubernetesSet(found)}
+	b := &bundleBuild{nodeContent: nodeContent{source: source}, options: o, agentSet: parts.HostAgentSet(source)}
 	if b.target, b.native, err = parts.NewAcquisitions(o, architecture); err != nil {
 		return nil, err
 	}
+	if b.release, err = b.native.AskKubeadm(ctx, found); err != nil {
+		return nil, err
+	}
+	b.kubernetesSet = parts.KubernetesSet(b.release)
 	b.folder = bundleFolder{cache: b.target.Cache, version: found.Version, architecture: architecture}
 	runtime, err := parts.RuntimeSet(source)
 	if err != nil {

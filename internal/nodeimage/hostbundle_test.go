@@ -66,7 +66,7 @@ func newBundleFixture(t *testing.T) bundleFixture {
 // fill puts the missing parts of an architecture into the cache. Each program ends with the mark.
 func (f bundleFixture) fill(t *testing.T, architecture, mark string) {
 	t.Helper()
-	b, err := newBundleBuild(f.options, architecture)
+	b, err := newBundleBuild(t.Context(), f.options, architecture)
 	buildtest.Succeed(t, err)
 	for _, set := range b.targetSets() {
 		missing, err := b.target.Missing(set)

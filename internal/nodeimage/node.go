@@ -73,6 +73,10 @@ func newNodeBuild(ctx context.Context, o buildenv.Options) (*nodeBuild, error) {
 	if err != nil {
 		return nil, err
 	}
+	if found, err = obtained.AskKubeadm(ctx, found); err != nil {
+		e.Close()
+		return nil, err
+	}
 	b := &nodeBuild{
 		nodeContent: nodeContent{source: source, release: found}, options: o, cache: obtained.Cache, engine: e, parts: obtained,
 		runtimeSet: runtime, networkSet: parts.NetworkSet(source), kubernetesSet: parts.KubernetesSet(found),

@@ -4,6 +4,7 @@ package nodeimage
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -48,7 +49,7 @@ func (c *nodeContent) locate(target, native *parts.Acquisition, runtime, network
 
 // storedImages returns the images that a node has from its start, and writes their layers under work.
 func (c *nodeContent) storedImages(ctx context.Context, work string) ([]storedImage, error) {
-	references, err := c.kubeadmImages(ctx)
+	references, err := parts.KubeadmImages(ctx, c.kubeadm, c.release.Version)
 	if err != nil {
 		return nil, err
 	}
@@ -57,18 +58,6 @@ func (c *nodeContent) storedImages(ctx context.Context, work string) ([]storedIm
 		return nil, err
 	}
 	return c.planImages(references, layers)
-}
-
-// kubeadmImages returns the images that the built kubeadm uses.
-func (c *nodeContent) kubeadmImages(ctx context.Context) ([]string, error) {
-	output, err := gobuild.Command{
-		Program: c.kubeadm,
-		Args:    []string{"config", "images", "list", "--kubernetes-version", c.release.Version},
-	}.Run(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("list the images of kubeadm: %w", err)
-	}
-	return strings.Fields(output), nil
 }
 
 // kubeadmDate returns the build date of kubeadm, which depends on its version only. It returns an error if
@@ -210,7 +199,7 @@ func (c *nodeContent) planImage(reference string) (storedImage, error) {
 		return image, c.checkPin(reference, "v"+version, c.release.Etcd, "etcd/go.mod")
 	case "coredns":
 		image.Layers, image.Entrypoint, image.User = []string{"users", "coredns"}, []string{"/coredns"}, "65532:65532"
-		return image, c.checkPin(reference, tag, c.release.CoreDNS, "coredns/go.mod")
+		return image, c.checkPin(reference, tag, cmp.Or(c.release.NamedCoreDNS, c.release.CoreDNS), "coredns/go.mod")
 	case "pause":
 		image.Layers, image.Entrypoint, image.User = []string{"pause"}, []string{"/pause"}, "65535:65535"
 		return image, nil
@@ -223,10 +212,6 @@ func (c *nodeContent) planImage(reference string) (storedImage, error) {
 func (c *nodeContent) checkPin(reference, asked, pinned, file string) error {
 	if asked == pinned {
 		return nil
-	}
-	if c.release.Version != c.release.Pinned {
-		return fmt.Errorf("kubeadm %s uses %s, but this slipway provides %s; use a later slipway, or Kubernetes %s",
-			c.release.Version, reference, pinned, c.release.Pinned)
 	}
 	return fmt.Errorf("kubeadm %s uses %s, but internal/nodeimage/%s/%s pins %s; pin the version that kubeadm uses and run go mod tidy there",
 		c.release.Version, reference, filepath.Base(c.release.Dir), file, pinned)

@@ -18,6 +18,7 @@ func TestCheckVersion(t *testing.T) {
 	}
 	buildtest.ExpectError(t, CheckVersion(buildenv.Options{SourceDir: source, Version: "v1.30.0"}), "v1.30.0", "v1.37.1")
 	buildtest.ExpectError(t, CheckVersion(buildenv.Options{SourceDir: source, Version: "v1.37.1", From: "x"}), "--from")
+	buildtest.ExpectError(t, CheckVersion(buildenv.Options{SourceDir: source, Version: "v1.38.0", From: buildenv.FromSource}), "--from release")
 	if err := CheckVersion(buildenv.Options{SourceDir: source, Version: "v1.37.9", From: buildenv.FromSource}); err != nil {
 		t.Error(err)
 	}

@@ -36,14 +36,22 @@ const (
 	RuncModule           = "github.com/opencontainers/runc"
 )
 
-// Release is a Kubernetes version of a supported minor version.
+// oldestVersion is the first whose kubeadm reads v1beta4, and so knows all fields of a KubeadmConfig.
+const oldestVersion = "v1.31.0"
+
+// Release is a Kubernetes version with the sources of its minor version, or else of the nearest one.
 type Release struct {
 	Version string // v1.37.1
 	Pinned  string // the version in go.mod
 	Dir     string // path of v1.37/
 	Etcd    string // v3.7.0
 	CoreDNS string // v1.14.6
+	// NamedEtcd and NamedCoreDNS are the versions that the kubeadm of an unpinned release uses; empty until it was asked.
+	NamedEtcd, NamedCoreDNS string
 }
+
+// HasSources reports whether Kubernetes can be compiled.
+func (r Release) HasSources() bool { return MinorOf(r.Version) == MinorOf(r.Pinned) }
 
 // FindSource returns the nodeimage folder to build from: $SLIPWAY_SOURCE if set, else the folder in the
 // checkout of the executable (<checkout>/bin/slipway), else in the checkout of the working directory, else
@@ -161,13 +169,25 @@ func ReleaseOf(o buildenv.Options) (Release, error) {
 	if err != nil {
 		return Release{}, err
 	}
-	return findRelease(source, o.Version)
+	return findObtainable(source, o)
+}
+
+// findObtainable is findRelease for the origin in the options.
+func findObtainable(sourceDir string, o buildenv.Options) (Release, error) {
+	from, err := o.Origin()
+	if err != nil {
+		return Release{}, err
+	}
+	r, err := findRelease(sourceDir, o.Version)
+	if err == nil && from == buildenv.FromSource && !r.HasSources() {
+		return Release{}, fmt.Errorf("build Kubernetes %q: this slipway cannot compile %s; download it with --from release", o.Version, MinorOf(r.Version))
+	}
+	return r, err
 }
 
 var patchRelease = regexp.MustCompile(`^v1\.[0-9]{1,4}\.[0-9]{1,4}$`)
 
-// findRelease returns the release of a version, which can be any patch release of the minor versions in
-// sourceDir or its default (ReleasesIn). For others, the error names the available versions.
+// findRelease returns the release of a version, with the sources in sourceDir or its default (ReleasesIn).
 func findRelease(sourceDir, version string) (Release, error) {
 	releases, err := ReleasesIn(sourceDir)
 	if err != nil {
@@ -179,15 +199,15 @@ func findRelease(sourceDir, version string) (Release, error) {
 			return r, nil
 		}
 	}
-	for _, r := range releases {
-		if patchRelease.MatchString(wanted) && MinorOf(r.Version) == MinorOf(wanted) {
-			r.Version = wanted
-			return r, nil
-		}
+	if !patchRelease.MatchString(wanted) || CompareVersions(wanted, oldestVersion) < 0 {
+		return Release{}, fmt.Errorf("build Kubernetes %q: the available versions are %s, and other releases from %s on",
+			version, strings.Join(versionsOf(releases), ", "), oldestVersion)
 	}
-	return Release{}, fmt.Errorf("build Kubernetes %q: the available versions are %s, and other patch releases of these minor versions; "+
-		"the repository of slipway describes how to add one, in docs/development/checklists/add-a-kubernetes-version.md",
-		version, strings.Join(versionsOf(releases), ", "))
+	for len(releases) > 1 && CompareVersions(MinorOf(releases[0].Pinned), wanted) > 0 {
+		releases = releases[1:]
+	}
+	releases[0].Version = wanted
+	return releases[0], nil
 }
 
 var MinorFolder = regexp.MustCompile(`^v1\.[0-9]+$`)
@@ -283,9 +303,6 @@ func IsLaterPatch(old, later string) bool {
 // network nor a Go toolchain and writes nothing, so commands can call it before they change anything. It
 // does not check whether a release exists.
 func CheckVersion(o buildenv.Options) error {
-	if _, err := o.Origin(); err != nil {
-		return err
-	}
-	_, err := findRelease(o.SourceDir, o.Version)
+	_, err := findObtainable(o.SourceDir, o)
 	return err
 }

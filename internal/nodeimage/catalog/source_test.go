@@ -62,9 +62,14 @@ func TestFindReleaseErrorListsVersions(t *testing.T) {
 	if r, err = findRelease(dir, "v1.37.12"); err != nil || r.Version != "v1.37.12" || r.Pinned != "v1.37.1" {
 		t.Errorf("another patch release: %+v, %v", r, err)
 	}
-	for _, unsupported := range []string{"v1.38.0", "v1.37", "v1.37.x", "v1.37.99999", "v1.37.2-rc.0"} {
+	for version, nearest := range map[string]string{"v1.38.0": "v1.37.1", "v1.34.2": "v1.36.3"} {
+		if r, err = findRelease(dir, version); err != nil || r.Version != version || r.Pinned != nearest || r.HasSources() {
+			t.Errorf("another minor version: %+v, %v", r, err)
+		}
+	}
+	for _, unsupported := range []string{"v1.30.9", "v1.37", "v1.37.x", "v1.37.99999", "v1.37.2-rc.0"} {
 		_, err = findRelease(dir, unsupported)
-		buildtest.ExpectError(t, err, unsupported, "v1.37.1, v1.36.3", "docs/development/checklists/add-a-kubernetes-version.md")
+		buildtest.ExpectError(t, err, unsupported, "v1.37.1, v1.36.3", "from v1.31.0 on")
 	}
 }
 

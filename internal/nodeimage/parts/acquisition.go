@@ -70,10 +70,10 @@ func NewAcquisitions(o buildenv.Options, architecture string) (target, native *A
 // IsNative reports whether the programs run on this machine.
 func (a *Acquisition) IsNative() bool { return a.Architecture == runtime.GOARCH }
 
-// canCompile reports whether the architecture allows compiling a part. The C compiler and its libraries are for this
+// canCompile reports whether sources and architecture allow compiling a part. The C compiler and its libraries are for this
 // machine only.
 func (a *Acquisition) canCompile(p Part) bool {
-	return a.IsNative() || !p.containsC()
+	return !p.releaseOnly && (a.IsNative() || !p.containsC())
 }
 
 // binaries returns the directory of all sets.
@@ -135,7 +135,7 @@ func (a *Acquisition) fits(p Part, record Record) (bool, error) {
 		return false, nil
 	}
 	// A formerly pinned release stays usable after the pin has moved, also without a network.
-	if p.otherPatch != nil || (p.Version != "" && a.from != buildenv.FromSource) {
+	if p.otherPatch != nil || p.releaseOnly || (p.Version != "" && a.from != buildenv.FromSource) {
 		return version, nil
 	}
 	inputs, err := p.Inputs()
@@ -158,23 +158,24 @@ type officialRelease struct {
 }
 
 // official returns the release file for a part: that of its version or, if its checksum is not known and
-// patch releases fit, the newest known one of the same minor version.
+// patch releases fit, the newest known one of the same minor version, or else its minimum.
 func (a *Acquisition) official(p Part) (officialRelease, bool) {
 	if p.project == "" {
 		return officialRelease{}, false
 	}
 	version := p.Version
 	if !p.exact {
-		known := a.client.Versions(p.project, a.Architecture)
+		known := slices.DeleteFunc(a.client.Versions(p.project, a.Architecture), p.isTooOld)
 		if !slices.Contains(known, version) {
 			i := slices.IndexFunc(known, func(other string) bool { return catalog.MinorOf(other) == catalog.MinorOf(version) })
 			if i < 0 && p.anyRelease && len(known) > 0 {
 				i = 0 // the newest
 			}
-			if i < 0 {
+			if i >= 0 {
+				version = known[i]
+			} else if version = p.minimum; version == "" {
 				return officialRelease{}, false
 			}
-			version = known[i]
 		}
 	}
 	return officialRelease{version, a.releaseFile(p, version)}, true

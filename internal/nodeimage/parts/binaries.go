@@ -16,6 +16,8 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 )
 
+const oldestManagementVersion = "v1.34.0"
+
 // ComponentNames are the names of the programs of Kubernetes. Compiled, they are symbolic links to the
 // binary kubernetes.
 var ComponentNames = []string{
@@ -29,16 +31,16 @@ var ComponentNames = []string{
 // kubernetes if they are compiled. Compiling a minor version for the first time takes about ten minutes on
 // two cores.
 func Binaries(ctx context.Context, o buildenv.Options) (string, error) {
-	return obtainBinaries(ctx, o, KubernetesSet)
+	return obtainBinaries(ctx, o, false)
 }
 
 // ManagementBinaries is like Binaries, but obtains only etcd and Kubernetes. That is all that a management
 // cluster needs.
 func ManagementBinaries(ctx context.Context, o buildenv.Options) (string, error) {
-	return obtainBinaries(ctx, o, managementSet)
+	return obtainBinaries(ctx, o, true)
 }
 
-func obtainBinaries(ctx context.Context, o buildenv.Options, setOf func(catalog.Release) Set) (string, error) {
+func obtainBinaries(ctx context.Context, o buildenv.Options, management bool) (string, error) {
 	found, err := catalog.ReleaseOf(o)
 	if err != nil {
 		return "", err
@@ -47,17 +49,35 @@ func obtainBinaries(ctx context.Context, o buildenv.Options, setOf func(catalog.
 	if err != nil {
 		return "", err
 	}
+	setOf := KubernetesSet
+	if management {
+		if catalog.CompareVersions(found.Version, oldestManagementVersion) < 0 {
+			return "", fmt.Errorf("a management cluster needs Kubernetes %s or newer; use %s", oldestManagementVersion, found.Pinned)
+		}
+		setOf = managementSet
+	}
+	// A management cluster runs no kubeadm, so the pinned etcd serves all patch releases.
+	if !management || !found.HasSources() {
+		if found, err = a.AskKubeadm(ctx, found); err != nil {
+			return "", err
+		}
+	}
 	set := setOf(found)
+	return a.Dir(set), a.lockAndEnsure(ctx, set)
+}
+
+// lockAndEnsure is Ensure for callers without the cache's lock. It takes the lock only if a part is missing.
+func (a *Acquisition) lockAndEnsure(ctx context.Context, set Set) error {
 	missing, err := a.Missing(set)
 	if err != nil || len(missing) == 0 {
-		return a.Dir(set), err
+		return err
 	}
-	unlock, err := buildenv.LockCache(ctx, o, a.Cache)
+	unlock, err := buildenv.LockCache(ctx, a.Options, a.Cache)
 	if err != nil {
-		return "", err
+		return err
 	}
 	defer unlock()
-	return a.Dir(set), a.Ensure(ctx, set)
+	return a.Ensure(ctx, set)
 }
 
 // BuiltBinaries returns the directory of a version's binaries in the cache. It needs neither a checkout

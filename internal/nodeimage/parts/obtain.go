@@ -115,7 +115,7 @@ func (a *Acquisition) origins(p Part) []string {
 	_, packaged := a.packaged.find(a, p)
 	_, released := a.official(p)
 	if !a.canCompile(p) {
-		return []string{fromRelease} // runc, whose releases are pinned for each architecture
+		return []string{fromRelease}
 	}
 	return originOrder(a.from, packaged, released)
 }
@@ -177,6 +177,8 @@ func (a *Acquisition) explain(p Part, problems []error) error {
 	}
 	_, noGo := gobuild.FindGo()
 	switch {
+	case p.releaseOnly && p.otherPatch != nil:
+		next = append([]string{"check that this release exists"}, next...)
 	case noGo != nil && slices.Contains(origins, FromSource):
 		next = append(next, "install "+gobuild.RequiredGo)
 		if p.project == "" && a.IsNative() {

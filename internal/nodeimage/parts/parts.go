@@ -23,6 +23,10 @@ type Part struct {
 	Version string
 	// exact is true if other patch releases do not fit.
 	exact bool
+	// minimum is the earliest patch release that fits; empty for any.
+	minimum string
+	// releaseOnly is true if the sources are for another version.
+	releaseOnly bool
 	// anyRelease is true if all official releases fit, not only releases of the same minor version.
 	anyRelease bool
 	// Substitute is the program in the images' Debian packages that serves if the part cannot be obtained.
@@ -68,9 +72,11 @@ func (p Part) containsC() bool {
 	return slices.ContainsFunc(p.Programs, func(one gobuild.Program) bool { return one.C })
 }
 
-// isComplete reports whether a record has the required programs.
+func (p Part) isTooOld(version string) bool { return catalog.CompareVersions(version, p.minimum) < 0 }
+
+// isComplete reports whether a record has the required programs, in a version that is not too old.
 func (p Part) isComplete(record Record) bool {
-	return !slices.ContainsFunc(p.required, func(name string) bool { return !slices.Contains(record.Files, name) })
+	return !p.isTooOld(record.Version) && !slices.ContainsFunc(p.required, func(name string) bool { return !slices.Contains(record.Files, name) })
 }
 
 // CompiledFrom adds the module and its folders from which the part is compiled.
@@ -87,7 +93,7 @@ func (p Part) CompiledFrom(module string, folders ...string) Part {
 
 func kubernetesPart(r catalog.Release) Part {
 	p := Part{
-		Name: "kubernetes", Version: r.Version, exact: true, module: catalog.KubernetesModule,
+		Name: "kubernetes", Version: r.Version, exact: true, releaseOnly: !r.HasSources(), module: catalog.KubernetesModule,
 		Links:   map[string][]string{"kubernetes": ComponentNames},
 		project: releases.KubernetesServer,
 		archived: func(string, string) map[string]string {
@@ -109,8 +115,8 @@ func kubernetesPart(r catalog.Release) Part {
 }
 
 func etcdPart(r catalog.Release) Part {
-	return Part{
-		Name: "etcd", Version: r.Etcd, module: catalog.EtcdModule,
+	p := Part{
+		Name: "etcd", Version: r.Etcd, minimum: r.NamedEtcd, module: catalog.EtcdModule,
 		Programs: []gobuild.Program{{Output: "etcd", Packages: []string{"."}}},
 		Links:    map[string][]string{"etcd": EtcdTools},
 		required: EtcdTools,
@@ -119,15 +125,25 @@ func etcdPart(r catalog.Release) Part {
 			return archivedIn("etcd-"+version+"-linux-"+arch+"/", append([]string{"etcd"}, EtcdTools...)...)
 		},
 	}.CompiledFrom(filepath.Join(r.Dir, "etcd"), "main.go")
+	if r.NamedEtcd != "" && r.NamedEtcd != r.Etcd && !catalog.IsLaterPatch(r.NamedEtcd, r.Etcd) {
+		p.Version, p.releaseOnly = r.NamedEtcd, true
+	}
+	return p
 }
 
 // coreDNSPart returns the version of CoreDNS that kubeadm uses, because kubeadm refuses to migrate the
 // configuration of others.
 func coreDNSPart(r catalog.Release) Part {
-	return Part{
+	p := Part{
 		Name: "coredns", Version: r.CoreDNS, exact: true, module: catalog.CoreDNSModule,
 		Programs: []gobuild.Program{{Output: "coredns", Packages: []string{"."}}},
 	}.CompiledFrom(filepath.Join(r.Dir, "coredns"), "main.go")
+	// A pinned version is compiled or packaged, so that existing mirrors of releases stay sufficient.
+	if r.NamedCoreDNS != "" && r.NamedCoreDNS != r.CoreDNS {
+		p.Version, p.releaseOnly, p.project = r.NamedCoreDNS, true, releases.CoreDNSServer
+		p.archived = func(string, string) map[string]string { return archivedIn("", "coredns") }
+	}
+	return p
 }
 
 func containerdPart(source, version string) Part {

@@ -184,7 +184,7 @@ func (c *Client) expected(ctx context.Context, f File, path string) (string, err
 	if known := c.Checksum(f); known != "" {
 		return ParseChecksum(known)
 	}
-	return c.officialChecksum(ctx, f.URL, path+".sha512")
+	return c.officialChecksum(ctx, f.URL, path)
 }
 
 // hasSum reports whether a file exists and has the expected checksum.

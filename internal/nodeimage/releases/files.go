@@ -26,6 +26,7 @@ type Program string
 const (
 	KubernetesServer  Program = "Kubernetes"
 	EtcdServer        Program = "etcd"
+	CoreDNSServer     Program = "CoreDNS"
 	ContainerdRuntime Program = "containerd"
 	RuncRuntime       Program = "runc"
 	CNI               Program = "CNI plugins"
@@ -37,6 +38,7 @@ const (
 var addresses = map[Program]string{
 	KubernetesServer:    "https://dl.k8s.io/vVERSION/kubernetes-server-linux-ARCH.tar.gz",
 	EtcdServer:          "https://github.com/etcd-io/etcd/releases/download/vVERSION/etcd-vVERSION-linux-ARCH.tar.gz",
+	CoreDNSServer:       "https://github.com/coredns/coredns/releases/download/vVERSION/coredns_VERSION_linux_ARCH.tgz",
 	ContainerdRuntime:   "https://github.com/containerd/containerd/releases/download/vVERSION/containerd-static-VERSION-linux-ARCH.tar.gz",
 	ContainerdWithGlibc: "https://github.com/containerd/containerd/releases/download/vVERSION/containerd-VERSION-linux-ARCH.tar.gz",
 	RuncRuntime:         "https://github.com/opencontainers/runc/releases/download/vVERSION/runc.ARCH",

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"time"
@@ -19,24 +20,43 @@ import (
 // no answer at all.
 const officialTimeout = 10 * time.Second
 
-// officialChecksum reads the checksum of a Kubernetes release from its official host, never from the
+// publishedChecksum returns the address at which a project publishes the checksum of a release file, and its algorithm.
+func publishedChecksum(official string) (address, algorithm string) {
+	switch {
+	case strings.HasPrefix(official, "https://dl.k8s.io/"):
+		return official + ".sha512", "sha512"
+	case strings.HasPrefix(official, "https://github.com/coredns/"):
+		return official + ".sha256", "sha256"
+	case strings.HasPrefix(official, "https://github.com/etcd-io/"):
+		return strings.TrimSuffix(official, path.Base(official)) + "SHA256SUMS", "sha256"
+	}
+	return "", ""
+}
+
+// officialChecksum reads the checksum of a release from its official host, never from the
 // mirror, and keeps it beside the download, because a release never changes.
-func (c *Client) officialChecksum(ctx context.Context, official, keep string) (string, error) {
-	if !strings.HasPrefix(official, "https://dl.k8s.io/") {
-		return "", fmt.Errorf("no checksum is pinned for this version; add a line with its checksum and URL to a file and set %s to it", ChecksumsEnvironment)
+func (c *Client) officialChecksum(ctx context.Context, official, download string) (string, error) {
+	address, algorithm := publishedChecksum(official)
+	advice := fmt.Sprintf("add a line with its checksum and %s to a file and set %s to it", official, ChecksumsEnvironment)
+	if address == "" {
+		return "", fmt.Errorf("no checksum is pinned for this version; %s", advice)
+	}
+	keep, name := download+"."+algorithm, path.Base(official)
+	if strings.HasPrefix(name, "kubernetes-") {
+		advice = "pass the official checksum with --checksum sha512:HEX"
 	}
 	if kept, err := os.ReadFile(keep); err == nil {
-		if checksum, err := parseOfficial(string(kept)); err == nil {
+		if checksum, err := parseOfficial(string(kept), name, algorithm); err == nil {
 			return checksum, nil
 		}
 	}
-	content, err := c.readOfficial(ctx, official+".sha512")
+	content, err := c.readOfficial(ctx, address)
 	if err != nil {
-		return "", fmt.Errorf("no checksum is pinned for this version, and the official one at %s.sha512 cannot be read: %w; pass the official checksum with --checksum sha512:HEX", official, err)
+		return "", fmt.Errorf("no checksum is pinned for this version, and the official one at %s cannot be read: %w; %s", address, err, advice)
 	}
-	checksum, err := parseOfficial(content)
+	checksum, err := parseOfficial(content, name, algorithm)
 	if err != nil {
-		return "", fmt.Errorf("read the official checksum at %s.sha512: %w", official, err)
+		return "", fmt.Errorf("read the official checksum at %s: %w", address, err)
 	}
 	return checksum, keepText(keep, content)
 }
@@ -63,25 +83,23 @@ func (c *Client) readOfficial(ctx context.Context, address string) (string, erro
 	return string(content), nil
 }
 
-// parseOfficial parses a .sha512 file: the hexadecimal digits, and possibly the name of the file.
-func parseOfficial(content string) (string, error) {
-	fields := strings.Fields(content)
-	if len(fields) == 0 || len(fields) > 2 {
-		return "", errors.New("it does not contain a checksum")
+// parseOfficial finds the checksum of a file in the output of sha256sum or sha512sum. A single checksum needs no name.
+func parseOfficial(content, name, algorithm string) (string, error) {
+	single := len(strings.Fields(content)) <= 2
+	for line := range strings.Lines(content) {
+		if fields := strings.Fields(line); len(fields) > 0 && (single || path.Base(strings.TrimPrefix(fields[len(fields)-1], "*")) == name) {
+			return ParseChecksum(algorithm + ":" + fields[0])
+		}
 	}
-	checksum, err := ParseChecksum(fields[0])
-	if err == nil && !strings.HasPrefix(checksum, "sha512:") {
-		return "", errors.New("it does not contain a sha512 checksum")
-	}
-	return checksum, err
+	return "", fmt.Errorf("it does not contain a checksum of %s", name)
 }
 
 // keepText writes a small file at once, so that no process reads a part of it.
-func keepText(path, content string) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+func keepText(name, content string) error {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return fmt.Errorf("create a folder for downloads: %w", err)
 	}
-	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
+	file, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*")
 	if err != nil {
 		return fmt.Errorf("keep the checksum: %w", err)
 	}
@@ -90,5 +108,5 @@ func keepText(path, content string) error {
 	if err := errors.Join(err, file.Chmod(0o644), file.Close()); err != nil {
 		return fmt.Errorf("keep the checksum: %w", err)
 	}
-	return os.Rename(file.Name(), path)
+	return os.Rename(file.Name(), name)
 }

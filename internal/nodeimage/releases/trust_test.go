@@ -3,8 +3,10 @@
 package releases_test
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -109,6 +111,38 @@ func TestUnpinnedProgramsNeedAChecksum(t *testing.T) {
 	_, err := client.Fetch(t.Context(), releases.Etcd("v3.7.99", "amd64"))
 	if err == nil || !strings.Contains(err.Error(), "no checksum is pinned") || !strings.Contains(err.Error(), "SLIPWAY_CHECKSUMS") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestPublishedChecksums(t *testing.T) {
+	right, wrong := fmt.Sprintf("%x", sha256.Sum256([]byte("release"))), strings.Repeat("0", 64)
+	etcd, dns := releases.Etcd("v3.9.0", "amd64"), releases.Release(releases.CoreDNSServer, "v1.20.0", "amd64")
+	const list, single = "/etcd/releases/download/v3.9.0/SHA256SUMS", "/v1.20.0/coredns_1.20.0_linux_amd64.tgz.sha256"
+	others := wrong + "  etcd-v3.9.0-darwin-amd64.zip\n" + wrong + "  etcd-v3.9.0-linux-arm64.tar.gz\n"
+	for _, test := range []struct {
+		file          releases.File
+		path, content string
+		trusted       bool
+	}{
+		{etcd, list, others + right + "  etcd-v3.9.0-linux-amd64.tar.gz\n", true},
+		{etcd, list, others + right + " *./etcd-v3.9.0-linux-amd64.tar.gz\r\n", true},
+		{etcd, list, others, false},
+		{dns, single, right + "  coredns_1.20.0_linux_amd64.tgz\n", true},
+		{dns, single, wrong, false},
+		{dns, single, "", false},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if strings.HasSuffix(r.URL.Path, test.path) {
+				fmt.Fprint(w, test.content)
+			} else {
+				fmt.Fprint(w, "release")
+			}
+		}))
+		client := releases.Client{Dir: t.TempDir(), Transport: &officialHosts{loopback: server.URL}, RetryDelay: 1}
+		if _, err := client.Fetch(t.Context(), test.file); (err == nil) != test.trusted {
+			t.Errorf("with %q: %v", test.content, err)
+		}
+		server.Close()
 	}
 }
 

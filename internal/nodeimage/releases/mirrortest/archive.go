@@ -24,6 +24,7 @@ import (
 var officialNames = map[releases.Program][]string{
 	releases.KubernetesServer:  {"kube-apiserver", "kube-controller-manager", "kube-proxy", "kube-scheduler", "kubeadm", "kubectl", "kubelet"},
 	releases.EtcdServer:        {"etcd", "etcdctl", "etcdutl"},
+	releases.CoreDNSServer:     {"coredns"},
 	releases.ContainerdRuntime: {"containerd", "containerd-shim-runc-v2", "ctr"},
 	releases.RuncRuntime:       {"runc"},
 	releases.CNI: {

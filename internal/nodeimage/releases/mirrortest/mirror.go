@@ -101,6 +101,7 @@ func (m *Mirror) AddBuilt(binaries string) error {
 			module  string
 		}{
 			{releases.EtcdServer, "etcd", "go.etcd.io/etcd/server/v3"},
+			{releases.CoreDNSServer, "coredns", "github.com/coredns/coredns"},
 			{releases.ContainerdRuntime, "containerd", "github.com/containerd/containerd/v2"},
 			{releases.RuncRuntime, "runc", "github.com/opencontainers/runc"},
 			{releases.CNI, "bridge", "github.com/containernetworking/plugins"},
