@@ -17,6 +17,9 @@ import (
 func TestPins(t *testing.T) {
 	known := map[string]bool{}
 	for _, program := range slices.Collect(maps.Keys(addresses)) {
+		if program == CoreDNSServer {
+			continue // the pinned versions are compiled
+		}
 		var versions []string
 		for _, arch := range []string{"amd64", "arm64"} {
 			pinned := PinnedVersions(program, arch)
