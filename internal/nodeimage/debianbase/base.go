@@ -30,7 +30,7 @@ var installBase []byte
 
 // nodePackages are the Debian packages of a node, in addition to the minimal system.
 var nodePackages = []string{
-	"bash", "ca-certificates", "conntrack", "dbus", "ebtables", "ethtool", "iproute2", "ipset", "iptables", "jq", "kmod",
+	"bash", "ca-certificates", "conntrack", "curl", "dbus", "ebtables", "ethtool", "iproute2", "ipset", "iptables", "jq", "kmod",
 	"mount", "netbase", "nfs-common", "nftables", "procps", "runc", "socat", "systemd", "systemd-sysv", "udev", "util-linux",
 }
 
