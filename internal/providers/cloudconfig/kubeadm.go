@@ -23,8 +23,12 @@ conntrack:
   maxPerCore: 0
 `
 
-// kubeletSettings are disabled in every node, because the host decides about swap and the cgroup version.
-var kubeletSettings = []string{"failCgroupV1", "failSwapOn"}
+// kubeletSettings are the defaults of every node. The host decides about swap and the cgroup version. Its disk must not evict
+// Pods or remove images; manifests for Cluster API's Docker provider rely on that.
+var kubeletSettings = []string{
+	"failCgroupV1: false", "failSwapOn: false", "imageGCHighThresholdPercent: 100",
+	"evictionHard: {memory.available: 100Mi, nodefs.available: 0%, nodefs.inodesFree: 0%, imagefs.available: 0%}",
+}
 
 const ignoreFlag = "--ignore-preflight-errors="
 
@@ -42,7 +46,7 @@ func kindLine(kind string) *regexp.Regexp {
 }
 
 // AdaptToContainers returns a copy of the steps that works in a container: kubeadm ignores checks that do not apply,
-// kube-proxy keeps the host's limits, and the kubelet accepts the host's swap and cgroup version. The user's own
+// kube-proxy keeps the host's limits, and the kubelet accepts the host's swap, disk and cgroup version. The user's own
 // settings for kube-proxy and the kubelet have priority.
 func AdaptToContainers(steps []Step) []Step {
 	fitted := IgnorePreflightErrors(steps, ignoredPreflightErrors)
@@ -109,8 +113,9 @@ func addKubeletSettings(content []byte) []byte {
 	}
 	var missing []byte
 	for _, setting := range kubeletSettings {
-		if !regexp.MustCompile(`(?m)^` + setting + `:`).Match(content[begin:end]) {
-			missing = append(missing, "\n"+setting+": false"...)
+		name, _, _ := strings.Cut(setting, ":")
+		if !regexp.MustCompile(`(?m)^` + name + `:`).Match(content[begin:end]) {
+			missing = append(missing, "\n"+setting...)
 		}
 	}
 	return slices.Concat(content[:kind[1]], missing, content[kind[1]:])

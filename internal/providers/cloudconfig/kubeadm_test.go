@@ -10,7 +10,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-const kubeletConfiguration = "---\napiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nfailCgroupV1: false\nfailSwapOn: false\n"
+const kubeletConfiguration = "---\napiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nfailCgroupV1: false\nfailSwapOn: false\n" + disk
+
+const disk = "imageGCHighThresholdPercent: 100\nevictionHard: {memory.available: 100Mi, nodefs.available: 0%, nodefs.inodesFree: 0%, imagefs.available: 0%}\n"
 
 func TestAdaptToContainers(t *testing.T) {
 	config := "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
@@ -38,10 +40,16 @@ func TestKubeletSettings(t *testing.T) {
 	const cluster, proxy = "kind: ClusterConfiguration\n---\nkind: KubeProxyConfiguration\n", "---\nkind: KubeProxyConfiguration\nfailSwapOn: x\n"
 	for _, test := range []struct{ name, given, want string }{
 		{"none", cluster, cluster + kubeletConfiguration},
-		{"others", cluster + "---\nkind: KubeletConfiguration\nmaxPods: 7\n", cluster + "---\nkind: KubeletConfiguration\nfailCgroupV1: false\nfailSwapOn: false\nmaxPods: 7\n"},
-		{"one", cluster + "---\nfailSwapOn: true\nkind: \"KubeletConfiguration\" # mine\n", cluster + "---\nfailSwapOn: true\nkind: \"KubeletConfiguration\" # mine\nfailCgroupV1: false\n"},
-		{"both, last", "kind: ClusterConfiguration\n" + proxy + "---\nkind: KubeletConfiguration\nfailCgroupV1: true\nfailSwapOn: true\n", "kind: ClusterConfiguration\n" + proxy + "---\nkind: KubeletConfiguration\nfailCgroupV1: true\nfailSwapOn: true\n"},
-		{"first", "kind: KubeletConfiguration\n" + proxy + "---\nkind: ClusterConfiguration\n", "kind: KubeletConfiguration\nfailCgroupV1: false\nfailSwapOn: false\n" + proxy + "---\nkind: ClusterConfiguration\n"},
+		{"others", cluster + "---\nkind: KubeletConfiguration\nmaxPods: 7\n",
+			cluster + "---\nkind: KubeletConfiguration\nfailCgroupV1: false\nfailSwapOn: false\n" + disk + "maxPods: 7\n"},
+		{"one", cluster + "---\nfailSwapOn: true\nkind: \"KubeletConfiguration\" # mine\n",
+			cluster + "---\nfailSwapOn: true\nkind: \"KubeletConfiguration\" # mine\nfailCgroupV1: false\n" + disk},
+		{"both, last", "kind: ClusterConfiguration\n" + proxy + "---\nkind: KubeletConfiguration\nfailCgroupV1: true\nfailSwapOn: true\n",
+			"kind: ClusterConfiguration\n" + proxy + "---\nkind: KubeletConfiguration\n" + disk + "failCgroupV1: true\nfailSwapOn: true\n"},
+		{"first", "kind: KubeletConfiguration\n" + proxy + "---\nkind: ClusterConfiguration\n",
+			"kind: KubeletConfiguration\nfailCgroupV1: false\nfailSwapOn: false\n" + disk + proxy + "---\nkind: ClusterConfiguration\n"},
+		{"own limits", cluster + "---\nevictionHard: {}\nimageGCHighThresholdPercent: 90\nkind: KubeletConfiguration\n",
+			cluster + "---\nevictionHard: {}\nimageGCHighThresholdPercent: 90\nkind: KubeletConfiguration\nfailCgroupV1: false\nfailSwapOn: false\n"},
 		{"no line break at the end", strings.TrimSpace(cluster), cluster + kubeletConfiguration},
 	} {
 		fitted := AdaptToContainers([]Step{WriteFile{Content: []byte(test.given)}})
