@@ -3,6 +3,7 @@
 version: "2"
 run:
   timeout: 10m
+  build-tags: [e2e] # for test/upstream/specs
 linters:
   default: none
   enable:

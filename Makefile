@@ -143,6 +143,9 @@ e2e-aws: images from-images ## run the AWS provider against a simulated EC2
 e2e-adopt: build ## take over clusters in memory from Cluster API's managers, and give them back
 	@$(WITH_PROGRAMS)
 	test/upstream/adopt/run
+e2e-upstream: checks $(if $(MEMORY),build,images from-images) ## run Cluster API's own end-to-end specs (RUN=TestMachinePool; MEMORY=1 without containers)
+	@$(WITH_PROGRAMS) SLIPWAY_E2E_VERSION=$(VERSION) SLIPWAY_E2E_FROM_VERSION=$(FROM)
+	test/upstream/specs/run '$(or $(RUN),.*)' $(if $(MEMORY),-rehearse) $(if $(KEEP),-keep)
 test-engines: images checks ## test Pods on container engines with userns-remap and nftables, as root
 	@test/engine/all $(VERSION)
 test-sharing: checks build ## kill, pause and stop three processes that share the clusters (FAULTS=15, 20 seconds each)
