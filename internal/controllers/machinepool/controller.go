@@ -61,7 +61,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachinePoolStatus] {
 		Plan: Plan,
 		// Providers wait for the conditions of the current generation.
 		PromptStatusFields:    []string{"observedGeneration"},
-		DebouncedStatusFields: []string{"replicas", "readyReplicas", "availableReplicas", "upToDateReplicas", "versions", "nodeRefs", "phase"},
+		DebouncedStatusFields: []string{"replicas", "readyReplicas", "availableReplicas", "upToDateReplicas", "versions", "nodeRefs", "phase", "deprecated"},
 		Concurrency:           50,
 	}
 }

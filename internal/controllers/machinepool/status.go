@@ -95,8 +95,13 @@ func status(s state, outcome plan.Outcome) clusterv1.MachinePoolStatus {
 	for _, node := range s.nodes {
 		shown.NodeRefs = append(shown.NodeRefs, corev1.ObjectReference{APIVersion: nodeKind.Version, Kind: nodeKind.Kind, Name: node.Name, UID: node.UID})
 	}
+	// Cluster API's test framework, which the tests of providers use, waits for this copy.
+	old := clusterv1.MachinePoolV1Beta1DeprecatedStatus{ReadyReplicas: s.counted.Ready}
 	if failure := contract.FirstFailure(s.infrastructure, s.config); failure != nil {
-		shown.Deprecated = &clusterv1.MachinePoolDeprecatedStatus{V1Beta1: &clusterv1.MachinePoolV1Beta1DeprecatedStatus{FailureReason: &failure.Reason, FailureMessage: &failure.Message}}
+		old.FailureReason, old.FailureMessage = &failure.Reason, &failure.Message
+	}
+	if old.ReadyReplicas > 0 || old.FailureReason != nil {
+		shown.Deprecated = &clusterv1.MachinePoolDeprecatedStatus{V1Beta1: &old}
 	}
 	shown.Phase = string(phase(s, shown.Initialization))
 	return shown
