@@ -141,6 +141,36 @@ spec:
                                 30 seconds: set nodeStartupTimeoutSeconds to 30 or
                                 more, or to 0 for no check'
                               rule: self == 0 || self >= 30
+                          unhealthyExpressions:
+                            description: |-
+                              unhealthyExpressions are CEL expressions on the conditions of Node and Machine. One that is true makes the
+                              Machine unhealthy.
+                            items:
+                              description: UnhealthyExpression is a CEL expression
+                                that makes a Machine unhealthy while it is true.
+                              properties:
+                                expression:
+                                  description: |-
+                                    expression has the variables node and machine. Both have the functions has_condition(type, status) and
+                                    has_condition_since(type, status, duration), with an optional reason after the status. An example is
+                                    node.has_condition_since("Ready", "False", "5m"). An expression that uses node is false for a Machine without a
+                                    Node. An invalid expression makes no Machine unhealthy, and the MachineHealthCheck reports it.
+                                  maxLength: 4096
+                                  minLength: 1
+                                  type: string
+                                message:
+                                  description: message appears in the condition HealthCheckSucceeded
+                                    of an unhealthy Machine. Defaults to the expression.
+                                  maxLength: 1024
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - expression
+                              type: object
+                            maxItems: 10
+                            minItems: 1
+                            type: array
+                            x-kubernetes-list-type: atomic
                           unhealthyMachineConditions:
                             description: unhealthyMachineConditions are conditions
                               of the Machine that make it unhealthy. One is enough.
@@ -1117,6 +1147,37 @@ spec:
                                       less than 30 seconds: set nodeStartupTimeoutSeconds
                                       to 30 or more, or to 0 for no check'
                                     rule: self == 0 || self >= 30
+                                unhealthyExpressions:
+                                  description: |-
+                                    unhealthyExpressions are CEL expressions on the conditions of Node and Machine. One that is true makes the
+                                    Machine unhealthy.
+                                  items:
+                                    description: UnhealthyExpression is a CEL expression
+                                      that makes a Machine unhealthy while it is true.
+                                    properties:
+                                      expression:
+                                        description: |-
+                                          expression has the variables node and machine. Both have the functions has_condition(type, status) and
+                                          has_condition_since(type, status, duration), with an optional reason after the status. An example is
+                                          node.has_condition_since("Ready", "False", "5m"). An expression that uses node is false for a Machine without a
+                                          Node. An invalid expression makes no Machine unhealthy, and the MachineHealthCheck reports it.
+                                        maxLength: 4096
+                                        minLength: 1
+                                        type: string
+                                      message:
+                                        description: message appears in the condition
+                                          HealthCheckSucceeded of an unhealthy Machine.
+                                          Defaults to the expression.
+                                        maxLength: 1024
+                                        minLength: 1
+                                        type: string
+                                    required:
+                                    - expression
+                                    type: object
+                                  maxItems: 10
+                                  minItems: 1
+                                  type: array
+                                  x-kubernetes-list-type: atomic
                                 unhealthyMachineConditions:
                                   description: unhealthyMachineConditions are conditions
                                     of the Machine that make it unhealthy. One is
@@ -1768,6 +1829,8 @@ spec:
             - infrastructure
             type: object
           status:
+            default:
+              observedGeneration: 0
             description: status is the observed state of the ClusterClass.
             minProperties: 1
             properties:
@@ -1887,7 +1950,7 @@ spec:
                 description: observedGeneration is the latest generation that the
                   controller has seen.
                 format: int64
-                minimum: 1
+                minimum: 0
                 type: integer
               variables:
                 description: variables are the variables of the class with their definitions.

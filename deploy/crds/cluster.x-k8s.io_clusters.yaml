@@ -373,6 +373,37 @@ spec:
                                     than 30 seconds: set nodeStartupTimeoutSeconds
                                     to 30 or more, or to 0 for no check'
                                   rule: self == 0 || self >= 30
+                              unhealthyExpressions:
+                                description: |-
+                                  unhealthyExpressions are CEL expressions on the conditions of Node and Machine. One that is true makes the
+                                  Machine unhealthy.
+                                items:
+                                  description: UnhealthyExpression is a CEL expression
+                                    that makes a Machine unhealthy while it is true.
+                                  properties:
+                                    expression:
+                                      description: |-
+                                        expression has the variables node and machine. Both have the functions has_condition(type, status) and
+                                        has_condition_since(type, status, duration), with an optional reason after the status. An example is
+                                        node.has_condition_since("Ready", "False", "5m"). An expression that uses node is false for a Machine without a
+                                        Node. An invalid expression makes no Machine unhealthy, and the MachineHealthCheck reports it.
+                                      maxLength: 4096
+                                      minLength: 1
+                                      type: string
+                                    message:
+                                      description: message appears in the condition
+                                        HealthCheckSucceeded of an unhealthy Machine.
+                                        Defaults to the expression.
+                                      maxLength: 1024
+                                      minLength: 1
+                                      type: string
+                                  required:
+                                  - expression
+                                  type: object
+                                maxItems: 10
+                                minItems: 1
+                                type: array
+                                x-kubernetes-list-type: atomic
                               unhealthyMachineConditions:
                                 description: unhealthyMachineConditions are conditions
                                   of the Machine that make it unhealthy. One is enough.
@@ -725,8 +756,9 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   version:
-                    description: version is the Kubernetes version of the whole cluster,
-                      for example v1.37.1. The v is optional.
+                    description: |-
+                      version is the Kubernetes version of the control plane and of all workers without a version of their own, for
+                      example v1.37.1. The v is optional.
                     maxLength: 256
                     minLength: 1
                     type: string
@@ -813,6 +845,38 @@ spec:
                                           less than 30 seconds: set nodeStartupTimeoutSeconds
                                           to 30 or more, or to 0 for no check'
                                         rule: self == 0 || self >= 30
+                                    unhealthyExpressions:
+                                      description: |-
+                                        unhealthyExpressions are CEL expressions on the conditions of Node and Machine. One that is true makes the
+                                        Machine unhealthy.
+                                      items:
+                                        description: UnhealthyExpression is a CEL
+                                          expression that makes a Machine unhealthy
+                                          while it is true.
+                                        properties:
+                                          expression:
+                                            description: |-
+                                              expression has the variables node and machine. Both have the functions has_condition(type, status) and
+                                              has_condition_since(type, status, duration), with an optional reason after the status. An example is
+                                              node.has_condition_since("Ready", "False", "5m"). An expression that uses node is false for a Machine without a
+                                              Node. An invalid expression makes no Machine unhealthy, and the MachineHealthCheck reports it.
+                                            maxLength: 4096
+                                            minLength: 1
+                                            type: string
+                                          message:
+                                            description: message appears in the condition
+                                              HealthCheckSucceeded of an unhealthy
+                                              Machine. Defaults to the expression.
+                                            maxLength: 1024
+                                            minLength: 1
+                                            type: string
+                                        required:
+                                        - expression
+                                        type: object
+                                      maxItems: 10
+                                      minItems: 1
+                                      type: array
+                                      x-kubernetes-list-type: atomic
                                     unhealthyMachineConditions:
                                       description: unhealthyMachineConditions are
                                         conditions of the Machine that make it unhealthy.
@@ -1214,6 +1278,19 @@ spec:
                                   - name
                                   x-kubernetes-list-type: map
                               type: object
+                            version:
+                              description: |-
+                                version pins the Kubernetes version of this group, which then takes no part in upgrades of the cluster. It cannot
+                                be lower than the version that the group has, higher than the control plane's, or more than three minor versions
+                                behind it. Defaults to the version of the topology. The v is optional.
+                              maxLength: 256
+                              minLength: 1
+                              type: string
+                              x-kubernetes-validations:
+                              - message: 'not a version of Kubernetes: write all three
+                                  numbers, such as v1.37.1'
+                                rule: 'self.startsWith(''v'') ? isSemver(self.substring(1))
+                                  : isSemver(self)'
                           required:
                           - class
                           - name
@@ -1437,6 +1514,19 @@ spec:
                                   - name
                                   x-kubernetes-list-type: map
                               type: object
+                            version:
+                              description: |-
+                                version pins the Kubernetes version of this pool, which then takes no part in upgrades of the cluster. It cannot
+                                be lower than the version that the pool has, higher than the control plane's, or more than three minor versions
+                                behind it. Defaults to the version of the topology. The v is optional.
+                              maxLength: 256
+                              minLength: 1
+                              type: string
+                              x-kubernetes-validations:
+                              - message: 'not a version of Kubernetes: write all three
+                                  numbers, such as v1.37.1'
+                                rule: 'self.startsWith(''v'') ? isSemver(self.substring(1))
+                                  : isSemver(self)'
                           required:
                           - class
                           - name
@@ -1522,6 +1612,8 @@ spec:
                 delete the Cluster'
               rule: '!has(oldSelf.topology) || has(self.topology)'
           status:
+            default:
+              observedGeneration: 0
             description: status is the observed state of the Cluster.
             minProperties: 1
             properties:
@@ -1770,7 +1862,7 @@ spec:
                 description: observedGeneration is the metadata.generation that the
                   controller last observed.
                 format: int64
-                minimum: 1
+                minimum: 0
                 type: integer
               phase:
                 description: phase summarizes the progress of the Cluster for users.

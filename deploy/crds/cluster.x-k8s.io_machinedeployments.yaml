@@ -678,6 +678,8 @@ spec:
               rule: '!has(self.template.spec.taints) || self.template.spec.taints.all(t,
                 t.key != ''node-role.kubernetes.io/control-plane'')'
           status:
+            default:
+              observedGeneration: 0
             description: status is the observed state of the MachineDeployment.
             minProperties: 1
             properties:
@@ -821,7 +823,7 @@ spec:
                 description: observedGeneration is the metadata.generation that the
                   controller last observed.
                 format: int64
-                minimum: 1
+                minimum: 0
                 type: integer
               phase:
                 description: phase summarizes the state of the MachineDeployment for

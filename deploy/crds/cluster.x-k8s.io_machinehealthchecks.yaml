@@ -96,6 +96,36 @@ spec:
                         set nodeStartupTimeoutSeconds to 30 or more, or to 0 for no
                         check'
                       rule: self == 0 || self >= 30
+                  unhealthyExpressions:
+                    description: |-
+                      unhealthyExpressions are CEL expressions on the conditions of Node and Machine. One that is true makes the
+                      Machine unhealthy.
+                    items:
+                      description: UnhealthyExpression is a CEL expression that makes
+                        a Machine unhealthy while it is true.
+                      properties:
+                        expression:
+                          description: |-
+                            expression has the variables node and machine. Both have the functions has_condition(type, status) and
+                            has_condition_since(type, status, duration), with an optional reason after the status. An example is
+                            node.has_condition_since("Ready", "False", "5m"). An expression that uses node is false for a Machine without a
+                            Node. An invalid expression makes no Machine unhealthy, and the MachineHealthCheck reports it.
+                          maxLength: 4096
+                          minLength: 1
+                          type: string
+                        message:
+                          description: message appears in the condition HealthCheckSucceeded
+                            of an unhealthy Machine. Defaults to the expression.
+                          maxLength: 1024
+                          minLength: 1
+                          type: string
+                      required:
+                      - expression
+                      type: object
+                    maxItems: 10
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
                   unhealthyMachineConditions:
                     description: |-
                       unhealthyMachineConditions are conditions of the Machine that make it unhealthy. They are ignored while the

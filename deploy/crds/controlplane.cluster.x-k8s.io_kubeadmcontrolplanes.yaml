@@ -1452,17 +1452,15 @@ spec:
                       rule: self.all(f, self.exists_one(g, g.path == f.path))
                   format:
                     default: cloud-config
-                    description: |-
-                      format is the format of the user data. Defaults to cloud-config. The value ignition is stored but not supported:
-                      the machine gets no user data, and DataSecretAvailable reports it.
+                    description: format is the format of the user data. Defaults to
+                      cloud-config.
                     enum:
                     - cloud-config
                     - ignition
                     type: string
                   ignition:
-                    description: |-
-                      ignition is configuration for user data in the format ignition. It has no effect, because that format is not
-                      supported.
+                    description: ignition is configuration for user data in the format
+                      ignition.
                     minProperties: 1
                     properties:
                       containerLinuxConfig:
@@ -1481,6 +1479,14 @@ spec:
                               as errors.
                             type: boolean
                         type: object
+                      version:
+                        description: |-
+                          version is the version of Ignition's specification in which the user data is written. Without it, that is 2.3, as
+                          in Cluster API. Systems that read only version 3, such as Fedora CoreOS, need 3.3.
+                        enum:
+                        - "2.3"
+                        - "3.3"
+                        type: string
                     type: object
                   initConfiguration:
                     description: initConfiguration configures the machine that initializes
@@ -2721,9 +2727,8 @@ spec:
             - version
             type: object
             x-kubernetes-validations:
-            - message: 'replicas has to be odd while etcd runs on the machines of
-                the control plane, or a member more would not bear a failure more:
-                use 1, 3, 5 or 7'
+            - message: 'replicas has to be odd when etcd runs on the control plane,
+                because an even number adds no fault tolerance: use 1, 3, 5 or 7'
               rule: '!has(self.replicas) || self.replicas % 2 == 1 || self.?kubeadmConfigSpec.?clusterConfiguration.?etcd.?external.hasValue()'
             - message: 'with rollout.strategy.rollingUpdate.maxSurge 0 a machine is
                 removed before the new one is there, which needs at least 3 replicas:
@@ -2849,6 +2854,8 @@ spec:
                 && oldSelf.value().kubeadmConfigSpec.joinConfiguration.controlPlane.localAPIEndpoint.advertiseAddress
                 == self.kubeadmConfigSpec.joinConfiguration.controlPlane.localAPIEndpoint.advertiseAddress)'
           status:
+            default:
+              observedGeneration: 0
             description: status is the observed state of the control plane.
             minProperties: 1
             properties:
@@ -3031,7 +3038,7 @@ spec:
                 description: observedGeneration is the metadata.generation that the
                   controller last observed.
                 format: int64
-                minimum: 1
+                minimum: 0
                 type: integer
               readyReplicas:
                 description: readyReplicas is the number of Ready Machines.

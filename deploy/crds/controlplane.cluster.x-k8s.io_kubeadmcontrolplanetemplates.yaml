@@ -1523,17 +1523,15 @@ spec:
                               rule: self.all(f, self.exists_one(g, g.path == f.path))
                           format:
                             default: cloud-config
-                            description: |-
-                              format is the format of the user data. Defaults to cloud-config. The value ignition is stored but not supported:
-                              the machine gets no user data, and DataSecretAvailable reports it.
+                            description: format is the format of the user data. Defaults
+                              to cloud-config.
                             enum:
                             - cloud-config
                             - ignition
                             type: string
                           ignition:
-                            description: |-
-                              ignition is configuration for user data in the format ignition. It has no effect, because that format is not
-                              supported.
+                            description: ignition is configuration for user data in
+                              the format ignition.
                             minProperties: 1
                             properties:
                               containerLinuxConfig:
@@ -1552,6 +1550,14 @@ spec:
                                       as errors.
                                     type: boolean
                                 type: object
+                              version:
+                                description: |-
+                                  version is the version of Ignition's specification in which the user data is written. Without it, that is 2.3, as
+                                  in Cluster API. Systems that read only version 3, such as Fedora CoreOS, need 3.3.
+                                enum:
+                                - "2.3"
+                                - "3.3"
+                                type: string
                             type: object
                           initConfiguration:
                             description: initConfiguration configures the machine

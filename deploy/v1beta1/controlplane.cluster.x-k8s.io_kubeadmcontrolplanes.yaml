@@ -1271,9 +1271,8 @@
                 type: string
             type: object
             x-kubernetes-validations:
-            - message: 'replicas has to be odd while etcd runs on the machines of
-                the control plane, or a member more would not bear a failure more:
-                use 1, 3, 5 or 7'
+            - message: 'replicas has to be odd when etcd runs on the control plane,
+                because an even number adds no fault tolerance: use 1, 3, 5 or 7'
               rule: '!has(self.replicas) || self.replicas % 2 == 1 || self.?kubeadmConfigSpec.?clusterConfiguration.?etcd.?external.hasValue()'
             - message: 'with rolloutStrategy.rollingUpdate.maxSurge 0 a machine is
                 removed before the new one is there, which needs at least 3 replicas:

@@ -11,6 +11,10 @@
 - {crds: [devmachinepools], path: status.deprecated, kind: field, reason: "Both kinds of pools have one status type."}
 - {crds: [devmachinepools], path: "status.instances[].bootstrapped", kind: field, reason: "As above."}
 - {crds: [devmachinetemplates, dockermachinetemplates], path: status.nodeInfo, kind: field, reason: "The contract has it for the autoscaler."}
+- {crds: [clusters], path: "spec.topology.workers.machineDeployments[].version", kind: field, reason: "Cluster API v1.15 has it."}
+- {crds: [clusters], path: "spec.topology.workers.machinePools[].version", kind: field, reason: "Cluster API v1.15 has it."}
+- {path: "**.checks.unhealthyExpressions", kind: field, reason: "Cluster API v1.15 has it."}
+- {path: "**.ignition.version", kind: field, reason: "Ours: upstream writes only specification 2.3, which Fedora CoreOS refuses."}
 
 # Defaults. They are upstream's; it sets most of them in mutating webhooks.
 

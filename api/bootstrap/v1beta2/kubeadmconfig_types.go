@@ -207,8 +207,7 @@ type KubeadmConfigSpec struct {
 	// +optional
 	NTP NTP `json:"ntp,omitempty,omitzero"`
 
-	// format is the format of the user data. Defaults to cloud-config. The value ignition is stored but not supported:
-	// the machine gets no user data, and DataSecretAvailable reports it.
+	// format is the format of the user data. Defaults to cloud-config.
 	// +optional
 	// +kubebuilder:default="cloud-config"
 	Format Format `json:"format,omitempty"`
@@ -217,8 +216,7 @@ type KubeadmConfigSpec struct {
 	// +optional
 	Verbosity *int32 `json:"verbosity,omitempty"`
 
-	// ignition is configuration for user data in the format ignition. It has no effect, because that format is not
-	// supported.
+	// ignition is configuration for user data in the format ignition.
 	// +optional
 	Ignition IgnitionSpec `json:"ignition,omitempty,omitzero"`
 }
@@ -230,6 +228,12 @@ type IgnitionSpec struct {
 	// containerLinuxConfig is merged into the configuration that the other fields produce.
 	// +optional
 	ContainerLinuxConfig ContainerLinuxConfig `json:"containerLinuxConfig,omitempty,omitzero"`
+
+	// version is the version of Ignition's specification in which the user data is written. Without it, that is 2.3, as
+	// in Cluster API. Systems that read only version 3, such as Fedora CoreOS, need 3.3.
+	// +optional
+	// +kubebuilder:validation:Enum="2.3";"3.3"
+	Version string `json:"version,omitempty"`
 }
 
 // ContainerLinuxConfig is configuration for the Container Linux Config Transpiler.

@@ -52,6 +52,7 @@ type KubeadmControlPlane struct {
 
 	// status is the observed state of the control plane.
 	// +optional
+	// +kubebuilder:default={observedGeneration: 0}
 	Status KubeadmControlPlaneStatus `json:"status,omitempty,omitzero"`
 }
 
@@ -79,7 +80,7 @@ type KubeadmControlPlaneList struct {
 
 // KubeadmControlPlaneSpec is the desired state of a control plane.
 //
-// +kubebuilder:validation:XValidation:rule="!has(self.replicas) || self.replicas % 2 == 1 || self.?kubeadmConfigSpec.?clusterConfiguration.?etcd.?external.hasValue()",message="replicas has to be odd while etcd runs on the machines of the control plane, or a member more would not bear a failure more: use 1, 3, 5 or 7"
+// +kubebuilder:validation:XValidation:rule="!has(self.replicas) || self.replicas % 2 == 1 || self.?kubeadmConfigSpec.?clusterConfiguration.?etcd.?external.hasValue()",message="replicas has to be odd when etcd runs on the control plane, because an even number adds no fault tolerance: use 1, 3, 5 or 7"
 // +kubebuilder:validation:XValidation:rule="!self.?rollout.?strategy.?rollingUpdate.?maxSurge.hasValue() || (self.rollout.strategy.rollingUpdate.maxSurge != 0 && self.rollout.strategy.rollingUpdate.maxSurge != '0') || (has(self.replicas) && self.replicas >= 3)",message="with rollout.strategy.rollingUpdate.maxSurge 0 a machine is removed before the new one is there, which needs at least 3 replicas: raise replicas, or set maxSurge to 1"
 // +kubebuilder:validation:XValidation:rule="self.?kubeadmConfigSpec.?clusterConfiguration.?etcd.?external.hasValue() == oldSelf.?kubeadmConfigSpec.?clusterConfiguration.?etcd.?external.hasValue()",message="etcd cannot be moved between the machines of the control plane and elsewhere: restore the previous value of kubeadmConfigSpec.clusterConfiguration.etcd"
 // +kubebuilder:validation:XValidation:rule=`(has(self.kubeadmConfigSpec) && has(self.kubeadmConfigSpec.clusterConfiguration) && has(self.kubeadmConfigSpec.clusterConfiguration.certificatesDir) ? self.kubeadmConfigSpec.clusterConfiguration.certificatesDir : "") == (has(oldSelf.kubeadmConfigSpec) && has(oldSelf.kubeadmConfigSpec.clusterConfiguration) && has(oldSelf.kubeadmConfigSpec.clusterConfiguration.certificatesDir) ? oldSelf.kubeadmConfigSpec.clusterConfiguration.certificatesDir : "")`,message="kubeadmConfigSpec.clusterConfiguration.certificatesDir cannot be changed once machines may have been made with it: restore the previous value, or create another cluster"
@@ -343,7 +344,7 @@ type KubeadmControlPlaneStatus struct {
 
 	// observedGeneration is the metadata.generation that the controller last observed.
 	// +optional
-	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Minimum=0
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// lastRemediation describes the last replacement of an unhealthy Machine.

@@ -58,6 +58,7 @@ type Cluster struct {
 
 	// status is the observed state of the Cluster.
 	// +optional
+	// +kubebuilder:default={observedGeneration: 0}
 	Status ClusterStatus `json:"status,omitempty,omitzero"`
 }
 
@@ -223,7 +224,7 @@ type ClusterStatus struct {
 
 	// observedGeneration is the metadata.generation that the controller last observed.
 	// +optional
-	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Minimum=0
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// deprecated holds status fields of earlier API versions. Clients of v1beta1 write them.

@@ -30,6 +30,7 @@ type ClusterClass struct {
 
 	// status is the observed state of the ClusterClass.
 	// +optional
+	// +kubebuilder:default={observedGeneration: 0}
 	Status ClusterClassStatus `json:"status,omitempty,omitzero"`
 }
 
@@ -448,7 +449,7 @@ type ClusterClassStatus struct {
 
 	// observedGeneration is the latest generation that the controller has seen.
 	// +optional
-	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Minimum=0
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// deprecated holds status fields of earlier API versions. Clients of v1beta1 write them.

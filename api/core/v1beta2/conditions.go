@@ -43,6 +43,9 @@ const (
 	// DeletingCondition is True while the object is being deleted. The desired status is False.
 	DeletingCondition = "Deleting"
 
+	// ReconcilingCondition is True until the object has reached its spec. Flux reads it. The desired status is False.
+	ReconcilingCondition = "Reconciling"
+
 	// PausedCondition is True while controllers do not act on the object. Neither status indicates a problem.
 	PausedCondition = "Paused"
 
@@ -136,6 +139,8 @@ const (
 	DeletingReason          = "Deleting"
 	NotDeletingReason       = "NotDeleting"
 	DeletionCompletedReason = "DeletionCompleted"
+
+	ProgressingReason = "Progressing"
 
 	PausedReason    = "Paused"
 	NotPausedReason = "NotPaused"

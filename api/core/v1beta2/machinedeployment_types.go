@@ -66,6 +66,7 @@ type MachineDeployment struct {
 
 	// status is the observed state of the MachineDeployment.
 	// +optional
+	// +kubebuilder:default={observedGeneration: 0}
 	Status MachineDeploymentStatus `json:"status,omitempty,omitzero"`
 }
 
@@ -239,7 +240,7 @@ type MachineDeploymentStatus struct {
 
 	// observedGeneration is the metadata.generation that the controller last observed.
 	// +optional
-	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Minimum=0
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// selector is spec.selector in string form, for the scale subresource.

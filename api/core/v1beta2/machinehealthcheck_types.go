@@ -141,6 +141,32 @@ type MachineHealthCheckChecks struct {
 	// +kubebuilder:validation:MaxItems=100
 	// +kubebuilder:validation:XValidation:rule="self.all(a, self.exists_one(b, a.type == b.type && a.status == b.status))",message="unhealthyMachineConditions names one type with the same status twice: keep the entry with the timeoutSeconds that you want"
 	UnhealthyMachineConditions []UnhealthyMachineCondition `json:"unhealthyMachineConditions,omitempty"`
+
+	// unhealthyExpressions are CEL expressions on the conditions of Node and Machine. One that is true makes the
+	// Machine unhealthy.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=10
+	UnhealthyExpressions []UnhealthyExpression `json:"unhealthyExpressions,omitempty"`
+}
+
+// UnhealthyExpression is a CEL expression that makes a Machine unhealthy while it is true.
+type UnhealthyExpression struct {
+	// expression has the variables node and machine. Both have the functions has_condition(type, status) and
+	// has_condition_since(type, status, duration), with an optional reason after the status. An example is
+	// node.has_condition_since("Ready", "False", "5m"). An expression that uses node is false for a Machine without a
+	// Node. An invalid expression makes no Machine unhealthy, and the MachineHealthCheck reports it.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=4096
+	Expression string `json:"expression,omitempty"`
+
+	// message appears in the condition HealthCheckSucceeded of an unhealthy Machine. Defaults to the expression.
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=1024
+	Message string `json:"message,omitempty"`
 }
 
 // MachineHealthCheckRemediation defines the remediation of unhealthy Machines.

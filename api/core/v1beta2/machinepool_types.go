@@ -56,6 +56,7 @@ type MachinePool struct {
 
 	// status is the observed state of the MachinePool.
 	// +optional
+	// +kubebuilder:default={observedGeneration: 0}
 	Status MachinePoolStatus `json:"status,omitempty,omitzero"`
 }
 
@@ -175,7 +176,7 @@ type MachinePoolStatus struct {
 
 	// observedGeneration is the metadata.generation that the controller last observed.
 	// +optional
-	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Minimum=0
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// deprecated holds status fields of earlier API versions. Clients of v1beta1 write them.

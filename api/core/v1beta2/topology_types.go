@@ -14,7 +14,8 @@ type Topology struct {
 	// +required
 	ClassRef ClusterClassRef `json:"classRef,omitempty,omitzero"`
 
-	// version is the Kubernetes version of the whole cluster, for example v1.37.1. The v is optional.
+	// version is the Kubernetes version of the control plane and of all workers without a version of their own, for
+	// example v1.37.1. The v is optional.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
@@ -156,6 +157,14 @@ type ControlPlaneTopologyHealthCheckChecks struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=100
 	UnhealthyMachineConditions []UnhealthyMachineCondition `json:"unhealthyMachineConditions,omitempty"`
+
+	// unhealthyExpressions are CEL expressions on the conditions of Node and Machine. One that is true makes the
+	// Machine unhealthy.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=10
+	UnhealthyExpressions []UnhealthyExpression `json:"unhealthyExpressions,omitempty"`
 }
 
 // ControlPlaneTopologyHealthCheckRemediation defines the remediation of unhealthy control-plane machines.
@@ -316,6 +325,15 @@ type MachineDeploymentTopology struct {
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	Name string `json:"name,omitempty"`
+
+	// version pins the Kubernetes version of this group, which then takes no part in upgrades of the cluster. It cannot
+	// be lower than the version that the group has, higher than the control plane's, or more than three minor versions
+	// behind it. Defaults to the version of the topology. The v is optional.
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=256
+	// +kubebuilder:validation:XValidation:rule="self.startsWith('v') ? isSemver(self.substring(1)) : isSemver(self)",message="not a version of Kubernetes: write all three numbers, such as v1.37.1"
+	Version string `json:"version,omitempty"`
 
 	// failureDomain is the failure domain for the machines.
 	// +optional
@@ -488,6 +506,15 @@ type MachinePoolTopology struct {
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	Name string `json:"name,omitempty"`
+
+	// version pins the Kubernetes version of this pool, which then takes no part in upgrades of the cluster. It cannot
+	// be lower than the version that the pool has, higher than the control plane's, or more than three minor versions
+	// behind it. Defaults to the version of the topology. The v is optional.
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=256
+	// +kubebuilder:validation:XValidation:rule="self.startsWith('v') ? isSemver(self.substring(1)) : isSemver(self)",message="not a version of Kubernetes: write all three numbers, such as v1.37.1"
+	Version string `json:"version,omitempty"`
 
 	// failureDomains are the failure domains for the machines.
 	// +optional

@@ -98,6 +98,7 @@ func healthCheck(more ...field) *mapping {
 		seconds("nodeStartupTimeout", "checks"),
 		converted("unhealthyConditions", "checks.unhealthyNodeConditions", conditions),
 		converted("unhealthyMachineConditions", "checks.unhealthyMachineConditions", conditions),
+		added("checks.unhealthyExpressions"),
 		moved("maxUnhealthy", "remediation.triggerIf.unhealthyLessThanOrEqualTo"),
 		moved("unhealthyRange", "remediation.triggerIf.unhealthyInRange"),
 		converted("remediationTemplate", "remediation.templateRef", reference()),
@@ -107,6 +108,7 @@ func healthCheck(more ...field) *mapping {
 func clusterSpec() *mapping {
 	variables := each{fieldsOf(removed("definitionFrom", stringSchema, "remove it"))}
 	machines := append(deletionTimeouts("", ""), within("variables", fieldsOf(within("overrides", variables))))
+	pinned := []field{added("version")}
 	checked := append(slices.Clone(machines), converted("machineHealthCheck", "healthCheck", healthCheck(moved("enable", "enabled"))))
 	return fieldsOf(
 		within("controlPlaneRef", contractReference()),
@@ -118,8 +120,8 @@ func clusterSpec() *mapping {
 			within("variables", variables),
 			within("controlPlane", fields(checked)),
 			within("workers", fieldsOf(
-				within("machineDeployments", each{fields(checked, strategy("healthCheck.remediation"))}),
-				within("machinePools", each{fields(machines)}),
+				within("machineDeployments", each{fields(checked, pinned, strategy("healthCheck.remediation"))}),
+				within("machinePools", each{fields(machines, pinned)}),
 			)),
 		)),
 	)

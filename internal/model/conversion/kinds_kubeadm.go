@@ -27,6 +27,7 @@ func kubeadmConfigSpec() *mapping {
 		within("joinConfiguration", fields(typeMeta, node)),
 		converted("clusterConfiguration.apiServer.timeoutForControlPlane", initHealthCheckTimeout, duration{}),
 		converted("joinConfiguration.discovery.timeout", "joinConfiguration.timeouts.tlsBootstrapSeconds", duration{}),
+		added("ignition.version"),
 		removed("useExperimentalRetryJoin", booleanSchema, "kubeadm retries by itself"),
 	)
 	// The one timeout of v1beta1 applies to the first machine and to all others.
