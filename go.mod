@@ -23,7 +23,7 @@ require (
 	github.com/opencontainers/go-digest v1.0.0
 	github.com/opencontainers/image-spec v1.1.1
 	github.com/prometheus/client_golang v1.24.0
-	github.com/slipway-project/slipway/api v0.0.0-20261231092632-63ca2b924377
+	github.com/slipway-project/slipway/api v0.0.0-20261231162655-ead08eccc566
 	github.com/spf13/cobra v1.10.2
 	github.com/spf13/pflag v1.0.10
 	github.com/ulikunitz/xz v0.5.18
