@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/version"
 
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hooks"
@@ -30,6 +31,20 @@ func (o Options) inspectExtensions(ctx context.Context, report *Report) error {
 			report.Warnings = append(report.Warnings, fmt.Sprintf("%s updates Machines in place. Slipway replaces them instead, unless their "+
 				"control plane or MachineDeployment has the annotation %s=%s", referenceOf(object), inplace.StrategyAnnotation, inplace.IfPossible))
 		}
+		if slices.ContainsFunc(report.Providers, sendsV1Beta1) && slices.ContainsFunc(config.Status.Handlers, getsCluster) {
+			report.Warnings = append(report.Warnings, fmt.Sprintf("%s gets Clusters in v1beta1, and Slipway sends v1beta2, in which it may not find the class "+
+				"and the references: update it to a release for Cluster API v1.13 or later", referenceOf(object)))
+		}
 	}
 	return err
+}
+
+// sendsV1Beta1 goes by the release, because the hooks kept their API version when the Cluster in them changed.
+func sendsV1Beta1(m Manager) bool {
+	found, err := version.ParseGeneric(m.Version)
+	return m.Provider == coreProvider && err == nil && found.LessThan(version.MajorMinor(1, 13))
+}
+
+func getsCluster(handler runtimev1.ExtensionHandler) bool {
+	return slices.Contains(hooks.Lifecycle, hooks.Hook(handler.RequestHook.Hook))
 }
