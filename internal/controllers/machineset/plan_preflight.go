@@ -15,6 +15,9 @@ func preflight(s Snapshot) *plan.Decision {
 		Workers: s.MachineSet, TemplateOwner: templateOwner(s), Version: template.Version,
 		Kubeadm: template.Bootstrap.ConfigRef.Kind == "KubeadmConfigTemplate", MachineVersions: s.ControlPlaneVersions,
 	}
+	if bootstrap := s.BootstrapTemplate.Value; bootstrap != nil {
+		checks.TemplateAnnotations = bootstrap.GetAnnotations()
+	}
 	if s.Cluster == nil || !s.Cluster.Spec.ControlPlaneRef.IsDefined() || checks.Skips(clusterv1.MachineSetPreflightCheckAll) {
 		return nil
 	}

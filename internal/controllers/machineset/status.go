@@ -7,10 +7,12 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -19,7 +21,7 @@ import (
 
 func status(s state, outcome plan.Outcome) clusterv1.MachineSetStatus {
 	counters := machines.Count(s.owned)
-	return clusterv1.MachineSetStatus{
+	shown := clusterv1.MachineSetStatus{
 		Selector:           machines.SelectorText(s.MachineSet.Spec.Selector, clusterv1.MachineSetNameLabel, s.MachineSet.Name),
 		Replicas:           &counters.Replicas,
 		ReadyReplicas:      &counters.Ready,
@@ -37,6 +39,26 @@ func status(s state, outcome plan.Outcome) clusterv1.MachineSetStatus {
 			lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, s.MachineSet)),
 		),
 	}
+	if machines.FailedCheck(outcome) != "" && len(s.owned) < s.replicas {
+		shown.Deprecated = failedPreflightStatus(s, shown)
+	}
+	return shown
+}
+
+// failedPreflightStatus has the condition of v1beta1 by which clients of Cluster API recognize a failed check. v1beta2 has no reason for that.
+func failedPreflightStatus(s state, shown clusterv1.MachineSetStatus) *clusterv1.MachineSetDeprecatedStatus {
+	created := clusterv1.Condition{
+		Type: "MachinesCreated", Status: corev1.ConditionFalse, Severity: "Error", Reason: "PreflightCheckFailed",
+		LastTransitionTime: conditions.Find(shown.Conditions, clusterv1.ScalingUpCondition).LastTransitionTime,
+	}
+	var others clusterv1.Conditions
+	if last := s.MachineSet.Status.Deprecated; last != nil && last.V1Beta1 != nil {
+		others = slices.DeleteFunc(contract.WithCopies(last.V1Beta1.Conditions, nil, nil), func(c clusterv1.Condition) bool { return c.Type == created.Type })
+	}
+	return &clusterv1.MachineSetDeprecatedStatus{V1Beta1: &clusterv1.MachineSetV1Beta1DeprecatedStatus{
+		Conditions:           append(others, created),
+		FullyLabeledReplicas: *shown.Replicas, ReadyReplicas: *shown.ReadyReplicas, AvailableReplicas: *shown.AvailableReplicas,
+	}}
 }
 
 func scalingUpCondition(s state, outcome plan.Outcome) metav1.Condition {
@@ -58,6 +80,9 @@ func scalingUpCondition(s state, outcome plan.Outcome) metav1.Condition {
 		message += " is blocked: " + outcome.Message
 	case outcome.Kind == plan.Waiting:
 		message += ": " + outcome.Message
+	}
+	if check := machines.FailedCheck(outcome); check != "" {
+		message += fmt.Sprintf(" (the %q preflight check failed)", check)
 	}
 	return conditions.True(clusterv1.ScalingUpCondition, clusterv1.ScalingUpReason, message)
 }

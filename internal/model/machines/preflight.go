@@ -3,6 +3,7 @@
 package machines
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,6 +28,8 @@ type VersionedControlPlane interface {
 type Preflight struct {
 	// Workers is the MachineSet or MachinePool. Its labels and annotations select the checks.
 	Workers metav1.Object
+	// TemplateAnnotations are those of the bootstrap template, which knows whether it installs another kubeadm. Those of Workers override them.
+	TemplateAnnotations map[string]string
 	// TemplateOwner is the kind and name of the object in which the user changes Version.
 	TemplateOwner, Version string
 	// Kubeadm reports whether the worker joins with kubeadm.
@@ -72,12 +75,25 @@ func (p Preflight) Run(ref clusterv1.ContractVersionedObjectReference) *plan.Dec
 
 // Skips reports whether an annotation disables a check.
 func (p Preflight) Skips(check clusterv1.MachineSetPreflightCheck) bool {
-	for listed := range strings.SplitSeq(p.Workers.GetAnnotations()[clusterv1.MachineSetSkipPreflightChecksAnnotation], ",") {
+	const key = clusterv1.MachineSetSkipPreflightChecksAnnotation
+	for listed := range strings.SplitSeq(cmp.Or(p.Workers.GetAnnotations()[key], p.TemplateAnnotations[key]), ",") {
 		if listed := clusterv1.MachineSetPreflightCheck(strings.TrimSpace(listed)); listed == check || listed == clusterv1.MachineSetPreflightCheckAll {
 			return true
 		}
 	}
 	return false
+}
+
+// FailedCheck returns the check that has caused an outcome, by its name in that annotation; empty for other outcomes.
+func FailedCheck(outcome plan.Outcome) clusterv1.MachineSetPreflightCheck {
+	return checksByReason[outcome.Reason]
+}
+
+var checksByReason = map[string]clusterv1.MachineSetPreflightCheck{
+	"ControlPlaneNotStable":   clusterv1.MachineSetPreflightCheckControlPlaneIsStable,
+	"KubernetesVersionSkew":   clusterv1.MachineSetPreflightCheckKubernetesVersionSkew,
+	"KubeadmVersionSkew":      clusterv1.MachineSetPreflightCheckKubeadmVersionSkew,
+	"ControlPlaneVersionSkew": clusterv1.MachineSetPreflightCheckControlPlaneVersionSkew,
 }
 
 // controlPlaneIsStable waits for the end of an upgrade.
