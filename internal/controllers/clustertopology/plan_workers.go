@@ -43,6 +43,9 @@ func takenName(s Snapshot, wanted []topology.Workers) string {
 
 func (c *changes) applyWorkers(wanted topology.Workers) {
 	existing, exists := c.groups[wanted.Group]
+	if exists && !c.upgrade.Awaits(wanted.Group) {
+		c.forgetStatedReplicas(existing.Object(), wanted.Object)
+	}
 	switch {
 	case slices.Contains(c.upgrade.NotCreated, wanted.Group):
 	case !exists && slices.ContainsFunc(c.Workers, hasNameOf(wanted)):
@@ -54,7 +57,7 @@ func (c *changes) applyWorkers(wanted topology.Workers) {
 		c.applyTemplate(nil, wanted.Infrastructure)
 		c.apply(nil, wanted.Object)
 	case c.upgrade.Awaits(wanted.Group) && existing.Bootstrap != nil && existing.Infrastructure != nil:
-		c.applyReplicas(existing.Object(), wanted.Object)
+		c.scaleWaiting(existing, wanted.Object)
 	case wanted.IsPool():
 		c.applyPool(existing, wanted)
 	default:
