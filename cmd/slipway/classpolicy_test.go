@@ -189,6 +189,10 @@ func (c *classPolicyTest) checkVersions() {
 	c.editTopology("version: v1.35.1", "refused: cannot be downgraded")
 	c.editTopology("version: v2.35.2", "refused: major version")
 	c.editTopology("version: v1.35.10", "")
+	const pending, noQueue = `runtime.cluster.x-k8s.io/pending-hooks: AfterClusterUpgrade`, `slipway.dev/queue-upgrades: "false"`
+	for annotations, want := range map[string]string{pending: "", noQueue: "", pending + ", " + noQueue: "refused: hook is still blocking"} {
+		c.edit(c.cluster, "{metadata: {annotations: {"+annotations+"}}, spec: {topology: {version: v1.35.10}}}", want)
+	}
 	c.editTopology("version: v1.37.0", "")
 	c.editTopology("version: v1.38.0", "refused: cannot skip Kubernetes v1.37")
 	c.store(c.cluster, "{spec: {topology: {version: v1.53.2}}}")

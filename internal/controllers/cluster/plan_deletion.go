@@ -35,7 +35,8 @@ func planDeletion(s state) plan.Decision {
 
 // callBeforeDelete records the permission, so that no extension is asked about a partly deleted cluster.
 func callBeforeDelete(s state) plan.Decision {
-	step := s.BeforeDelete.Next(s.Now, hooks.BeforeClusterDelete, plan.RefTo(kind, s.Cluster), "", hooks.LifecycleRequest{Cluster: hooks.ClusterOf(s.Cluster)})
+	request := hooks.LifecycleRequest{Cluster: hooks.StoredClusterOf(s.Cluster)}
+	step := s.BeforeDelete.Next(s.Now, hooks.BeforeClusterDelete, plan.RefTo(kind, s.Cluster), "", request)
 	if step.Failed {
 		step.Message += "; to skip the hook, give the Cluster the annotation " + runtimev1.OkToDeleteAnnotation
 	}

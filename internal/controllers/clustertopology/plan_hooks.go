@@ -155,7 +155,7 @@ func (q sequence) heldByAnnotation() *hooks.Step {
 	}
 	for _, name := range slices.Sorted(maps.Keys(q.Cluster.Annotations)) {
 		if strings.HasPrefix(name, runtimev1.BeforeUpgradeAnnotationPrefix) {
-			return &hooks.Step{Message: fmt.Sprintf("the upgrade to %s waits until the annotation %s is removed", q.target, name)}
+			return &hooks.Step{Message: fmt.Sprintf("the upgrade to %s waits while the annotation %s is set", q.target, name)}
 		}
 	}
 	return nil
@@ -163,7 +163,7 @@ func (q sequence) heldByAnnotation() *hooks.Step {
 
 // call returns the next step of a hook, whose success results in another record.
 func (q sequence) call(hook hooks.Hook, request hooks.LifecycleRequest, after record) *hooks.Step {
-	request.Cluster = hooks.ClusterOf(q.Cluster)
+	request.Cluster = hooks.StoredClusterOf(q.Cluster)
 	occasion := fmt.Sprintf("%d/%s%s", q.Cluster.Generation, request.ToKubernetesVersion, request.KubernetesVersion)
 	if step := q.Hooks[hook].Next(q.Now, hook, plan.RefTo(kind, q.Cluster), occasion, request); !step.Done {
 		return &step

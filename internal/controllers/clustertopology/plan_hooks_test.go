@@ -24,7 +24,7 @@ func TestHooksAfterChanges(t *testing.T) {
 		"target raised halfway":    {"AfterClusterUpgrade", "v1.36.0", "", "v1.36.0", "v1.35.0", "v1.37.0", "", "call hook BeforeClusterUpgrade"},
 		"target raised at the end": {"AfterClusterUpgrade", "v1.36.0", "", "v1.36.0", "v1.36.0", "v1.37.0", "", "call hook AfterClusterUpgrade"},
 		"correction":               {started, "v1.36.0", "v1.36.0", "v1.36.0", "v1.35.0", "v1.36.1", "", "call hook BeforeClusterUpgrade"},
-		"annotation":               {"", "", "", "v1.35.0", "v1.35.0", "v1.36.0", runtimev1.BeforeUpgradeAnnotationPrefix + "/a", "/a is removed"},
+		"annotation":               {"", "", "", "v1.35.0", "v1.35.0", "v1.36.0", runtimev1.BeforeUpgradeAnnotationPrefix + "/a", "/a is set"},
 	} {
 		s := Snapshot{Cluster: &clusterv1.Cluster{}, Hooks: map[hooks.Hook]hooks.Progress{}}
 		s.Cluster.Spec.ControlPlaneRef.Name = "one"

@@ -47,6 +47,19 @@ func ClusterOf(cluster *clusterv1.Cluster) *unstructured.Unstructured {
 	return result
 }
 
+// StoredClusterOf is ClusterOf for hooks with effects, whose requests are not cached. An extension can send the result back in an update,
+// without the loss of finalizers and owners.
+func StoredClusterOf(cluster *clusterv1.Cluster) *unstructured.Unstructured {
+	result := ClusterOf(cluster)
+	result.SetGenerateName(cluster.GenerateName)
+	result.SetResourceVersion(cluster.ResourceVersion)
+	result.SetCreationTimestamp(cluster.CreationTimestamp)
+	result.SetDeletionGracePeriodSeconds(cluster.DeletionGracePeriodSeconds)
+	result.SetFinalizers(cluster.Finalizers)
+	result.SetOwnerReferences(cluster.OwnerReferences)
+	return result
+}
+
 // Values of Patch.PatchType.
 const (
 	JSONPatch      = "JSONPatch"

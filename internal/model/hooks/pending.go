@@ -14,6 +14,10 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
+// QueueUpgradesAnnotation with the value "false" on a Cluster refuses another version until the hook AfterClusterUpgrade has ended the
+// current upgrade, as Cluster API does. Without it, the version is accepted and waits for the hooks.
+const QueueUpgradesAnnotation = "slipway.dev/queue-upgrades"
+
 // Pending returns the hooks that are still due for an object.
 func Pending(object plan.Object) []Hook {
 	var pending []Hook

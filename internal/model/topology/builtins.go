@@ -14,6 +14,7 @@ import (
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/delivery"
+	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/kubeletserving"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
@@ -42,7 +43,7 @@ func clusterBuiltins(cluster *clusterv1.Cluster, labels map[string]string) map[s
 	for _, name := range append([]string{
 		RevisionAnnotation, DoneRevisionAnnotation, VariablesAnnotation, clusterv1.AuthorityRotationAnnotation, clusterv1.RotateAuthoritiesAnnotation,
 		clusterv1.V1Beta1FieldsAnnotation, clusterv1.DeletionProtectionAnnotation, corev1.LastAppliedConfigAnnotation,
-		runtimev1.PendingHooksAnnotation, runtimev1.AllowedUpgradeAnnotation, runtimev1.AllowedStepAnnotation,
+		runtimev1.PendingHooksAnnotation, runtimev1.AllowedUpgradeAnnotation, runtimev1.AllowedStepAnnotation, hooks.QueueUpgradesAnnotation,
 		clusterv1.EtcdRestoreRequestAnnotation, etcdv1.SnapshotsAnnotation, workerless.Annotation,
 		// These settings reach running machines, and the controllers write two of them.
 		addons.SelectionAnnotation, addons.PoliciesAnnotation, addons.AddressesAnnotation, addons.SubnetAnnotation, addons.OwnNetworkAnnotation,

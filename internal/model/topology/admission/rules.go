@@ -9,6 +9,8 @@ import (
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
@@ -25,6 +27,14 @@ func versionVariables() []admissionv1.Variable {
 	}
 }
 
+// notQueued reads the new annotations, so that one edit can allow and make a correction.
+var notQueued = admissionv1.Validation{
+	Expression: fmt.Sprintf(`object.metadata.?annotations[?%q].orValue("") != "false" || !object.metadata.annotations[?%q].orValue("").contains(%q)`,
+		hooks.QueueUpgradesAnnotation, runtimev1.PendingHooksAnnotation, hooks.AfterClusterUpgrade),
+	Message: fmt.Sprintf("the last upgrade continues, or its %q hook is still blocking: change spec.topology.version later, or remove the annotation %s",
+		hooks.AfterClusterUpgrade, hooks.QueueUpgradesAnnotation),
+}
+
 // versionPolicy refuses versions that no class can make valid.
 func versionPolicy() policy {
 	return policy{
@@ -32,7 +42,7 @@ func versionPolicy() policy {
 		match: `has(object.spec.topology) && object.spec.topology.version != oldObject.spec.?topology.?version.orValue("") && ` + isActive,
 		variables: append(versionVariables(), variable("unreachable", `variables.running.all(r, semver(variables.version, true).isLessThan(semver(r, true)) ||
 			semver(variables.version, true).major() != semver(r, true).major()) ? variables.running : []`)),
-		validations: []admissionv1.Validation{none("unreachable", "the control plane cannot reach spec.topology.version",
+		validations: []admissionv1.Validation{notQueued, none("unreachable", "the control plane cannot reach spec.topology.version",
 			`"spec.topology.version is " + variables.version + ", but the control plane has " + x + ", and Kubernetes cannot be downgraded or change its major version: set " + x + " or a later release"`)},
 	}
 }
