@@ -61,8 +61,10 @@ metadata:
     cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size: "3"
 spec:
   clusterName: old
-  selector: {matchLabels: null}
+  selector: {matchLabels: {pool: old-workers}}
   template:
+    metadata:
+      labels: {pool: old-workers}
     spec:
       clusterName: old
       version: v1.37.3

@@ -146,6 +146,8 @@ var coreRules = []webhookRule{
 
 	inCRD("an empty selector gets labels", accepted("MachineSet", "spec.selector={}", "spec.template.metadata=")),
 	inCRD("an empty selector gets labels", accepted("MachineDeployment", "spec.selector={matchLabels: null}", "spec.template.metadata=")),
+	inCRD("an empty selector gets labels", accepted("MachineDeployment", "spec.selector={matchLabels: {}}",
+		"metadata.annotations={cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size: '3'}")).warns("the autoscaler counts all Machines"),
 	inCRD("the naming template has random", rejected("MachineSet", "use {{ .random }} in the template", "spec.machineNaming={template: worker}")),
 	inCRD("the naming template has random", rejected("MachineDeployment", "use {{ .random }} in the template", "spec.machineNaming={template: worker}")),
 	inController("the naming template can be evaluated", "MachineSet", "internal/controllers/machineset/testdata/invalid_naming.txtar", "outcome: Blocked InvalidMachineNaming"),

@@ -33,8 +33,19 @@ func annotationPolicy() []client.Object {
 			"names an unknown check, which has no effect: list some of "+strings.ReplaceAll(checks, "|", ", ")),
 		annotationMatches(clusterv1.AutoscalerMinSizeAnnotation, number, noBound),
 		annotationMatches(clusterv1.AutoscalerMaxSizeAnnotation, number, noBound),
+		autoscalerHasSelector(),
 	)
 	return []client.Object{policy, binding}
+}
+
+// autoscalerHasSelector warns the client that adds the annotation. The autoscaler reads spec.selector, and not the one in the status.
+func autoscalerHasSelector() admissionv1.Validation {
+	return admissionv1.Validation{
+		Expression: fmt.Sprintf(`!object.metadata.?annotations[?%[1]q].hasValue() || oldObject != null && oldObject.metadata.?annotations[?%[1]q].hasValue() || `+
+			`!has(dyn(object).spec.selector) || dyn(object).spec.selector.exists(k, size(dyn(object).spec.selector[k]) > 0)`, clusterv1.AutoscalerMaxSizeAnnotation),
+		Message: "spec.selector is empty, so the autoscaler counts all Machines of the cluster for this group: " +
+			"create the group with a label of its own in spec.selector.matchLabels and spec.template.metadata.labels",
+	}
 }
 
 // annotationMatches accepts an unchanged value, so that only the client that sets it gets the warning.
