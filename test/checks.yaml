@@ -16,6 +16,7 @@ ci:
 - {name: test, run: make test WITH=all}
 - {name: page, run: make test-page}
 - {name: classes, run: make compare-classes SEEDS=20}
+- {name: spec, run: make e2e-upstream RUN=TestMachineDeploymentScale MEMORY=1}
 - {name: e2e, run: make e2e}
 - {name: quickstart, run: make quickstart}
 cleanup: {name: clean, run: make clean}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -39,7 +40,7 @@ func runSpec(t *testing.T, m management, n needs, describe func(*suite)) {
 	gomega.RegisterTestingT(t)
 	scheme := runtime.NewScheme()
 	framework.TryAddDefaultSchemes(scheme)
-	s := &suite{management: m, ctx: t.Context(), config: readConfig(t, n, m.inMemory)}
+	s := &suite{management: m, ctx: t.Context(), config: m.readConfig(t, n)}
 	s.proxy = directProxy{framework.NewClusterProxy("slipway", m.kubeconfig(), scheme)}
 	s.clusterctl = s.writeRepository(t, n)
 
@@ -73,7 +74,7 @@ func (s *suite) slipway(arguments ...string) string {
 func moduleVersion() string { return moduleDir[strings.LastIndex(moduleDir, "@")+1:] }
 
 // readConfig does not use LoadE2EConfig, which asks the network for releases.
-func readConfig(t *testing.T, n needs, inMemory bool) *clusterctl.E2EConfig {
+func (m management) readConfig(t *testing.T, n needs) *clusterctl.E2EConfig {
 	config := &clusterctl.E2EConfig{}
 	text, err := os.ReadFile(filepath.Join(moduleDir, "e2e/config/docker.yaml"))
 	must(t, err, yaml.Unmarshal(text, config))
@@ -82,12 +83,21 @@ func readConfig(t *testing.T, n needs, inMemory bool) *clusterctl.E2EConfig {
 		"KUBERNETES_VERSION": version, "KUBERNETES_VERSION_UPGRADE_TO": version, "KUBERNETES_VERSION_UPGRADE_FROM": fromVersion,
 		"DOCKER_PRELOAD_IMAGES": "[]", "KUBETEST_CONFIGURATION": filepath.Join(moduleDir, "e2e/data/kubetest/conformance.yaml"),
 	})
+	// The node image has the etcd and CoreDNS that its kubeadm names. Clusters in memory run neither, which an empty tag tells the specs.
+	images := m.succeed(t, filepath.Join(filepath.Dir(kubectl), "kubeadm"), "config", "images", "list", "--kubernetes-version", version)
+	for _, image := range regexp.MustCompile(`/(etcd|coredns):(\S+)`).FindAllStringSubmatch(images, -1) {
+		name, tag := strings.ToUpper(image[1]), image[2]
+		if m.inMemory {
+			tag = ""
+		}
+		config.Variables[name+"_VERSION_UPGRADE_TO"] = tag
+	}
 	maps.Copy(config.Variables, n.variables)
 	for name := range config.Variables {
 		must(t, os.Unsetenv(name)) // the framework prefers the environment
 	}
 	timeout := 5 * time.Minute
-	if inMemory {
+	if m.inMemory {
 		timeout = 2 * time.Minute
 	}
 	for name := range config.Intervals {

@@ -11,6 +11,7 @@ import (
 
 func TestMachineDeploymentScale(t *testing.T) {
 	run(t, needs{containers: true}, func(s *suite) {
+		s.storeSelectors()
 		e2e.MachineDeploymentScaleSpec(s.ctx, func() e2e.MachineDeploymentScaleSpecInput {
 			return e2e.MachineDeploymentScaleSpecInput{
 				E2EConfig: s.config, ClusterctlConfigPath: s.clusterctl, BootstrapClusterProxy: s.proxy, ArtifactFolder: s.artifacts,
