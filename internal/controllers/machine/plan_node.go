@@ -22,6 +22,9 @@ func nodeActions(s state) []plan.Action {
 	if !s.Node.OK() || node == nil || node.DeletionTimestamp != nil {
 		return nil
 	}
+	if patch := taintPatch(s, node, initialTaints(s, node)); patch != nil {
+		return []plan.Action{*patch}
+	}
 	var actions []plan.Action
 	intent := plan.IntentFor(nodeKind, node)
 	if labels := nodeLabels(s); len(labels) > 0 {
@@ -35,7 +38,7 @@ func nodeActions(s state) []plan.Action {
 		actions = append(actions, plan.Apply{Object: intent, Cluster: clusterKey(s), Reason: "it is the Node of Machine " + s.Machine.Name})
 	}
 	// Changing labels changes the resource version, which the patch tests if there are no taints yet.
-	if patch := taintPatch(s, node); patch != nil && (len(actions) == 0 || len(node.Spec.Taints) > 0) {
+	if patch := taintPatch(s, node, desiredTaints(s, node)); patch != nil && (len(actions) == 0 || len(node.Spec.Taints) > 0) {
 		actions = append(actions, *patch)
 	}
 	return actions
@@ -67,10 +70,7 @@ func nodeLabels(s state) map[string]string {
 
 // isSyncedToNode accepts node roles and the two domains (with subdomains) that the kubelet may not set itself.
 func isSyncedToNode(key string) bool {
-	domain, _, found := strings.Cut(key, "/")
-	if !found {
-		return false
-	}
+	domain, _, _ := strings.Cut(key, "/") // a key without a prefix counts as a domain, as in Cluster API
 	if domain == clusterv1.NodeRoleLabelPrefix {
 		return true
 	}
@@ -85,7 +85,7 @@ func inDomain(domain, parent string) bool {
 func syncedAnnotations(s state) map[string]string {
 	annotations := map[string]string{}
 	for key, value := range s.Machine.Annotations {
-		if domain, _, found := strings.Cut(key, "/"); found && inDomain(domain, clusterv1.ManagedNodeAnnotationDomain) {
+		if domain, _, _ := strings.Cut(key, "/"); inDomain(domain, clusterv1.ManagedNodeAnnotationDomain) {
 			annotations[key] = value
 		}
 	}

@@ -18,9 +18,8 @@ import (
 
 // taintPatch replaces the Node's taints if they differ from the desired ones. The list has no per-item field
 // owners, so the patch replaces it completely and tests that it has not changed.
-func taintPatch(s state, node *corev1.Node) *plan.Patch {
+func taintPatch(s state, node *corev1.Node, after []corev1.Taint) *plan.Patch {
 	before := node.Spec.Taints
-	after := desiredTaints(s, node)
 	if equality.Semantic.DeepEqual(before, after) || len(before)+len(after) == 0 {
 		return nil
 	}
@@ -41,11 +40,30 @@ func taintPatch(s state, node *corev1.Node) *plan.Patch {
 	return &plan.Patch{Ref: nodeRef(s, node), Operations: operations, Reason: "to sync the taints of Machine " + s.Machine.Name}
 }
 
+func isUninitialized(node *corev1.Node) bool {
+	return slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool { return t.MatchTaint(&clusterv1.NodeUninitializedTaint) })
+}
+
+// initialTaints adds the taints with the propagation OnInitialization to a Node that registers without the uninitialized taint, as
+// control planes do. Such a Node is new until it has its annotations, so these taints come first.
+func initialTaints(s state, node *corev1.Node) []corev1.Taint {
+	if node.Annotations[clusterv1.MachineAnnotation] != "" || isUninitialized(node) {
+		return node.Spec.Taints
+	}
+	taints := slices.Clone(node.Spec.Taints)
+	for _, taint := range s.Machine.Spec.Taints {
+		if taint.Propagation == clusterv1.MachineTaintPropagationOnInitialization {
+			taints = setTaint(taints, corev1.Taint{Key: taint.Key, Value: taint.Value, Effect: taint.Effect})
+		}
+	}
+	return taints
+}
+
 // desiredTaints keeps the taints of others, removes the Machine's former taints, and adds its current ones.
 // Taints with the propagation OnInitialization are added only together with the removal of the uninitialized
 // taint; after that, users may remove them.
 func desiredTaints(s state, node *corev1.Node) []corev1.Taint {
-	fresh := slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool { return t.MatchTaint(&clusterv1.NodeUninitializedTaint) })
+	fresh := isUninitialized(node)
 	drop := []string{taintName(clusterv1.NodeUninitializedTaint)}
 	if !revisionOutdated(s.Revisions) {
 		drop = append(drop, taintName(clusterv1.NodeOutdatedRevisionTaint))

@@ -47,7 +47,7 @@ func TestIsSyncedToNode(t *testing.T) {
 		"node.cluster.x-k8s.io/x":                         true,
 		"a.node.cluster.x-k8s.io/x":                       true,
 		"cluster.x-k8s.io/cluster-name":                   false,
-		"node-role.kubernetes.io":                         false,
+		"node-role.kubernetes.io":                         true,
 		"pool":                                            false,
 		"node-restriction.kubernetes.io.example.com/pool": false,
 	} {
