@@ -30,14 +30,15 @@ func newMachineSet(s state) *unstructured.Unstructured {
 	rollout.New = len(rollout.MachineSets)
 	rollout.MachineSets = append(slices.Clone(rollout.MachineSets), machines.MachineSetState{})
 	replicas := int32(machines.NextRolloutStep(rollout).Replicas[rollout.New])
-	annotations := setAnnotations(s, highestRevision(s.Sets)+1)
+	annotations := mergeLabels(inheritedAnnotations(s.Deployment), setAnnotations(s, highestRevision(s.Sets)+1))
+	annotations[clusterv1.DisableMachineCreateAnnotation] = "false"
 	if after, due := machines.RolloutDue(s.Deployment, s.Now); due {
 		annotations[machines.RolloutAfterAnnotation] = after.UTC().Format(time.RFC3339)
 	}
 	set := &clusterv1.MachineSet{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: s.Deployment.Namespace, Name: setName(s.Deployment.Name, hash),
-			Labels:          template.Labels,
+			Labels:          setLabels(s.Snapshot, *selector),
 			Annotations:     annotations,
 			OwnerReferences: []metav1.OwnerReference{*plan.OwnerReference(kind, s.Deployment, true)},
 			Finalizers:      []string{clusterv1.MachineSetFinalizer},
@@ -85,10 +86,20 @@ func setName(deployment, hash string) string {
 // selector matches, because the server rejects a MachineSet that does not select its own Machines.
 func machineTemplate(s Snapshot, selector metav1.LabelSelector) *clusterv1.MachineTemplateSpec {
 	template := s.Deployment.Spec.Template.DeepCopy()
-	template.Labels = mergeLabels(mergeLabels(template.Labels, map[string]string{
+	template.Labels = setLabels(s, selector)
+	// With a class, the template has the labels that Cluster API gives it. Machines get the MachineDeployment's name from the set's own labels.
+	const label = clusterv1.MachineDeploymentNameLabel
+	_, hasClass := s.Deployment.Labels[clusterv1.ClusterTopologyOwnedLabel]
+	if hasClass && s.Deployment.Spec.Template.Labels[label] == "" && selector.MatchLabels[label] == "" && len(selector.MatchExpressions) == 0 {
+		delete(template.Labels, label)
+	}
+	return template
+}
+
+func setLabels(s Snapshot, selector metav1.LabelSelector) map[string]string {
+	return mergeLabels(mergeLabels(s.Deployment.Spec.Template.Labels, map[string]string{
 		clusterv1.ClusterNameLabel: s.Cluster.Name, clusterv1.MachineDeploymentNameLabel: machines.LabelValue(s.Deployment.Name),
 	}), selector.MatchLabels)
-	return template
 }
 
 func mergeLabels(base, override map[string]string) map[string]string {
@@ -107,13 +118,14 @@ func deletionOrder(s Snapshot) clusterv1.MachineSetDeletionSpec {
 func updateInPlace(s state, set *machineSet) (plan.Patch, bool) {
 	template := machineTemplate(s.Snapshot, set.Spec.Selector)
 	wanted := plan.Intent(setKind, &clusterv1.MachineSet{
-		ObjectMeta: metav1.ObjectMeta{Labels: template.Labels},
+		ObjectMeta: metav1.ObjectMeta{Labels: setLabels(s.Snapshot, set.Spec.Selector), Annotations: syncedAnnotations(s.Deployment, set.MachineSet)},
 		Spec: clusterv1.MachineSetSpec{
 			Template: *template, MachineNaming: s.Deployment.Spec.MachineNaming,
 			Deletion: deletionOrder(s.Snapshot),
 		},
 	})
-	fields := append([]string{"/metadata/labels", "/spec/deletion", "/spec/machineNaming", "/spec/template/metadata"}, machines.InPlaceFields("/spec/template/spec")...)
+	fields := append([]string{"/metadata/labels", "/metadata/annotations", "/spec/deletion", "/spec/machineNaming", "/spec/template/metadata"},
+		machines.InPlaceFields("/spec/template/spec")...)
 	return plan.SyncFields(setKind, set.MachineSet, wanted, name, "the MachineDeployment requires it", fields...)
 }
 
