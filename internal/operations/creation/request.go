@@ -98,7 +98,7 @@ func (r Request) validateNetworks(p *Spec) error {
 	p.PodCIDR, p.ServiceCIDR = strings.TrimSpace(r.PodCIDR), strings.TrimSpace(r.ServiceCIDR)
 	for _, flag := range [][2]string{{"--pod-cidr", p.PodCIDR}, {"--service-cidr", p.ServiceCIDR}} {
 		if prefix, err := netip.ParsePrefix(flag[1]); err == nil && !prefix.Addr().Is4() {
-			return operations.UsageErrorf("%s: %s is an IPv6 network, and Slipway supports IPv4 only; use a network such as 10.244.0.0/16", flag[0], prefix)
+			return operations.UsageErrorf("%s: %s is an IPv6 network; use one of IPv4, or set spec.clusterNetwork in the manifest of --dry-run -o yaml", flag[0], prefix)
 		}
 	}
 	network := rules.Network{PodCIDRs: []string{p.PodCIDR}, ServiceCIDRs: []string{p.ServiceCIDR}}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"regexp"
 	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -18,21 +19,32 @@ var (
 	nodeIPArgument = regexp.MustCompile(`(?m)^[^#\n]*(?:name: *["']?node-ip["']?[ \t\r]*(?:[,}]|$)|[ {]["']?node-ip["']?:|--node-ip[= ])`)
 )
 
-// WithNodeAddress returns a copy of the steps in which the kubelet and the API server use an address, unless the user names another.
+// WithNodeAddress returns a copy of the steps in which the kubelet uses these addresses and the API server the first, unless the user names others.
 // By themselves they take that of the default route, or a virtual IP that the node holds.
-func WithNodeAddress(steps []Step, address string) []Step {
+func WithNodeAddress(steps []Step, addresses ...string) []Step {
 	fitted, named := slices.Clone(steps), false
 	for i, step := range fitted {
 		if file, ok := step.(WriteFile); ok && (file.Path == "/etc/default/kubelet" || nodeConfiguration.Match(file.Content)) {
 			named = named || nodeIPArgument.Match(file.Content)
-			file.Content = addAdvertiseAddress(file.Content, address)
+			file.Content = addAdvertiseAddress(file.Content, addresses[0])
 			fitted[i] = file
 		}
 	}
 	if named {
 		return fitted
 	}
-	return WithKubeletArgument(fitted, KubeletArgument{Name: "node-ip", Value: address})
+	return WithKubeletArgument(fitted, KubeletArgument{Name: "node-ip", Value: strings.Join(addresses, ",")})
+}
+
+// KeepNodeAddress is WithNodeAddress for an update in place.
+func KeepNodeAddress(steps []Step, addresses ...string) []Step {
+	adapted := WithNodeAddress(steps, addresses...)
+	if len(adapted) > len(steps) {
+		return adapted
+	}
+	// The user names an address now, which that of the bootstrap would override.
+	remove := `[ ! -e /etc/default/kubelet ] || sed -i -E 's/--node-ip=` + strings.Join(addresses, ",") + `( |("))/\2/' /etc/default/kubelet`
+	return slices.Insert(adapted, 0, Step(Command{Shell: remove}))
 }
 
 // addAdvertiseAddress leaves a file as it is that describes no control plane, or is not valid YAML, which kubeadm reports.

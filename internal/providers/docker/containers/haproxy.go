@@ -37,6 +37,7 @@ const defaultWeight = 100
 //   - no strict-limits: HAProxy starts with fewer connections where the host allows fewer files.
 //   - hard-stop-after: after a reload, old workers exit with their last connection or after this time.
 //   - timeouts of a day: watches can be idle for long, and both ends use TCP keep-alive.
+//   - the second bind: the engine publishes that port on the host, whatever the port of the endpoint.
 //   - httpchk over unverified TLS: it only checks whether the API server is ready; clients verify the certificate
 //     themselves. API servers without anonymous access answer 401 or 403 and are up.
 //   - inter, downinter, rise: a new control plane gets connections within half a second.
@@ -78,6 +79,9 @@ frontend stats
 
 frontend control-plane
   bind *:{{ .FrontendControlPlanePort }}
+{{- if ne .FrontendControlPlanePort .BackendControlPlanePort }}
+  bind *:{{ .BackendControlPlanePort }}
+{{- end }}
   default_backend kube-apiservers
 
 backend kube-apiservers
@@ -125,8 +129,13 @@ func HAProxyConfig(backends []Backend) (string, error) {
 // backends. HAProxyData lists the available fields; package templates limits its size and steps. HAProxy validates
 // the result when it loads it.
 func RenderHAProxyTemplate(text string, backends []Backend) (string, error) {
+	return HAProxyConfigAt(APIServerPort, text, backends)
+}
+
+// HAProxyConfigAt is RenderHAProxyTemplate for an endpoint with any port. An empty text is the default template.
+func HAProxyConfigAt(port int, text string, backends []Backend) (string, error) {
 	data := HAProxyData{
-		FrontendControlPlanePort: strconv.Itoa(APIServerPort),
+		FrontendControlPlanePort: strconv.Itoa(port),
 		BackendControlPlanePort:  strconv.Itoa(APIServerPort),
 		StatisticsPort:           strconv.Itoa(StatisticsPort),
 		BackendServers:           map[string]HAProxyServer{},
@@ -148,7 +157,7 @@ func RenderHAProxyTemplate(text string, backends []Backend) (string, error) {
 		}
 		data.IPv6 = data.IPv6 || net.ParseIP(backend.Address).To4() == nil
 	}
-	parsed, err := templates.Parse("haproxy.cfg", text, map[string]func(a, b string) string{"JoinHostPort": net.JoinHostPort})
+	parsed, err := templates.Parse("haproxy.cfg", cmp.Or(text, defaultTemplate), map[string]func(a, b string) string{"JoinHostPort": net.JoinHostPort})
 	if err != nil {
 		return "", fmt.Errorf("parse HAProxy configuration template: %w", err)
 	}

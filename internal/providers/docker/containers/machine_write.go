@@ -36,6 +36,8 @@ type MachineSpec struct {
 	// NoProxy lists networks, domains and hosts of the cluster that the node reaches without a proxy, in the format of the
 	// variable NO_PROXY.
 	NoProxy []string
+	// IPFamilies is the result of the function IPFamilies.
+	IPFamilies string
 }
 
 // CreateMachine creates and starts a machine's container with a volume at /var and a fixed address. An existing
@@ -149,6 +151,9 @@ func (c *Client) createMachineContainer(ctx context.Context, spec MachineSpec, i
 	labels[LabelAddress] = address.String()
 	if spec.FailureDomain != "" {
 		labels[LabelFailureDomain] = spec.FailureDomain
+	}
+	if spec.IPFamilies != "" {
+		labels[LabelIPFamilies] = spec.IPFamilies
 	}
 	config := &container.Config{
 		Image: spec.Image, Hostname: name, Labels: labels,

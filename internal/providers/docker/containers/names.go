@@ -38,6 +38,8 @@ const (
 	// LabelAddress holds the container's fixed IPv4 address on our network. The engine reports addresses of running
 	// containers only, and stopped ones must keep theirs.
 	LabelAddress = "slipway.dev/address"
+	// LabelIPFamilies on a machine of a cluster with IPv6 lists the cluster's IP families, the primary one first, such as "IPv6,IPv4".
+	LabelIPFamilies = "slipway.dev/ip-families"
 	// LabelFailureDomain holds the machine's failure domain, if any.
 	LabelFailureDomain = "slipway.dev/failure-domain"
 	// LabelIsolated is "true" on a network without a route out of the host.

@@ -14,6 +14,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
 )
 
@@ -49,14 +50,23 @@ func isEndpointIncomplete(s state) bool {
 	return (given.Host == "" || given.Port == 0) && (s.Cluster == nil || !s.Cluster.Spec.ControlPlaneEndpoint.IsValid())
 }
 
+// frontendPort returns the port on which the load balancer listens. The port of an endpoint with another host is that of the user's own proxy.
+func frontendPort(s state) int {
+	given := s.DockerCluster.Spec.ControlPlaneEndpoint
+	isOwn := isEndpointIncomplete(s) || s.endpoint.IsValid() && s.endpoint == s.balancer.Address
+	if !isOwn || given.Port == 0 || given.Port == containers.StatisticsPort {
+		return containers.APIServerPort
+	}
+	return int(given.Port)
+}
+
 // completeEndpoint adds the host or the port that the user has left out.
 func completeEndpoint(s state, given infrav1.APIEndpoint) plan.Decision {
 	missing := map[string]any{"port": int64(s.balancer.Port)}
 	if given.Host == "" {
-		if int(given.Port) != s.balancer.Port {
+		if given.Port == containers.StatisticsPort {
 			return plan.Block(operations.EndpointNotAvailableReason, fmt.Sprintf(
-				"spec.controlPlaneEndpoint.port is %d, but the load balancer listens on port %d: remove it, or set spec.clusterNetwork.apiServerPort of Cluster %s to it",
-				given.Port, s.balancer.Port, s.Cluster.Name))
+				"spec.controlPlaneEndpoint.port is %d, where the load balancer serves its statistics: choose another port", given.Port))
 		}
 		missing = map[string]any{"host": s.balancer.Address.String()}
 	}

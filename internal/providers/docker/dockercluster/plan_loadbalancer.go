@@ -84,11 +84,7 @@ func desiredConfig(s state) (config string, descriptions []string, err error) {
 	for _, backend := range backends {
 		descriptions = append(descriptions, describeBackend(backend))
 	}
-	if s.Template.Value != "" {
-		config, err = containers.RenderHAProxyTemplate(s.Template.Value, backends)
-	} else {
-		config, err = containers.HAProxyConfig(backends)
-	}
+	config, err = containers.HAProxyConfigAt(frontendPort(s), s.Template.Value, backends)
 	return config, descriptions, err
 }
 

@@ -53,7 +53,7 @@ func (a Access) Connect(ctx context.Context, machine *clusterv1.Machine) (access
 	node := docker.Node(container.Key)
 	snapshot.Machine = machine
 	return access.Node{
-		Name: node.Name(), Address: container.Address.String(), Stream: node.Stream, Updater: updater{snapshot, docker, container},
+		Name: node.Name(), Address: container.NodeAddresses()[0], Stream: node.Stream, Updater: updater{snapshot, docker, container},
 		Console: func(ctx context.Context) (string, error) { return docker.ConsoleTail(ctx, container.Container) },
 	}, nil
 }

@@ -78,7 +78,8 @@ func machineSpec(s Snapshot) containers.MachineSpec {
 	spec := containers.MachineSpec{
 		Key: keyOf(s.DockerMachine), Cluster: keyOf(s.Cluster), OwnerUID: string(lifecycle.FirstUID(s.DockerMachine)), Role: role,
 		Image: cmp.Or(s.DockerMachine.Spec.CustomImage, containers.NodeImage(s.Machine.Spec.Version)), FailureDomain: hosts.FailureDomain(s.Machine, s.DockerMachine),
-		NoProxy: directAddresses(s.Cluster),
+		NoProxy:    directAddresses(s.Cluster),
+		IPFamilies: containers.IPFamilies(slices.Concat(serviceNetworks(s.Cluster), s.Cluster.Spec.ClusterNetwork.Pods.CIDRBlocks)),
 	}
 	for _, mount := range s.DockerMachine.Spec.ExtraMounts {
 		spec.Mounts = append(spec.Mounts, containers.Mount{HostPath: mount.HostPath, ContainerPath: mount.ContainerPath, ReadOnly: mount.Readonly})
@@ -86,15 +87,18 @@ func machineSpec(s Snapshot) containers.MachineSpec {
 	return spec
 }
 
+func serviceNetworks(cluster *clusterv1.Cluster) []string {
+	if stated := cluster.Spec.ClusterNetwork.Services.CIDRBlocks; len(stated) > 0 {
+		return stated
+	}
+	return []string{kubeadmServiceNetwork}
+}
+
 // directAddresses returns the networks, domains and hosts of a cluster that its nodes reach without a proxy.
 func directAddresses(cluster *clusterv1.Cluster) []string {
 	network := cluster.Spec.ClusterNetwork
-	services := network.Services.CIDRBlocks
-	if len(services) == 0 {
-		services = []string{kubeadmServiceNetwork}
-	}
 	domain := cmp.Or(network.ServiceDomain, "cluster.local")
-	direct := slices.Concat(network.Pods.CIDRBlocks, services, []string{".svc", "." + domain})
+	direct := slices.Concat(network.Pods.CIDRBlocks, serviceNetworks(cluster), []string{".svc", "." + domain})
 	if host := cluster.Spec.ControlPlaneEndpoint.Host; host != "" {
 		direct = append(direct, host)
 	}

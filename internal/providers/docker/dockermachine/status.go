@@ -41,14 +41,15 @@ func status(s state, outcome plan.Outcome) infrav1.DockerMachineStatus {
 }
 
 func addresses(container containers.Machine) []clusterv1.MachineAddress {
-	address := container.Address.String()
-	return []clusterv1.MachineAddress{
-		{Type: clusterv1.MachineHostName, Address: container.Name},
-		{Type: clusterv1.MachineInternalIP, Address: address},
-		{Type: clusterv1.MachineExternalIP, Address: address},
+	all := []clusterv1.MachineAddress{{Type: clusterv1.MachineHostName, Address: container.Name}}
+	for _, address := range container.NodeAddresses() {
+		all = append(all, clusterv1.MachineAddress{Type: clusterv1.MachineInternalIP, Address: address})
+	}
+	return append(all, []clusterv1.MachineAddress{
+		{Type: clusterv1.MachineExternalIP, Address: container.Address.String()},
 		{Type: clusterv1.MachineInternalDNS, Address: container.Name},
 		{Type: clusterv1.MachineExternalDNS, Address: container.Name},
-	}
+	}...)
 }
 
 func updateConditions(s state, outcome plan.Outcome) []metav1.Condition {

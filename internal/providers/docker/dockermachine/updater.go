@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/operations"
 )
 
 // updater implements access.Updater.
@@ -27,7 +28,7 @@ func (u updater) Metadata() cloudconfig.Metadata {
 }
 
 func (u updater) Adapt(steps []cloudconfig.Step) []cloudconfig.Step {
-	return cloudconfig.WithProviderID(cloudconfig.WithQuickStaticPods(steps), u.ProviderID)
+	return cloudconfig.WithProviderID(cloudconfig.WithQuickStaticPods(operations.KeepIPv6(steps, u.container)), u.ProviderID)
 }
 
 func (u updater) HasPrograms(version, image string) bool {

@@ -142,5 +142,5 @@ func startBootstrap(ctx context.Context, docker *containers.Client, operation St
 		}
 	}
 	steps = cloudconfig.WithKubeletRestart(cloudconfig.WithQuickStaticPods(cloudconfig.AdaptToContainers(steps)))
-	return cloudconfig.Start(ctx, node, cloudconfig.WithProviderID(steps, operation.ProviderID), operation.Timeout)
+	return cloudconfig.Start(ctx, node, cloudconfig.WithProviderID(withIPv6(steps, machine), operation.ProviderID), operation.Timeout)
 }

@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
@@ -42,13 +41,7 @@ func (u updater) Metadata() cloudconfig.Metadata {
 }
 
 func (u updater) Adapt(steps []cloudconfig.Step) []cloudconfig.Step {
-	address := u.Metadata().Address
-	adapted := cloudconfig.WithNodeAddress(steps, address)
-	if len(adapted) == len(steps) {
-		// The user names an address now, which that of the bootstrap would override.
-		remove := cloudconfig.Command{Shell: `[ ! -e /etc/default/kubelet ] || sed -i -E 's/--node-ip=` + address + `( |("))/\2/' /etc/default/kubelet`}
-		adapted = slices.Insert(adapted, 0, cloudconfig.Step(remove))
-	}
+	adapted := cloudconfig.KeepNodeAddress(steps, u.Metadata().Address)
 	// The update may replace the file with the Node's name, and machines of earlier versions lack it.
 	adapted = cloudconfig.WithKubeletArgument(adapted, cloudconfig.KubeletArgument{Name: "hostname-override", Value: u.nodeName})
 	return cloudconfig.WithProviderID(adapted, u.providerID)
