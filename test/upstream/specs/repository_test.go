@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -34,7 +35,8 @@ func (s *suite) writeRepository(t *testing.T, n needs) string {
 	must(t, err)
 	for _, source := range sources {
 		file := strings.TrimSuffix(filepath.Base(source), ".yaml")
-		objects, err := utilyaml.ToUnstructured([]byte(s.readTemplate(t, source)))
+		original := s.readTemplate(t, source)
+		objects, err := utilyaml.ToUnstructured([]byte(original))
 		must(t, err)
 		for i := range objects {
 			s.adaptObject(file, &objects[i])
@@ -43,9 +45,20 @@ func (s *suite) writeRepository(t *testing.T, n needs) string {
 			}
 		}
 		text, err := utilyaml.FromUnstructured(objects)
-		must(t, err, os.WriteFile(filepath.Join(folder, "infrastructure-docker", moduleVersion(), file+".yaml"), text, 0o600))
+		must(t, err, os.WriteFile(filepath.Join(folder, "infrastructure-docker", moduleVersion(), file+".yaml"), restoreQuotes(original, text), 0o600))
 	}
 	return config
+}
+
+var quotedVariable = regexp.MustCompile(`(?m): "(\$\{[^"]+\})"$`)
+
+// restoreQuotes keeps a variable with a value such as 1 a string. YAML needs no quotes for it before its expansion.
+func restoreQuotes(original string, rewritten []byte) []byte {
+	text := string(rewritten) + "\n"
+	for _, match := range quotedVariable.FindAllStringSubmatch(original, -1) {
+		text = strings.ReplaceAll(text, ": "+match[1]+"\n", match[0]+"\n")
+	}
+	return []byte(text)
 }
 
 // readTemplate reads a file, a kustomization, or a folder with one for each step.

@@ -45,6 +45,9 @@ func runSpec(t *testing.T, m management, n needs, describe func(*suite)) {
 	s.clusterctl = s.writeRepository(t, n)
 
 	gomega.RegisterFailHandler(ginkgo.Fail)
+	// Specs rely on more than Gomega's one second: in Cluster API's suite, the declaration of KCPAdoptionSpec raises it for all.
+	gomega.SetDefaultEventuallyTimeout(time.Minute)
+	gomega.SetDefaultEventuallyPollingInterval(time.Second)
 	ginkgo.Describe(t.Name(), func() {
 		// The spec's own cleanup would delete the cluster before the parent process has explained its state.
 		ginkgo.JustAfterEach(func() {
