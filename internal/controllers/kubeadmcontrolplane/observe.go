@@ -116,7 +116,7 @@ type Certificate struct {
 	StaleOwner string
 	// KeyMissing is true for an authority whose private key is kept elsewhere.
 	KeyMissing bool
-	// OrphanedUID is the UID of a Secret that the control plane created and that has lost its owner;
+	// OrphanedUID is the UID of a generated Secret that no control plane owns;
 	// empty for all others.
 	OrphanedUID types.UID
 	// Problem explains why the pair cannot be used; empty when it can.
@@ -134,7 +134,7 @@ type Kubeconfig struct {
 	Missing bool
 	// StaleOwner is as for a Certificate.
 	StaleOwner string
-	// Managed is true when the control plane created the Secret, and false for one of the user.
+	// Managed is true for a generated Secret, and false for one of the user.
 	Managed bool
 	UID     types.UID
 	// Problem explains why the kubeconfig cannot be used; empty when it can.

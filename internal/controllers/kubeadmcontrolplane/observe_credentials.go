@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/hardening"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -104,7 +105,7 @@ func observeCertificate(ctx context.Context, reader engine.Reader, s Snapshot, p
 		return Certificate{Problem: err.Error(), Expires: expires}, credentials.Pair{}, nil
 	}
 	certificate := Certificate{KeyMissing: !pair.HasKey(), Expires: expires}
-	if len(secret.OwnerReferences) == 0 && createdByController(secret) {
+	if needsOwner(s, secret) {
 		certificate.OrphanedUID = secret.UID
 	}
 	if purpose == credentials.ServiceAccount {
@@ -125,11 +126,16 @@ func observeDefaults(s Snapshot, secret *corev1.Secret, certificate *Certificate
 	}
 }
 
-// createdByController reports whether this controller created a Secret. A user's Secret stays without
-// an owner and outlives the control plane.
-func createdByController(secret *corev1.Secret) bool {
+// needsOwner reports whether a generated Secret has lost its owner, or is from the time before the Cluster had a control plane object.
+// A user's Secret keeps its owners, and without one it outlives the control plane.
+func needsOwner(s Snapshot, secret *corev1.Secret) bool {
+	free := len(secret.OwnerReferences) == 0 || metav1.GetControllerOf(secret) == nil && machines.Owns(s.Cluster, secret)
+	return free && (createdBy(secret, name) || createdBy(secret, "kubeadmconfig") || createdBy(secret, "cluster"))
+}
+
+func createdBy(secret *corev1.Secret, controller string) bool {
 	return slices.ContainsFunc(secret.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool {
-		return entry.Manager == plan.FieldManager(name) && entry.Operation == metav1.ManagedFieldsOperationUpdate
+		return entry.Manager == plan.FieldManager(controller) && entry.Operation == metav1.ManagedFieldsOperationUpdate
 	})
 }
 
@@ -171,7 +177,7 @@ func observeKubeconfig(ctx context.Context, reader engine.Reader, s *Snapshot, c
 	if s.Kubeconfig.StaleOwner = staleOwner(*s, secret); s.Kubeconfig.StaleOwner != "" {
 		return nil, nil
 	}
-	orphaned := len(secret.OwnerReferences) == 0 && createdByController(secret)
+	orphaned := needsOwner(*s, secret)
 	s.Kubeconfig.UID, s.Kubeconfig.Managed = secret.UID, orphaned || metav1.IsControlledBy(secret, s.ControlPlane)
 	present = secret.Data[credentials.KubeconfigKey]
 	parsed, err := credentials.ParseKubeconfig(present)
@@ -192,7 +198,7 @@ func observeKubeconfig(ctx context.Context, reader engine.Reader, s *Snapshot, c
 	if orphaned && s.Kubeconfig.RenewalReason == "" && ca.HasKey() {
 		// Without an owner the Secret would outlive the cluster, and the next cluster with its name
 		// would get the old address.
-		s.Kubeconfig.RenewalReason = "this control plane created it, and it has lost its owner"
+		s.Kubeconfig.RenewalReason = unownedSecret
 	}
 	return present, err
 }

@@ -161,3 +161,22 @@ func TestUserSecrets(t *testing.T) {
 		}
 	}
 }
+
+// The controller of Clusters stops renewing its kubeconfig when the Cluster gets a control plane object.
+func TestSecretsOfStandaloneMachines(t *testing.T) {
+	for creator, adopted := range map[string]bool{"kubectl-create": false, plan.FieldManager("kubeadmconfig"): true, plan.FieldManager("cluster"): true} {
+		controlPlane, cluster, template := newTestObjects()
+		there := append(certificateSecrets(t, controlPlane), credentials.KubeconfigSecret("default", "demo", nil))
+		for _, secret := range there {
+			secret.SetUID("uid")
+			secret.SetOwnerReferences([]metav1.OwnerReference{*plan.OwnerReference(clusterKind, cluster, false)})
+			secret.SetManagedFields([]metav1.ManagedFieldsEntry{{
+				Manager: creator, Operation: metav1.ManagedFieldsOperationUpdate, APIVersion: "v1", FieldsType: "FieldsV1", FieldsV1: metav1.NewFieldsV1(`{"f:data":{}}`),
+			}})
+		}
+		s := mustObserve(t, fakeReader{Reader: newFakeClient(t, append(there, controlPlane, cluster, template)...)})
+		if outcome := Plan(s).Outcome; (outcome.Reason == "AdoptingCertificates") != adopted || s.Kubeconfig.Managed != adopted {
+			t.Errorf("created by %s: the outcome is %s, and the kubeconfig %+v", creator, outcome, s.Kubeconfig)
+		}
+	}
+}

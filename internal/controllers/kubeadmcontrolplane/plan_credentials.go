@@ -100,13 +100,15 @@ func createPair(s Snapshot, purpose credentials.Purpose) plan.Action {
 	return plan.Create{Object: plan.Intent(secretKind, withOwner(s, secret)), Reason: "the control plane needs it, and the user supplied none"}
 }
 
-// adoptPair sets the owner of a Secret that this controller created, so that it is deleted with the control plane.
+const unownedSecret = "it was generated for this cluster, and no control plane owns it"
+
+// adoptPair sets the owner of a generated Secret, so that it is deleted with the control plane.
 func adoptPair(s Snapshot, purpose credentials.Purpose) plan.Action {
 	intent := plan.IntentFor(secretKind, &metav1.ObjectMeta{
 		Namespace: s.Cluster.Namespace, Name: credentials.SecretName(s.Cluster.Name, purpose), UID: s.Certificates[purpose].OrphanedUID,
 	})
 	intent.SetOwnerReferences([]metav1.OwnerReference{*plan.OwnerReference(kind, s.ControlPlane, true)})
-	return plan.Apply{Object: intent, Reason: "this control plane created it, and it has lost its owner"}
+	return plan.Apply{Object: intent, Reason: unownedSecret}
 }
 
 func withOwner(s Snapshot, secret *corev1.Secret) *corev1.Secret {

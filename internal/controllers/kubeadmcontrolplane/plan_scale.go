@@ -141,6 +141,16 @@ func deleteOutdated(list []*machineState, reason string) []plan.Action {
 	return actions
 }
 
+// CreateOneByOneAnnotation with the value "true" on a KubeadmControlPlane delays each new Machine until the one before has joined.
+// Without it, all missing Machines are created at once, and their hosts wait for their turn to join.
+const CreateOneByOneAnnotation = "slipway.dev/create-one-by-one"
+
+func machinesYetToJoin(s *state) []*machineState {
+	return slices.DeleteFunc(slices.Clone(s.active), func(machine *machineState) bool {
+		return !machine.joinHeld && (machine.failedToJoin || !s.isJoining(machine))
+	})
+}
+
 // scaleUp creates all missing Machines at once, so that their hosts boot at the same time. For a rollout with maxSurge it
 // creates one Machine more. Machines that are being deleted count, because their hosts still exist.
 func scaleUp(s *state) *plan.Decision {
@@ -161,6 +171,13 @@ func scaleUp(s *state) *plan.Decision {
 		return waitForInfrastructure(s)
 	case s.unreachable != "" && !s.remediating:
 		return waitFor(s, "no Machine is created while %s", s.unreachable)
+	}
+	if s.ControlPlane.Annotations[CreateOneByOneAnnotation] == "true" {
+		// A remediation ends with the creation of the successor, and the next one may be needed for these Machines.
+		if ahead := machinesYetToJoin(s); len(ahead) > 0 && remediationInProgress(s.ControlPlane) == nil {
+			return waitFor(s, "the next Machine is created when %s has joined, because of the annotation %s", joinNames(ahead), CreateOneByOneAnnotation)
+		}
+		missing = 1
 	}
 	if rollout {
 		if hold := holdRollout(s); hold != nil {

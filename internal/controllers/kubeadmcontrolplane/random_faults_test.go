@@ -20,7 +20,7 @@ import (
 // second cluster may be initialized (see progressJoin), and the control plane has to converge in the
 // end.
 func TestRandomFaults(t *testing.T) {
-	const runs = 60
+	const runs, oneByOneFrom = 80, 60
 	happened := map[string]int{}
 	for seed := range int64(runs) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -28,6 +28,9 @@ func TestRandomFaults(t *testing.T) {
 			w := newFakeCluster(t, 1)
 			w.reconcileUntilSettled()
 			w.controlPlane.Spec.Replicas = new([]int32{1, 3, 5}[random.Intn(3)])
+			if seed >= oneByOneFrom {
+				metav1.SetMetaDataAnnotation(&w.controlPlane.ObjectMeta, CreateOneByOneAnnotation, "true")
+			}
 			w.healthCheckDelay = random.Intn(15)
 			w.setMaxSurge(random.Intn(2)) // 0 is invalid with one replica and is reported
 			for range 80 {
