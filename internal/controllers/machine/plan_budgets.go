@@ -11,6 +11,8 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // blockedPod is a Pod that must not be evicted now.
@@ -101,11 +103,12 @@ func (b *budgetState) reserve(pod *corev1.Pod) *evictionBlock {
 		}
 	}
 	if status.ExpectedPods > 0 && status.DesiredHealthy >= status.ExpectedPods {
-		return &evictionBlock{permanent: true, message: fmt.Sprintf("blocked by PodDisruptionBudget %s, which never allows a disruption (%[2]d of %[3]d Pods must be healthy): scale up its Pods, or relax or delete it",
-			name, status.DesiredHealthy, status.ExpectedPods)}
+		return &evictionBlock{permanent: true, message: fmt.Sprintf(
+			phraseBudget+" %d of %d Pods healthy, so it never allows a disruption: scale up its Pods, or relax or delete it",
+			budget.Name, status.DesiredHealthy, status.ExpectedPods)}
 	}
-	return &evictionBlock{message: fmt.Sprintf("blocked by PodDisruptionBudget %s, which allows no disruption now (healthy Pods: %d, required: %d): repair its Pods, or relax it",
-		name, status.CurrentHealthy, status.DesiredHealthy)}
+	return &evictionBlock{message: fmt.Sprintf(phraseBudget+" %s and has %d: repair its Pods, or relax it",
+		budget.Name, plan.Pluralize(int(status.DesiredHealthy), "healthy Pod", "healthy Pods"), status.CurrentHealthy)}
 }
 
 func podReady(pod *corev1.Pod) bool {

@@ -79,6 +79,18 @@ func TestEvictionGracePeriod(t *testing.T) {
 	}
 }
 
+func TestEndedPodWithFinalizer(t *testing.T) {
+	pod := newPod("shop", "web", nil)
+	pod.Status.Phase, pod.DeletionTimestamp = corev1.PodSucceeded, &metav1.Time{Time: testTime}
+	if outcome := Plan(drainingSnapshot(pod)).Outcome; outcome.Reason == clusterv1.DrainingNodeReason {
+		t.Errorf("a Pod that was not evicted delays the drain: %s", outcome)
+	}
+	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue, Reason: "EvictionByEvictionAPI"}}
+	if outcome := Plan(drainingSnapshot(pod)).Outcome; !strings.Contains(outcome.Message, "* Pod shop/web: deletionTimestamp set") {
+		t.Errorf("the drain does not wait for an evicted Pod: %s", outcome)
+	}
+}
+
 // All Pods that can be evicted are evicted within as many plans as there are Pods.
 func TestFailedEvictionsDoNotBlockOthers(t *testing.T) {
 	var pods []corev1.Pod

@@ -4,15 +4,12 @@ package machine
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // classifiedPods are the Pods on a Node by their state.
@@ -25,14 +22,14 @@ type classifiedPods struct {
 	blocked []blockedPod
 	// completing run until they end by themselves.
 	completing []*corev1.Pod
-	// nextBatches are evicted after all others.
-	nextBatches []*corev1.Pod
+	// nextBatches are evicted after all others, and completingLater are awaited then.
+	nextBatches, completingLater []*corev1.Pod
 	// skipped stay on the Node.
 	skipped []*corev1.Pod
 }
 
 func (p classifiedPods) remaining() int {
-	return len(p.evict) + len(p.deleting) + len(p.blocked) + len(p.completing) + len(p.nextBatches)
+	return len(p.evict) + len(p.deleting) + len(p.blocked) + len(p.completing) + len(p.nextBatches) + len(p.completingLater)
 }
 
 // needsAction reports whether draining makes no progress until somebody acts.
@@ -75,6 +72,8 @@ func classifyPods(s state, staying ...*corev1.Pod) (classifiedPods, error) {
 		switch {
 		case each.pod.DeletionTimestamp != nil:
 			all.deleting = append(all.deleting, each.pod)
+		case each.order != batch && !each.evicts:
+			all.completingLater = append(all.completingLater, each.pod)
 		case each.order != batch:
 			all.nextBatches = append(all.nextBatches, each.pod)
 		case !each.evicts:
@@ -108,51 +107,4 @@ func pointers[T any](list []T) func(func(*T) bool) {
 			}
 		}
 	}
-}
-
-const (
-	// maxPodsNamed limits the Pod names per group in a message.
-	maxPodsNamed = 3
-	// overdueAfter is how long after its grace period a terminating Pod is reported as overdue.
-	overdueAfter = time.Minute
-)
-
-// message lists how many Pods are left on the Node, and why.
-func (p classifiedPods) message(s state) string {
-	var parts []string
-	part := func(pods []*corev1.Pod, why string) {
-		if len(pods) > 0 {
-			parts = append(parts, fmt.Sprintf("%d (%s) %s", len(pods), podNames(pods), why))
-		}
-	}
-	part(p.evict, "to be evicted now")
-	overdue := func(pod *corev1.Pod) bool { return s.Now.After(pod.DeletionTimestamp.Add(overdueAfter)) }
-	stale := slices.DeleteFunc(slices.Clone(p.deleting), func(pod *corev1.Pod) bool { return !overdue(pod) })
-	part(slices.DeleteFunc(slices.Clone(p.deleting), overdue), "being deleted")
-	part(stale, "being deleted and overdue: check their finalizers and the kubelet")
-	var causes []evictionBlock
-	byCause := map[evictionBlock][]*corev1.Pod{}
-	for _, each := range p.blocked {
-		if byCause[each.cause] == nil {
-			causes = append(causes, each.cause)
-		}
-		byCause[each.cause] = append(byCause[each.cause], each.pod)
-	}
-	for _, cause := range causes {
-		part(byCause[cause], cause.message)
-	}
-	part(p.completing, "running until completed, as a label or a MachineDrainRule requires")
-	part(p.nextBatches, "to be evicted after the others")
-	if !s.drain.deadline.IsZero() || len(p.blocked)+len(stale) > 0 {
-		parts = append(parts, timeoutHint(s, s.drain))
-	}
-	return fmt.Sprintf("Pods that have to leave Node %s: %s", s.Node.Value.Name, strings.Join(parts, "; "))
-}
-
-func podNames(pods []*corev1.Pod) string {
-	names := make([]string, len(pods))
-	for i, pod := range pods {
-		names[i] = pod.Namespace + "/" + pod.Name
-	}
-	return plan.JoinFirst(names, maxPodsNamed, ", ")
 }

@@ -88,7 +88,7 @@ func parseSelector(rule *clusterv1.MachineDrainRule, field string, selector *met
 // drainBehavior returns the behavior for a Pod, and its order. Finished Pods, mirror Pods and Pods of
 // DaemonSets are skipped. Otherwise the Pod's own label decides, and then the first matching rule.
 func drainBehavior(pod *corev1.Pod, rules []drainRule, namespaces map[string]map[string]string) (clusterv1.MachineDrainRuleDrainBehavior, int32) {
-	if podTerminal(pod) || isDaemonSetPod(pod) || isMirrorPod(pod) {
+	if podTerminal(pod) && !isBeingEvicted(pod) || isDaemonSetPod(pod) || isMirrorPod(pod) {
 		return clusterv1.MachineDrainRuleDrainBehaviorSkip, 0
 	}
 	switch pod.Labels[clusterv1.PodDrainLabel] {
@@ -117,6 +117,14 @@ func (r drainRule) matches(pod *corev1.Pod, namespace map[string]string) bool {
 
 func podTerminal(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+}
+
+// isBeingEvicted matches Pods that end because of an eviction. They hold back the next batch until they are gone: their finalizers may
+// need its Pods.
+func isBeingEvicted(pod *corev1.Pod) bool {
+	return pod.DeletionTimestamp != nil && slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue && c.Reason == "EvictionByEvictionAPI"
+	})
 }
 
 // isDaemonSetPod matches Pods that would be recreated on the same Node. If the DaemonSet is gone, the garbage

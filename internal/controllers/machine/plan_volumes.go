@@ -34,7 +34,7 @@ func waitForVolumeDetach(s state) (decided plan.Decision, done bool) {
 	if len(attached) == 0 {
 		return decided, true
 	}
-	return recheckStep(s, s.detach, plan.Wait(s.detach.reason, fmt.Sprintf("volumes are attached to Node %s and must be detached by their driver: %s; %s",
+	return recheckStep(s, s.detach, plan.Wait(s.detach.reason, fmt.Sprintf(phraseVolumes+" from %s by their driver: %s; %s",
 		node.Name, plan.JoinFirst(attached, maxVolumesNamed, ", "), timeoutHint(s, s.detach)))), false
 }
 

@@ -146,7 +146,7 @@ func testDrain(t *testing.T, w testEnv) {
 		t.Fatal(err)
 	}
 	eventually.True(w, "the message names the budget and its Pods", func() bool {
-		return w.hasDeletingCondition(clusterv1.DrainingNodeReason, "2 (shop/web-0, shop/web-1) blocked by PodDisruptionBudget shop/web")
+		return w.hasDeletingCondition(clusterv1.DrainingNodeReason, "Pods shop/web-0, shop/web-1: cannot evict")
 	})
 	if err := w.Client.Get(t.Context(), client.ObjectKey{Name: "a"}, node); err != nil || !node.Spec.Unschedulable {
 		t.Errorf("the Node is not cordoned (%v)", err)
@@ -157,7 +157,7 @@ func testDrain(t *testing.T, w testEnv) {
 	w.setDisruptionsAllowed(budget, 1)
 	eventually.True(w, "one Pod of the budget is evicted", func() bool { return len(w.deletingPods()) == 1 })
 	eventually.True(w, "the other Pod is blocked", func() bool {
-		return w.hasDeletingCondition(clusterv1.DrainingNodeReason, "1 (shop/web-1) blocked by PodDisruptionBudget shop/web") && w.hasDeletingCondition(clusterv1.DrainingNodeReason, "1 (shop/db) to be evicted after the others")
+		return w.hasDeletingCondition(clusterv1.DrainingNodeReason, "Pod shop/web-1: cannot evict") && w.hasDeletingCondition(clusterv1.DrainingNodeReason, "will be evicted: shop/db")
 	})
 	w.removeDeletingPods()
 	w.setDisruptionsAllowed(budget, 1)

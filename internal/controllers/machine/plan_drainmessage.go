@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machine
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// Clients of Cluster API, such as the end-to-end tests of providers, search the condition Deleting for these phrases.
+const (
+	phraseDeleting   = "deletionTimestamp set, but still not removed from the Node"
+	phraseCompleting = "waiting for completion"
+	phraseLater      = "After above Pods have been removed from the Node, the following Pods will be evicted: "
+	phraseBudget     = "cannot evict pod as it would violate the pod's disruption budget. The disruption budget %s needs"
+	phraseVolumes    = "Waiting for Node volumes to be detached"
+)
+
+const (
+	// maxPodsNamed limits the Pod names per group in a message.
+	maxPodsNamed = 3
+	// overdueAfter is how long after its grace period a terminating Pod is reported as overdue.
+	overdueAfter = time.Minute
+)
+
+// message lists the Pods that are left on the Node, and why.
+func (p classifiedPods) message(s state) string {
+	var parts []string
+	part := func(pods []*corev1.Pod, why string) {
+		if len(pods) == 1 {
+			parts = append(parts, fmt.Sprintf("Pod %s: %s", podNames(pods), why))
+		} else if len(pods) > 1 {
+			parts = append(parts, fmt.Sprintf("Pods %s: %s", podNames(pods), why))
+		}
+	}
+	part(p.evict, "to be evicted now")
+	overdue := func(pod *corev1.Pod) bool { return s.Now.After(pod.DeletionTimestamp.Add(overdueAfter)) }
+	stale := slices.DeleteFunc(slices.Clone(p.deleting), func(pod *corev1.Pod) bool { return !overdue(pod) })
+	part(slices.DeleteFunc(slices.Clone(p.deleting), overdue), phraseDeleting)
+	part(stale, phraseDeleting+", and overdue: check the finalizers and the kubelet")
+	var causes []evictionBlock
+	byCause := map[evictionBlock][]*corev1.Pod{}
+	for _, each := range p.blocked {
+		if byCause[each.cause] == nil {
+			causes = append(causes, each.cause)
+		}
+		byCause[each.cause] = append(byCause[each.cause], each.pod)
+	}
+	for _, cause := range causes {
+		part(byCause[cause], cause.message)
+	}
+	part(p.completing, phraseCompleting+", as a label or a MachineDrainRule requires")
+	if len(p.nextBatches) > 0 {
+		parts = append(parts, phraseLater+podNames(p.nextBatches))
+	}
+	part(p.completingLater, "awaited later, until completed")
+	if !s.drain.deadline.IsZero() || len(p.blocked)+len(stale) > 0 {
+		parts = append(parts, timeoutHint(s, s.drain))
+	}
+	title := fmt.Sprintf("Pods that have to leave Node %s:", s.Node.Value.Name)
+	if !s.deleting {
+		return title + " " + strings.Join(parts, "; ") // the progress of an update has one line for each Machine
+	}
+	return title + "\n* " + strings.Join(parts, "\n* ")
+}
+
+// podNames names the user's Pods first, because the list is shortened.
+func podNames(pods []*corev1.Pod) string {
+	var names, system []string
+	for _, pod := range pods {
+		if name := pod.Namespace + "/" + pod.Name; pod.Namespace == metav1.NamespaceSystem {
+			system = append(system, name)
+		} else {
+			names = append(names, name)
+		}
+	}
+	return plan.JoinFirst(append(names, system...), maxPodsNamed, ", ")
+}
