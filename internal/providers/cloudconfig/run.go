@@ -97,6 +97,21 @@ func Start(ctx context.Context, node Node, steps []Step, timeout time.Duration) 
 	return nil
 }
 
+// Stop ends a running bootstrap, which then counts as failed. Services that it has started keep running.
+func Stop(ctx context.Context, node Node) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	_, stderr, code, err := node.Exec(ctx, []string{"systemctl", "stop", unitName}, nil)
+	if err != nil {
+		return fmt.Errorf("stop bootstrap: %w", err)
+	}
+	const notLoaded = 5 // the run has ended meanwhile
+	if code != 0 && code != notLoaded {
+		return fmt.Errorf("stop bootstrap: %s", errorText(stderr, code))
+	}
+	return nil
+}
+
 // waitScript ends with the run or after about a minute. It polls for the file that a run writes last, which is cheap,
 // and occasionally checks for a run that ended without it.
 const waitScript = `i=0

@@ -75,3 +75,11 @@ func (k Kinds) FieldPath(field string) string {
 	}
 	return "spec." + field
 }
+
+// SpecWith returns the spec of an intent that sets one field. The Dev kinds may lack a spec, but a spec must have a backend.
+func (k Kinds) SpecWith(field string, value any) map[string]any {
+	if k == Dev {
+		return map[string]any{field: value, "backend": map[string]any{}}
+	}
+	return map[string]any{field: value}
+}

@@ -38,9 +38,9 @@ func planEndpoint(s state) (decided plan.Decision, ready bool) {
 			s.Cluster.Name, bootstrap.Endpoint(endpoint.Host, endpoint.Port), bootstrap.Endpoint(s.balancer.Address.String(), int32(s.balancer.Port)))), false
 	}
 	intent := plan.IntentFor(s.kind, s.DockerCluster)
-	intent.Object["spec"] = map[string]any{"controlPlaneEndpoint": map[string]any{
+	intent.Object["spec"] = s.Kinds.SpecWith("controlPlaneEndpoint", map[string]any{
 		"host": s.balancer.Address.String(), "port": int64(s.balancer.Port),
-	}}
+	})
 	return plan.Act("SettingEndpoint", "", plan.Apply{Object: intent, Reason: "it is the load balancer's address"}), false
 }
 

@@ -43,12 +43,18 @@ func newState(s Snapshot) state {
 	derived.endpoint = parseAddress(s.DockerCluster.Spec.ControlPlaneEndpoint.Host)
 	// After a restore from a backup, the UIDs differ but the endpoint still matches.
 	referenced := derived.endpoint.IsValid() && derived.endpoint == derived.balancer.Address
-	if s.DockerCluster.Spec.ControlPlaneEndpoint.Host == "" && origin.IsProvisioned(s.Cluster) && derived.balancer.Address.IsValid() {
+	if s.DockerCluster.Spec.ControlPlaneEndpoint.Host == "" && (origin.IsProvisioned(s.Cluster) || mayAdopt(s)) && derived.balancer.Address.IsValid() {
 		// kubectl replace removes the endpoint together with the first UID of a moved object.
 		referenced = parseAddress(s.Cluster.Spec.ControlPlaneEndpoint.Host) == derived.balancer.Address
 	}
 	derived.ownsBalancer = derived.balancer.Exists && derived.balancer.BelongsTo(string(lifecycle.FirstUID(s.DockerCluster)), referenced)
 	return derived
+}
+
+// mayAdopt reports whether a new Cluster can take the load balancer that an earlier one of its name has left behind. That of another
+// management cluster may still be in use.
+func mayAdopt(s Snapshot) bool {
+	return s.Cluster != nil && s.DockerCluster.DeletionTimestamp == nil && s.ManagementID == s.OwnID && s.Containers.OK() && !s.Custody.Elsewhere()
 }
 
 // parseAddress returns the zero value if the host is not an IP address.

@@ -43,7 +43,7 @@ func planContainer(s state) (decided plan.Decision, ready bool) {
 		return restartContainer(s, "it has stopped"), false
 	case !s.referenced:
 		intent := plan.IntentFor(s.kind, s.DockerMachine)
-		intent.Object["spec"] = map[string]any{"providerID": s.ProviderID}
+		intent.Object["spec"] = s.Kinds.SpecWith("providerID", s.ProviderID)
 		return plan.Act("SettingProviderID", "", plan.Apply{Object: intent, Reason: "the container runs"}), false
 	default:
 		return plan.Decision{}, true

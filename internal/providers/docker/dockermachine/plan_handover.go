@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
 )
 
@@ -47,6 +48,10 @@ func planHandover(s state) plan.Decision {
 	if isNeededBySuccessor(s) {
 		return restartContainer(s, "its Machine is being deleted, and no other control plane serves yet")
 	}
+	if hasStuckJoin(s) {
+		stop := operations.StopBootstrap{ManagementID: s.id, Ref: s.target, Machine: s.key}
+		return plan.Act("MachineDeleting", "", operate(stop, "its Machine failed its health check and is being deleted"))
+	}
 	wait := plan.Wait("MachineDeleting", fmt.Sprintf("Machine %s is being deleted", s.Machine.Name))
 	if !hasHandoverHook(s.Machine) {
 		return wait
@@ -70,6 +75,13 @@ func planHandover(s state) plan.Decision {
 	return plan.Act("HandingOver", "",
 		operate(operations.StopAPIServer{ManagementID: s.id, Ref: s.target, Machine: s.key}, "its clients must reconnect to another control plane"),
 		removeHandoverHook(s, "its API server has stopped"))
+}
+
+// hasStuckJoin reports whether only the end of the bootstrap lets the control plane replace a failed Machine. It keeps the host while
+// kubeadm may still add a member to etcd.
+func hasStuckJoin(s state) bool {
+	return s.phase == cloudconfig.Running && machines.HasControlPlaneHook(s.Machine) && machines.RemediationRequested(s.Machine) &&
+		!s.Machine.Status.NodeRef.IsDefined()
 }
 
 // isNeededBySuccessor reports whether the container has stopped and the control plane still needs it: no other

@@ -113,6 +113,19 @@ func (o StartBootstrap) String() string {
 	return fmt.Sprintf("bootstrap machine %s with Secret %s as %s within %s", o.Machine, o.Secret, o.ProviderID, o.Timeout)
 }
 
+// StopBootstrap ends a machine's bootstrap for good.
+type StopBootstrap struct {
+	ManagementID
+	Ref     plan.Ref
+	Machine types.NamespacedName
+}
+
+func (o StopBootstrap) Target() plan.Ref { return o.Ref }
+
+func (o StopBootstrap) String() string {
+	return fmt.Sprintf("stop the bootstrap of machine %s", o.Machine)
+}
+
 // StopAPIServer permanently stops the API server of a control-plane machine after it has finished open requests.
 type StopAPIServer struct {
 	ManagementID

@@ -83,6 +83,8 @@ func (o *Operator) prepare(ctx context.Context, operation plan.Operation) (func(
 		return func(docker *containers.Client) error {
 			return docker.CopyImages(ctx, operation.From, operation.To, operation.Images)
 		}, nil
+	case StopBootstrap:
+		return func(docker *containers.Client) error { return cloudconfig.Stop(ctx, docker.Node(operation.Machine)) }, nil
 	case StopAPIServer:
 		return func(docker *containers.Client) error { return o.stop(ctx, docker.Node(operation.Machine)) }, nil
 	case StartMachine:
