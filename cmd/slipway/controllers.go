@@ -110,6 +110,8 @@ var coreControllers = func() []registeredController {
 		register(clusterclass.Controller()),
 		register(clustertopology.Controller()),
 		register(cluster.Controller()),
+		register(cluster.OwnersController()),
+		register(clusterclass.OwnersController()),
 		register(kubeadmcontrolplane.Controller()),
 		register(machinedeployment.Controller()),
 		register(machineset.Controller()),

@@ -182,9 +182,9 @@ func (r *reconciler) write(ctx context.Context, state *objectState, action plan.
 	fieldManager := r.fieldManager
 	if apply, ok := action.(plan.Apply); ok {
 		fieldManager = plan.FieldManager(r.name, apply.Aspect)
-		if err := r.checkOwners(ctx, apply); err != nil {
-			return err
-		}
+	}
+	if err := r.checkOwners(ctx, action); err != nil {
+		return err
 	}
 	var result *pendingWrite
 	err = r.engine.webhooks.guard(target, func() (err error) {

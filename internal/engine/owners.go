@@ -15,18 +15,15 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
-// checkOwners asks the API server whether the owners in an Apply still exist and are not being deleted.
+// checkOwners asks the API server whether the owners that an action adds still exist and are not being deleted.
 // When an owner is deleted without its dependents, the garbage collector removes the owner references
 // from them. A plan from a stale cache would restore a reference, and the dependent would be deleted
 // with its owner.
-func (r *reconciler) checkOwners(ctx context.Context, action plan.Apply) error {
-	if action.MayCreate || action.Subresource != "" || action.Cluster.Name != "" {
-		return nil
-	}
-	for _, reference := range action.Object.GetOwnerReferences() {
+func (r *reconciler) checkOwners(ctx context.Context, action plan.Action) error {
+	for _, reference := range addedOwners(action) {
 		owner := &metav1.PartialObjectMetadata{}
 		owner.SetGroupVersionKind(schema.FromAPIVersionAndKind(reference.APIVersion, reference.Kind))
-		err := r.engine.apiReader.Get(ctx, client.ObjectKey{Namespace: action.Object.GetNamespace(), Name: reference.Name}, owner)
+		err := r.engine.apiReader.Get(ctx, client.ObjectKey{Namespace: action.Target().Namespace, Name: reference.Name}, owner)
 		if err != nil && !apierrors.IsNotFound(err) {
 			return fmt.Errorf("read %s %s, the owner of %s: %w", reference.Kind, reference.Name, action.Target(), err)
 		}
@@ -35,6 +32,23 @@ func (r *reconciler) checkOwners(ctx context.Context, action plan.Apply) error {
 		}
 	}
 	return nil
+}
+
+// addedOwners returns the owners that an action gives to an existing object of the management cluster.
+func addedOwners(action plan.Action) (added []metav1.OwnerReference) {
+	switch action := action.(type) {
+	case plan.Apply:
+		if !action.MayCreate && action.Subresource == "" && action.Cluster.Name == "" {
+			return action.Object.GetOwnerReferences()
+		}
+	case plan.Patch:
+		for _, operation := range action.Operations {
+			if owner, ok := operation.Value.(metav1.OwnerReference); ok && operation.Op == "add" {
+				added = append(added, owner)
+			}
+		}
+	}
+	return added
 }
 
 // checkDependents asks the API server whether an object that is to be deleted with its owner still has

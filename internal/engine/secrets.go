@@ -17,6 +17,9 @@ import (
 // requests of a large fleet read the same keys again.
 const secretTTL = 30 * time.Second
 
+// Fresh makes Reader.APIReader ask the API server for a Secret, as any option does.
+func Fresh() client.GetOption { return &client.GetOptions{} }
+
 // secretReader reads from the API server and caches Secrets for a short time. A control plane is
 // reconciled many times a second while it is created, and each reconcile needs the same five Secrets.
 // It does not cache that a Secret is missing.

@@ -33,6 +33,7 @@ import (
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/controllers/authorityrotation"
 	"github.com/slipway-project/slipway/internal/controllers/cluster"
+	"github.com/slipway-project/slipway/internal/controllers/clusterclass"
 	"github.com/slipway-project/slipway/internal/controllers/clusterresourceset"
 	"github.com/slipway-project/slipway/internal/controllers/defaultnetwork"
 	"github.com/slipway-project/slipway/internal/controllers/kubeadmconfig"
@@ -61,6 +62,7 @@ func shippedControllers() []Controller {
 		newController(cluster.Controller()), newController(kubeadmcontrolplane.Controller()), newController(machinedeployment.Controller()), newController(machineset.Controller()),
 		newController(machinepool.Controller()), newController(machine.Controller()), newController(kubeadmconfig.Controller()), newController(clusterresourceset.Controller()), newController(clusterresourceset.BindingController()),
 		newController(defaultnetwork.Controller()), newController(authorityrotation.Controller()), newController(machineupdate.Controller(Nodes{})),
+		newController(cluster.OwnersController()), newController(clusterclass.OwnersController()),
 	}
 }
 

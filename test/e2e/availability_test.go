@@ -28,7 +28,6 @@ func TestSurvival(t *testing.T) {
 		k.mustKubectl(fmt.Sprintf(healthChecks, k.key.Name), "apply", "-f", "-")
 		return cluster().addSnapshots(k.folderStore(), 1)
 	})
-	var retained []string
 
 	k.stage("killed during the creation", k.testCreation)
 	k.stage("killed while scaling", func(*testing.T) { k.testScaling(cluster()) })
@@ -37,12 +36,9 @@ func TestSurvival(t *testing.T) {
 	k.step("settled", func(t *testing.T) { cluster().testSettled(t) })
 	k.step("safe defaults", func(t *testing.T) { cluster().testSafeDefaults(t) })
 	k.stage("recovery", func(t *testing.T) { withSnapshots().testRecover(t) })
-	k.stage("update in place", func(t *testing.T) {
-		withSnapshots().testInPlace(t)
-		retained = []string{"KubeadmConfigTemplate default/mistake", "KubeadmConfigTemplate default/corrected"}
-	})
+	k.stage("update in place", func(t *testing.T) { withSnapshots().testInPlace(t) })
 	cluster()
-	k.testDeletion(retained)
+	k.testDeletion()
 }
 
 // stalledFor is the time without an answer after which a server counts as down. Shorter gaps depend on the machine, so tests only

@@ -26,7 +26,7 @@ func TestKill(t *testing.T) {
 	for range 4 {
 		k.testCreation(t)
 		k.testScaling(k.waitForCluster(k.key, 1, 1))
-		k.testDeletion(nil)
+		k.testDeletion()
 	}
 }
 
@@ -111,12 +111,12 @@ func (k *killTest) testScaling(w *workloadCluster) {
 	k.expectConsistent(w)
 }
 
-func (k *killTest) testDeletion(retained []string) {
+func (k *killTest) testDeletion() {
 	k.recordVolumes()
 	k.killAfterAction("delete", deletionActions, func() { k.mustKubectl("", "delete", "cluster", k.key.Name, "--wait=false") })
 	k.startForeground()
 	k.waitUntilReady()
-	k.expectNothingLeft(slices.Concat(k.empty, retained, []string{defaultResourceSet}))
+	k.expectNothingLeft(slices.Concat(k.empty, []string{defaultResourceSet}))
 }
 
 // Each change needs more actions of the controllers than these, so that work remains after a kill.

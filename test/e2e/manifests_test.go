@@ -52,7 +52,7 @@ func TestManifests(t *testing.T) {
 	if _, err := m.getObject("Cluster", classKey); err == nil {
 		m.recordVolumes()
 		m.mustSlipway("delete", "cluster", classKey.Name, "-n", classKey.Namespace, "--wait=4m")
-		m.mustKubectl("", "delete", "-n", classKey.Namespace, "-f", dockerClass)
+		m.mustKubectl("", "delete", "clusterclasses", "--all", "-n", classKey.Namespace) // with their templates
 		m.mustKubectl("", "delete", "clusterresourceset", "default-network", "-n", classKey.Namespace)
 	}
 	expectEmpty()

@@ -142,8 +142,8 @@ func (m *moveTest) deleteCluster(inHolder, inOther []string) {
 	m.other.expectNothingLeft(slices.Concat(m.retained, inOther))
 }
 
-// testMove moves a cluster to a second management cluster, which scales and deletes it while the first one runs again. Of the
-// objects that belong to no cluster, the templates move and the others are copied.
+// testMove moves a cluster to a second management cluster, which scales and deletes it while the first one runs again.
+// Objects that belong to no cluster are copied.
 func (w *workloadCluster) testMove(t *testing.T, unowned []string) {
 	workers := w.workers(t)
 	m := w.management.prepareMove(t, w.key, workers)
@@ -167,7 +167,7 @@ func (w *workloadCluster) testMove(t *testing.T, unowned []string) {
 	m.addWorker(before, workers+1)
 	m.waitForManagementID()
 	kept := append(unowned, fenceRecord)
-	m.deleteCluster(kept, slices.DeleteFunc(slices.Clone(kept), func(name string) bool { return strings.Contains(name, "Template ") }))
+	m.deleteCluster(kept, kept)
 	if later := slices.DeleteFunc(actions(), func(line string) bool { return slices.Contains(earlier, line) }); len(later) > 0 {
 		t.Errorf("the source has acted after the move:\n%s", strings.Join(later, "\n"))
 	}

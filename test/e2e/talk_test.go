@@ -46,10 +46,7 @@ func talkManifests(t *testing.T, at string) []string {
 
 // unownedObjects selects the objects that belong to no cluster and remain after its deletion.
 func unownedObjects(objects []string) []string {
-	return slices.DeleteFunc(objects, func(name string) bool {
-		kind, _, _ := strings.Cut(name, " ")
-		return !slices.Contains([]string{"DevMachineTemplate", "DockerMachineTemplate", "KubeadmConfigTemplate", "ClusterResourceSet"}, kind)
-	})
+	return slices.DeleteFunc(objects, func(name string) bool { return !strings.HasPrefix(name, "ClusterResourceSet ") })
 }
 
 // TestTalk follows examples/talk until the upgrade, and takes its cluster through the loss of its management cluster and a move.

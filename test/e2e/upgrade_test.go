@@ -42,7 +42,6 @@ func TestUpgrade(t *testing.T) {
 			t.Errorf("slipway plan predicted\n  %s\nbut the controllers did\n  %s", strings.Join(planned, "\n  "), strings.Join(got, "\n  "))
 		}
 	})
-	// The applied templates remain after the deletion of the cluster. It owns the templates of the next command.
 	retained := append(unownedObjects(m.mustListObjects()), before...)
 	m.step("workers", func(t *testing.T) {
 		m.mustSlipway("upgrade", "cluster", "demo", "--to", talkTo, "--wait")

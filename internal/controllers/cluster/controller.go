@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
@@ -18,8 +19,10 @@ import (
 
 // Roles of provider kinds for a Cluster.
 const (
-	roleInfrastructure = "InfraCluster"
-	roleControlPlane   = "ControlPlane"
+	roleInfrastructure    = "InfraCluster"
+	roleControlPlane      = "ControlPlane"
+	roleMachineTemplate   = "InfraMachineTemplate"
+	roleBootstrapTemplate = "BootstrapConfigTemplate"
 )
 
 // Controller returns the Cluster controller.
@@ -43,6 +46,9 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterStatus] {
 			}),
 			engine.WatchesContract(roleInfrastructure, clustersReferencing),
 			engine.WatchesContract(roleControlPlane, clustersReferencing),
+			engine.WatchesContract(roleMachineTemplate, noKeys),
+			engine.WatchesContract(roleBootstrapTemplate, noKeys),
+			engine.ReadsUncached(&bootstrapv1.KubeadmConfig{}),
 			engine.ReadsUncached(&corev1.Secret{}),
 			extensions.Input(),
 			engine.WatchesWorkloads(func(_ context.Context, _ engine.Reader, event engine.WorkloadEvent) []engine.Key {
@@ -61,6 +67,8 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterStatus] {
 			engine.Writes(machineKind, "delete"),
 			engine.WritesContract(roleInfrastructure, "patch", "delete"),
 			engine.WritesContract(roleControlPlane, "patch", "delete"),
+			engine.WritesContract(roleMachineTemplate, "patch"),
+			engine.WritesContract(roleBootstrapTemplate, "patch"),
 			engine.Writes(secretKind, "create", "patch"),
 		},
 		Observe: observe,
@@ -76,6 +84,9 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterStatus] {
 		Concurrency:           50,
 	}
 }
+
+// noKeys is for objects that only the last plan of a Cluster reads.
+func noKeys(context.Context, engine.Reader, client.Object) []engine.Key { return nil }
 
 func clusterKeys(namespace, cluster string) []engine.Key {
 	return []engine.Key{{Namespace: namespace, Name: cluster}}

@@ -5,5 +5,5 @@
 // workers, control plane, infrastructure.
 //
 // It creates only the kubeconfig of a Cluster without a control plane object, and deletes only objects that the
-// Cluster owns.
+// Cluster owns. A second controller maintains the owners of its templates and Secrets.
 package cluster

@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
@@ -46,8 +47,11 @@ type Snapshot struct {
 	// Addons is nil if they are not followed.
 	Addons *addons.View
 	// Kubeconfig is set only if this controller has to create it.
-	Kubeconfig  Kubeconfig
-	LastFailure *plan.Failure
+	Kubeconfig Kubeconfig
+	// LooseKeys have lost their owners, and SharedTemplates are in use without another owner. Each is set for one step of a deletion.
+	LooseKeys       []owners.Secret
+	SharedTemplates []*contract.Object
+	LastFailure     *plan.Failure
 }
 
 // ReferencedObject is an object that the Cluster refers to.
@@ -110,7 +114,22 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 			return snapshot, err
 		}
 	}
-	return snapshot, nil
+	if cluster.DeletionTimestamp != nil {
+		err = observeDeletion(ctx, reader, &snapshot)
+	}
+	return snapshot, err
+}
+
+// observeDeletion reads the objects that the garbage collector decides on after the next step.
+func observeDeletion(ctx context.Context, reader engine.Reader, s *Snapshot) (err error) {
+	switch next := decide(newState(*s)); {
+	case len(next.Actions) == 0:
+	case next.Outcome.Reason == clusterv1.WaitingForControlPlaneDeletionReason:
+		s.LooseKeys, err = observeLooseKeys(ctx, reader, *s)
+	case next.Outcome.Reason == clusterv1.DeletionCompletedReason:
+		s.SharedTemplates, err = observeSharedTemplates(ctx, reader, s.Cluster)
+	}
+	return err
 }
 
 func observeReferenced(ctx context.Context, reader engine.Reader, role string, field clusterv1.ContractVersionedObjectReference, cluster *clusterv1.Cluster) (ReferencedObject, error) {

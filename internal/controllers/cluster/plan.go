@@ -55,7 +55,9 @@ func decide(s state) plan.Decision {
 		return plan.Wait(clusterv1.PausedReason, why)
 	}
 	if s.deleting {
-		return planDeletion(s)
+		decided := planDeletion(s)
+		decided.Actions = append(ownersBeforeDeletion(s), decided.Actions...)
+		return decided
 	}
 	if decided, ready := prepare(s); !ready {
 		return decided

@@ -49,7 +49,7 @@ func BindingController() engine.Controller[BindingSnapshot, BindingStatus] {
 		Name: bindingName, Kind: clusterKind,
 		Inputs: []engine.Input{
 			engine.For(&clusterv1.Cluster{}),
-			engine.Owns(&addonsv1.ClusterResourceSetBinding{}, clusterKind.GroupKind()),
+			engine.For(&addonsv1.ClusterResourceSetBinding{}), // it has the name of its Cluster
 			engine.Watches(&addonsv1.ClusterResourceSet{}, clustersInNamespace),
 			engine.Watches(configMapMetadata(), clustersOfConfigMap),
 			engine.ReadsUncached(&corev1.ConfigMap{}),

@@ -50,7 +50,7 @@ func decideBinding(s bindingState) plan.Decision {
 		return plan.Wait(clusterv1.PausedReason, why)
 	}
 	if s.Cluster.DeletionTimestamp != nil {
-		// The sets own the binding too, so the garbage collector would not delete it.
+		// The sets own the binding, so the garbage collector would not delete it.
 		if s.Binding != nil && s.Binding.DeletionTimestamp == nil {
 			return plan.Act(clusterv1.DeletingReason, "", plan.Delete{Ref: plan.RefTo(bindingKind, s.Binding), Reason: "its Cluster is being deleted", NoEvent: true})
 		}

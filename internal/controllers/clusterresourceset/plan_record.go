@@ -15,6 +15,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -231,10 +232,10 @@ func annotationPatch(annotations map[string]string, reasons string) []plan.Patch
 	}
 }
 
-// ownerReferences returns the Cluster and the sets with entries. Existing references are kept unchanged, except
+// ownerReferences returns the sets with entries. Existing references are kept, except
 // for sets without entries.
 func ownerReferences(s bindingState, entries []addonsv1.ResourceSetBinding) []metav1.OwnerReference {
-	wanted := []metav1.OwnerReference{*plan.OwnerReference(clusterKind, s.Cluster, false)}
+	var wanted []metav1.OwnerReference
 	for _, set := range s.Sets {
 		if slices.ContainsFunc(entries, func(entry addonsv1.ResourceSetBinding) bool { return entry.ClusterResourceSetName == set.Name }) {
 			wanted = append(wanted, *plan.OwnerReference(setKind, set, false))
@@ -252,6 +253,7 @@ func ownerReferences(s bindingState, entries []addonsv1.ResourceSetBinding) []me
 			continue
 		}
 		wanted = slices.DeleteFunc(wanted, same)
+		reference.APIVersion = owners.ServedVersion(reference)
 		references = append(references, reference)
 	}
 	return append(references, wanted...)

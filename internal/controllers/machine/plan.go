@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -107,7 +108,7 @@ func adoptMachine(s state) []plan.Action {
 		apply.Object.Object["spec"] = spec
 	}
 	if !plan.ObjectNeedsApply(kind, s.Machine, apply.Object, plan.FieldManager(name, apply.Aspect), "") {
-		return nil
+		return owners.Renew(kind, s.Machine)
 	}
 	return []plan.Action{apply}
 }
@@ -168,7 +169,7 @@ func adoptObject(s state, object *contract.Object) []plan.Action {
 		}
 	}
 	if upToDate {
-		return nil
+		return owners.Renew(object.GroupVersionKind(), object)
 	}
 	intent := plan.IntentFor(object.GroupVersionKind(), object)
 	intent.SetLabels(labels)

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -114,7 +115,7 @@ func appendAction(actions []plan.Action, action plan.Action) []plan.Action {
 
 // adoptions make the Cluster an owner of the pool, and the pool the controller of its objects.
 func adoptions(s state) []plan.Action {
-	var actions []plan.Action
+	actions := owners.Renew(kind, s.Pool)
 	if !slices.Contains(s.Pool.Finalizers, clusterv1.MachinePoolFinalizer) || !machines.Owns(s.Cluster, s.Pool) || s.Pool.Labels[clusterv1.ClusterNameLabel] != s.Cluster.Name {
 		apply := plan.AddFinalizer(kind, s.Pool, clusterv1.MachinePoolFinalizer)
 		apply.Object.SetLabels(map[string]string{clusterv1.ClusterNameLabel: s.Cluster.Name})
@@ -132,6 +133,8 @@ func adoptions(s state) []plan.Action {
 	for _, object := range []*contract.Object{s.config, s.infrastructure} {
 		if object != nil && object.GetDeletionTimestamp() == nil && (!metav1.IsControlledBy(object, s.Pool) || object.GetLabels()[clusterv1.ClusterNameLabel] != s.Cluster.Name) {
 			adopt(object.GroupVersionKind(), object, "MachinePool "+s.Pool.Name+" refers to it")
+		} else if object != nil {
+			actions = append(actions, owners.Renew(object.GroupVersionKind(), object)...)
 		}
 	}
 	for _, machine := range s.Machines {

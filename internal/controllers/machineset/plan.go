@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/restore"
@@ -82,7 +83,7 @@ func decide(s state) plan.Decision {
 	if recorded := machines.RecordReplicas(kind, s.MachineSet, s.replicas); recorded != nil && s.standalone {
 		return plan.Act("NotingReplicas", "", recorded)
 	}
-	if adopted := adoptions(s.Snapshot); len(adopted) > 0 {
+	if adopted := append(adoptions(s.Snapshot), correctOwners(s)...); len(adopted) > 0 {
 		return plan.Act("Adopting", "", adopted...)
 	}
 	if hold := precedence.Hold(precedence.Rollout, s.Cluster); hold != nil {
@@ -243,6 +244,14 @@ func adoptSet(s state) plan.Action {
 		adopt.Object.SetOwnerReferences([]metav1.OwnerReference{*plan.OwnerReference(clusterv1.GroupVersion.WithKind("Cluster"), s.Cluster, false)})
 	}
 	return adopt
+}
+
+// correctOwners removes the Cluster, which owned the MachineSet until a MachineDeployment adopted it.
+func correctOwners(s state) []plan.Action {
+	if !s.standalone && s.Deployment != nil && ownedByCluster(s.Snapshot) {
+		return owners.Remove(kind, s.MachineSet, s.Cluster.UID, "it belongs to MachineDeployment "+s.Deployment.Name)
+	}
+	return owners.Renew(kind, s.MachineSet)
 }
 
 // adoptions make the MachineSet the controller of matching Machines without one. Control plane Machines are never adopted,

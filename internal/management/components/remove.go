@@ -143,7 +143,7 @@ func (i Installer) Remove(ctx context.Context, name string, force bool) error {
 	return client.IgnoreNotFound(i.Client.Delete(ctx, installed.Unstructured))
 }
 
-// checkUnused ignores objects without owners and finalizers, such as templates and identities.
+// checkUnused ignores objects without owners and finalizers, such as identities, and the owners of templates, such as an unused class.
 func (i Installer) checkUnused(ctx context.Context, name string, crds []unstructured.Unstructured) error {
 	inUse := &InUseError{Provider: name}
 	for _, crd := range crds {
@@ -153,7 +153,7 @@ func (i Installer) checkUnused(ctx context.Context, name string, crds []unstruct
 			return err
 		}
 		for _, object := range objects {
-			if len(object.OwnerReferences)+len(object.Finalizers) > 0 {
+			if len(object.Finalizers) > 0 || len(object.OwnerReferences) > 0 && !strings.HasSuffix(kind.Kind, "Template") {
 				inUse.Objects = append(inUse.Objects, kind.Kind+" "+strings.TrimPrefix(object.Namespace+"/"+object.Name, "/"))
 			}
 		}

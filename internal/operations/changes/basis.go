@@ -85,7 +85,7 @@ func (b *basis) List(ctx context.Context, list client.ObjectList, options ...cli
 	}
 	objects.Items = slices.DeleteFunc(objects.Items, func(object unstructured.Unstructured) bool {
 		other := isOfOther(b.only, object.GetNamespace(), clustertree.ClusterNameOf(&object))
-		if other {
+		if other || b.only.Name != "" && mayBeShared(&object) && len(object.GetOwnerReferences()) > 1 {
 			object.SetOwnerReferences(nil) // the simulation would collect an object whose owner is left out
 		}
 		return other && !mayBeShared(&object)

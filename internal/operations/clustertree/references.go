@@ -102,6 +102,9 @@ func ClusterNameOf(object *unstructured.Unstructured) string {
 	if name := object.GetLabels()[clusterv1.ClusterNameLabel]; name != "" {
 		return name
 	}
+	if strings.HasSuffix(object.GetKind(), clusterv1.TemplateSuffix) && len(object.GetOwnerReferences()) > 1 {
+		return "" // it is shared
+	}
 	for _, owner := range object.GetOwnerReferences() {
 		if owner.Kind == ClusterKind.Kind && strings.HasPrefix(owner.APIVersion, clusterv1.GroupVersion.Group+"/") {
 			return owner.Name

@@ -5,6 +5,7 @@ package core
 import (
 	"fmt"
 	"maps"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -140,6 +141,12 @@ var classActions = map[string]StepType{
 			sim.RemoveField(ClassKind, ClassName, "metadata", "finalizers")
 			sim.DeleteIfExists(ClassKind, ClassName)
 			sim.After(step.Duration, func() { sim.Recreate(class, "spec") })
+			// Its templates are deleted with it, so the user applies them again too.
+			for _, kind := range sim.Store.Kinds() {
+				if template := sim.Find(kind.WithVersion(ClassKind.Version), ClassName); template != nil && strings.HasSuffix(kind.Kind, "Template") {
+					sim.After(step.Duration+longestCollection, func() { sim.Recreate(template, "spec") })
+				}
+			}
 		}
 	}},
 	"the user edits a template of the class": {Do: func(sim *Simulation, _ Step) {

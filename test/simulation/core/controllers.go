@@ -84,12 +84,12 @@ func ShippedControllers(next bool) []simulate.Controller {
 		Adapt(next, machinedeployment.Controller()), Adapt(next, machineset.Controller()),
 		Adapt(next, machine.Controller()), Adapt(next, machinehealthcheck.Controller()), Adapt(next, kubeadmconfig.Controller()),
 		Adapt(next, clusterresourceset.Controller()), Adapt(next, clusterresourceset.BindingController()),
-		Adapt(next, authorityrotation.Controller()),
+		Adapt(next, authorityrotation.Controller()), Adapt(next, cluster.OwnersController()),
 	}
 }
 
 func classControllers(next bool) []simulate.Controller {
-	return []simulate.Controller{Adapt(next, clusterclass.Controller()), Adapt(next, clustertopology.Controller())}
+	return []simulate.Controller{Adapt(next, clusterclass.Controller()), Adapt(next, clustertopology.Controller()), Adapt(next, clusterclass.OwnersController())}
 }
 
 // poolControllers include the provider's controller for pools, which only writes API objects.

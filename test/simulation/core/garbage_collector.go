@@ -11,12 +11,15 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
+// longestCollection is the time until the garbage collector acts at the latest.
+const longestCollection = 3 * time.Second
+
 func (sim *Simulation) scheduleGarbageCollection() {
 	if sim.garbageCollectionScheduled {
 		return
 	}
 	sim.garbageCollectionScheduled = true
-	sim.After(sim.RandomDuration(100*time.Millisecond, 3*time.Second), func() {
+	sim.After(sim.RandomDuration(100*time.Millisecond, longestCollection), func() {
 		sim.garbageCollectionScheduled = false
 		sim.collectGarbage()
 	})

@@ -133,7 +133,7 @@ func (inv *Invariants) checkWrite(before, after *unstructured.Unstructured) {
 	if after != nil {
 		inv.checkStatus(before, after)
 	}
-	if !OnlyStatusChanged(before, after) {
+	if !OnlyStatusChanged(before, after) && !inv.claimsTemplateDuringPause(before, after) {
 		inv.CheckPaused(object)
 	}
 	if after == nil && before.GetKind() == MachineKind.Kind {
@@ -145,6 +145,15 @@ func (inv *Invariants) checkWrite(before, after *unstructured.Unstructured) {
 	case after == nil || (before.GetDeletionTimestamp() == nil && after.GetDeletionTimestamp() != nil):
 		inv.checkDeleted(before)
 	}
+}
+
+// claimsTemplateDuringPause covers the owners that a template may gain while a Cluster is paused: a class, and a second user.
+func (inv *Invariants) claimsTemplateDuringPause(before, after *unstructured.Unstructured) bool {
+	if before == nil || after == nil || !strings.HasSuffix(after.GetKind(), "Template") || before.GetGeneration() != after.GetGeneration() {
+		return false
+	}
+	had := len(before.GetOwnerReferences())
+	return len(after.GetOwnerReferences()) == had+1 && (had > 0 || inv.sim.Actor.Kind == ClassKind.Kind)
 }
 
 // CheckFinalizers checks that controllers remove no finalizers of users.
