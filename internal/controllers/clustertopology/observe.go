@@ -11,7 +11,6 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -20,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
@@ -149,26 +149,8 @@ func (o *observer) observeControlPlane() (err error) {
 	if o.snapshot.ControlPlane, err = o.readDescribed(roleControlPlane, contract.RefFrom(cluster.Spec.ControlPlaneRef), ""); err != nil || o.snapshot.ControlPlane == nil {
 		return err
 	}
-	o.snapshot.ControlPlaneMachines, err = o.readDescribed(roleMachineTemplate, machineTemplateRef(o.snapshot.ControlPlane), "")
+	o.snapshot.ControlPlaneMachines, err = o.readDescribed(roleMachineTemplate, owners.MachineTemplateOf(o.snapshot.ControlPlane.Unstructured), "")
 	return err
-}
-
-// machineTemplateRef returns the reference of a control plane to the template of its machines, in both contract versions.
-func machineTemplateRef(controlPlane *contract.Object) contract.Ref {
-	path := []string{"spec", "machineTemplate", "spec", "infrastructureRef"}
-	if controlPlane.Contract == contract.V1Beta1 {
-		path = []string{"spec", "machineTemplate", "infrastructureRef"}
-	}
-	fields, _, _ := unstructured.NestedMap(controlPlane.Object, path...)
-	text := func(name string) string {
-		value, _ := fields[name].(string)
-		return value
-	}
-	group := text("apiGroup")
-	if version := text("apiVersion"); version != "" {
-		group, _, _ = strings.Cut(version, "/")
-	}
-	return contract.Ref{APIGroup: group, Kind: text("kind"), Name: text("name")}
 }
 
 func isOwned(object client.Object, cluster *clusterv1.Cluster) bool {
