@@ -21,8 +21,8 @@ ci:
 - {name: quickstart, run: make quickstart}
 cleanup: {name: clean, run: make clean}
 
-# A shard takes at most 30 minutes on two cores, after its preparation. e2e lists tests of test/e2e. Another step lists its tests
-# as "folder name", and fails unless they have run.
+# A shard takes at most 30 minutes on two cores, after its preparation. e2e lists tests of test/e2e, and specs those of
+# test/upstream/specs. Another step lists its tests as "folder name", and fails unless they have run.
 shards:
 - name: upgrade
   prepare: make images from-images

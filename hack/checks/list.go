@@ -30,7 +30,7 @@ type step struct {
 type shard struct {
 	Name, Prepare string
 	Steps         []step
-	E2E           []string
+	E2E, Specs    []string
 	FuzzTime      string
 }
 
@@ -69,6 +69,9 @@ func (s *shard) expand(t *tree) {
 	for _, name := range s.E2E {
 		function, _, _ := strings.Cut(name, "/")
 		s.Steps = append(s.Steps, step{Name: name, Run: "make e2e RUN=" + name, Tests: slices.Compact([]string{"test/e2e " + function, "test/e2e " + name})})
+	}
+	for _, name := range s.Specs {
+		s.Steps = append(s.Steps, step{Name: name, Run: "make e2e-upstream RUN=" + name, Tests: []string{"test/upstream/specs " + name}})
 	}
 	for _, test := range t.tests {
 		if folder, name, _ := strings.Cut(test, " "); s.FuzzTime != "" && strings.HasPrefix(name, "Fuzz") {
