@@ -100,6 +100,15 @@ shards:
   steps:
   - {name: adopt, run: make e2e-adopt, tests: [test/upstream/adopt TestAdoptAndReturn]}
   - {name: classes, run: make compare-classes, tests: [test/upstream/classes TestClasses]}
+- name: specs-classes
+  prepare: make images from-images
+  specs: [TestClusterClassChanges, TestClusterClassRollout, TestScale, TestClusterUpgradeScaleIn]
+- name: specs-ipv6
+  prepare: make images from-images
+  specs: [TestQuickStartIPv6, TestQuickStartDualStackIPv4, TestQuickStartDualStackIPv6]
+- name: specs-workers
+  prepare: make images from-images
+  specs: [TestMachineDeploymentScale, TestMachineDeploymentRemediation, TestKCPAndMachineDeploymentRollout, TestMachinePool, TestClusterUpgradeConformance]
 - name: vm
   prepare: make images dist ARCH=amd64
   steps:
