@@ -72,7 +72,7 @@ func (t *tool) describeClass(ctx context.Context, flags targetFlags, name string
 	}
 	fmt.Fprintf(t.out, "ClusterClass %s/%s: %s\n", class.Namespace, class.Name, diagnosis.ClassState(class))
 	for _, condition := range class.Status.Conditions {
-		if condition.Message != "" {
+		if condition.Message != "" && condition.Type != clusterv1.ReconcilingCondition {
 			fmt.Fprintf(t.out, "  %s is %s: %s\n", terminal.EscapeLine(condition.Type), condition.Status, terminal.EscapeLine(condition.Message))
 		}
 	}

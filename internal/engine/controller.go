@@ -35,6 +35,9 @@ type Controller[Snapshot, Status any] struct {
 	Plan func(Snapshot) plan.Plan[Status]
 	// Invariants returns the rules of this kind that a plan violates, such as a lost quorum. May be nil.
 	Invariants func(Snapshot, plan.Plan[Status]) []string
+	// Remaining describes the work until the object has reached its spec; empty if there is none. The engine adds it to the planned status
+	// as the condition Reconciling. It is pure, and nil for a kind without that condition.
+	Remaining func(Snapshot, Status) string
 	// DebouncedStatusFields are status fields that no other controller waits for: the engine writes
 	// their changes together, after a pause. It does so with conditions and observedGeneration in any
 	// kind, and writes all other fields immediately, except in the first status of a paused object.

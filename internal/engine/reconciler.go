@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/reconciling"
 )
 
 // reconciler runs one controller.
@@ -129,6 +130,9 @@ func decide[Snapshot, Status any](ctx context.Context, r *reconciler, c Controll
 	status, err := plan.StatusIntent(c.Kind, object, &decided.Status)
 	if err != nil {
 		return nil, err
+	}
+	if c.Remaining != nil {
+		addCondition(status, reconciling.Condition(object.(reconciling.Object), c.Remaining(snapshot, decided.Status), decided.Outcome.Kind, reader.now))
 	}
 	var values []gaugeValues
 	for i, gauge := range gauges {

@@ -148,6 +148,16 @@ func findCondition(status map[string]any, conditionType string) map[string]any {
 	return nil
 }
 
+// addCondition appends a condition to the intent of a status.
+func addCondition(intent *unstructured.Unstructured, c metav1.Condition) {
+	status := intent.Object["status"].(map[string]any)
+	list, _ := status["conditions"].([]any)
+	status["conditions"] = append(list, map[string]any{
+		"type": c.Type, "status": string(c.Status), "reason": c.Reason, "message": c.Message,
+		"observedGeneration": c.ObservedGeneration, "lastTransitionTime": c.LastTransitionTime.ToUnstructured(),
+	})
+}
+
 // conditionUpdates returns the applied objects of a plan that only writes conditions of other objects;
 // nil when it does more.
 func conditionUpdates(actions []plan.Action) []any {

@@ -37,9 +37,13 @@
 - {crds: [clusterresourcesets], path: spec.strategy, kind: default, what: ApplyOnce, reason: "Upstream's webhook sets it."}
 - {crds: [machinehealthchecks], path: spec.checks, kind: default, what: "nodeStartupTimeoutSeconds:600", reason: "What upstream takes an absent one for."}
 - {crds: [machinehealthchecks], path: spec.checks.nodeStartupTimeoutSeconds, kind: default, what: "default: 600", reason: "As spec.checks, where only other checks are given."}
+- {crds: [clusters, clusterclasses, machinedeployments, machinepools, kubeadmcontrolplanes], path: status, kind: default, what: "observedGeneration:0",
+   reason: "Ours: Flux takes an object without a status as healthy."}
 
 # Bounds
 
+- {crds: [clusters, clusterclasses, machinedeployments, machinepools, kubeadmcontrolplanes], path: status.observedGeneration, kind: bound, what: "minimum: 0",
+   reason: "Upstream's minimum of 1 would refuse the default status."}
 - {crds: [machinesets, machinedeployments, machinepools], path: spec.replicas, kind: bound, what: "minimum: 0", reason: "Ours: upstream accepts a negative number, which nobody can make Machines for."}
 - {path: "**.rollout.before.certificatesExpiryDays", kind: bound, what: "maximum: 1095", reason: "Ours: no certificate of kubeadm lasts longer, and more days than a duration holds would overflow."}
 - {crds: [clusters], path: spec.topology.controlPlane.replicas, kind: bound, what: "minimum: 0", reason: "Ours: as spec.replicas of a MachineSet."}

@@ -85,7 +85,8 @@ func compareSchemas(path string, theirs, ours object) []difference {
 			switch {
 			case theyHave && !weHave:
 				report("missing", "%s: upstream has %v", key, their)
-			case !theyHave && additionKinds[key] != "":
+			// The default status of some kinds needs the generation 0.
+			case !theyHave && additionKinds[key] != "", path == "status.observedGeneration" && key == "minimum" && our == 0.0 && their == 1.0:
 				report(additionKinds[key], "%s: %v", key, our)
 			case !reflect.DeepEqual(their, our):
 				report("changed", "%s: upstream has %v, we have %v", key, their, our)

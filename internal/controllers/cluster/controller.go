@@ -4,7 +4,6 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -14,6 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/reconciling"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
@@ -31,7 +31,9 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterStatus] {
 		Name: name, Kind: kind,
 		Inputs: []engine.Input{
 			engine.For(&clusterv1.Cluster{}),
-			engine.Watches(&clusterv1.ClusterClass{}, clustersOfClass).WhenChanged(func(class client.Object) string { return fmt.Sprint(class.GetGeneration()) }),
+			engine.Watches(&clusterv1.ClusterClass{}, clustersOfClass).WhenChanged(func(class client.Object) string {
+				return reconciling.ClassState(class.(*clusterv1.ClusterClass))
+			}),
 			engine.Watches(&clusterv1.MachineDeployment{}, func(_ context.Context, _ engine.Reader, o client.Object) []engine.Key {
 				return clusterKeys(o.GetNamespace(), o.(*clusterv1.MachineDeployment).Spec.ClusterName)
 			}),
@@ -71,7 +73,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterStatus] {
 			engine.WritesContract(roleBootstrapTemplate, "patch"),
 			engine.Writes(secretKind, "create", "patch"),
 		},
-		Observe: observe,
+		Observe: observe, Remaining: remaining,
 		Object: func(s Snapshot) client.Object {
 			if s.Cluster == nil {
 				return nil

@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/reconciling"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
@@ -33,6 +34,8 @@ type Snapshot struct {
 	Cluster *clusterv1.Cluster
 	// ClassGates are the availability gates of the ClusterClass. They apply to Clusters without their own.
 	ClassGates []clusterv1.ClusterAvailabilityGate
+	// AwaitsClass is true until the Cluster has completed a change of its class.
+	AwaitsClass bool
 	// BeforeDelete is the state of that hook for a deleted Cluster with a class.
 	BeforeDelete hooks.Progress
 	// Infrastructure and ControlPlane are the objects that the Cluster refers to.
@@ -86,6 +89,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		if err := reader.Get(ctx, topology.ClassOf(cluster), class); client.IgnoreNotFound(err) != nil {
 			return snapshot, fmt.Errorf("read ClusterClass: %w", err)
 		}
+		snapshot.AwaitsClass = reconciling.AwaitsClass(cluster, class)
 		if len(cluster.Spec.AvailabilityGates) == 0 {
 			snapshot.ClassGates = class.Spec.AvailabilityGates
 		}

@@ -39,7 +39,7 @@ func Controller() engine.Controller[Snapshot, clusterv1.ClusterClassStatus] {
 			engine.Writes(clusterKind, "patch"),
 			engine.Writes(secretKind, "create", "delete"),
 		},
-		Observe: observe,
+		Observe: observe, Remaining: remaining,
 		Object: func(s Snapshot) client.Object {
 			if s.Class == nil {
 				return nil
@@ -59,7 +59,7 @@ func watchedClusterFields(object client.Object) string {
 		return ""
 	}
 	state := newCluster(cluster)
-	return fmt.Sprint(topology.ClassOf(cluster), cluster.DeletionTimestamp != nil, state.Paused, state.Moving,
+	return fmt.Sprint(topology.ClassOf(cluster), cluster.DeletionTimestamp != nil, state.Paused, state.Moving, state.LooksComplete,
 		cluster.Annotations[topology.RevisionAnnotation], cluster.Annotations[topology.DoneRevisionAnnotation],
 		cluster.Labels, state.Kinds, isAvailable(state), problemOf(state))
 }

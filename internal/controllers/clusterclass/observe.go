@@ -60,6 +60,8 @@ type Cluster struct {
 	Paused, Moving bool
 	// Available and Reconciled are conditions; nil if they are not reported yet.
 	Available, Reconciled *metav1.Condition
+	// LooksComplete is true if its controller reports no remaining work.
+	LooksComplete bool
 	// Kinds are the kinds of its infrastructure and its control plane; empty until it refers to them.
 	Kinds [2]schema.GroupKind
 }
@@ -68,6 +70,8 @@ func newCluster(cluster *clusterv1.Cluster) Cluster {
 	paused, _ := lifecycle.Paused(cluster, cluster)
 	return Cluster{
 		ObjectMeta: cluster.ObjectMeta, Paused: paused, Moving: lifecycle.Moving(cluster),
+		LooksComplete: conditions.HasStatus(cluster.Status.Conditions, clusterv1.ReconcilingCondition, metav1.ConditionFalse) &&
+			!conditions.HasStatus(cluster.Status.Conditions, clusterv1.SetAsideCondition, metav1.ConditionTrue),
 		Available:  conditions.Find(cluster.Status.Conditions, clusterv1.AvailableCondition),
 		Reconciled: conditions.Find(cluster.Status.Conditions, clusterv1.TopologyReconciledCondition),
 		Kinds:      [2]schema.GroupKind{contract.RefFrom(cluster.Spec.InfrastructureRef).GroupKind(), contract.RefFrom(cluster.Spec.ControlPlaneRef).GroupKind()},

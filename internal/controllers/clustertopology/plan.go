@@ -54,7 +54,7 @@ func Plan(s Snapshot) plan.Plan[Status] {
 	if found.warning != "" {
 		result.Warning = plan.Warning{Reason: "TopologyWarning", Message: found.warning}
 	}
-	return result
+	return withoutEarlySuccess(s, result)
 }
 
 // findings are the results of a decision that the status shows.

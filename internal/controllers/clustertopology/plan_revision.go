@@ -28,14 +28,8 @@ func planRevision(s Snapshot) plan.Decision {
 	if s.Revision == "" || s.Revision != s.Cluster.Annotations[topology.RevisionAnnotation] || s.Revision == s.Cluster.Annotations[topology.DoneRevisionAnnotation] || !allComplete(s) {
 		return converged
 	}
-	for _, workers := range s.Workers {
-		if workers.Pool == nil {
-			continue
-		}
-		changed, err := time.Parse(time.RFC3339, workers.Infrastructure.GetAnnotations()[changedAnnotation])
-		if err == nil && s.Now.Sub(changed).Abs() < poolReactionTime {
-			return converged.RecheckAt(changed.Add(poolReactionTime))
-		}
+	if reaction := awaitedPoolReaction(s); !reaction.IsZero() {
+		return converged.RecheckAt(reaction)
 	}
 	intent := plan.IntentFor(kind, s.Cluster)
 	intent.SetAnnotations(map[string]string{topology.DoneRevisionAnnotation: s.Revision})

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/reconciling"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
 )
 
@@ -54,6 +55,9 @@ func Controller() engine.Controller[Snapshot, controlplanev1.KubeadmControlPlane
 			engine.Operates(etcd.System),
 		},
 		Observe: observe,
+		Remaining: func(s Snapshot, shown controlplanev1.KubeadmControlPlaneStatus) string {
+			return reconciling.OfGroup(shown.Conditions, s.ControlPlane.Spec.Replicas, shown.Replicas, shown.UpToDateReplicas, shown.AvailableReplicas)
+		},
 		Object: func(s Snapshot) client.Object {
 			if s.ControlPlane == nil {
 				return nil

@@ -12,6 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/reconciling"
 )
 
 // Controller returns the MachineDeployment controller.
@@ -29,6 +30,9 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachineDeploymentStatus]
 			engine.Writes(setKind, "create", "patch", "delete"),
 		},
 		Observe: observe,
+		Remaining: func(s Snapshot, shown clusterv1.MachineDeploymentStatus) string {
+			return reconciling.OfGroup(shown.Conditions, s.Deployment.Spec.Replicas, shown.Replicas, shown.UpToDateReplicas, shown.AvailableReplicas)
+		},
 		Object: func(s Snapshot) client.Object {
 			if s.Deployment == nil {
 				return nil

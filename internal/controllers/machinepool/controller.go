@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/reconciling"
 )
 
 // Roles of provider kinds for a MachinePool.
@@ -52,6 +53,9 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachinePoolStatus] {
 			engine.WritesWorkload(nodeKind, "patch", "delete"),
 		},
 		Observe: observe,
+		Remaining: func(s Snapshot, shown clusterv1.MachinePoolStatus) string {
+			return reconciling.OfGroup(shown.Conditions, s.Pool.Spec.Replicas, shown.Replicas, shown.UpToDateReplicas, shown.AvailableReplicas)
+		},
 		Object: func(s Snapshot) client.Object {
 			if s.Pool == nil {
 				return nil

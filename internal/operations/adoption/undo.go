@@ -72,6 +72,9 @@ func (o Options) stopControllers(ctx context.Context, r *record) error {
 	if err := o.storeLocalMode(ctx); err != nil {
 		return err
 	}
+	if err := o.removeReconciling(ctx); err != nil {
+		return err
+	}
 	return o.editAll(ctx, hold, heldKinds...)
 }
 

@@ -35,6 +35,7 @@ var negativePolarityConditions = map[string]bool{
 	clusterv1.RemediatingCondition:       true, clusterv1.UpdatingCondition: true, clusterv1.DeletingCondition: true, clusterv1.PausedCondition: true,
 	clusterv1.CertificatesExpiringCondition: true, clusterv1.RotatingAuthoritiesCondition: true, clusterv1.FieldsIgnoredCondition: true,
 	clusterv1.SetAsideCondition: true, clusterv1.EtcdQuorumLostCondition: true, clusterv1.RestoringEtcdCondition: true,
+	clusterv1.ReconcilingCondition: true,
 }
 
 // IsAbnormal reports whether a condition differs from that of a settled, healthy object.

@@ -193,6 +193,9 @@ func machineProblems(tree clustertree.Tree, machines []clusterv1.Machine) []Prob
 func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 	var own, summaries []Problem
 	for _, condition := range object.Conditions {
+		if condition.Type == clusterv1.ReconcilingCondition {
+			continue // it repeats the others
+		}
 		if asksForConsent(object, condition) {
 			own = append(own, Problem{Object: object, Condition: condition, NeedsAction: awaitsConsent(tree, object, condition)})
 			continue

@@ -54,7 +54,7 @@ func describeClass(class *clusterv1.ClusterClass, clusters map[string]Summary) C
 		c.Tone = Busy
 	}
 	for _, condition := range class.Status.Conditions {
-		if condition.Message != "" {
+		if condition.Message != "" && condition.Type != clusterv1.ReconcilingCondition {
 			c.Messages = append(c.Messages, condition.Message)
 		}
 		if condition.Status == metav1.ConditionUnknown || condition.Status == metav1.ConditionFalse && diagnosis.IsAbnormal(condition) {

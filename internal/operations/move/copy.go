@@ -177,9 +177,14 @@ func managersOfCopy(o *object, copies map[types.UID]*object) []metav1.ManagedFie
 	return managers
 }
 
+// isReported is false for the default status of a new object.
+func isReported(status map[string]any) bool {
+	return len(status) > 1 || len(status) == 1 && status["observedGeneration"] != int64(0)
+}
+
 // restoreFields writes the status and the field managers, which a creation ignores. Without its managers, a later apply could remove no field.
 func (m *mover) restoreFields(ctx context.Context, o, copied *object, managers []metav1.ManagedFieldsEntry) error {
-	if status, _ := o.Object["status"].(map[string]any); len(status) > 0 && m.source.kindOf(o).Status {
+	if status, _ := o.Object["status"].(map[string]any); isReported(status) && m.source.kindOf(o).Status {
 		patch := mergePatch{"status": withGeneration(status, o.GetGeneration(), copied.GetGeneration())}
 		if condition := pausedCondition(&object{Object: patch}); condition != nil && confirmsCopy(o) {
 			condition["status"] = string(metav1.ConditionUnknown)

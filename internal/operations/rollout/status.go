@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/reconciling"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -76,21 +77,18 @@ func remainingTopology(cluster *clusterv1.Cluster) string {
 	switch found := conditions.Find(cluster.Status.Conditions, clusterv1.TopologyReconciledCondition); {
 	case found == nil || found.ObservedGeneration < cluster.Generation:
 		return notObserved
-	case found.Status == metav1.ConditionTrue, isDeferred(found.Reason):
+	case reconciling.TopologyIsApplied(*found):
 		return ""
 	default:
 		return cmp.Or(phrase.OneLine(found.Message), found.Reason)
 	}
 }
 
-func isDeferred(reason string) bool {
-	return reason == clusterv1.MachineDeploymentsUpgradeDeferredReason || reason == clusterv1.MachinePoolsUpgradeDeferredReason
-}
-
 // lags is false for providers that report no generation.
 func lags(object clustertree.Object) bool {
 	observed := object.ObservedGeneration()
-	return observed < object.GetGeneration() && (observed > 0 || object.Content()["status"] == nil)
+	status, _ := object.Content()["status"].(map[string]any)
+	return observed < object.GetGeneration() && (status == nil || status["observedGeneration"] != nil)
 }
 
 // remainingWork is empty for a complete group. It also counts the Machines, because the numbers in a status follow them with a delay.

@@ -50,6 +50,11 @@ func TestAdoptAndReturn(t *testing.T) {
 
 	step("undo")
 	s.slipway(0, "managers run this management cluster again", "adopt", "--undo")
+	for _, cluster := range s.list("cluster.x-k8s.io/v1beta2", "Cluster") {
+		if strings.Contains(fmt.Sprint(cluster.Object["status"]), "type:Reconciling") {
+			t.Errorf("Cluster %s keeps a condition that no manager updates", cluster.GetName())
+		}
+	}
 	restored := s.installation()
 	for name, content := range installation {
 		if !reflect.DeepEqual(content, restored[name]) {
