@@ -98,7 +98,7 @@ func (t *tool) adoptManagementCluster(ctx context.Context, flags adoptionFlags) 
 		Client: m.client, NewestVersion: components.ClusterAPIVersion, Patience: flags.timeout,
 		Progress: func(line string) { fmt.Fprintln(t.err, phrase.OneLine(line)) },
 		Install: func(ctx context.Context, objects []client.Object) error {
-			return install.Objects(ctx, m.config, objects)
+			return install.Objects(ctx, m.config, objects, m.withWarnings)
 		},
 		Forecast: func(ctx context.Context, namespaces []string, crds []*apiextensionsv1.CustomResourceDefinition) (simulate.AdoptionForecast, error) {
 			return t.forecastAdoption(ctx, m, namespaces, crds, flags.timeout)

@@ -37,6 +37,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/gitops"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/platform"
 	"github.com/slipway-project/slipway/internal/system/proxies"
@@ -80,6 +81,8 @@ type managementCluster struct {
 	searchesDefault bool
 	// ownNamespaces are as in loadedConfig.
 	ownNamespaces []string
+	// warn shows the warnings about fields of GitOps tools; nil for a cluster that the command only copies to.
+	warn func(string)
 }
 
 // originUp is the origin of the kubeconfig that slipway up writes.
@@ -231,12 +234,22 @@ func (t *tool) connect(ctx context.Context, flags targetFlags) (*managementClust
 	if err != nil {
 		return nil, err
 	}
+	m.warn = func(warning string) { t.warnf("%s", warning) }
+	m.client = m.withWarnings(m.client)
 	m.namespace, m.ownNamespaces = flags.selectNamespace(loaded.namespace), loaded.ownNamespaces
 	m.searchesDefault = flags.followsContext() && m.namespace != metav1.NamespaceDefault
 	// Users run suggested commands with --context or without it.
 	isOther := func(namespace string) bool { return namespace != "" && namespace != metav1.NamespaceDefault }
 	operations.ContextHasNamespace.Store(isOther(loaded.namespace) || isOther(loaded.currentNamespace))
 	return m, nil
+}
+
+// withWarnings is for every client with which a command writes.
+func (m *managementCluster) withWarnings(c client.Client) client.Client {
+	if m.warn == nil {
+		return c
+	}
+	return gitops.WithWarnings(c, m.warn)
 }
 
 // connectTo checks that the cluster answers, and reads its id.

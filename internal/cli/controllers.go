@@ -139,7 +139,7 @@ func (t *tool) controllers(ctx context.Context, flags controllersFlags) error {
 		if flags.share {
 			objects = append(objects, t.wiring.SharingObjects()...)
 		}
-		if err := install.Objects(ctx, m.config, objects); err != nil {
+		if err := install.Objects(ctx, m.config, objects, m.withWarnings); err != nil {
 			return err
 		}
 		log.Info("installed kinds and permissions", "objects", len(objects))

@@ -194,7 +194,7 @@ func (m *managementCluster) clientWithTimeout() (client.Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", config.Host, err)
 	}
-	return c, nil
+	return m.withWarnings(c), nil
 }
 
 func (t *tool) confirmForce(ctx context.Context, flags moveFlags) error {

@@ -27,7 +27,7 @@ func (t *tool) connectInstaller(ctx context.Context, flags targetFlags) (compone
 	if err != nil {
 		return components.Installer{}, err
 	}
-	installer := components.Installer{Config: m.config, Client: m.client}
+	installer := components.Installer{Config: m.config, Client: m.client, Wrap: m.withWarnings}
 	if state, local := findLocalState(ctx, m, kubeconfigHomes(flags.kubeconfig)); local {
 		dir, err := datadir.ProvidersDir(state.Home)
 		if err != nil {

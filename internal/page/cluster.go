@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/deletion"
 	"github.com/slipway-project/slipway/internal/operations/fleet"
+	"github.com/slipway-project/slipway/internal/operations/gitops"
 	"github.com/slipway-project/slipway/internal/operations/machinelogs"
 	"github.com/slipway-project/slipway/internal/operations/rollout"
 )
@@ -61,11 +62,21 @@ func (s *Server) pause(ctx context.Context, request pauseRequest) (message strin
 	if !s.Session.AllowWrites {
 		return "", errReadOnly
 	}
+	return request.apply(ctx, s.Fleet.Client)
+}
+
+func (s *Server) pauseWarnings(ctx context.Context, request pauseRequest) ([]string, error) {
+	warnings := []string{}
+	_, err := request.apply(ctx, client.NewDryRunClient(gitops.Collect(s.Fleet.Client, &warnings)))
+	return warnings, err
+}
+
+func (request pauseRequest) apply(ctx context.Context, c client.Client) (message string, err error) {
 	change := rollout.Resume
 	if request.Paused {
 		change = rollout.Pause
 	}
-	return rollout.Apply(ctx, s.Fleet.Client, clustertree.ClusterKind, request.ObjectKey, change, time.Now())
+	return rollout.Apply(ctx, c, clustertree.ClusterKind, request.ObjectKey, change, time.Now())
 }
 
 // Deletion is the answer of slipway delete cluster --dry-run.
@@ -81,11 +92,13 @@ func (s *Server) previewDeletion(ctx context.Context, key client.ObjectKey) (res
 	if err := s.Fleet.Client.Get(ctx, key, cluster); err != nil {
 		return result, err
 	}
-	if err := deletion.Check(ctx, s.Fleet.Client, cluster); err != nil {
+	var warnings []string
+	if err := deletion.Check(ctx, gitops.Collect(s.Fleet.Client, &warnings), cluster); err != nil {
 		result.Refusal = operations.ErrorText(err)
 	}
 	result.UID = cluster.UID
 	result.Effects, err = deletion.Preview(ctx, s.Fleet.Client, cluster)
+	result.Effects.Warnings = append(result.Effects.Warnings, warnings...)
 	return result, err
 }
 

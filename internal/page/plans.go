@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/operations/changes"
+	"github.com/slipway-project/slipway/internal/operations/gitops"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 
@@ -82,7 +83,10 @@ func (s *Server) plan(ctx context.Context, request PlanRequest) (result Plan, er
 	s.proposals.planning.Lock()
 	defer s.proposals.planning.Unlock()
 	var planned *changes.Proposal
-	switch planner, file := s.Planner, request.Manifest; {
+	var warnings []string
+	planner := s.Planner
+	planner.Client = gitops.Collect(planner.Client, &warnings)
+	switch file := request.Manifest; {
 	case request.Edit != nil:
 		planned, err = planner.PlanEdit(ctx, *request.Edit)
 	case request.Create != nil:
@@ -96,6 +100,7 @@ func (s *Server) plan(ctx context.Context, request PlanRequest) (result Plan, er
 	if err != nil {
 		return result, err
 	}
+	planned.Forecast.Warnings = slices.Concat(warnings, planned.Forecast.Warnings)
 	result = Plan{ID: s.proposals.add(planned), Forecast: planned.Forecast, Blocked: len(changes.BlockedObjects(planned.Forecast)) > 0}
 	result.Forecast.Changes = make([]simulate.Change, len(planned.Forecast.Changes))
 	for i, change := range planned.Forecast.Changes {

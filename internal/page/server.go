@@ -78,6 +78,7 @@ func (s *Server) handler(address string) http.Handler {
 	api.Handle("POST /api/document", answer(s.document))
 	api.Handle("POST /api/logs", answer(s.logs))
 	api.Handle("POST /api/pause", answer(s.pause))
+	api.Handle("POST /api/pause-warnings", answer(s.pauseWarnings))
 	api.Handle("POST /api/deletion", answer(s.previewDeletion))
 	api.Handle("POST /api/delete", answer(s.delete))
 	files, _ := fs.Sub(assets, "assets") // the name is valid

@@ -15,8 +15,12 @@ async function downloadKubeconfig({ namespace, name }: Summary) {
   setTimeout(() => URL.revokeObjectURL(href), 10_000);
 }
 
+async function setPaused({ namespace, name }: Summary, paused: boolean) {
+  const warnings = await post<string[]>("pause-warnings", { namespace, name, paused });
+  if (warnings.length === 0 || confirm(`${warnings.join("\n")}\n\nContinue anyway?`)) await post("pause", { namespace, name, paused });
+}
+
 function Actions({ cluster: { summary, paused }, session, report }: { cluster: Cluster; session: Session; report: (failure: string) => void }) {
-  const { namespace, name } = summary;
   const run = (action: Promise<unknown>) =>
     action.then(
       () => report(""),
@@ -32,7 +36,7 @@ function Actions({ cluster: { summary, paused }, session, report }: { cluster: C
         YAML
       </a>
       {session.allowWrites && (
-        <button type="button" onClick={() => run(post("pause", { namespace, name, paused: !paused }))}>
+        <button type="button" onClick={() => run(setPaused(summary, !paused))}>
           {paused ? "Resume" : "Pause"}
         </button>
       )}

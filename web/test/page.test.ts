@@ -285,13 +285,28 @@ test("a cluster is paused, resumed and deleted", async () => {
   await press(page, "Resume");
   await state("Ready");
 
+  await m.kubectl("patch cluster brief --field-manager helm --type merge -p", JSON.stringify({ spec: { paused: true } }));
+  await state("Paused");
+  const content = btoa("{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {name: brief}, spec: {paused: false}}");
+  assert.match(await send(page, "plan", { manifest: { name: "file", content, forceConflicts: true } }), /"warnings":\["Helm manages spec.paused/);
+  const asked = page.waitForEvent("dialog").then(async (dialog) => {
+    const paused = await field("cluster brief", ".spec.paused");
+    await dialog.accept();
+    return `${paused} ${dialog.message()}`;
+  });
+  await press(page, "Resume");
+  assert.match(await asked, /^true Helm manages spec.paused of Cluster default.brief/);
+  await state("Ready");
+
   await m.kubectl("annotate cluster brief slipway.dev/deletion-protection=true");
+  await m.kubectl("label cluster brief chart=brief --field-manager helm");
   await page.getByRole("link", { name: "Delete…" }).click();
   await page.getByRole("alert").getByText("protected").waitFor();
   assert.equal(await page.getByLabel("To confirm").count(), 0);
   await m.kubectl("annotate cluster brief slipway.dev/deletion-protection-");
   await page.reload();
   await card(page, "Will be deleted").waitFor();
+  await page.getByText("Helm manages Cluster default/brief").waitFor();
   await page.getByLabel("To confirm").fill("plain");
   assert.ok(await page.getByRole("button", { name: "Delete this cluster" }).isDisabled());
   assert.match(await send(page, "delete", { namespace: "default", name: "brief", uid: "earlier" }), /another cluster has this name/);

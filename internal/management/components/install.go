@@ -35,6 +35,8 @@ type Installer struct {
 	Client client.Client
 	// Store has the programs of a management cluster of slipway up on this machine; nil for other ones.
 	Store *program.Store
+	// Wrap is for the clients that are created from Config.
+	Wrap install.Wrapper
 }
 
 // Request describes an installation or an upgrade.
@@ -241,11 +243,12 @@ func (i Installer) Apply(ctx context.Context, p *Prepared) error {
 	finished := newEntry(p.Name, p.Namespace, p.Version, maps.Clone(annotations))
 	annotations[unfinishedAnnotation] = ""
 	// The entry is first, so that list and remove find an interrupted installation.
-	if err := install.Apply(ctx, i.Config, append(p.ofKind(namespaceKind), newEntry(p.Name, p.Namespace, p.Version, annotations).Unstructured)); err != nil {
+	begun := newEntry(p.Name, p.Namespace, p.Version, annotations).Unstructured
+	if err := install.Apply(ctx, i.Config, append(p.ofKind(namespaceKind), begun), i.Wrap); err != nil {
 		return err
 	}
 	ordered := slices.SortedStableFunc(slices.Values(p.Objects), func(a, b *unstructured.Unstructured) int { return applyOrder[a.GetKind()] - applyOrder[b.GetKind()] })
-	if err := install.Apply(ctx, i.Config, ordered); err != nil {
+	if err := install.Apply(ctx, i.Config, ordered, i.Wrap); err != nil {
 		return err
 	}
 	if err := i.injectIntoExisting(ctx, p.Components); err != nil {
@@ -254,7 +257,7 @@ func (i Installer) Apply(ctx context.Context, p *Prepared) error {
 	if err := i.deleteObjects(ctx, p.Namespace, p.Name, p.kinds, p.Objects); err != nil {
 		return err
 	}
-	if err := install.Apply(ctx, i.Config, []*unstructured.Unstructured{finished.Unstructured}); err != nil || p.program == nil {
+	if err := install.Apply(ctx, i.Config, []*unstructured.Unstructured{finished.Unstructured}, i.Wrap); err != nil || p.program == nil {
 		return err
 	}
 	return i.Store.RemoveExcept(p.Name, p.program)

@@ -39,19 +39,15 @@ const establishTimeout = 30 * time.Second
 // have: a newer slipway wrote those objects, and this one cannot read them.
 //
 // The objects are CRDs, core Kubernetes types or unstructured.
-func Objects(ctx context.Context, config *rest.Config, objects []client.Object) error {
-	scheme, err := newScheme()
+func Objects(ctx context.Context, config *rest.Config, objects []client.Object, wrappers ...Wrapper) error {
+	c, err := newClient(config, wrappers)
 	if err != nil {
 		return err
-	}
-	c, err := client.New(config, client.Options{Scheme: scheme})
-	if err != nil {
-		return fmt.Errorf("create client: %w", err)
 	}
 	if err := checkServerVersion(config); err != nil {
 		return err
 	}
-	definitions, others, err := split(scheme, objects)
+	definitions, others, err := split(c.Scheme(), objects)
 	if err != nil {
 		return err
 	}
@@ -76,20 +72,36 @@ func Objects(ctx context.Context, config *rest.Config, objects []client.Object) 
 
 // Apply is Objects for the objects of a provider, without the checks of Slipway's own CRDs. It uses the same field manager,
 // so that a provider's CRD replaces that of a built-in one as a whole.
-func Apply(ctx context.Context, config *rest.Config, objects []*unstructured.Unstructured) error {
-	scheme, err := newScheme()
+func Apply(ctx context.Context, config *rest.Config, objects []*unstructured.Unstructured, wrappers ...Wrapper) error {
+	c, err := newClient(config, wrappers)
 	if err != nil {
 		return err
 	}
-	c, err := client.New(config, client.Options{Scheme: scheme})
-	if err != nil {
-		return fmt.Errorf("create client: %w", err)
-	}
-	definitions, others, err := split(scheme, objects)
+	definitions, others, err := split(c.Scheme(), objects)
 	if err != nil {
 		return err
 	}
 	return applyInOrder(ctx, c, definitions, others)
+}
+
+// Wrapper lets a command see the writes of an installation; may be nil.
+type Wrapper = func(client.Client) client.Client
+
+func newClient(config *rest.Config, wrappers []Wrapper) (client.Client, error) {
+	scheme, err := newScheme()
+	if err != nil {
+		return nil, err
+	}
+	c, err := client.New(config, client.Options{Scheme: scheme})
+	if err != nil {
+		return nil, fmt.Errorf("create client: %w", err)
+	}
+	for _, wrap := range wrappers {
+		if wrap != nil {
+			c = wrap(c)
+		}
+	}
+	return c, nil
 }
 
 // split separates the CRDs from other objects.
