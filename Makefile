@@ -140,6 +140,9 @@ conformance: e2e-long ## the shards with Kubernetes' own tests of conformance an
 
 e2e-aws: images from-images ## run the AWS provider against a simulated EC2
 	@test/aws/run $(FROM) $(VERSION)
+e2e-flux: checks build ## create, change and prune clusters in memory with Flux's library
+	@$(WITH_PROGRAMS)
+	cd test/upstream/flux && GOWORK=off ../../../bin/checks test -count=1 -timeout 20m -v .
 e2e-adopt: build ## take over clusters in memory from Cluster API's managers, and give them back
 	@$(WITH_PROGRAMS)
 	test/upstream/adopt/run

@@ -98,6 +98,7 @@ shards:
 - name: upstream
   prepare: make binaries
   steps:
+  - {name: flux, run: make e2e-flux, tests: [test/upstream/flux TestFlux]}
   - {name: adopt, run: make e2e-adopt, tests: [test/upstream/adopt TestAdoptAndReturn]}
   - {name: classes, run: make compare-classes, tests: [test/upstream/classes TestClasses]}
 - name: specs-classes
