@@ -33,9 +33,9 @@ func TestWhichForecastsAreBlocked(t *testing.T) {
 func testPlanExitCodes(c commandLine) {
 	_, manifests := c.run("create cluster planned --provider memory --dry-run")
 	c.expect("plan --fail-if-blocked -f "+c.file(manifests), 0, "Cluster default/planned: Available", "!without effect")
-	ignition := c.file(strings.Replace(manifests, "  kubeadmConfigSpec:\n", "  kubeadmConfigSpec:\n    format: ignition\n", 1))
-	c.expect("plan -f "+ignition, 0, "Blocked InvalidConfiguration", `format "ignition"`)
-	c.expect("plan --fail-if-blocked -o json -f "+ignition, exitBlocked, `"outcome": "Blocked"`, "the plan is blocked at KubeadmConfig default/planned-")
+	invalid := c.file(strings.Replace(manifests, "  kubeadmConfigSpec:\n", "  kubeadmConfigSpec:\n    files: [{path: relative, content: a}]\n", 1))
+	c.expect("plan -f "+invalid, 0, "Blocked InvalidConfiguration", "not an absolute path")
+	c.expect("plan --fail-if-blocked -o json -f "+invalid, exitBlocked, `"outcome": "Blocked"`, "the plan is blocked at KubeadmConfig default/planned-")
 	c.expect("plan --fail-if-blocked -f "+c.file(strings.ReplaceAll(manifests, operations.DefaultVersion, "v1.30.9")), 0,
 		"Available; without effect: KubeadmConfig of Machine planned-", "clusterConfiguration.encryptionAlgorithm")
 }

@@ -262,7 +262,10 @@ func mayBeSecret(path string, secret bool) bool {
 	if secret && !strings.HasPrefix(path, ".metadata") {
 		return true
 	}
-	for _, part := range []string{".files", ".users", ".bootstrapTokens", ".discovery", ".certificateKey", ".bootCommands", ".preKubeadmCommands", ".postKubeadmCommands"} {
+	for _, part := range []string{
+		".files", ".users", ".bootstrapTokens", ".discovery", ".certificateKey", ".bootCommands", ".preKubeadmCommands", ".postKubeadmCommands",
+		".additionalConfig",
+	} {
 		if strings.HasSuffix(path, part) || strings.Contains(path, part+".") {
 			return true
 		}

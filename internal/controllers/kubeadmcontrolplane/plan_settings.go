@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
+	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -14,7 +15,7 @@ func settingsProblem(s *state, step bootstrap.Step) error {
 	endpoint, network := s.Cluster.Spec.ControlPlaneEndpoint, s.Cluster.Spec.ClusterNetwork
 	problem := bootstrap.Check("spec.kubeadmConfigSpec", bootstrap.Input{
 		Spec: s.ControlPlane.Spec.KubeadmConfigSpec, Step: step, KubernetesVersion: s.ControlPlane.Spec.Version,
-		ControlPlaneEndpoint: bootstrap.Endpoint(endpoint.Host, endpoint.Port),
+		ControlPlaneEndpoint: bootstrap.Endpoint(endpoint.Host, endpoint.Port), OnHost: hardening.OnHosts(s.Cluster),
 		Network: bootstrap.Network{
 			PodCIDRs: network.Pods.CIDRBlocks, ServiceCIDRs: network.Services.CIDRBlocks, ServiceDomain: network.ServiceDomain,
 		},

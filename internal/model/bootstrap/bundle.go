@@ -46,7 +46,7 @@ func bundleJoinCommand(in Input, join string) string {
 		}
 	}
 	return strings.Join([]string{
-		"kubeadm join phase " + preparePhase + " all --config " + joinConfigPath,
+		"kubeadm join phase " + preparePhase + " all --config " + configPath(in),
 		`sed -i '/--cluster-signing-cert-file=/s|/ca\.crt|/` + signerName + `|' /etc/kubernetes/manifests/kube-controller-manager.yaml`,
 		`sed -i "s|certificate-authority-data:.*|certificate-authority-data: $(base64 -w0 ` + quoteShell(certificatePath(in, "ca.crt")) + `)|" /etc/kubernetes/admin.conf`,
 		join,

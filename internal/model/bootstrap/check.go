@@ -3,6 +3,7 @@
 package bootstrap
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -10,14 +11,22 @@ import (
 	"github.com/slipway-project/slipway/internal/model/bootstrap/rules"
 )
 
-// Check returns the first setting that kubeadm would refuse on the machine, as an error with its path, value and fix. It reads
-// Spec, Step, KubernetesVersion, ControlPlaneEndpoint and Network of the Input, which are known before the machine has
+// Check returns the first setting that kubeadm or Ignition would refuse on the machine, as an error with its path, value and fix. It reads
+// Spec, Step, KubernetesVersion, ControlPlaneEndpoint, OnHost and Network of the Input, which are known before the machine has
 // certificates or a token. path is the path of Spec in its object.
 func Check(path string, in Input) error {
+	if isIgnition(in.Spec) {
+		if in.OnHost {
+			return fmt.Errorf("%s.format: Ignition prepares a machine at its first boot, and Hosts run already; use cloud-config", path)
+		}
+		if _, _, err := (dataParts{spec: in.Spec}).ignition(path); err != nil {
+			return err
+		}
+	}
 	edited := editsConfiguration(in.Spec)
 	settings := rules.Settings{
 		Spec: in.Spec, Path: path, KubernetesVersion: in.KubernetesVersion, Network: in.Network, Endpoint: in.ControlPlaneEndpoint,
-		Replaced: func(value string) bool { return edited || usesJinja(value) },
+		Replaced: func(value string) bool { return edited || !isIgnition(in.Spec) && usesJinja(value) },
 	}
 	findings := settings.Join
 	if in.Step == Init {
@@ -29,16 +38,19 @@ func Check(path string, in Input) error {
 	return nil
 }
 
-// editsConfiguration reports whether commands or files of the user mention the folder of kubeadm's configuration. They may
+// editsConfiguration reports whether commands or files of the user mention the place of kubeadm's configuration. They may
 // then replace placeholders in it before kubeadm runs. Files whose content is not readable here count if a command names them.
 func editsConfiguration(spec bootstrapv1.KubeadmConfigSpec) bool {
-	const folder = "/run/kubeadm"
+	place := "/run/kubeadm"
 	commands := strings.Join(slices.Concat(spec.BootCommands, spec.PreKubeadmCommands), "\n")
-	if strings.Contains(commands, folder) {
+	if isIgnition(spec) {
+		place, commands = "kubeadm.yml", commands+"\n"+spec.Ignition.ContainerLinuxConfig.AdditionalConfig
+	}
+	if strings.Contains(commands, place) {
 		return true
 	}
 	return slices.ContainsFunc(spec.Files, func(file bootstrapv1.File) bool {
 		unreadable := file.ContentFrom.Secret.Name != "" || file.Encoding != ""
-		return strings.Contains(file.Content, folder) || unreadable && strings.Contains(commands, file.Path)
+		return strings.Contains(file.Content, place) || unreadable && strings.Contains(commands, file.Path)
 	})
 }

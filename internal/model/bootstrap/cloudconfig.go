@@ -14,16 +14,16 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 )
 
-// cloudConfig has the parts of the cloud-config: resolved files and users, and the rest of the user's spec.
-type cloudConfig struct {
+// dataParts has the parts of both formats: resolved files and users, and the rest of the user's spec.
+type dataParts struct {
 	spec    bootstrapv1.KubeadmConfigSpec
 	files   []file
 	users   []bootstrapv1.User // with passwords
 	kubeadm string
 }
 
-// text writes the sections in a fixed order, without empty ones.
-func (c cloudConfig) text() (string, error) {
+// cloudConfig writes the sections in a fixed order, without empty ones.
+func (c dataParts) cloudConfig() (string, error) {
 	var out strings.Builder
 	out.WriteString("## template: jinja\n#cloud-config\n")
 	section := func(name string, items ...string) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package bootstrap renders a kubeadm configuration as user data for a machine: a cloud-config that writes
+// Package bootstrap renders a kubeadm configuration as user data for a machine: a cloud-config or Ignition that writes
 // kubeadm's configuration and the cluster's certificates and runs kubeadm init or kubeadm join.
 //
 // Render is a pure function of its Input. The package does not generate certificates or tokens, and does not
@@ -9,7 +9,7 @@
 //
 // # Braces
 //
-// The text starts with "## template: jinja", so cloud-init renders all of it with Jinja before it parses the
+// A cloud-config starts with "## template: jinja", so cloud-init renders all of it with Jinja before it parses the
 // YAML. Users need this for instance data ({{ ds.meta_data.local_hostname }}), but it breaks commands and files
 // with other braces (docker inspect -f '{{.State}}', ${#names[@]}). So these rules apply to each command, file
 // and value:

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/ignition"
 )
 
 // SameEffect reports whether two configurations make the same node. A default equals its stated value, and the order of
@@ -23,6 +24,7 @@ func SameEffect(a, b bootstrapv1.KubeadmConfigSpec) bool {
 func normalized(stated bootstrapv1.KubeadmConfigSpec) *bootstrapv1.KubeadmConfigSpec {
 	spec := stated.DeepCopy()
 	spec.Format = cmp.Or(spec.Format, bootstrapv1.CloudConfig)
+	spec.Ignition.Version = cmp.Or(spec.Ignition.Version, ignition.Version2)
 	cluster := &spec.ClusterConfiguration
 	flags := [][]bootstrapv1.Arg{cluster.APIServer.ExtraArgs, cluster.ControllerManager.ExtraArgs, cluster.Scheduler.ExtraArgs, cluster.Etcd.Local.ExtraArgs}
 	sets := [][]string{

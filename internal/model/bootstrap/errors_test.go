@@ -29,7 +29,7 @@ func TestRenderErrors(t *testing.T) {
 		return "secrets: {s/k: \"" + strings.ReplaceAll(content, `"`, `\"`) + "\"}\n" + file(`path: /x, contentFrom: {secret: {name: s, key: k}}, contentFormat: Template`)
 	}
 	for name, c := range map[string]struct{ input, want, also string }{
-		"ignition":              {joining + "spec: {format: ignition}", "spec.format: ", "use cloud-config"},
+		"unknown format":        {joining + "spec: {format: talos}", "spec.format: ", "use cloud-config"},
 		"no version":            {replaced(joining, "v1.37.1", `""`), "the Machine's spec.version: it is not set", ""},
 		"version is a word":     {replaced(joining, "v1.37.1", "latest"), `the Machine's spec.version: "latest"`, ""},
 		"version too old":       {replaced(joining, "v1.37.1", "v1.21.5"), "the Machine's spec.version: ", "v1.22.0 or later"},

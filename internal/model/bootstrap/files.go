@@ -4,6 +4,7 @@ package bootstrap
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -38,6 +39,9 @@ func userFiles(in Input) ([]file, error) {
 	files := make([]file, 0, len(in.Spec.Files))
 	for i, spec := range in.Spec.Files {
 		field := fmt.Sprintf("spec.files[%d]", i)
+		if user, group, both := strings.Cut(spec.Owner, ":"); both && isIgnition(in.Spec) { // either may be empty there
+			spec.Owner = cmp.Or(strings.TrimSpace(user), "root") + ":" + cmp.Or(strings.TrimSpace(group), "root")
+		}
 		switch {
 		case !path.IsAbs(spec.Path):
 			return nil, fmt.Errorf("%s.path: %q is not an absolute path; give one from / on", field, spec.Path)
@@ -58,6 +62,9 @@ func userFiles(in Input) ([]file, error) {
 			}
 		default:
 			return nil, fmt.Errorf("%s.contentFormat: %q is not one of %s, %s", field, spec.ContentFormat, bootstrapv1.FileContentFormatRaw, bootstrapv1.FileContentFormatTemplate)
+		}
+		if isIgnition(in.Spec) && spec.Encoding == "" && isText(asLines(content)) {
+			content = asLines(content)
 		}
 		encoding, content, err := encodedContent(spec.Encoding, content)
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/ignition"
 )
 
 // Paths on the machine, from the bootstrap contract or kubeadm's defaults.
@@ -25,12 +26,22 @@ const (
 	defaultCertificatesDir = "/etc/kubernetes/pki"
 )
 
+func configPath(in Input) string {
+	switch {
+	case isIgnition(in.Spec):
+		return ignition.KubeadmConfig
+	case in.Step == Init:
+		return initConfigPath
+	}
+	return joinConfigPath
+}
+
 // kubeadmFiles returns kubeadm's configuration, a placeholder that creates the sentinel's directory, and the
 // discovery kubeconfig if one is configured.
 func kubeadmFiles(in Input, format *kubeadmFormat) ([]file, error) {
-	configPath, render := joinConfigPath, joinConfiguration
+	render := joinConfiguration
 	if in.Step == Init {
-		configPath, render = initConfigPath, initConfiguration
+		render = initConfiguration
 	}
 	text, err := render(in, format)
 	if err != nil {
@@ -55,17 +66,20 @@ func kubeadmFiles(in Input, format *kubeadmFormat) ([]file, error) {
 		}
 		files = append(files, signer)
 	}
+	if isIgnition(in.Spec) {
+		return append(files, file{path: configPath(in), permissions: "0600", content: "---\n" + strings.TrimPrefix(text, "---\n")}), nil
+	}
 	return append(files,
-		file{path: configPath, owner: rootOwner, permissions: "0640", content: text},
+		file{path: configPath(in), owner: rootOwner, permissions: "0640", content: text},
 		file{path: placeholderPath, owner: rootOwner, permissions: "0640", content: "This file is here so that its folder is: the machine leaves a sentinel there when kubeadm has succeeded.\n"},
 	), nil
 }
 
 // kubeadmCommand runs kubeadm and creates the sentinel only on success.
 func kubeadmCommand(in Input) (string, error) {
-	command := "kubeadm join --config " + joinConfigPath
+	command := "kubeadm join --config " + configPath(in)
 	if in.Step == Init {
-		command = "kubeadm init --config " + initConfigPath
+		command = "kubeadm init --config " + configPath(in)
 	}
 	if level := in.Spec.Verbosity; level != nil {
 		if *level < 0 {
@@ -76,7 +90,14 @@ func kubeadmCommand(in Input) (string, error) {
 	if joinsWithBundle(in) {
 		command = bundleJoinCommand(in, command)
 	}
-	return command + " && echo success > " + SentinelPath, nil
+	succeed := " && echo success > " + SentinelPath
+	if !isIgnition(in.Spec) {
+		return command + succeed, nil
+	}
+	if joinsWithBundle(in) {
+		command += " || exit" // set -e disregards a failure before &&
+	}
+	return command + "\nmkdir -p /run/cluster-api" + succeed + "\nmv " + ignition.KubeadmConfig + " /tmp/", nil
 }
 
 // initConfiguration returns kubeadm.yaml: a ClusterConfiguration and an InitConfiguration.

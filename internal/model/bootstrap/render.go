@@ -98,7 +98,7 @@ type Output struct {
 	// Format is the value of the data Secret's key "format".
 	Format string
 	// Ignored has a sentence, starting with the field's path, for each field that kubeadm of this Kubernetes
-	// version does not support. Report these fields, but do not fail.
+	// version or the format does not support. Report these fields, but do not fail.
 	Ignored []string
 }
 
@@ -141,8 +141,8 @@ func NeedsToken(spec bootstrapv1.KubeadmConfigSpec) bool {
 // (of the KubeadmConfig unless stated otherwise) and state the fix. Retrying does not help, so report the error
 // and wait for a change. Errors never contain tokens or content of Secrets.
 func Render(in Input) (Output, error) {
-	if in.Spec.Format != "" && in.Spec.Format != bootstrapv1.CloudConfig {
-		return Output{}, fmt.Errorf("spec.format: this version of slipway does not support user data of format %q; use %s", in.Spec.Format, bootstrapv1.CloudConfig)
+	if in.Spec.Format != "" && in.Spec.Format != bootstrapv1.CloudConfig && !isIgnition(in.Spec) {
+		return Output{}, fmt.Errorf("spec.format: %q is unknown; use %s or %s", in.Spec.Format, bootstrapv1.CloudConfig, bootstrapv1.Ignition)
 	}
 	dialect, err := newKubeadmFormat(in.KubernetesVersion)
 	if err != nil {
@@ -154,7 +154,7 @@ func Render(in Input) (Output, error) {
 	if in.Spec, err = in.defaults().Apply(in.Spec); err != nil {
 		return Output{}, err
 	}
-	config := cloudConfig{spec: in.Spec}
+	config := dataParts{spec: in.Spec}
 	if in.Step != JoinWorker {
 		if config.files, err = certificateFiles(in); err != nil {
 			return Output{}, err
@@ -172,7 +172,9 @@ func Render(in Input) (Output, error) {
 	if err := checkPaths(config.files, kubeadmFiles); err != nil {
 		return Output{}, err
 	}
-	arrangeFiles(config.files, in.Spec.Users)
+	if !isIgnition(in.Spec) {
+		arrangeFiles(config.files, in.Spec.Users)
+	}
 	config.files = append(config.files, kubeadmFiles...)
 	if config.users, err = resolveUsers(in); err != nil {
 		return Output{}, err
@@ -180,7 +182,11 @@ func Render(in Input) (Output, error) {
 	if config.kubeadm, err = kubeadmCommand(in); err != nil {
 		return Output{}, err
 	}
-	text, err := config.text()
+	if isIgnition(in.Spec) {
+		data, ignored, err := config.ignition("spec")
+		return Output{Data: data, Format: string(bootstrapv1.Ignition), Ignored: append(dialect.ignored, ignored...)}, err
+	}
+	text, err := config.cloudConfig()
 	if err != nil {
 		return Output{}, err
 	}

@@ -4,6 +4,7 @@ package bootstrap
 
 import (
 	"cmp"
+	"encoding/base64"
 	"path"
 	"regexp"
 	"slices"
@@ -15,6 +16,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/ignition"
 )
 
 // UpdateConfigPath is the file in Update.Changes with kubeadm's configuration.
@@ -50,6 +52,11 @@ func RenderUpdate(in Input, old bootstrapv1.KubeadmConfigSpec, nodeName string, 
 	if err := cmp.Or(err, checkPaths(files, []file{{path: UpdateConfigPath}})); err != nil {
 		return Update{}, err
 	}
+	if isIgnition(in.Spec) {
+		if err := asIgnitionWrites(files); err != nil {
+			return Update{}, err
+		}
+	}
 	arrangeFiles(files, nil)
 	in.Spec = asInit(in, nodeName, endpoint)
 	files = slices.DeleteFunc(files, func(f file) bool { return !mayDiffer(f.path, old, in.Spec) })
@@ -57,14 +64,46 @@ func RenderUpdate(in Input, old bootstrapv1.KubeadmConfigSpec, nodeName string, 
 	if err != nil {
 		return Update{}, err
 	}
-	changes, err := cloudConfig{files: append(files, file{path: UpdateConfigPath, content: configuration}), kubeadm: "true"}.text()
-	before, beforeErr := pathsOnly(old).text()
-	after, afterErr := pathsOnly(in.Spec).text()
+	changes, err := dataParts{files: append(files, file{path: UpdateConfigPath, content: configuration}), kubeadm: "true"}.cloudConfig()
+	before, beforeErr := pathsOnly(old).cloudConfig()
+	after, afterErr := pathsOnly(in.Spec).cloudConfig()
 	return Update{Changes: []byte(changes), OldPaths: []byte(before), NewPaths: []byte(after)}, cmp.Or(err, beforeErr, afterErr)
 }
 
-func pathsOnly(spec bootstrapv1.KubeadmConfigSpec) cloudConfig {
-	config := cloudConfig{kubeadm: "true"}
+// asIgnitionWrites gives the files of a cloud-config the content that a new machine gets from Ignition. The encoding hides it from Jinja.
+func asIgnitionWrites(files []file) error {
+	for i, f := range files {
+		content, err := f.ignitionContent()
+		if err != nil {
+			return err
+		}
+		files[i].encoding, files[i].content, files[i].append = bootstrapv1.Base64, base64.StdEncoding.EncodeToString(content), false
+		if mode := f.permissions; len(mode) > 3 {
+			files[i].permissions = "0" + mode[len(mode)-3:] // Ignition sets no special bits
+		}
+	}
+	return nil
+}
+
+// UpdateObstacle returns the reason why an update would undo a part of a machine's Ignition data; else "".
+func UpdateObstacle(spec bootstrapv1.KubeadmConfigSpec) string {
+	if !isIgnition(spec) {
+		return ""
+	}
+	if editsConfiguration(spec) {
+		return "its user data may edit " + ignition.KubeadmConfig
+	}
+	additional, _, _ := ignition.Transpile(spec.Ignition.ContainerLinuxConfig.AdditionalConfig, false) // the machine has booted with it
+	for _, written := range additional.Storage.Files {
+		if slices.ContainsFunc(spec.Files, func(f bootstrapv1.File) bool { return path.Clean(f.Path) == path.Clean(written.Path) }) {
+			return "files and additionalConfig write the same file"
+		}
+	}
+	return ""
+}
+
+func pathsOnly(spec bootstrapv1.KubeadmConfigSpec) dataParts {
+	config := dataParts{kubeadm: "true"}
 	for _, f := range spec.Files {
 		config.files = append(config.files, file{path: f.Path})
 	}

@@ -10,6 +10,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
+	"github.com/slipway-project/slipway/internal/model/ignition"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
@@ -35,7 +36,11 @@ func InitSpec(spec bootstrapv1.KubeadmConfigSpec) bootstrapv1.KubeadmConfigSpec 
 	}
 	// The data has the objects of these phases, with the user's changes.
 	spec.InitConfiguration.SkipPhases = append(spec.InitConfiguration.SkipPhases, "upload-config", "bootstrap-token", "addon", "show-join-command")
-	spec.PostKubeadmCommands = slices.Insert(spec.PostKubeadmCommands, 0, followRestoredData)
+	follow := followRestoredData
+	if spec.Format == bootstrapv1.Ignition {
+		follow = strings.NewReplacer("/run/kubeadm/kubeadm.yaml", ignition.UsedKubeadmConfig, "/run/kubeadm/", "/run/cluster-api/").Replace(follow)
+	}
+	spec.PostKubeadmCommands = slices.Insert(spec.PostKubeadmCommands, 0, follow)
 	return spec
 }
 

@@ -37,12 +37,18 @@ sleep() { :; }
 `
 
 func TestKubeadmKeepsRestoredSettings(t *testing.T) {
+	t.Run("cloud-config", func(t *testing.T) { testRestoredSettings(t, bootstrapv1.CloudConfig, "/run/kubeadm/", "kubeadm.yaml") })
+	t.Run("ignition", func(t *testing.T) { testRestoredSettings(t, bootstrapv1.Ignition, "/tmp/", "kubeadm.yml") })
+}
+
+// testRestoredSettings takes the place of kubeadm's configuration after kubeadm has run.
+func testRestoredSettings(t *testing.T, format bootstrapv1.Format, folder, config string) {
 	binaries, root := os.Getenv("SLIPWAY_TEST_BINARIES"), t.TempDir()
 	if binaries == "" {
 		t.Skip("SLIPWAY_TEST_BINARIES names no folder with kubeadm")
 	}
 	run := func(script string) string {
-		below := strings.NewReplacer("/run/kubeadm/", "", "/run/cluster-api/", "", "/etc/kubernetes/", "", "/var/lib/kubelet/", "")
+		below := strings.NewReplacer(folder, "", "/run/cluster-api/", "", "/etc/kubernetes/", "", "/var/lib/kubelet/", "")
 		command := exec.Command("sh", "-ec", onMachine+below.Replace(script))
 		command.Dir, command.Env = root, append(os.Environ(), "KUBEADM_INIT_DRYRUN_DIR="+root)
 		output, err := command.CombinedOutput()
@@ -51,9 +57,10 @@ func TestKubeadmKeepsRestoredSettings(t *testing.T) {
 		}
 		return string(output)
 	}
-	spec, version := InitSpec(bootstrapv1.KubeadmConfigSpec{}), strings.TrimSpace(run(`mkdir patches; "$SLIPWAY_TEST_BINARIES/kubeadm" version -o short`))
+	spec := InitSpec(bootstrapv1.KubeadmConfigSpec{Format: format})
+	version := strings.TrimSpace(run(`mkdir patches; "$SLIPWAY_TEST_BINARIES/kubeadm" version -o short`))
 	for name, content := range map[string]string{
-		"kubeadm.yaml":                      fmt.Sprintf(initConfiguration, version, root, strings.Join(spec.InitConfiguration.SkipPhases, ", ")),
+		config:                              fmt.Sprintf(initConfiguration, version, root, strings.Join(spec.InitConfiguration.SkipPhases, ", ")),
 		"kubelet-config":                    "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nmaxPods: 222\n",
 		"patches/kubeletconfiguration.yaml": "podPidsLimit: 333", "bootstrap-success.complete": "", "cpu_manager_state": "",
 	} {
@@ -62,7 +69,7 @@ func TestKubeadmKeepsRestoredSettings(t *testing.T) {
 		}
 	}
 	after := strings.Join(spec.PostKubeadmCommands, "\n")
-	output := run("kubeadm init --config kubeadm.yaml\ncp admin.conf cluster-info\n" + after)
+	output := run("kubeadm init --config " + config + "\ncp admin.conf cluster-info\n" + after)
 	for _, kind := range []string{"ConfigMap", "Role", "RoleBinding", "ClusterRole", "Deployment", "DaemonSet"} {
 		if strings.Contains(output, "\nkind: "+kind+"\n") {
 			t.Errorf("kubeadm overwrites a %s", kind)

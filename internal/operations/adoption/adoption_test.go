@@ -140,8 +140,6 @@ func TestObstacles(t *testing.T) {
 		"only some clusters (--watch-filter)":   {replacements: []string{"--leader-elect", "--watch-filter, a"}},
 		"only some clusters (--namespace)":      {replacements: []string{"--namespace=]", "--namespace=a]"}},
 		"objects in v1beta1 and v1beta2":        {replacements: []string{"[v1beta2]", "[v1beta1, v1beta2]"}},
-		"ConfigTemplate team/a has the format":  {further: object("bootstrap.", "KubeadmConfigTemplate", "{template: {spec: {format: ignition}}}")},
-		"ControlPlane team/a has the format":    {further: object("controlplane.", "KubeadmControlPlane", "{kubeadmConfigSpec: {format: ignition}}")},
 		"team/a has an unfinished update":       {further: strings.Replace(object("", "Machine", "{}"), "name: a", theirUpdate, 1)},
 		"has never listed its handlers":         {further: object("runtime.", "ExtensionConfig", "{}")},
 		"right to create services/proxy":        {forecast: simulate.AdoptionForecast{Unreachable: finding}},

@@ -63,10 +63,9 @@ func Inspect(ctx context.Context, o Options) (*Report, error) {
 			return nil, err
 		}
 	}
-	lacking, errLacking := unsupported(ctx, o.Client)
 	updating, errUpdating := o.theirUpdates(ctx)
-	report.Obstacles = append(lacking, updating...)
-	if err := cmp.Or(errLacking, errUpdating, o.inspectExtensions(ctx, report)); err != nil {
+	report.Obstacles = updating
+	if err := cmp.Or(errUpdating, o.inspectExtensions(ctx, report)); err != nil {
 		return nil, err
 	}
 	return report, o.forecast(ctx, report)

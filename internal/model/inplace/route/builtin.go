@@ -104,7 +104,7 @@ func (c Change) configObstacle() string {
 			return flag + " in kubeletExtraArgs changes"
 		}
 	}
-	return ""
+	return cmp.Or(bootstrap.UpdateObstacle(from), bootstrap.UpdateObstacle(to))
 }
 
 func firstOther(fields, allowed []string) string {

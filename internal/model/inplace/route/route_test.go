@@ -45,6 +45,8 @@ func changeOf(t *testing.T, kind string, from, to [2]string) Change {
 }
 
 func TestBuiltInRoutes(t *testing.T) {
+	const editing = "format: ignition, preKubeadmCommands: [sed -i s/A/b/ /etc/kubeadm.yml]"
+	const writing = "format: ignition, ignition: {containerLinuxConfig: {additionalConfig: 'storage: {files: [{path: /a}]}'}}"
 	type specs = [2]string
 	const stays, goes = "it is updated in place", "it needs a new Machine: "
 	kubelet := func(flag string) specs {
@@ -58,6 +60,10 @@ func TestBuiltInRoutes(t *testing.T) {
 		{specs{}, specs{"files: [{path: /a, content: secret}]"}, stays + ": files"},
 		{specs{"files: [{path: /a, append: true}]"}, specs{"files: [{path: /a, append: true}, {path: /b}]"}, stays + ": files"},
 		{specs{"files: [{path: /a, append: true}]"}, specs{}, goes + "an entry of files with append changes"},
+		{specs{"format: ignition"}, specs{"format: ignition, files: [{path: /a}]"}, stays + ": files"},
+		{specs{}, specs{"format: ignition"}, goes + "format changes"},
+		{specs{editing}, specs{editing + ", verbosity: 1"}, goes + "its user data may edit /etc/kubeadm.yml"},
+		{specs{writing + ", files: [{path: /a}]"}, specs{writing}, goes + "files and additionalConfig write the same file"},
 		{kubelet("v"), specs{}, stays + ": joinConfiguration.nodeRegistration.kubeletExtraArgs"},
 		{specs{}, kubelet("node-labels"), goes + "node-labels in kubeletExtraArgs changes"},
 		{specs{}, specs{"preKubeadmCommands: [secret]"}, goes + "preKubeadmCommands changes"},
