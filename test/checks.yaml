@@ -7,7 +7,7 @@
 ci:
 - name: prerequisites
   required: true
-  run: for need in go images engine tests; do hack/prerequisites $need; done; ! command -v micromamba >/dev/null || hack/prerequisites s3
+  run: for need in go images engine tests ignition; do hack/prerequisites $need; done; ! command -v micromamba >/dev/null || hack/prerequisites s3
 - {name: build, run: make build, required: true}
 - {name: check, run: make check check-page site}
 - {name: images, run: make images, required: true}

@@ -46,7 +46,7 @@ var imports = map[string][]string{
 // leaves are packages of providers without dependencies on the engine and API objects.
 var leaves = map[string][]string{
 	"providers/docker/containers": {"system/...", "model/templates", "providers/docker/policy"},
-	"providers/cloudconfig":       {"system/shell"},
+	"providers/cloudconfig":       {"system/shell", "model/ignition"},
 	"providers/hosts/remote":      {"api/hosts/...", "model/hosts"},
 	"providers/docker/policy":     {},
 	"providers/docker/operations": {"model/plan", "system/reachability", "providers/docker/containers", "providers/cloudconfig", "providers/docker/policy"},

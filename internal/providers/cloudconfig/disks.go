@@ -3,6 +3,7 @@
 package cloudconfig
 
 import (
+	"bytes"
 	"regexp"
 )
 
@@ -26,4 +27,16 @@ func acceptEmptyDisks(command string) (definitions, completed string) {
 		return "", command
 	}
 	return emptyDisksScript, renderedKubeadm.ReplaceAllString(command, "$1 $$(slipway_empty_disks)$2")
+}
+
+var kubeadmLine = regexp.MustCompile(`(?m)^kubeadm (?:init|join) (?:.* )?--config /etc/kubeadm\.yml`)
+
+// acceptEmptyDisksInScript is acceptEmptyDisks for the script in Ignition data.
+func acceptEmptyDisksInScript(script []byte) []byte {
+	return kubeadmLine.ReplaceAllFunc(script, func(found []byte) []byte {
+		if bytes.Contains(found, []byte(" phase ")) && !bytes.Contains(found, []byte("&&")) {
+			return found // a single phase in the user's commands
+		}
+		return []byte(emptyDisksScript + string(found) + " $(slipway_empty_disks)")
+	})
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package cloudconfig runs a cloud-config in a node without cloud-init. Parse converts the text into ordered steps,
-// Script the steps into one shell script, and Start runs that script as a systemd unit in the node.
+// Script the steps into one shell script, and Start runs that script as a systemd unit in the node. ParseAnyFormat also converts Ignition data.
 //
 // The run is independent of its caller. If the caller crashes, the run continues and is not repeated; any later
 // caller reads its state from files with ReadState and Wait.

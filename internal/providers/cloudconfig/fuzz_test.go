@@ -19,6 +19,8 @@ func FuzzParse(f *testing.F) {
 		"## template: jinja\n#cloud-config\nruncmd:\n- echo {{ ds.meta_data.local_hostname }} {{ v1[\"instance_id\"] }} {{ '{{' }} {# no #}\n- {%- raw -%} {{ x }} {% endraw %}\n",
 		"## template: jinja\n{{ '}}' -}} \n#cloud-config\n",
 		"#cloud-config\nx: &x [*x]\nwrite_files: *x\n",
+		`{"ignition": {"version": "2.3.0"}, "storage": {"files": [{"filesystem": "root", "path": "/a", "contents": {"source": "data:;base64,eA=="}}]}}`,
+		`{"ignition": {"version": "3.3.0"}, "passwd": {"users": [{"name": "a", "groups": ["b"]}]}, "systemd": {"units": [{"name": "a.service", "mask": true}]}}`,
 		"{\"ignition\": {}}",
 		"## template: jinja\n#cloud-config\nwrite_files: [{path: /a, content: '{{ v1.instance_id }}'}]\n",
 		"#cloud-config\nusers: [default, {name: x}]\nruncmd: [[a, b], c]\n",
@@ -29,7 +31,7 @@ func FuzzParse(f *testing.F) {
 		var steps []Step
 		var err error
 		took := cputime.Of(func() {
-			steps, err = Parse(text, Metadata{LocalHostname: "node", InstanceID: "id", Address: "10.0.0.1"})
+			steps, err = ParseAnyFormat(text, Metadata{LocalHostname: "node", InstanceID: "id", Address: "10.0.0.1"})
 		})
 		if took > 5*time.Second {
 			t.Errorf("it took %s", took)

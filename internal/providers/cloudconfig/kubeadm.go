@@ -51,7 +51,7 @@ func kindLine(kind string) *regexp.Regexp {
 func AdaptToContainers(steps []Step) []Step {
 	fitted := IgnorePreflightErrors(steps, ignoredPreflightErrors)
 	for i, step := range fitted {
-		if file, ok := step.(WriteFile); ok && clusterConfiguration.Match(file.Content) {
+		if file, ok := step.(WriteFile); ok && !file.KubeadmScript && clusterConfiguration.Match(file.Content) {
 			file.Content = addComponentConfigs(file.Content)
 			fitted[i] = file
 		}
@@ -63,17 +63,22 @@ func AdaptToContainers(steps []Step) []Step {
 // single phases, which do not accept the flag at that position.
 func IgnorePreflightErrors(steps []Step, checks string) []Step {
 	flag, fitted := ignoreFlag+checks, slices.Clone(steps)
+	addFlag := func(found string) string {
+		if strings.HasSuffix(found, "phase") {
+			return found
+		}
+		return found + " " + flag
+	}
 	for i, step := range fitted {
+		if file, ok := step.(WriteFile); ok && file.KubeadmScript {
+			file.Content = []byte(kubeadmCommand.ReplaceAllStringFunc(string(file.Content), addFlag))
+			fitted[i] = file
+		}
 		command, ok := step.(Command)
 		if !ok {
 			continue
 		}
-		command.Shell = kubeadmCommand.ReplaceAllStringFunc(command.Shell, func(found string) string {
-			if strings.HasSuffix(found, "phase") {
-				return found
-			}
-			return found + " " + flag
-		})
+		command.Shell = kubeadmCommand.ReplaceAllStringFunc(command.Shell, addFlag)
 		if runsPreflight(command.Argv) {
 			command.Argv = append(slices.Clone(command.Argv), flag)
 		}

@@ -107,7 +107,7 @@ func checkHeader(text string) error {
 		case strings.HasPrefix(line, "#cloud-config"):
 			return nil
 		case strings.HasPrefix(line, "{") && strings.Contains(line, "ignition"):
-			return errors.New("bootstrap data is Ignition, which the built-in providers do not support: set format: cloud-config in the KubeadmConfig")
+			return errors.New("bootstrap data is Ignition, which prepares a machine at its first boot only: set format: cloud-config in the KubeadmConfig")
 		}
 		return errors.New("bootstrap data is not a cloud-config: its first line is not #cloud-config")
 	}

@@ -164,6 +164,8 @@ func stepScript(step Step) string {
 		return writeFileScript(s)
 	case CreateUser:
 		return createUserScript(s)
+	case Setup:
+		return s.Script
 	case KubeletArgument:
 		return kubeletArgumentScript(shell.Literal("--" + s.Name + "=" + s.Value))
 	case KeepNodeName:

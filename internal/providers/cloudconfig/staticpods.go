@@ -37,7 +37,8 @@ var (
 func WithQuickStaticPods(steps []Step) []Step {
 	at := slices.IndexFunc(steps, func(step Step) bool {
 		file, ok := step.(WriteFile)
-		return ok && path.Dir(file.Path) == "/run/kubeadm" && currentFormat.Match(file.Content) && (initKind.Match(file.Content) || joinsControlPlane(step))
+		rendered := path.Dir(file.Path) == "/run/kubeadm" || file.KubeadmConfig
+		return ok && rendered && currentFormat.Match(file.Content) && (initKind.Match(file.Content) || joinsControlPlane(step))
 	})
 	if at < 0 || ownStaticPods.Match(steps[at].(WriteFile).Content) {
 		return steps

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Step is one action in the node: WriteFile, Command, CreateUser, KubeletArgument, KubeletRestart, KeepNodeName or Skipped.
+// Step is one action in the node: WriteFile, Command, CreateUser, Setup, KubeletArgument, KubeletRestart, KeepNodeName or Skipped.
 type Step interface {
 	// Title describes the step in a few words, without secrets.
 	Title() string
@@ -21,6 +21,8 @@ type WriteFile struct {
 	Mode    uint32
 	Content []byte // decoded
 	Append  bool
+	// KubeadmScript and KubeadmConfig mark these files of Ignition data. In a cloud-config their paths have no meaning.
+	KubeadmScript, KubeadmConfig bool
 }
 
 // Command is an item of bootcmd or runcmd with either Shell or Argv.
@@ -43,12 +45,18 @@ type CreateUser struct {
 	AuthorizedKeys                    []string
 }
 
+// Setup is shell code for a part of Ignition data. It ends at the first failure.
+type Setup struct {
+	What, Script string
+	Starts       bool // it may start the kubelet
+}
+
 // KubeletArgument appends an argument to KUBELET_EXTRA_ARGS in /etc/default/kubelet unless it is there.
 type KubeletArgument struct {
 	Name, Value string // such as "provider-id" and "docker:////x"; without blanks and quotes
 }
 
-// Skipped is an unsupported part of the cloud-config.
+// Skipped is an unsupported part of the user data.
 type Skipped struct {
 	What string // such as "disk_setup"
 	Why  string
@@ -84,6 +92,9 @@ func (s Command) Title() string {
 func (s CreateUser) Title() string { return "create user " + s.Name }
 
 // Title implements Step.
+func (s Setup) Title() string { return s.What }
+
+// Title implements Step.
 func (s KubeletArgument) Title() string {
 	return fmt.Sprintf("add kubelet argument --%s=%s", s.Name, s.Value)
 }
@@ -95,6 +106,7 @@ func (WriteFile) step()       {}
 func (Command) step()         {}
 func (CreateUser) step()      {}
 func (KubeletArgument) step() {}
+func (Setup) step()           {}
 func (Skipped) step()         {}
 
 // WithProviderID returns a copy of the steps in which the kubelet registers its Node with this provider ID.
@@ -111,7 +123,8 @@ func WithKubeletArgument(steps []Step, argument KubeletArgument) []Step {
 func insertBeforeRun(steps []Step, added Step) []Step {
 	at := len(steps)
 	for i, step := range steps {
-		if command, ok := step.(Command); ok && strings.HasPrefix(command.Origin, sectionRun) {
+		setup, _ := step.(Setup)
+		if command, _ := step.(Command); setup.Starts || strings.HasPrefix(command.Origin, sectionRun) {
 			at = i
 			break
 		}

@@ -36,6 +36,13 @@ func createUserScript(s CreateUser) string {
 		}
 	}
 	fmt.Fprintf(&out, "useradd %s %s\n%sfi\n", strings.Join(options, " "), name, passwordScript(s.Name, s.InitialPasswordHash))
+	return out.String() + loginScript(s)
+}
+
+// loginScript sets the password, rights and keys of a user that exists.
+func loginScript(s CreateUser) string {
+	var out strings.Builder
+	name := shell.Literal(s.Name)
 	out.WriteString(passwordScript(s.Name, s.PasswordHash))
 	if s.LockPassword {
 		fmt.Fprintf(&out, "passwd -l %s >/dev/null\n", name)

@@ -116,8 +116,8 @@ func (o *Operator) bootstrapData(ctx context.Context, operation StartBootstrap) 
 	if !ok {
 		return nil, errorWithReason{"InvalidBootstrapData", fmt.Errorf("Secret %s has no key \"value\", which must contain the bootstrap data", key)}
 	}
-	if format := string(secret.Data["format"]); format != "" && format != "cloud-config" {
-		return nil, errorWithReason{"InvalidBootstrapData", fmt.Errorf("Secret %s has the format %q; Docker machines support only cloud-config", key, format)}
+	if format := string(secret.Data["format"]); format != "" && format != "cloud-config" && format != "ignition" {
+		return nil, errorWithReason{"InvalidBootstrapData", fmt.Errorf("Secret %s has the format %q; Docker machines support cloud-config and ignition", key, format)}
 	}
 	return data, nil
 }
@@ -132,16 +132,16 @@ func startBootstrap(ctx context.Context, docker *containers.Client, operation St
 	if err != nil {
 		return err
 	}
-	steps, err := cloudconfig.Parse(data, cloudconfig.Metadata{
+	steps, err := cloudconfig.ParseAnyFormat(data, cloudconfig.Metadata{
 		LocalHostname: node.Name(), InstanceID: operation.InstanceID, Address: machine.Address.String(),
 	})
 	if err != nil {
 		return errorWithReason{"InvalidBootstrapData", fmt.Errorf("Secret %s: %w", secretKey(operation), err)}
 	}
-	if _, ownImage := machine.Labels[containers.LabelNetwork]; !ownImage {
-		if err := docker.TagPauseImage(ctx, operation.Machine); err != nil {
-			return err
-		}
+	if _, ownImage := machine.Labels[containers.LabelNetwork]; ownImage {
+		steps = cloudconfig.WithKubeletSlice(steps)
+	} else if err := docker.TagPauseImage(ctx, operation.Machine); err != nil {
+		return err
 	}
 	steps = cloudconfig.WithKubeletRestart(cloudconfig.WithQuickStaticPods(cloudconfig.AdaptToContainers(steps)))
 	return cloudconfig.Start(ctx, node, cloudconfig.WithProviderID(withIPv6(steps, machine), operation.ProviderID), operation.Timeout)

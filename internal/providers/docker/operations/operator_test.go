@@ -66,13 +66,13 @@ func TestInvalidBootstrapData(t *testing.T) {
 	}
 	secrets := fake.NewClientBuilder().WithObjects(
 		secret("empty", nil),
-		secret("ignition", map[string]string{"value": "{hunter2}", "format": "ignition"}),
+		secret("talos", map[string]string{"value": "{hunter2}", "format": "talos"}),
 	).Build()
 	operator := NewOperator(nil, secrets, nil)
 	for name, want := range map[string][]string{
-		"missing":  {"missing", "not found"},
-		"empty":    {"default/empty", `no key "value"`},
-		"ignition": {"default/ignition", `"ignition"`, "cloud-config"},
+		"missing": {"missing", "not found"},
+		"empty":   {"default/empty", `no key "value"`},
+		"talos":   {"default/talos", `"talos"`, "cloud-config"},
 	} {
 		err := operator.Operate(t.Context(), StartBootstrap{Machine: types.NamespacedName{Namespace: "default", Name: "m"}, Secret: name})
 		if err == nil {

@@ -70,10 +70,10 @@ type kubeadmDocument struct {
 	} `json:"discovery"`
 }
 
-// parseBootstrapData reads cloud-config as a machine does. kubeadm is the only command that is
+// parseBootstrapData reads user data as a machine does. kubeadm is the only command that is
 // simulated.
 func parseBootstrapData(data []byte, hostname, instance string) (bootstrapData, error) {
-	steps, err := cloudconfig.Parse(data, cloudconfig.Metadata{LocalHostname: hostname, InstanceID: instance})
+	steps, err := cloudconfig.ParseAnyFormat(data, cloudconfig.Metadata{LocalHostname: hostname, InstanceID: instance})
 	if err != nil {
 		return bootstrapData{}, fmt.Errorf("read bootstrap data: %w", err)
 	}
@@ -86,7 +86,7 @@ func parseBootstrapData(data []byte, hostname, instance string) (bootstrapData, 
 			continue
 		}
 		files[file.Path] = file.Content
-		if !bytes.Contains(file.Content, []byte("kubeadm.k8s.io/")) {
+		if file.KubeadmScript || !bytes.Contains(file.Content, []byte("kubeadm.k8s.io/")) {
 			continue
 		}
 		for _, text := range strings.Split(string(file.Content), "\n---\n") {
