@@ -18,6 +18,7 @@ if ! echo 0 > /proc/sys/net/ipv6/conf/all/disable_ipv6; then
   echo "the host's kernel has no IPv6: enable it, or create the Cluster with IPv4 networks" >&2
   exit 1
 fi
+echo 1 > /proc/sys/net/ipv6/conf/all/forwarding
 ip -6 address replace %[1]s/%[2]d dev eth0 nodad
 ip -6 route replace default via %[3]s dev eth0
 grep -q '^%[1]s ' /etc/hosts || echo "%[1]s $(uname -n)" >> /etc/hosts
