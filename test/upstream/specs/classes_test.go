@@ -52,7 +52,9 @@ func withoutAddedMetadata(object client.Object) clusterv1.ObjectMeta {
 }
 
 func TestScale(t *testing.T) {
-	run(t, needs{extension: true}, func(s *suite) {
+	// The extension plans upgrades only to releases for which it knows an image of kind.
+	versions := map[string]string{e2e.KubernetesVersionUpgradeFrom: "v1.36.4", e2e.KubernetesVersionUpgradeTo: "v1.37.0"}
+	run(t, needs{extension: true, variables: versions}, func(s *suite) {
 		e2e.ScaleSpec(s.ctx, func() e2e.ScaleSpecInput {
 			return e2e.ScaleSpecInput{
 				E2EConfig: s.config, ClusterctlConfigPath: s.clusterctl, BootstrapClusterProxy: s.proxy, ArtifactFolder: s.artifacts,
