@@ -116,9 +116,12 @@ func deletionOrder(s Snapshot) clusterv1.MachineSetDeletionSpec {
 
 // updateInPlace updates the fields of a MachineSet that need no new Machines.
 func updateInPlace(s state, set *machineSet) (plan.Patch, bool) {
-	template := machineTemplate(s.Snapshot, set.Spec.Selector)
+	template, labels := machineTemplate(s.Snapshot, set.Spec.Selector), setLabels(s.Snapshot, set.Spec.Selector)
+	if set.Spec.Template.Labels[clusterv1.MachineDeploymentNameLabel] != "" {
+		template.Labels = labels // MachineSets of earlier versions keep that label
+	}
 	wanted := plan.Intent(setKind, &clusterv1.MachineSet{
-		ObjectMeta: metav1.ObjectMeta{Labels: setLabels(s.Snapshot, set.Spec.Selector), Annotations: syncedAnnotations(s.Deployment, set.MachineSet)},
+		ObjectMeta: metav1.ObjectMeta{Labels: labels, Annotations: syncedAnnotations(s.Deployment, set.MachineSet)},
 		Spec: clusterv1.MachineSetSpec{
 			Template: *template, MachineNaming: s.Deployment.Spec.MachineNaming,
 			Deletion: deletionOrder(s.Snapshot),
