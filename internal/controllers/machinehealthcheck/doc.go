@@ -24,6 +24,7 @@
 //     control plane was initialized, whichever came last. For a control plane Machine, the creation of its bootstrap data
 //     counts too.
 //   - One of unhealthyNodeConditions has lasted for its timeout.
+//   - One of unhealthyExpressions is true. One that will become true counts as a running timeout, and an invalid one is only reported.
 //
 // A Machine is healthy if it has a Node and no timeout is running. Otherwise its health is undetermined: it has no Node yet,
 // a timeout is running, or it is being deleted. Control planes grow one Machine at a time, so the timeouts of a waiting

@@ -82,6 +82,8 @@ func decideOutcome(s state) plan.Decision {
 		return plan.Block(invalidSpecReason, s.specProblem)
 	case s.templateProblem != "":
 		return plan.Block(clusterv1.RemediationTemplateNotFoundReason, s.templateProblem)
+	case s.expressionProblem != "":
+		return plan.Block(invalidSpecReason, s.expressionProblem)
 	case len(s.checkedByOthers) > 0:
 		return plan.Block("CheckedByAnother", strings.Join(s.checkedByOthers, "; ")+"; narrow one of the selectors, so that only one MachineHealthCheck selects each Machine")
 	case !s.precondition.ok:

@@ -36,6 +36,10 @@ type target struct {
 	reason, message string
 	// due is when an undetermined Machine becomes unhealthy if nothing changes; zero for never.
 	due time.Time
+	// recheck is when an expression may get another value; zero for never.
+	recheck time.Time
+	// expressionProblem describes an expression that has failed.
+	expressionProblem string
 }
 
 func countHealth(targets []target, health healthState) int {
@@ -77,6 +81,7 @@ func evaluate(s Snapshot, machine *clusterv1.Machine, node *Node) target {
 	default:
 		t = checkNodeConditions(s, node, t)
 	}
+	t = checkExpressions(s, node, t)
 	if t.health == undetermined && t.message == "" {
 		t.health = healthy
 	}
@@ -115,6 +120,10 @@ func (t target) unhealthyAfter(s Snapshot, since time.Time, timeout time.Duratio
 		}
 		return t.unhealthyBecause(reason, problem)
 	}
+	return t.unhealthyFrom(due, problem)
+}
+
+func (t target) unhealthyFrom(due time.Time, problem string) target {
 	if t.due.IsZero() || due.Before(t.due) {
 		t.due, t.message = due, fmt.Sprintf("%s; unhealthy at %s if nothing changes", problem, timestamp(due))
 	}
@@ -139,26 +148,30 @@ func checkMachineConditions(s Snapshot, t target) target {
 	if machines.Deleting(t.machine) {
 		return t
 	}
-	joinAllowed, allowed := machines.JoinAllowedSince(t.machine)
 	for _, watched := range s.HealthCheck.Spec.Checks.UnhealthyMachineConditions {
 		condition := conditions.Find(t.machine.Status.Conditions, watched.Type)
 		if condition == nil || condition.Status != watched.Status || describesConnection(condition) {
 			continue
 		}
-		since := condition.LastTransitionTime.Time
-		if watched.Type != clusterv1.InfrastructureReadyCondition {
-			// Only the infrastructure is created before the Machine may join.
-			if !allowed {
-				continue
-			}
-			since = latest(since, joinAllowed)
+		notBefore, counts := countsSince(t.machine, watched.Type)
+		if !counts {
+			continue
 		}
+		since := latest(condition.LastTransitionTime.Time, notBefore)
 		problem := fmt.Sprintf("condition %s is %s since %s", condition.Type, condition.Status, timestamp(condition.LastTransitionTime.Time))
 		if t = t.unhealthyAfter(s, since, seconds(watched.TimeoutSeconds), clusterv1.UnhealthyMachineReason, problem); t.health == unhealthy {
 			return t
 		}
 	}
 	return t
+}
+
+// countsSince returns whether and since when a condition of a Machine counts. Only the infrastructure is created before it may join.
+func countsSince(machine *clusterv1.Machine, conditionType string) (time.Time, bool) {
+	if conditionType == clusterv1.InfrastructureReadyCondition {
+		return time.Time{}, true
+	}
+	return machines.JoinAllowedSince(machine)
 }
 
 // describesConnection reports whether a condition is caused by the connection and not by the Machine.

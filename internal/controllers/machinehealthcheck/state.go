@@ -18,6 +18,8 @@ type state struct {
 	checks machines.HealthChecks
 	// specProblem explains an invalid spec, templateProblem an unusable remediation template; empty if there is none.
 	specProblem, templateProblem string
+	// expressionProblem explains an invalid expression. The other checks continue.
+	expressionProblem string
 	// external is true if remediation objects are created instead of asking the owners.
 	external bool
 	// precondition is the state of the cluster that Machines need to be checked.
@@ -53,8 +55,9 @@ func newState(snapshot Snapshot) state {
 		}
 	}
 	for _, t := range s.targets {
-		s.due = plan.Earliest(s.due, t.due)
+		s.due = plan.Earliest(s.due, t.due, t.recheck)
 	}
+	s.expressionProblem = findExpressionProblem(snapshot.HealthCheck, s.targets)
 	s.precondition = preconditionFor(snapshot, s.targets)
 	s.trigger = evaluateTrigger(snapshot.HealthCheck, s.targets)
 	return s

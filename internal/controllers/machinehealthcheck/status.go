@@ -68,6 +68,9 @@ func remediationAllowedCondition(s state) metav1.Condition {
 	if condition.Message != "" {
 		messages = append(messages, condition.Message)
 	}
+	if s.expressionProblem != "" {
+		messages = append(messages, s.expressionProblem)
+	}
 	messages = append(messages, s.checkedByOthers...)
 	if s.LastFailure != nil {
 		messages = append(messages, fmt.Sprintf("%s failed: %s", s.LastFailure.Action, s.LastFailure.Message))

@@ -8,6 +8,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/health"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -63,6 +64,9 @@ func (b *builder) healthCheck(part, name string, selected map[string]string, cla
 	}
 	if !own.describesCheck() {
 		own = class
+	}
+	for _, problem := range health.Problems(own.checks.UnhealthyExpressions) {
+		b.warn("%s: healthCheck.%s", part, problem)
 	}
 	return plan.Intent(healthCheckKind, &clusterv1.MachineHealthCheck{
 		ObjectMeta: metav1.ObjectMeta{Namespace: b.Cluster.Namespace, Name: name, Labels: b.labels(nil), OwnerReferences: []metav1.OwnerReference{b.owner}},

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/health"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
@@ -33,6 +34,7 @@ func Mistakes(class *clusterv1.ClusterClass) []string {
 	m.checkNaming("controlPlane", spec.ControlPlane.Naming, "")
 	m.checkMetadata("controlPlane.metadata", spec.ControlPlane.Metadata)
 	m.checkAmount("controlPlane.healthCheck"+threshold, spec.ControlPlane.HealthCheck.Remediation.TriggerIf.UnhealthyLessThanOrEqualTo)
+	m.checkExpressions("controlPlane", spec.ControlPlane.HealthCheck.Checks)
 	if !isZero(spec.ControlPlane.HealthCheck) && !spec.ControlPlane.MachineInfrastructure.TemplateRef.IsDefined() {
 		m.add("controlPlane.healthCheck has no effect without controlPlane.machineInfrastructure: remove it")
 	}
@@ -41,6 +43,7 @@ func Mistakes(class *clusterv1.ClusterClass) []string {
 		part, update := "workers.machineDeployments["+workers.Class+"]", workers.Rollout.Strategy.RollingUpdate
 		m.checkNaming(part, workers.Naming, "machineDeployment")
 		m.checkMetadata(part+".metadata", workers.Metadata)
+		m.checkExpressions(part, workers.HealthCheck.Checks)
 		m.checkAmount(part+".healthCheck"+threshold, workers.HealthCheck.Remediation.TriggerIf.UnhealthyLessThanOrEqualTo)
 		m.checkAmount(part+".healthCheck.remediation.maxInFlight", workers.HealthCheck.Remediation.MaxInFlight)
 		m.checkAmount(part+".rollout.strategy.rollingUpdate.maxSurge", update.MaxSurge)
@@ -90,6 +93,12 @@ func (m *mistakes) checkMetadata(name string, metadata clusterv1.ObjectMeta) {
 		texts[i] = err.Error()
 	}
 	m.found = append(m.found, slices.Sorted(slices.Values(texts))...)
+}
+
+func (m *mistakes) checkExpressions(part string, checks clusterv1.ControlPlaneTopologyHealthCheckChecks) {
+	for _, problem := range health.Problems(checks.UnhealthyExpressions) {
+		m.add("%s.healthCheck.%s", part, problem)
+	}
 }
 
 // checkAmount checks a number of machines that can also be a percentage.
