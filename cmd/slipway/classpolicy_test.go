@@ -143,10 +143,27 @@ func testClassPolicy(t *testing.T, config *rest.Config) {
 	c.must(c.user.Create(t.Context(), c.class))
 	c.apply("warning: has no variable later", "name: zone", "name: later")
 	c.checkValues()
+	c.checkPins()
 	c.checkVersions()
 	c.checkKinds()
 	c.checkSharedNamespace()
 	c.checkEarlierStates()
+}
+
+func (c *classPolicyTest) checkPins() {
+	pin := func(version string) string {
+		return "workers: {machinePools: [{class: spot, name: a, version: " + version + "}]}"
+	}
+	c.editTopology(pin("v1.35.3"), "refused: pins MachinePool a to v1.35.3, and workers cannot be newer")
+	c.editTopology(pin("v1.31.9"), "refused: more than 3 minor versions behind v1.35.2")
+	c.editTopology("version: v1.35.2-eks.1, "+pin("1.35.2"), "")
+	c.store(c.cluster, "{spec: {topology: {"+pin("v1.32.0")+"}}}")
+	c.editTopology("version: v1.36.1", "refused: upgrade the group first")
+	c.editTopology(pin("null"), "refused: set its version to v1.35.2 before you remove it")
+	c.editTopology("workers: null", "")
+	c.store(c.cluster, "{spec: {topology: {"+pin("v1.35.2")+"}}}")
+	c.editTopology("version: v1.36.1, "+pin("null"), "")
+	c.store(c.cluster, "{spec: {topology: {workers: null}}}")
 }
 
 // checkValues also computes each Cluster, because the policy and the controller have to agree.

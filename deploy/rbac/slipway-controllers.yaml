@@ -1635,6 +1635,10 @@ spec:
       resources:
       - clusters
   validations:
+  - expression: object.metadata.?annotations[?"slipway.dev/queue-upgrades"].orValue("")
+      != "false" || !object.metadata.annotations[?"runtime.cluster.x-k8s.io/pending-hooks"].orValue("").contains("AfterClusterUpgrade")
+    message: 'the last upgrade continues, or its "AfterClusterUpgrade" hook is still
+      blocking: change spec.topology.version later, or remove the annotation slipway.dev/queue-upgrades'
   - expression: size(variables.unreachable) == 0
     message: the control plane cannot reach spec.topology.version
     messageExpression: 'string([variables.unreachable[0]].map(x, "spec.topology.version
@@ -1706,6 +1710,81 @@ metadata:
   name: slipway-class-kinds
 spec:
   policyName: slipway-class-kinds
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-topology-pins
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: has(object.spec.topology) && has(oldObject.spec.topology) && object.spec.topology
+      != oldObject.spec.topology && !has(object.metadata.deletionTimestamp) && !dyn(object.spec).?paused.orValue(false)
+      && !object.metadata.?annotations[?"cluster.x-k8s.io/paused"].hasValue()
+    name: changed
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - v1beta2
+      operations:
+      - UPDATE
+      resources:
+      - clusters
+  validations:
+  - expression: size(variables.ahead) == 0
+    message: pinned workers cannot be newer than the control plane
+    messageExpression: 'string([variables.ahead[0]].map(x, "spec.topology.workers
+      pins " + x.name + " to " + x.version + ", and workers cannot be newer than the
+      control plane: raise spec.topology.version, or correct the version of the group")[0])'
+  - expression: size(variables.behind) == 0
+    message: pinned workers are too old for spec.topology.version
+    messageExpression: 'string([variables.behind[0]].map(x, "spec.topology.workers
+      pins " + x.name + " to " + x.version + ", more than 3 minor versions behind
+      " + variables.version + ": upgrade the group first")[0])'
+  - expression: size(variables.removed) == 0
+    message: upgrade pinned workers before you remove their version
+    messageExpression: 'string([variables.removed[0]].map(x, "spec.topology.workers
+      pins " + x.name + " to " + x.version + ", and without that it would be upgraded:
+      set its version to " + variables.oldVersion + " before you remove it")[0])'
+  variables:
+  - expression: string(object.spec.topology.version)
+    name: version
+  - expression: string(oldObject.spec.topology.version)
+    name: oldVersion
+  - expression: '(object.spec.topology.?workers.?machineDeployments.orValue([]).map(g,
+      {"name": "MachineDeployment " + string(g.name), "version": string(g.?version.orValue(""))})
+      + object.spec.topology.?workers.?machinePools.orValue([]).map(g, {"name": "MachinePool
+      " + string(g.name), "version": string(g.?version.orValue(""))}))'
+    name: groups
+  - expression: '(oldObject.spec.topology.?workers.?machineDeployments.orValue([]).map(g,
+      {"name": "MachineDeployment " + string(g.name), "version": string(g.?version.orValue(""))})
+      + oldObject.spec.topology.?workers.?machinePools.orValue([]).map(g, {"name":
+      "MachinePool " + string(g.name), "version": string(g.?version.orValue(""))})).filter(g,
+      g.version != "")'
+    name: oldPins
+  - expression: variables.groups.filter(g, g.version != "" && (variables.version !=
+      variables.oldVersion || !(g in variables.oldPins)))
+    name: changed
+  - expression: variables.changed.filter(g, semver(g.version.find("[0-9]+[.][0-9]+[.][0-9]+")).isGreaterThan(semver(variables.version.find("[0-9]+[.][0-9]+[.][0-9]+"))))
+    name: ahead
+  - expression: variables.changed.filter(g, semver(g.version.find("[0-9]+[.][0-9]+[.][0-9]+")).minor()
+      + 3 < semver(variables.version.find("[0-9]+[.][0-9]+[.][0-9]+")).minor())
+    name: behind
+  - expression: variables.oldPins.filter(g, variables.groups.exists(n, n.name == g.name
+      && n.version == "") && semver(g.version.find("[0-9]+[.][0-9]+[.][0-9]+")).isLessThan(semver(variables.version.find("[0-9]+[.][0-9]+[.][0-9]+")))
+      && semver(g.version.find("[0-9]+[.][0-9]+[.][0-9]+")).isLessThan(semver(variables.oldVersion.find("[0-9]+[.][0-9]+[.][0-9]+"))))
+    name: removed
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-topology-pins
+spec:
+  policyName: slipway-topology-pins
   validationActions:
   - Deny
 ---
@@ -2090,6 +2169,13 @@ spec:
       == object.metadata.?annotations[?"cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size"]'
     message: 'annotation cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size
       is no number of machines, so it has no effect: set a whole number such as 3'
+  - expression: '!object.metadata.?annotations[?"cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size"].hasValue()
+      || oldObject != null && oldObject.metadata.?annotations[?"cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size"].hasValue()
+      || !has(dyn(object).spec.selector) || dyn(object).spec.selector.exists(k, size(dyn(object).spec.selector[k])
+      > 0)'
+    message: 'spec.selector is empty, so the autoscaler counts all Machines of the
+      cluster for this group: create the group with a label of its own in spec.selector.matchLabels
+      and spec.template.metadata.labels'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

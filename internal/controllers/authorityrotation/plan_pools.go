@@ -59,7 +59,7 @@ func poolProblem(s Snapshot, pool *clusterv1.MachinePool) *plan.Decision {
 	return machines.Preflight{
 		Workers: pool, TemplateOwner: "MachinePool " + pool.Name, Version: template.Version, Kubeadm: template.Bootstrap.ConfigRef.Kind == "KubeadmConfig",
 		ControlPlane: versionedControlPlane{ref, s.ControlPlaneVersion}, MachineVersions: controlPlaneVersions(s),
-	}.Run(ref)
+	}.Run(s.Cluster)
 }
 
 // versionedControlPlane leaves the running versions to the Machines, because the control plane's status is not watched.

@@ -76,7 +76,7 @@ func preflight(s state) *plan.Decision {
 			checks.MachineVersions = append(checks.MachineVersions, machine.Spec.Version)
 		}
 	}
-	return checks.Run(s.Cluster.Spec.ControlPlaneRef)
+	return checks.Run(s.Cluster)
 }
 
 // infraMachineProblem explains why an infrastructure machine gets no Machine; nil if all do.

@@ -27,7 +27,7 @@ func preflight(s Snapshot) *plan.Decision {
 	if s.ControlPlane.Value != nil {
 		checks.ControlPlane = s.ControlPlane.Value
 	}
-	return checks.Run(s.Cluster.Spec.ControlPlaneRef)
+	return checks.Run(s.Cluster)
 }
 
 // templateOwner names the object in which the user changes the template.

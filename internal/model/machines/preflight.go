@@ -37,14 +37,18 @@ type Preflight struct {
 	// ControlPlane is nil if it does not exist. MachineVersions are the versions of its Machines.
 	ControlPlane    VersionedControlPlane
 	MachineVersions []string
+
+	// pinned is true if a topology gives the workers a version of their own.
+	pinned bool
 }
 
-// Run explains why no worker can be created or replaced now; nil if one can. ref is the Cluster's controlPlaneRef. It checks
-// only control planes with a version.
+// Run explains why no worker can be created or replaced now; nil if one can. It checks only control planes with a version.
 //
 // A control plane that is not initialized yet blocks nothing: by the contract, bootstrap providers wait for it, and hosts can
 // be prepared meanwhile.
-func (p Preflight) Run(ref clusterv1.ContractVersionedObjectReference) *plan.Decision {
+func (p Preflight) Run(cluster *clusterv1.Cluster) *plan.Decision {
+	ref := cluster.Spec.ControlPlaneRef
+	p.pinned = PinnedVersion(cluster, p.Workers.GetLabels()) != ""
 	if !ref.IsDefined() || p.Skips(clusterv1.MachineSetPreflightCheckAll) {
 		return nil
 	}
@@ -142,6 +146,11 @@ func (p Preflight) kubeadmVersionSkew() *plan.Decision {
 		return problem
 	}
 	if !versions.KubeadmCanJoin(wanted, desired) {
+		if p.pinned {
+			return new(plan.Block("KubeadmVersionSkew", fmt.Sprintf("%s is pinned to v%s, and kubeadm cannot join %s at v%s; "+
+				"set the version of this group in spec.topology.workers of the Cluster to %s",
+				p.TemplateOwner, wanted, p.controlPlaneName(), desired, versions.Full(p.ControlPlane.DesiredVersion()))))
+		}
 		return new(plan.Block("KubeadmVersionSkew", fmt.Sprintf("spec.template.spec.version of %s, v%s, has another minor version than %s at v%s, and kubeadm cannot join it; set the version to %s",
 			p.TemplateOwner, wanted, p.controlPlaneName(), desired, versions.Full(p.ControlPlane.DesiredVersion()))))
 	}
@@ -149,10 +158,10 @@ func (p Preflight) kubeadmVersionSkew() *plan.Decision {
 }
 
 // controlPlaneVersionSkew requires the version of the control plane in a managed topology. A Machine with another version
-// would be replaced at once.
+// would be replaced at once, unless its group is pinned.
 func (p Preflight) controlPlaneVersionSkew() *plan.Decision {
 	wanted, problem := p.templateVersion()
-	if _, managed := p.Workers.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]; !managed || wanted == nil || problem != nil {
+	if _, managed := p.Workers.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]; !managed || p.pinned || wanted == nil || problem != nil {
 		return problem
 	}
 	desired, _, problem := p.controlPlaneVersions()

@@ -32,7 +32,8 @@ func TestPreflightReadsVersionsOfProviders(t *testing.T) {
 			}}},
 		}
 		got := ""
-		if problem := checks.Run(clusterv1.ContractVersionedObjectReference{Kind: "Hosted", Name: "one"}); problem != nil {
+		hosted := clusterv1.ContractVersionedObjectReference{Kind: "Hosted", Name: "one"}
+		if problem := checks.Run(&clusterv1.Cluster{Spec: clusterv1.ClusterSpec{ControlPlaneRef: hosted}}); problem != nil {
 			got = problem.Outcome.Reason
 		}
 		if got != test.want {

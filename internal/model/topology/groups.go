@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
@@ -187,7 +188,10 @@ func (b *builder) checkAutoscaler(group Group, replicas *int32, metadata cluster
 }
 
 func (b *builder) workersVersion(group Group) string {
-	return cmp.Or(b.Versions.Workers[group], versions.Full(b.Cluster.Spec.Topology.Version))
+	if version := b.Versions.Workers[group]; version != "" {
+		return version
+	}
+	return cmp.Or(machines.PinnedVersion(b.Cluster, group.Labels()), versions.Full(b.Cluster.Spec.Topology.Version))
 }
 
 func (b *builder) workersBuiltins(group Group, class, name string, replicas *int32, metadata clusterv1.ObjectMeta) map[string]any {

@@ -123,6 +123,7 @@ func (b *builder) objects() (objects Objects, err error) {
 		}
 		objects.Workers = append(objects.Workers, workers)
 	}
+	b.warnOfPins(objects.Workers)
 	if objects.Variables, err = b.resolver.stored(); err != nil {
 		return Objects{}, err
 	}
@@ -156,11 +157,16 @@ func newBuilder(input Input, earlierRules bool) (b *builder, err error) {
 	}
 	b.builtins = clusterBuiltins(input.Cluster, b.clusterLabels())
 	topology := &input.Cluster.Spec.Topology
-	if listed := input.Class.Spec.KubernetesVersions; len(listed) > 0 && !slices.ContainsFunc(listed, func(one string) bool { return versions.Full(one) == versions.Full(topology.Version) }) {
-		b.warn("spec.kubernetesVersions of ClusterClass %s does not list %s: add it, or choose a listed version", input.Class.Name, topology.Version)
-	}
+	b.checkListed(topology.Version)
 	b.variables, err = b.resolver.resolve(variableList{path: "/spec/topology/variables", given: topology.Variables}, nil)
 	return b, err
+}
+
+func (b *builder) checkListed(version string) {
+	listed := b.Class.Spec.KubernetesVersions
+	if len(listed) > 0 && !slices.ContainsFunc(listed, func(one string) bool { return versions.Full(one) == versions.Full(version) }) {
+		b.warn("spec.kubernetesVersions of ClusterClass %s does not list %s: add it, or choose a listed version", b.Class.Name, version)
+	}
 }
 
 func (b *builder) clusterLabels() map[string]string {

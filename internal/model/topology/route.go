@@ -56,13 +56,14 @@ func (n nextStep) oldestWorkers() (oldest string) {
 	return oldest
 }
 
-// Hold takes the next step back: the control plane and all workers keep their versions.
+// Hold takes the next step back: the control plane and all workers that are not pinned keep their versions.
 func (u *Upgrade) Hold(existing Existing, why string) {
 	if u.Route.ControlPlane != "" && u.Versions.ControlPlane != u.Route.ControlPlane {
 		u.Versions.ControlPlane, u.ControlPlanePending = u.Route.ControlPlane, why
 	}
 	for _, group := range slices.SortedFunc(maps.Keys(u.Versions.Workers), func(a, b Group) int { return cmp.Compare(a.String(), b.String()) }) {
-		if workers, exists := existing.Workers[group]; exists && workers.MachineSpec().Version != u.Versions.Workers[group] {
+		pinned := slices.ContainsFunc(u.pins, func(pin Pin) bool { return pin.Group == group })
+		if workers, exists := existing.Workers[group]; exists && !pinned && workers.MachineSpec().Version != u.Versions.Workers[group] {
 			u.Versions.Workers[group], u.Pending = workers.MachineSpec().Version, append(u.Pending, group)
 		}
 	}

@@ -3,6 +3,7 @@
 package topology
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -33,9 +34,10 @@ type Upgrade struct {
 	// are excluded from the upgrade, or are created after the control plane's upgrade.
 	Pending, Deferred, NotCreated []Group
 	Route                         Route
+	pins                          []Pin
 }
 
-// Complete reports whether everything that is not deferred has the version of the topology.
+// Complete reports whether everything that is not deferred has the version that the topology states for it.
 func (u Upgrade) Complete() bool {
 	return u.ControlPlanePending == "" && len(u.Pending) == 0 && len(u.NotCreated) == 0
 }
@@ -65,9 +67,9 @@ func currentVersion(existing Existing, target string) string {
 func NextVersionsBy(planned hooks.UpgradePlan, cluster *clusterv1.Cluster, class *clusterv1.ClusterClass, existing Existing) (Upgrade, error) {
 	topology := cluster.Spec.Topology
 	target := versions.Full(topology.Version)
-	upgrade := Upgrade{Versions: Versions{ControlPlane: target, Workers: map[Group]string{}}}
+	upgrade := Upgrade{Versions: Versions{ControlPlane: target, Workers: map[Group]string{}}, pins: Pins(cluster)}
 	if existing.ControlPlane == nil || existing.ControlPlane.DesiredVersion() == "" {
-		return upgrade, nil
+		return upgrade, CheckPins(cluster, existing)
 	}
 	current := currentVersion(existing, target)
 	path, err := upgradePath(current, target, class.Spec.KubernetesVersions)
@@ -80,7 +82,7 @@ func NextVersionsBy(planned hooks.UpgradePlan, cluster *clusterv1.Cluster, class
 	if corrects {
 		path, err = []string{target}, nil
 	}
-	if err != nil {
+	if err = cmp.Or(err, CheckPins(cluster, existing)); err != nil {
 		return upgrade, err
 	}
 	concurrency, err := upgradeConcurrency(cluster)
@@ -97,10 +99,11 @@ func NextVersionsBy(planned hooks.UpgradePlan, cluster *clusterv1.Cluster, class
 	step.workersFirst, upgrade.Route = slices.Contains(stops, step.current), step.route(current, path, stops)
 	step.planWorkers(concurrency, &upgrade)
 	step.planNewWorkers(&upgrade)
+	pinned := step.planPins(target, &upgrade)
 	if step.next == "" {
 		return upgrade, nil
 	}
-	switch workers := step.blockingWorkers(); {
+	switch workers := append(step.blockingWorkers(), pinned...); {
 	case step.busy != "" && !corrects:
 		upgrade.ControlPlanePending = fmt.Sprintf("the control plane gets %s when it is stable: %s", step.next, step.busy)
 	case len(workers) > 0:
@@ -192,21 +195,23 @@ type sequenced struct {
 	deferred bool
 }
 
-// upgradeSequence returns the MachineDeployments, then the MachinePools.
+// upgradeSequence returns the MachineDeployments, then the MachinePools, without the pinned ones.
 func upgradeSequence(workers clusterv1.WorkersTopology) []sequenced {
 	var sequence []sequenced
 	held := false
-	add := func(group Group, metadata clusterv1.ObjectMeta) {
+	add := func(group Group, metadata clusterv1.ObjectMeta, pinned string) {
 		_, holds := metadata.Annotations[HoldUpgradeSequenceAnnotation]
 		_, defers := metadata.Annotations[DeferUpgradeAnnotation]
 		held = held || holds
-		sequence = append(sequence, sequenced{group, held || defers})
+		if pinned == "" {
+			sequence = append(sequence, sequenced{group, held || defers})
+		}
 	}
 	for i := range workers.MachineDeployments {
-		add(DeploymentGroup(workers.MachineDeployments[i].Name), workers.MachineDeployments[i].Metadata)
+		add(DeploymentGroup(workers.MachineDeployments[i].Name), workers.MachineDeployments[i].Metadata, workers.MachineDeployments[i].Version)
 	}
 	for i := range workers.MachinePools {
-		add(PoolGroup(workers.MachinePools[i].Name), workers.MachinePools[i].Metadata)
+		add(PoolGroup(workers.MachinePools[i].Name), workers.MachinePools[i].Metadata, workers.MachinePools[i].Version)
 	}
 	return sequence
 }

@@ -14,6 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations/hazards"
 	"github.com/slipway-project/slipway/internal/simulate"
@@ -53,11 +55,20 @@ func upgradeTargets(results []simulate.DryRunResult) map[client.ObjectKey]string
 			continue
 		}
 		cluster := client.ObjectKey{Namespace: result.Before.GetNamespace(), Name: clusterOf(result.Before)}
+		add := func(from, to string) {
+			if cluster.Name != "" && versions.IsOlder(from, to) && !versions.IsOlder(to, targets[cluster]) {
+				targets[cluster] = to
+			}
+		}
 		for _, field := range versionFields {
 			from, _, _ := unstructured.NestedString(result.Before.Object, field...)
 			to, _, _ := unstructured.NestedString(result.After.Object, field...)
-			if cluster.Name != "" && versions.IsOlder(from, to) && !versions.IsOlder(to, targets[cluster]) {
-				targets[cluster] = to
+			add(from, to)
+		}
+		after := asCluster(result.After)
+		for _, pin := range topology.Pins(asCluster(result.Before)) {
+			if topology.ClassOfGroup(after, pin.Group) != "" {
+				add(pin.Version, cmp.Or(machines.PinnedVersion(after, pin.Labels()), after.Spec.Topology.Version))
 			}
 		}
 	}

@@ -3,6 +3,7 @@
 package changes
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -42,7 +43,7 @@ func (p *Proposal) checkVersions(readTree func(client.ObjectKey) (clustertree.Tr
 		if result.Before == nil || clusterOf(result.Before) == "" {
 			continue
 		}
-		if err := checkWorkerVersion(result, readTree); err != nil {
+		if err := cmp.Or(checkWorkerVersion(result, readTree), checkPins(result, readTree)); err != nil {
 			return fmt.Errorf("nothing was applied: %w", err)
 		}
 		from, _, _ := unstructured.NestedString(result.Before.Object, "spec", "version")

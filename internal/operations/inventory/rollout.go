@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -116,7 +117,8 @@ func (r Rollout) groups(tree clustertree.Tree, read clustertree.TemplateReader) 
 		add(clustertree.Of(tree.ControlPlane), tree.ControlPlaneMachines(), r.ControlPlaneTemplate, "spec", "machineTemplate")
 	}
 	for _, deployment := range tree.MachineDeployments {
-		if !r.ControlPlaneOnly {
+		pinned := machines.PinnedVersion(tree.Cluster, deployment.Labels)
+		if !r.ControlPlaneOnly && (r.Restart != nil || cmp.Or(pinned, r.Version) == r.Version) {
 			add(clustertree.OfMachineDeployment(deployment), tree.MachinesOfDeployment(&deployment), r.WorkersTemplate, "spec", "template")
 		}
 	}

@@ -24,6 +24,8 @@ import (
 type fleet struct {
 	objects []*unstructured.Unstructured
 	hosts   []client.Object
+	// topology has the fields of the Cluster's spec.topology.
+	topology string
 }
 
 func (f *fleet) object(kind schema.GroupVersionKind, name, spec string, owner ...string) *unstructured.Unstructured {
@@ -82,7 +84,7 @@ func (f *fleet) machine(group, version string, others ...string) {
 
 func (f *fleet) check(t *testing.T, r Rollout) ([]string, error) {
 	f.object(clustertree.ClusterKind, "demo", "controlPlaneRef: {apiGroup: controlplane.cluster.x-k8s.io, kind: KubeadmControlPlane, name: cp}, "+
-		hostRef(hostsv1.HostClusterKind, "demo"))
+		hostRef(hostsv1.HostClusterKind, "demo")+", topology: {"+f.topology+"}")
 	read := func(kind schema.GroupKind, name string) (*unstructured.Unstructured, error) {
 		for _, object := range f.objects {
 			if object.GetKind() == kind.Kind && object.GetName() == name {
@@ -104,6 +106,15 @@ func TestCheckRollout(t *testing.T) {
 			f.group("a", 2, "", "b")
 			f.group("b", 1, "", "a")
 			f.host("", "cp", "a", "b")
+		}},
+		{"a pinned group needs no spare", "", func(f *fleet) {
+			f.group("cp", 3, "maxSurge: 0")
+			first := len(f.objects)
+			f.group("a", 1, "")
+			for _, object := range f.objects[first:] {
+				object.SetLabels(map[string]string{clusterv1.ClusterTopologyMachineDeploymentNameLabel: "a"})
+			}
+			f.topology = "workers: {machineDeployments: [{name: a, version: v1.36.0}]}"
 		}},
 		{"no spare",
 			`kubectl patch kubeadmcontrolplane cp --type merge -p '{"spec":{"rollout":{"strategy":{"type":"RollingUpdate","rollingUpdate":{"maxSurge":0}}}}}'`,

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/reconciling"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -119,7 +120,7 @@ func (g Group) remainingWork(tree clustertree.Tree) string {
 	case conditions.HasStatus(g.Conditions, clusterv1.RollingOutCondition, metav1.ConditionTrue):
 		return "it still reports a rollout"
 	case g.awaitsVersion(tree.Cluster):
-		return "it waits for its upgrade to " + tree.Cluster.Spec.Topology.Version
+		return "it waits for its upgrade to " + cmp.Or(machines.PinnedVersion(tree.Cluster, g.GetLabels()), tree.Cluster.Spec.Topology.Version)
 	}
 	return ""
 }
@@ -139,6 +140,9 @@ func (g Group) awaitsVersion(cluster *clusterv1.Cluster) bool {
 	}
 	version, _, _ := unstructured.NestedString(g.Content(), path...)
 	_, ofClass := g.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]
+	if pinned := machines.PinnedVersion(cluster, g.GetLabels()); ofClass && pinned != "" {
+		return versions.IsOlder(version, pinned)
+	}
 	return ofClass && versions.IsOlder(version, cluster.Spec.Topology.Version) && remainingTopology(cluster) != ""
 }
 

@@ -15,15 +15,8 @@ import (
 // ClassPath returns the versions that the control plane of a Cluster with a class still gets on its way to a version. The class lists them,
 // or its extension plans them.
 func (u Upgrader) ClassPath(ctx context.Context, tree clustertree.Tree, to string, transport extensions.Transport) (path []string, err error) {
-	input := topology.Input{Cluster: tree.Cluster.DeepCopy(), Class: &clusterv1.ClusterClass{}}
+	input := topology.Input{Cluster: tree.Cluster.DeepCopy(), Class: &clusterv1.ClusterClass{}, Existing: ExistingOf(tree)}
 	input.Cluster.Spec.Topology.Version = to
-	input.Existing = topology.Existing{ControlPlane: tree.ControlPlane, Workers: map[topology.Group]topology.ExistingWorkers{}}
-	for _, deployment := range tree.MachineDeployments {
-		input.Existing.Workers[topology.GroupOf(&deployment)] = topology.ExistingWorkers{Deployment: &deployment}
-	}
-	for _, pool := range tree.MachinePools {
-		input.Existing.Workers[topology.GroupOf(&pool)] = topology.ExistingWorkers{Pool: &pool}
-	}
 	if err := u.Client.Get(ctx, topology.ClassOf(tree.Cluster), input.Class); err != nil {
 		return nil, fmt.Errorf("read the ClusterClass: %w", err)
 	}
@@ -40,4 +33,16 @@ func (u Upgrader) ClassPath(ctx context.Context, tree clustertree.Tree, to strin
 		path = append(path, step.Version)
 	}
 	return path, err
+}
+
+// ExistingOf returns the control plane and the workers of a tree, without their templates.
+func ExistingOf(tree clustertree.Tree) topology.Existing {
+	existing := topology.Existing{ControlPlane: tree.ControlPlane, Workers: map[topology.Group]topology.ExistingWorkers{}}
+	for _, deployment := range tree.MachineDeployments {
+		existing.Workers[topology.GroupOf(&deployment)] = topology.ExistingWorkers{Deployment: &deployment}
+	}
+	for _, pool := range tree.MachinePools {
+		existing.Workers[topology.GroupOf(&pool)] = topology.ExistingWorkers{Pool: &pool}
+	}
+	return existing
 }

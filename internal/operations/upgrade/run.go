@@ -107,7 +107,7 @@ func (u Upgrader) Run(ctx context.Context, stage Stage, edits Plan, wait time.Du
 			return Steps(tree, to)
 		},
 		Problems: func(tree clustertree.Tree) []diagnosis.Problem {
-			return diagnosis.ActionFirst(diagnosis.ClusterProblems(tree), diagnosis.WorkerProblems(WithoutReplacedMachines(tree)))
+			return diagnosis.ActionFirst(diagnosis.ClusterProblems(tree), diagnosis.WorkerProblems(WithoutReplacedMachines(withoutPinnedWorkers(tree, to))))
 		},
 	}.withAddons())
 	if edits.OfClass() {

@@ -39,7 +39,10 @@ func (r Request) planTopology(tree clustertree.Tree) (Plan, error) {
 	edit.setsStrategy = !equality.Semantic.DeepEqual(cluster.Spec.Topology, edit.cluster.Spec.Topology)
 	u := Plan{ControlPlane: edit}
 	u.skipUnmanagedWorkers(tree, r.Version)
-	if len(tree.MachinePools) > 0 && r.Strategy != inplace.Replace && (r.Strategy != "" || HasInPlaceStrategy(tree)) {
+	if err := u.skipPinnedWorkers(tree, r.Version); err != nil {
+		return Plan{}, err
+	}
+	if len(withoutPinnedWorkers(tree, r.Version).MachinePools) > 0 && r.Strategy != inplace.Replace && (r.Strategy != "" || HasInPlaceStrategy(tree)) {
 		u.addNote("Not all machines stay: " + poolObstacle + ".")
 	}
 	return u, nil
@@ -63,7 +66,7 @@ func (r Request) SetTopologyStrategy(tree clustertree.Tree, described *clusterv1
 	for i := range described.Workers.MachineDeployments {
 		set(&described.Workers.MachineDeployments[i].Metadata)
 	}
-	return r.validateWorkerStrategies(tree)
+	return r.validateWorkerStrategies(withoutPinnedWorkers(tree, r.Version))
 }
 
 // OfClass reports whether the plan edits the topology of a Cluster.
@@ -107,6 +110,7 @@ func topologyStep(tree clustertree.Tree, to string) diagnosis.Step {
 }
 
 func workersBehind(tree clustertree.Tree, to string) (behind []clustertree.Object) {
+	tree = withoutPinnedWorkers(tree, to)
 	for _, deployment := range tree.MachineDeployments {
 		if deployment.DeletionTimestamp == nil && deployment.Spec.Template.Spec.Version != to {
 			behind = append(behind, clustertree.OfMachineDeployment(deployment))

@@ -20,6 +20,7 @@ func (u Upgrader) VolumeWarnings(ctx context.Context, r Request) []string {
 	if err != nil || tree.ControlPlane == nil {
 		return nil // the upgrade reports it
 	}
+	tree = withoutPinnedWorkers(tree, r.Version)
 	var held, lost []string
 	check := func(owner metav1.Object, obstacle string, members []clusterv1.Machine) {
 		advice := volumes.UpdateInPlace

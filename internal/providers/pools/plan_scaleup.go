@@ -79,7 +79,7 @@ func preflight(s state) *plan.Decision {
 	if s.ControlPlane.Value != nil {
 		checks.ControlPlane = s.ControlPlane.Value
 	}
-	return checks.Run(s.Cluster.Spec.ControlPlaneRef)
+	return checks.Run(s.Cluster)
 }
 
 func newHost(s state, name, failureDomain string) *unstructured.Unstructured {
