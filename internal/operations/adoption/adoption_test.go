@@ -136,7 +136,7 @@ func TestObstacles(t *testing.T) {
 		replacements []string
 		forecast     simulate.AdoptionForecast
 	}{
-		"version v1.15.0-rc.0":                  {replacements: []string{"v1.14.2", "v1.15.0-rc.0"}},
+		"version v1.16.0-rc.0":                  {replacements: []string{"v1.14.2", "v1.16.0-rc.0"}},
 		"only some clusters (--watch-filter)":   {replacements: []string{"--leader-elect", "--watch-filter, a"}},
 		"only some clusters (--namespace)":      {replacements: []string{"--namespace=]", "--namespace=a]"}},
 		"objects in v1beta1 and v1beta2":        {replacements: []string{"[v1beta2]", "[v1beta1, v1beta2]"}},

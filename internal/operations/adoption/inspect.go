@@ -14,7 +14,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -55,6 +54,9 @@ func Inspect(ctx context.Context, o Options) (*Report, error) {
 		return report, err
 	}
 	crds, err := o.inspectCRDs(ctx, report)
+	if err == nil && len(report.Obstacles) == 0 {
+		err = o.inspectNewerFields(ctx, report)
+	}
 	if err != nil || len(report.Obstacles) > 0 { // with other versions, the objects may be unreadable
 		return report, err
 	}
@@ -109,9 +111,7 @@ func versionOf(d *appsv1.Deployment, inventory []*unstructured.Unstructured) str
 }
 
 func (o Options) managerObstacles(m Manager, d *appsv1.Deployment) (obstacles []string) {
-	newest := version.MustParseGeneric(o.NewestVersion)
-	found, err := version.ParseGeneric(m.Version)
-	if err == nil && found.AtLeast(version.MajorMinor(newest.Major(), newest.Minor()+1)) {
+	if o.isAhead(m, 2) {
 		obstacles = append(obstacles, fmt.Sprintf("provider %s has version %s, and Slipway would drop the fields that are newer than %s: update Slipway",
 			m.Provider, m.Version, o.NewestVersion))
 	}

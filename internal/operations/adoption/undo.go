@@ -3,6 +3,7 @@
 package adoption
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,7 +27,7 @@ func Undo(ctx context.Context, o Options) error {
 		return errors.New("nothing to undo: slipway adopt has not taken over this management cluster, or has given it back")
 	}
 	if r.phase == phaseAdopted {
-		if err := o.checkOwnUpdates(ctx); err != nil {
+		if err := cmp.Or(o.checkOwnUpdates(ctx), o.checkOwnFields(ctx, r)); err != nil {
 			return err
 		}
 	}
