@@ -115,6 +115,8 @@ func (e *extension) checkWrite(_ *core.Simulation, before, after *unstructured.U
 		return old != now
 	}
 	switch kind := after.GetKind(); {
+	case e.sim.Actor.Kind == core.ClassKind.Kind && before != nil && before.GetGeneration() == after.GetGeneration():
+		// A class becomes the owner of its own templates, which are never patched.
 	case kind == core.ConfigTemplateKind.Kind && !strings.Contains(fmt.Sprint(after.Object["spec"]), patchedCommand):
 		e.sim.ReportViolation(invariantExternalPatch, "%s lacks it", core.KindAndName(after))
 	case kind != core.ControlPlaneKind.Kind && kind != core.DeploymentKind.Kind:
