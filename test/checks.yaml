@@ -103,13 +103,28 @@ shards:
   - {name: classes, run: make compare-classes, tests: [test/upstream/classes TestClasses]}
 - name: specs-classes
   prepare: make images from-images
-  specs: [TestClusterClassChanges, TestClusterClassRollout, TestScale, TestClusterUpgradeScaleIn]
+  specs: [TestClusterClassChanges, TestClusterClassRollout, TestScale, TestClusterUpgradeScaleIn, TestTemplatesOfProviders]
+- name: specs-extensions
+  prepare: make images from-images
+  specs: [TestClusterInPlaceUpdate, TestClusterUpgradeWithRuntimeSDK]
+- name: specs-chained
+  prepare: make images from-images
+  specs: [TestClusterUpgradeWithRuntimeSDKChained]
+- name: specs-old-nodes
+  prepare: make images from-images
+  specs: [TestKubeadmJoinOldNodes]
+- name: specs-quick-start
+  prepare: make images from-images
+  specs: [TestQuickStart, TestQuickStartWithClass, TestQuickStartIgnition, TestClusterDeletion]
 - name: specs-ipv6
   prepare: make images from-images
   specs: [TestQuickStartIPv6, TestQuickStartDualStackIPv4, TestQuickStartDualStackIPv6]
 - name: specs-workers
   prepare: make images from-images
   specs: [TestMachineDeploymentScale, TestMachineDeploymentRemediation, TestKCPAndMachineDeploymentRollout, TestMachinePool, TestClusterUpgradeConformance]
+- name: specs-control-plane
+  prepare: make images from-images
+  specs: [TestKCPAdoption, TestKCPInfraAdoption, TestKCPRemediation, TestNodeDrainTimeout]
 - name: vm
   prepare: make images dist ARCH=amd64
   steps:
