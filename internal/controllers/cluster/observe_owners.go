@@ -32,7 +32,7 @@ const (
 type OwnersSnapshot struct {
 	Cluster   *clusterv1.Cluster
 	Templates []*contract.Object
-	// Secrets are those that were due for a check, and Recheck is the time of the next one.
+	// Secrets were due for a check, and Recheck is the time of the next one.
 	Secrets     []owners.Secret
 	Recheck     time.Time
 	LastFailure *plan.Failure

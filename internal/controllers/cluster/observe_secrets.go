@@ -26,7 +26,7 @@ import (
 var (
 	configKind       = bootstrapv1.GroupVersion.WithKind("KubeadmConfig")
 	controlPlaneKind = controlplanev1.GroupVersion.WithKind(controlplanev1.KubeadmControlPlaneKind)
-	// keyCreators tell generated keys from those of a user, which have the same names and outlive the Cluster.
+	// keyCreators distinguish generated keys from a user's keys, which have the same names and outlive the Cluster.
 	keyCreators = []string{plan.FieldManager(name), plan.FieldManager("kubeadmcontrolplane"), plan.FieldManager("kubeadmconfig")}
 )
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package owners decides on the owner references that no creation sets: those of users' templates, and lost or outdated ones.
+// Package owners decides on the owner references that no creation sets: references in users' templates, and lost or outdated ones.
 // See docs/adr/0077-owners-of-templates.md.
 package owners
 

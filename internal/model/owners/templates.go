@@ -20,7 +20,7 @@ import (
 // maxOwners limits the size of a template that a whole fleet uses. The other users follow when owners leave.
 const maxOwners = 64
 
-// ClaimTemplates makes a Cluster or a ClusterClass an owner of the templates that it uses. A paused one claims only those that
+// ClaimTemplates makes a Cluster or a ClusterClass an owner of the templates that it uses. A paused one claims only templates that
 // would otherwise be deleted with another one. A move sets the owners of its objects itself.
 func ClaimTemplates(kind schema.GroupVersionKind, user metav1.Object, paused bool, templates []*contract.Object) []plan.Action {
 	if user.GetDeletionTimestamp() != nil || paused && isMoving(user) {

@@ -87,7 +87,7 @@ func expectedFinalizers() map[string]func(types.NamespacedName) []string {
 }
 
 func TestClusterDeletion(t *testing.T) {
-	// A phase deletes some kinds and their Machines. The spec holds it up with a finalizer on one kind.
+	// A phase deletes some kinds and their Machines. The spec delays it with a finalizer on one kind.
 	phase := func(held string, kinds ...string) e2e.ClusterDeletionPhase {
 		return e2e.ClusterDeletionPhase{
 			ObjectFilter: func(object corev1.ObjectReference, owners []metav1.OwnerReference) bool {

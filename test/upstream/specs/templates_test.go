@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Unlike Slipway's own templates, those of other providers have no label that makes clusterctl move them all.
+// Unlike Slipway's own, the templates of other providers have no label that makes clusterctl move them all.
 const (
 	rackDefinition = `
 apiVersion: apiextensions.k8s.io/v1
