@@ -53,7 +53,11 @@ func isEndpointIncomplete(s state) bool {
 // frontendPort returns the port on which the load balancer listens. The port of an endpoint with another host is that of the user's own proxy.
 func frontendPort(s state) int {
 	given := s.DockerCluster.Spec.ControlPlaneEndpoint
-	isOwn := isEndpointIncomplete(s) || s.endpoint.IsValid() && s.endpoint == s.balancer.Address
+	host := s.endpoint
+	if given.Host == "" && s.Cluster != nil && s.Cluster.Spec.ControlPlaneEndpoint.Port == given.Port {
+		host = parseAddress(s.Cluster.Spec.ControlPlaneEndpoint.Host) // kubectl replace removes the host, and the nodes still use the port
+	}
+	isOwn := isEndpointIncomplete(s) || host.IsValid() && host == s.balancer.Address
 	if !isOwn || given.Port == 0 || given.Port == containers.StatisticsPort {
 		return containers.APIServerPort
 	}
