@@ -191,6 +191,7 @@ func TestInterruptedBootstrapInDocker(t *testing.T) {
 		t.Errorf("state is %+v", state)
 	}
 	t.Log(state)
+	t.Run("Ignition units", func(t *testing.T) { testIgnitionUnits(t, node) }) // this saves the boot of another node
 }
 
 // isAlive reports whether the process whose PID is in the file runs.

@@ -19,7 +19,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
-	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/system/shell"
 	"github.com/slipway-project/slipway/test/ignitionconfigs"
 )
 
@@ -111,22 +111,29 @@ func TestSameFilesAsIgnitionInDocker(t *testing.T) {
 	)
 	c := newTestContainer(t, nodeImage())
 	docker(t, "", "cp", program, c.id+":/usr/local/bin/ignition-apply")
+	// Each side runs all seeds in one script, because an exec is slow.
+	const section = "echo seed %d; printf %%s %s | sh -c %s\n"
+	var theirs, ours strings.Builder
+	judged := 0
 	for seed := range uint64(16) {
 		data := version3(t, seed)
 		if data == nil {
 			continue
 		}
-		want := c.run(string(data), `cd "$(mktemp -d)"; `+prepare+"mkdir etc; cp /etc/passwd /etc/group etc; "+
-			"ignition-apply --offline --ignore-unsupported --root . - >&2; grep -rqx 'enable kubeadm.service' etc/systemd/system-preset"+list)
+		judged++
+		fmt.Fprintf(&theirs, section, seed, shell.Literal(string(data)), shell.Literal(`cd "$(mktemp -d)"; `+prepare+"mkdir etc; cp /etc/passwd /etc/group etc; "+
+			"ignition-apply --offline --ignore-unsupported --root . - >&2; grep -rqx 'enable kubeadm.service' etc/systemd/system-preset"+list))
 		in := ignitionconfigs.Generate(seed)
 		steps := slices.DeleteFunc(stepsOf(t, in), func(step cloudconfig.Step) bool {
 			setup, _ := step.(cloudconfig.Setup)
 			return setup.Starts || strings.HasPrefix(setup.What, "create user")
 		})
-		got := c.run(cloudconfig.PlainScript(steps), "cd /; "+prepare+"mkdir -p "+cloudconfig.StateDirectory+"; sh -e >&2"+list)
-		if diff := cmp.Diff(want, got); diff != "" || !strings.Contains(want, "etc/kubeadm.yml -rw------- 0:0") {
-			t.Fatalf("seed %d (-Ignition +Slipway):\n%s\n%s", seed, diff, want)
-		}
+		fmt.Fprintf(&ours, section, seed, shell.Literal(cloudconfig.PlainScript(steps)),
+			shell.Literal("cd /; "+prepare+"mkdir -p "+cloudconfig.StateDirectory+"; sh -e >&2"+list))
+	}
+	want, got := c.run(theirs.String(), "sh -e"), c.run(ours.String(), "sh -e")
+	if diff := cmp.Diff(want, got); diff != "" || judged == 0 || strings.Count(want, "etc/kubeadm.yml -rw------- 0:0") != judged {
+		t.Fatalf("-Ignition +Slipway:\n%s\n%s", diff, want)
 	}
 }
 
@@ -151,17 +158,15 @@ ignition:
           contents: "[Service]\nType=oneshot\nExecStart=/bin/sh -c 'echo NAME=from-unit > /run/name'\n[Install]\nWantedBy=multi-user.target"
 `
 
-func TestIgnitionUnitsInDocker(t *testing.T) {
-	client, machine := newNode(t, containers.RoleWorker)
-	node := client.Node(machine.Key)
-	shell := func(script string) {
+func testIgnitionUnits(t *testing.T, node cloudconfig.Node) {
+	run := func(script string) {
 		if out, stderr, code, err := node.Exec(t.Context(), []string{"sh", "-c", script}, nil); err != nil || code != 0 {
 			t.Fatalf("%s: %d, %v: %s%s", script, code, err, out, stderr)
 		}
 	}
 	boot := func(spec string, wants ...string) {
 		t.Helper()
-		shell("systemctl stop slipway-bootstrap; systemctl reset-failed; rm -rf /run/cluster-api " + cloudconfig.StateDirectory)
+		run("systemctl stop slipway-bootstrap; systemctl reset-failed; rm -rf /run/cluster-api " + cloudconfig.StateDirectory)
 		steps := cloudconfig.WithProviderID(cloudconfig.AdaptToContainers(stepsOf(t, ignitionInput(t, bootstrap.JoinWorker, spec))), "id")
 		if err := cloudconfig.Start(t.Context(), node, steps, 5*time.Minute); err != nil {
 			t.Fatal(err)
@@ -179,7 +184,7 @@ func TestIgnitionUnitsInDocker(t *testing.T) {
 	boot("preKubeadmCommands: [ls /nowhere]", "Failed false", "cannot access '/nowhere'")
 	boot("preKubeadmCommands: [exit 0]", "Failed false", "has not run kubeadm")
 	boot("preKubeadmCommands: [systemctl stop --no-block slipway-bootstrap, sleep 600]", "Failed false", "was stopped")
-	shell("timeout 60 sh -c 'while systemctl is-active kubeadm | grep -q activating; do sleep 0.1; done'")
+	run("timeout 60 sh -c 'while systemctl is-active kubeadm | grep -q activating; do sleep 0.1; done'")
 }
 
 func TestIgnitionJoinsDuringRotation(t *testing.T) {
