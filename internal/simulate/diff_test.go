@@ -23,6 +23,9 @@ func TestDiffNamesSecretFields(t *testing.T) {
 		config + "metadata: {labels: {topology.cluster.x-k8s.io/owned: ''}}\n" + arguments:                                  "spec.kubeletExtraArgs.a.value: (not shown) -> (not shown)",
 		config + "spec: {verbosity: $}":      "spec.verbosity: old -> new",
 		config + "spec: {bootCommands: [$]}": "spec.bootCommands: (not shown) -> (not shown)",
+
+		config + "spec: {ignition: {containerLinuxConfig: {additionalConfig: $}}}": "spec.ignition.containerLinuxConfig.additionalConfig: " +
+			"(not shown) -> (not shown)",
 	} {
 		state := func(value string) *unstructured.Unstructured {
 			object := &unstructured.Unstructured{}
