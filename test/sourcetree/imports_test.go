@@ -165,8 +165,8 @@ func decidingFiles(t *testing.T) []string {
 
 // TestPlansUseFirstCreationTime keeps ages the same after a move, which creates all objects again.
 func TestPlansUseFirstCreationTime(t *testing.T) {
-	// The time to report a condition starts again for a copy.
-	allowed := []string{"internal/model/lifecycle/origin.go", "internal/model/conditions/conditions.go"}
+	// The time to report a condition starts again for a copy. Extensions get the stored metadata, which they may write back.
+	allowed := []string{"internal/model/lifecycle/origin.go", "internal/model/conditions/conditions.go", "internal/model/hooks/objects.go"}
 	for _, path := range decidingFiles(t) {
 		if strings.Contains(read(t, path), "CreationTimestamp") && !slices.Contains(allowed, path) {
 			t.Errorf("%s reads CreationTimestamp; use lifecycle.Created", path)

@@ -11,7 +11,7 @@ import (
 
 var now = time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
 
-// example has conditions that are True since ten minutes. An outage hides the first eight of Late.
+// example has conditions that are True since ten minutes. An outage hides the first eight minutes of the condition Late.
 func example(conditionType string) Condition {
 	c := Condition{Status: "True", Reason: "Why", Since: now.Add(-10 * time.Minute), Unreliable: conditionType == "Unreliable"}
 	c.Confirmed = c.Since.Add

@@ -48,7 +48,7 @@ type needs struct {
 	containers bool
 	// extension installs Cluster API's test extension. Specs create their own ExtensionConfig.
 	extension bool
-	// variables replace those of Cluster API's config/docker.yaml.
+	// variables replace the values in Cluster API's config/docker.yaml.
 	variables map[string]string
 	// up has further flags of slipway up.
 	up []string

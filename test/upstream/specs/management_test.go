@@ -92,7 +92,7 @@ func (m management) remove(t *testing.T) {
 	must(t, os.RemoveAll(m.home))
 }
 
-// explain prints what the clusters wait for, and saves objects and logs.
+// explain prints the state of the clusters, and saves objects and logs.
 func (m management) explain(t *testing.T) {
 	try := func(name string, arguments ...string) string {
 		output, err := m.command(name, arguments...)

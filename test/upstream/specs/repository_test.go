@@ -84,7 +84,7 @@ func (m management) kustomize(t *testing.T, folder string) string {
 	return m.succeed(t, kubectl, "kustomize", "--load-restrictor", "LoadRestrictionsNone", folder)
 }
 
-// adaptObject replaces what would come from a registry: the pod network and the images.
+// adaptObject replaces the parts that come from a registry: the pod network and the images.
 func (m management) adaptObject(file string, object *unstructured.Unstructured) {
 	if object.Object["data"] == "${CNI_RESOURCES}" {
 		object.Object["data"] = map[string]any{"resources": network.Manifest()}

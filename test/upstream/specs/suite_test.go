@@ -86,7 +86,7 @@ func (m management) readConfig(t *testing.T, n needs) *clusterctl.E2EConfig {
 		"KUBERNETES_VERSION": version, "KUBERNETES_VERSION_UPGRADE_TO": version, "KUBERNETES_VERSION_UPGRADE_FROM": fromVersion,
 		"DOCKER_PRELOAD_IMAGES": "[]", "KUBETEST_CONFIGURATION": filepath.Join(moduleDir, "e2e/data/kubetest/conformance.yaml"),
 	})
-	// The node image has the etcd and CoreDNS that its kubeadm names. Clusters in memory run neither, which an empty tag tells the specs.
+	// The node image has the etcd and CoreDNS that its kubeadm names. Clusters in memory run neither, and an empty tag skips their checks.
 	images := m.succeed(t, filepath.Join(filepath.Dir(kubectl), "kubeadm"), "config", "images", "list", "--kubernetes-version", version)
 	for _, image := range regexp.MustCompile(`/(etcd|coredns):(\S+)`).FindAllStringSubmatch(images, -1) {
 		name, tag := strings.ToUpper(image[1]), image[2]
