@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -27,6 +28,8 @@ type mover struct {
 	source, target *graph
 	// namespaces has the namespaces that are known to exist in the target, or to be missing there.
 	namespaces map[string]bool
+	// ownerLocks has a *sync.Mutex for the key of each object whose owners change.
+	ownerLocks sync.Map
 
 	jobs   []*job
 	extras []*object

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -71,6 +72,15 @@ func (m *mover) sortHeld(source, target *graph) (used, unneeded []*object) {
 			}
 		}
 	}
+	// A template gets its further owners with the release of their units. Until then it would be deleted with its first class.
+	awaited := func(o *object) bool { return isTemplate(o) && needed[o] && !released[o] }
+	for _, class := range ofKind(target.objects, classKind) {
+		if slices.ContainsFunc(target.dependents[class], awaited) {
+			for _, o := range target.needs(nil, []*object{class}) {
+				needed[o] = true
+			}
+		}
+	}
 	for _, o := range target.ownersFirst(target.objects) {
 		switch {
 		case !m.isHeldCopy(o) || markOf(o).Phase != held:
@@ -83,13 +93,22 @@ func (m *mover) sortHeld(source, target *graph) (used, unneeded []*object) {
 	return used, unneeded
 }
 
+// editOwners lets the jobs write an object in turn. The many owners of one template would use up each other's attempts.
+func (m *mover) editOwners(ctx context.Context, c client.Client, o *object, write func(*object) error) error {
+	stored, _ := m.ownerLocks.LoadOrStore(keyOf(o), &sync.Mutex{})
+	lock := stored.(*sync.Mutex)
+	lock.Lock()
+	defer lock.Unlock()
+	return retryConflicts(ctx, c, o, write)
+}
+
 // disown keeps the garbage collector of the source from deleting shared objects with their owners in a unit.
 func (m *mover) disown(ctx context.Context, j *job) error {
 	isMember := func(owner metav1.OwnerReference) bool {
 		return slices.ContainsFunc(j.members, func(member *object) bool { return member.GetUID() == owner.UID })
 	}
 	for _, o := range j.shared {
-		err := retryConflicts(ctx, m.Source, o, func(o *object) error {
+		err := m.editOwners(ctx, m.Source, o, func(o *object) error {
 			if isKept(o) || !slices.ContainsFunc(o.GetOwnerReferences(), isMember) {
 				return nil
 			}
@@ -111,7 +130,7 @@ func (m *mover) addOwners(ctx context.Context, j *job) error {
 			continue
 		}
 		wanted := ownersOfCopy(o, j.copies)
-		err := retryConflicts(ctx, m.Target, j.copies[o.GetUID()], func(copied *object) error {
+		err := m.editOwners(ctx, m.Target, j.copies[o.GetUID()], func(copied *object) error {
 			owners := copied.GetOwnerReferences()
 			// An object of the target without owners has a life of its own.
 			if len(owners) == 0 && lifecycle.FirstUID(copied) != lifecycle.FirstUID(o) {

@@ -147,7 +147,9 @@ func (g *graph) needs(members, shared []*object) []*object {
 				continue
 			}
 			seen[o], found = true, append(found, o)
-			add(slices.Concat(g.owners(o), g.referred[o], g.dependents[o]))
+			// A class owns a template as one of its users, and the other users do not need that class.
+			owners := slices.DeleteFunc(g.owners(o), func(owner *object) bool { return isTemplate(o) && is(owner, classKind) })
+			add(slices.Concat(owners, g.referred[o], g.dependents[o]))
 		}
 	}
 	add(shared)

@@ -108,6 +108,12 @@ var unitTests = map[string]struct {
 		MachineTemplate referred
 		MachineTemplate owned <Cluster/a <Cluster/b`,
 		[]string{"Cluster/a Set/a | MachineTemplate/owned MachineTemplate/referred", "Cluster/b Set/b | MachineTemplate/owned MachineTemplate/referred"}},
+	"a template of two classes": {`
+		Cluster a {spec: {topology: {classRef: {name: c}}}}
+		ClusterClass c
+		ClusterClass other
+		InfraTemplate t <ClusterClass/c <ClusterClass/other`,
+		[]string{"Cluster/a | ClusterClass/c InfraTemplate/t"}},
 	"a class in another namespace, and an identity with its Secret": {`
 		Cluster a {spec: {topology: {classRef: {name: c, namespace: classes}}}}
 		ClusterClass classes/c {spec: {infrastructure: {templateRef: {kind: InfraTemplate, name: t}}}}
@@ -258,7 +264,9 @@ func TestLeftoversInTheTarget(t *testing.T) {
 	m := &mover{from: "source", to: "target"}
 	m.target = graphOf(t, `
 		Cluster resumed {spec: {oneSecret: used}}
-		Cluster paused {spec: {oneSecret: awaited}, `+marked(mark{Phase: arriving, From: "source"})+`}
+		Cluster paused {spec: {oneSecret: awaited, templateRef: {kind: InfraTemplate, name: t}}, `+marked(mark{Phase: arriving, From: "source"})+`}
+		ClusterClass only-owner `+isHeld+`
+		InfraTemplate t <ClusterClass/only-owner `+isHeld+`
 		Secret used `+isHeld+`
 		Secret awaited `+isHeld+`
 		Secret early `+isHeld+`
