@@ -15,6 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/operations/move"
 )
 
 // maxWarnings keeps a command that writes a whole fleet readable.
@@ -80,6 +83,9 @@ func (c *warningClient) Delete(ctx context.Context, object client.Object, option
 // check tries a write on a copy, if a tool applies the object. It leaves errors to the write itself.
 func (c *warningClient) check(ctx context.Context, object client.Object, writer string, write func(client.Writer, client.Object) error) {
 	kind, err := c.GroupVersionKindFor(object)
+	if writer == move.FieldManager && kind.Kind != clusterv1.ClusterKind {
+		return // a move only marks and removes these, and a fleet has thousands
+	}
 	before := &metav1.PartialObjectMetadata{}
 	before.SetGroupVersionKind(kind)
 	if err != nil || c.Get(ctx, client.ObjectKeyFromObject(object), before) != nil || firstTool(before).name == "" {
