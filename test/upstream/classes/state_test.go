@@ -42,7 +42,8 @@ func conditionOf(of object, conditionType string) any {
 func (s *side) read(ctx context.Context, in inputs) (state, error) {
 	r := &stateReader{ctx: ctx, side: s, state: state{objects: map[string]object{}}}
 	for _, condition := range listAt(r.get(coreVersion, "ClusterClass", textAt(in.Class, "/metadata/name")), "/status/conditions") {
-		if get(condition, "/status") == "False" && !slices.Contains([]any{"Paused", "RollingOut", "RefVersionsUpToDate", "Deleting"}, get(condition, "/type")) {
+		mayBeFalse := []any{"Paused", "RollingOut", "RefVersionsUpToDate", "Deleting", "Reconciling"}
+		if get(condition, "/status") == "False" && !slices.Contains(mayBeFalse, get(condition, "/type")) {
 			r.refusal = fmt.Sprintf("condition %s of the class: %s", get(condition, "/type"), get(condition, "/message"))
 		}
 	}
