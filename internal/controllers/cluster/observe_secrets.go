@@ -26,8 +26,6 @@ import (
 var (
 	configKind       = bootstrapv1.GroupVersion.WithKind("KubeadmConfig")
 	controlPlaneKind = controlplanev1.GroupVersion.WithKind(controlplanev1.KubeadmControlPlaneKind)
-	// keyCreators distinguish generated keys from a user's keys, which have the same names and outlive the Cluster.
-	keyCreators = []string{plan.FieldManager(name), plan.FieldManager("kubeadmcontrolplane"), plan.FieldManager("kubeadmconfig")}
 )
 
 // generatedSecret names a Secret that the controllers generate for a Cluster.
@@ -75,13 +73,10 @@ func (g generatedSecret) observe(ctx context.Context, reader engine.Reader, s Sn
 	if err := reader.APIReader().Get(ctx, key, secret, options...); client.IgnoreNotFound(err) != nil {
 		return owners.Secret{}, false, fmt.Errorf("read Secret %s: %w", g.name, err)
 	}
-	created := slices.ContainsFunc(secret.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool {
-		return entry.Operation == metav1.ManagedFieldsOperationUpdate && slices.Contains(keyCreators, entry.Manager)
-	})
 	switch {
 	case secret.Type != clusterv1.ClusterSecretType || secret.Labels[clusterv1.ClusterNameLabel] != s.Cluster.Name:
 		return owners.Secret{}, false, nil
-	case len(secret.OwnerReferences) > 0 || !g.isData && !created:
+	case len(secret.OwnerReferences) > 0 || !g.isData && !owners.HasGeneratedKeys(secret):
 		return owners.NewSecret(secret, nil), false, nil
 	case !g.isData:
 		return owners.NewSecret(secret, ownerOfKeys(s)), true, nil

@@ -3,6 +3,8 @@
 package owners
 
 import (
+	"slices"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -21,6 +23,14 @@ func NewSecret(secret *corev1.Secret, owner *metav1.OwnerReference) Secret {
 	return Secret{Owner: owner, ObjectMeta: metav1.ObjectMeta{
 		Namespace: secret.Namespace, Name: secret.Name, UID: secret.UID, ResourceVersion: secret.ResourceVersion, OwnerReferences: secret.OwnerReferences,
 	}}
+}
+
+// HasGeneratedKeys distinguishes generated keys from a user's keys, which have the same names and outlive the Cluster.
+func HasGeneratedKeys(secret *corev1.Secret) bool {
+	creators := []string{plan.FieldManager("cluster"), plan.FieldManager("kubeadmcontrolplane"), plan.FieldManager("kubeadmconfig")}
+	return slices.ContainsFunc(secret.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool {
+		return entry.Operation == metav1.ManagedFieldsOperationUpdate && slices.Contains(creators, entry.Manager)
+	})
 }
 
 // RepairSecrets restores lost and outdated owner references.

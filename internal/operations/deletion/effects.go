@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/etcddata/store"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -61,6 +62,8 @@ func Preview(ctx context.Context, c client.Reader, cluster *clusterv1.Cluster) (
 	}
 	if cluster.Spec.Topology.IsDefined() {
 		add(&p.Kept, "ClusterClass %s.", topology.ClassOf(cluster))
+	} else {
+		add(&p.Deleted, "The templates of its machines, unless another Cluster or a class uses them.")
 	}
 	add(&p.Kept, "Data outside the machines, such as network volumes, and backups of the management cluster.")
 	if cluster.DeletionTimestamp != nil {
@@ -160,7 +163,7 @@ func (p *preview) addHosts(ctx context.Context) error {
 	return err
 }
 
-// addKeys follows the owner references: a Secret that a user has supplied has none, and stays.
+// addKeys follows the owner references: a Secret that a user has supplied has none, and stays. A generated one gets a lost owner back.
 func (p *preview) addKeys(ctx context.Context) error {
 	var deleted, kept []string
 	for _, purpose := range credentials.Purposes() {
@@ -172,7 +175,7 @@ func (p *preview) addKeys(ctx context.Context) error {
 			return nil
 		case err != nil:
 			return fmt.Errorf("read Secret %s: %w", name, err)
-		case slices.ContainsFunc(secret.OwnerReferences, isOfClusterAPI):
+		case slices.ContainsFunc(secret.OwnerReferences, isOfClusterAPI), len(secret.OwnerReferences) == 0 && owners.HasGeneratedKeys(secret):
 			deleted = append(deleted, name)
 		default:
 			kept = append(kept, name)

@@ -31,6 +31,7 @@ type fixture struct {
 	cluster      clusterv1.Cluster
 	controlPlane controlplanev1.KubeadmControlPlane
 	keyOwners    []metav1.OwnerReference
+	keyManagers  []metav1.ManagedFieldsEntry
 	secretError  error
 }
 
@@ -57,7 +58,9 @@ func (f *fixture) preview(t *testing.T) (Effects, error) {
 		if _, isSecret := object.(*corev1.Secret); isSecret && f.secretError != nil {
 			return f.secretError
 		}
-		return c.Get(ctx, key, object)
+		err := c.Get(ctx, key, object)
+		object.SetManagedFields(f.keyManagers)
+		return err
 	}
 	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithInterceptorFuncs(interceptor.Funcs{Get: get}).Build()
 	return Preview(t.Context(), c, &f.cluster)
@@ -81,13 +84,16 @@ func TestPreview(t *testing.T) {
 		// These are regular expressions.
 		deleted, kept, warnings, never string
 	}{
-		"usual":       {func(*fixture) {}, "1 Machine.*shop/demo.*demo-a.*etcd.*demo-ca.*demo-sa", "/snapshots.*nightly", "backup FILE", "neighbor|not listed"},
+		"usual":       {func(*fixture) {}, "1 Machine.*shop/demo.*demo-a.*etcd.*demo-ca.*demo-sa.*templates", "/snapshots.*nightly", "backup FILE", "neighbor|not listed"},
 		"hosts":       {func(f *fixture) { f.cluster.Spec.InfrastructureRef.Kind = hostsv1.HostClusterKind }, "1 Host: demo-host", "The Hosts", "", "neighbor"},
 		"own keys":    {func(f *fixture) { f.keyOwners = nil }, "", "demo-ca", "^$", "cluster's CAs"},
 		"viewer":      {func(f *fixture) { f.secretError = forbidden }, "may not read", "", "backup FILE", "demo-ca"},
 		"no snapshot": {func(f *fixture) { f.cluster.Annotations = nil }, "", "", "no snapshot", "/snapshots"},
 		"unreachable": {func(f *fixture) { f.cluster.Status.Conditions = nil }, "shop/demo", "", "not listed", "paused"},
 		"moving":      {func(f *fixture) { f.cluster.Annotations[clusterv1.MoveAnnotation] = "{}" }, "", "", "paused.*--rollback", "neighbor"},
+		"keys that have lost their owner": {func(f *fixture) {
+			f.keyOwners, f.keyManagers = nil, []metav1.ManagedFieldsEntry{{Manager: "slipway-kubeadmconfig", Operation: metav1.ManagedFieldsOperationUpdate}}
+		}, "demo-ca", "", "backup FILE", "supplied"},
 		"external etcd": {func(f *fixture) {
 			f.controlPlane.Spec.KubeadmConfigSpec.ClusterConfiguration.Etcd.External.Endpoints = []string{"https://etcd.example.com"}
 		}, "", "external etcd", "", "data of etcd"},
