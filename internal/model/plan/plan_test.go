@@ -236,6 +236,7 @@ func TestPrintOmitsSecrets(t *testing.T) {
 	config.Object["spec"] = map[string]any{
 		"files":             []any{map[string]any{"path": "/etc/key", "content": "hunter2"}, map[string]any{"path": "/b", "contentFrom": map[string]any{"secret": map[string]any{"name": "kept"}}}},
 		"users":             []any{map[string]any{"name": "kept", "passwd": "hunter2", "passwdFrom": map[string]any{"secret": map[string]any{"name": "kept"}}}},
+		"ignition":          map[string]any{"containerLinuxConfig": map[string]any{"additionalConfig": "hunter2"}},
 		"initConfiguration": map[string]any{"bootstrapTokens": []any{map[string]any{"token": "hunter2", "description": "kept"}}},
 		"joinConfiguration": map[string]any{"discovery": map[string]any{
 			"tlsBootstrapToken": "hunter2", "bootstrapToken": map[string]any{"token": "hunter2", "apiServerEndpoint": "kept"},

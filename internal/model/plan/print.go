@@ -59,6 +59,7 @@ func format[Status any](p Plan[Status], now time.Time, withVariables bool) strin
 // keys, and credentials for discovery.
 var secretFields = map[string]bool{
 	"content": true, "passwd": true, "token": true, "tlsBootstrapToken": true, "certificateKey": true, "authProvider": true, "exec": true,
+	"additionalConfig": true,
 }
 
 // objectText formats an object without its secrets. Objects in a workload cluster come from manifests of
