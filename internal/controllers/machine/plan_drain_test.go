@@ -79,6 +79,17 @@ func TestEvictionGracePeriod(t *testing.T) {
 	}
 }
 
+func TestSpellingsOfDrainLabel(t *testing.T) {
+	for value, want := range map[string]clusterv1.MachineDrainRuleDrainBehavior{
+		"skip": "Skip", "Skip": "Skip", "wait-completed": "WaitCompleted", "WaitCompleted": "WaitCompleted", "other": "Drain",
+	} {
+		pod := newPod("shop", "web", map[string]string{clusterv1.PodDrainLabel: value})
+		if got, _ := drainBehavior(&pod, nil, nil); got != want {
+			t.Errorf("%s means %s, want %s", value, got, want)
+		}
+	}
+}
+
 func TestEndedPodWithFinalizer(t *testing.T) {
 	pod := newPod("shop", "web", nil)
 	pod.Status.Phase, pod.DeletionTimestamp = corev1.PodSucceeded, &metav1.Time{Time: testTime}

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -91,10 +92,10 @@ func drainBehavior(pod *corev1.Pod, rules []drainRule, namespaces map[string]map
 	if podTerminal(pod) && !isBeingEvicted(pod) || isDaemonSetPod(pod) || isMirrorPod(pod) {
 		return clusterv1.MachineDrainRuleDrainBehaviorSkip, 0
 	}
-	switch pod.Labels[clusterv1.PodDrainLabel] {
+	switch strings.ToLower(pod.Labels[clusterv1.PodDrainLabel]) {
 	case clusterv1.PodDrainLabelSkip:
 		return clusterv1.MachineDrainRuleDrainBehaviorSkip, 0
-	case clusterv1.PodDrainLabelWaitCompleted:
+	case clusterv1.PodDrainLabelWaitCompleted, "waitcompleted": // as a MachineDrainRule spells it
 		return clusterv1.MachineDrainRuleDrainBehaviorWaitCompleted, 0
 	}
 	for _, rule := range rules {
