@@ -98,6 +98,10 @@ func moduleFolders(ctx context.Context, modules []string) (map[string]string, er
 		} else if err != nil {
 			return nil, fmt.Errorf("find the modules: %w", err)
 		}
+		// This fork of encoding/json refers to Go's license without a copy of it.
+		if module.Path == "github.com/ajeddeloh/go-json" {
+			module.Dir = root
+		}
 		folders[module.Path+" "+module.Version] = module.Dir
 	}
 }
