@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
-const noDownloads = "slipway downloads nothing for a container; give the content inline"
+const noDownloads = "the provider downloads nothing for a container; give the content inline"
 
 // ParseAnyFormat is Parse for machines that also take Ignition. Its steps follow Ignition's order: accounts, directories, files, links, units.
 func ParseAnyFormat(data []byte, metadata Metadata) ([]Step, error) {
