@@ -107,30 +107,17 @@ func (c *connection) run(ctx context.Context) {
 // monitor probes the link until it must be replaced, and returns the reason.
 func (c *connection) monitor(ctx context.Context, link *link) error {
 	t := c.connections.timing
-	timer := time.NewTimer(t.probeInterval)
-	defer timer.Stop()
 	failures := 0
 	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-link.stopped:
-			return errors.New("the Node cache has stopped")
-		case <-timer.C:
+		silent, err := c.awaitProbe(ctx, link, failures > 0)
+		switch {
+		case err != nil:
+			return err
+		case silent:
+			err = link.giveUp(t.probeTimeout)
+		default:
+			err = link.probe(ctx, t.probeTimeout)
 		}
-		if c.connections.clusterDeleted(ctx, c.cluster) {
-			return errClusterDeleted
-		}
-		if c.connections.clusterEndpoint(ctx, c.cluster) != link.endpoint && c.kubeconfigChanged(ctx, link) {
-			// The old address may keep answering for long and hide that the new one does not.
-			c.markEndpointChanged()
-			return errors.New("the Cluster's endpoint changed; connecting to the new one")
-		}
-		if c.connections.rotatesAuthorities(ctx, c.cluster) && c.kubeconfigChanged(ctx, link) {
-			// Probes would succeed over the open connection, while new connections fail.
-			return errors.New("the authorities changed; connecting with the new kubeconfig")
-		}
-		err := link.probe(ctx, t.probeTimeout)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -143,14 +130,29 @@ func (c *connection) monitor(ctx context.Context, link *link) error {
 			return errors.New("the server answers again; reloading its Nodes")
 		case err == nil:
 			failures = 0
-			timer.Reset(t.probeInterval)
 		default:
 			if failures++; failures >= t.maxProbeFailures {
 				return err
 			}
-			timer.Reset(t.failedProbeInterval)
 		}
 	}
+}
+
+// checkLink returns a reason to replace the link that no probe would show.
+func (c *connection) checkLink(ctx context.Context, link *link) error {
+	if c.connections.clusterDeleted(ctx, c.cluster) {
+		return errClusterDeleted
+	}
+	if c.connections.clusterEndpoint(ctx, c.cluster) != link.endpoint && c.kubeconfigChanged(ctx, link) {
+		// The old address may keep answering for long and hide that the new one does not.
+		c.markEndpointChanged()
+		return errors.New("the Cluster's endpoint changed; connecting to the new one")
+	}
+	if c.connections.rotatesAuthorities(ctx, c.cluster) && c.kubeconfigChanged(ctx, link) {
+		// Probes would succeed over the open connection, while new connections fail.
+		return errors.New("the authorities changed; connecting with the new kubeconfig")
+	}
+	return nil
 }
 
 // kubeconfigChanged reports whether the Secret contains another kubeconfig. An unreadable Secret counts as

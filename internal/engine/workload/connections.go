@@ -45,8 +45,8 @@ type Connections struct {
 	events  *broadcaster
 	// newPodDialer is newPortForwarder except in tests.
 	newPodDialer func(*rest.Config) (podDialer, error)
-	// openEtcdClients counts the connections to etcd members of all clusters.
-	openEtcdClients atomic.Int64
+	// openEtcdClients counts the connections to etcd members of all clusters, except the keptEtcdClients of settled ones.
+	openEtcdClients, keptEtcdClients atomic.Int64
 
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -220,13 +220,13 @@ func (c *Connections) clusterDeleted(ctx context.Context, cluster engine.Key) bo
 	if c.options.Clusters == nil {
 		return false
 	}
-	return apierrors.IsNotFound(c.options.Clusters.Get(ctx, cluster, &clusterv1.Cluster{}))
+	return apierrors.IsNotFound(c.options.Clusters.Get(ctx, cluster, &clusterv1.Cluster{}, client.UnsafeDisableDeepCopy))
 }
 
 // clusterEndpoint returns the Cluster's current endpoint, or zero if it is unknown.
 func (c *Connections) clusterEndpoint(ctx context.Context, key engine.Key) clusterv1.APIEndpoint {
 	cluster := &clusterv1.Cluster{}
-	if c.options.Clusters == nil || c.options.Clusters.Get(ctx, key, cluster) != nil {
+	if c.options.Clusters == nil || c.options.Clusters.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy) != nil {
 		return clusterv1.APIEndpoint{}
 	}
 	return cluster.Spec.ControlPlaneEndpoint
@@ -236,7 +236,7 @@ func (c *Connections) clusterEndpoint(ctx context.Context, key engine.Key) clust
 // kubeconfigs of all clusters before each probe would be too expensive.
 func (c *Connections) rotatesAuthorities(ctx context.Context, key engine.Key) bool {
 	cluster := &clusterv1.Cluster{}
-	if c.options.Clusters == nil || c.options.Clusters.Get(ctx, key, cluster) != nil {
+	if c.options.Clusters == nil || c.options.Clusters.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy) != nil {
 		return false
 	}
 	rotation := meta.FindStatusCondition(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition)

@@ -16,6 +16,10 @@
 // after three minutes. So a new cluster is connected within half a second of its first answer, and a cluster
 // that is down for a day costs little.
 //
+// While a cluster is settled and its Nodes are watched over HTTP/2, that watch replaces two of three probes. A
+// ping follows ten seconds of silence, and fails after five more like a probe. After any other end of the watch,
+// the next probe is sent.
+//
 // A probe that times out closes all connections to the server, because a half-open one (after a load balancer
 // has forgotten it) would make the next probe fail too. A failed probe is repeated after two seconds. After
 // five failures in a row, the connection is replaced.
@@ -33,5 +37,5 @@
 //
 // Members of etcd and single API servers are reached by port-forwards through the cluster's API server, with
 // one connection per Node. Each view reads the members again; only connections and the client certificate are
-// reused. See docs/adr/0008.
+// reused. Settled clusters keep their connections between views. See docs/adr/0008.
 package workload

@@ -31,6 +31,7 @@ func (c *Connections) Etcd(ctx context.Context, cluster engine.Key, nodes []stri
 	if err != nil {
 		return etcd.View{}, err
 	}
+	link.etcd.setSettled(c.settled(ctx, cluster))
 	view, err := link.etcd.view(ctx, nodes)
 	if err != nil {
 		return view, fmt.Errorf("etcd of Cluster %s: %w", cluster, err)
@@ -85,7 +86,7 @@ func (e *etcdClients) view(ctx context.Context, nodes []string) (etcd.View, erro
 			listing = false
 			if view.Members, view.StrayAlarms = l.members, l.strayAlarms; l.err != nil {
 				lastErr = l.err
-			} else {
+			} else if !e.settled.Load() { // a list from a kept connection does not show how long a new one takes
 				timeout = time.After(max(time.Since(start), e.timing.etcdMinWait))
 			}
 		}

@@ -23,27 +23,21 @@ const (
 	// etcdPort is the client port of etcd in kubeadm clusters. etcd also listens on the loopback address, which
 	// a port-forward to a Pod in the host network reaches.
 	etcdPort = 2379
-	// etcdNodeTTL is how long the state of an unused node is kept.
-	etcdNodeTTL = 10 * time.Minute
-	// etcdClientsBeforeEarlyClose is the number of connections to members, of all clusters, above which idle
-	// ones are closed earlier: after half the time at twice the number, and so on.
-	etcdClientsBeforeEarlyClose = 100
-	// minEtcdIdleTimeout is the lower limit for this.
-	minEtcdIdleTimeout = 200 * time.Millisecond
 )
 
 func etcdPod(node string) string { return "etcd-" + node }
 
 // etcdClients manages the connections to the etcd members of one workload cluster, one per node. They are
-// opened on demand and closed when idle, after a failure, and with the link. Each has its own buffers, and over
-// SPDY takes most of a megabyte.
+// opened on demand and closed after a failure, with the link, and when idle unless the cluster is settled.
 type etcdClients struct {
 	cluster engine.Key
 	secrets client.Reader
 	dialPod podDialer
 	timing  timing
-	// openClients counts the connections to members of all clusters.
-	openClients *atomic.Int64
+	// Each connection to a member of any cluster counts in either openClients or keptClients.
+	openClients, keptClients *atomic.Int64
+	// settled is the state of the cluster at the last view.
+	settled atomic.Bool
 	// snapshots counts the snapshots that are being read from this cluster.
 	snapshots atomic.Int32
 
@@ -82,6 +76,10 @@ type etcdClient struct {
 	clientv3.Maintenance
 	// activeCalls counts calls in progress.
 	activeCalls atomic.Int32
+	// overSPDY is true for a stream that takes most of a megabyte.
+	overSPDY bool
+	// keptUntil is zero unless the connection counts in keptClients. It is set under the mutex of etcdClients, before the connection leaves byNode.
+	keptUntil time.Time
 	// closeOnce closes the connection.
 	closeOnce func() error
 }
@@ -93,17 +91,8 @@ func newEtcdClients(cluster engine.Key, owner *Connections, dialPod podDialer) *
 	live, end := context.WithCancel(context.Background())
 	return &etcdClients{
 		cluster: cluster, secrets: owner.options.Secrets, dialPod: dialPod, timing: owner.timing, openClients: &owner.openEtcdClients,
-		ctx: live, cancel: end, byNode: map[string]*etcdNode{},
+		keptClients: &owner.keptEtcdClients, ctx: live, cancel: end, byNode: map[string]*etcdNode{},
 	}
-}
-
-// idleTimeout returns how long an unused connection stays open.
-func (e *etcdClients) idleTimeout() time.Duration {
-	usual, open := e.timing.etcdIdleTimeout, e.openClients.Load()
-	if open <= etcdClientsBeforeEarlyClose {
-		return usual
-	}
-	return max(usual*etcdClientsBeforeEarlyClose/time.Duration(open), min(usual, minEtcdIdleTimeout))
 }
 
 // close also cancels attempts in progress.
@@ -259,6 +248,7 @@ func (e *etcdClients) dial(ctx context.Context, node string) (*etcdClient, error
 			grpc.WithTransportCredentials(establishedTLS{secured}),
 			grpc.WithChainUnaryInterceptor(failFast),
 			grpc.WithIdleTimeout(0),
+			grpc.WithReadBufferSize(0), // TLS has a buffer
 		},
 	})
 	if err != nil {
@@ -266,17 +256,19 @@ func (e *etcdClients) dial(ctx context.Context, node string) (*etcdClient, error
 		_ = secured.Close()
 		return nil, err
 	}
-	return &etcdClient{
-		node: node, Client: created,
+	_, overSPDY := stream.(*spdyConn)
+	member := &etcdClient{
+		node: node, Client: created, overSPDY: overSPDY,
 		Maintenance: clientv3.NewMaintenanceFromMaintenanceClient(clientv3.RetryMaintenanceClient(created, created.ActiveConnection()), created),
-		closeOnce: sync.OnceValue(func() error {
-			e.openClients.Add(-1)
-			// The client closes the connection only if it made a call.
-			err := created.Close()
-			_ = secured.Close()
-			return err
-		}),
-	}, nil
+	}
+	member.closeOnce = sync.OnceValue(func() error {
+		e.counterOf(member).Add(-1)
+		// The client closes the connection only if it made a call.
+		err := created.Close()
+		_ = secured.Close()
+		return err
+	})
+	return member, nil
 }
 
 // failFast makes calls fail immediately when the connection is broken. etcd's client would wait for another
@@ -304,36 +296,4 @@ func (e *etcdClients) discard(member *etcdClient) {
 	}
 	e.mu.Unlock()
 	_ = member.Close()
-}
-
-// scheduleCloseIdle requires e.mu.
-func (e *etcdClients) scheduleCloseIdle() {
-	if !e.closeIdleScheduled && e.ctx.Err() == nil {
-		e.closeIdleScheduled = true
-		time.AfterFunc(e.idleTimeout(), e.closeIdle)
-	}
-}
-
-// closeIdle closes idle connections and schedules itself while others are open.
-func (e *etcdClients) closeIdle() {
-	var idle []*etcdClient
-	e.mu.Lock()
-	e.closeIdleScheduled = false
-	limit := e.idleTimeout()
-	for name, node := range e.byNode {
-		unused := time.Since(node.lastUsed)
-		if node.client != nil && unused >= limit && node.client.activeCalls.Load() == 0 {
-			idle = append(idle, node.client)
-			node.client = nil
-		}
-		if node.client != nil {
-			e.scheduleCloseIdle()
-		} else if node.dialing == nil && unused > etcdNodeTTL {
-			delete(e.byNode, name)
-		}
-	}
-	e.mu.Unlock()
-	for _, member := range idle {
-		_ = member.Close()
-	}
 }

@@ -13,6 +13,7 @@ import (
 	"net/http/httptest"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -34,6 +35,8 @@ type fakeAPIServer struct {
 	readyzStatus int           // status of /readyz unless 0
 	cutMode      string        // "before" or "within": when to close the connection of requests other than Nodes and /readyz
 	blockUntil   chan struct{} // if set, requests wait until it is closed
+
+	probes atomic.Int32
 
 	certificate *tls.Certificate // replaces httptest's certificate if set
 }
@@ -161,6 +164,7 @@ func (s *fakeAPIServer) serve(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == "/readyz" && down != 0:
 		http.Error(w, "not ready", down)
 	case r.URL.Path == "/readyz":
+		s.probes.Add(1)
 		fmt.Fprint(w, "ok")
 	case r.URL.Path == "/api/v1/nodes" && r.URL.Query().Get("watch") != "":
 		s.watch(w, r)

@@ -16,6 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	utilnet "k8s.io/apimachinery/pkg/util/net"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/util/connrotation"
@@ -37,6 +38,7 @@ type link struct {
 	endpoint   clusterv1.APIEndpoint
 	config     *rest.Config
 	httpClient *http.Client
+	watch      *liveWatch
 	readyzURL  string
 	dialer     *connrotation.Dialer
 	client     client.Client
@@ -76,7 +78,7 @@ func newLink(cluster engine.Key, config *rest.Config, kubeconfig []byte, owner *
 		return nil, err
 	}
 	return &link{
-		kubeconfig: kubeconfig, config: config, httpClient: httpClient, dialer: dialer,
+		kubeconfig: kubeconfig, config: config, httpClient: httpClient, dialer: dialer, watch: newLiveWatch(httpClient.Transport, t),
 		dialPod: dialPod, etcd: newEtcdClients(cluster, owner, dialPod),
 		readyzURL: strings.TrimSuffix(base.String(), "/") + "/readyz",
 	}, nil
@@ -93,10 +95,8 @@ func (l *link) probe(ctx context.Context, timeout time.Duration) error {
 	}
 	response, err := l.httpClient.Do(request)
 	if err != nil {
-		if errors.Is(err, context.DeadlineExceeded) {
-			// The connection may be half open; the next probe must not reuse it.
-			l.dialer.CloseAll()
-			return fmt.Errorf("probe %s: no answer within %s", l.readyzURL, timeout)
+		if errors.Is(err, context.DeadlineExceeded) || utilnet.IsHTTP2ConnectionLost(err) {
+			return l.giveUp(timeout)
 		}
 		return fmt.Errorf("probe %s: %w", l.readyzURL, stableError(err))
 	}
@@ -111,6 +111,12 @@ func (l *link) probe(ctx context.Context, timeout time.Duration) error {
 	default:
 		return fmt.Errorf("probe %s: %s", l.readyzURL, response.Status)
 	}
+}
+
+// giveUp returns the error for a silent server. Its connections may be half open, so the next probe must not reuse them.
+func (l *link) giveUp(timeout time.Duration) error {
+	l.dialer.CloseAll()
+	return fmt.Errorf("probe %s: no answer within %s", l.readyzURL, timeout)
 }
 
 // open creates the clients and returns when the Node cache is filled. It calls onChange for each Node and each
@@ -128,7 +134,7 @@ func (l *link) open(ctx context.Context, t timing, tell func(*corev1.Node)) erro
 		return fmt.Errorf("make client: %w", err)
 	}
 	nodes, err := cache.New(l.config, cache.Options{
-		HTTPClient: l.httpClient, Scheme: clientgoscheme.Scheme, Mapper: nodeMapper(), ReaderFailOnMissingInformer: true,
+		HTTPClient: &http.Client{Transport: l.watch}, Scheme: clientgoscheme.Scheme, Mapper: nodeMapper(), ReaderFailOnMissingInformer: true,
 		ByObject: map[client.Object]cache.ByObject{&corev1.Node{}: {Transform: trimNode}},
 	})
 	if err != nil {

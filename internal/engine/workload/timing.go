@@ -21,8 +21,12 @@ type timing struct {
 	// etcdMinWait is how long to wait at least for slow members after the member list has arrived. The wait is
 	// as long as the list took, if that is longer.
 	etcdMinWait time.Duration
-	// etcdIdleTimeout closes unused connections to members, while there are few. It is shorter than the
-	// interval between views of a healthy control plane.
+	// settledProbeInterval applies while a live watch replaces the probe; zero for never. With probeTimeout, it must stay below
+	// maxAnswerGap and the grace periods of the controllers.
+	settledProbeInterval time.Duration
+	// etcdKeepTime is how long a settled cluster keeps a connection to a member. Only a new one checks the certificates.
+	etcdKeepTime time.Duration
+	// etcdIdleTimeout closes other unused connections to members, while there are few.
 	etcdIdleTimeout  time.Duration
 	queriesPerSecond float32
 	burst            int
@@ -34,5 +38,6 @@ var defaultTiming = timing{
 	requestTimeout: 10 * time.Second, syncTimeout: 30 * time.Second,
 	maxProbeFailures: 5, reconnectAfterFailures: 3,
 	etcdDialTimeout: 6 * time.Second, etcdCallTimeout: 3 * time.Second, etcdViewTimeout: 7500 * time.Millisecond, etcdMinWait: 2 * time.Second, etcdIdleTimeout: 5 * time.Second,
+	settledProbeInterval: 30 * time.Second, etcdKeepTime: time.Hour,
 	queriesPerSecond: 20, burst: 30,
 }

@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	// forwardIdleTimeout closes unused port-forwards, as proxies do. Clients reconnect when necessary.
-	forwardIdleTimeout = 20 * time.Second
+	// forwardIdleTimeout closes unused port-forwards, as container runtimes do. It exceeds the interval between checks of a settled etcd.
+	forwardIdleTimeout = 10 * time.Minute
 	// forwardStreamTimeout is how long a client may take to open the streams of a connection.
 	forwardStreamTimeout = 30 * time.Second
 )
