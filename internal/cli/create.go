@@ -80,10 +80,11 @@ func (t *tool) createClusterCommand() *cobra.Command {
 templates, and a ClusterResourceSet for the pod network if the namespace has none. The controllers then
 create the machines; --wait shows their progress.
 
-The cluster repairs itself: MachineHealthChecks replace a machine whose node is not Ready for ten minutes,
-if the others are healthy, but never the only control-plane machine, which has all data. Your own
-MachineHealthChecks take precedence. Control-plane machines are also replaced 30 days before their
-certificates expire. A cluster that is created without workers runs pods on its control plane until it has some.
+The cluster repairs itself: MachineHealthChecks replace a machine whose node is not Ready for ten minutes
+or whose container was deleted, if the others are healthy, but never the only control-plane machine, which
+has all data. Your own MachineHealthChecks take precedence. Control-plane machines are also replaced 30 days
+before their certificates expire. A cluster that is created without workers runs pods on its control plane
+until it has some.
 
 With --provider memory there are no containers. The process of the controllers serves the API and etcd
 of the cluster, but runs no pods. Such a cluster is ready within seconds. When the process restarts, it

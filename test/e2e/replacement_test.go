@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"k8s.io/apimachinery/pkg/api/meta"
 )
 
 // testAvailability scales a control plane to three machines, kills one of them and the worker, and scales it down again.
@@ -19,10 +21,11 @@ func (w *workloadCluster) testAvailability(t *testing.T) {
 	w.expectVoters(t, 3)
 	stopRequests()
 
-	m.mustKubectl(fmt.Sprintf(healthChecks, w.key.Name), "apply", "-f", "-")
 	leader, worker := w.etcdLeader(t), w.machineNames(t, false)[0]
-	w.killMachine(t, leader)
 	w.killMachine(t, worker)
+	w.expectRepairWithoutTimeout(t, worker)
+	m.mustKubectl(fmt.Sprintf(healthChecks, w.key.Name), "apply", "-f", "-")
+	w.killMachine(t, leader)
 	w.waitForReplacement(t, 3, 1, leader, worker)
 	w.expectVoters(t, 3)
 
@@ -31,6 +34,23 @@ func (w *workloadCluster) testAvailability(t *testing.T) {
 	m.waitForCluster(w.key, 1, 1)
 	w.expectVoters(t, 1)
 	stopRequests()
+}
+
+// expectRepairWithoutTimeout logs the time until the default health check marks a killed Machine. Its timeouts are far beyond reportTimeout.
+func (w *workloadCluster) expectRepairWithoutTimeout(t *testing.T, killed string) {
+	t.Helper()
+	eventually(t, reportTimeout, "the default health check marks the Machine without a container", func() string {
+		all, err := w.listMachines(t.Context())
+		if err != nil {
+			return err.Error()
+		}
+		for _, machine := range all {
+			if machine.Name == killed && machine.DeletionTimestamp == nil && !meta.IsStatusConditionFalse(machine.Status.Conditions, "OwnerRemediated") {
+				return formatConditions(machine.Status.Conditions)
+			}
+		}
+		return ""
+	})
 }
 
 // TestRestartRollout replaces all control-plane machines with new ones of the same version.

@@ -18,6 +18,7 @@
 // The first of these rules that applies decides:
 //
 //   - The Machine has the annotation remediate-machine.
+//   - The MachineHealthCheck is a default, and the provider has proof that the machine is gone (machines.ProvenGone).
 //   - One of unhealthyMachineConditions has lasted for its timeout.
 //   - Its Node was deleted.
 //   - It has no Node nodeStartupTimeoutSeconds after it was created, the infrastructure of the Cluster was ready and the

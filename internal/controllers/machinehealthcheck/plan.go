@@ -19,7 +19,7 @@ import (
 const (
 	name = "machinehealthcheck"
 
-	// unreachableAfter is how long after its last answer a workload cluster counts as reachable. Probes run every ten seconds.
+	// unreachableAfter is how long after its last answer a workload cluster counts as reachable. Probes run more often.
 	unreachableAfter = 50 * time.Second
 
 	// reachableAfter is how long a cluster has to answer before it counts as reachable again. A list of Nodes may be stale

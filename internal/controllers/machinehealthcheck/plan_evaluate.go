@@ -66,6 +66,9 @@ func evaluate(s Snapshot, machine *clusterv1.Machine, node *Node) target {
 	if !canEvaluate(s, machine) || s.Cluster.DeletionTimestamp != nil {
 		return lastResult(machine)
 	}
+	if machines.ProvenGone(s.HealthCheck, machine) {
+		return t.unhealthyBecause(clusterv1.UnhealthyMachineReason, "its provider reports that it no longer exists")
+	}
 	t = checkMachineConditions(s, t)
 	if t.health == unhealthy {
 		return t

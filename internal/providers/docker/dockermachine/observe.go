@@ -50,6 +50,8 @@ type Snapshot struct {
 	Container plan.Known[containers.Machine]
 	// ProviderID is the provider ID of the machine's container, whether it exists or not.
 	ProviderID string
+	// Gone is true if the container is missing in an engine that runs a control plane of its cluster.
+	Gone bool
 	// Diagnosis is set for containers that stopped soon after their start, do not boot in time, or cannot be created;
 	// else, and if the diagnosis fails, it is the zero value.
 	Diagnosis plan.Known[Diagnosis]
@@ -147,6 +149,7 @@ func (o *observer) observeContainer(ctx context.Context, reader engine.Reader, d
 	switch {
 	case !container.Exists || container.NeverStarted():
 		preflight(ctx, docker, snapshot)
+		snapshot.Gone = isGone(ctx, docker, snapshot)
 	case container.State == containers.StatePaused:
 	case !container.Running():
 		if container.Finished.Sub(container.Started) < bootGracePeriod {

@@ -26,8 +26,11 @@ func planContainer(s state) (decided plan.Decision, ready bool) {
 	missing, taken := !s.container.Exists, s.container.TakenBy != ""
 	switch {
 	case s.DockerMachine.Spec.ProviderID != "" && missing && !taken:
-		return plan.Block("ContainerDeleted", fmt.Sprintf(
-			"the container of machine %s was deleted; delete Machine %s to replace it", s.DockerMachine.Name, s.Machine.Name)), false
+		deleted := fmt.Sprintf("the container of machine %s was deleted", s.DockerMachine.Name)
+		if s.Gone {
+			deleted += machines.GoneClause
+		}
+		return plan.Block("ContainerDeleted", fmt.Sprintf("%s; delete Machine %s to replace it", deleted, s.Machine.Name)), false
 	case (missing || s.container.NeverStarted()) && !taken && s.Diagnosis.Value.Cause != "":
 		// There is an event for a new image, but none for a raised kernel limit.
 		return plan.Block(s.Diagnosis.Value.Reason, s.Diagnosis.Value.Cause).RecheckAt(s.Now.Add(bootRecheck)), false

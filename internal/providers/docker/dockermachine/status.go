@@ -80,7 +80,7 @@ func bootstrapStarted(s state) bool {
 func containerProvisionedCondition(s state, outcome plan.Outcome) metav1.Condition {
 	const conditionType = infrav1.ContainerProvisionedCondition
 	switch {
-	case s.LastFailure != nil && !s.running:
+	case s.LastFailure != nil && !s.running && !s.Gone: // a restart fails if the container stopped for its removal
 		return conditions.False(conditionType, s.LastFailure.Reason, s.LastFailure.Message)
 	case !s.Container.OK():
 		return conditions.Unknown(conditionType, "ContainerEngineUnavailable", s.Container.Err)
