@@ -17,13 +17,17 @@ import (
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 
-// simulatedControllers returns the controllers that need no real infrastructure.
+// simulatedControllers returns the controllers that need no real infrastructure. Each simulation gets its own, because some remember earlier reads.
 func simulatedControllers() []simulate.Controller {
-	var all []simulate.Controller
-	for _, registered := range append(coreControllers(), register(defaultnetwork.Controller()), register(pools.DockerController()), register(pools.DevController())) {
-		all = append(all, registered.newStepper)
+	fresh := func() []registeredController {
+		return append(coreControllers(), register(defaultnetwork.Controller()), register(pools.DockerController()), register(pools.DevController()),
+			register(machineupdate.Controller(simulate.Nodes{})))
 	}
-	return append(all, register(machineupdate.Controller(simulate.Nodes{})).newStepper)
+	var all []simulate.Controller
+	for i := range fresh() {
+		all = append(all, func(options engine.StepperOptions) *engine.Stepper { return fresh()[i].newStepper(options) })
+	}
+	return all
 }
 
 // connectWorkloads connects to workload clusters until the context ends.

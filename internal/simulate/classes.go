@@ -169,12 +169,8 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	}
 	simulator.removeWaves(classes)
 	simulator.validateClassWrites()
-	for _, cluster := range clusters {
-		effect, err := simulator.classEffect(ctx, cluster)
-		if err != nil {
-			return forecast, err
-		}
-		forecast.Effects = append(forecast.Effects, effect)
+	if forecast.Effects, err = simulator.classEffects(ctx, clusters, options.inFull); err != nil {
+		return forecast, err
 	}
 	simulator.nameReplacedMachines(forecast.Effects)
 	simulator.addVolumes(&forecast)
@@ -282,6 +278,9 @@ func (s *Simulator) classEffect(ctx context.Context, cluster types.NamespacedNam
 	return effect, nil
 }
 
+// newObjectPrefix begins the change for an object that replaces none.
+const newObjectPrefix = "new "
+
 // addEffect adds the changes of one object. A new template is compared with the one that it replaces.
 func (s *Simulator) addEffect(ctx context.Context, effect *ClusterEffect, before, after *unstructured.Unstructured) {
 	effect.lacksValue = effect.lacksValue || strings.Contains(fmt.Sprint(after.Object["spec"]), missingValue)
@@ -292,7 +291,7 @@ func (s *Simulator) addEffect(ctx context.Context, effect *ClusterEffect, before
 		}
 	}
 	if before == nil {
-		effect.Changes = append(effect.Changes, "new "+after.GetKind())
+		effect.Changes = append(effect.Changes, newObjectPrefix+after.GetKind())
 		return
 	}
 	var fields []string

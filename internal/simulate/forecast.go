@@ -40,6 +40,9 @@ type ForecastOptions struct {
 	// Timeout limits the real time of the simulation; 0 means no limit. The forecast is partial after a
 	// timeout.
 	Timeout time.Duration
+
+	// inFull simulates each of several equal Machines or Clusters.
+	inFull bool
 }
 
 // Forecast describes the effects of an apply.
@@ -74,6 +77,15 @@ const forecastGCPercent = 300
 // there until everything is settled. It writes nothing to the source.
 func RunForecast(ctx context.Context, options ForecastOptions) (Forecast, error) {
 	defer debug.SetGCPercent(debug.SetGCPercent(forecastGCPercent))
+	forecast, err := forecastOnce(ctx, options)
+	if errors.Is(err, errUnequal) {
+		options.inFull = true // with the whole time limit, so that the first attempt cannot shorten the result
+		return forecastOnce(ctx, options)
+	}
+	return forecast, err
+}
+
+func forecastOnce(ctx context.Context, options ForecastOptions) (Forecast, error) {
 	forecast := Forecast{Changes: []Change{}, Mistakes: classMistakes(options.DryRuns)}
 	namespaces := map[string]bool{}
 	for _, namespace := range options.Source.Namespaces {
@@ -115,6 +127,8 @@ func RunForecast(ctx context.Context, options ForecastOptions) (Forecast, error)
 	}
 	simulator.copyAddonSecrets(ctx, options.Source, &result) // the changed sets may name others
 	simulator.validateClassWrites()
+	// Details name the token of each Machine, which a copy does not have.
+	simulator.equal = equalMachines{enabled: !options.inFull && !options.Details, members: map[engine.Key]*member{}}
 	before := simulator.machineObjects()
 	reason, err := simulator.runWithTimeout(ctx, options.Timeout)
 	if err != nil {
@@ -142,6 +156,8 @@ func (s *Simulator) runWithTimeout(ctx context.Context, limit time.Duration) (re
 	defer done()
 	notSettled := (*NotSettledError)(nil)
 	switch err := s.Run(limited); {
+	case err == nil && s.hasPendingBatch(), errors.As(err, &notSettled) && len(s.equal.batches) > 0:
+		return "", errUnequal
 	case errors.As(err, &notSettled):
 		return notSettled.Error(), nil
 	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil:

@@ -137,6 +137,7 @@ func (s *Simulator) pendingObjects() []PendingObject {
 			pending = append(pending, PendingObject{name, string(outcome.Kind), outcome.Reason, outcome.Message})
 		}
 	}
+	pending = append(pending, s.equal.pendingCopies(pending)...)
 	slices.SortFunc(pending, func(a, b PendingObject) int {
 		return cmp.Or(cmp.Compare(severity(a), severity(b)), strings.Compare(a.Object, b.Object), strings.Compare(a.Reason, b.Reason))
 	})

@@ -13,6 +13,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -109,8 +110,12 @@ func (s *Simulator) round(ctx context.Context) error {
 	}
 	s.recordReplicas()
 	for i, stepper := range s.steppers {
-		for _, object := range s.Store.All(stepper.Kind().GroupKind()) {
+		kind := stepper.Kind().GroupKind()
+		for _, object := range s.Store.All(kind) {
 			key := reconcileKey{i, types.NamespacedName{Namespace: object.GetNamespace(), Name: object.GetName()}}
+			if s.equal.copyOf(kind, key.key) != nil {
+				continue
+			}
 			last := s.reconciles[key]
 			if last != nil && !s.dependenciesChanged(i, last.dependencies) && (last.due.IsZero() || last.due.After(s.now)) {
 				continue
@@ -118,6 +123,9 @@ func (s *Simulator) round(ctx context.Context) error {
 			if err := s.reconcileBatches(ctx, key); err != nil {
 				return err
 			}
+		}
+		if err := s.alignBatches(kind); err != nil {
+			return err
 		}
 	}
 	s.forgetDeleted()
@@ -127,6 +135,7 @@ func (s *Simulator) round(ctx context.Context) error {
 // reconcileBatches reconciles an object, and again while its controller works through large batches. A round for each batch
 // would make all other controllers read the growing cluster many times.
 func (s *Simulator) reconcileBatches(ctx context.Context, key reconcileKey) error {
+	var created []string
 	for range maxRounds {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -136,9 +145,13 @@ func (s *Simulator) reconcileBatches(ctx context.Context, key reconcileKey) erro
 		if last.err != "" && ctx.Err() != nil {
 			return ctx.Err()
 		}
+		created = append(created, createdMachines(last.result.Applied)...)
 		if s.reconciles[key] = last; len(last.result.Applied) < largeBatch {
 			break
 		}
+	}
+	if s.steppers[key.controller].Kind().Kind == clusterv1.MachineSetKind {
+		s.addBatch(key.key.Namespace, created)
 	}
 	return nil
 }

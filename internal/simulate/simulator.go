@@ -72,6 +72,7 @@ type Simulator struct {
 	reconciles         map[reconcileKey]*lastReconcile
 	hosts              []Host
 	ways               wayLog
+	equal              equalMachines
 	// blocked are the objects that the simulated infrastructure could not provision in the last round.
 	blocked []PendingObject
 	// untrackedChanges counts changes that no store shows.
@@ -231,6 +232,10 @@ func (s *Simulator) simulateEnvironment() error {
 	}
 	s.noteForeignPools()
 	for _, machine := range s.machineObjects() {
+		if m := s.equal.copyOf(machineGroupKind, client.ObjectKeyFromObject(machine)); m != nil {
+			s.followHost(m, machine)
+			continue
+		}
 		if err := s.releaseHooks(machine); err != nil {
 			return err
 		}
@@ -246,7 +251,7 @@ func (s *Simulator) simulateEnvironment() error {
 			return err
 		}
 	}
-	return nil
+	return s.alignBatches(machineGroupKind)
 }
 
 func (s *Simulator) sortedClusters() []*workloadCluster {

@@ -57,7 +57,15 @@ func newController[Snapshot, Status any](c engine.Controller[Snapshot, Status]) 
 	return func(bench engine.StepperOptions) *engine.Stepper { return engine.NewStepper(bench, c) }
 }
 
-func shippedControllers() []Controller {
+// shippedControllers remember nothing of an earlier simulation.
+func shippedControllers() (all []Controller) {
+	for i := range freshControllers() {
+		all = append(all, func(options engine.StepperOptions) *engine.Stepper { return freshControllers()[i](options) })
+	}
+	return slices.Clip(all)
+}
+
+func freshControllers() []Controller {
 	return []Controller{
 		newController(cluster.Controller()), newController(kubeadmcontrolplane.Controller()), newController(machinedeployment.Controller()), newController(machineset.Controller()),
 		newController(machinepool.Controller()), newController(machine.Controller()), newController(kubeadmconfig.Controller()), newController(clusterresourceset.Controller()), newController(clusterresourceset.BindingController()),

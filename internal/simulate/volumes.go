@@ -3,7 +3,8 @@
 package simulate
 
 import (
-	"slices"
+	"context"
+	"strings"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -24,16 +25,12 @@ func (s *Simulator) volumeWarnings(before []*clusterv1.Machine) (warnings []stri
 
 // addVolumes names the local volumes of the Machines that a changed class would replace.
 func (s *Simulator) addVolumes(forecast *ClassForecast) {
-	byCluster := map[string][]*clusterv1.Machine{}
-	for _, machine := range s.machineObjects() {
-		cluster := machine.Namespace + "/" + machine.Spec.ClusterName
-		byCluster[cluster] = append(byCluster[cluster], machine)
-	}
 	var held, lost []string
 	for _, effect := range forecast.Effects {
 		var replaced []*clusterv1.Machine
-		for _, machine := range byCluster[effect.Cluster] {
-			if _, found := slices.BinarySearch(effect.Machines, machine.Name); found {
+		namespace, _, _ := strings.Cut(effect.Cluster, "/")
+		for _, name := range effect.Machines {
+			if machine := (&clusterv1.Machine{}); s.Store.Get(context.Background(), client.ObjectKey{Namespace: namespace, Name: name}, machine) == nil {
 				replaced, lost = append(replaced, machine), append(lost, volumes.LossWarning(machine))
 			}
 		}

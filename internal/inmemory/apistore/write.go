@@ -280,6 +280,16 @@ func (s *Store) Modify(object *unstructured.Unstructured, manager, subresource s
 	return s.replace(object, managed, subresource)
 }
 
+// Accept stores a state without any checks, with the object's UID and a new resource version. The caller must not change it afterwards.
+func (s *Store) Accept(object *unstructured.Unstructured) {
+	if existing := s.Find(object.GroupVersionKind().GroupKind(), client.ObjectKeyFromObject(object)); existing != nil {
+		object.SetUID(existing.GetUID())
+	} else {
+		object.SetUID(s.generateUID(object))
+	}
+	s.save(object)
+}
+
 // AcceptDryRun stores the result of a server-side dry run. A new object gets a new UID.
 func (s *Store) AcceptDryRun(object *unstructured.Unstructured) {
 	object = object.DeepCopy()
