@@ -166,7 +166,7 @@ func (p *hostPool) testInstallationFaults(host *testhosts.Host) {
 		p.t.Error("the upload did not continue where it was interrupted")
 	}
 
-	p.on(host, fmt.Sprintf(freezeScript, "test -d /opt/slipway-host/bin", "/opt/slipway-host/slipway-host")+"\nmv /root/fstab /etc; umount --lazy /opt")
+	p.on(host, fmt.Sprintf(freezeScript, "test -d /opt/slipway-host/unverified/bin", "/opt/slipway-host/slipway-host")+"\nmv /root/fstab /etc; umount --lazy /opt")
 	p.rebootWhenFrozen(host)
 	p.waitForHostMachine("sleep 3600")
 }

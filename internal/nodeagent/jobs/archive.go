@@ -4,6 +4,7 @@ package jobs
 
 import (
 	"archive/tar"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -25,47 +26,97 @@ import (
 // expansion estimates the size of an archive's content from its own. Compiled Go compresses to between a third and a fourth.
 const expansion = 4
 
+// unverified is a folder in programFolder and in storeFolder, which may be on different disks. Only root can enter it.
+const unverified = "/unverified"
+
 var (
 	checksum = regexp.MustCompile(`^[0-9a-f]{64}$`)
 	// programPaths are the parts of the node archive outside containerd's store.
 	programPaths = []string{binFolder, toolsFolder, programFolder + "/cni", programFolder + "/snapshots", programFolder + "/pause-image"}
 )
 
-// verifyUpload returns the size of an upload. It deletes one with another checksum, so that the controllers upload it again.
-func (h *Host) verifyUpload(sum string) (int64, error) {
+const uploadAgain = "It must be uploaded again; if this repeats, check the host's disk and memory."
+
+func (h *Host) uploadSize(sum string) (int64, error) {
 	if !checksum.MatchString(sum) {
 		return 0, fmt.Errorf("%q is not a SHA-256 checksum", sum)
 	}
-	const next = "It must be uploaded again; if this repeats, check the host's disk and memory."
-	file, err := os.Open(h.tree.At(uploadFolder + "/" + sum))
+	info, err := os.Stat(h.tree.At(uploadFolder + "/" + sum))
 	if err != nil {
-		return 0, advice{fmt.Errorf("read the upload: %w", err), next}
+		return 0, advice{fmt.Errorf("read the upload: %w", err), uploadAgain}
 	}
-	defer file.Close()
-	hash := sha256.New()
-	size, err := io.Copy(hash, file)
-	if err != nil {
-		return 0, advice{fmt.Errorf("read the upload: %w", err), next}
-	}
-	if hex.EncodeToString(hash.Sum(nil)) != sum {
-		return 0, errors.Join(advice{fmt.Errorf("the upload %.12s is damaged and was deleted", sum), next}, h.tree.Remove(uploadFolder+"/"+sum))
-	}
-	return size, nil
+	return info.Size(), nil
 }
 
-// readUpload passes the decompressed content of a verified upload to read.
+// verifyUpload returns the size of an upload. It deletes one with another checksum, so that the controllers upload it again.
+func (h *Host) verifyUpload(sum string) (int64, error) {
+	size, err := h.uploadSize(sum)
+	if err != nil {
+		return 0, err
+	}
+	hash := sha256.New()
+	file, err := os.Open(h.tree.At(uploadFolder + "/" + sum))
+	if err == nil {
+		defer file.Close()
+		_, err = io.Copy(hash, file)
+	}
+	if err != nil {
+		return 0, advice{fmt.Errorf("read the upload: %w", err), uploadAgain}
+	}
+	return size, h.compareSums(sum, hash.Sum(nil))
+}
+
+func (h *Host) compareSums(sum string, found []byte) error {
+	if hex.EncodeToString(found) == sum {
+		return nil
+	}
+	return errors.Join(advice{fmt.Errorf("the upload %.12s is damaged and was deleted", sum), uploadAgain}, h.tree.Remove(uploadFolder+"/"+sum))
+}
+
+// readUpload passes the decompressed content of an upload to read, and verifies it in the same pass. After an error, nothing that
+// read has got may be used.
 func (h *Host) readUpload(sum string, read func(io.Reader) error) error {
+	if _, err := h.uploadSize(sum); err != nil {
+		return err
+	}
 	file, err := os.Open(h.tree.At(uploadFolder + "/" + sum))
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	content, err := zstd.NewReader(file, zstd.WithDecoderLowmem(false))
+	hash := sha256.New()
+	content, err := zstd.NewReader(io.TeeReader(file, hash), zstd.WithDecoderLowmem(false))
 	if err != nil {
 		return err
 	}
 	defer content.Close()
-	return read(content)
+	if err = read(content); err == nil {
+		_, err = io.Copy(io.Discard, content) // a reader of tar stops before the end
+	}
+	if err != nil { // damage can cause any error
+		_, damaged := h.verifyUpload(sum)
+		return cmp.Or(damaged, err)
+	}
+	return h.compareSums(sum, hash.Sum(nil))
+}
+
+// unpackUpload installs the node archive in a host that has none of its files. They get their places only after the check.
+func (h *Host) unpackUpload(sum string, to *Host) error {
+	if err := h.readUpload(sum, to.unpack); err != nil {
+		return err
+	}
+	for _, folder := range []string{programFolder, storeFolder} {
+		for _, entry := range to.tree.Glob(folder + unverified + "/*") {
+			to.tree.Changing()
+			if err := os.Rename(to.tree.At(entry), to.tree.At(folder+"/"+path.Base(entry))); err != nil {
+				return err
+			}
+		}
+		if err := to.tree.Remove(folder + unverified); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (h *Host) checkSpace(folder string, needed int64) error {
@@ -79,14 +130,14 @@ func (h *Host) checkSpace(folder string, needed int64) error {
 	return nil
 }
 
-// unpack extracts the node archive into folders that have none of its files. os.Root keeps links from leading outside them.
+// unpack extracts the node archive into the folders unverified. os.Root keeps links from leading outside them.
 func (h *Host) unpack(content io.Reader) error {
 	roots := map[string]*os.Root{}
 	for _, folder := range []string{programFolder, storeFolder} {
-		if err := os.MkdirAll(h.tree.At(folder), 0o711); err != nil {
+		if err := cmp.Or(os.MkdirAll(h.tree.At(folder), 0o711), os.Mkdir(h.tree.At(folder+unverified), 0o700)); err != nil {
 			return err
 		}
-		root, err := os.OpenRoot(h.tree.At(folder))
+		root, err := os.OpenRoot(h.tree.At(folder + unverified))
 		if err != nil {
 			return err
 		}

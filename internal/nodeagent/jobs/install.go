@@ -55,14 +55,14 @@ func (h *Host) installArchive(r *record, s settings) error {
 	if old := slices.DeleteFunc(r.Files.Had(h.tree, storeFolder), isLostAndFound); len(old) > 0 {
 		return advice{fmt.Errorf("%s contains %s of another containerd", storeFolder, old[0]), "Empty that folder, and release the host."}
 	}
-	size, err := h.verifyUpload(s.Archive)
+	size, err := h.uploadSize(s.Archive)
 	if err != nil {
 		return err
 	}
 	started := r.Unpacked != "" // with another archive, before Slipway was updated
 	r.Unpacked = ""
 	return inOrder(
-		func() error { return r.Files.Add(h.tree, undo.Replaced, programPaths...) },
+		func() error { return r.Files.Add(h.tree, undo.Replaced, unpackedPaths...) },
 		func() error {
 			if started {
 				return h.stopUnits(containerdUnit)
@@ -74,15 +74,24 @@ func (h *Host) installArchive(r *record, s settings) error {
 		func() error { return h.checkSpace(programFolder, size*expansion) },
 		func() error { return h.checkSpace(storeFolder, size/2) },
 		func() error {
-			if err := h.readUpload(s.Archive, h.unpack); err != nil {
-				return errors.Join(err, h.removeUnpacked()) // the disk may be full
+			hadStore := h.tree.Exists(storeFolder)
+			err := h.unpackUpload(s.Archive, h)
+			if err == nil {
+				return nil
 			}
-			return nil
+			if err = errors.Join(err, h.removeUnpacked()); !hadStore { // the disk may be full
+				err = errors.Join(err, h.tree.Remove(storeFolder))
+			}
+			return err
 		},
+		// The upload need not reach the disk. After a crash before the next record, the controllers send it again.
+		func() error { return h.tree.Remove(uploadFolder + "/" + s.Archive) },
 		func() error { return h.sync(programFolder, storeFolder) },
 		func() error { r.Unpacked = s.Archive; return h.saveRecord(r) },
 	)
 }
+
+var unpackedPaths = slices.Concat(programPaths, []string{programFolder + unverified})
 
 func isLostAndFound(path string) bool { return filepath.Base(path) == "lost+found" }
 
@@ -92,7 +101,7 @@ func (h *Host) removeUnpacked() error {
 	if err != nil {
 		return err
 	}
-	for _, path := range slices.Concat(programPaths, slices.DeleteFunc(h.tree.Glob(storeFolder+"/*"), isLostAndFound)) {
+	for _, path := range slices.Concat(unpackedPaths, slices.DeleteFunc(h.tree.Glob(storeFolder+"/*"), isLostAndFound)) {
 		err = errors.Join(err, h.tree.RemoveAll(filepath.Join(h.tree.Resolve(filepath.Dir(path)), filepath.Base(path)), mounts))
 	}
 	return err
@@ -186,7 +195,7 @@ func (h *Host) Import(sum, version string) error {
 		if h.isDone(marker) {
 			return removeUpload()
 		}
-		size, err := h.verifyUpload(sum)
+		size, err := h.verifyUpload(sum) // first, because an import cannot be taken back
 		if err != nil {
 			return err
 		}

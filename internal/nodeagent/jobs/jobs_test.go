@@ -108,6 +108,9 @@ func TestInstallKilledAtEachStep(t *testing.T) {
 			t.Logf("%d steps", n)
 			return
 		}
+		if !again.tree.Exists(uploadFolder + "/" + again.archive) { // the controllers send it again
+			again.write(map[string]string{uploadFolder + "/" + again.archive: cleaned.tree.Text(uploadFolder + "/" + again.archive)})
+		}
 		again.must(again.Install())
 		again.expectState(whole.state(), "a second install")
 		again.must(again.Clean())
@@ -291,5 +294,25 @@ func TestHandoverWithoutEndpoint(t *testing.T) {
 	if !h.ran("kill 15 40") || h.ran("kill 9") || !h.tree.Exists("/proc/41") || !h.tree.Exists("/proc/42") ||
 		h.tree.Exists(apiServerManifest) || !h.isDone("handover") {
 		t.Errorf("ran %q; manifests %q", h.commands, h.tree.Glob("/etc/kubernetes/manifests/*"))
+	}
+}
+
+// Only its checksum shows that this upload is wrong.
+func TestOtherArchiveNeverGetsItsPlace(t *testing.T) {
+	for n, wasKilled := 1, true; wasKilled; n++ {
+		h := newTestHost(t)
+		before, other := h.state(), h.tree.Text(uploadFolder+"/"+h.archive)
+		h.setArchive(nodeArchive[1:], `"container": false`)
+		h.write(map[string]string{uploadFolder + "/" + h.archive: other})
+		wasKilled = h.killedAt(n, func() error {
+			h.expectError(h.Install(), "install", "is damaged and was deleted")
+			h.expectState(before, "the refusal")
+			return nil
+		})
+		if h.tree.Exists(binFolder) || h.tree.Exists(storeFolder+"/snapshots") {
+			t.Fatalf("step %d: files are installed without the check", n)
+		}
+		h.must(h.Clean())
+		h.expectState(before, "clean")
 	}
 }

@@ -64,13 +64,11 @@ func (h *Host) Stage(input io.Reader) error {
 }
 
 func (h *Host) stageImage(r *record, s settings, image undo.Tree, agent, archive string) error {
-	for _, sum := range []string{agent, archive} {
-		if _, err := h.verifyUpload(sum); err != nil {
-			return err
-		}
+	if _, err := h.verifyUpload(agent); err != nil {
+		return err
 	}
 	staged := &Host{tree: image, system: h.system}
-	if err := h.readUpload(archive, staged.unpack); err != nil {
+	if err := h.unpackUpload(archive, staged); err != nil {
 		return err
 	}
 	files, links, err := staged.installedFiles(s)

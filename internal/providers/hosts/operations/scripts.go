@@ -59,12 +59,13 @@ file=$dir/incoming/$2
 exec dd of="$file" bs=1M seek="$3" oflag=seek_bytes conv=notrunc status=none`
 
 // installScript has the arguments id, the agent's hash, and the settings. The settings come after the agent: where they are, a release
-// needs it.
+// needs it. The agent is created with its mode, because sync -f would wait until the archive is on the disk too.
 const installScript = `hold "$1"
 if [ ! -e "$dir/done/install" ] && ! busy; then
   file=$dir/incoming/$2
   if [ "$(sha256sum < "$file" | cut -c 1-64)" != "$2" ]; then rm -f "$file"; fail "the agent was damaged on its way, and is sent again"; fi
-  (umask 022; mkdir -p "${agent%/*}") && cp "$file" "$agent.next" && chmod 0755 "$agent.next" && sync -f "$agent.next" && mv "$agent.next" "$agent" || exit
+  chmod 0755 "$file" && rm -f "$agent.next" && (umask 022; mkdir -p "${agent%/*}" && cp "$file" "$agent.next") || exit
+  sync -d "$agent.next" "$root/opt" && mv "$agent.next" "$agent" || exit
   ! command -v restorecon >/dev/null || restorecon -R "${agent%/*}"
   store "$dir/settings.next" "$3" && sync -d "${agent%/*}" && mv "$dir/settings.next" "$dir/settings.json" || exit
 fi
