@@ -58,6 +58,9 @@ func (b Box) run(untilIdle bool, env, argv []string) (Result, error) {
 			awaitIdle(ctx, process)
 			cancel()
 		}()
+		if b.Meanwhile != nil {
+			b.Meanwhile()
+		}
 	}
 	err := command.Wait()
 	if command.ProcessState.ExitCode() < 0 && !errors.Is(ctx.Err(), context.Canceled) {

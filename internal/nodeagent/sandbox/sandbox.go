@@ -27,6 +27,8 @@ type Box struct {
 	undo.Tree
 	// memory is the folder for all changes.
 	memory string
+	// Meanwhile, if set, is called by Start while its server runs.
+	Meanwhile func()
 }
 
 // Enter calls work with a view of the machine. It mounts on an empty folder, in namespaces that end with work or with the process.
@@ -166,7 +168,7 @@ func (b Box) Container(layers []string, volumes map[string]string) (Box, error) 
 	if err != nil {
 		return Box{}, err
 	}
-	inner := Box{Tree: undo.Tree{Root: root}, memory: b.memory}
+	inner := Box{Tree: undo.Tree{Root: root}, memory: b.memory, Meanwhile: b.Meanwhile}
 	err = cmp.Or(inner.overlay("/", layers...), inner.addKernel())
 	for _, path := range slices.Sorted(maps.Keys(volumes)) {
 		err = cmp.Or(err, inner.bind(b.At(b.Resolve(volumes[path])), path, false))

@@ -102,19 +102,30 @@ func (c *check) checkKubelet() {
 	}
 }
 
-func (c *check) renewsLease() bool {
+// settleTime is for the start of the kubelet's managers, which follows its first request.
+const settleTime = 1500 * time.Millisecond
+
+// leaseAge is the time since this kubelet has renewed its Lease.
+func (c *check) leaseAge() (age time.Duration, renewed bool) {
 	var lease struct{ Spec struct{ RenewTime time.Time } }
 	answer, _ := c.request("/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/" + c.NodeName)
-	return json.Unmarshal([]byte(answer), &lease) == nil && lease.Spec.RenewTime.After(c.kubeletBegan)
+	err := json.Unmarshal([]byte(answer), &lease)
+	return max(0, c.Now().Sub(lease.Spec.RenewTime)), err == nil && lease.Spec.RenewTime.After(c.kubeletBegan)
 }
 
-// awaitKubelet also waits until the kubelet survives the start of its managers, which follows its first request.
+// awaitKubelet also waits until the kubelet survives the start of its managers.
 func (c *check) awaitKubelet() (pid int) {
-	for c.OK() {
-		c.Sleep(500 * time.Millisecond)
+	for c.Sleep(c.kubeletBegan.Add(500 * time.Millisecond).Sub(c.Now())); c.OK(); c.Sleep(300 * time.Millisecond) {
 		c.checkKubelet()
-		if pid = c.kubeletProperty("MainPID"); pid != 0 && (!c.strict || c.renewsLease()) {
-			if c.Sleep(1500 * time.Millisecond); c.kubeletProperty("MainPID") == pid {
+		age, renewed := time.Duration(0), true
+		if pid = c.kubeletProperty("MainPID"); pid != 0 && c.strict {
+			age, renewed = c.leaseAge()
+		}
+		if c.kubeletProperty("NRestarts") != c.exitsBefore {
+			age = 0 // the Lease may be that of a kubelet that has exited
+		}
+		if pid != 0 && renewed {
+			if c.Sleep(settleTime - age); c.kubeletProperty("MainPID") == pid {
 				break
 			}
 		}
@@ -155,7 +166,7 @@ func (c *check) awaitComponent(name string) {
 		if healthy && (!c.strict || c.runsAs(want)) {
 			return
 		}
-		if c.Sleep(700 * time.Millisecond); round%3 != 0 {
+		if c.Sleep(300 * time.Millisecond); round%7 != 0 {
 			continue
 		}
 		if c.checkKubelet(); c.strict {

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/sandbox"
@@ -57,12 +58,30 @@ var tryOut = func(u *update) {
 		if !t.install() || !t.render() {
 			return
 		}
-		t.tryContainerd()
-		t.tryKubelet()
-		for _, name := range u.Components {
+		// The API server runs alone: its peers would find it, and hide problems behind their waits.
+		t.together(trial.tryContainerd, trial.tryKubelet, component(node.Etcd))
+		t.together(component(node.APIServer))
+		t.together(component(node.ControllerManager), component(node.Scheduler))
+	}))
+}
+
+func component(name string) func(trial) {
+	return func(t trial) {
+		if slices.Contains(t.Components, name) {
 			t.tryComponent(name)
 		}
-	}))
+	}
+}
+
+// together runs the servers of several tries at once, because each must be idle for a while. The box belongs to one goroutine, so the
+// tries are nested, and the first one is judged first.
+func (t trial) together(tries ...func(trial)) {
+	if last := len(tries) - 1; last >= 0 {
+		outer := t
+		outer.box.Meanwhile = sync.OnceFunc(func() { t.together(tries[:last]...) })
+		tries[last](outer)
+		outer.box.Meanwhile() // it may have started no server
+	}
 }
 
 // skip notes a lasting obstacle, which must not keep a machine from all updates.

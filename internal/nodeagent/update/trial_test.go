@@ -63,6 +63,7 @@ func TestTrial(t *testing.T) {
 		_, err := net.Dial("unix", box.At(outside+".sock"))
 		if expectError(t, err, "connection refused"); tr.render() {
 			tryFlags(t, tr, binaries)
+			tryTogether(t, tr)
 		}
 	}), "")
 	if _, err := os.Stat(outside); err == nil || !u.OK() || u.Has(untried) {
@@ -100,5 +101,19 @@ func tryFlags(t *testing.T, tr trial, binaries string) {
 		}
 		expectError(t, tr.Err, test.refusal)
 		tr.Err = nil
+	}
+}
+
+// tryTogether has two servers that stay busy until both run.
+func tryTogether(t *testing.T, tr trial) {
+	var judged string
+	server := func(own, other string) func(trial) {
+		return func(tr trial) {
+			result, _ := tr.box.Start(nil, "sh", "-c", `: >/tried-$0; until [ -e /tried-$1 ]; do :; done; echo $0 >&2`, own, other)
+			judged += result.Messages
+		}
+	}
+	if tr.together(server("a", "b"), func(trial) {}, server("b", "a")); judged != "a\nb\n" {
+		t.Errorf("the results are %q", judged)
 	}
 }
