@@ -197,7 +197,7 @@ bench-quickstart: images ## measure cluster creation against plain kubeadm
 bench-hosts: prerequisites build ## measure the way from empty hosts to a cluster against a script over ssh
 	$(BENCH) -runs $(or $(RUNS),3)
 bench-upgrade: images from-images ## measure scaling, upgrade and repair, and the availability of the API meanwhile
-	$(BENCH) -runs $(or $(RUNS),3)
+	$(BENCH) -runs $(or $(RUNS),3) $(if $(ONLY),-only-$(ONLY))
 bench-distance: images from-images ## measure a cluster's life with delays and losses on the way to it, as root
 	$(BENCH) -runs $(or $(RUNS),1)
 bench-scale: binaries ## measure N clusters, or take turns with the commit BASE and, with UPSTREAM=1, Cluster API's managers

@@ -53,6 +53,7 @@ type benchmark struct {
 	// The flags.
 	version     string
 	fromVersion string
+	onlyInPlace bool
 	workers     int
 	runs        int
 	clusters    int
@@ -96,6 +97,7 @@ func main() {
 	flag.StringVar(&modeName, "mode", "quickstart", "measurements: quickstart, hosts, upgrade, distance, scale, growth, compare or move")
 	flag.StringVar(&b.version, "kubernetes-version", catalog.PinnedVersions()[0], "Kubernetes version")
 	flag.StringVar(&b.fromVersion, "from-version", catalog.PinnedVersions()[1], "Kubernetes version before the upgrade")
+	flag.BoolVar(&b.onlyInPlace, "only-in-place", false, "compare only replacement and updates in place in mode upgrade")
 	flag.IntVar(&b.workers, "workers", 2, "number of workers in the modes quickstart and hosts")
 	flag.IntVar(&b.runs, "runs", 3, "number of runs; the tables show medians")
 	flag.IntVar(&b.clusters, "clusters", 50, "number of clusters in the modes scale, growth, compare and move, at least 2")

@@ -86,6 +86,9 @@ func (r stageResults) log(subject, stage string) {
 
 // measureUpgrade scales, upgrades and repairs clusters with Slipway, and scales and upgrades others without it, alternating.
 func (b *benchmark) measureUpgrade(ctx context.Context, networkManifest string) (string, error) {
+	if b.onlyInPlace {
+		return b.measureInPlace(ctx)
+	}
 	var slipway, baseline []stageResults
 	for run := range b.runs {
 		results, err := b.measureUpgradeBaseline(ctx, networkManifest)
@@ -97,7 +100,7 @@ func (b *benchmark) measureUpgrade(ctx context.Context, networkManifest string) 
 		if results, err = b.measureStages(ctx, run == 0); err != nil {
 			return "", err
 		}
-		if err := b.measureInPlace(ctx, results); err != nil {
+		if err := b.measureAlone(ctx, results, stageInPlace); err != nil {
 			return "", err
 		}
 		slipway = append(slipway, results)
@@ -199,8 +202,26 @@ func (c *clusterUnderTest) measureRepairs(ctx context.Context) error {
 	return nil
 }
 
-// measureInPlace adds stageInPlace to the results.
-func (b *benchmark) measureInPlace(ctx context.Context, results stageResults) error {
+// measureInPlace compares only the two ways to upgrade.
+func (b *benchmark) measureInPlace(ctx context.Context) (string, error) {
+	var runs []stageResults
+	for range b.runs {
+		results := newStageResults()
+		for _, stage := range []string{stageInPlace, stageUpgrade} {
+			if err := b.measureAlone(ctx, results, stage); err != nil {
+				return "", err
+			}
+		}
+		runs = append(runs, results)
+	}
+	var text tableWriter
+	text.line("%s", b.introduction("bench-upgrade ONLY=in-place", b.upgradeSubject()))
+	text.inPlaceTable(timesOf(runs, stageInPlace), timesOf(runs, stageUpgrade))
+	return text.String(), nil
+}
+
+// measureAlone adds stageInPlace or stageUpgrade to the results, with a cluster of its own.
+func (b *benchmark) measureAlone(ctx context.Context, results stageResults, stage string) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	c := clusterUnderTest{benchmark: b, stageResults: results, workloadKubeconfig: filepath.Join(b.home, "workload.kubeconfig")}
@@ -208,10 +229,11 @@ func (b *benchmark) measureInPlace(ctx context.Context, results stageResults) er
 		return err
 	}
 	upgrade := func(ctx context.Context) error {
-		_, err := b.slipway(ctx, "upgrade", "cluster", clusterName, "--to", b.version, "--in-place", "--wait="+stageTimeout.String())
+		way := map[string]string{stageInPlace: "only", stageUpgrade: "never"}[stage]
+		_, err := b.slipway(ctx, "upgrade", "cluster", clusterName, "--to", b.version, "--in-place="+way, "--wait="+stageTimeout.String())
 		return err
 	}
-	if err := c.measureStage(ctx, stageInPlace, phaseUpgraded, upgrade, func(s clusterSnapshot) []string { return s.completedUpgrade(b.version) }); err != nil {
+	if err := c.measureStage(ctx, stage, phaseUpgraded, upgrade, func(s clusterSnapshot) []string { return s.completedUpgrade(b.version) }); err != nil {
 		return err
 	}
 	_, err := b.slipway(ctx, "delete", "cluster", clusterName, "--wait=2m")
