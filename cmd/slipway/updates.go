@@ -5,7 +5,10 @@ package main
 import (
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/controllers/machineupdate"
+	"github.com/slipway-project/slipway/internal/providers/nodeupdate"
 )
+
+var _ machineupdate.Stager = nodeupdate.Operator{}
 
 // updateControllers are not among the core controllers, because they need the nodes of the providers.
 func updateControllers(nodes machineupdate.Nodes, options cli.ControllerOptions) []registeredController {

@@ -124,7 +124,11 @@ func (w *workloadCluster) awaitUpdated(t *testing.T, script string) {
 			}
 		}
 		for _, machine := range all {
-			if _, err := w.exec(t, machine.Status.NodeRef.Name, "set -e; test ! -e "+access.UpdateFolder+"; "+script); err != nil {
+			left := access.UpdateFolder
+			if ahead := inplace.StagingOf(&machine).Version; ahead != "" && ahead != machine.Spec.Version {
+				left += "/state"
+			}
+			if _, err := w.exec(t, machine.Status.NodeRef.Name, "set -e; test ! -e "+left+"; "+script); err != nil {
 				return machine.Name + ": " + err.Error()
 			}
 		}

@@ -88,6 +88,13 @@ func (w *workloadCluster) testKilledUpdates(t *testing.T) {
 // testObstacles gives a worker a full disk, a disruption budget, a foreign cordon, and another spec half-way.
 func (w *workloadCluster) testObstacles(t *testing.T) {
 	m, node, folder := w.management, w.nodes(t)[3].Name, path.Dir(access.UpdateFolder)
+	all, err := w.listMachines(t.Context())
+	m.must(err)
+	for _, machine := range all {
+		if staging := inplace.StagingOf(&machine); !isControlPlaneMachine(machine) && !strings.Contains(staging.Problem, "MiB free") {
+			w.mustExec(t, node, "grep -F "+talkTo+" "+access.UpdateFolder+"/source") // it has got its programs with the control plane
+		}
+	}
 	w.startPods(t, 1)
 	w.mustKubectl(t, "", "create", "poddisruptionbudget", "keep", "--selector=app=pause", "--min-available=1")
 	w.mustKubectl(t, "", "cordon", node)

@@ -26,9 +26,11 @@ import (
 // Snapshot is the input of Plan.
 type Snapshot struct {
 	Now time.Time
-	// Machine is nil without an update in progress, and Cluster if it does not exist.
+	// Machine is nil without work, and Cluster if it does not exist.
 	Machine *clusterv1.Machine
 	Cluster *clusterv1.Cluster
+	// Ahead is set for a Machine without an update in progress.
+	Ahead *Ahead
 	// Secret holds the target; zero if it does not exist.
 	Secret  plan.Ref
 	Objects plan.Known[Objects]
@@ -56,7 +58,11 @@ type Workload struct {
 	Pods []corev1.Pod
 }
 
-type observer struct{ nodes Nodes }
+type observer struct {
+	nodes Nodes
+	// stager may be nil.
+	stager Stager
+}
 
 func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapshot, error) {
 	s, machine := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure()}, &clusterv1.Machine{}
@@ -64,8 +70,11 @@ func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.
 		return s, client.IgnoreNotFound(err)
 	}
 	record := inplace.RecordOf(machine)
-	if !record.Active() || machines.Deleting(machine) {
+	switch {
+	case machines.Deleting(machine), !record.Active() && o.stager == nil:
 		return s, nil
+	case !record.Active():
+		return o.observeAhead(ctx, reader, s, machine)
 	}
 	s.Machine = machine
 	cluster, clusterKey := &clusterv1.Cluster{}, engine.Key{Namespace: key.Namespace, Name: machine.Spec.ClusterName}

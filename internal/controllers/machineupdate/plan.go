@@ -29,6 +29,9 @@ type Status struct{}
 
 // Plan decides the next step of an update.
 func Plan(snapshot Snapshot) plan.Plan[Status] {
+	if snapshot.Ahead != nil {
+		return plan.New(stageAhead(snapshot), Status{})
+	}
 	s := newState(snapshot)
 	decided := decide(s)
 	interval := min(max(s.Now.Sub(s.record.Since)/60, minPollInterval), maxPollInterval)

@@ -35,6 +35,28 @@ type Prepare struct {
 
 func (o Prepare) String() string { return fmt.Sprintf("prepare the update of %s", o.Machine) }
 
+// Stage brings the programs of a later update to the node, for Prepare to take over. It may need several calls. It fails if the node has
+// the files of an attempt, or little space.
+type Stage struct {
+	Machine        plan.Ref
+	Version, Image string
+}
+
+// Target implements plan.Operation.
+func (o Stage) Target() plan.Ref { return o.Machine }
+
+func (o Stage) String() string {
+	return fmt.Sprintf("send the programs of %s to %s", o.Version, o.Machine)
+}
+
+// Unstage removes the files of Stage, unless an attempt has taken them over.
+type Unstage struct{ Machine plan.Ref }
+
+// Target implements plan.Operation.
+func (o Unstage) Target() plan.Ref { return o.Machine }
+
+func (o Unstage) String() string { return fmt.Sprintf("remove unused programs from %s", o.Machine) }
+
 // Start starts the unit that carries out a prepared update, when the endpoint sends no new clients to the machine. The unit needs no
 // management cluster, continues after a reboot, checks its result, and rolls back after a failure.
 type Start struct {

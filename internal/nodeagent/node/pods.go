@@ -70,7 +70,10 @@ type Container struct {
 		ReadOnly bool   `yaml:"readOnly"`
 	} `yaml:"volumeMounts"`
 	Readiness Probe `yaml:"readinessProbe"`
-	Liveness  Probe `yaml:"livenessProbe"`
+	Startup   struct {
+		Period int `yaml:"periodSeconds"`
+	} `yaml:"startupProbe"`
+	Liveness Probe `yaml:"livenessProbe"`
 }
 
 // Probe is empty unless it uses HTTP.

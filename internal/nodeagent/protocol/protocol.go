@@ -11,6 +11,8 @@ const (
 	// UpdateFolder has the files of the present attempt to update a machine.
 	UpdateFolder = "/var/lib/slipway/host/update/new"
 	UpdateUnit   = "slipway-update.service"
+	// Ahead is the ID of the attempt that only holds programs for the next one.
+	Ahead = "ahead"
 	// UnitFile and UnitLink exist during an update.
 	UnitFile = "/etc/systemd/system/" + UpdateUnit
 	UnitLink = "/etc/systemd/system/multi-user.target.wants/" + UpdateUnit
@@ -25,6 +27,10 @@ type Facts struct {
 	Endpoint string
 	// Kubelet is the configuration of kubelets.
 	Kubelet string
+	// Staged is true if the attempt has taken over the programs of Ahead.
+	Staged bool
+	// QuickProbes is true if the static Pods have the patches of cloudconfig.WithQuickStaticPods.
+	QuickProbes bool
 }
 
 // Work is the input of "update finish". The node stores it, and a later version of the agent may read it there.
@@ -34,6 +40,8 @@ type Work struct {
 	Previous string
 	// Programs is true if the provider has staged programs and images.
 	Programs bool
+	// Staged is true if these are from Ahead, so that containerd has their layers.
+	Staged bool
 	// Components are the static Pods of kubeadm, in the order of their start.
 	Components []string
 	// Certificates is the folder of kubeadm's certificates, if they are to be renewed.
@@ -49,6 +57,8 @@ type Work struct {
 // Progress is the answer to "update progress".
 type Progress struct {
 	State, Detail string
+	// Staged is true if Ahead is complete.
+	Staged bool
 	// Forward and Backward are the failures of the update and of its rollback: a problem, and then lines of a log, which may have secrets.
 	Forward, Backward string
 }

@@ -3,6 +3,7 @@
 package update
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"path/filepath"
@@ -21,11 +22,13 @@ func Run(n *node.Node, command, id string, args []string, input io.Reader, outpu
 	switch {
 	case command == "progress":
 		u.Fail(json.NewEncoder(output).Encode(u.progress(id)))
-	case command == "begin" && len(args) == 2:
-		space, err := strconv.ParseInt(args[0], 10, 64)
-		u.Fail(err)
+	case command == "begin" && id == protocol.Ahead && len(args) == 1:
+		u.inTurn(func() { u.beginAhead(u.number(args[0])) })
+	case command == "finish" && id == protocol.Ahead && len(args) == 1:
+		u.inTurn(func() { u.finishAhead(args[0]) })
+	case command == "begin" && (len(args) == 2 || len(args) == 3):
 		u.inTurn(func() {
-			u.begin(id, space, args[1])
+			u.begin(id, u.number(args[0]), args[1], cmp.Or(args[2:]...))
 			u.Fail(json.NewEncoder(output).Encode(u.facts()))
 		})
 	case command == "finish":
@@ -44,6 +47,12 @@ func Run(n *node.Node, command, id string, args []string, input io.Reader, outpu
 	}
 }
 
+func (u *update) number(text string) int64 {
+	number, err := strconv.ParseInt(text, 10, 64)
+	u.Fail(err)
+	return number
+}
+
 func (u *update) inTurn(work func()) {
 	u.MakeFolder(folder, 0o700)
 	u.Locked(folder, 2*time.Minute, work)
@@ -51,8 +60,8 @@ func (u *update) inTurn(work func()) {
 
 // progress waits some seconds for the end of a run. Frequent commands and reports would slow the node and the controllers down.
 func (u *update) progress(id string) protocol.Progress {
-	for round := 0; round < 16 && u.Get(stateFile) == running; round++ {
-		u.Sleep(250 * time.Millisecond)
+	for round := 0; round < 80 && u.Get(stateFile) == running; round++ {
+		u.Sleep(50 * time.Millisecond)
 	}
 	if u.Get(idFile) != id {
 		return protocol.Progress{}
@@ -61,7 +70,7 @@ func (u *update) progress(id string) protocol.Progress {
 	if u.Has(untried) {
 		detail += " (not fully tried)"
 	}
-	return protocol.Progress{State: u.Get(stateFile), Detail: detail, Forward: u.Get(forwardFile), Backward: u.Get(backwardFile)}
+	return protocol.Progress{State: u.Get(stateFile), Detail: detail, Staged: u.Has(sourceFile), Forward: u.Get(forwardFile), Backward: u.Get(backwardFile)}
 }
 
 func (u *update) start(id string, noReturn bool) {

@@ -16,8 +16,12 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
 
-// begin keeps the saved files of failed attempts while base, a hash of the Machine's spec, is the same.
-func (u *update) begin(id string, mebibytes int64, base string) {
+// begin keeps the saved files of failed attempts while base, a hash of the Machine's spec, is the same. It keeps the programs that have
+// come ahead if they are from source.
+func (u *update) begin(id string, mebibytes int64, base, source string) {
+	if u.Get(sourceFile) != source {
+		u.Remove(sourceFile)
+	}
 	if u.Get(idFile) == id {
 		return
 	}
@@ -25,11 +29,16 @@ func (u *update) begin(id string, mebibytes int64, base string) {
 		u.Failf("another update still runs; " + seeJournal)
 	}
 	u.removeUnit()
-	u.Remove(idFile, attempt)
+	takesOver := u.Get(idFile) == protocol.Ahead && u.Has(sourceFile)
+	if !takesOver {
+		u.Remove(idFile, attempt)
+	}
 	if !u.Has(dirty) || u.Get(old+"/base") != base {
 		u.removeOld()
 	}
-	u.needSpace(folder, mebibytes)
+	if !takesOver {
+		u.needSpace(folder, mebibytes)
+	}
 	u.Do(func() error { return u.Tree.Commit(reserve, io.LimitReader(rand.Reader, reserveBytes)) })
 	if u.Has(dirty) {
 		u.Store(damaged, "")
@@ -53,6 +62,7 @@ func (u *update) facts() protocol.Facts {
 	return protocol.Facts{
 		State: u.Get(stateFile), Kubelet: cmp.Or(shared.Data.Kubelet, u.Get(kubeletConfig)),
 		Endpoint: server.Metadata.Annotations["kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint"],
+		Staged:   u.Has(sourceFile), QuickProbes: server.Main().Startup.Period == 1,
 	}
 }
 
@@ -66,8 +76,10 @@ func (u *update) finish(id string) {
 	u.Store(kubeadmFile, u.Kubeadm)
 	u.Store(filesScript, u.Files)
 	u.Do(func() error { return u.Tree.Write(attempt+"/"+protocol.UpdateUnit, unitText) })
-	if u.Programs && u.OK() {
+	if u.Programs && !u.Staged && u.OK() {
 		u.stageImages()
+	}
+	if u.Programs && u.OK() {
 		u.Store(programList, strings.Join(u.differingPrograms(staged), "\n"))
 	}
 	u.checkSpace()

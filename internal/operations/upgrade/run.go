@@ -130,6 +130,12 @@ func (u Upgrader) upgradeControlPlane(ctx context.Context, stage Stage, edits Pl
 	if edits.ControlPlane.Needed() {
 		u.Report("%s", edits.ControlPlane.Summary())
 	}
+	for _, edit := range edits.strategiesOfWorkers() {
+		if err := u.applyEdit(ctx, edit, false); err != nil {
+			return err
+		}
+		u.Report("%s follows the control plane.%s", edit.ObjectName(), edit.strategyText())
+	}
 	phase := Phase{
 		Timeout: limit,
 		Steps: func(tree clustertree.Tree) []diagnosis.Step {

@@ -46,6 +46,17 @@ func (r Request) chooseStrategy(u *Plan, e *Edit, owner metav1.Object, obstacle 
 	return nil
 }
 
+// strategiesOfWorkers returns the edits that do not wait for the control plane, so that workers get their programs meanwhile.
+func (u Plan) strategiesOfWorkers() (edits []Edit) {
+	for _, edit := range u.Workers {
+		if edit.setsStrategy && isInPlace(edit.Strategy) && u.ControlPlane.From != u.ControlPlane.To {
+			edit.To, edit.NewTemplate, edit.Template = edit.From, edit.OldTemplate, nil
+			edits = append(edits, edit)
+		}
+	}
+	return edits
+}
+
 func isInPlace(strategy inplace.Strategy) bool {
 	return strategy == inplace.Only || strategy == inplace.IfPossible
 }

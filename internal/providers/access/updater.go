@@ -22,6 +22,8 @@ type Updater interface {
 	Adapt([]cloudconfig.Step) []cloudconfig.Step
 	// HasPrograms reports whether the machine's programs are from this version and node image.
 	HasPrograms(version, image string) bool
+	// Source identifies the content of the image or bundle, which can be built again under its name; empty if it is not at hand.
+	Source(ctx context.Context, version, image string) string
 	// Stage fills the folders image and originals in UpdateFolder. It may need several calls.
 	Stage(ctx context.Context, staging Staging) (done bool, err error)
 	// GetsClients reports whether the cluster's endpoint has yet to stop sending new clients to the machine.

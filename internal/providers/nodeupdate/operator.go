@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/access"
 )
 
@@ -42,7 +43,8 @@ type target struct {
 // Operate performs one operation.
 func (o Operator) Operate(ctx context.Context, operation plan.Operation) error {
 	limit := commandTimeout
-	if _, prepares := operation.(inplace.Prepare); prepares {
+	switch operation.(type) {
+	case inplace.Prepare, inplace.Stage:
 		limit = prepareTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -54,6 +56,10 @@ func (o Operator) Operate(ctx context.Context, operation plan.Operation) error {
 	switch operation := operation.(type) {
 	case inplace.Prepare:
 		err = o.prepare(ctx, on, operation)
+	case inplace.Stage:
+		err = o.stage(ctx, on, operation)
+	case inplace.Unstage:
+		err = o.Agent.Run(ctx, on.node, command("cleanup", protocol.Ahead))
 	case inplace.Start:
 		err = o.start(ctx, on, operation)
 	case inplace.RollBack:
@@ -101,11 +107,11 @@ func (o Operator) awaitEndpoint(ctx context.Context, on target) (moved bool, err
 	if err != nil || machines.OtherServingControlPlanes(all, on.machine) == 0 {
 		return err == nil, err
 	}
-	for range 12 {
+	for range 24 {
 		if routed, err := on.node.Updater.GetsClients(ctx); err != nil || !routed {
 			return err == nil, err
 		}
-		time.Sleep(400 * time.Millisecond)
+		time.Sleep(200 * time.Millisecond)
 	}
 	return false, nil
 }

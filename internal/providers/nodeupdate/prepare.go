@@ -38,13 +38,14 @@ func (o Operator) prepare(ctx context.Context, on target, prepare inplace.Prepar
 	if err != nil {
 		return err
 	}
-	staging, space := access.Staging{Version: prepare.To, Image: prepare.Image}, spaceForFiles
+	staging, space, source := access.Staging{Version: prepare.To, Image: prepare.Image}, spaceForFiles, ""
 	if staging.Programs = !on.node.Updater.HasPrograms(prepare.To, prepare.Image); staging.Programs {
-		space = spaceForPrograms
+		space, source = spaceForPrograms, sourceOf(ctx, on, staging)
 	}
 	base, _ := json.Marshal([]any{prepare.From, prepare.Old}) // plain structures
 	var facts protocol.Facts
-	if err := o.Agent.Ask(ctx, on.node, command("begin", prepare.ID, space, fmt.Sprintf("%x", sha256.Sum256(base))), &facts); err != nil || facts.State != "" {
+	begin := command("begin", prepare.ID, space, fmt.Sprintf("%x", sha256.Sum256(base)), source)
+	if err := o.Agent.Ask(ctx, on.node, begin, &facts); err != nil || facts.State != "" {
 		return err
 	}
 	work, err := render(on, prepare, in, facts)
@@ -52,10 +53,12 @@ func (o Operator) prepare(ctx context.Context, on target, prepare inplace.Prepar
 		return err
 	}
 	staging.Written, staging.Removed = append(slices.Clone(work.Written), protocol.UnitFile, protocol.UnitLink), work.Removed
+	// For the originals of removed files, a provider fills both of its folders again.
+	work.Programs, work.Staged = staging.Programs, facts.Staged && len(work.Removed) == 0
+	staging.Programs = work.Programs && !work.Staged
 	if done, err := on.node.Updater.Stage(ctx, staging); !done {
 		return err
 	}
-	work.Programs = staging.Programs
 	input, _ := json.Marshal(work) // only strings
 	finish := command("finish", prepare.ID)
 	finish.Input = io.NewSectionReader(bytes.NewReader(input), 0, int64(len(input)))

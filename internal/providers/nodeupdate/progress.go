@@ -14,18 +14,23 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
-// Progress returns the state of an attempt on its node. The error is access.ErrGone if the machine does not exist.
-func (o Operator) Progress(ctx context.Context, machine *clusterv1.Machine, id string) (inplace.Progress, error) {
+func (o Operator) report(ctx context.Context, machine *clusterv1.Machine, id string) (report protocol.Progress, err error) {
 	connecting, cancel := context.WithTimeout(ctx, progressTimeout)
 	defer cancel()
 	node, err := o.Machines.Connect(connecting, machine)
 	if err != nil {
-		return inplace.Progress{}, err
+		return report, err
 	}
-	var report protocol.Progress
 	call := command("progress", id)
 	call.Limit = progressTimeout
-	if err := o.Agent.Ask(ctx, node, call, &report); err != nil {
+	err = o.Agent.Ask(ctx, node, call, &report)
+	return report, err
+}
+
+// Progress returns the state of an attempt on its node. The error is access.ErrGone if the machine does not exist.
+func (o Operator) Progress(ctx context.Context, machine *clusterv1.Machine, id string) (inplace.Progress, error) {
+	report, err := o.report(ctx, machine, id)
+	if err != nil {
 		return inplace.Progress{}, err
 	}
 	progress := inplace.Progress{State: inplace.NodeState(report.State), Problem: describeFailure(report.Forward)}

@@ -37,7 +37,11 @@ func render(on target, prepare inplace.Prepare, in bootstrap.Input, facts protoc
 		return protocol.Work{}, err
 	}
 	owned, configuration := pathsOf(after), ""
-	steps = slices.DeleteFunc(on.node.Updater.Adapt(steps), func(step cloudconfig.Step) bool {
+	// Hosts of earlier versions lack these patches, which must not cause a restart.
+	if steps = on.node.Updater.Adapt(steps); facts.QuickProbes || prepare.From != prepare.To {
+		steps = cloudconfig.WithQuickStaticPods(steps)
+	}
+	steps = slices.DeleteFunc(steps, func(step cloudconfig.Step) bool {
 		file, _ := step.(cloudconfig.WriteFile)
 		if file.Path == bootstrap.UpdateConfigPath {
 			configuration = string(file.Content)

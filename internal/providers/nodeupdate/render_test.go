@@ -64,3 +64,17 @@ joinConfiguration: {nodeRegistration: {taints: [{key: a, effect: NoExecute}], ku
 		t.Errorf("a missing Secret gives %v", err)
 	}
 }
+
+func TestNewProbesCauseNoRestart(t *testing.T) {
+	on := target{&clusterv1.Machine{}, access.Node{Address: "192.0.2.2", Updater: plainUpdater{}}}
+	in := bootstrap.Input{Step: bootstrap.JoinControlPlane, ClusterName: "demo", KubernetesVersion: "v1.37.1", ControlPlaneEndpoint: "192.0.2.1:6443"}
+	for _, test := range []struct {
+		from      string
+		has, want bool
+	}{{"v1.37.1", false, false}, {"v1.37.1", true, true}, {"v1.37.0", false, true}} {
+		got, err := render(on, inplace.Prepare{From: test.from, To: "v1.37.1"}, in, protocol.Facts{QuickProbes: test.has})
+		if err != nil || strings.Contains(got.Kubeadm, "patches:") != test.want {
+			t.Errorf("%+v: %v\n%s", test, err, got.Kubeadm)
+		}
+	}
+}

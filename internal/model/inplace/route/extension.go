@@ -27,6 +27,7 @@ func (t Target) objects(current *clusterv1.Machine) hooks.MachineObjects {
 	machine := current.DeepCopy()
 	machine.Spec.Version, machine.Spec.FailureDomain = t.Version, t.FailureDomain
 	delete(machine.Annotations, inplace.RecordAnnotation) // each step would repeat the question
+	delete(machine.Annotations, inplace.StagingAnnotation)
 	return hooks.MachineObjects{
 		Machine:               hooks.ObjectOf(clusterv1.GroupVersion.WithKind(clusterv1.MachineKind), machine),
 		InfrastructureMachine: t.Infrastructure.object(machine.Namespace, machine.Spec.InfrastructureRef.Name, "", objectSpec),

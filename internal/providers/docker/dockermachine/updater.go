@@ -54,3 +54,8 @@ func (u updater) Stage(ctx context.Context, staging access.Staging) (bool, error
 func (u updater) GetsClients(ctx context.Context) (bool, error) {
 	return u.docker.RoutesTo(ctx, keyOf(u.Cluster), u.container.Address)
 }
+
+func (u updater) Source(ctx context.Context, version, image string) string {
+	found, _ := u.docker.Image(ctx, cmp.Or(image, containers.NodeImage(version)))
+	return found.ID
+}

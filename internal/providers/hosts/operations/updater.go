@@ -49,6 +49,11 @@ func (u updater) Adapt(steps []cloudconfig.Step) []cloudconfig.Step {
 
 func (u updater) HasPrograms(version, _ string) bool { return version == u.version }
 
+func (u updater) Source(_ context.Context, version, _ string) string {
+	bundle, _ := u.client.Bundle(version, u.host.Status.System.Architecture)
+	return bundle.Agent.SHA256 + bundle.Node.SHA256
+}
+
 // GetsClients is false, because the host itself hands its clients over.
 func (u updater) GetsClients(context.Context) (bool, error) { return false, nil }
 
