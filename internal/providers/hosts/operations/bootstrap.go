@@ -127,7 +127,8 @@ func adapt(steps []cloudconfig.Step, operation StartBootstrap, existingUsers []s
 		}
 	}
 	steps = append(cloudconfig.WithKubeletRestart(steps), cloudconfig.KeepNodeName{})
-	return cloudconfig.WithProviderID(cloudconfig.WithNodeAddress(steps, operation.Settings.NodeAddress), operation.ProviderID)
+	steps = cloudconfig.WithQuickStaticPods(cloudconfig.WithNodeAddress(steps, operation.Settings.NodeAddress))
+	return cloudconfig.WithProviderID(steps, operation.ProviderID)
 }
 
 // heldNode runs commands only while the host has a claim.

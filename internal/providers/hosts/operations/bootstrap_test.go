@@ -96,6 +96,9 @@ func TestAdaptation(t *testing.T) {
 			if len(lacks) > 0 || slices.ContainsFunc(test.unwanted, has) {
 				t.Errorf("%s, %s: want %q and not %q in\n%s", name, version, lacks, test.unwanted, got)
 			}
+			if want := test.step != bootstrap.JoinWorker && version != "v1.30.0"; has("startupProbe") != want {
+				t.Errorf("%s, %s: patches of the static Pods: got %t", name, version, !want)
+			}
 			if describe(steps) != before {
 				t.Errorf("%s: the original steps changed", name)
 			}
