@@ -191,6 +191,9 @@ func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Resul
 		r.log.Info("dry run: nothing is written", "object", key.String(), "plan", decided.text())
 		return reconcile.Result{}, nil
 	}
+	if delay := r.delayForMove(ctx, state, decided); delay > 0 {
+		return reconcile.Result{RequeueAfter: delay}, nil
+	}
 	result, err := r.apply(ctx, key, state, decided)
 	if err == nil {
 		err = r.removeSetAside(ctx, state, decided.object)

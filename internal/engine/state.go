@@ -32,6 +32,8 @@ type objectState struct {
 	warning plan.Warning
 	// gauges hold the current values of the metrics.
 	gauges []gaugeValues
+	// movingSince is the time of the first plan that a move has paused; zero outside of a move.
+	movingSince time.Time
 }
 
 // resetFor reports whether the object was replaced by another one, and then clears the state. It keeps
