@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -31,6 +32,8 @@ type moveResults struct {
 	command, available, commandCPU time.Duration
 	// source and target last until all clusters are Available.
 	source, target measurement
+	// paused is the highest number of clusters that the source had paused at a time.
+	paused int
 }
 
 // measureMove moves a fleet of clusters in memory to a second management cluster.
@@ -80,11 +83,20 @@ func (b *benchmark) measureMove(ctx context.Context, _ string) (tables string, e
 	return b.moveTables(results, len(before)), checkSameMachines(before, after)
 }
 
-func (b *benchmark) moveFleet(ctx context.Context, target *benchmark, results *moveResults) error {
+func (b *benchmark) moveFleet(ctx context.Context, target *benchmark, results *moveResults) (err error) {
 	initialCPU, err := childrenCPU()
 	if err != nil {
 		return err
 	}
+	mostPaused, err := b.watchPauses(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		var lost error
+		results.paused, lost = mostPaused()
+		err = errors.Join(err, lost)
+	}()
 	start := time.Now()
 	if _, err := b.slipway(ctx, "move", "--to", target.kubeconfig()); err != nil {
 		return err
@@ -98,6 +110,41 @@ func (b *benchmark) moveFleet(ctx context.Context, target *benchmark, results *m
 	err = target.waitForArrival(ctx, b.clusters)
 	results.available, results.commandCPU = time.Since(start), finalCPU-initialCPU
 	return err
+}
+
+// watchPauses counts the paused Clusters until the returned function is called. The source is enough, because it pauses a cluster
+// before the target has it, and deletes it after the target has resumed it.
+func (b *benchmark) watchPauses(ctx context.Context) (most func() (int, error), err error) {
+	management, err := newWatchClient(b.kubeconfig())
+	if err != nil {
+		return nil, err
+	}
+	watcher, err := management.Watch(ctx, &clusterv1.ClusterList{}, client.InNamespace(fleetName))
+	if err != nil {
+		return nil, fmt.Errorf("watch Clusters: %w", err)
+	}
+	result := make(chan int, 1)
+	go func() { result <- countPauses(watcher.ResultChan()) }()
+	return func() (int, error) {
+		if len(result) > 0 {
+			return 0, errors.New("the watch of Clusters has ended before the move")
+		}
+		watcher.Stop()
+		return <-result, nil
+	}, nil
+}
+
+func countPauses(events <-chan watch.Event) (most int) {
+	paused := map[string]bool{}
+	for event := range events {
+		if cluster, ok := event.Object.(*clusterv1.Cluster); ok {
+			if delete(paused, cluster.Name); event.Type != watch.Deleted && lifecycle.Moving(cluster) {
+				paused[cluster.Name] = true
+			}
+			most = max(most, len(paused))
+		}
+	}
+	return most
 }
 
 // childrenCPU returns the CPU time of the commands that have ended.
@@ -183,7 +230,16 @@ func (b *benchmark) moveTables(r moveResults, machines int) string {
 	text.line("| CPU time of the command | %s s |", formatSeconds(r.commandCPU))
 	text.line("| CPU time of the source | %s |", sumByProcess(r.source.CPU, seconds, "s"))
 	text.line("| CPU time of the target | %s |", sumByProcess(r.target.CPU, seconds, "s"))
-	text.line("| write requests per cluster: source, target | %.0f, %.0f |", sum(r.source.Writes)/float64(b.clusters), sum(r.target.Writes)/float64(b.clusters))
+	source, target := sum(r.source.Writes)/float64(b.clusters), sum(r.target.Writes)/float64(b.clusters)
+	text.line("| write requests per cluster: both, source, target | %.1f, %.1f, %.1f |", source+target, source, target)
+	text.line("| clusters paused at a time | %d |", r.paused)
+	text.line("\n| Write requests per cluster | Source | Target |")
+	text.line("|---|---:|---:|")
+	requests := slices.AppendSeq(slices.Collect(maps.Keys(r.source.Writes)), maps.Keys(r.target.Writes))
+	slices.Sort(requests)
+	for _, request := range slices.Compact(requests) {
+		text.line("| %s | %.1f | %.1f |", request, r.source.Writes[request]/float64(b.clusters), r.target.Writes[request]/float64(b.clusters))
+	}
 	text.line("\nNone of the %d Machines was replaced. The aim, %d clusters Available in the target in under a minute, is %s.",
 		machines, moveAimClusters, moveVerdict(b.clusters, r.available))
 	return text.String()
