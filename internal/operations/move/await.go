@@ -28,12 +28,12 @@ func (o obstacle) String() string { return refTo(o.object).String() + " " + o.pr
 // await reads a side until no job has an obstacle. When the obstacles have not become fewer for the time of Patience, each
 // becomes the problem of its job.
 //
-// Reading a large side takes seconds from the controllers that the move waits for. So between two readings it polls only the obstacles
-// of the last job, which the controllers reach last.
-func (m *mover) await(ctx context.Context, side client.Client, jobs []*job, obstacles func(*job) []obstacle, read func(context.Context) error) error {
-	var polled []obstacle
-	var readAt, deadline time.Duration
-	fewest := math.MaxInt
+// Reading a large side takes seconds from the controllers that the move waits for. So it reads only when all known obstacles have
+// changed. Before the first reading, these are the ones in polled.
+func (m *mover) await(
+	ctx context.Context, side client.Client, jobs []*job, polled []obstacle, obstacles func(*job) []obstacle, read func(context.Context) error,
+) error {
+	readAt, deadline, fewest := time.Duration(0), m.Patience, math.MaxInt
 	for waited, poll := time.Duration(0), firstPoll; len(healthy(jobs)) > 0; waited, poll = waited+poll, min(2*poll, longestPoll) {
 		if err := m.Sleep(ctx, poll); err != nil {
 			return err
@@ -48,13 +48,8 @@ func (m *mover) await(ctx context.Context, side client.Client, jobs []*job, obst
 		if len(late) == 0 {
 			break
 		}
-		polled, readAt = obstacles(late[len(late)-1]), waited
-		count := 0
-		for _, j := range late {
-			count += len(obstacles(j))
-		}
-		if count < fewest {
-			fewest, deadline = count, waited+m.Patience
+		if polled, readAt = obstaclesOf(late, obstacles), waited; len(polled) < fewest {
+			fewest, deadline = len(polled), waited+m.Patience
 		}
 		if waited >= deadline {
 			for _, j := range late {
@@ -63,6 +58,13 @@ func (m *mover) await(ctx context.Context, side client.Client, jobs []*job, obst
 		}
 	}
 	return nil
+}
+
+func obstaclesOf(jobs []*job, obstacles func(*job) []obstacle) (all []obstacle) {
+	for _, j := range healthy(jobs) {
+		all = append(all, obstacles(j)...)
+	}
+	return all
 }
 
 // fromFirstUnchanged drops obstacles until one is as it was read. It drops all after an error, which the next reading reports.

@@ -48,7 +48,7 @@ func TestAwaitReadsRarely(t *testing.T) {
 			}
 			return []obstacle{{j.root, "is busy"}}
 		}
-		err := m.await(t.Context(), side, []*job{j}, obstacles, func(ctx context.Context) (err error) {
+		err := m.await(t.Context(), side, []*job{j}, nil, obstacles, func(ctx context.Context) (err error) {
 			readings++
 			j.root, err = get(ctx, side, j.root)
 			return err
@@ -70,7 +70,7 @@ func TestAwaitOutlastsPatienceWithProgress(t *testing.T) {
 	}}}
 	j := jobFor(named(clusterKind, "a", "one"), Interrupted, nil)
 	left := slices.Repeat([]obstacle{{j.root, "is busy"}}, 20)
-	err := m.await(t.Context(), side, []*job{j}, func(*job) []obstacle { return left }, func(context.Context) error {
+	err := m.await(t.Context(), side, []*job{j}, nil, func(*job) []obstacle { return left }, func(context.Context) error {
 		left = left[1:]
 		return nil
 	})

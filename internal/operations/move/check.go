@@ -11,8 +11,6 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/equality"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -74,6 +72,7 @@ func (m *mover) checkTarget(ctx context.Context, jobs []*job) error {
 	if err := m.eachShared(jobs, func(o *object) error { return m.checkObject(ctx, o) }); err != nil {
 		return err
 	}
+	var tried trials
 	err := m.each(ctx, jobs, func(ctx context.Context, j *job) error {
 		if err := m.checkExtensions(ctx, j.root); err != nil {
 			return err
@@ -85,7 +84,7 @@ func (m *mover) checkTarget(ctx context.Context, jobs []*job) error {
 					return err
 				}
 			}
-			if err := m.tryCreate(ctx, o); err != nil {
+			if err := m.tryMember(ctx, &tried, j.unit, o); err != nil {
 				return err
 			}
 		}
@@ -150,19 +149,6 @@ func (m *mover) checkName(o *object, member bool) error {
 }
 
 func isKept(o *object) bool { return is(o, configMapKind) && o.GetLabels()[keptByLabel] != "" }
-
-// tryCreate asks the target whether it accepts an object.
-func (m *mover) tryCreate(ctx context.Context, o *object) error {
-	trial := m.newCopy(o, nil)
-	if o.GetNamespace() != "" && !m.namespaces[o.GetNamespace()] {
-		trial.SetNamespace(metav1.NamespaceDefault)
-	}
-	// The server looks for the name last, after validation and admission.
-	if err := m.Target.Create(ctx, trial, asMover, strict, client.DryRunAll); !apierrors.IsAlreadyExists(err) {
-		return refusedBy(err, o)
-	}
-	return nil
-}
 
 func (m *mover) findNamespaces(ctx context.Context, objects []*object) error {
 	for _, o := range objects {

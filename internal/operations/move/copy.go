@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -18,6 +19,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
@@ -38,7 +40,7 @@ func (m *mover) copy(ctx context.Context, jobs []*job) error {
 		return err
 	}
 	return m.each(ctx, jobs, func(ctx context.Context, j *job) error {
-		j.copies = map[types.UID]*object{}
+		j.copies, j.asked = map[types.UID]*object{}, membersToAsk(j.unit)
 		for _, o := range j.shared {
 			j.copies[o.GetUID()] = shared[o.GetUID()]
 		}
@@ -74,12 +76,19 @@ func (m *mover) copyShared(ctx context.Context, o *object, copies map[types.UID]
 			return err
 		}
 		// Its copy may have been interrupted.
-		return m.restoreFields(ctx, o, existing, managersOfCopy(o, copies))
+		return m.restoreFields(ctx, o, existing, managersOfCopy(o, copies), pauseOfShared(o))
 	}
 	if err := m.checkResidents(o); err != nil {
 		return err
 	}
-	return m.create(ctx, o, copies, hold, false)
+	return m.create(ctx, o, copies, hold, nil)
+}
+
+func pauseOfShared(o *object) metav1.ConditionStatus {
+	if confirmsCopy(o) {
+		return metav1.ConditionUnknown
+	}
+	return ""
 }
 
 func (m *mover) copyMember(ctx context.Context, j *job, o *object) error {
@@ -93,15 +102,15 @@ func (m *mover) copyMember(ctx context.Context, j *job, o *object) error {
 	} else if holdsCopy(o) {
 		hold = mark{Phase: held, From: m.from}
 	}
-	return m.create(ctx, o, j.copies, hold, true)
+	return m.create(ctx, o, j.copies, hold, j)
 }
 
 // holdsCopy reports whether the copy of a member is paused by itself. If it lost its Cluster, as when one command rolls back while another
 // one copies, the garbage collector would delete it, and its finalizer the running machine.
 func holdsCopy(o *object) bool { return needsHold(o) || len(o.GetFinalizers()) > 0 && !isData(o) }
 
-// create makes the copy of an object, and adds it to copies, which has the copies of its owners.
-func (m *mover) create(ctx context.Context, o *object, copies map[types.UID]*object, hold mark, member bool) error {
+// create makes the copy of an object, and adds it to copies, which has the copies of its owners. j is nil for a shared object.
+func (m *mover) create(ctx context.Context, o *object, copies map[types.UID]*object, hold mark, j *job) error {
 	created := m.newCopy(o, copies)
 	if hold.Phase != "" {
 		hold.Paused = wasPaused(o)
@@ -119,10 +128,13 @@ func (m *mover) create(ctx context.Context, o *object, copies map[types.UID]*obj
 		return refusedBy(err, o)
 	}
 	copies[o.GetUID()] = created
-	if hold.Phase == held && member {
+	if j == nil {
+		return m.restoreFields(ctx, o, created, managers, pauseOfShared(o))
+	}
+	if hold.Phase == held {
 		managers = nil // the release writes them
 	}
-	return m.restoreFields(ctx, o, created, managers)
+	return m.restoreFields(ctx, o, created, managers, j.pauseOfCopy(o))
 }
 
 // newCopy returns an object as it is created in the target.
@@ -182,21 +194,30 @@ func isReported(status map[string]any) bool {
 	return len(status) > 1 || len(status) == 1 && status["observedGeneration"] != int64(0)
 }
 
+// hasDerivedStatus reports whether only Slipway's controllers have written the status of a template. They do so for its copy at once.
+func hasDerivedStatus(o *object) bool {
+	writers := slices.DeleteFunc(o.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool { return entry.Subresource != "status" })
+	return isTemplate(o) && len(writers) == 1 && writers[0].Manager != FieldManager && strings.HasPrefix(writers[0].Manager, plan.FieldManager(""))
+}
+
 // restoreFields writes the status and the field managers, which a creation ignores. Without its managers, a later apply could remove no field.
-func (m *mover) restoreFields(ctx context.Context, o, copied *object, managers []metav1.ManagedFieldsEntry) error {
-	if status, _ := o.Object["status"].(map[string]any); isReported(status) && m.source.kindOf(o).Status {
+// It updates copied.
+func (m *mover) restoreFields(ctx context.Context, o, copied *object, managers []metav1.ManagedFieldsEntry, pause metav1.ConditionStatus) error {
+	if status, _ := o.Object["status"].(map[string]any); isReported(status) && m.source.kindOf(o).Status && !hasDerivedStatus(o) {
 		patch := mergePatch{"status": withGeneration(status, o.GetGeneration(), copied.GetGeneration())}
-		if condition := pausedCondition(&object{Object: patch}); condition != nil && confirmsCopy(o) {
-			condition["status"] = string(metav1.ConditionUnknown)
+		if condition := pausedCondition(&object{Object: patch}); condition != nil && pause != "" {
+			if condition["status"] = string(pause); pause == metav1.ConditionFalse {
+				condition["reason"], condition["message"] = clusterv1.NotPausedReason, ""
+			}
 		}
-		if err := m.Target.Status().Patch(ctx, nameOf(o), patch, asMover); err != nil {
+		if err := m.Target.Status().Patch(ctx, copied, patch, asMover); err != nil {
 			return refusedBy(err, o)
 		}
 	}
 	if len(managers) == 0 {
 		return nil
 	}
-	return refusedBy(m.Target.Patch(ctx, nameOf(o), mergePatch{"metadata": map[string]any{"managedFields": managers}}, asMover), o)
+	return refusedBy(m.Target.Patch(ctx, copied, mergePatch{"metadata": map[string]any{"managedFields": managers}}, asMover), o)
 }
 
 // withGeneration translates each observedGeneration in a status. One that was outdated is left out.

@@ -37,13 +37,17 @@ type departure struct {
 
 func (d departure) Valid() bool { return d.FirstUID != "" && d.To != "" }
 
-func (m *mover) recordDeparture(ctx context.Context, j *job) error {
+func (m *mover) recordDepartures(ctx context.Context, jobs []*job) error {
+	data := map[string]any{}
+	for _, j := range where(jobs, func(j *job) bool { return is(j.root, clusterKind) }) {
+		record := departure{FirstUID: lifecycle.FirstUID(j.root), Moves: movesOf(j.root), To: m.to, Place: m.TargetName}
+		data[fenceKey(client.ObjectKeyFromObject(j.root))] = records.Encode(record)
+	}
 	fence, ok := m.Fence.(policyFence)
-	if !ok || !is(j.root, clusterKind) {
+	if !ok || len(data) == 0 {
 		return nil
 	}
-	record := departure{FirstUID: lifecycle.FirstUID(j.root), Moves: movesOf(j.root), To: m.to, Place: m.TargetName}
-	return client.IgnoreNotFound(fence.set(ctx, clusterNames([]*job{j}), records.Encode(record)))
+	return client.IgnoreNotFound(fence.patch(ctx, data))
 }
 
 // cameFromSource reports whether the source has handed over a Cluster of the target.

@@ -78,6 +78,10 @@ func (f policyFence) set(ctx context.Context, clusters []types.NamespacedName, v
 	for _, cluster := range clusters {
 		data[fenceKey(cluster)] = value
 	}
+	return f.patch(ctx, data)
+}
+
+func (f policyFence) patch(ctx context.Context, data map[string]any) error {
 	if err := f.client.Patch(ctx, named(configMapKind, metav1.NamespaceSystem, fenceName), mergePatch{"data": data}, asMover); err != nil {
 		return fmt.Errorf("change the fence: %w", err)
 	}

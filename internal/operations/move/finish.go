@@ -24,7 +24,7 @@ func (m *mover) finish(ctx context.Context, jobs []*job) error {
 			return err
 		}
 	}
-	if err := m.each(ctx, unreleased, m.recordDeparture); err != nil {
+	if err := m.recordDepartures(ctx, healthy(unreleased)); err != nil {
 		return fmt.Errorf("source: %w", err)
 	}
 	// From here on the source is incomplete, and no rollback can use it.
@@ -37,17 +37,7 @@ func (m *mover) finish(ctx context.Context, jobs []*job) error {
 			return err
 		}
 	}
-	return m.each(ctx, jobs, func(ctx context.Context, j *job) error {
-		err := m.disown(ctx, j)
-		if err == nil {
-			err = removeAll(ctx, m.Source, append([]*object{j.original}, j.members[1:]...))
-		}
-		if err != nil {
-			return fmt.Errorf("it has moved, but the source keeps a part: %w", err)
-		}
-		j.state = Moved
-		return nil
-	})
+	return m.removeOriginals(ctx, jobs)
 }
 
 func (m *mover) releaseAll(ctx context.Context, jobs []*job) error {
@@ -106,6 +96,9 @@ func (m *mover) release(ctx context.Context, j *job) error {
 		if err := m.Target.Patch(ctx, nameOf(o), mergePatch(patch.Object), asMover); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("resume %s: %w", refTo(o), err)
 		}
+	}
+	if read := m.target.byUID[root.GetUID()]; read != nil && markOf(read) == markOf(root) {
+		root = read // its controller has written to it since its creation
 	}
 	_, err := replaceMark(ctx, m.Target, root, mark{})
 	return err

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
@@ -26,6 +27,7 @@ var (
 	clusterKind        = clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind)
 	classKind          = clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind)
 	machineKind        = clusterv1.GroupVersion.WithKind("Machine")
+	kubeadmConfigKind  = bootstrapv1.GroupVersion.WithKind("KubeadmConfig")
 	hostMachineKind    = hostsv1.GroupVersion.WithKind(hostsv1.HostMachineKind)
 	drainRuleKind      = clusterv1.GroupVersion.WithKind("MachineDrainRule")
 	resourceSetKind    = addonsv1.GroupVersion.WithKind("ClusterResourceSet")

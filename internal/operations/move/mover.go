@@ -42,7 +42,9 @@ type job struct {
 	// original is the root in the source as this process has last written it.
 	original *object
 	// copies are the objects in the target, by the UIDs of their originals.
-	copies  map[types.UID]*object
+	copies map[types.UID]*object
+	// asked are the members whose copies confirm that the target sees them.
+	asked   map[*object]bool
 	state   State
 	problem error
 }

@@ -46,8 +46,11 @@ func (m *mover) pause(ctx context.Context, jobs []*job) error {
 }
 
 func (m *mover) awaitPause(ctx context.Context, jobs []*job) error {
-	var pausing map[schema.GroupKind]bool
-	err := m.await(ctx, m.Source, jobs, func(j *job) []obstacle { return stillActing(j.unit, pausing) }, func(ctx context.Context) error {
+	pausing := m.source.pausingKinds()
+	acting := func(j *job) []obstacle { return stillActing(j.unit, pausing) }
+	// The Hosts of a cluster are paused only after a reading.
+	expected := slices.DeleteFunc(obstaclesOf(jobs, acting), func(o obstacle) bool { return needsHold(o.object) })
+	err := m.await(ctx, m.Source, jobs, expected, acting, func(ctx context.Context) error {
 		if err := m.loadSource(ctx); err != nil {
 			return err
 		}

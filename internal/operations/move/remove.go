@@ -35,12 +35,8 @@ func removeAll(ctx context.Context, c client.Client, members []*object) error {
 // remove deletes an object so that no controller deletes its infrastructure: none sees it with both a finalizer and a new time of deletion.
 func remove(ctx context.Context, c client.Client, o *object) error {
 	return retryConflicts(ctx, c, o, func(o *object) (err error) {
-		// Webhooks of providers may allow the deletion only with the annotation.
-		if len(o.GetFinalizers()) > 0 || hasAnnotation(o, clusterv1.DeletionProtectionAnnotation) || !isData(o) && o.GetKind() != "KubeadmConfig" {
-			annotations := map[string]any{clusterv1.DeleteForMoveAnnotation: "", clusterv1.PausedAnnotation: ""}
-			if o, err = patchUnchanged(ctx, c, o, map[string]any{"metadata": map[string]any{"annotations": annotations, "finalizers": nil}}); err != nil {
-				return err
-			}
+		if o, err = prepareRemoval(ctx, c, o); err != nil {
+			return err
 		}
 		uid, version := o.GetUID(), o.GetResourceVersion()
 		err = c.Delete(ctx, nameOf(o), client.Preconditions{UID: &uid, ResourceVersion: &version}, client.PropagationPolicy(metav1.DeletePropagationBackground))
@@ -49,6 +45,16 @@ func remove(ctx context.Context, c client.Client, o *object) error {
 		}
 		return nil
 	})
+}
+
+// prepareRemoval pauses an object and removes its finalizers. Webhooks of providers may allow the deletion only with the annotation.
+func prepareRemoval(ctx context.Context, c client.Client, o *object) (*object, error) {
+	plain := !hasAnnotation(o, clusterv1.DeletionProtectionAnnotation) && (isData(o) || is(o, kubeadmConfigKind))
+	if len(o.GetFinalizers()) == 0 && (plain || hasAnnotation(o, clusterv1.DeleteForMoveAnnotation) && hasAnnotation(o, clusterv1.PausedAnnotation)) {
+		return o, nil
+	}
+	annotations := map[string]any{clusterv1.DeleteForMoveAnnotation: "", clusterv1.PausedAnnotation: ""}
+	return patchUnchanged(ctx, c, o, map[string]any{"metadata": map[string]any{"annotations": annotations, "finalizers": nil}})
 }
 
 // retryConflicts repeats a write with the current object. An object that is gone, or replaced by another one, needs no write.

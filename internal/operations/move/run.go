@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 const (
-	// batchSize limits the clusters that are paused at a time.
-	batchSize = 200
+	// clustersInBatch limits the clusters that are paused at a time. The pause of other units, such as free Hosts, stops no repair.
+	clustersInBatch, othersInBatch = 10, 200
 	// maxCopies limits the attempts to copy a unit that others keep changing.
 	maxCopies = 3
 )
@@ -84,10 +86,8 @@ func (m *mover) moveAll(ctx context.Context, jobs []*job) error {
 	if err := m.check(ctx, fresh); err != nil || m.DryRun {
 		return err
 	}
-	for batch := range slices.Chunk(healthy(fresh), batchSize) {
-		if err := m.moveBatch(ctx, batch); err != nil {
-			return err
-		}
+	if err := m.moveInBatches(ctx, healthy(fresh)); err != nil {
+		return err
 	}
 	// This includes interrupted units that have now failed a check.
 	if err := m.undo(ctx, where(fresh, (*job).canRollBack)); err != nil {
@@ -107,15 +107,52 @@ func (m *mover) refuseOtherMoves(jobs []*job) {
 	}
 }
 
-func (m *mover) moveBatch(ctx context.Context, jobs []*job) error {
+// moveInBatches begins with the units that an interrupted move has paused already.
+func (m *mover) moveInBatches(ctx context.Context, jobs []*job) error {
+	if len(jobs) == 0 {
+		return nil
+	}
 	if err := m.TargetFence.Raise(ctx, nil); err != nil {
 		return fmt.Errorf("target: %w", err)
 	}
-	for round, pending := 1, jobs; len(pending) > 0; round++ {
-		// The target is read before the pause. So this process removes no copy of another one that takes the unit over afterwards.
-		if err := m.loadTarget(ctx); err != nil {
+	// The target is read before each pause: here, or at the end of the last copy or rollback. So this process removes no copy of
+	// another one that takes the unit over afterwards.
+	if err := m.loadTarget(ctx); err != nil {
+		return err
+	}
+	size := othersInBatch
+	if is(jobs[0].root, clusterKind) {
+		size = clustersInBatch
+	}
+	jobs = append(where(jobs, func(j *job) bool { return j.state == Interrupted }), where(jobs, func(j *job) bool { return j.state != Interrupted })...)
+	for batch := range slices.Chunk(jobs, size) {
+		if err := m.each(ctx, batch, m.rereadRoot); err != nil {
 			return err
 		}
+		if err := m.moveBatch(ctx, healthy(batch)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rereadRoot refuses a unit that a user has deleted while it waited for its batch, so that its name is not fenced.
+func (m *mover) rereadRoot(ctx context.Context, j *job) error {
+	switch root, err := get(ctx, m.Source, j.root); {
+	case client.IgnoreNotFound(err) != nil:
+		return fmt.Errorf("source: %w", err)
+	case err != nil || root.GetUID() != j.root.GetUID():
+		return refusal("it was deleted or moved while other clusters moved")
+	case markOf(root) != markOf(j.original):
+		return errTakenOver
+	default:
+		j.original = root
+		return nil
+	}
+}
+
+func (m *mover) moveBatch(ctx context.Context, jobs []*job) error {
+	for round, pending := 1, jobs; len(pending) > 0; round++ {
 		for _, step := range []func(context.Context, []*job) error{m.pause, m.removeCopies, m.copy, m.confirmCopies} {
 			if err := step(ctx, healthy(pending)); err != nil {
 				return err
@@ -166,6 +203,9 @@ func (m *mover) commit(ctx context.Context, jobs []*job) error {
 
 // advance writes the next phase to the root in the source.
 func (m *mover) advance(ctx context.Context, j *job, next phase) error {
+	if read := m.source.byUID[j.original.GetUID()]; next == committed && read != nil && markOf(read) == markOf(j.original) {
+		j.original = read // a later status would cause a conflict
+	}
 	root, err := replaceMark(ctx, m.Source, j.original, mark{Phase: next, To: m.to})
 	if err != nil {
 		return fmt.Errorf("source: %w", err)

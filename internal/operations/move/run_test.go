@@ -5,7 +5,10 @@ package move
 import (
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 func jobFor(root *object, state State, problem error) *job {
@@ -32,6 +35,18 @@ func TestForceConcernsOneOtherSide(t *testing.T) {
 		jobs := []*job{marked(mark{Phase: arriving, From: "lost"}), marked(mark{Phase: committed, To: target}), marked(mark{Phase: copying, To: "other"})}
 		if refuseSeveralLosses(jobs); len(jobs)-len(healthy(jobs)) != refused {
 			t.Errorf("with a cluster in the %s side, %d of 3 are rolled back", target, len(healthy(jobs)))
+		}
+	}
+}
+
+func TestOnlyOwnStatusOfTemplatesStaysBehind(t *testing.T) {
+	objects := graphOf(t, "InfraTemplate t\nMachine m").objects
+	for manager, own := range map[string]bool{plan.FieldManager("devmachinetemplate"): true, "kubectl": false, FieldManager: false} {
+		for _, o := range objects {
+			o.SetManagedFields([]metav1.ManagedFieldsEntry{{Manager: "user"}, {Manager: manager, Subresource: "status"}})
+			if got := hasDerivedStatus(o); got != (own && o.GetName() == "t") {
+				t.Errorf("%s by %s: got %t", refTo(o), manager, got)
+			}
 		}
 	}
 }

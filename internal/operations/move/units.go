@@ -22,6 +22,12 @@ type unit struct {
 	tangled error
 }
 
+// labels reports whether a member has the label and the namespace of the unit's Cluster.
+func (u *unit) labels(o *object) bool {
+	return is(u.root, clusterKind) && o.GetNamespace() == u.root.GetNamespace() &&
+		text(o.Object, "metadata", "labels", clusterv1.ClusterNameLabel) == u.root.GetName()
+}
+
 // secretPurposes are the suffixes of Secrets that users may create for a Cluster, without a label or an owner.
 var secretPurposes = []string{"ca", "etcd", "sa", "proxy", "kubeconfig", "apiserver-etcd-client"}
 

@@ -17,8 +17,8 @@ var moveMutants = []Mutant{
 		Scenario:    "stale Machines in the target",
 		Description: "the target resumes a cluster before its controllers see the Machines",
 		File:        "internal/operations/move/confirm.go",
-		Old:         "confirmsCopy(o) && !reportsPause(copied) {",
-		New:         "is(o, clusterKind) && !reportsPause(copied) {",
+		Old:         "copied != nil && j.asked[o] && !reportsPause(copied) {",
+		New:         "copied != nil && is(o, clusterKind) && !reportsPause(copied) {",
 	},
 	{
 		Name: "move-block-ignored", Invariant: "only one management cluster acts",

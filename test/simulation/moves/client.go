@@ -9,6 +9,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -23,7 +24,8 @@ import (
 type commandClient struct {
 	client.Client
 	*command
-	side *core.Simulation
+	side   *core.Simulation
+	listed []unstructured.Unstructured
 }
 
 // connect runs the events that occur until a request arrives.
@@ -90,6 +92,7 @@ func (c *commandClient) List(ctx context.Context, list client.ObjectList, option
 		for i := range plain.Items {
 			unshare(&plain.Items[i])
 		}
+		c.listed = plain.Items
 	}
 	return err
 }
@@ -135,6 +138,16 @@ func (c *commandClient) Patch(ctx context.Context, object client.Object, patch c
 
 func (c *commandClient) Delete(ctx context.Context, object client.Object, options ...client.DeleteOption) error {
 	return c.writeObject("delete", object, func() error { return c.Client.Delete(ctx, object, options...) })
+}
+
+// DeleteAllOf deletes the objects of the last list by their names, as a server does for a request with that revision.
+func (c *commandClient) DeleteAllOf(ctx context.Context, _ client.Object, _ ...client.DeleteAllOfOption) error {
+	for _, object := range c.listed {
+		if err := c.Delete(ctx, &object, client.PropagationPolicy(metav1.DeletePropagationBackground)); client.IgnoreNotFound(err) != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *commandClient) Status() client.SubResourceWriter {
