@@ -112,10 +112,11 @@ func Stop(ctx context.Context, node Node) error {
 	return nil
 }
 
-// waitScript ends with the run or after about a minute. It polls for the file that a run writes last, which is cheap,
-// and occasionally checks for a run that ended without it.
+// waitScript ends with the run or after about a minute. It sleeps on the run's lock. Runs of earlier versions have none:
+// there it polls for the file that they write last, and occasionally checks for a run that ended without it.
 const waitScript = `i=0
 while [ $i -lt 600 ]; do
+  [ -e %[1]s/running ] && exec flock -s -w 60 %[1]s/running true
   [ -e %[1]s/exit ] && exit 0
   if [ $((i %% 20)) -eq 19 ]; then
     case "$(systemctl is-active %[2]s 2>/dev/null)" in inactive|failed) exit 0 ;; esac

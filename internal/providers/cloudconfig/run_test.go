@@ -307,6 +307,23 @@ func TestWaitReturns(t *testing.T) {
 	}
 }
 
+// The run holds its lock, but a process that it leaves behind does not. Wait needs neither a result nor a pause.
+func TestRunReportsItsEnd(t *testing.T) {
+	const tryLock = "flock -n -s " + StateDirectory + "/running true"
+	node := newLocalNode(t)
+	node.start(Command{Origin: "runcmd[0]", Shell: "! " + tryLock}, Command{Origin: "runcmd[1]", Shell: `while [ -d "$ROOT" ]; do /bin/sleep 0.1; done &`})
+	if state := node.state(); state.Phase != Succeeded {
+		t.Fatalf("the run held no lock: %+v", state)
+	}
+	if err := node.command(t.Context(), "/bin/sh", "-c", tryLock+" && rm "+StateDirectory+"/exit").Run(); err != nil {
+		t.Fatalf("the lock outlasts the run: %v", err)
+	}
+	node.write("bin/sleep", "#!/bin/sh\n"+`echo >> "$ROOT/pauses"`)
+	if err := Wait(t.Context(), node); err != nil || node.read("pauses") != "" {
+		t.Errorf("Wait paused %d times: %v", len(node.read("pauses")), err)
+	}
+}
+
 func TestKubeletArgument(t *testing.T) {
 	tests := []struct{ name, before, want string }{
 		{"no file", "", "KUBELET_EXTRA_ARGS=\"--provider-id=docker:////x\"\n"},

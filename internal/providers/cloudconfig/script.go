@@ -34,12 +34,17 @@ const (
 //   - slipway_finish records time and exit code, which marks the end of the run and therefore comes last.
 //   - slipway_stop ends all processes of the run; systemd signals only this one (see startScript).
 //
+// The run holds a lock on the file "running", whose release reports any end of the run to waitScript. Steps do not inherit it.
+//
 // Unlike cloud-init, which continues after a failed command, the run stops and reports the step. Otherwise the node
 // would have errors that are hard to find.
 const scriptPrologue = `#!/bin/sh
 # Written by slipway: the node's bootstrap.
 umask 022
 date +%%s > %[1]s/started
+(umask 077; : > %[1]s/running.next)
+exec 8< %[1]s/running.next
+flock 8 && mv %[1]s/running.next %[1]s/running
 slipway_record() {
   rm -f %[2]s
   date +%%s > %[1]s/finished
@@ -118,7 +123,7 @@ func Script(steps []Step) string {
 			fmt.Fprintf(&out, "slipway_begin %d %s\nset -e\n%s\n", number, shell.Literal(step.Title()), strings.TrimRight(stepScript(step), "\n"))
 		}
 		i += count
-		out.WriteString(") </dev/null &\nslipway_wait\n")
+		out.WriteString(") </dev/null 8<&- &\nslipway_wait\n")
 	}
 	out.WriteString("\necho 'slipway: the bootstrap is done'\nslipway_finish 0\n")
 	return out.String()

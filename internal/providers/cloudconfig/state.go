@@ -67,6 +67,9 @@ func (s State) String() string {
 	return s.progress()
 }
 
+// RunsCommand reports whether the bootstrap has reached the commands, such as kubeadm, which take far longer than the other steps.
+func (s State) RunsCommand() bool { return s.Phase == Running && strings.HasPrefix(s.Step, sectionRun) }
+
 func (s State) progress() string {
 	where := s.Step
 	if s.Steps > 0 {

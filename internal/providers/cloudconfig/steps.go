@@ -45,7 +45,7 @@ type CreateUser struct {
 	AuthorizedKeys                    []string
 }
 
-// Setup is shell code for a part of Ignition data. It ends at the first failure.
+// Setup is Slipway's own shell code, such as that for a part of Ignition data. It ends at the first failure.
 type Setup struct {
 	What, Script string
 	Starts       bool // it may start the kubelet

@@ -2,6 +2,9 @@
 # Written by slipway: the node's bootstrap.
 umask 022
 date +%s > /var/lib/slipway/bootstrap/started
+(umask 077; : > /var/lib/slipway/bootstrap/running.next)
+exec 8< /var/lib/slipway/bootstrap/running.next
+flock 8 && mv /var/lib/slipway/bootstrap/running.next /var/lib/slipway/bootstrap/running
 slipway_record() {
   rm -f /run/slipway/bootstrap.sh
   date +%s > /var/lib/slipway/bootstrap/finished
@@ -62,7 +65,7 @@ slipway_wait() {
 slipway_begin 1 'skipped disk_setup: a container has no disks of its own'
 set -e
 printf '%s\n' 'disk_setup: a container has no disks of its own' >> /var/lib/slipway/bootstrap/skipped
-) </dev/null &
+) </dev/null 8<&- &
 slipway_wait
 
 (
@@ -81,7 +84,7 @@ Nzg5MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDEyMzQ1Njc4OQ==
 CONTENT
 chmod 0640 "$next"; chown 'root:root' "$next"
 mv -fT "$next" "$file" 2>/dev/null || { cat "$next" > "$file"; rm -f "$next"; chmod 0640 "$file"; chown 'root:root' "$file"; }
-) </dev/null &
+) </dev/null 8<&- &
 slipway_wait
 
 (
@@ -113,7 +116,7 @@ mkdir -p -m 0700 "$home/.ssh"
 grep -qxF -- 'ssh-ed25519 AAA' "$home/.ssh/authorized_keys" 2>/dev/null || printf '%s\n' 'ssh-ed25519 AAA' >> "$home/.ssh/authorized_keys"
 chmod 0600 "$home/.ssh/authorized_keys"
 chown -R 'ann': "$home/.ssh"
-) </dev/null &
+) </dev/null 8<&- &
 slipway_wait
 
 (
@@ -129,7 +132,7 @@ case " $was " in *" $argument "*) exit 0 ;; esac
 # A file may lack its last line break.
 if [ -s "$file" ] && [ -n "$(tail -c 1 "$file")" ]; then echo >> "$file"; fi
 printf 'KUBELET_EXTRA_ARGS="%s"\n' "${was:+$was }$argument" >> "$file"
-) </dev/null &
+) </dev/null 8<&- &
 slipway_wait
 
 (
@@ -152,7 +155,7 @@ slipway_read 6 'runcmd[1]: kubeadm init --config /run/kubeadm/kubeadm.yaml && ec
 slipway_command="$slipway_text" slipway_text=
 eval "$slipway_command"
 slipway_check "$?"
-) </dev/null &
+) </dev/null 8<&- &
 slipway_wait
 
 echo 'slipway: the bootstrap is done'

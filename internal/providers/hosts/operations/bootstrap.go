@@ -126,7 +126,7 @@ func adapt(steps []cloudconfig.Step, operation StartBootstrap, existingUsers []s
 			}
 		}
 	}
-	steps = append(cloudconfig.WithKubeletRestart(steps), cloudconfig.KeepNodeName{})
+	steps = append(cloudconfig.WithMirrorPodCheck(cloudconfig.WithKubeletRestart(steps)), cloudconfig.KeepNodeName{})
 	steps = cloudconfig.WithQuickStaticPods(cloudconfig.WithNodeAddress(steps, operation.Settings.NodeAddress))
 	return cloudconfig.WithProviderID(steps, operation.ProviderID)
 }

@@ -147,3 +147,10 @@ func TestControlPlanesAcceptAnEmptyDisk(t *testing.T) {
 		}
 	}
 }
+
+func TestControlPlanesCheckTheirMirrorPods(t *testing.T) {
+	steps := must(cloudconfig.Parse([]byte(render(t, bootstrap.JoinControlPlane, "v1.37.1", "")), cloudconfig.Metadata{}))
+	if !strings.Contains(cloudconfig.Script(adapt(steps, StartBootstrap{}, nil)), cloudconfig.MirrorPodCheck().Script) {
+		t.Error("the bootstrap lacks the check")
+	}
+}
