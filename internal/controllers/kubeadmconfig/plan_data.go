@@ -101,7 +101,7 @@ func joinToken(s Snapshot) (credentials.Token, *plan.Decision) {
 	if age >= signatureTimeout {
 		return token, nil
 	}
-	if age >= signerAbsent && isControlPlane(s) && s.ClusterInfo != nil {
+	if s.ClusterInfo != nil && (signerStarts(s) || age >= signerAbsent && isControlPlane(s)) {
 		return token, new(plan.Act("WaitingForTokenSignature", "", signClusterInfo(s, token)))
 	}
 	return token, new(plan.Wait("WaitingForTokenSignature", fmt.Sprintf("Cluster %s has not signed its public information with the bootstrap token yet", s.Cluster.Name)).

@@ -259,3 +259,10 @@ func signClusterInfo(s Snapshot, token credentials.Token) plan.Action {
 		{Op: "add", Path: "/data/" + token.SignatureKey(), Value: token.Sign(s.ClusterInfo.Data["kubeconfig"]), Secret: true},
 	}}
 }
+
+// signerStarts reports whether the token is nearly as old as the cluster. kube-controller-manager then needs a few more seconds, in which
+// a machine can run kubeadm and start its kubelet.
+func signerStarts(s Snapshot) bool {
+	initialized := lifecycle.Created(s.ClusterInfo)
+	return !initialized.IsZero() && lifecycle.Created(s.Token.Value).Sub(initialized.Time) < 5*time.Second
+}
