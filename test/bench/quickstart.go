@@ -34,7 +34,7 @@ const (
 const phaseReturned = "returned"
 
 var quickstartPhases = []phase{
-	{phaseInfrastructure, "network and load balancer exist"},
+	{phaseInfrastructure, "the load balancer has its address"},
 	{phaseBooted, "control-plane container has booted"},
 	{phaseInitialized, "`kubeadm init` is done"},
 	{phaseNetwork, "pod network is applied"},
@@ -157,10 +157,10 @@ func (b *benchmark) completedPhases(ctx context.Context, management client.Clien
 
 func (b *benchmark) quickstartTables(slipway, plain, baseline []phaseTimes, finalState standalone.State, images []image) string {
 	var text tableWriter
-	text.line("%s", b.introduction("bench-quickstart", fmt.Sprintf("%s, 1 control plane and %d workers", b.version, b.workers)))
-	text.compare("Seconds since the start until", quickstartPhases, "all nodes were Ready", 0.8, slipway, baseline)
-	text.line("With the default add-ons, nodes take %.2f times as long as with `--addons none` (%s). `--wait` returns after %s s with them, and %s s without.\n",
-		median(slipway, phaseReady).Seconds()/median(plain, phaseReady).Seconds(), listTimes(plain, phaseReady),
+	text.line("%s", b.introduction("bench-quickstart", fmt.Sprintf("%s, 1 control plane and %d workers, without optional add-ons", b.version, b.workers)))
+	text.compare("Seconds since the start until", quickstartPhases, "all nodes were Ready", 0.8, plain, baseline)
+	text.line("With the default add-ons, nodes take %.2f times as long (%s). `--wait` returns after %s s with them, and %s s without.\n",
+		median(slipway, phaseReady).Seconds()/median(plain, phaseReady).Seconds(), listTimes(slipway, phaseReady),
 		formatSeconds(median(slipway, phaseReturned)), formatSeconds(median(plain, phaseReturned)))
 	text.line("| Management cluster | |")
 	text.line("|---|---:|")
