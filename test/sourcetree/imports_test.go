@@ -49,8 +49,11 @@ var leaves = map[string][]string{
 	"providers/cloudconfig":       {"system/shell", "model/ignition"},
 	"providers/hosts/remote":      {"api/hosts/...", "model/hosts"},
 	"providers/docker/policy":     {},
-	"providers/docker/operations": {"model/plan", "system/reachability", "providers/docker/containers", "providers/cloudconfig", "providers/docker/policy"},
-	"providers/memory/clusters":   {"inmemory/...", "model/bootstrap", "model/credentials", "providers/cloudconfig"},
+	"providers/docker/initkeys":   {"system/shell", "providers/cloudconfig"},
+	"providers/docker/operations": {
+		"model/plan", "system/reachability", "providers/docker/containers", "providers/cloudconfig", "providers/docker/policy", "providers/docker/initkeys",
+	},
+	"providers/memory/clusters": {"inmemory/...", "model/bootstrap", "model/credentials", "providers/cloudconfig"},
 }
 
 type listed struct {

@@ -23,6 +23,8 @@ type LoadBalancerSpec struct {
 	// Address is the cluster's endpoint if that is an IP address. The load balancer gets this address if it is on our
 	// network, else a free one.
 	Address netip.Addr
+	// ReserveOnly leaves the start to a second call. The container holds its address meanwhile.
+	ReserveOnly bool
 }
 
 // CreateLoadBalancer creates and starts a cluster's load balancer with a fixed address and loads the configuration.
@@ -61,6 +63,9 @@ func (c *Client) CreateLoadBalancer(ctx context.Context, spec LoadBalancerSpec) 
 			if err != nil {
 				return found, fmt.Errorf("create load balancer of %s: %w", object, withHint(err))
 			}
+		}
+		if spec.ReserveOnly {
+			return c.LoadBalancer(ctx, spec.Cluster)
 		}
 		err = c.callEngine(ctx, c.timeouts.write, func(ctx context.Context) error { return c.startNewLoadBalancer(ctx, id, spec) })
 		if err != nil {

@@ -32,12 +32,16 @@ func planLoadBalancer(s state) (decided plan.Decision, ready bool) {
 	if s.ImageError != "" && s.balancer.TakenBy == "" {
 		return plan.Block(cmp.Or(s.ImageReason, "ImageNotAvailable"), s.ImageError).RecheckAt(s.Now.Add(imageRecheck)), false
 	}
+	endpointFirst := hasDefaultBalancer(s) && s.DockerCluster.Spec.ControlPlaneEndpoint == (infrav1.APIEndpoint{}) &&
+		s.Cluster.Spec.ControlPlaneEndpoint.Host == ""
 	switch {
+	case endpointFirst && isReserved(s):
+		return planEndpoint(s)
 	case !s.ownsBalancer || s.balancer.NeverStarted():
 		// CreateLoadBalancer reports the owner of a name that is taken.
 		return changeLoadBalancer(operations.CreateLoadBalancer{ManagementID: s.id, Ref: s.target, Backends: backends, Spec: containers.LoadBalancerSpec{
 			Cluster: s.clusterKey, OwnerUID: string(lifecycle.FirstUID(s.DockerCluster)), Image: loadBalancerImage(s.DockerCluster),
-			Config: config, Address: desiredAddress(s),
+			Config: config, Address: desiredAddress(s), ReserveOnly: endpointFirst && !s.balancer.Exists,
 		}}), false
 	case s.balancer.ConfigDigest != containers.ConfigDigest(config):
 		update := operations.UpdateLoadBalancer{ManagementID: s.id, Ref: s.target, Cluster: s.clusterKey, Config: config, Backends: backends}
@@ -45,6 +49,17 @@ func planLoadBalancer(s state) (decided plan.Decision, ready bool) {
 	default:
 		return plan.Decision{}, true
 	}
+}
+
+// hasDefaultBalancer reports whether no image or template of the user can keep the load balancer from starting.
+func hasDefaultBalancer(s state) bool {
+	return loadBalancerImage(s.DockerCluster) == "" && s.Template.OK() && s.Template.Value == ""
+}
+
+// isReserved reports whether the load balancer has its address and is about to start. Machines are created meanwhile, and only their
+// bootstrap waits for it.
+func isReserved(s state) bool {
+	return hasDefaultBalancer(s) && s.ownsBalancer && s.balancer.NeverStarted() && s.balancer.Address.IsValid() && s.balancer.EngineError == ""
 }
 
 // startLoadBalancer starts a stopped load balancer, after a pause if its last run was short.

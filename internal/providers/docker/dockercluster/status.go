@@ -16,7 +16,8 @@ import (
 // status returns the DockerCluster's status.
 func status(s state, outcome plan.Outcome) infrav1.DockerClusterStatus {
 	next := infrav1.DockerClusterStatus{FailureDomains: s.DockerCluster.Spec.FailureDomains, Initialization: s.DockerCluster.Status.Initialization}
-	if s.ownsBalancer && s.balancer.Running() && s.DockerCluster.Spec.ControlPlaneEndpoint != (infrav1.APIEndpoint{}) && !isEndpointIncomplete(s) {
+	exists := s.ownsBalancer && s.balancer.Running() || isReserved(s) && s.endpoint == s.balancer.Address
+	if exists && s.DockerCluster.Spec.ControlPlaneEndpoint != (infrav1.APIEndpoint{}) && !isEndpointIncomplete(s) {
 		next.Initialization.Provisioned = ptr.To(true)
 	}
 	available := loadBalancerAvailableCondition(s, outcome)

@@ -29,6 +29,8 @@ type nodeState struct {
 	boot containers.BootState
 	// bootstrap is read after the boot.
 	bootstrap cloudconfig.State
+	// awaitsData is true if the last reconcile found neither a bootstrap nor its data.
+	awaitsData bool
 	// readAt is the time of the last read.
 	readAt time.Time
 }

@@ -42,6 +42,8 @@ type Snapshot struct {
 	// WaitForControlPlane reports whether this is a worker without a container and no control plane of the cluster
 	// runs yet.
 	WaitForControlPlane bool
+	// WaitForLoadBalancer reports whether the load balancer has never run. It is read before the bootstrap of a control plane.
+	WaitForLoadBalancer bool
 	// ManagementID is the ID under which the cluster's containers are created. WaitForManagementID is true if neither the
 	// infrastructure cluster nor a container confirms it.
 	ManagementID        string
@@ -160,6 +162,7 @@ func (o *observer) observeContainer(ctx context.Context, reader engine.Reader, d
 	case !bootstrapped(snapshot.DockerMachine):
 		o.observeNode(ctx, docker, snapshot)
 		if snapshot.Boot.Value.Ready && snapshot.Bootstrap.Value.Phase == cloudconfig.NotStarted {
+			observeLoadBalancer(ctx, docker, snapshot)
 			return observePeer(ctx, reader, docker, snapshot)
 		}
 		if snapshot.Bootstrap.Value.Phase == cloudconfig.Running && snapshot.Machine != nil {

@@ -10,10 +10,12 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
+	"github.com/slipway-project/slipway/internal/providers/pools/hosts"
 )
 
 // The conditions that the waiter awaits in a node.
@@ -28,12 +30,9 @@ func (o *observer) observeNode(ctx context.Context, docker *containers.Client, s
 	key, container := keyOf(snapshot.DockerMachine), snapshot.Container.Value
 	cached := o.cache.get(key, container)
 	defer func() { o.cache.set(key, cached) }()
-	outdated := func(condition string) bool {
-		return !o.waiter.IsWaiting(key, condition) || snapshot.Now.Sub(cached.readAt) >= nodeReadInterval
-	}
 
 	boot, err := cached.boot, error(nil)
-	if !boot.Ready && outdated(bootEnds) {
+	if !boot.Ready && (!o.waiter.IsWaiting(key, bootEnds) || snapshot.Now.Sub(cached.readAt) >= nodeReadInterval) {
 		if boot, err = docker.BootState(ctx, key); err == nil {
 			cached.boot, cached.readAt = boot, snapshot.Now
 		}
@@ -55,21 +54,40 @@ func (o *observer) observeNode(ctx context.Context, docker *containers.Client, s
 	if o.own.MayRunControllers(snapshot.Machine) {
 		snapshot.ControllersImage = o.own.Image
 	}
-	if len(desiredImages(*snapshot)) > 0 || needsSeriesImages(snapshot) {
+	o.observeBootstrap(ctx, docker.Node(key), &cached, snapshot)
+	if snapshot.Bootstrap.Value.Phase != cloudconfig.Running && (len(desiredImages(*snapshot)) > 0 || needsSeriesImages(snapshot)) {
 		images, err := docker.NodeImages(ctx, key)
 		snapshot.LoadedImages = plan.Observed(images, err, snapshot.Now)
 	}
+}
 
-	node := docker.Node(key)
-	bootstrap, err := cached.bootstrap, error(nil)
-	if bootstrap.Phase != cloudconfig.Running || outdated(bootstrapEnds) {
+// observeBootstrap runs a command in the node only if the state can have changed without a report.
+func (o *observer) observeBootstrap(ctx context.Context, node cloudconfig.Node, cached *nodeState, snapshot *Snapshot) {
+	key, bootstrap, age := keyOf(snapshot.DockerMachine), cached.bootstrap, snapshot.Now.Sub(cached.readAt)
+	active := snapshot.Machine != nil && !machines.Deleting(snapshot.Machine)
+	// No bootstrap starts without data. If another process has started one since, a second start does nothing.
+	known := active && cached.awaitsData
+	if bootstrap.Phase == cloudconfig.Running {
+		known = o.waiter.IsWaiting(key, bootstrapEnds) && (age < nodeReadInterval || bootstrap.RunsCommand() && age < progressRecheck)
+	}
+	var err error
+	if !known {
 		if bootstrap, err = cloudconfig.ReadState(ctx, node); err == nil {
 			cached.bootstrap, cached.readAt = bootstrap, snapshot.Now
 		}
 	}
+	cached.awaitsData = bootstrap.Phase == cloudconfig.NotStarted && active && hosts.BootstrapSecret(snapshot.Machine, snapshot.DockerMachine) == ""
 	snapshot.Bootstrap = plan.Observed(bootstrap, err, snapshot.Now)
-	if err == nil && bootstrap.Phase == cloudconfig.Running {
+	if bootstrap.Phase == cloudconfig.Running {
 		o.waiter.Start(key, bootstrapEnds, func(ctx context.Context) error { return cloudconfig.Wait(ctx, node) })
+	}
+}
+
+// observeLoadBalancer keeps kubeadm, which cannot be repeated, from running against a load balancer that does not start.
+func observeLoadBalancer(ctx context.Context, docker *containers.Client, snapshot *Snapshot) {
+	if container := snapshot.Container.Value; container.Role == containers.RoleControlPlane {
+		balancer, err := docker.LoadBalancer(ctx, container.Cluster)
+		snapshot.WaitForLoadBalancer = err == nil && balancer.NeverStarted()
 	}
 }
 

@@ -141,6 +141,29 @@ func TestNetworkImage(t *testing.T) {
 	}
 }
 
+func TestNodeIsNotAskedBeforeItsBootstrapCanStart(t *testing.T) {
+	docker := newFakeEngine(t)
+	docker.setRunning(now)
+	docker.commands["started finished"] = "unit=inactive\noutput:\n"
+	connected, err := docker.connector.Client(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var cached nodeState
+	for i, step := range []struct {
+		data    string
+		deleted *metav1.Time
+		reads   int
+	}{{reads: 1}, {reads: 1}, {deleted: new(metav1.NewTime(now)), reads: 2}, {reads: 3}, {data: "data", reads: 3}, {data: "data", reads: 4}} {
+		snapshot := Snapshot{Now: now, DockerMachine: &infrav1.DockerMachine{}, Machine: &clusterv1.Machine{}}
+		snapshot.Machine.Spec.Bootstrap.DataSecretName, snapshot.Machine.DeletionTimestamp = &step.data, step.deleted
+		(&observer{}).observeBootstrap(t.Context(), connected.Node(engine.Key{Namespace: "default", Name: "m"}), &cached, &snapshot)
+		if reads := docker.countCalls("/exec/e/start"); reads != step.reads || snapshot.Bootstrap.Value.Phase != cloudconfig.NotStarted {
+			t.Errorf("reconcile %d finds %+v after %d reads, want %d", i, snapshot.Bootstrap, reads, step.reads)
+		}
+	}
+}
+
 // Cached state is valid for one run of the container.
 func TestNodeCache(t *testing.T) {
 	key := engine.Key{Namespace: "default", Name: "m"}

@@ -92,6 +92,10 @@ func startBootstrap(s state) plan.Decision {
 	if secret == "" {
 		return plan.Wait(clusterv1.WaitingForBootstrapDataReason, fmt.Sprintf("the bootstrap data of Machine %s does not exist yet", s.Machine.Name))
 	}
+	if s.WaitForLoadBalancer {
+		return plan.Wait("WaitingForLoadBalancer", fmt.Sprintf("the load balancer has not started yet; see the %s of Cluster %s",
+			s.Kinds.ClusterGVK().Kind, s.Cluster.Name)).RecheckAt(s.Now.Add(loadBalancerRecheck))
+	}
 	if peer := s.Peer; peer != nil && (s.LastFailure == nil || s.LastFailure.Count < maxCopyAttempts) {
 		return plan.Act("LoadingImages", "", operate(
 			operations.CopyImages{ManagementID: s.id, Ref: s.target, From: peer.Machine, To: s.key, Images: peer.MissingImages.Value},

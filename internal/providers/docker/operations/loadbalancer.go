@@ -32,6 +32,9 @@ func (o CreateLoadBalancer) String() string {
 	if o.Spec.Address.IsValid() {
 		text += ", at its endpoint " + o.Spec.Address.String()
 	}
+	if o.Spec.ReserveOnly {
+		text += ", without starting it"
+	}
 	return text
 }
 

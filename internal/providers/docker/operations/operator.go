@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
+	"github.com/slipway-project/slipway/internal/providers/docker/initkeys"
 )
 
 // Operator performs operations in a container engine.
@@ -20,6 +21,7 @@ type Operator struct {
 	engine  *containers.Connector
 	secrets client.Reader
 	stop    Stopper
+	keys    initkeys.Stock
 }
 
 // Stopper performs StopAPIServer.
@@ -51,10 +53,7 @@ func (o *Operator) operate(ctx context.Context, operation plan.Operation) error 
 func (o *Operator) prepare(ctx context.Context, operation plan.Operation) (func(*containers.Client) error, error) {
 	switch operation := operation.(type) {
 	case CreateLoadBalancer:
-		return func(docker *containers.Client) error {
-			_, err := docker.CreateLoadBalancer(ctx, operation.Spec)
-			return err
-		}, nil
+		return func(docker *containers.Client) error { return o.createLoadBalancer(ctx, docker, operation) }, nil
 	case UpdateLoadBalancer:
 		return func(docker *containers.Client) error {
 			return docker.UpdateLoadBalancer(ctx, operation.Cluster, operation.Config)
@@ -99,10 +98,19 @@ func (o *Operator) prepare(ctx context.Context, operation plan.Operation) (func(
 		}, nil
 	case StartBootstrap:
 		data, err := o.bootstrapData(ctx, operation)
-		return func(docker *containers.Client) error { return startBootstrap(ctx, docker, operation, data) }, err
+		return func(docker *containers.Client) error { return o.startBootstrap(ctx, docker, operation, data) }, err
 	default:
 		return nil, fmt.Errorf("perform %T: the Docker provider does not support this operation", operation)
 	}
+}
+
+// createLoadBalancer also begins to generate keys for a cluster without machines. Their time is that in which the first one boots.
+func (o *Operator) createLoadBalancer(ctx context.Context, docker *containers.Client, operation CreateLoadBalancer) error {
+	balancer, err := docker.CreateLoadBalancer(ctx, operation.Spec)
+	if err == nil && balancer.Running() && len(operation.Backends) == 0 {
+		go o.keys.Fill()
+	}
+	return err
 }
 
 // bootstrapData reads a machine's bootstrap data.
@@ -126,7 +134,7 @@ func secretKey(operation StartBootstrap) types.NamespacedName {
 	return types.NamespacedName{Namespace: operation.Machine.Namespace, Name: operation.Secret}
 }
 
-func startBootstrap(ctx context.Context, docker *containers.Client, operation StartBootstrap, data []byte) error {
+func (o *Operator) startBootstrap(ctx context.Context, docker *containers.Client, operation StartBootstrap, data []byte) error {
 	node := docker.Node(operation.Machine)
 	machine, err := docker.Machine(ctx, operation.Machine)
 	if err != nil {
@@ -144,5 +152,6 @@ func startBootstrap(ctx context.Context, docker *containers.Client, operation St
 		return err
 	}
 	steps = cloudconfig.WithKubeletRestart(cloudconfig.WithQuickStaticPods(cloudconfig.AdaptToContainers(steps)))
-	return cloudconfig.Start(ctx, node, cloudconfig.WithProviderID(withIPv6(steps, machine), operation.ProviderID), operation.Timeout)
+	steps = o.keys.Supply(withIPv6(steps, machine), initkeys.Node{Name: node.Name(), Address: machine.Address})
+	return cloudconfig.Start(ctx, node, cloudconfig.WithProviderID(cloudconfig.WithMirrorPodCheck(steps), operation.ProviderID), operation.Timeout)
 }
