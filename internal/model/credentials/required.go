@@ -4,6 +4,7 @@ package credentials
 
 import (
 	"io"
+	"sync"
 	"time"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
@@ -28,16 +29,24 @@ func SuppliedByUser(config bootstrapv1.ClusterConfiguration, purpose Purpose) bo
 	return purpose == APIServerEtcdClient || purpose == EtcdCA && HasExternalEtcd(config)
 }
 
-// NewPairs generates key pairs with the algorithm and the validity of a configuration.
+// NewPairs generates key pairs with the algorithm and the validity of a configuration. It reads random concurrently, because
+// the first Machine of a cluster waits for all of them.
 func NewPairs(config bootstrapv1.ClusterConfiguration, purposes []Purpose, now time.Time, random io.Reader) (map[Purpose]Pair, error) {
 	validity := time.Duration(config.CACertificateValidityPeriodDays) * 24 * time.Hour
+	generated, errs := make([]Pair, len(purposes)), make([]error, len(purposes))
+	var group sync.WaitGroup
+	for i, purpose := range purposes {
+		group.Go(func() {
+			generated[i], errs[i] = NewPair(purpose, Algorithm(config.EncryptionAlgorithm), validity, now, random)
+		})
+	}
+	group.Wait()
 	pairs := map[Purpose]Pair{}
-	for _, purpose := range purposes {
-		pair, err := NewPair(purpose, Algorithm(config.EncryptionAlgorithm), validity, now, random)
-		if err != nil {
-			return nil, err
+	for i, purpose := range purposes {
+		if errs[i] != nil {
+			return nil, errs[i]
 		}
-		pairs[purpose] = pair
+		pairs[purpose] = generated[i]
 	}
 	return pairs, nil
 }
