@@ -138,7 +138,7 @@ func KubeadmInitObjects(kubernetes string) []client.Object {
 	labels := map[string]string{"k8s-app": "kube-dns"}
 	return []client.Object{
 		&corev1.ConfigMap{ObjectMeta: inKubeSystem("kubeadm-config"), Data: map[string]string{"ClusterConfiguration": configuration}},
-		&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespacePublic, Name: "cluster-info"}, Data: map[string]string{"kubeconfig": discovery}},
+		&corev1.ConfigMap{ObjectMeta: clusterInfoMeta(), Data: map[string]string{"kubeconfig": discovery}},
 		&corev1.ConfigMap{ObjectMeta: inKubeSystem("kubelet-config"), Data: map[string]string{"kubelet": "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"}},
 		&corev1.ConfigMap{ObjectMeta: inKubeSystem("coredns"), Data: map[string]string{"Corefile": ".:53 {\n    errors\n    health\n    ready\n    kubernetes cluster.local in-addr.arpa ip6.arpa\n    forward . /etc/resolv.conf\n    cache 30\n}\n"}},
 		&corev1.ConfigMap{ObjectMeta: inKubeSystem("kube-proxy"), Data: map[string]string{"config.conf": "apiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\n"}},
@@ -330,6 +330,12 @@ func (c *workloadCluster) markNodesUnreachable() error {
 		}
 	}
 	return nil
+}
+
+// clusterInfoMeta dates the ConfigMap back. In a cluster that seems new, the controllers would not wait for signTokens.
+func clusterInfoMeta() metav1.ObjectMeta {
+	origin := map[string]string{clusterv1.OriginAnnotation: "kube-public/cluster-info simulated 2000-01-01T00:00:00Z"}
+	return metav1.ObjectMeta{Namespace: metav1.NamespacePublic, Name: "cluster-info", Annotations: origin}
 }
 
 // signTokens simulates the bootstrap signer: joining machines trust the cluster-info ConfigMap because
