@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -62,7 +63,7 @@ func ForecastAdoption(ctx context.Context, options ForecastOptions, replacements
 	}
 	outdated := s.outdatedMachines()
 	s.validateClassWrites()
-	if forecast.IncompleteReason, err = s.runWithTimeout(ctx, options.Timeout); err != nil {
+	if forecast.IncompleteReason, err = s.runWithTimeout(ctx, time.Now(), options.Timeout); err != nil {
 		return forecast, err
 	}
 	forecast.Report, forecast.Notes = s.Report(false), slices.Concat(copied.Notes, s.Notes, s.extensions.Notes)

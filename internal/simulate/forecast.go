@@ -9,6 +9,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -77,15 +78,16 @@ const forecastGCPercent = 300
 // there until everything is settled. It writes nothing to the source.
 func RunForecast(ctx context.Context, options ForecastOptions) (Forecast, error) {
 	defer debug.SetGCPercent(debug.SetGCPercent(forecastGCPercent))
-	forecast, err := forecastOnce(ctx, options)
+	began := sync.OnceValue(time.Now) // both attempts share the time limit, which starts after the first copy
+	forecast, err := forecastOnce(ctx, options, began)
 	if errors.Is(err, errUnequal) {
-		options.inFull = true // with the whole time limit, so that the first attempt cannot shorten the result
-		return forecastOnce(ctx, options)
+		options.inFull = true
+		return forecastOnce(ctx, options, began)
 	}
 	return forecast, err
 }
 
-func forecastOnce(ctx context.Context, options ForecastOptions) (Forecast, error) {
+func forecastOnce(ctx context.Context, options ForecastOptions, began func() time.Time) (Forecast, error) {
 	forecast := Forecast{Changes: []Change{}, Mistakes: classMistakes(options.DryRuns)}
 	namespaces := map[string]bool{}
 	for _, namespace := range options.Source.Namespaces {
@@ -130,7 +132,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions) (Forecast, error
 	// Details name the token of each Machine, which a copy does not have.
 	simulator.equal = equalMachines{enabled: !options.inFull && !options.Details, members: map[engine.Key]*member{}}
 	before := simulator.machineObjects()
-	reason, err := simulator.runWithTimeout(ctx, options.Timeout)
+	reason, err := simulator.runWithTimeout(ctx, began(), options.Timeout)
 	if err != nil {
 		return forecast, err
 	}
@@ -148,10 +150,10 @@ func forecastOnce(ctx context.Context, options ForecastOptions) (Forecast, error
 }
 
 // runWithTimeout returns why the result is incomplete; empty if everything is settled.
-func (s *Simulator) runWithTimeout(ctx context.Context, limit time.Duration) (reason string, err error) {
+func (s *Simulator) runWithTimeout(ctx context.Context, began time.Time, limit time.Duration) (reason string, err error) {
 	limited, done := ctx, func() {}
 	if limit > 0 {
-		limited, done = context.WithTimeout(ctx, limit)
+		limited, done = context.WithDeadline(ctx, began.Add(limit))
 	}
 	defer done()
 	notSettled := (*NotSettledError)(nil)

@@ -47,3 +47,13 @@ func TestForecastTimeout(t *testing.T) {
 		t.Errorf("the forecast does not mention the timeout:\n%s", text)
 	}
 }
+
+func TestSecondAttemptGetsNoNewTime(t *testing.T) {
+	source := demoSimulator(t)
+	question := forecastOptions(t, source, workloadConnections{source}, fmt.Sprintf(scaleWorkers, 3))
+	question.Timeout, question.inFull = time.Hour, true
+	forecast, err := forecastOnce(t.Context(), question, func() time.Time { return time.Now().Add(-time.Hour) })
+	if want := "the time limit of 1h0m0s was reached"; err != nil || forecast.IncompleteReason != want {
+		t.Errorf("got %q (%v), want %q", forecast.IncompleteReason, err, want)
+	}
+}
