@@ -48,7 +48,7 @@ func (r *reconciler) applyActions(ctx context.Context, key Key, state *objectSta
 	if len(decided.actions) == 0 {
 		return r.applyNothing(key, state, decided), nil
 	}
-	if r.debounceConditions(state, decided.actions) {
+	if r.debounceConditions(state, decided) {
 		return reconcile.Result{}, nil
 	}
 	hash, targets := hashActions(decided.actions), targetsOf(decided)
@@ -69,15 +69,22 @@ func (r *reconciler) applyActions(ctx context.Context, key Key, state *objectSta
 		done(applied)
 		r.recordActions(decided, decided.actions[:applied])
 	}()
-	for _, action := range decided.actions {
-		err := r.applyAction(ctx, state, action)
+	for applied < len(decided.actions) {
+		action, count := decided.actions[applied], 1
+		merged := action
+		// After a refusal each action has its own request, so that it stops no earlier one, and the failure names the right one.
+		if state.failure == nil && state.backoff.conflicts == 0 {
+			merged, count = mergePatches(decided.actions[applied:])
+		}
+		err := r.applyAction(ctx, state, r.engine.completers.complete(merged))
 		countAction(r.name, action, err)
 		switch {
 		case err == nil:
-			applied++
+			applied += count
+			r.engine.pacer.steps.record(decided.object, r.engine.now())
 		case r.noLongerOwned(ctx):
 			return reconcile.Result{}, nil
-		case isConflict(err) && (state.backoff.conflicts < conflictsBeforeFailure || !isRejected(err)):
+		case count > 1, isConflict(err) && (state.backoff.conflicts < conflictsBeforeFailure || !isRejected(err)):
 			r.log.V(1).Info("the object has changed; planning again", "object", key.String(), "action", action.String(), "error", err.Error())
 			return reconcile.Result{RequeueAfter: state.backoff.conflicted()}, nil
 		default:

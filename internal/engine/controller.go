@@ -5,6 +5,7 @@ package engine
 import (
 	"context"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -38,6 +39,9 @@ type Controller[Snapshot, Status any] struct {
 	// Remaining describes the work until the object has reached its spec; empty if there is none. The engine adds it to the planned status
 	// as the condition Reconciling. It is pure, and nil for a kind without that condition.
 	Remaining func(Snapshot, Status) string
+	// Complete adds what the first plan would write, such as the finalizer, to an object of this kind that a controller in the same process
+	// creates; may be nil. The creator cannot know whether anybody would remove a finalizer. Plans must still handle objects without it.
+	Complete func(*unstructured.Unstructured)
 	// DebouncedStatusFields are status fields that no other controller waits for: the engine writes
 	// their changes together, after a pause. It does so with conditions and observedGeneration in any
 	// kind, and writes all other fields immediately, except in the first status of a paused object.

@@ -69,6 +69,7 @@ type Engine struct {
 	providerIndexes sync.Map
 	// withoutManager is true for the engine of a Stepper, whose lists come from another reader.
 	withoutManager bool
+	completers     completers
 }
 
 // New returns an engine for a manager. The scheme of the manager must contain all typed inputs of the

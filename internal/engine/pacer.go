@@ -28,7 +28,8 @@ type writePacer struct {
 	// average is the duration of recent writes, in nanoseconds.
 	average atomic.Int64
 	// next is the time of the next free slot, in nanoseconds since 1970.
-	next atomic.Int64
+	next  atomic.Int64
+	steps clusterSteps
 }
 
 // takeSlot returns the time of the next free slot and reserves it.
@@ -52,6 +53,11 @@ func (p *writePacer) recordDuration(duration time.Duration) {
 	before := p.average.Load()
 	// Concurrent calls may lose one duration, which does not matter in an average.
 	p.average.Store(before + (int64(duration)-before)/16)
+}
+
+// progressDebounce is the debounce time of objects in progress.
+func (p *writePacer) progressDebounce() time.Duration {
+	return min(progressFactor*p.debounce(), progressDebounceMax)
 }
 
 // debounce returns the time for which a status must stay the same.

@@ -91,6 +91,9 @@ func newReconciler[Snapshot, Status any](e *Engine, c Controller[Snapshot, Statu
 			r.watchedKinds[e.kindOf(input.object).GroupKind()] = true
 		}
 	}
+	if c.Complete != nil {
+		e.completers.add(c.Kind, c.Complete)
+	}
 	var gauges []*prometheus.GaugeVec
 	if !e.withoutManager {
 		gauges = registerGauges(c.Gauges)

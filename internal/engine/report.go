@@ -104,7 +104,12 @@ func (r *reconciler) event(object client.Object, eventType, reason, action, text
 // only logged, because each event is an object that the API server stores.
 func (r *reconciler) recordActions(decided *decision, applied []plan.Action) {
 	var texts []string
+	// It is no news that a new object creates the parts in its first spec.
+	first := decided.object.GetGeneration() == 1 && isNew(decided.object, r.engine.now())
 	for _, action := range applied {
+		if _, creates := action.(plan.Create); creates && first {
+			continue
+		}
 		if needsEvent(decided.object, action) {
 			texts = append(texts, fmt.Sprintf("%s: %s", action, action.GetReason()))
 		}

@@ -22,13 +22,23 @@ func (r *reconciler) writeStatus(ctx context.Context, state *objectState, decide
 		return nil
 	}
 	now := r.engine.now()
-	if !state.status.isDue(decided.status, r.urgency(live, decided, state.failure != nil), &r.engine.pacer, now) {
+	pacer, urgency := &r.engine.pacer, r.urgency(live, decided, state.failure != nil)
+	if shown, _ := live.Object["status"].(map[string]any); urgency >= debounced && isStarting(decided.object, shown, now) {
+		if until := pacer.quietAt(decided.object); until.After(now) {
+			state.status.hold(decided.status, now, until)
+			return nil
+		}
+	}
+	if !state.status.isDue(decided.status, urgency, pacer, now) {
 		return nil
 	}
 	err := r.applyStatus(ctx, state, decided.status, decided.outcome.Reason)
-	r.engine.pacer.recordDuration(r.engine.now().Sub(now))
+	pacer.recordDuration(r.engine.now().Sub(now))
 	if err == nil {
 		state.status.written(decided.status, now)
+		if urgency < debounced {
+			pacer.steps.record(decided.object, r.engine.now())
+		}
 	}
 	return err
 }
@@ -74,7 +84,7 @@ func (r *reconciler) urgency(live *unstructured.Unstructured, decided *decision,
 	switch {
 	case len(before) == 0 && (isPaused(after) || otherPause):
 		return debounced // a move writes the status of its copy in a moment, and no controller acts on it before
-	case decided.outcome.Kind == plan.Blocked, failed, goalLost(before, after), decided.outcome.Kind == plan.Converged && goalsReached(after):
+	case decided.outcome.Kind == plan.Blocked, failed, goalLost(before, after), r.hasArrived(decided, before, after):
 		result = soon
 	case otherPause, isPaused(before) != isPaused(after), isPaused(after) && pausedGeneration(before) != pausedGeneration(after):
 		result = soon // a move waits for it
@@ -91,6 +101,14 @@ func (r *reconciler) urgency(live *unstructured.Unstructured, decided *decision,
 		}
 	}
 	return result
+}
+
+// hasArrived reports whether a status is the final one. A MachineSet has no goal condition, and converges as soon as its Machines
+// exist, so its first status waits for them.
+func (r *reconciler) hasArrived(decided *decision, before, after map[string]any) bool {
+	machines := conditionStatus(after, clusterv1.MachinesReadyCondition)
+	early := len(before) == 0 && machines != "" && machines != metav1.ConditionTrue && isNew(decided.object, r.engine.now())
+	return decided.outcome.Kind == plan.Converged && goalsReached(after) && !early
 }
 
 // urgency returns how soon to write a changed field.
@@ -172,15 +190,29 @@ func conditionUpdates(actions []plan.Action) []any {
 	return updates
 }
 
+// isConclusive reports whether one of the conditionUpdates has no condition that is Unknown.
+func isConclusive(update any) bool {
+	status, _ := update.(map[string]any)["status"].(map[string]any)
+	list, _ := status["conditions"].([]any)
+	return !slices.ContainsFunc(list, func(item any) bool {
+		condition, _ := item.(map[string]any)
+		return condition["status"] == string(metav1.ConditionUnknown)
+	})
+}
+
 // conditionsFactor multiplies the debounce time of conditions on other objects.
 const conditionsFactor = 3
 
 // debounceConditions reports whether a plan only writes conditions of other objects and must wait, as
 // details of a status do.
-func (r *reconciler) debounceConditions(state *objectState, actions []plan.Action) bool {
-	updates, now := conditionUpdates(actions), r.engine.now()
+func (r *reconciler) debounceConditions(state *objectState, decided *decision) bool {
+	updates, now := conditionUpdates(decided.actions), r.engine.now()
 	if len(updates) > 0 {
 		state.conditions = state.conditions.next(hashFields(updates), now, conditionsFactor*r.engine.pacer.debounce())
+		until := r.engine.pacer.quietAt(decided.object)
+		if until.After(state.conditions.due) && isNew(decided.object, now) && !slices.ContainsFunc(updates, isConclusive) {
+			state.conditions.due = until
+		}
 		if state.conditions.due.After(now) {
 			return true
 		}

@@ -51,7 +51,9 @@ func (w *statusWriter) isDue(status *unstructured.Unstructured, urgency urgency,
 	}
 	debounce := pacer.debounce()
 	if urgency >= debounced {
-		debounce = min(progressFactor*debounce, progressDebounceMax)
+		debounce = pacer.progressDebounce()
+	} else if w.pending != nil && w.pending.held {
+		w.pending = nil // the time of the hold does not count as debounce time
 	}
 	w.pending = w.pending.next(hash, now, debounce)
 	w.pending.object = status
@@ -63,6 +65,11 @@ func (w *statusWriter) isDue(status *unstructured.Unstructured, urgency urgency,
 	}
 	w.pending = nil
 	return true
+}
+
+// hold makes a status pending until a time, without taking a slot.
+func (w *statusWriter) hold(status *unstructured.Unstructured, now, until time.Time) {
+	w.pending = &pendingUpdate{hash: hashFields(status.Object["status"]), object: status, since: now, due: until, held: true}
 }
 
 // overwriteBackoff returns the time before which a status must not be written again.
@@ -96,6 +103,8 @@ type pendingUpdate struct {
 	// since is the time of the first plan with this update, due the time of the write, and slot the
 	// earliest time while the object is in progress.
 	since, due, slot time.Time
+	// held is true while the status waits for the next step of its cluster.
+	held bool
 }
 
 // next returns the pending update after another plan. The debounce time starts again when the fields
