@@ -83,6 +83,7 @@ func controller[Status any](docker *containers.Connector, networkImage string, k
 			decided := Plan(s)
 			return plan.New(plan.Decision{Outcome: decided.Outcome, Actions: decided.Actions, Recheck: decided.Recheck}, toStatus(decided.Status))
 		},
+		Complete:              withFinalizer(kinds.MachineFinalizer()),
 		DebouncedStatusFields: []string{"addresses"},
 		Invariants:            invariants[Status],
 	}

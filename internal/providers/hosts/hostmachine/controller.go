@@ -8,6 +8,7 @@ import (
 	"os"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -67,6 +68,9 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 			return s.HostMachine
 		},
 		Plan: Plan, Invariants: invariants,
+		Complete: func(o *unstructured.Unstructured) {
+			o.SetFinalizers(append(o.GetFinalizers(), hostsv1.MachineFinalizer))
+		},
 		DebouncedStatusFields: []string{"addresses"},
 		// A worker mostly waits for an upload or an installation.
 		Concurrency: 100,

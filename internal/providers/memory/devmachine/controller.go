@@ -49,7 +49,7 @@ func Controller(server *clusters.Server) engine.Controller[Snapshot, infrav1.Dev
 			engine.Writes(kind, "patch", "patch status"),
 			engine.Operates(operations.System),
 		},
-		Observe: observe(server),
+		Observe: observe(server), Complete: complete,
 		Object: func(s Snapshot) client.Object {
 			if s.DevMachine == nil {
 				return nil
