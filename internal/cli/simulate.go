@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/validation"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/creation"
@@ -128,8 +129,13 @@ func (t *tool) createFleet(ctx context.Context, flags fleetFlags) error {
 	if err != nil {
 		return err
 	}
+	watcher, err := client.NewWithWatch(m.config, client.Options{Scheme: m.client.Scheme(), Mapper: m.client.RESTMapper()})
+	if err != nil {
+		return err
+	}
 	p, began := newProgress(t.err, t.now), t.now()
 	fleet := flags.fleet(m, p)
+	fleet.Watch = watcher.Watch
 	p.start(fmt.Sprintf("Creating %s of %s each", phrase.Plural(flags.clusters, "cluster"), phrase.Plural(flags.machines, "machine")))
 	if err := fleet.Create(ctx, manifests); err != nil {
 		p.failed()

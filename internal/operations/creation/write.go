@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -13,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -31,6 +33,10 @@ func Write(ctx context.Context, c client.Client, objects []*unstructured.Unstruc
 		written := object.DeepCopy()
 		if kind := object.GroupVersionKind(); kind != clustertree.ClusterKind && kind != clustertree.ClusterResourceSetKind {
 			written.SetOwnerReferences([]metav1.OwnerReference{*plan.OwnerReference(clustertree.ClusterKind, applied[0], false)})
+			if !strings.HasSuffix(kind.Kind, clusterv1.TemplateSuffix) {
+				// The controllers would add the label with a write of their own.
+				_ = unstructured.SetNestedField(written.Object, applied[0].GetName(), "metadata", "labels", clusterv1.ClusterNameLabel) // its parents are maps
+			}
 		}
 		err := c.Apply(ctx, client.ApplyConfigurationFromUnstructured(written), operations.FieldOwner)
 		if object.GetResourceVersion() == operations.OnlyIfNew && IsTaken(err) {

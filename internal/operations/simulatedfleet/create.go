@@ -5,10 +5,8 @@ package simulatedfleet
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"sync"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -16,7 +14,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 )
@@ -34,40 +31,7 @@ func (f Fleet) Create(ctx context.Context, manifests Manifests) error {
 	if err != nil {
 		return err
 	}
-	turn := func(context.Context, string) error { return nil }
-	if f.Wait > 0 {
-		turn = f.limitPendingClusters()
-	}
-	return f.write(ctx, manifests, whole, turn)
-}
-
-// limitPendingClusters returns a function that blocks while too many clusters are pending, at most for the wait
-// timeout. It reads only these clusters: listing a large fleet repeatedly costs as much as creating it.
-func (f Fleet) limitPendingClusters() func(ctx context.Context, name string) error {
-	var making []string
-	until := time.Now().Add(f.Wait)
-	return func(ctx context.Context, name string) error {
-		for {
-			if len(making) >= maxPendingClusters {
-				making = slices.DeleteFunc(making, func(one string) bool { return f.isAvailable(ctx, client.ObjectKey{Namespace: f.Name, Name: one}) })
-			}
-			if len(making) < maxPendingClusters || time.Now().After(until) {
-				making = append(making, name)
-				return nil
-			}
-			select {
-			case <-ctx.Done():
-				return ctx.Err()
-			case <-time.After(fleetPollInterval / 4):
-			}
-		}
-	}
-}
-
-// isAvailable returns false if the Cluster cannot be read; the next poll reads it again.
-func (f Fleet) isAvailable(ctx context.Context, key client.ObjectKey) bool {
-	cluster := &clusterv1.Cluster{}
-	return f.Client.Get(ctx, key, cluster) == nil && conditions.HasStatus(cluster.Status.Conditions, clusterv1.AvailableCondition, metav1.ConditionTrue)
+	return f.write(ctx, manifests, whole)
 }
 
 // checkForeignClusters returns an error if a Cluster has a name of the fleet but not its label: the namespace may have
@@ -118,7 +82,7 @@ func (f Fleet) completeClusters(ctx context.Context) (map[string]bool, error) {
 }
 
 // write writes the incomplete clusters concurrently. It stops at the first error.
-func (f Fleet) write(ctx context.Context, manifests Manifests, whole map[string]bool, turn func(ctx context.Context, name string) error) error {
+func (f Fleet) write(ctx context.Context, manifests Manifests, whole map[string]bool) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	numbers := make(chan int)
@@ -130,6 +94,7 @@ func (f Fleet) write(ctx context.Context, manifests Manifests, whole map[string]
 			for number := range numbers {
 				objects := manifests(ClusterName(f.Name, number))
 				objects[0].SetLabels(map[string]string{fleetLabel: f.Name})
+				claim(objects)
 				if _, err := creation.Write(ctx, f.Client, objects); err != nil {
 					cancel(err)
 					return
@@ -141,11 +106,15 @@ func (f Fleet) write(ctx context.Context, manifests Manifests, whole map[string]
 			}
 		})
 	}
+	waiting, stop := context.WithTimeout(ctx, f.Wait)
+	defer stop()
+	pending := &pendingClusters{Fleet: f, names: map[string]bool{}}
 	for number := 1; number <= f.Clusters && ctx.Err() == nil; number++ {
 		name := ClusterName(f.Name, number)
-		if whole[name] || turn(ctx, name) != nil {
+		if whole[name] {
 			continue
 		}
+		pending.add(waiting, name)
 		select {
 		case numbers <- number:
 		case <-ctx.Done():

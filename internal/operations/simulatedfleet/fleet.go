@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -34,6 +35,8 @@ const (
 type Fleet struct {
 	Client client.Client
 	Name   string
+	// Watch follows the pending clusters; without it they are polled.
+	Watch func(context.Context, client.ObjectList, ...client.ListOption) (watch.Interface, error)
 	// Clusters is the wanted number of clusters.
 	Clusters int
 	// Wait limits each wait. Unless it is 0, Create also waits while too many clusters are pending.

@@ -12,7 +12,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/conditions"
 )
 
 // WaitUntilAvailable waits for all clusters of the fleet.
@@ -32,7 +31,7 @@ func (f Fleet) WaitUntilDeleted(ctx context.Context) error {
 func countAvailable(list []clusterv1.Cluster) int {
 	available := 0
 	for i := range list {
-		if conditions.HasStatus(list[i].Status.Conditions, clusterv1.AvailableCondition, metav1.ConditionTrue) {
+		if isAvailable(&list[i]) {
 			available++
 		}
 	}
