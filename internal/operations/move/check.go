@@ -8,14 +8,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/precedence"
-	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
@@ -125,7 +123,7 @@ func (m *mover) checkObject(ctx context.Context, o *object) error {
 		return cmp.Or(m.tryCreate(ctx, o), m.checkResidents(o))
 	case m.isHeldCopy(existing):
 		return m.checkResidents(o)
-	case is(o, classKind) && strings.Contains(o.GetAnnotations()[topology.RecordedRevisionsAnnotation], ","):
+	case hasSeveralRevisions(o):
 		// The class in the target would give its current revision to all these clusters at once.
 		return refusef("%s exists in the target, and its clusters in the source have different revisions; wait until its change is complete", refTo(o))
 	}

@@ -15,6 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
 const fleetSize = clustersInBatch + 2
@@ -22,6 +24,7 @@ const fleetSize = clustersInBatch + 2
 var fleetKinds = []Kind{
 	{GroupVersionKind: clusterKind, Namespaced: true, Status: true}, {GroupVersionKind: machineKind, Namespaced: true, Status: true},
 	{GroupVersionKind: schema.GroupVersionKind{Group: "example.com", Version: "v1", Kind: "InfraTemplate"}, Namespaced: true},
+	{GroupVersionKind: classKind, Namespaced: true},
 }
 
 // fleetSide is a management cluster that counts requests.
@@ -32,6 +35,8 @@ type fleetSide struct {
 	trials, creations, deletions, pauses, mostPaused int
 	// collectionError and deletionError fail these requests.
 	collectionError, deletionError error
+	// lateFinalizer gets a finalizer just before a collection is deleted; may be nil.
+	lateFinalizer *object
 }
 
 func newFleetSide(t *testing.T, id types.UID, objects ...*object) *fleetSide {
@@ -113,6 +118,12 @@ func (s *fleetSide) DeleteAllOf(ctx context.Context, o client.Object, options ..
 	if s.collectionError != nil {
 		return s.collectionError
 	}
+	if s.lateFinalizer != nil {
+		patch := mergePatch{"metadata": map[string]any{"finalizers": []string{"example.com/late"}}}
+		if err := s.Patch(ctx, s.lateFinalizer, patch); client.IgnoreNotFound(err) != nil {
+			s.t.Fatal(err)
+		}
+	}
 	return s.Client.DeleteAllOf(ctx, o, options...)
 }
 
@@ -154,6 +165,45 @@ func TestFleetContinuesAfterItsCollectionsAreDeleted(t *testing.T) {
 		}
 	}
 	checkFleetHasMoved(t, source, target)
+}
+
+func TestLateFinalizerKeepsNoOriginal(t *testing.T) {
+	source, target, options := newFleet(t)
+	source.lateFinalizer = named(machineKind, "default", "c00-a")
+	if _, err := Run(t.Context(), options); err != nil {
+		t.Fatal(err)
+	}
+	checkFleetHasMoved(t, source, target)
+}
+
+func TestFleetSharesClass(t *testing.T) {
+	for revisions, paused := range map[string]int{"new": clustersInBatch, "old,new": fleetSize} {
+		source, target, options := newFleet(t)
+		class := named(classKind, "default", "small")
+		class.SetAnnotations(map[string]string{topology.MaxChangingAnnotation: "1", topology.RecordedRevisionsAnnotation: revisions})
+		err := source.Create(t.Context(), class)
+		patch := mergePatch{"spec": map[string]any{"topology": map[string]any{"classRef": map[string]any{"name": "small"}}}}
+		for _, u := range source.graph().units {
+			err = errors.Join(err, source.Patch(t.Context(), u.root, patch))
+		}
+		options.Progress = func(line string) {
+			if strings.HasPrefix(line, "handing over") && markOf(target.graph().byKey[keyOf(class)]).Phase != held {
+				t.Errorf("%s: the class acts in the target before it has all clusters", revisions)
+			}
+		}
+		if _, stopped := Run(t.Context(), options); err != nil || stopped != nil {
+			t.Fatal(err, stopped)
+		}
+		left, arrived := source.graph(), target.graph()
+		if len(left.units) > 0 || len(arrived.units) != fleetSize || source.mostPaused != paused {
+			t.Errorf("%s: %d clusters stay, %d have moved, %d were paused at a time", revisions, len(left.units), len(arrived.units), source.mostPaused)
+		}
+		for _, side := range []*graph{left, arrived} {
+			if found := side.byKey[keyOf(class)]; found == nil || markOf(found).Phase != "" || wasPaused(found) {
+				t.Errorf("%s: the class is %v", revisions, found)
+			}
+		}
+	}
 }
 
 func TestDryRunTriesEachObject(t *testing.T) {

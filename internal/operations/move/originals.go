@@ -45,7 +45,7 @@ func (m *mover) removeBatch(ctx context.Context, jobs []*job) error {
 		byNamespace[j.root.GetNamespace()] = append(byNamespace[j.root.GetNamespace()], j)
 	}
 	for _, j := range jobs {
-		// A collection costs the server two lists of its namespace, which one cluster is not worth.
+		// A collection costs the server three lists of its namespace, which one cluster is not worth.
 		if len(clusterNames(byNamespace[j.root.GetNamespace()])) > 1 {
 			collected[j] = collectable(j.unit)
 		}
@@ -153,7 +153,11 @@ func deleteCollection(ctx context.Context, c client.Client, objects []*object) (
 		return false
 	}
 	// The revision spares objects that get the label after the list.
-	selected.Raw = &metav1.ListOptions{ResourceVersion: list.GetResourceVersion(), ResourceVersionMatch: metav1.ResourceVersionMatchExact}
-	return c.DeleteAllOf(ctx, named(kind, "", ""), &client.DeleteAllOfOptions{ListOptions: selected},
-		client.PropagationPolicy(metav1.DeletePropagationBackground)) == nil
+	exact := client.DeleteAllOfOptions{ListOptions: selected}
+	exact.ListOptions.Raw = &metav1.ListOptions{ResourceVersion: list.GetResourceVersion(), ResourceVersionMatch: metav1.ResourceVersionMatchExact}
+	if c.DeleteAllOf(ctx, named(kind, "", ""), &exact, client.PropagationPolicy(metav1.DeletePropagationBackground)) != nil {
+		return false
+	}
+	// The request has no preconditions, so an object that has got a finalizer since the list is still there.
+	return c.List(ctx, list, &selected) == nil && len(list.Items) == 0
 }

@@ -125,7 +125,7 @@ func (m *mover) moveInBatches(ctx context.Context, jobs []*job) error {
 		size = clustersInBatch
 	}
 	jobs = append(where(jobs, func(j *job) bool { return j.state == Interrupted }), where(jobs, func(j *job) bool { return j.state != Interrupted })...)
-	for batch := range slices.Chunk(jobs, size) {
+	for _, batch := range inBatches(jobs, size) {
 		if err := m.each(ctx, batch, m.rereadRoot); err != nil {
 			return err
 		}
