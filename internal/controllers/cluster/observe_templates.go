@@ -92,7 +92,8 @@ func observeSharedTemplates(ctx context.Context, reader engine.Reader, cluster *
 
 // observeUsers reads the caches. One that shows the deletion of a Cluster's objects also shows all users that were created before.
 func observeUsers(ctx context.Context, reader engine.Reader, namespace string) (templateUsers, error) {
-	clusters, classes, deployments, sets := &clusterv1.ClusterList{}, &clusterv1.ClusterClassList{}, &clusterv1.MachineDeploymentList{}, &clusterv1.MachineSetList{}
+	clusters, classes := &clusterv1.ClusterList{}, &clusterv1.ClusterClassList{}
+	deployments, sets := &clusterv1.MachineDeploymentList{}, &clusterv1.MachineSetList{}
 	for _, list := range []client.ObjectList{clusters, classes, deployments, sets} {
 		if err := reader.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
 			return nil, fmt.Errorf("list the users of templates: %w", err)

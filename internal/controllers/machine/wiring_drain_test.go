@@ -157,7 +157,8 @@ func testDrain(t *testing.T, w testEnv) {
 	w.setDisruptionsAllowed(budget, 1)
 	eventually.True(w, "one Pod of the budget is evicted", func() bool { return len(w.deletingPods()) == 1 })
 	eventually.True(w, "the other Pod is blocked", func() bool {
-		return w.hasDeletingCondition(clusterv1.DrainingNodeReason, "Pod shop/web-1: cannot evict") && w.hasDeletingCondition(clusterv1.DrainingNodeReason, "will be evicted: shop/db")
+		return w.hasDeletingCondition(clusterv1.DrainingNodeReason, "Pod shop/web-1: cannot evict") &&
+			w.hasDeletingCondition(clusterv1.DrainingNodeReason, "will be evicted: shop/db")
 	})
 	w.removeDeletingPods()
 	w.setDisruptionsAllowed(budget, 1)

@@ -84,7 +84,8 @@ func TestPreview(t *testing.T) {
 		// These are regular expressions.
 		deleted, kept, warnings, never string
 	}{
-		"usual":       {func(*fixture) {}, "1 Machine.*shop/demo.*demo-a.*etcd.*demo-ca.*demo-sa.*templates", "/snapshots.*nightly", "backup FILE", "neighbor|not listed"},
+		"usual": {func(*fixture) {}, "1 Machine.*shop/demo.*demo-a.*etcd.*demo-ca.*demo-sa.*templates", "/snapshots.*nightly",
+			"backup FILE", "neighbor|not listed"},
 		"hosts":       {func(f *fixture) { f.cluster.Spec.InfrastructureRef.Kind = hostsv1.HostClusterKind }, "1 Host: demo-host", "The Hosts", "", "neighbor"},
 		"own keys":    {func(f *fixture) { f.keyOwners = nil }, "", "demo-ca", "^$", "cluster's CAs"},
 		"viewer":      {func(f *fixture) { f.secretError = forbidden }, "may not read", "", "backup FILE", "demo-ca"},

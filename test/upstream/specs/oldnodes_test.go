@@ -42,7 +42,9 @@ func TestKubeadmJoinOldNodes(t *testing.T) {
 	run(t, needs{containers: true, extension: true, edit: downloadLocally}, func(s *suite) {
 		downloads := serveKubeadm(t, socket)
 		// The spec only logs the version of the kubeadm that has joined.
-		ginkgo.AfterEach(func() { gomega.Expect(downloads.Load()).To(gomega.BeNumerically(">", 0), "no node has downloaded kubeadm") })
+		ginkgo.AfterEach(func() {
+			gomega.Expect(downloads.Load()).To(gomega.BeNumerically(">", 0), "no node has downloaded kubeadm")
+		})
 		e2e.KubeadmJoinOldNodesSpec(s.ctx, func() e2e.KubeadmJoinOldNodesSpecInput {
 			return e2e.KubeadmJoinOldNodesSpecInput{
 				E2EConfig: s.config, ClusterctlConfigPath: s.clusterctl, BootstrapClusterProxy: s.proxy, ArtifactFolder: s.artifacts,

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/memory/operations"
 )
 
-// complete reserves a machine at its creation. The provider ID also tells a restore that a machine with bootstrap data has started, and
+// complete reserves a machine at its creation. The provider ID also shows a restore that a machine with bootstrap data has started, and
 // a pool that it has the host. So a VM that takes time, and the host of a pool, get it later.
 func complete(object *unstructured.Unstructured) {
 	backend, inMemory, _ := unstructured.NestedMap(object.Object, "spec", "backend", "inMemory")
