@@ -55,6 +55,9 @@ func objectsFor(installation cli.Installation) ([]client.Object, error) {
 		return nil, err
 	}
 	objects = slices.Concat(objects, access, protectionObjects(installation.Disabled), roleBindings(installation.Namespaces...))
+	if !installation.Disabled.Has(cli.PartDocker) || !installation.Disabled.Has(cli.PartMemory) {
+		objects = append(objects, policy.Parameter())
+	}
 	if installation.Disabled.Has(cli.PartCore) {
 		objects = withoutObjects(objects, slices.Concat([]client.Object{inventory}, protectionObjects(nil), admission.Objects(), machineadmission.Objects()))
 	}

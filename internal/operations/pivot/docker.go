@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
@@ -138,8 +139,14 @@ func (d *docker) loadIntoEngine(ctx context.Context) error {
 func (d *docker) copyPolicy(ctx context.Context) error {
 	name, limits := metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: policy.ConfigMapName}, &corev1.ConfigMap{}
 	err := d.Source.Get(ctx, client.ObjectKey{Namespace: name.Namespace, Name: name.Name}, limits)
-	if err == nil {
-		err = client.IgnoreAlreadyExists(d.Target.Create(ctx, &corev1.ConfigMap{ObjectMeta: name, Data: limits.Data}, operations.FieldOwner))
+	if err == nil && len(limits.Data) > 0 {
+		present := &corev1.ConfigMap{ObjectMeta: name}
+		_, err = controllerutil.CreateOrUpdate(ctx, client.WithFieldOwner(d.Target, string(operations.FieldOwner)), present, func() error {
+			if len(present.Data) == 0 { // an installation creates it without lists
+				present.Data = limits.Data
+			}
+			return nil
+		})
 	}
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("copy ConfigMap %s: %w", name.Name, err)

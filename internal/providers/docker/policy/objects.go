@@ -7,13 +7,23 @@ import (
 	"strings"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
+// Parameter returns the ConfigMap without lists. While it is missing, the API server looks for it in etcd at each write of a machine.
+// A server-side apply of it owns no list, and so removes none. Manifests must not contain it: Helm and pruning would delete the lists.
+func Parameter() client.Object {
+	return &corev1.ConfigMap{
+		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: ConfigMapName},
+	}
+}
+
 // Objects returns the ValidatingAdmissionPolicy that applies the administrator's ConfigMap to new objects and changed fields.
 // Objects of the controllers pass: their condition then explains the problem, and they continue when the administrator extends
-// the lists. The ConfigMap belongs to the administrator alone: an installation that applied it could remove the lists.
+// the lists.
 func Objects(controllers []string) []client.Object {
 	ignore, allow := admissionv1.Ignore, admissionv1.AllowAction
 	policy := &admissionv1.ValidatingAdmissionPolicy{
