@@ -122,6 +122,9 @@ func (r requestCounts) writes() map[string]float64 {
 	return found
 }
 
+// reads returns the total of all other requests. A watch counts when it ends.
+func (r requestCounts) reads() map[string]float64 { return subtract(r.total, r.writes()) }
+
 func sum(counts map[string]float64) float64 {
 	total := 0.0
 	for _, count := range counts {

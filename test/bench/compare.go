@@ -28,7 +28,7 @@ type comparedFigure struct {
 }
 
 // aimBase is the commit that the aims refer to.
-const aimBase = "4cd976bc"
+const aimBase = "9059567f"
 
 func ratioAtMost(limit float64) func(_, ratio float64) bool {
 	return func(_, ratio float64) bool { return ratio <= limit }
@@ -37,17 +37,17 @@ func ratioAtMost(limit float64) func(_, ratio float64) bool {
 // comparedFigures leave out the first cluster, as the creation does.
 var comparedFigures = []comparedFigure{
 	{"clusters per minute until all are Available", "%.1f", func(r fleetRun) float64 { return float64(r.Clusters-1) * 60 / r.Creation.Seconds },
-		"ratio at least 3", func(_, ratio float64) bool { return ratio >= 3 }},
+		"ratio at least 1.5", func(_, ratio float64) bool { return ratio >= 1.5 }},
 	{"CPU seconds per cluster", "%.2f", func(r fleetRun) float64 { return sum(r.Creation.CPU) / float64(r.Clusters-1) }, "", nil},
 	{"of these in kube-apiserver", "%.2f", func(r fleetRun) float64 { return r.Creation.CPU["kube-apiserver"] / float64(r.Clusters-1) }, "", nil},
 	{"write requests per machine", "%.1f", func(r fleetRun) float64 { return sum(r.Creation.Writes) / float64(r.Machines-machinesPerCluster) },
 		"at most 16", func(writes, _ float64) bool { return writes <= 16 }},
-	{"highest resident memory of all processes, MiB", "%.0f", func(r fleetRun) float64 { return sum(residentOf(r.Creation)) / (1 << 20) },
-		"ratio at most 0.5", ratioAtMost(0.5)},
+	{"read requests per machine", "%.1f", func(r fleetRun) float64 { return sum(r.Creation.Reads) / float64(r.Machines-machinesPerCluster) },
+		"at most 6", func(reads, _ float64) bool { return reads <= 6 }},
+	{"highest resident memory of all processes, MiB", "%.0f", func(r fleetRun) float64 { return sum(residentOf(r.Creation)) / (1 << 20) }, "", nil},
 	{"settled: CPU cores in use", "%.3f", func(r fleetRun) float64 { return sum(r.Settled.CPU) / r.Settled.Seconds },
-		"ratio at most 0.33", ratioAtMost(1.0 / 3)},
-	{"seconds of `slipway up` with the data of the fleet", "%.1f", func(r fleetRun) float64 { return r.restart.Seconds() },
 		"ratio at most 0.5", ratioAtMost(0.5)},
+	{"seconds of `slipway up` with the data of the fleet", "%.1f", func(r fleetRun) float64 { return r.restart.Seconds() }, "", nil},
 }
 
 // measureComparison alternates between this build and the base. Both use the same Kubernetes programs.

@@ -45,6 +45,7 @@ type measurement struct {
 	Seconds   float64            `json:"seconds"`
 	Requests  float64            `json:"requests"`
 	Writes    map[string]float64 `json:"writes"`
+	Reads     map[string]float64 `json:"reads"`
 	Conflicts float64            `json:"conflicts"`
 	// CPU is the CPU time in seconds, and Resident the highest resident memory in bytes, by process.
 	CPU      map[string]float64 `json:"cpuSeconds"`
@@ -64,7 +65,8 @@ func (b *benchmark) measureFleet(ctx context.Context) (scaleResults, error) {
 	if results.Creation, err = b.measure(ctx, func() error { return b.scaleFleet(ctx, b.clusters) }); err != nil {
 		return results, err
 	}
-	logf("%d clusters: %.1f s, %.0f writes", b.clusters, results.Creation.Seconds, sum(results.Creation.Writes))
+	logf("%d clusters: %.1f s, %.0f writes, %.0f reads%s",
+		b.clusters, results.Creation.Seconds, sum(results.Creation.Writes), sum(results.Creation.Reads), formatTop(results.Creation.Reads))
 	state, err := standalone.Status(ctx, b.home)
 	if err != nil {
 		return results, err
@@ -156,7 +158,7 @@ func (b *benchmark) measure(ctx context.Context, action func() error) (measureme
 	}
 	requests := after.since(before)
 	got := measurement{
-		Seconds: duration.Seconds(), Requests: sum(requests.total), Writes: requests.writes(), Conflicts: sum(requests.conflicts),
+		Seconds: duration.Seconds(), Requests: sum(requests.total), Writes: requests.writes(), Reads: requests.reads(), Conflicts: sum(requests.conflicts),
 		CPU: map[string]float64{}, Resident: map[string]int64{},
 	}
 	for name, process := range usage {

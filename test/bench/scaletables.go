@@ -24,7 +24,7 @@ func (b *benchmark) scaleTables(r scaleResults) string {
 	text.line("| machines per minute | %.0f |", machines/minutes)
 	text.line("| write requests per machine | %.1f |", sum(creation.Writes)/machines)
 	text.line("| conflicts per machine | %.2f |", creation.Conflicts/machines)
-	text.line("| requests per machine, including reads | %.1f |", creation.Requests/machines)
+	text.line("| read requests per machine | %.1f |", sum(creation.Reads)/machines)
 	text.line("| CPU time per cluster | %s |", sumByProcess(creation.CPU, func(cpu float64) string { return fmt.Sprintf("%.2f", cpu/clusters) }, "s"))
 	text.line("| highest resident memory until all are Available | %s |", sumByProcess(residentOf(creation), func(bytes float64) string { return fmt.Sprintf("%.0f", bytes/(1<<20)) }, "MiB"))
 	text.line("| database size per cluster | %d KiB |", r.DatabaseBytes>>10)
