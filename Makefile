@@ -105,7 +105,7 @@ test-race: checks build ## add the race detector too
 	$(TEST) servers,race
 test-monitoring: checks build ## test the alert rules and queries with Prometheus
 	$(TEST) servers,prometheus ./test/monitoring
-guard: ## compare the writes and allocations for one cluster with the committed numbers (UPDATE=1 records new ones)
+guard: ## compare the requests and allocations for one cluster with the committed numbers (UPDATE=1 records new ones)
 	@go test -count=1 -v -run '^TestGuard$$' ./internal/simulate $(if $(UPDATE),-update)
 fuzz:
 	@cd $(DIR) && GOWORK=$$([ "$$(GOWORK=off go env GOMOD)" = $(CURDIR)/go.mod ] || echo off) $(FAST_GO) test -run '^$$' -fuzz '^$(RUN)$$' -fuzztime $(or $(TIME),1m)

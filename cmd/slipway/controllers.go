@@ -201,9 +201,9 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	if err != nil {
 		return err
 	}
-	connections := workload.New(workload.Options{Secrets: mgr.GetAPIReader(), Clusters: mgr.GetCache(), Log: options.Log.WithName("workload")})
-	if err := mgr.Add(connections); err != nil {
-		return fmt.Errorf("add workload connections: %w", err)
+	objects, connections, err := addReaders(ctx, mgr, options)
+	if err != nil {
+		return err
 	}
 	docker, err := newDockerConnector(mgr, options)
 	if err != nil {
@@ -236,7 +236,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 		restore.System:    restoring,
 		snapshots.System:  saving,
 		hosts.System:      machines,
-		memory.System:     memory.NewOperator(fleet, mgr.GetAPIReader()),
+		memory.System:     memory.NewOperator(fleet, objects.Confirmed()),
 		operations.System: operations.NewOperator(docker, mgr.GetAPIReader(), dockermachine.StopAPIServer(restoring.Agent)),
 		etcd.System:       workload.NewEtcdOperator(connections),
 	}
@@ -246,9 +246,8 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	}
 	crashes, closeCrashes := openCrashRecord(options)
 	defer closeCrashes()
-	e := engine.New(mgr, engine.Options{
-		Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers, Crashes: crashes,
-	})
+	e := engine.New(mgr, engine.Options{Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Known: objects,
+		Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers, Crashes: crashes})
 	enabled := slices.Concat(enabledControllers(docker, fleet, machines, options), snapshotControllers(saving, options), restoreControllers(restoring, options))
 	for _, registration := range append(enabled, updateControllers(updating, options)...) {
 		if err := registration.add(e); err != nil {
@@ -434,7 +433,7 @@ func newManager(known *runtime.Scheme, options cli.ControllerOptions) (manager.M
 		cacheOptions.DefaultNamespaces[namespace] = cache.Config{}
 	}
 	mgr, err := manager.New(config, manager.Options{
-		Scheme: known, Logger: options.Log, Cache: cacheOptions,
+		Scheme: known, Logger: options.Log, Cache: cacheOptions, NewCache: newCache(options),
 		Client:                  client.Options{Cache: &client.CacheOptions{Unstructured: false}},
 		Metrics:                 server.Options{BindAddress: options.MetricsAddress},
 		HealthProbeBindAddress:  options.HealthAddress,

@@ -148,6 +148,7 @@ func TestUpStatusAndDown(t *testing.T) {
 	if state := u.state(); !state.Ready || state.NoControllers || state.Service != "slipway@alice" || state.ListenAddress != "127.0.0.2" {
 		t.Errorf("state of the service: %+v", state)
 	}
+	u.expectFewReads()
 	u.expect(0, "down", "sudo systemctl start slipway@alice")
 	if err := service.Wait(); err != nil {
 		t.Errorf("a service after slipway down: %v", err)

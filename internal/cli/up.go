@@ -352,7 +352,7 @@ func (t *tool) runUpControllers(ctx context.Context, flags upFlags, m *standalon
 	err = t.wiring.RunControllers(ctx, ControllerOptions{
 		Config: m.ControllersConfig(), ManagementID: m.ID(), EngineRecord: engine.RecordPath, Claims: engine.Claims, Place: engine.Place, DefaultNetwork: true, RunawayLimit: flags.runawayLimit,
 		CrashRecord: m.CrashRecordPath(), ImageStore: m.ImageStorePath(), InMemory: !Disabled(m.Disabled()).Has(PartMemory), Disabled: m.Disabled(),
-		MetricsAddress: flags.metricsAddress, HealthAddress: "0", ProfilerAddress: flags.profiler, Log: log,
+		MetricsAddress: flags.metricsAddress, HealthAddress: "0", ProfilerAddress: flags.profiler, Log: log, SecretMetadata: m.SecretMetadataConfig(),
 		Ready: func() {
 			if err := m.Report(phaseControllers, true, ""); err != nil {
 				log.Error(err, "record readiness")

@@ -48,6 +48,8 @@ type Installation struct {
 type ControllerOptions struct {
 	// Config connects to the management cluster.
 	Config *rest.Config
+	// SecretMetadata may watch Secrets, which Config may not. It is nil unless the process has such credentials anyway.
+	SecretMetadata *rest.Config
 	// ManagementID distinguishes management clusters on the same container engine. It is the UID of namespace
 	// kube-system.
 	ManagementID string

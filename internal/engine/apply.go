@@ -12,7 +12,6 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -190,7 +189,7 @@ func (r *reconciler) write(ctx context.Context, state *objectState, action plan.
 	if apply, ok := action.(plan.Apply); ok {
 		fieldManager = plan.FieldManager(r.name, apply.Aspect)
 	}
-	if err := r.checkOwners(ctx, action); err != nil {
+	if err := r.checkOwners(ctx, state, action); err != nil {
 		return err
 	}
 	var result *pendingWrite
@@ -198,9 +197,6 @@ func (r *reconciler) write(ctx context.Context, state *objectState, action plan.
 		result, err = request(ctx, writer, action, client.FieldOwner(fieldManager))
 		return err
 	})
-	if r.engine.secrets != nil && target.GroupKind() == (schema.GroupKind{Kind: "Secret"}) && target.Cluster.Name == "" {
-		r.engine.secrets.invalidate(Key{Namespace: target.Namespace, Name: target.Name})
-	}
 	if err != nil || result == nil || target.Cluster.Name != "" {
 		return err
 	}

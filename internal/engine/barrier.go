@@ -29,7 +29,9 @@ type pendingWrite struct {
 	// finalized is true when the write removed the last finalizer of an object that is being deleted.
 	// The server answers such a write with the previous resource version.
 	finalized bool
-	sentAt    time.Time
+	// alive is true when the answer showed an object that is not being deleted.
+	alive  bool
+	sentAt time.Time
 }
 
 // barrierTimeout is the time after which the engine asks the API server about a write that the cache

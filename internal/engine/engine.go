@@ -40,6 +40,8 @@ type Options struct {
 	Providers ProviderHealth
 	// Crashes sets aside objects that crash the process; may be nil.
 	Crashes *CrashRecord
+	// Known saves reads of Secrets and ConfigMaps; may be nil.
+	Known *KnownObjects
 	// Now is the clock; nil means time.Now.
 	Now func() time.Time
 }
@@ -53,12 +55,10 @@ type Operator interface {
 
 // Engine runs controllers on a controller-runtime manager.
 type Engine struct {
-	manager   manager.Manager
-	options   Options
-	cache     client.Reader
-	apiReader client.Reader
-	// secrets is the apiReader, which must be notified of writes; nil without a manager.
-	secrets       *secretReader
+	manager       manager.Manager
+	options       Options
+	cache         client.Reader
+	apiReader     client.Reader
 	writer        client.Client
 	providerKinds *providerKinds
 	now           func() time.Time
@@ -79,10 +79,13 @@ func New(mgr manager.Manager, options Options) *Engine {
 	if now == nil {
 		now = time.Now
 	}
-	secrets := newSecretReader(mgr.GetAPIReader(), now)
+	apiReader, writer := mgr.GetAPIReader(), mgr.GetClient()
+	if options.Known != nil {
+		apiReader, writer = options.Known, options.Known.Writer(writer)
+	}
 	return &Engine{
 		manager: mgr, options: options, now: now,
-		cache: mgr.GetCache(), apiReader: secrets, secrets: secrets, writer: mgr.GetClient(),
+		cache: mgr.GetCache(), apiReader: apiReader, writer: writer,
 		providerKinds: &providerKinds{reader: mgr.GetCache(), mapper: mgr.GetRESTMapper(), roles: map[kindRole]bool{}, health: options.Providers},
 		pacer:         writePacer{debounceMin: debounceMin},
 		indexed:       map[indexedKind]bool{},

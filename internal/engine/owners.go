@@ -6,10 +6,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -19,8 +21,11 @@ import (
 // When an owner is deleted without its dependents, the garbage collector removes the owner references
 // from them. A plan from a stale cache would restore a reference, and the dependent would be deleted
 // with its owner.
-func (r *reconciler) checkOwners(ctx context.Context, action plan.Action) error {
+func (r *reconciler) checkOwners(ctx context.Context, state *objectState, action plan.Action) error {
 	for _, reference := range addedOwners(action) {
+		if state.hasProof(reference.UID, r.engine.now()) {
+			continue
+		}
 		owner := &metav1.PartialObjectMetadata{}
 		owner.SetGroupVersionKind(schema.FromAPIVersionAndKind(reference.APIVersion, reference.Kind))
 		err := r.engine.apiReader.Get(ctx, client.ObjectKey{Namespace: action.Target().Namespace, Name: reference.Name}, owner)
@@ -30,8 +35,29 @@ func (r *reconciler) checkOwners(ctx context.Context, action plan.Action) error 
 		if err != nil || owner.UID != reference.UID || owner.DeletionTimestamp != nil {
 			return fmt.Errorf("%w: %s %s, the owner of %s, is deleted", errObjectChanged, reference.Kind, reference.Name, action.Target())
 		}
+		state.readOwner = ownerProof{owner.UID, r.engine.now()}
 	}
 	return nil
+}
+
+// ownerProof is an answer of the API server that shows an owner that is not being deleted.
+type ownerProof struct {
+	uid types.UID
+	at  time.Time
+}
+
+// ownerProofTTL makes a long plan notice the deletion of an owner.
+const ownerProofTTL = 500 * time.Millisecond
+
+// hasProof reports whether the current plan has just read or written an owner. Earlier answers and watches do not count:
+// they can be older than the dependent in the snapshot. A plan begins without pending writes.
+func (s *objectState) hasProof(owner types.UID, now time.Time) bool {
+	for _, write := range slices.Backward(s.pendingWrites) {
+		if write.uid == owner && now.Sub(write.sentAt) < ownerProofTTL {
+			return write.alive
+		}
+	}
+	return s.readOwner.uid == owner && now.Sub(s.readOwner.at) < ownerProofTTL
 }
 
 // addedOwners returns the owners that an action gives to an existing object of the management cluster.

@@ -28,7 +28,7 @@ type Reader interface {
 	// is ErrNoProvider when no CRD serves the kind, and NotFound when the object does not exist; an event
 	// follows when either of them changes.
 	Contract(ctx context.Context, role string, ref contract.Ref, namespace string) (*contract.Object, error)
-	// APIReader reads from the API server instead of the cache. Secrets may be some seconds old.
+	// APIReader reads from the API server instead of the cache. Secrets may be some seconds old; see Fresh and Watched.
 	APIReader() client.Reader
 	// Now is the time of this reconcile.
 	Now() time.Time

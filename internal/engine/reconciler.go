@@ -156,7 +156,7 @@ func (r *reconciler) reconcileKey(ctx context.Context, key Key) (reconcile.Resul
 		r.flushStatus(ctx, state)
 		return reconcile.Result{}, err
 	}
-	state.pendingWrites = pending
+	state.pendingWrites, state.readOwner = pending, ownerProof{}
 	if len(pending) > 0 {
 		barrierWaits.WithLabelValues(r.name).Inc()
 		// The pause grows with the age of the write.

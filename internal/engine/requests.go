@@ -158,7 +158,7 @@ func pendingWriteOf(object *unstructured.Unstructured, mayCreate bool) *pendingW
 	grace := object.GetDeletionGracePeriodSeconds()
 	return &pendingWrite{
 		kind: object.GroupVersionKind(), key: client.ObjectKeyFromObject(object),
-		uid: object.GetUID(), resourceVersion: object.GetResourceVersion(), mayCreate: mayCreate,
+		uid: object.GetUID(), resourceVersion: object.GetResourceVersion(), mayCreate: mayCreate, alive: object.GetDeletionTimestamp() == nil,
 		finalized: object.GetDeletionTimestamp() != nil && len(object.GetFinalizers()) == 0 && (grace == nil || *grace == 0),
 	}
 }

@@ -19,6 +19,8 @@ type objectState struct {
 	uid types.UID
 	// pendingWrites are not yet in the cache.
 	pendingWrites []pendingWrite
+	// readOwner is the last owner that the API server has confirmed for the current plan.
+	readOwner ownerProof
 	// failure is part of the next snapshot.
 	failure *plan.Failure
 	backoff backoff

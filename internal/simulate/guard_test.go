@@ -20,20 +20,20 @@ import (
 // numbers. It counts and never measures time, so the machine and its load do not matter.
 func TestGuard(t *testing.T) {
 	for _, cluster := range []struct {
-		name, writesFile string
-		manifests        func(*testing.T) []*unstructured.Unstructured
-		controllers      []Controller
+		name, suffix string
+		manifests    func(*testing.T) []*unstructured.Unstructured
+		controllers  []Controller
 	}{
-		{"without a class", "testdata/writes.txt", plainManifests, shippedControllers()},
-		{"with a class", "testdata/writes-class.txt", classManifests, append([]Controller{
+		{"without a class", ".txt", plainManifests, shippedControllers()},
+		{"with a class", "-class.txt", classManifests, append([]Controller{
 			newController(clusterclass.Controller()), newController(clustertopology.Controller()), newController(machinehealthcheck.Controller()),
 		}, shippedControllers()...)},
 	} {
 		t.Run(cluster.name, func(t *testing.T) {
-			writes := &writeCounts{requests: map[string]int{}}
+			writes, reads := &writeCounts{requests: map[string]int{}}, &readCounts{requests: map[string]int{}}
 			var counted []Controller
 			for _, controller := range cluster.controllers {
-				counted = append(counted, writes.count(controller))
+				counted = append(counted, reads.count(writes.count(controller)))
 			}
 			// This run also fills the caches of the process, so the next one allocates the same whichever tests ran before.
 			s := guardSimulator(t, counted, cluster.manifests(t))
@@ -43,7 +43,8 @@ func TestGuard(t *testing.T) {
 					t.Fatalf("%s: %s", summary.Object, summary.Text)
 				}
 			}
-			checkRequests(t, cluster.writesFile, writes.String())
+			checkRequests(t, "testdata/writes"+cluster.suffix, formatRequests(writes.requests))
+			checkRequests(t, "testdata/reads"+cluster.suffix, formatRequests(reads.requests))
 			checkCost(t, "bytes written "+cluster.name, writes.bytes)
 			t.Run("allocations", func(t *testing.T) {
 				skipUnlessComparable(t)
@@ -109,6 +110,6 @@ func checkRequests(t *testing.T, path, got string) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(strings.Split(string(want), "\n"), strings.Split(got, "\n")); diff != "" {
-		t.Errorf("the write requests differ from %s (-committed +counted):\n%s\nIf there are fewer, %s. If there are more, %s.", path, diff, howToLower, howToRaise)
+		t.Errorf("the requests differ from %s (-committed +counted):\n%s\nIf there are fewer, %s. If there are more, %s.", path, diff, howToLower, howToRaise)
 	}
 }

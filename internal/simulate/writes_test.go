@@ -35,12 +35,12 @@ func (c *writeCounts) count(controller Controller) Controller {
 	}
 }
 
-func (c *writeCounts) String() string {
+func formatRequests(requests map[string]int) string {
 	var out strings.Builder
 	total := 0
-	for _, what := range slices.Sorted(maps.Keys(c.requests)) {
-		fmt.Fprintf(&out, "%4d %s\n", c.requests[what], what)
-		total += c.requests[what]
+	for _, what := range slices.Sorted(maps.Keys(requests)) {
+		fmt.Fprintf(&out, "%4d %s\n", requests[what], what)
+		total += requests[what]
 	}
 	fmt.Fprintf(&out, "%4d in total\n", total)
 	return out.String()

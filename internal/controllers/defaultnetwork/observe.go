@@ -26,7 +26,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return snapshot, nil
 	}
 	configMap := &corev1.ConfigMap{}
-	switch err := reader.APIReader().Get(ctx, engine.Key{Namespace: key.Namespace, Name: network.ConfigMapName}, configMap); {
+	switch err := reader.APIReader().Get(ctx, engine.Key{Namespace: key.Namespace, Name: network.ConfigMapName}, configMap, engine.Watched()); {
 	case err == nil:
 		snapshot.ConfigMap = configMap
 	case !apierrors.IsNotFound(err):

@@ -149,22 +149,17 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 		return s, err
 	}
 	reads := requiredObjects(s)
+	if reads.data {
+		if err := observeData(ctx, reader, &s); err != nil {
+			return s, err
+		}
+	}
 	if reads.lock && !(controlPlaneInitialized(s.Cluster) && o.withoutLock.has(config)) {
 		if err := observeLock(ctx, reader, &s); err != nil {
 			return s, err
 		}
 		if controlPlaneInitialized(s.Cluster) && s.Lock == nil {
 			o.withoutLock.add(config)
-		}
-	}
-	if reads.data {
-		data := &corev1.Secret{}
-		found, err := getUncached(ctx, reader, key, data)
-		if err != nil {
-			return s, err
-		}
-		if found {
-			s.DataSecret = data
 		}
 	}
 	token := needsToken(s) && !(tokenObsolete(s) && o.withoutToken.has(config))
@@ -230,9 +225,34 @@ func getUncached(ctx context.Context, reader engine.Reader, key engine.Key, obje
 	return true, nil
 }
 
+// observeData reads the bootstrap data. Only the API server can show that recorded data is lost.
+func observeData(ctx context.Context, reader engine.Reader, s *Snapshot) error {
+	var options []client.GetOption
+	if !dataSecretCreated(*s) {
+		options = append(options, engine.Watched())
+	}
+	data := &corev1.Secret{}
+	found, err := getUncached(ctx, reader, client.ObjectKeyFromObject(s.Config), data, options...)
+	if found {
+		s.DataSecret = data
+	}
+	return err
+}
+
+// observeLock asks the API server if the lock would permit data for kubeadm init. Any other stale answer is harmless:
+// only one create succeeds, and a delete names the UID.
 func observeLock(ctx context.Context, reader engine.Reader, s *Snapshot) error {
+	err := readLock(ctx, reader, s, engine.Watched())
+	if err != nil || s.Lock == nil || s.DataSecret != nil || controlPlaneInitialized(s.Cluster) {
+		return err
+	}
+	s.Lock = nil
+	return readLock(ctx, reader, s, engine.Fresh())
+}
+
+func readLock(ctx context.Context, reader engine.Reader, s *Snapshot, option client.GetOption) error {
 	configMap := &corev1.ConfigMap{}
-	found, err := getUncached(ctx, reader, engine.Key{Namespace: s.Cluster.Namespace, Name: lockName(s.Cluster)}, configMap)
+	found, err := getUncached(ctx, reader, engine.Key{Namespace: s.Cluster.Namespace, Name: lockName(s.Cluster)}, configMap, option)
 	if err != nil || !found {
 		return err
 	}

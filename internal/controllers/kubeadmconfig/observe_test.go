@@ -115,14 +115,14 @@ func TestUncachedReadsOnlyWhenNeeded(t *testing.T) {
 	}
 }
 
-// staleSecrets answers reads without options from a cache, as the engine does.
+// staleSecrets answers reads without the option Fresh from a cache, as the engine does.
 type staleSecrets struct {
 	client.Client
 	cache client.Reader
 }
 
 func (s staleSecrets) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
-	if len(options) == 0 {
+	if len(options) == 0 || options[0] == engine.Watched() {
 		return s.cache.Get(ctx, key, object)
 	}
 	return s.Client.Get(ctx, key, object)
@@ -142,6 +142,21 @@ func TestRotationBypassesCachedSecrets(t *testing.T) {
 		s.Cluster.Annotations = map[string]string{clusterv1.RotateAuthoritiesAnnotation: request}
 		if got, err := observeCertificate(t.Context(), reader, s, credentials.ClusterCA, ""); err != nil || !got.Pair.HasKey() || got.Pair.Stage() != want {
 			t.Errorf("request %q: stage %s, problem %q, error %v; want %s", request, got.Pair.Stage(), got.Problem, err, want)
+		}
+	}
+}
+
+func TestStaleLockPermitsNoInit(t *testing.T) {
+	s := joiningWorker()
+	s.Cluster.Status.Initialization.ControlPlaneInitialized, s.DataSecret = nil, nil
+	heldBy := func(machine string) client.Client {
+		holder := Snapshot{Cluster: s.Cluster, Machine: &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{Name: machine}}}
+		return newFakeClient(t, createLock(holder).(plan.Create).Object)
+	}
+	for name, server := range map[string]client.Client{"own": heldBy(s.Machine.Name), "taken over": heldBy("other"), "deleted": newFakeClient(t)} {
+		reader := fakeReader{Client: newFakeClient(t), server: staleSecrets{Client: server, cache: heldBy(s.Machine.Name)}, uncachedReads: new(0)}
+		if err := observeLock(t.Context(), reader, &s); err != nil || holdsLock(s) != (name == "own") {
+			t.Errorf("%s: lock %+v, error %v", name, s.Lock, err)
 		}
 	}
 }

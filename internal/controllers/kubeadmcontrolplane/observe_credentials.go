@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/credentials"
@@ -76,9 +77,9 @@ func observeCertificates(ctx context.Context, reader engine.Reader, s *Snapshot)
 	return ca, nil
 }
 
-func getSecret(ctx context.Context, reader engine.Reader, namespace, name string) (*corev1.Secret, error) {
+func getSecret(ctx context.Context, reader engine.Reader, namespace, name string, options ...client.GetOption) (*corev1.Secret, error) {
 	secret := &corev1.Secret{}
-	err := reader.APIReader().Get(ctx, engine.Key{Namespace: namespace, Name: name}, secret)
+	err := reader.APIReader().Get(ctx, engine.Key{Namespace: namespace, Name: name}, secret, options...)
 	if apierrors.IsNotFound(err) {
 		return nil, nil
 	}
@@ -166,7 +167,11 @@ func generateMissingPairs(s *Snapshot) error {
 
 // observeKubeconfig returns the content of the present Secret, unless it belongs to an earlier cluster.
 func observeKubeconfig(ctx context.Context, reader engine.Reader, s *Snapshot, ca credentials.Pair) (present []byte, err error) {
-	secret, err := getSecret(ctx, reader, s.Cluster.Namespace, credentials.KubeconfigSecretName(s.Cluster.Name))
+	var options []client.GetOption
+	if !recordedInitialized(*s) {
+		options = append(options, engine.Watched())
+	}
+	secret, err := getSecret(ctx, reader, s.Cluster.Namespace, credentials.KubeconfigSecretName(s.Cluster.Name), options...)
 	switch {
 	case err != nil:
 		return nil, err

@@ -269,9 +269,12 @@ func (m *ManagementCluster) AdminConfig() *rest.Config {
 
 // ControllersConfig connects as ControllersUser.
 func (m *ManagementCluster) ControllersConfig() *rest.Config {
-	config := pki.RESTConfig(m.home, m.url, pki.ControllersFile)
-	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return longWatches{next} })
-	return config
+	return withLongWatches(pki.RESTConfig(m.home, m.url, pki.ControllersFile))
+}
+
+// SecretMetadataConfig is for the watch of the Secrets' versions. RBAC cannot limit a watch to metadata, so ControllersUser has no such right.
+func (m *ManagementCluster) SecretMetadataConfig() *rest.Config {
+	return withLongWatches(m.AdminConfig())
 }
 
 // Report reports a phase of the caller, such as the start of the controllers.
