@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 
@@ -103,7 +104,7 @@ func (r *reader) Contract(ctx context.Context, role string, ref contract.Ref, na
 	object := unstructuredOf(kind)
 	listing, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
-	if err := r.Get(listing, client.ObjectKey{Namespace: namespace, Name: ref.Name}, object); err != nil {
+	if err := r.getProviderObject(listing, client.ObjectKey{Namespace: namespace, Name: ref.Name}, object); err != nil {
 		// NotFound is an answer, even if the process was stopped for longer than the timeout.
 		if listing.Err() != nil && ctx.Err() == nil && !apierrors.IsNotFound(err) {
 			return nil, fmt.Errorf("%w: objects of kind %s.%s; the provider must give the controllers access by a ClusterRole with the label cluster.x-k8s.io/aggregate-to-manager=true",
@@ -112,6 +113,32 @@ func (r *reader) Contract(ctx context.Context, role string, ref contract.Ref, na
 		return nil, err
 	}
 	return &contract.Object{Unstructured: contract.WithNormalVersion(object), Contract: contractVersion, ProviderProblem: r.reconciler.engine.providerKinds.problem(ctx, ref.GroupKind())}, nil
+}
+
+// getProviderObject copies all but the managed fields, which have most of an object's maps and which plans only read.
+func (r *reader) getProviderObject(ctx context.Context, key Key, object *unstructured.Unstructured) error {
+	if r.reconciler.engine.withoutManager {
+		return r.Get(ctx, key, object) // its cache decides about copies
+	}
+	err := r.Get(ctx, key, object, client.UnsafeDisableDeepCopy)
+	if err == nil {
+		object.Object = copySharingManagedFields(object.Object)
+	}
+	return err
+}
+
+func copySharingManagedFields(cached map[string]any) map[string]any {
+	metadata, _ := cached["metadata"].(map[string]any)
+	managed, found := metadata["managedFields"]
+	if !found {
+		return runtime.DeepCopyJSON(cached)
+	}
+	rest, metadata := maps.Clone(cached), maps.Clone(metadata)
+	delete(metadata, "managedFields")
+	rest["metadata"] = metadata
+	copied := runtime.DeepCopyJSON(rest)
+	copied["metadata"].(map[string]any)["managedFields"] = managed
+	return copied
 }
 
 // resolve finds the version of a provider's kind. The key is registered for the CRD beforehand, so that

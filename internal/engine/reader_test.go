@@ -3,11 +3,13 @@
 package engine
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
@@ -53,5 +55,17 @@ func TestKeysWhere(t *testing.T) {
 	keys := KeysWhere(t.Context(), reader, &clusterv1.MachineList{}, func(m client.Object) bool { return m.GetName() == "match" }, client.InNamespace("default"))
 	if len(keys) != 1 || keys[0].Name != "match" {
 		t.Errorf("keys %v, want the one that matches", keys)
+	}
+}
+
+func TestCopySharingManagedFields(t *testing.T) {
+	cached := map[string]any{"metadata": map[string]any{"managedFields": []any{"m"}, "labels": map[string]any{"a": "b"}}, "spec": map[string]any{"c": "d"}}
+	want, copied := fmt.Sprint(cached), copySharingManagedFields(cached)
+	got := fmt.Sprint(copied)
+	unstructured.RemoveNestedField(copied, "metadata", "labels", "a")
+	unstructured.RemoveNestedField(copied, "metadata", "managedFields")
+	unstructured.RemoveNestedField(copied, "spec", "c")
+	if got != want || fmt.Sprint(cached) != want {
+		t.Errorf("the copy was %s and the cache has %v, want %s", got, cached, want)
 	}
 }

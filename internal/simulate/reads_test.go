@@ -5,6 +5,7 @@ package simulate
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -19,6 +20,8 @@ type readCounts struct {
 	scheme   *runtime.Scheme
 	known    *engine.KnownObjects
 	requests map[string]int
+	// creating is false after the first simulated minute, when only periodic checks follow.
+	creating func() bool
 	// controller is reading at the moment.
 	controller string
 }
@@ -27,6 +30,8 @@ type readCounts struct {
 func (c *readCounts) count(controller Controller) Controller {
 	return func(bench engine.StepperOptions) *engine.Stepper {
 		if c.known == nil {
+			end := bench.Now().Add(time.Minute)
+			c.creating = func() bool { return bench.Now().Before(end) }
 			c.Reader, c.scheme = bench.APIReader, bench.Scheme
 			c.known = engine.NewKnownObjects(c, engine.CachedVersions(bench.Cache, "Secret"), engine.CachedVersions(bench.Cache, "ConfigMap"), bench.Now)
 		}
@@ -39,6 +44,9 @@ func (c *readCounts) count(controller Controller) Controller {
 }
 
 func (c *readCounts) add(verb string, object runtime.Object) {
+	if !c.creating() {
+		return
+	}
 	kind, _ := apiutil.GVKForObject(object, c.scheme) // the request reports an unknown type
 	c.requests[fmt.Sprintf("%s %s, by %s", verb, kind.Kind, c.controller)]++
 }
