@@ -139,6 +139,30 @@ func TestUnreadableConfigDigest(t *testing.T) {
 	}
 }
 
+func TestTwoProcessesReserveOneAddress(t *testing.T) {
+	engine := newFakeEngine(t)
+	c, spec := engine.client(Options{}), LoadBalancerSpec{Cluster: demo, OwnerUID: "u", Image: testImage, ReserveOnly: true}
+	first, err := c.CreateLoadBalancer(t.Context(), spec)
+	if err := errors.Join(err, c.DeleteLoadBalancer(t.Context(), demo, "u")); err != nil {
+		t.Fatal(err)
+	}
+	engine.mu.Lock()
+	engine.fail = func(call string) (int, string) {
+		if call == "POST /containers/create" {
+			labels := map[string]string{LabelManagementCluster: "m1", LabelAddress: first.Address.String()}
+			engine.containers["other"] = &fakeContainer{ID: "other", Name: "other", State: "created", Labels: labels}
+		}
+		return 0, ""
+	}
+	engine.mu.Unlock()
+	if _, err := c.CreateLoadBalancer(t.Context(), spec); err == nil {
+		t.Error("both have the address")
+	}
+	if next, err := c.CreateLoadBalancer(t.Context(), spec); err != nil || !next.NeverStarted() || next.Address == first.Address {
+		t.Errorf("the next attempt reserves %+v, %v", next, err)
+	}
+}
+
 func TestLoadBalancerAddress(t *testing.T) {
 	engine := newFakeEngine(t)
 	c := engine.client(Options{})
