@@ -3,8 +3,9 @@
 package dockermachine
 
 import (
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
 // withFinalizer returns a function that claims a new machine, unless it is one in memory.
