@@ -87,9 +87,9 @@ func fieldsOf(entry metav1.ManagedFieldsEntry) (fields map[string]any) {
 	return fields
 }
 
-// neverPruned matches the fields in which commands record requests and protections, and which files do not describe.
+// neverPruned matches the fields in which commands record requests, protections and membership, and which files do not describe.
 var neverPruned = regexp.MustCompile(`^\.metadata\.(ownerReferences|finalizers|annotations\.[^/]*(slipway\.dev/|x-k8s\.io/paused))|` +
-	`^\.spec\.(paused|rollout\.after)$`)
+	`^\.metadata\.labels\.cluster\.x-k8s\.io/cluster-name$|^\.spec\.(paused|rollout\.after)$`)
 
 // pruner collects the paths of removed fields.
 type pruner struct{ paths []string }
