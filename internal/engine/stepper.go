@@ -44,6 +44,8 @@ type StepperOptions struct {
 	Log           logr.LogSink
 	// OmitText leaves Text out of the results, because printing each plan is slow.
 	OmitText bool
+	// IgnoreSteps lets no status wait for the steps of earlier reconciles, so that equal objects stay equal whichever comes first.
+	IgnoreSteps bool
 }
 
 // Stepper runs one controller without a manager: the caller decides when it reconciles which object, and
@@ -100,6 +102,9 @@ func NewStepper[Snapshot, Status any](options StepperOptions, c Controller[Snaps
 	r.onApplied = func(action plan.Action) { s.applied = append(s.applied, action) }
 	decide := r.decide
 	r.decide = func(ctx context.Context, reader *reader, key Key) (*decision, error) {
+		if options.IgnoreSteps {
+			clear(e.pacer.steps.times)
+		}
 		decided, err := decide(ctx, reader, key)
 		s.decision = decided
 		if decided != nil && !options.OmitText {

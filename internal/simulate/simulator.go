@@ -117,7 +117,7 @@ func New(options Options) (*Simulator, error) {
 	s.Store = store
 	reader := trackingClient{store, s}
 	bench := engine.StepperOptions{
-		Scheme: options.Scheme, Cache: reader, APIReader: reader, Writer: store, Now: s.Now, OmitText: true,
+		Scheme: options.Scheme, Cache: reader, APIReader: reader, Writer: store, Now: s.Now, OmitText: true, IgnoreSteps: true,
 		Workloads: workloadConnections{s}, Operators: map[string]engine.Operator{etcd.System: etcdOperator{s}, inplace.System: Nodes{}},
 	}
 	s.operators = bench.Operators
