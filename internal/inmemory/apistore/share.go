@@ -47,7 +47,7 @@ func (s *Store) NewWithSameSchemas(name string) *Store {
 		lastConversions: s.lastConversions,
 		objects:         map[schema.GroupKind]map[types.NamespacedName]*unstructured.Unstructured{},
 		creations:       map[string]int{}, generatedUIDs: map[types.UID]bool{}, sorted: map[schema.GroupKind][]*unstructured.Unstructured{},
-		returned: map[schema.GroupKind]bool{},
+		returned: map[schema.GroupKind]bool{}, unsavedStatus: map[*unstructured.Unstructured]bool{},
 	}
 }
 

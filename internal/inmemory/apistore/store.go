@@ -54,6 +54,9 @@ type Store struct {
 	sharedMetadata map[*unstructured.Unstructured]*metav1.PartialObjectMetadata
 	// lastConversions holds the latest result of Typed for each object if readers share them.
 	lastConversions map[objectID]conversion
+	// unsavedStatus has the new objects with a default status. The API server adds that at each read, and stores it with the first
+	// update, which so counts as a change.
+	unsavedStatus map[*unstructured.Unstructured]bool
 	// tracker counts changes; nil unless TrackChanges was called.
 	tracker *changeTracker
 	// OnChange is called after each change, with before nil for a created object and after nil for a
@@ -70,7 +73,8 @@ var _ client.Client = (*Store)(nil)
 // UIDs of several stores differ. The CRDs must not change afterwards.
 func New(name string, scheme *runtime.Scheme, now func() time.Time, crds []*apiextensionsv1.CustomResourceDefinition) (*Store, error) {
 	s := &Store{
-		scheme: scheme, now: now, schemas: newSchemas(crds), name: name,
+		unsavedStatus: map[*unstructured.Unstructured]bool{},
+		scheme:        scheme, now: now, schemas: newSchemas(crds), name: name,
 		objects:   map[schema.GroupKind]map[types.NamespacedName]*unstructured.Unstructured{},
 		creations: map[string]int{}, generatedUIDs: map[types.UID]bool{}, sorted: map[schema.GroupKind][]*unstructured.Unstructured{},
 		returned: map[schema.GroupKind]bool{},

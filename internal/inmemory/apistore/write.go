@@ -63,6 +63,11 @@ func (s *Store) insert(object *unstructured.Unstructured) *unstructured.Unstruct
 		object.SetGeneration(1)
 	}
 	object.SetDeletionTimestamp(nil)
+	if object.Object["status"] == nil {
+		if s.schemas.setDefaults(object); object.Object["status"] != nil {
+			s.unsavedStatus[object] = true
+		}
+	}
 	s.save(object)
 	return object
 }
@@ -96,7 +101,7 @@ func (s *Store) replace(before, after *unstructured.Unstructured, subresource st
 	after.SetGeneration(before.GetGeneration())
 	after.SetResourceVersion(before.GetResourceVersion())
 	s.setManagedFieldTimes(before, after)
-	if EqualJSON(before.Object, after.Object) {
+	if !s.unsavedStatus[before] && EqualJSON(before.Object, after.Object) {
 		return before, nil
 	}
 	if s.schemas.hasGeneration(kind) && specChanged(before, after) {
@@ -105,6 +110,7 @@ func (s *Store) replace(before, after *unstructured.Unstructured, subresource st
 	if err := s.validate(before, after, subresource); err != nil {
 		return nil, err
 	}
+	delete(s.unsavedStatus, before)
 	if after.GetDeletionTimestamp() != nil && len(after.GetFinalizers()) == 0 {
 		s.Remove(after)
 		return after, nil
