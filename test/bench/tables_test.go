@@ -46,7 +46,7 @@ func TestUpgradeTables(t *testing.T) {
 		"Slipway takes 1.50 times as long as the baseline (aim: at most 0.8, **missed**). " +
 			"All runs, in seconds until the upgrade was complete: Slipway 12.0, 15.0, 90.0; baseline 10.0, 10.0, 11.0.\n",
 		"| **it is replaced and the cluster is complete** | 12.0 | 12.0 |\n",
-		"In place takes 0.40 times as long as replacement (aim: at most 0.5).",
+		"In place takes 0.40 times as long as replacement (aim: at most 0.65).",
 		"| etcd | 0.0 s, 0 MiB | 0.0 s, 0 MiB | 0.0 s, 0 MiB | 0.0 s, 0 MiB | 0.0 s, 0 MiB |\n| slipway | 15.0 s, 90 MiB |",
 		"| 12.0 s, 12 MiB | 12.0 s, 12 MiB |\n",
 	} {
