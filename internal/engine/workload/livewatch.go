@@ -50,7 +50,7 @@ func (w *liveWatch) RoundTrip(request *http.Request) (*http.Response, error) {
 // live returns the channel for the end of the running watch; nil if none runs.
 func (w *liveWatch) live() <-chan error {
 	select {
-	case <-w.ended: // of an earlier watch
+	case <-w.ended: //nolint:errcheck // the end of an earlier watch no longer matters
 	default:
 	}
 	if w.open.Load() == 0 {
