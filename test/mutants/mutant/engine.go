@@ -27,7 +27,7 @@ var engineMutants = []Mutant{
 	},
 	{
 		Name: "failure-not-retried", Invariant: "the clusters converge", Step: "requests time out, some", Scenario: "failing requests during worker creation",
-		Seed:        644,
+		Seed:        777,
 		Description: "a failed action is not retried until the next event",
 		File:        "internal/engine/apply.go",
 		Old:         "return r.recordFailure(key, state, decided, action, err), nil",
@@ -69,7 +69,7 @@ var engineMutants = []Mutant{
 		New:         "p.Healthy+1 >= Quorum(p.Voters) }",
 	},
 	{
-		Name: "event-filter-too-narrow", Seed: 576, Invariant: "a change triggers every affected controller", Scenario: "worker lifecycle",
+		Name: "event-filter-too-narrow", Seed: 28, Invariant: "a change triggers every affected controller", Scenario: "worker lifecycle",
 		Description: "a new owner of the MachineSet does not trigger its Machines",
 		File:        "internal/controllers/machine/controller.go",
 		Old:         `" ", controller.Kind, " ", controller.Name, " ", controller.UID,`,

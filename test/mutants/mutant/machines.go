@@ -47,7 +47,7 @@ var machineMutants = []Mutant{
 		New:         "lifecycle.Finish(kind, s.Machine, \"mutant\",",
 	},
 	{
-		Name: "drain-without-start", Seed: 2, Invariant: "no controller panics", Step: "cordons a worker", Scenario: "deletion of a cordoned worker",
+		Name: "drain-without-start", Seed: 54, Invariant: "no controller panics", Step: "cordons a worker", Scenario: "deletion of a cordoned worker",
 		Description: "a drain reads its start time before it is recorded",
 		File:        "internal/controllers/machine/state.go",
 		Old:         "if machine.Status.Deletion != nil {",
