@@ -22,6 +22,7 @@ func (s *Store) Fork(now func() time.Time) *Store {
 	fork := *s
 	fork.now, fork.OnChange, fork.sharedTyped, fork.sharedMetadata, fork.lastConversions, fork.tracker = now, nil, nil, nil, nil, nil
 	fork.creations, fork.generatedUIDs = maps.Clone(s.creations), maps.Clone(s.generatedUIDs)
+	fork.unsavedStatus = maps.Clone(s.unsavedStatus)
 	fork.sorted, fork.returned = map[schema.GroupKind][]*unstructured.Unstructured{}, map[schema.GroupKind]bool{}
 	fork.objects = make(map[schema.GroupKind]map[types.NamespacedName]*unstructured.Unstructured, len(s.objects))
 	for kind, objects := range s.objects {
