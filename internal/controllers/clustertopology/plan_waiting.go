@@ -14,7 +14,7 @@ import (
 )
 
 // statedReplicasAnnotation on a group of workers that waits for its upgrade holds the last number of machines in the topology, or "none".
-// It tells a change of that number from a direct change of the group.
+// It separates a change of that number from a direct change of the group.
 const statedReplicasAnnotation = "slipway.dev/topology-replicas"
 
 // scaleWaiting lets the later change count while a group is behind its control plane. Cluster API passes no change on to such a group,

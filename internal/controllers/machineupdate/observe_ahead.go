@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 )
 
-// Ahead describes the programs that a Machine gets before its turn. Without a Version, those that it has are to be removed.
+// Ahead describes the programs that a Machine gets before its turn. Without a Version, its staged programs are removed.
 type Ahead struct {
 	Version, Image string
 	// Staged is true if the node has all programs that its annotation names.

@@ -12,7 +12,7 @@ import (
 // StagingAnnotation on a Machine names the version whose programs its node gets before its turn in an update in place.
 const StagingAnnotation = "slipway.dev/staged-programs"
 
-// Staging is the value of StagingAnnotation. No update depends on it: the node knows what it has.
+// Staging is the value of StagingAnnotation. No update depends on it: the files on the node decide.
 type Staging struct {
 	Version string `json:"version"`
 	// Ended is true after a success, or with a Problem.
