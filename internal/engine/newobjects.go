@@ -32,6 +32,12 @@ func isStarting(object client.Object, status map[string]any, now time.Time) bool
 	return isNew(object, now)
 }
 
+// ownerAwaits reports whether a status is the first that shows a new part of a cluster as ready. Delays would add up from owner to owner.
+func ownerAwaits(object client.Object, before, after map[string]any, now time.Time) bool {
+	_, isCluster := object.(*clusterv1.Cluster)
+	return !isCluster && isStarting(object, before, now) && !isStarting(object, after, now)
+}
+
 // clusterSteps remembers when the new objects of each cluster last advanced. While steps follow each other, a report of progress would
 // be outdated before anybody reads it. If a controller does wait for such a report, the steps end, and so it is written.
 type clusterSteps struct {

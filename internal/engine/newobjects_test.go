@@ -80,6 +80,17 @@ func TestUnknownConditionsWaitWhileClusterAdvances(t *testing.T) {
 	}
 }
 
+func TestNewPartIsReadyAtOnce(t *testing.T) {
+	for age, want := range map[time.Duration]int{0: 1, time.Hour: 0} {
+		env, _ := newAgedEnv(t, age, 1, func(s snapshot) plan.Plan[clusterv1.MachineStatus] {
+			return plan.New(plan.Converge("Done"), clusterv1.MachineStatus{Conditions: conditions.Update(nil, 1, s.Now, conditions.True("Ready", "Ready", ""))})
+		})
+		if _, writes := env.reconcile(); len(writes) != want {
+			t.Errorf("at the age of %s, the first reconcile writes %v", age, writes)
+		}
+	}
+}
+
 func TestFirstPartsHaveNoEvent(t *testing.T) {
 	for _, test := range []struct {
 		age        time.Duration

@@ -84,6 +84,8 @@ func (r *reconciler) urgency(live *unstructured.Unstructured, decided *decision,
 	switch {
 	case len(before) == 0 && (isPaused(after) || otherPause):
 		return debounced // a move writes the status of its copy in a moment, and no controller acts on it before
+	case r.hasArrived(decided, before, after) && ownerAwaits(decided.object, before, after, r.engine.now()):
+		return immediately
 	case decided.outcome.Kind == plan.Blocked, failed, goalLost(before, after), r.hasArrived(decided, before, after):
 		result = soon
 	case otherPause, isPaused(before) != isPaused(after), isPaused(after) && pausedGeneration(before) != pausedGeneration(after):

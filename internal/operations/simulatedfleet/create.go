@@ -21,8 +21,10 @@ import (
 // Create adds the missing clusters. It also completes the clusters of an interrupted call.
 func (f Fleet) Create(ctx context.Context, manifests Manifests) error {
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: f.Name, Labels: map[string]string{fleetLabel: f.Name}}}
-	if err := f.Client.Create(ctx, namespace, operations.FieldOwner); err != nil && !apierrors.IsAlreadyExists(err) {
-		return fmt.Errorf("create namespace %s: %w", f.Name, err)
+	if f.Client.Get(ctx, client.ObjectKeyFromObject(namespace), &corev1.Namespace{}) != nil {
+		if err := f.Client.Create(ctx, namespace, operations.FieldOwner); err != nil && !apierrors.IsAlreadyExists(err) {
+			return fmt.Errorf("create namespace %s: %w", f.Name, err)
+		}
 	}
 	if err := f.checkForeignClusters(ctx); err != nil {
 		return err
