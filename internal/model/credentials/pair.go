@@ -108,8 +108,7 @@ func newServiceAccountKeys(algorithm Algorithm, random io.Reader) (Pair, error) 
 	return Pair{Cert: pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public}), Key: private}, nil
 }
 
-// newClientCertificate signs a client certificate. It expires with the CA at the latest, because verifiers
-// refuse the chain after that, and the shown date should be the effective one.
+// newClientCertificate signs a client certificate for a new key.
 func newClientCertificate(ca Pair, subject pkix.Name, algorithm Algorithm, validity time.Duration, now time.Time, random io.Reader) (Pair, error) {
 	caCert, caKey, err := parseAuthority(ca)
 	if err != nil {
@@ -119,6 +118,12 @@ func newClientCertificate(ca Pair, subject pkix.Name, algorithm Algorithm, valid
 	if err != nil {
 		return Pair{}, err
 	}
+	return signCertificate(clientTemplate(caCert, subject, validity, now), caCert, key, caKey, random)
+}
+
+// clientTemplate expires with the CA at the latest, because verifiers refuse the chain after that, and the shown date should be
+// the effective one.
+func clientTemplate(caCert *x509.Certificate, subject pkix.Name, validity time.Duration, now time.Time) *x509.Certificate {
 	notBefore, notAfter := now.Add(-clockSkew).UTC(), now.Add(validity).UTC()
 	if notBefore.Before(caCert.NotBefore) {
 		notBefore = caCert.NotBefore
@@ -126,7 +131,7 @@ func newClientCertificate(ca Pair, subject pkix.Name, algorithm Algorithm, valid
 	if notAfter.After(caCert.NotAfter) {
 		notAfter = caCert.NotAfter
 	}
-	template := &x509.Certificate{
+	return &x509.Certificate{
 		Subject:               subject,
 		NotBefore:             notBefore,
 		NotAfter:              notAfter,
@@ -134,7 +139,6 @@ func newClientCertificate(ca Pair, subject pkix.Name, algorithm Algorithm, valid
 		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 		BasicConstraintsValid: true,
 	}
-	return signCertificate(template, caCert, key, caKey, random)
 }
 
 // Sign gives a template a random serial number and signs it for a key. It returns the certificate in DER.

@@ -84,29 +84,38 @@ func adminSigner(ca Pair) Pair {
 	return Pair{Cert: ca.NextCert, Key: ca.NextKey}
 }
 
-// newAdminCertificate returns a client certificate. One of the successor comes with a certificate for the successor from the old
-// authority, for API servers that trust only the old one.
 func newAdminCertificate(ca Pair, algorithm Algorithm, now time.Time, random io.Reader) (Pair, error) {
+	subject := pkix.Name{CommonName: "kubernetes-admin", Organization: []string{"system:masters"}}
+	admin, err := newClientCertificate(adminSigner(ca), subject, algorithm, AdminValidity, now, random)
+	if err != nil {
+		return Pair{}, err
+	}
+	admin.Cert, err = withCrossCertificate(admin.Cert, ca, random)
+	return admin, err
+}
+
+// withCrossCertificate completes a client certificate of adminSigner. One of the successor comes with a certificate for the successor
+// from the old authority, for API servers that trust only the old one.
+func withCrossCertificate(certificate []byte, ca Pair, random io.Reader) ([]byte, error) {
 	signer := adminSigner(ca)
-	admin, err := newClientCertificate(signer, pkix.Name{CommonName: "kubernetes-admin", Organization: []string{"system:masters"}}, algorithm, AdminValidity, now, random)
-	if err != nil || bytes.Equal(signer.Cert, ca.Cert) {
-		return admin, err
+	if bytes.Equal(signer.Cert, ca.Cert) {
+		return certificate, nil
 	}
 	old, oldKey, err := parseAuthority(ca)
 	if err != nil {
-		return Pair{}, err
+		return nil, err
 	}
 	next, nextKey, err := parseAuthority(signer)
 	if err != nil {
-		return Pair{}, err
+		return nil, err
 	}
 	template := *next
 	template.SignatureAlgorithm, template.AuthorityKeyId = x509.UnknownSignatureAlgorithm, old.SubjectKeyId
 	crossSigned, err := signCertificate(&template, old, nextKey, oldKey, random)
 	if err != nil {
-		return Pair{}, err
+		return nil, err
 	}
-	return Pair{Cert: slices.Concat(admin.Cert, crossSigned.Cert), Key: admin.Key}, nil
+	return slices.Concat(certificate, crossSigned.Cert), nil
 }
 
 // WithAuthorities returns a kubeconfig whose clusters trust exactly the given certificates; the same text if they do already.
