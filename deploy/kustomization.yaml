@@ -6,6 +6,8 @@ kind: Kustomization
 resources:
 - crds/addons.cluster.x-k8s.io_clusterresourcesetbindings.yaml
 - crds/addons.cluster.x-k8s.io_clusterresourcesets.yaml
+- crds/addons.cluster.x-k8s.io_helmchartproxies.yaml
+- crds/addons.cluster.x-k8s.io_helmreleaseproxies.yaml
 - crds/bootstrap.cluster.x-k8s.io_kubeadmconfigs.yaml
 - crds/bootstrap.cluster.x-k8s.io_kubeadmconfigtemplates.yaml
 - crds/cluster.x-k8s.io_clusterclasses.yaml

@@ -8,6 +8,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
@@ -24,9 +25,11 @@ func forObject(ctx context.Context, reader client.Reader, object client.Object) 
 	switch object := object.(type) {
 	case *clusterv1.Cluster:
 		name = object.Name
+	case *helmv1.HelmReleaseProxy:
+		name = object.Spec.ClusterRef.Name
 	case *addonsv1.ClusterResourceSetBinding:
 		name = cmp.Or(object.Spec.ClusterName, object.Name)
-	case *addonsv1.ClusterResourceSet, *clusterv1.ClusterClass, *infrav1.DockerMachineTemplate, *infrav1.DevMachineTemplate,
+	case *addonsv1.ClusterResourceSet, *helmv1.HelmChartProxy, *clusterv1.ClusterClass, *infrav1.DockerMachineTemplate, *infrav1.DevMachineTemplate,
 		*hostsv1.Host, *hostsv1.HostMachineTemplate, *runtimev1.ExtensionConfig:
 		// They affect many clusters, so each has its own shard.
 		return ForCluster(object.GetNamespace(), "/"+object.GetName()), true
