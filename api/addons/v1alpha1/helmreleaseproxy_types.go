@@ -77,6 +77,11 @@ type HelmReleaseProxySpec struct {
 	// +optional
 	Values string `json:"values,omitempty"`
 
+	// chartDigest is the checksum of the chart in the repository. If it is set, other content with the same version is not installed.
+	// +optional
+	// +kubebuilder:validation:MaxLength=256
+	ChartDigest string `json:"chartDigest,omitempty"`
+
 	// contentDigest identifies the content of archive and valuesFrom. If it is set, other content is not installed, so that an edited
 	// Secret or ConfigMap reaches the Clusters in waves.
 	// +optional

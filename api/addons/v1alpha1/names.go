@@ -18,8 +18,8 @@ const (
 	ReleaseAnnotation = "slipway.dev/helm-release"
 	// WaveAnnotation on a HelmReleaseProxy means that the next wave depends on its health. The controllers write it.
 	WaveAnnotation = "slipway.dev/in-wave"
-	// NewestVersionAnnotation on a HelmChartProxy without an exact version records the newest one in the repository. The controllers write it.
-	NewestVersionAnnotation = "slipway.dev/newest-chart-version"
+	// ResolvedAnnotation on a HelmChartProxy records the version and the checksum that its repository has named. The controllers write it.
+	ResolvedAnnotation = "slipway.dev/resolved-chart"
 	// RetryAnnotation on a HelmReleaseProxy repeats a failed operation at once, each time that its value changes.
 	RetryAnnotation = "slipway.dev/retry"
 	// KeepReleaseAnnotation on a HelmChartProxy or HelmReleaseProxy, with the value true, leaves releases in their clusters instead of uninstalling them.
@@ -48,13 +48,13 @@ const (
 	WaveStoppedReason = "WaveStopped"
 	// InvalidWavesReason means that an annotation for waves is invalid.
 	InvalidWavesReason = "InvalidWaves"
-	// ValueParsingFailedReason means that valuesTemplate fails for a Cluster, or writes no YAML map.
+	// ValueParsingFailedReason means that valuesTemplate fails for a Cluster.
 	ValueParsingFailedReason = "ValueParsingFailed"
 	// ClusterSelectionFailedReason means that clusterSelector is invalid.
 	ClusterSelectionFailedReason = "ClusterSelectionFailed"
 	// DependencyCycleReason means that dependsOn leads back to the chart.
 	DependencyCycleReason = "DependencyCycle"
-	// ChartVersionUnknownReason means that the repository has not named its newest version.
+	// ChartVersionUnknownReason means that the repository has not answered, or lacks the version.
 	ChartVersionUnknownReason = "ChartVersionUnknown"
 	// ContentUnavailableReason means that a Secret or ConfigMap is missing, invalid or not allowed. A HelmReleaseProxy has this reason too.
 	ContentUnavailableReason = "ContentUnavailable"
