@@ -217,6 +217,10 @@ type HostSystem struct {
 	// +optional
 	Container bool `json:"container,omitempty"`
 
+	// rebootRequired is true if updated packages ask for a reboot.
+	// +optional
+	RebootRequired bool `json:"rebootRequired,omitempty"`
+
 	// machineID is the content of /etc/machine-id.
 	// +optional
 	MachineID string `json:"machineID,omitempty"`

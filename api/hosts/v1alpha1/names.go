@@ -14,6 +14,10 @@ const (
 // CheckAnnotation on a Host makes the controllers check it at once whenever its value changes. They copy the value to status.checked.
 const CheckAnnotation = "slipway.dev/check"
 
+// MaintenanceAnnotation on a Host drains its node, and suspends its repair and its use by new machines. The value allow-outage consents
+// to an outage of the cluster's API.
+const MaintenanceAnnotation = "slipway.dev/maintenance"
+
 // CertificateKey is the entry of a key's Secret that has a user certificate, in the format of OpenSSH's files *-cert.pub.
 const CertificateKey = "ssh-certificate"
 
