@@ -22,7 +22,7 @@ const (
 	ownedLabel = "topology.cluster.x-k8s.io/owned"
 )
 
-// Redactor hides the values of variables in one object, and all that a patch of a ClusterClass may have filled from them.
+// Redactor hides the values of charts and of variables in one object, and all that a patch of a ClusterClass may have filled from them.
 // Any of them can be a password. Booleans, numbers, versions, members of enums and names of objects are harmless.
 type Redactor struct {
 	kind schema.GroupKind
@@ -100,6 +100,8 @@ func (r Redactor) hides(path []string, text string) bool {
 	switch {
 	case parent == "annotations" && copyAnnotation.MatchString(field):
 		return true
+	case r.kind.Group == "addons."+coreGroup && strings.HasPrefix(r.kind.Kind, "Helm"):
+		return parent == "spec" && (field == "values" || field == "valuesTemplate" || field == "repoURL" && strings.ContainsAny(text, "@?"))
 	case r.kind.Group != coreGroup:
 		return r.patched && !harmlessField.MatchString(parent+" "+field)
 	case r.kind.Kind == "ClusterClass":

@@ -37,6 +37,9 @@ func TestPrintHidesVariables(t *testing.T) {
 			variables: [{name: shown-1, value: {name: hunter2, kind: hunter2, enabled: true}}], controlPlane: {variables: {overrides: [{name: shown-2, value: [hunter2]}]}}}}}`: {"shown-1", "shown-2", "true"},
 		`{apiVersion: cluster.x-k8s.io/v1beta2, kind: ClusterClass, spec: {variables: [{name: a, schema: {description: shown, default: {a: hunter2}}}]}}`: {"description: shown"},
 		`{apiVersion: infrastructure.cluster.x-k8s.io/v1, kind: RackMachine, spec: {image: without-a-class}}`:                                             {"without-a-class"},
+
+		`{apiVersion: addons.cluster.x-k8s.io/v1alpha1, kind: HelmReleaseProxy, spec: {repoURL: "oci://shown", values: "a: hunter2"}}`:        {"oci://shown"},
+		`{apiVersion: addons.cluster.x-k8s.io/v1alpha1, kind: HelmChartProxy, spec: {repoURL: "oci://a:hunter2@b", valuesTemplate: hunter2}}`: nil,
 	} {
 		got := Print(Plan[struct{}]{Actions: []Action{Apply{Object: parseObject(t, text)}}}, time.Time{})
 		if strings.Contains(got, "hunter2") {
