@@ -32,6 +32,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	ipamv1 "github.com/slipway-project/slipway/api/ipam/v1beta2"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 )
 
@@ -42,6 +43,7 @@ func scheme(t *testing.T) *runtime.Scheme {
 		helmv1.AddToScheme,
 		clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme, ipamv1.AddToScheme,
 		hostsv1.AddToScheme, etcdv1.AddToScheme, runtimev1.AddToScheme,
+		maintenancev1.AddToScheme,
 	} {
 		if err := add(s); err != nil {
 			t.Fatal(err)

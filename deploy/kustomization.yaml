@@ -40,6 +40,7 @@ resources:
 - crds/infrastructure.slipway.dev_hosts.yaml
 - crds/ipam.cluster.x-k8s.io_ipaddressclaims.yaml
 - crds/ipam.cluster.x-k8s.io_ipaddresses.yaml
+- crds/maintenance.slipway.dev_maintenancepolicies.yaml
 - crds/runtime.cluster.x-k8s.io_extensionconfigs.yaml
 - inventory/protection.yaml
 - inventory/providers.yaml

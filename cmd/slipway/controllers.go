@@ -32,6 +32,7 @@ import (
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/cli"
@@ -83,6 +84,7 @@ func newScheme() (*runtime.Scheme, error) {
 		helmv1.AddToScheme,
 		scheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme,
 		hostsv1.AddToScheme, etcdv1.AddToScheme, runtimev1.AddToScheme,
+		maintenancev1.AddToScheme,
 	} {
 		if err := add(known); err != nil {
 			return nil, fmt.Errorf("make scheme: %w", err)
@@ -249,7 +251,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	crashes, closeCrashes := openCrashRecord(options)
 	defer closeCrashes()
 	e := engine.New(mgr, engine.Options{Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Known: objects,
-		Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers, Crashes: crashes})
+		Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers, Crashes: crashes, Unavailable: unavailableKinds(options)})
 	enabled := slices.Concat(enabledControllers(docker, fleet, machines, options), snapshotControllers(saving, options), restoreControllers(restoring, options))
 	for _, registration := range append(enabled, updateControllers(updating, options)...) {
 		if err := registration.add(e); err != nil {
@@ -268,6 +270,9 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 func newCheckedManager(ctx context.Context, known *runtime.Scheme, options *cli.ControllerOptions) (manager.Manager, error) {
 	err := cmp.Or(disableMissingHosts(ctx, known, options), disableMissingSnapshots(ctx, known, options), disableMissingExtensions(ctx, known, options))
 	if err != nil {
+		return nil, err
+	}
+	if err := disableMissingMaintenance(ctx, known, options); err != nil {
 		return nil, err
 	}
 	missing, err := checkRights(ctx, known, options)

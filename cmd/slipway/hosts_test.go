@@ -17,6 +17,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/management/standalone"
@@ -32,7 +33,7 @@ func TestInstallationWithoutHosts(t *testing.T) {
 		if role, ok := object.(*rbacv1.ClusterRole); ok {
 			role.Rules = slices.DeleteFunc(role.Rules, func(rule rbacv1.PolicyRule) bool {
 				return slices.Equal(rule.APIGroups, []string{hostsv1.GroupVersion.Group}) || slices.Contains(rule.APIGroups, etcdv1.GroupVersion.Group) ||
-					slices.Contains(rule.APIGroups, runtimev1.GroupVersion.Group)
+					slices.Contains(rule.APIGroups, runtimev1.GroupVersion.Group) || slices.Contains(rule.APIGroups, maintenancev1.GroupVersion.Group)
 			})
 		}
 	}
@@ -51,7 +52,7 @@ func TestInstallationWithoutHosts(t *testing.T) {
 		return ""
 	})
 	if text := running.readOutput(); !strings.Contains(text, "the provider for hosts is off") || !strings.Contains(text, "snapshots of etcd is off") ||
-		!strings.Contains(text, "runtime extensions is off") {
+		!strings.Contains(text, "runtime extensions is off") || !strings.Contains(text, "maintenance windows is off") {
 		t.Errorf("the process does not report the missing kinds:\n%s", text)
 	}
 	running.kill()

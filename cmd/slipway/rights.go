@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/engine"
 )
@@ -133,6 +134,9 @@ func neededRights(known *runtime.Scheme, options cli.ControllerOptions) ([]autho
 	for _, rule := range rules {
 		// The core controllers declare the kinds for hosts too, but watch them only if a Cluster uses them.
 		if rule.APIGroups[0] == hostsv1.GroupVersion.Group && options.Disabled.Has(cli.PartHosts) {
+			continue
+		}
+		if rule.APIGroups[0] == maintenancev1.GroupVersion.Group && options.Disabled.Has(partMaintenance) {
 			continue
 		}
 		for _, resource := range rule.Resources {

@@ -42,6 +42,8 @@ type Options struct {
 	Crashes *CrashRecord
 	// Known saves reads of Secrets and ConfigMaps; may be nil.
 	Known *KnownObjects
+	// Unavailable are kinds whose CRD or rights the installation lacks. Optional inputs of these kinds are left out.
+	Unavailable []schema.GroupKind
 	// Now is the clock; nil means time.Now.
 	Now func() time.Time
 }

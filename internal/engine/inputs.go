@@ -24,8 +24,9 @@ type Input struct {
 	// Workload inputs are read from workload clusters.
 	Workload bool
 
-	object client.Object
-	keys   func(context.Context, Reader, client.Object) []Key
+	optional bool
+	object   client.Object
+	keys     func(context.Context, Reader, client.Object) []Key
 	// fingerprint covers the fields that count; nil when all do.
 	fingerprint func(client.Object) string
 	source      func(ctx context.Context, reader Reader, enqueue func(Key)) error

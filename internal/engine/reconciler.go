@@ -68,6 +68,7 @@ type decision struct {
 }
 
 func newReconciler[Snapshot, Status any](e *Engine, c Controller[Snapshot, Status]) *reconciler {
+	c.Inputs = e.availableInputs(c.Inputs)
 	r := &reconciler{
 		engine: e, name: c.Name, fieldManager: plan.FieldManager(c.Name), kind: c.Kind, inputs: c.Inputs, outputs: c.Outputs,
 		concurrency:   c.Concurrency,

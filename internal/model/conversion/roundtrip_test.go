@@ -193,6 +193,7 @@ func TestEachKindHasV1Beta1(t *testing.T) {
 	// Cluster API introduced the pools in v1beta2, and the others are Slipway's own.
 	want := []string{
 		"EtcdSnapshotPolicy", "DevMachinePool", "DevMachinePoolTemplate", "HostCluster", "HostClusterTemplate", "HostMachine", "HostMachineTemplate", "Host",
+		"MaintenancePolicy",
 		"ExtensionConfig",
 	}
 	if diff := cmp.Diff(want, without); diff != "" || len(forms) != len(crds)-len(without) {

@@ -37,6 +37,8 @@ type Preflight struct {
 	// ControlPlane is nil if it does not exist. MachineVersions are the versions of its Machines.
 	ControlPlane    VersionedControlPlane
 	MachineVersions []string
+	// WindowClosed is true while upgrades wait for a maintenance window.
+	WindowClosed bool
 
 	// pinned is true if a topology gives the workers a version of their own.
 	pinned bool
@@ -55,7 +57,7 @@ func (p Preflight) Run(cluster *clusterv1.Cluster) *plan.Decision {
 	if p.ControlPlane == nil && len(p.MachineVersions) > 0 {
 		return new(plan.Wait("ControlPlaneNotFound", fmt.Sprintf("%s %s does not exist, but Machines of the control plane do; apply it again, then Machines are created", ref.Kind, ref.Name)))
 	}
-	if p.ControlPlane == nil || p.ControlPlane.DesiredVersion() == "" {
+	if p.ControlPlane == nil || p.ControlPlane.DesiredVersion() == "" || p.WindowClosed && p.joinsBetweenWindows() {
 		return nil
 	}
 	for _, check := range []struct {

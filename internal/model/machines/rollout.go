@@ -16,6 +16,8 @@ type RolloutState struct {
 	MaxSurge, MaxUnavailable int
 	// OnDelete is the strategy that replaces a Machine only after a user deletes it.
 	OnDelete bool
+	// WindowClosed is true while no replacement may start.
+	WindowClosed bool
 	// MachineSets are ordered by age, the oldest first.
 	MachineSets []MachineSetState
 	// New is the index of the new MachineSet, the one with the current template. It is -1 if there is none or if
@@ -102,6 +104,9 @@ func NextRolloutStep(state RolloutState) RolloutStep {
 	}
 	if stale := slices.IndexFunc(state.MachineSets, func(s MachineSetState) bool { return s.StaleStatus }); stale >= 0 {
 		return r.step(stale)
+	}
+	if state.WindowClosed {
+		r.hold()
 	}
 	switch {
 	case r.newSet == nil:

@@ -85,7 +85,9 @@ func (r *rollout) rollingUpdate() {
 		for r.replaceOne(set, r.minAvailableHolds) {
 		}
 	}
-	r.unblock()
+	if !r.WindowClosed {
+		r.unblock()
+	}
 }
 
 // cancelCreates takes back replicas of the new MachineSet that it has not created yet and that would exceed MaxMachines.

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // RolloutAfterAnnotation on a MachineSet holds the spec.rollout.after that its MachineDeployment had when it created the
@@ -31,6 +32,9 @@ func OutdatedReasons(set *clusterv1.MachineSet, deployment *clusterv1.MachineDep
 	}
 	if HasOutdatedAuthorities(set) {
 		reasons = append(reasons, OutdatedAuthoritiesMessage)
+	}
+	if IsAged(set) {
+		reasons = append(reasons, windows.AgedMessage)
 	}
 	if rollout := inplace.RolloutOf(set); rollout.Mixed && !rollout.Delegated {
 		reasons = append(reasons, "the update in place of its MachineSet was not completed")

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
+	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/engine/gates"
+)
+
+// partMaintenance is switched off by disableMissingMaintenance only.
+const partMaintenance = "maintenance"
+
+func disableMissingMaintenance(ctx context.Context, known *runtime.Scheme, options *cli.ControllerOptions) error {
+	return disableMissing(ctx, known, options, partMaintenance, "the check of maintenance windows", &maintenancev1.MaintenancePolicyList{})
+}
+
+// unavailableKinds returns the kinds of optional inputs that the installation lacks.
+func unavailableKinds(options cli.ControllerOptions) []schema.GroupKind {
+	if options.Disabled.Has(partMaintenance) {
+		return []schema.GroupKind{gates.Kind}
+	}
+	return nil
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machines
+
+import (
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/versions"
+)
+
+// IsAged reports whether a MachineSet is replaced for the age of its Machines.
+func IsAged(set metav1.Object) bool {
+	_, marked := set.GetAnnotations()[maintenancev1.AgedAnnotation]
+	return marked
+}
+
+// AheadOfControlPlane reports whether workers of a version can join only after an upgrade of the control-plane Machines.
+func AheadOfControlPlane(workers string, controlPlane []string) bool {
+	wanted, err := versions.Parse(workers)
+	return err == nil && slices.ContainsFunc(controlPlane, func(text string) bool {
+		running, err := versions.Parse(text)
+		return err == nil && versions.KubeletTooNew(wanted, running)
+	})
+}
+
+// hold limits a step to scaling and to the replacements whose successors exist.
+func (r *rollout) hold() {
+	for _, set := range slices.Backward(r.activeSets) {
+		notCreated := set.target - max(set.Machines, set.StatusReplicas)
+		set.target -= max(min(notCreated, r.totalTarget()-r.Replicas), 0)
+	}
+	r.MaxSurge, r.MaxUnavailable = min(r.MaxSurge, max(r.totalTarget()-r.Replicas, 0)), 0
+}
+
+// joinsBetweenWindows reports whether a worker can join although an upgrade is pending. That may last for days, and must not stop repairs
+// and scaling, so only the control-plane Machines that exist count.
+func (p Preflight) joinsBetweenWindows() bool {
+	wanted, _ := p.templateVersion()
+	return wanted != nil && len(p.MachineVersions) > 0 && !slices.ContainsFunc(p.MachineVersions, func(text string) bool {
+		running, err := versions.Parse(text)
+		return err != nil || versions.KubeletTooNew(wanted, running) || versions.KubeletTooOld(wanted, running) ||
+			p.Kubeadm && !versions.KubeadmCanJoin(wanted, running)
+	})
+}
