@@ -10,7 +10,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
@@ -82,33 +81,9 @@ func newProgress(s Snapshot) progress {
 	case !limited:
 		p.next = append(p.next, p.waiting...)
 	case len(p.changing)+unfinished+len(p.moving) == 0:
-		p.next = append(p.next, nextWave(p.waiting, waves)...)
+		p.next = append(p.next, topology.NextWave(p.waiting, waves, func(c Cluster) map[string]string { return c.Labels }, isAvailable)...)
 	}
 	return p
-}
-
-// nextWave returns the Clusters that change together: the first ones, if there are any, then the others. Clusters that are not
-// available come before healthy ones, so that a change that repairs them, or takes back another one, reaches them soon.
-func nextWave(waiting []Cluster, waves topology.Waves) []Cluster {
-	order := func(a, b Cluster) int {
-		switch {
-		case isAvailable(a) == isAvailable(b):
-			return 0
-		case isAvailable(b):
-			return -1
-		default:
-			return 1
-		}
-	}
-	first := slices.Clone(waiting)
-	if waves.First != nil {
-		first = slices.DeleteFunc(first, func(c Cluster) bool { return !waves.First.Matches(labels.Set(c.Labels)) })
-	}
-	if len(first) == 0 {
-		first = slices.Clone(waiting)
-	}
-	slices.SortStableFunc(first, order)
-	return first[:min(waves.Size, len(first))]
 }
 
 func isAvailable(cluster Cluster) bool {

@@ -3,7 +3,10 @@
 package topology
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -46,13 +49,8 @@ func WavesOf(class *clusterv1.ClusterClass, clusters int) (waves Waves, limited 
 	waves.Size = clusters
 	text, limited := class.Annotations[MaxChangingAnnotation]
 	if limited {
-		number, isPercentage := strings.CutSuffix(strings.TrimSpace(text), "%")
-		size, err := strconv.Atoi(number)
-		if err != nil || size < 1 {
-			return waves, true, fmt.Errorf("annotation %s of ClusterClass %s is %q: set a number such as 10, or a percentage such as 5%%", MaxChangingAnnotation, class.Name, text)
-		}
-		if waves.Size = size; isPercentage {
-			waves.Size = max(1, clusters*min(size, 100)/100)
+		if waves.Size, err = waveSize(text, clusters); err != nil {
+			return waves, true, fmt.Errorf("annotation %s of ClusterClass %s is %q: %w", MaxChangingAnnotation, class.Name, text, err)
 		}
 	}
 	if text, exists := class.Annotations[FirstAnnotation]; exists {
@@ -62,4 +60,45 @@ func WavesOf(class *clusterv1.ClusterClass, clusters int) (waves Waves, limited 
 		}
 	}
 	return waves, limited, nil
+}
+
+// ParseWaves reads the same limits for other changes of a fleet. An empty text sets no limit.
+func ParseWaves(size, first string, clusters int) (waves Waves, err error) {
+	if waves.Size, err = waveSize(cmp.Or(size, "100%"), clusters); err != nil {
+		return waves, fmt.Errorf("the size of a wave is %q: %w", size, err)
+	}
+	if waves.First, err = labels.Parse(first); err != nil {
+		return waves, fmt.Errorf("the selector of the first Clusters is %q: set labels such as stage=canary: %w", first, err)
+	}
+	return waves, nil
+}
+
+func waveSize(text string, clusters int) (int, error) {
+	number, isPercentage := strings.CutSuffix(strings.TrimSpace(text), "%")
+	size, err := strconv.Atoi(number)
+	if err != nil || size < 1 {
+		return clusters, errors.New("set a number such as 10, or a percentage such as 5%")
+	}
+	if isPercentage {
+		size = max(1, clusters*min(size, 100)/100)
+	}
+	return size, nil
+}
+
+// FirstOf returns the waiting Clusters that change before the others; all if there are none.
+func FirstOf[T any](waiting []T, waves Waves, labelsOf func(T) map[string]string) []T {
+	first := slices.DeleteFunc(slices.Clone(waiting), func(c T) bool { return waves.First != nil && !waves.First.Matches(labels.Set(labelsOf(c))) })
+	if len(first) == 0 {
+		return slices.Clone(waiting)
+	}
+	return first
+}
+
+// NextWave returns the Clusters that change together. Clusters that are not available come before healthy ones, so that a change that
+// repairs them, or takes back another one, reaches them soon.
+func NextWave[T any](waiting []T, waves Waves, labelsOf func(T) map[string]string, available func(T) bool) []T {
+	first := FirstOf(waiting, waves, labelsOf)
+	wave := slices.DeleteFunc(slices.Clone(first), available)
+	wave = append(wave, slices.DeleteFunc(first, func(c T) bool { return !available(c) })...)
+	return wave[:min(waves.Size, len(wave))]
 }
