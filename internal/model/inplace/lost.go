@@ -69,7 +69,7 @@ func Resolve(machine *clusterv1.Machine, now time.Time) plan.Decision {
 	record := RecordOf(machine)
 	switch {
 	case machine.Annotations[RecordAnnotation] == "":
-		return plan.Act(clusterv1.InPlaceUpdatingReason, "", swap(machineKind, machine, RecordAnnotation, records.Removed, record.Problem))
+		return plan.Act(clusterv1.InPlaceUpdatingReason, "", Swap(machineKind, machine, RecordAnnotation, records.Removed, record.Problem))
 	case machine.Annotations[RetryAnnotation] != record.ID:
 		return plan.Block(clusterv1.InPlaceUpdateFailedReason, record.Message(machine))
 	}

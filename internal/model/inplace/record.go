@@ -188,14 +188,14 @@ var machineKind = clusterv1.GroupVersion.WithKind(clusterv1.MachineKind)
 func Write(machine metav1.Object, record Record, reason string) plan.Patch {
 	patch := plan.RemoveAnnotation(machineKind, machine, RecordAnnotation, reason)
 	if record.Step != "" {
-		patch = swap(machineKind, machine, RecordAnnotation, records.Encode(record), reason)
+		patch = Swap(machineKind, machine, RecordAnnotation, records.Encode(record), reason)
 	}
 	patch.Operations = append(patch.Operations, noteEnd(machine, record)...)
 	return patch
 }
 
-// swap sets an annotation, unless another client has changed it.
-func swap(kind schema.GroupVersionKind, object metav1.Object, key, text, reason string) plan.Patch {
+// Swap sets an annotation, unless another client has changed it.
+func Swap(kind schema.GroupVersionKind, object metav1.Object, key, text, reason string) plan.Patch {
 	unchanged := plan.PatchOperation{Op: "test", Path: "/metadata/resourceVersion", Value: object.GetResourceVersion()}
 	if before, found := object.GetAnnotations()[key]; found {
 		unchanged.Path, unchanged.Value = AnnotationPath(key), before

@@ -47,5 +47,5 @@ func WriteRollout(set metav1.Object, rollout Rollout, reason string) plan.Patch 
 	if rollout == (Rollout{}) {
 		return plan.RemoveAnnotation(kind, set, RolloutAnnotation, reason)
 	}
-	return swap(kind, set, RolloutAnnotation, records.Encode(rollout), reason)
+	return Swap(kind, set, RolloutAnnotation, records.Encode(rollout), reason)
 }

@@ -34,5 +34,5 @@ func WriteStaging(machine metav1.Object, staging Staging, reason string) plan.Pa
 	if staging == (Staging{}) {
 		return plan.RemoveAnnotation(machineKind, machine, StagingAnnotation, reason)
 	}
-	return swap(machineKind, machine, StagingAnnotation, records.Encode(staging), reason)
+	return Swap(machineKind, machine, StagingAnnotation, records.Encode(staging), reason)
 }

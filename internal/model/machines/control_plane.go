@@ -10,6 +10,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
@@ -32,7 +33,7 @@ func OtherServingControlPlanes(all []clusterv1.Machine, machine *clusterv1.Machi
 // ServesAPI reports whether a control plane Machine serves the API of its cluster and is not being deleted. A component
 // that is reported as unhealthy means no. Without any report a Node is sufficient.
 func ServesAPI(machine *clusterv1.Machine) bool {
-	if inplace.RecordOf(machine).Restarts() {
+	if inplace.RecordOf(machine).Restarts() || hostcare.RecordOf(machine).MayBeOff() {
 		return false
 	}
 	return IsControlPlane(machine) && !Deleting(machine) && machine.Status.NodeRef.IsDefined() && !slices.ContainsFunc(componentConditions, func(component string) bool {

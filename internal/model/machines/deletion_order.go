@@ -10,6 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -21,7 +22,7 @@ import (
 //  2. the ones with the delete-machine annotation,
 //  3. unhealthy and unavailable ones,
 //  4. the others, in the given order. Random is a hash of the first UID, so that repeated calls agree,
-//  5. the ones that local volumes hold. Otherwise volumes decide only between Machines that are equally healthy.
+//  5. the ones that local volumes or the care of their hosts hold. Otherwise volumes decide only between Machines that are equally healthy.
 //
 // A draining MachineSet deletes all its Machines sooner or later. There the annotation decides only between Machines that
 // are otherwise equal: an available Machine with the annotation must not delay the deletion of an unhealthy one.
@@ -38,6 +39,8 @@ func DeletionOrder(list []*clusterv1.Machine, order clusterv1.MachineSetDeletion
 		switch {
 		case Deleting(machine):
 			return deleting
+		case hostcare.RecordOf(machine).Holds() && (draining || !HasDeleteAnnotation(machine)):
+			return -1
 		case weights[machine] == volumes.NoConsent && (draining || !HasDeleteAnnotation(machine)):
 			return -1
 		case HasDeleteAnnotation(machine) && draining:
@@ -91,6 +94,8 @@ func deletionPriority(machine *clusterv1.Machine) int {
 	case !hasNode, conditions.HasStatus(machine.Status.Conditions, clusterv1.NodeHealthyCondition, metav1.ConditionFalse):
 		return 50
 	case !conditions.HasStatus(machine.Status.Conditions, clusterv1.AvailableCondition, metav1.ConditionTrue), inplace.RecordOf(machine).OutOfService():
+		return 40
+	case hostcare.RecordOf(machine).OutOfService():
 		return 40
 	default:
 		return 0

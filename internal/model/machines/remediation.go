@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
 
@@ -19,7 +20,7 @@ import (
 // does. A failed health check alone requests nothing: too many Machines may be unhealthy at once.
 func RemediationRequested(machine *clusterv1.Machine) bool {
 	return conditions.HasStatus(machine.Status.Conditions, clusterv1.HealthCheckSucceededCondition, metav1.ConditionFalse) &&
-		conditions.HasStatus(machine.Status.Conditions, clusterv1.OwnerRemediatedCondition, metav1.ConditionFalse)
+		conditions.HasStatus(machine.Status.Conditions, clusterv1.OwnerRemediatedCondition, metav1.ConditionFalse) && !hostcare.RecordOf(machine).SuspendsRepair()
 }
 
 // AwaitsRemediation reports whether remediation is requested and the Machine is not being deleted yet.

@@ -50,7 +50,7 @@ type MachineSetState struct {
 	// DeleteAnnotated counts the Machines with the delete-machine annotation, DeleteAnnotatedAvailable the available
 	// ones among them. See DeletionOrder for when they are deleted.
 	DeleteAnnotated, DeleteAnnotatedAvailable int
-	// Held counts the Machines that stay for their local volumes, whatever spec.replicas is. HeldUnavailable are among them.
+	// Held counts the Machines that stay for their local volumes or the care of their hosts, whatever spec.replicas is. HeldUnavailable are among them.
 	Held, HeldUnavailable int
 }
 

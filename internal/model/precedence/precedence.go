@@ -7,7 +7,7 @@ package precedence
 // Operation is a kind of work on a cluster.
 type Operation uint8
 
-// A Rollout, an Update and a Repair hold each other only in the control plane. Workers share a budget instead.
+// A Rollout, an Update, a Repair, a Reboot and a Maintenance hold each other only in the control plane. Workers share a budget instead.
 const (
 	// Rollout creates or deletes Machines for a changed spec or number of replicas.
 	Rollout Operation = iota
@@ -28,12 +28,16 @@ const (
 	// Move and Pivot count as running while they keep the Cluster paused.
 	Move
 	Pivot
+	// Reboot and Maintenance take one host out of service. They hold only a Repair that would cost the control plane a working member.
+	Reboot
+	Maintenance
 	count
 )
 
 var names = [count]string{
 	"a rollout", "an update in place", "the correction of a failed update", "the repair of a Machine", "a snapshot", "the snapshot before an upgrade",
 	"a restore", "a defragmentation", "the cleanup of a full etcd", "a rotation of the authorities", "a move", "a pivot",
+	"the reboot of a host", "the maintenance of a host",
 }
 
 func (o Operation) String() string { return names[o] }
@@ -56,18 +60,20 @@ const b, f, w, r = Beside, First, Waits, Refused
 
 // answers has a row for the operation that wants to begin or continue. The columns are the running ones, in the same order.
 var answers = [count][count]Answer{
-	Rollout:         {b, w, w, w, b, w, w, w, b, b, w, w},
-	Update:          {w, w, w, w, b, w, w, w, b, b, w, w},
-	Correction:      {f, f, w, f, b, b, b, f, f, b, r, r},
-	Repair:          {f, w, w, w, b, b, w, w, b, b, w, w},
-	Snapshot:        {b, b, b, b, w, w, w, b, b, b, w, w},
-	UpgradeSnapshot: {b, b, b, b, w, w, w, b, b, b, w, w},
-	Restore:         {f, f, b, f, f, f, r, f, f, f, r, r},
-	Defragmentation: {w, w, w, w, w, w, w, w, w, w, w, w},
-	Reclaim:         {b, w, w, b, w, b, w, w, w, b, w, w},
-	Rotation:        {b, b, b, b, b, b, w, f, b, w, w, w},
-	Move:            {f, f, r, f, f, f, r, f, f, f, r, r},
-	Pivot:           {w, w, r, w, f, w, r, f, f, r, r, r},
+	Rollout:         {b, w, w, w, b, w, w, w, b, b, w, w, w, w},
+	Update:          {w, w, w, w, b, w, w, w, b, b, w, w, w, w},
+	Correction:      {f, f, w, f, b, b, b, f, f, b, r, r, f, f},
+	Repair:          {f, w, w, w, b, b, w, w, b, b, w, w, w, w},
+	Snapshot:        {b, b, b, b, w, w, w, b, b, b, w, w, b, b},
+	UpgradeSnapshot: {b, b, b, b, w, w, w, b, b, b, w, w, b, b},
+	Restore:         {f, f, b, f, f, f, r, f, f, f, r, r, f, f},
+	Defragmentation: {w, w, w, w, w, w, w, w, w, w, w, w, w, w},
+	Reclaim:         {b, w, w, b, w, b, w, w, w, b, w, w, b, b},
+	Rotation:        {b, b, b, b, b, b, w, f, b, w, w, w, b, b},
+	Move:            {f, f, r, f, f, f, r, f, f, f, r, r, f, f},
+	Pivot:           {w, w, r, w, f, w, r, f, f, r, r, r, w, r},
+	Reboot:          {w, w, w, w, b, b, w, w, b, b, w, w, w, w},
+	Maintenance:     {b, w, w, w, b, b, w, w, b, b, w, w, w, w},
 }
 
 // Decide answers for one pair.

@@ -4,12 +4,15 @@ package precedence
 
 import (
 	"fmt"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/authorities"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -26,6 +29,9 @@ func Running(cluster *clusterv1.Cluster, list ...*clusterv1.Machine) (running Se
 	for _, machine := range list {
 		if record := inplace.RecordOf(machine); record.Active() && machines.IsControlPlane(machine) && !machines.Deleting(machine) {
 			running = running.With(UpdateOf(cluster, machine), record.Damaged || !record.Cancelable())
+		}
+		if record := hostcare.RecordOf(machine); record.Holds() && machines.IsControlPlane(machine) && !machines.Deleting(machine) {
+			running = running.With(Maintenance, record.Maintenance).With(Reboot, !record.Maintenance)
 		}
 	}
 	return running
@@ -52,4 +58,17 @@ func Hold(own Operation, cluster *clusterv1.Cluster) *plan.Decision {
 	default:
 		return new(plan.Wait(clusterv1.PausedReason, fmt.Sprintf("%s of Cluster %s is in progress", cause, cluster.Name)))
 	}
+}
+
+// Unheld returns the time for which neither a pause nor a restore of etcd has held the work on a Machine, at most the given one.
+func Unheld(age time.Duration, cluster *clusterv1.Cluster, machine *clusterv1.Machine, now time.Time) time.Duration {
+	if restored, _ := restore.RecordOf(cluster); restored != nil {
+		age = min(age, now.Sub(restored.Since))
+	}
+	if paused := conditions.Find(machine.Status.Conditions, clusterv1.PausedCondition); paused != nil && paused.Status == metav1.ConditionTrue {
+		return 0 // the condition follows the end of the pause
+	} else if paused != nil {
+		return min(age, now.Sub(paused.LastTransitionTime.Time))
+	}
+	return age
 }

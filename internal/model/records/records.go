@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"errors"
 	"reflect"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -63,4 +64,10 @@ func Encode(record Record) string {
 func Repair(resource string, object metav1.Object, change string) string {
 	return shell.Command("kubectl annotate %s %s -n %s --overwrite --field-manager=%s %s",
 		resource, object.GetName(), object.GetNamespace(), RepairManager, change)
+}
+
+// Short limits a text for a record, which several conditions repeat.
+func Short(text string) string {
+	const longest = 1000
+	return strings.ToValidUTF8(text[:min(len(text), longest)], "")
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/delivery"
 	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/kubeletserving"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
@@ -46,6 +47,7 @@ func clusterBuiltins(cluster *clusterv1.Cluster, labels map[string]string) map[s
 		clusterv1.V1Beta1FieldsAnnotation, clusterv1.DeletionProtectionAnnotation, corev1.LastAppliedConfigAnnotation,
 		runtimev1.PendingHooksAnnotation, runtimev1.AllowedUpgradeAnnotation, runtimev1.AllowedStepAnnotation, hooks.QueueUpgradesAnnotation,
 		clusterv1.EtcdRestoreRequestAnnotation, etcdv1.SnapshotsAnnotation, workerless.Annotation, maintenancev1.OpenUntilAnnotation,
+		hostcare.RequestAnnotation,
 		// These settings reach running machines, and the controllers write two of them.
 		addons.SelectionAnnotation, addons.PoliciesAnnotation, addons.AddressesAnnotation, addons.SubnetAnnotation, addons.OwnNetworkAnnotation,
 		addons.ReportAnnotation, addons.ProvidedAddressesAnnotation, hosts.SubnetsAnnotation, kubeletserving.ApprovalAnnotation,
