@@ -421,6 +421,10 @@ spec:
                   productUUID:
                     description: productUUID is the UUID in the firmware.
                     type: string
+                  rebootRequired:
+                    description: rebootRequired is true if updated packages ask for
+                      a reboot.
+                    type: boolean
                   routes:
                     description: routes are further destinations in the host's main
                       routing table, without default routes. They are omitted while
