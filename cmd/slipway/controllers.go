@@ -58,6 +58,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/workload"
 	"github.com/slipway-project/slipway/internal/etcddata/saver"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
@@ -237,6 +238,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	updating := nodeupdate.Operator{Objects: restoring.Objects, Machines: restoring.Machines, Agent: restoring.Agent}
 	operators := map[string]engine.Operator{
 		inplace.System:    updating,
+		hostcare.System:   nodeupdate.Care(updating),
 		restore.System:    restoring,
 		snapshots.System:  saving,
 		hosts.System:      machines,

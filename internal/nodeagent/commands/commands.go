@@ -12,6 +12,7 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/care"
 	"github.com/slipway-project/slipway/internal/nodeagent/jobs"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/restore"
@@ -19,7 +20,7 @@ import (
 )
 
 const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | stage | endpoint |\n" +
-	"  stop-apiserver | update COMMAND ID ... | update-unit | restore COMMAND ID ..."
+	"  stop-apiserver | update COMMAND ID ... | update-unit | restore COMMAND ID ... | care COMMAND ID | withdraw | rejoin"
 
 // Main runs the command of the process, and ends it.
 func Main() {
@@ -39,7 +40,14 @@ func run(args []string) error {
 		if args[0] == "restore" {
 			group = restore.Run
 		}
+		if args[1] == "fence" { // the restore may need the API server of a host in maintenance
+			n.Fail(host.Rejoin())
+		}
 		group(n, args[1], args[2], args[3:], os.Stdin, os.Stdout)
+		return n.Err
+	}
+	if len(args) == 3 && args[0] == "care" {
+		care.Run(n, host, args[1], args[2], os.Stdin, os.Stdout)
 		return n.Err
 	}
 	if len(args) == 3 && args[0] == "import" {
@@ -53,6 +61,11 @@ func run(args []string) error {
 		return host.Install()
 	case "handover":
 		return host.Handover()
+	case "withdraw":
+		signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP) // a lost connection must not end the handover in its middle
+		return host.Withdraw()
+	case "rejoin":
+		return host.Rejoin()
 	case "stop-apiserver":
 		return host.StopAPIServer()
 	case "update-unit":

@@ -60,12 +60,7 @@ func (h *Host) StopAPIServer() error { return h.stopAPIServer(process.servesAPI,
 // stopAPIServer removes the manifest only after the shutdown: the kubelet then sends a second SIGTERM, which ends the server at once.
 func (h *Host) stopAPIServer(match func(process) bool, virtualIP *endpoint.Config) error {
 	n, find := h.asNode(), func() []int { return h.processes(match) }
-	if virtualIP == nil {
-		n.Terminate(find)
-	} else {
-		n.Fail(endpoint.Handover(*virtualIP, func() error { n.Terminate(find); return nil }))
-	}
-	n.AwaitEnd(find, node.APIServerGrace)
+	shutDown(n, find, virtualIP)
 	if n.Has(apiServerManifest) {
 		n.Move(apiServerManifest, node.EndedManifest)
 	}
@@ -76,4 +71,13 @@ func (h *Host) stopAPIServer(match func(process) bool, virtualIP *endpoint.Confi
 	n.Sleep(kubeletDelay)
 	n.Kill(find)
 	return n.Err
+}
+
+func shutDown(n *node.Node, apiServer node.Processes, virtualIP *endpoint.Config) {
+	if virtualIP == nil {
+		n.Terminate(apiServer)
+	} else {
+		n.Fail(endpoint.Handover(*virtualIP, func() error { n.Terminate(apiServer); return nil }))
+	}
+	n.AwaitEnd(apiServer, node.APIServerGrace)
 }

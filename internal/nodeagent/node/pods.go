@@ -5,7 +5,9 @@ package node
 import (
 	"cmp"
 	"fmt"
+	"net"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -79,6 +81,28 @@ type Container struct {
 // Probe is empty unless it uses HTTP.
 type Probe struct {
 	HTTP struct{ Scheme, Host, Port, Path string } `yaml:"httpGet"`
+}
+
+// Server returns the URL without the path.
+func (p Probe) Server() string {
+	return strings.ToLower(cmp.Or(p.HTTP.Scheme, "http")) + "://" + net.JoinHostPort(cmp.Or(p.HTTP.Host, "127.0.0.1"), p.HTTP.Port)
+}
+
+// HealthProbe returns the probe for readiness, or else for liveness, with the number of its port.
+func (c Container) HealthProbe() Probe {
+	probe := cmp.Or(c.Readiness, c.Liveness)
+	for _, port := range c.Ports {
+		if port.Name == probe.HTTP.Port {
+			probe.HTTP.Port = port.Number
+		}
+	}
+	return probe
+}
+
+// Listens reports whether a TCP port of the node is open.
+func (n *Node) Listens(port string) bool {
+	number, _ := strconv.Atoi(port)
+	return regexp.MustCompile(fmt.Sprintf(":%04X [0:]* 0A ", number)).MatchString(n.Tree.Text("/proc/net/tcp") + n.Tree.Text("/proc/net/tcp6"))
 }
 
 // Pod reads a manifest, as far as it is valid.

@@ -3,10 +3,8 @@
 package update
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -138,22 +136,15 @@ func (c *check) awaitKubelet() (pid int) {
 
 // isHealthy sends the request of a component's probe, which the kubelet may do only after 20 seconds.
 func (c *check) isHealthy(want node.Container) bool {
-	probe := cmp.Or(want.Readiness, want.Liveness).HTTP
+	probe := want.HealthProbe().HTTP
 	if asked := c.Aside(); probe.Path == "" {
 		return len(asked.Tasks(asked.Containers(want.Name)...)) > 0
 	}
-	for _, port := range want.Ports {
-		if port.Name == probe.Port {
-			probe.Port = port.Number
-		}
-	}
-	address := net.JoinHostPort(cmp.Or(probe.Host, "127.0.0.1"), probe.Port)
 	// kubectl would take processor time from a component that starts.
-	port, _ := strconv.Atoi(probe.Port)
-	if !regexp.MustCompile(fmt.Sprintf(":%04X [0:]* 0A ", port)).MatchString(c.Tree.Text("/proc/net/tcp") + c.Tree.Text("/proc/net/tcp6")) {
+	if !c.Listens(probe.Port) {
 		return false
 	}
-	_, ok := c.request(probe.Path, "--server="+strings.ToLower(cmp.Or(probe.Scheme, "http"))+"://"+address, "--insecure-skip-tls-verify")
+	_, ok := c.request(probe.Path, "--server="+want.HealthProbe().Server(), "--insecure-skip-tls-verify")
 	return ok
 }
 

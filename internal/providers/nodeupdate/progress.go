@@ -11,20 +11,24 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
+	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
 
 func (o Operator) report(ctx context.Context, machine *clusterv1.Machine, id string) (report protocol.Progress, err error) {
+	err = o.ask(ctx, machine, command("progress", id), &report)
+	return report, err
+}
+
+func (o Operator) ask(ctx context.Context, machine *clusterv1.Machine, call access.Call, answer any) error {
 	connecting, cancel := context.WithTimeout(ctx, progressTimeout)
 	defer cancel()
 	node, err := o.Machines.Connect(connecting, machine)
 	if err != nil {
-		return report, err
+		return err
 	}
-	call := command("progress", id)
 	call.Limit = progressTimeout
-	err = o.Agent.Ask(ctx, node, call, &report)
-	return report, err
+	return o.Agent.Ask(ctx, node, call, answer)
 }
 
 // Progress returns the state of an attempt on its node. The error is access.ErrGone if the machine does not exist.

@@ -82,6 +82,9 @@ func (c *Client) Operate(ctx context.Context, operation plan.Operation) error {
 		return c.startBootstrap(ctx, node, operation)
 	case HandOver:
 		return runJob(ctx, node, on, "HandoverFailed", "handover", "handover")
+	case RestartServices:
+		_, err := run(ctx, node, "RestartFailed", restartScript, nil, on.ClaimID)
+		return err
 	case Stop:
 		return release(ctx, node, on, "stop")
 	case Clean:

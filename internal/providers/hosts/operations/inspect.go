@@ -21,6 +21,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 )
 
 var (
@@ -100,8 +101,9 @@ func factsOf(r report, nodeAddress string, before, after time.Time) (hosts.Facts
 		facts.NodeName, facts.NamePinned, facts.NoForwarding = nodeName(r["kubelet-certificate"]), r.has("pinned"), r.value("forwarding") == "0"
 		facts.EndpointUser = r.value("endpoint-user")
 		holdsEndpoint := r.has("endpoint") && !slices.Contains(r["done"], "handover")
+		reboots := r.value("unit "+protocol.RebootUnit) == "active"
 		for unit, needed := range map[string]bool{"containerd": true, "kubelet": r.has("configured"), "slipway-endpoint": holdsEndpoint} {
-			if state := r.value("unit " + unit); needed && (state == "inactive" || state == "failed") {
+			if state := r.value("unit " + unit); needed && !reboots && (state == "inactive" || state == "failed") {
 				facts.StoppedServices = append(facts.StoppedServices, unit)
 			}
 		}
@@ -115,7 +117,7 @@ func systemOf(r report) hostsv1.HostSystem {
 		Hostname: strings.ToLower(r.value("hostname")), OperatingSystem: strings.Trim(r.value("system"), `"'`), Kernel: r.value("kernel"),
 		Architecture: cmp.Or(architectures[r.value("architecture")], r.value("architecture")), Container: r.has("container"),
 		MachineID: r.value("machine-id"), ProductUUID: r.value("product-uuid"), CPUs: int32(min(r.number("cpus"), 1<<20)),
-		Memory: mebibytes(r.number("memory") << 10),
+		Memory: mebibytes(r.number("memory") << 10), RebootRequired: r.has("reboot-required"),
 	}
 	for _, key := range slices.Sorted(maps.Keys(r)) {
 		if name, ok := strings.CutPrefix(key, "disk "); ok && r.number(key) > 0 && !system.Container && len(system.Disks) < 128 {

@@ -75,6 +75,12 @@ func kubeletCertificate(node string) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: must(x509.CreateCertificate(rand.Reader, template, template, public, private))}))
 }
 
+var bootedAt1050 = files{"proc/stat": "cpu 1\nbtime 1000\n", "proc/1/stat": "1 (a) b) S 0 1 1 0 -1 4 5 6 7 8 9 1 2 3 20 0 1 0 5000 7 8\n"}
+
+func installedAt(times string) string {
+	return `timeout() { shift; "$@"; }; rpm() { echo package kernel-rt is not installed; printf '%s\n' ` + times + `; return 1; }`
+}
+
 var inspections = map[string]struct {
 	files            files
 	preamble, wanted string
@@ -95,6 +101,10 @@ var inspections = map[string]struct {
 		files: files{"!unit-firewalld": "active\n", "!unit-NetworkManager": "active\n", "sys/fs/selinux/enforce": "1"},
 		want:  func(f *hosts.Facts) { f.Firewalls, f.NetworkManager, f.SELinux = []string{"firewalld"}, true, true },
 	},
+	"Debian asks for a reboot":  {files: files{"run/reboot-required": "a"}, want: func(f *hosts.Facts) { f.System.RebootRequired = true }},
+	"Red Hat asks for a reboot": {files: bootedAt1050, preamble: installedAt("900 1051"), want: func(f *hosts.Facts) { f.System.RebootRequired = true }},
+	"Red Hat has rebooted":      {files: bootedAt1050, preamble: installedAt("900 1049")},
+	"package from the future":   {files: bootedAt1050, preamble: installedAt("1900000000")},
 	"ufw and nftables": {
 		files: files{"etc/ufw/ufw.conf": "ENABLED=yes\n"}, preamble: `nft() { echo "type filter hook input priority filter; policy drop;"; }`,
 		want: func(f *hosts.Facts) { f.Firewalls = []string{"ufw", "nftables with the policy drop"} },

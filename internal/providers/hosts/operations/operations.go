@@ -137,6 +137,11 @@ func (o HandOver) String() string {
 	return "hand the clients of the API server on Host " + o.Host + " over"
 }
 
+// RestartServices restarts containerd and the kubelet, and does not wait for them.
+type RestartServices struct{ On }
+
+func (o RestartServices) String() string { return "restart the services of the node on Host " + o.Host }
+
 // Stop stops the node and keeps its data.
 type Stop struct{ On }
 

@@ -35,6 +35,8 @@ var _ PortProber = (*Client)(nil)
 type Progress struct {
 	// ClaimID is the id in the claim file; empty without one.
 	ClaimID string
+	// BootID changes with each reboot.
+	BootID string
 	// Received has the size of each upload by its SHA-256.
 	Received map[string]int64
 	// Installed is true after Install. Settings and Bootstrap are set only then.

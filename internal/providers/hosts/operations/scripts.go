@@ -3,6 +3,7 @@
 package operations
 
 import (
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 )
@@ -84,6 +85,11 @@ rm -f "$file" && mv "$next" "$place" && sync -d "${place%/*}"`
 // jobScript has the arguments id, marker, and the agent's arguments.
 const jobScript = `hold "$1"; shift; job "$@"`
 
+// restartScript needs neither the agent nor space on the disk. Containers survive it, and a host that has the virtual IP keeps it.
+const restartScript = `hold "$1"
+systemctl start --no-block slipway-endpoint.service 2>/dev/null
+systemctl restart --no-block containerd.service kubelet.service`
+
 // recordScript passes standard input to the agent.
 const recordScript = `hold "$1"; "$agent" record`
 
@@ -102,6 +108,7 @@ fi
 flock -w 500 8 || fail "a command of the machine does not end; reboot the host"
 claimed "$1" || exit 0
 [ ! -e "$dir/update" ] || systemctl stop ` + access.UpdateUnit + ` 2>/dev/null
+[ ! -e "$dir/patch" ] || systemctl stop ` + protocol.PatchUnit + ` 2>/dev/null
 if [ -e "$dir/settings.json" ]; then
   [ -x "$agent" ] || [ -e "$dir/done/$2" ] || fail "$agent is missing, which has to undo the installation; install the host's system again"
   rm -f "$dir"/incoming/*
@@ -126,7 +133,7 @@ for file in "$dir"/cache/*/*/*; do
   [ ! -f "$file" ] || echo "kept=$sum ${file#"$dir"/cache/}"
 done
 [ ! -e "$dir/settings.json" ] || printf 'settings=%s\n' "$(cat "$dir/settings.json")"
-echo end=`
+` + protocol.BootScript + `echo end=`
 
 // inspectScript prints one "key=value" in each line. It leaves nothing behind, and reads /proc where a tool may be missing.
 // lines ends with a line break, which the last line of a file may lack. The lock keeps it from seeing the files and ports of other trials.
@@ -177,7 +184,7 @@ while read -r name _; do
 done < "$root/proc/net/route"
 sed -n 's/^ *[0-9]*: [0-9A-F]*:\([0-9A-F]*\) [0-9A-F:]* 0A .*/port=\1/p' "$root/proc/net/tcp" "$root/proc/net/tcp6"
 ` + folderTrial + `exec 9<&-
-set -- firewalld NetworkManager containerd kubelet slipway-endpoint
+set -- firewalld NetworkManager containerd kubelet slipway-endpoint ` + protocol.RebootUnit + `
 for state in $(systemctl is-active "$@"); do echo "unit $1=$state"; shift; done
 ! grep -q '^ENABLED=yes' "$root/etc/ufw/ufw.conf" || echo firewall=ufw
 ! nft --terse list chains | grep -q 'hook \(input\|forward\) .*policy drop' || echo "firewall=nftables with the policy drop"
@@ -191,4 +198,4 @@ done
 for path in "$root"/etc/kubernetes/manifests/* "$root"/etc/cni/net.d/* "$root"/var/lib/containerd/* "$root"/var/lib/etcd/*; do
   [ ! -e "$path" ] || [ "${path##*/}" = lost+found ] || echo "leftover=${path#"$root"}"
 done
-` + moduleTrial + lastRules + `echo end=`
+` + moduleTrial + lastRules + protocol.RebootRequiredScript + `echo end=`

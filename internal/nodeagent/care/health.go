@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package care
+
+import (
+	"crypto/tls"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/slipway-project/slipway/internal/nodeagent/node"
+)
+
+// starting asks the services themselves, because the Node and its Pods still look ready after a quick reboot.
+func (c care) starting() string {
+	// The kubelet opens its ports after containerd has answered. Users can change or close either.
+	if !c.Listens("10248") && !c.Listens("10250") {
+		return "kubelet"
+	}
+	for _, name := range slices.Backward(node.Components) {
+		if probe := c.Pod(node.Manifest(node.Manifests, name)).Main().HealthProbe(); probe.HTTP.Path != "" && !passes(probe) {
+			return name
+		}
+	}
+	return ""
+}
+
+// passes sends no credentials, so the certificate does not matter. A server that refuses anonymous requests shows only that it runs.
+func passes(probe node.Probe) bool {
+	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	response, err := (&http.Client{Timeout: 3 * time.Second, Transport: transport}).Get(probe.Server() + probe.HTTP.Path)
+	if err != nil {
+		return false
+	}
+	defer response.Body.Close()
+	return response.StatusCode < http.StatusInternalServerError
+}
