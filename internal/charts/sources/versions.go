@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package sources
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/Masterminds/semver/v3"
+)
+
+// selectVersion returns the position of the wanted version, or else of the newest in that range.
+func selectVersion(versions []string, wanted string) (int, error) {
+	if i := slices.Index(versions, wanted); i >= 0 && wanted != "" {
+		return i, nil
+	}
+	constraint, err := semver.NewConstraint(cmp.Or(wanted, "*"))
+	if err != nil {
+		return 0, fmt.Errorf("%q is neither a version such as 1.2.3 nor a range such as ~1.2", wanted)
+	}
+	var best, newest *semver.Version
+	position := 0
+	for i, text := range versions {
+		version, err := semver.NewVersion(text)
+		if err != nil || len(text) > maxName {
+			continue
+		}
+		if newest == nil || version.GreaterThan(newest) {
+			newest = version
+		}
+		if constraint.Check(version) && (best == nil || version.GreaterThan(best)) {
+			best, position = version, i
+		}
+	}
+	switch {
+	case newest == nil:
+		return 0, errors.New("the repository has no chart of this name")
+	case best == nil:
+		return 0, fmt.Errorf("no version matches %q; the newest is %s", cmp.Or(wanted, "*"), newest.Original())
+	}
+	return position, nil
+}
