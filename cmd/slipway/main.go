@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slipway-project/slipway/internal/charts/helmchild"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/engine/workload"
 )
@@ -46,6 +47,7 @@ func signalContext(parent context.Context) (context.Context, context.CancelFunc)
 var runAsAgent = func() {}
 
 func main() {
+	helmchild.RunIfChild()
 	runAsAgent()
 	ctx, stop := signalContext(context.Background())
 	defer stop()

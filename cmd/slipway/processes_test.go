@@ -25,6 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
+	"github.com/slipway-project/slipway/internal/charts/helmchild"
 	"github.com/slipway-project/slipway/internal/engine/shards"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 )
@@ -38,6 +39,7 @@ const (
 
 // TestMain can run slipway itself, for tests that need other processes.
 func TestMain(m *testing.M) {
+	helmchild.RunIfChild()
 	if os.Getenv(programVariable) != "" {
 		main()
 	}

@@ -23,6 +23,7 @@ var imports = map[string][]string{
 	"engine":      {"api/...", "model/...", "system/..."},
 	"controllers": {"api/...", "model/...", "deploy/...", "engine", "engine/extensions", "engine/gates", "engine/indexes", "engine/rotation"},
 	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/gates", "engine/indexes", "nodeimage/bundles", "nodeagent/protocol"},
+	"charts":      {"api/...", "model/...", "system/proxies", "engine", "engine/workload"},
 	"simulate":    {"api/...", "model/...", "inmemory/...", "engine", "engine/extensions"},
 	"management":  {"api/...", "model/...", "system/...", "inmemory/apistore/rules"},
 	"etcddata":    {"api/...", "model/...", "system/...", "engine", "management/backup", "providers/access", "nodeagent/protocol"},
@@ -37,7 +38,7 @@ var imports = map[string][]string{
 	},
 	"cmd": {
 		"api/...", "model/...", "deploy/...", "engine/...", "controllers/...", "providers/...", "simulate", "management/...", "cli", "etcddata/...",
-		"nodeagent/commands", "nodeagent/protocol", "nodeimage",
+		"nodeagent/commands", "nodeagent/protocol", "nodeimage", "charts/...",
 	},
 	"hack": {"deploy/...", "nodeimage/...", "cli", "system/files"},
 	"test": {"..."},
@@ -108,6 +109,9 @@ func TestImportsGoOneWay(t *testing.T) {
 			continue
 		}
 		for _, imported := range one.Imports {
+			if strings.HasPrefix(imported, "helm.sh/") && path != "charts/helmchild" {
+				t.Errorf("%s imports %s: Helm runs only in the limited process (ADR 84)", path, imported)
+			}
 			if target, ok := ours(imported); ok {
 				if problem := forbidden(path, top, target, allowed); problem != "" {
 					t.Errorf("%s imports %s: %s", path, target, problem)

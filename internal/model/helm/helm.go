@@ -72,7 +72,7 @@ type Request struct {
 	Values       string
 	SecretValues []string
 	Options      addonsv1.HelmOptions
-	// Mark is a label value that Apply stores in the revision, also in an equal one that it takes over. With a hash of
+	// Mark is a short text that Apply stores in the revision, also in an equal one that it takes over. With a hash of
 	// the inputs, State shows whether Apply has anything to do.
 	Mark string
 	// KubernetesVersion is for Render without a kubeconfig.
@@ -115,6 +115,8 @@ const (
 	ReasonChartInvalid = "ChartInvalid"
 	// ReasonChartOverLimit means that the chart needs too much memory or time.
 	ReasonChartOverLimit = "ChartOverLimit"
+	// ReasonClusterUnreachable means that the state of the release cannot be read.
+	ReasonClusterUnreachable = "ClusterUnreachable"
 	// ReasonReleaseBusy means that another process may still work on the release.
 	ReasonReleaseBusy = "ReleaseBusy"
 	// ReasonReleaseFailed covers all other errors of Helm and the workload cluster.

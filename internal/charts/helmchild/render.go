@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package helmchild
+
+import (
+	"helm.sh/helm/v4/pkg/action"
+	chartcommon "helm.sh/helm/v4/pkg/chart/common"
+	"helm.sh/helm/v4/pkg/release"
+	releasecommon "helm.sh/helm/v4/pkg/release/common"
+	releasev1 "helm.sh/helm/v4/pkg/release/v1"
+	"helm.sh/helm/v4/pkg/storage"
+	"helm.sh/helm/v4/pkg/storage/driver"
+
+	"github.com/slipway-project/slipway/internal/charts/runner"
+	"github.com/slipway-project/slipway/internal/model/helm"
+)
+
+func (o *operation) render() (result helm.Rendered, err error) {
+	if len(o.Kubeconfig) == 0 {
+		o.config = action.NewConfiguration()
+	} else if err := o.connectReadOnly(); err != nil {
+		return result, err
+	}
+	if err := o.load(); err != nil {
+		return result, err
+	}
+	result = helm.Rendered{Chart: o.Chart, Unchanged: o.unchanged()}
+	deployed, _ := o.current()
+	if deployed != nil {
+		result.DeployedVersion = deployed.Chart.Metadata.Version
+		if result.Deployed, err = o.hidden.inManifest(deployed.Manifest); err != nil || result.Unchanged {
+			result.Desired = result.Deployed
+			return result, err
+		}
+	}
+	desired, err := o.dryRun(deployed != nil)
+	if err != nil {
+		return result, err
+	}
+	result.Desired, err = o.hidden.inManifest(desired.(*releasev1.Release).Manifest)
+	return result, err
+}
+
+// connectReadOnly gives Helm a settled copy of the history, because it refuses even a dry run for a pending release.
+func (o *operation) connectReadOnly() error {
+	if err := o.connect(); err != nil {
+		return err
+	}
+	if err := o.readHistory(); err != nil {
+		return err
+	}
+	o.objects.skipUnknown = true
+	o.config.Releases = storage.Init(driver.NewMemory())
+	for _, revision := range o.history {
+		if runner.Unfinished(revision.Info.Status.String()) {
+			revision.Info.Status = releasecommon.StatusFailed
+		}
+		if err := o.config.Releases.Create(revision); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (o *operation) dryRun(installed bool) (desired release.Releaser, err error) {
+	if installed {
+		upgrade := o.upgrade()
+		upgrade.DryRunStrategy = action.DryRunServer
+		return upgrade.Run(o.Name, o.chart, o.values)
+	}
+	install := o.install()
+	install.DryRunStrategy = action.DryRunServer
+	if len(o.Kubeconfig) == 0 {
+		install.DryRunStrategy = action.DryRunClient
+		if o.KubernetesVersion != "" {
+			if install.KubeVersion, err = chartcommon.ParseKubeVersion(o.KubernetesVersion); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return install.Run(o.chart, o.values)
+}
