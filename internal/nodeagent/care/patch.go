@@ -47,6 +47,7 @@ func (c care) patchState(folder string) (state, problem string) {
 		return succeeded, ""
 	case running:
 		problem = "it was interrupted"
+		c.Aside().Remove(folder + commandFile)
 	}
 	return failed, fmt.Sprintf("%s; its output is in %s on the host", problem, folder+outputFile)
 }
