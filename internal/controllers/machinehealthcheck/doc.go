@@ -11,7 +11,8 @@
 // others are Blocked until a user narrows one of the selectors. A default, which slipway create cluster makes, checks only
 // Machines that no other one selects, and is not Blocked. A Machine with the annotation skip-remediation is not
 // checked and does not count. A paused Machine is not checked either, and its conditions stay as they are. If no
-// MachineHealthCheck checks a Machine any more, the conditions are removed.
+// MachineHealthCheck checks a Machine any more, the conditions are removed. A Machine whose host is in maintenance or in a planned
+// reboot counts as not healthy, and is not remediated.
 //
 // # When a Machine is unhealthy
 //

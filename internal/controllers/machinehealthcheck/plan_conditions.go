@@ -13,6 +13,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -55,6 +56,8 @@ func applyResults(s state) []plan.Action {
 			if create, needed := newRequest(s, t.machine); needed {
 				creates = append(creates, create)
 			}
+		case hostcare.RecordOf(t.machine).SuspendsRepair() && lastResult(t.machine).health == unhealthy:
+			actions = append(actions, removeConditions(s, t.machine, inCare)...)
 		case remediateAnnotationRemoved(t.machine):
 			actions = append(actions, removeConditions(s, t.machine, "the annotation "+clusterv1.RemediateMachineAnnotation+" was removed")...)
 		}

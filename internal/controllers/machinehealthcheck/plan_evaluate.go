@@ -14,9 +14,12 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 )
+
+const inCare = "its host is in maintenance, or in a planned reboot"
 
 type healthState int
 
@@ -61,6 +64,10 @@ func evaluate(s Snapshot, machine *clusterv1.Machine, node *Node) target {
 	// Until the node restarts its components, the update is not the cause of a problem. After a failure the owner decides.
 	if update := inplace.RecordOf(machine); update.Damaged || update.Active() && !update.Cancelable() {
 		t.message = "it is being updated in place"
+		return t
+	}
+	if hostcare.RecordOf(machine).SuspendsRepair() {
+		t.message = inCare
 		return t
 	}
 	if !canEvaluate(s, machine) || s.Cluster.DeletionTimestamp != nil {

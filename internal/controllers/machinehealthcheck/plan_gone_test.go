@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -27,7 +28,7 @@ func TestProofThatMachineIsGone(t *testing.T) {
 	_, text, _ := strings.Cut(string(file), "-- snapshot.yaml --")
 	text, _, _ = strings.Cut(text, "-- plan.txt --")
 	const proof, updating = "it was deleted" + machines.GoneClause, `{"id":"1","change":"c","step":"Updating","since":"2026-01-02T03:04:00Z"}`
-	const fencing = `{"step":"Fencing"}`
+	const fencing, away = `{"step":"Fencing"}`, `{"step":"Away","maintenance":true}`
 	unchanged := func(*Snapshot) {}
 	for name, test := range map[string]struct {
 		message string
@@ -43,6 +44,7 @@ func TestProofThatMachineIsGone(t *testing.T) {
 		"unreachable":          {proof, func(s *Snapshot) { s.Connection.Connected = false }, false},
 		"move":                 {proof, func(s *Snapshot) { s.Cluster.Spec.Paused = new(true) }, false},
 		"restore":              {proof, func(s *Snapshot) { s.Cluster.Annotations = map[string]string{clusterv1.EtcdRestoreAnnotation: fencing} }, false},
+		"maintenance":          {proof, func(s *Snapshot) { s.Machines[0].Annotations = map[string]string{hostcare.RecordAnnotation: away} }, false},
 		"update in place":      {proof, func(s *Snapshot) { s.Machines[0].Annotations = map[string]string{inplace.RecordAnnotation: updating} }, false},
 	} {
 		var s Snapshot

@@ -19,3 +19,18 @@ func RefusedRepair(tree clustertree.Tree, object clustertree.Object) (*clusterv1
 	}
 	return machine, withStatus(clustertree.OfMachine(*machine), repair.Condition, metav1.ConditionFalse)
 }
+
+// RepairNotes names the last step of each repair on a host. A Machine and its objects get only their own.
+func RepairNotes(tree clustertree.Tree, object clustertree.Object) (notes []string) {
+	own := machineOf(tree, object)
+	for i := range tree.Machines {
+		machine := &tree.Machines[i]
+		if !machines.AwaitsRemediation(machine) || own != nil && own.Name != machine.Name {
+			continue
+		}
+		if attempt := repair.LastAttempt(machine); attempt.Step != "" {
+			notes = append(notes, "The last step in the repair of Machine "+machine.Name+" is "+attempt.String()+".")
+		}
+	}
+	return notes
+}

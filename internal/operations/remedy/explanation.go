@@ -71,6 +71,7 @@ func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 		e.Notes = append(e.Notes, saved.Message)
 	}
 	e.Notes = append(e.Notes, AddonNotes(start)...)
+	e.Notes = append(e.Notes, diagnosis.RepairNotes(a.Tree, start)...)
 	for _, warning := range diagnosis.Warnings(a.Tree, start) {
 		e.Warnings = append(e.Warnings, explainedCause{Object: warning.String(), Condition: warning.Condition})
 	}

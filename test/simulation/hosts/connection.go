@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
@@ -51,6 +52,9 @@ func (s *site) connect(spec hostsv1.SSHServer) (*server, error) {
 
 // Operate implements engine.Operator.
 func (s *site) Operate(_ context.Context, planned plan.Operation) (err error) {
+	if reboot, ok := planned.(hostcare.Reboot); ok {
+		return s.reboot(reboot)
+	}
 	operation, sender := planned.(operations.Operation), s.Actor
 	defer func() { s.Logf("%s %s: %s: %v", sender.Process.Name, sender, operation, cmp.Or[any](err, "done")) }()
 	s.center.operations++
@@ -88,6 +92,17 @@ func (s *site) Operate(_ context.Context, planned plan.Operation) (err error) {
 		return errDropped
 	}
 	return target.perform(operation, by, false)
+}
+
+// reboot always loses its answer, so the request is repeated.
+func (s *site) reboot(operation hostcare.Reboot) error {
+	s.checkNotPaused()
+	for _, one := range s.center.servers {
+		if one.owner == s.name+"/"+operation.Machine.Name && !one.releasing && fmt.Sprint(one.boots) == operation.BootID {
+			one.suffer(switchedOff, core.Step{Name: "the reboot of " + one.name, Duration: 90 * time.Second})
+		}
+	}
+	return errDropped
 }
 
 // Inspect implements operations.Reader.
@@ -134,6 +149,7 @@ func (s *site) Progress(_ context.Context, host *hostsv1.Host) (operations.Progr
 		return operations.Progress{}, err
 	}
 	progress := operations.Progress{ClaimID: found.claim, Received: maps.Clone(found.received), Installed: found.done["install"]}
+	progress.BootID = fmt.Sprint(found.boots)
 	for _, marker := range slices.Sorted(maps.Keys(found.done)) {
 		if version, ok := strings.CutPrefix(marker, "images-"); ok {
 			progress.Imported = append(progress.Imported, version)

@@ -91,18 +91,27 @@ func (s *site) deleteNodeOf(machine string) {
 	}
 }
 
-// setFailed plays the owner of a Machine that fails its health check, or has recovered.
+// setFailed plays the health check and the owner of a Machine that fails, or has recovered.
 func (s *site) setFailed(name string, failed bool) {
+	status := ""
+	if failed {
+		status = "False"
+	}
+	s.setCondition(name, clusterv1.HealthCheckSucceededCondition, status, clusterv1.UnhealthyNodeReason)
+	s.setCondition(name, clusterv1.OwnerRemediatedCondition, status, repair.WaitingReason)
+}
+
+// setCondition removes the condition of a Machine if the status is empty.
+func (s *site) setCondition(name, conditionType, status, reason string) {
 	machine := s.Find(core.MachineKind, name)
 	if machine == nil {
 		return
 	}
 	list, _, _ := unstructured.NestedSlice(machine.Object, "status", "conditions")
-	list = slices.DeleteFunc(list, func(one any) bool { return one.(map[string]any)["type"] == clusterv1.OwnerRemediatedCondition })
-	if failed {
+	list = slices.DeleteFunc(list, func(one any) bool { return one.(map[string]any)["type"] == conditionType })
+	if status != "" {
 		list = append(list, map[string]any{
-			"type": clusterv1.OwnerRemediatedCondition, "status": "False", "reason": repair.WaitingReason, "message": "",
-			"lastTransitionTime": core.Epoch.Format(time.RFC3339),
+			"type": conditionType, "status": status, "reason": reason, "message": "", "lastTransitionTime": s.Now.Format(time.RFC3339),
 		})
 	}
 	s.setStatus(machine, "conditions", append([]any{}, list...))

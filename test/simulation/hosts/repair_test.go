@@ -32,6 +32,12 @@ func (r repairTest) fail(machine string, duration time.Duration, troubles ...tro
 	r.setFailed(machine, true)
 }
 
+// requestReplacement skips the restart and the reboot.
+func (r repairTest) requestReplacement(machine string) {
+	r.SetField(core.MachineKind, machine, "true", "metadata", "annotations", clusterv1.RemediateMachineAnnotation)
+	r.setFailed(machine, true)
+}
+
 func (r repairTest) expectAfter(duration time.Duration, want string) {
 	r.t.Helper()
 	r.RunUntil(r.Now.Add(duration))
@@ -53,7 +59,7 @@ func TestHostRepairs(t *testing.T) {
 			r.expectAfter(5*time.Minute, "m1 m3 m5")
 		},
 		"a host that answers is used again": func(r repairTest) {
-			r.fail("m2", 0)
+			r.requestReplacement("m2")
 			r.expectAfter(time.Minute, "m1 m3 m4 m5")
 		},
 		"a node gets time after its host has returned": func(r repairTest) {
@@ -61,7 +67,7 @@ func TestHostRepairs(t *testing.T) {
 			r.fail("m2", 2*time.Minute, switchedOff)
 			r.expectAfter(10*time.Minute, all)
 			r.setFailed("m1", false)
-			r.expectAfter(4*time.Minute, "m1 m3 m4 m5")
+			r.expectAfter(7*time.Minute, "m1 m3 m4 m5")
 			if status, _ := core.Condition(r.Find(core.MachineKind, "m1"), repair.Condition); status != "" {
 				r.t.Errorf("the answer for a healthy Machine stays %s", status)
 			}
@@ -70,12 +76,12 @@ func TestHostRepairs(t *testing.T) {
 			r.fail("m2", time.Hour, wrongClock)
 			r.setFailed("m2", false)
 			r.expectAfter(2*time.Minute, all)
-			r.fail("m2", 0)
+			r.requestReplacement("m2")
 			r.expectAfter(2*time.Minute, all)
 		},
 		"no bundle": func(r repairTest) {
 			r.lacksBundles++
-			r.fail("m2", 0)
+			r.requestReplacement("m2")
 			r.expectAfter(2*time.Minute, all)
 		},
 	} {

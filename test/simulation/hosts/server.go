@@ -19,6 +19,8 @@ type server struct {
 	installations int
 	// troubles counts the steps that currently cause each trouble.
 	troubles map[trouble]int
+	// boots and restarts count the starts of the system, and the restarts of its services.
+	boots, restarts int
 	disk
 }
 
@@ -103,6 +105,9 @@ func (s *server) perform(operation operations.Operation, by string, cut bool) er
 		return s.runImport("install", operation.Settings.Archive, cut)
 	case operations.ImportImages:
 		return s.runImport("images-"+operation.Version, operation.Archive, cut)
+	case operations.RestartServices:
+		s.restarts++
+		s.kubeletStopped = false
 	case operations.HandOver:
 		s.runJob("handover", cut, func() {})
 	case operations.StartBootstrap:

@@ -4,7 +4,9 @@ package hosts
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -17,6 +19,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/repair"
@@ -63,7 +66,7 @@ func (s *site) addHooks() {
 		}
 	})
 	s.Hooks.OnStart = append(s.Hooks.OnStart, func(_ *core.Process, operators map[string]engine.Operator) []simulate.Controller {
-		operators[operations.System] = s
+		operators[operations.System], operators[hostcare.System] = s, s
 		return nil
 	})
 }
@@ -184,10 +187,14 @@ func (s *site) createMachine(controlPlane bool) {
 	})
 }
 
+func isHook(annotation string) bool {
+	return strings.HasPrefix(annotation, clusterv1.PreTerminateDeleteHookAnnotationPrefix)
+}
+
 func (s *site) reconcileMachine(machine *clusterv1.Machine) {
 	object, infrastructure := s.Find(core.MachineKind, machine.Name), s.Find(hosts.MachineKind, machine.Name)
 	switch {
-	case machines.Deleting(machine) && len(machine.Annotations) > 0: // the only annotation is the provider's hook
+	case machines.Deleting(machine) && slices.ContainsFunc(slices.Collect(maps.Keys(machine.Annotations)), isHook):
 		s.setStatus(object, "conditions", []any{map[string]any{
 			"type": clusterv1.DeletingCondition, "status": "True", "reason": clusterv1.WaitingForPreTerminateHookReason, "message": "",
 			"lastTransitionTime": core.Epoch.Format(time.RFC3339),

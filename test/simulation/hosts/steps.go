@@ -169,6 +169,7 @@ func causes(t trouble) func(*site, core.Step) {
 func (s *server) suffer(t trouble, step core.Step) {
 	if t == switchedOff {
 		s.interrupt()
+		s.boots++
 		s.kubeletStopped = false
 	}
 	s.center.sim.During(step, func() { s.troubles[t]++ }, func() {

@@ -10,7 +10,7 @@ status:
 ---
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Machine
-metadata: {name: worker, namespace: default, uid: worker}
+metadata: {name: worker, namespace: default, uid: worker, annotations: {slipway.dev/repair-attempt: '{"step":"Rebooting","since":"2026-11-26T11:32:00Z"}'}}
 spec: {clusterName: demo, infrastructureRef: {apiGroup: infrastructure.slipway.dev, kind: HostMachine, name: worker}}
 status:
   nodeRef: {name: h2}

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -58,7 +59,7 @@ func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.Ho
 		},
 		Outputs: []engine.Output{
 			engine.Writes(hosts.MachineKind, "patch", "patch status"), engine.Writes(hosts.HostKind, "patch"), engine.Writes(machineKind, "patch", "patch status"),
-			engine.Operates(operations.System), engine.WritesWorkload(hosts.NodeKind, "delete"),
+			engine.Operates(operations.System), engine.Operates(hostcare.System), engine.WritesWorkload(hosts.NodeKind, "delete"),
 		},
 		Observe: observer.observe,
 		Object: func(s Snapshot) client.Object {
@@ -103,7 +104,7 @@ func forMachine(ctx context.Context, reader engine.Reader, object client.Object)
 func machineFingerprint(object client.Object) string {
 	machine := object.(*clusterv1.Machine)
 	return fmt.Sprint(machine.Generation, machine.Labels, machine.Annotations, machine.Status.NodeRef, machines.ServesAPI(machine), awaitsHooks(machine),
-		repair.Asked(machine), conditions.Find(machine.Status.Conditions, repair.Condition))
+		repair.Asked(machine), conditions.Find(machine.Status.Conditions, repair.Condition), mayRecover(machine))
 }
 
 func ofCluster(ctx context.Context, reader engine.Reader, namespace, cluster string) []engine.Key {

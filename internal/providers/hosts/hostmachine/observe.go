@@ -51,6 +51,8 @@ type Snapshot struct {
 	EarlierNodes plan.Known[[]corev1.Node]
 	// Repair is read while the owner asks whether it may replace the Machine.
 	Repair *Repair
+	// Recovery is read while a restart or a reboot may repair the Machine.
+	Recovery *Recovery
 	// Facts are read before the claim file is created, and Progress afterwards while there is work on the host. Problem is why they
 	// could not be read.
 	Facts    *hosts.Facts
@@ -100,7 +102,7 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 		// The Nodes are read first: if the host then still has this machine's claim, none of them belongs to a later machine.
 		observeEarlierNodes(ctx, reader, &s)
 		o.observeHost(ctx, &s)
-		err = o.observeRepair(ctx, reader, &s)
+		err = cmp.Or(o.observeRecovery(ctx, reader, &s), o.observeRepair(ctx, reader, &s))
 	}
 	return s, cmp.Or(err, ctx.Err())
 }

@@ -10,6 +10,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/hosts"
@@ -26,6 +27,33 @@ type Repair struct {
 	Shortage string
 	// HasBundle is by architecture.
 	HasBundle map[string]bool
+}
+
+// Recovery has the facts for the steps that keep a failed Machine.
+type Recovery struct {
+	// BootID is read when the next step is due. It is empty if the host does not answer, or has lost the node.
+	BootID string
+	// MayReboot is false for a control plane that the quorum may need.
+	MayReboot bool
+}
+
+func (o *observer) observeRecovery(ctx context.Context, reader engine.Reader, s *Snapshot) error {
+	if !triesRecovery(*s) {
+		return nil
+	}
+	all := &clusterv1.MachineList{}
+	if err := reader.List(ctx, all, inCluster(s.Machine.Namespace, s.Machine.Spec.ClusterName)...); err != nil {
+		return err
+	}
+	s.Recovery = &Recovery{MayReboot: !machines.IsControlPlane(s.Machine) || keepsQuorum(all.Items)}
+	last := repair.LastAttempt(s.Machine)
+	due := last.Step == "" || last.Step == repair.RestartingServices && s.Recovery.MayReboot && !s.Now.Before(last.Deadline())
+	if due && !isUnreachable(s.Host) {
+		if progress, err := o.remote.Progress(ctx, s.Host); err == nil && progress.ClaimID == s.Host.Spec.Claim.ID {
+			s.Recovery.BootID = progress.BootID
+		}
+	}
+	return nil
 }
 
 func (o *observer) observeRepair(ctx context.Context, reader engine.Reader, s *Snapshot) error {
@@ -46,7 +74,7 @@ func (o *observer) observeRepair(ctx context.Context, reader engine.Reader, s *S
 			s.Repair.HasBundle[host.Status.System.Architecture] = err == nil
 		}
 	}
-	if s.Repair.Spare == nil && !isUnreachable(s.Host) {
+	if attempt, _ := currentAttempt(*s); attempt.Step == "" && s.Repair.Spare == nil && !isUnreachable(s.Host) {
 		_, err := o.remote.Progress(ctx, s.Host)
 		s.Repair.Answers = err == nil
 	}

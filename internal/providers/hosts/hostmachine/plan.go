@@ -27,7 +27,7 @@ func Plan(s Snapshot) plan.Plan[hostsv1.HostMachineStatus] {
 		decided = plan.Act("Marking", "", answer)
 	}
 	result := plan.New(decided, shown)
-	if result.Warning = missingImagesWarning(s); result.Warning.Reason != "" || s.Repair != nil {
+	if result.Warning = missingImagesWarning(s); result.Warning.Reason != "" || s.Repair != nil || s.Recovery != nil {
 		result.Recheck = plan.Earliest(result.Recheck, s.Now.Add(recheckInterval))
 	}
 	return result
@@ -64,6 +64,9 @@ func decide(s Snapshot) plan.Decision {
 	case !holdsActiveClaim(s) || s.Progress != nil && s.Progress.ClaimID != s.HostMachine.Spec.Claim.ID:
 		return plan.Block(hostsv1.HostLostReason, fmt.Sprintf(
 			"Host %s was removed, released or installed again; restore the Host, or delete Machine %s to replace it", s.HostMachine.Spec.Claim.Host, s.Machine.Name))
+	}
+	if decided, needed := planRecovery(s); needed {
+		return decided
 	}
 	return planNode(s)
 }

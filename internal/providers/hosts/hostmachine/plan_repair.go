@@ -47,6 +47,15 @@ func replaceable(s Snapshot) metav1.Condition {
 	if s.Repair == nil { // the machine has lost its Host already
 		return conditions.True(repair.Condition, hostsv1.HostLostReason, "")
 	}
+	if inMaintenance(s) {
+		return conditions.Unknown(repair.Condition, "InMaintenance", fmt.Sprintf("Host %s is in maintenance", s.Host.Name))
+	}
+	switch attempt, begins := currentAttempt(s); {
+	case begins: // its time is not fixed yet
+		return conditions.Unknown(repair.Condition, string(attempt.Step), "the next step of its repair on its host begins")
+	case attempt.Step != "":
+		return conditions.Unknown(repair.Condition, string(attempt.Step), describeAttempt(attempt))
+	}
 	next := cmp.Or(s.Repair.Spare, s.Host)
 	if why := notReusable(s); why != "" && s.Repair.Spare == nil {
 		return conditions.False(repair.Condition, repair.NoSpareReason,
