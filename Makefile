@@ -129,7 +129,7 @@ e2e: images checks ## run the stories on containers, or any test or step (RUN=Te
 # test/checks.yaml has the shards. The other targets here are names of some.
 e2e-long: checks ## run the long tests, or those of SHARD=name; continues after a failure or an interruption
 	@bin/checks shards $(SHARD)
-e2e-hosts: SHARD = hosts hosts-faults
+e2e-hosts: SHARD = hosts hosts-care hosts-faults
 e2e-hosts: $(if $(RUN),from-images e2e,e2e-long) ## the shards on hosts
 e2e-pivot: SHARD = pivot pivot-hosts pivot-in-place
 e2e-pivot: $(if $(RUN),from-images e2e,e2e-long) ## the shards of clusters that manage themselves

@@ -63,6 +63,9 @@ shards:
 - name: hosts
   prepare: make images from-images
   e2e: [TestHostsLife, TestHostsInPlace]
+- name: hosts-care
+  prepare: make images
+  e2e: [TestHostsCare]
 - name: hosts-faults
   prepare: make images && hack/prerequisites s3
   e2e: [TestHostsFaults, TestHostsLostQuorum]

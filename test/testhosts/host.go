@@ -18,6 +18,9 @@ const User = "admin"
 
 const bootTimeout = 2 * time.Minute
 
+// returnAfterReboot works because a reboot ends a container with an error. The engine starts none that PowerOff has killed.
+const returnAfterReboot = "--restart=on-failure:20"
+
 //go:embed boot
 var bootScript string
 
@@ -68,7 +71,7 @@ func (h *Host) create(ctx context.Context) error {
 	if h.Jump != nil {
 		key = fmt.Sprintf("from=%q %s", h.Jump.Address, key)
 	}
-	_, err := docker(ctx, nil, slices.Concat([]string{"create"}, n.privileges, []string{
+	_, err := docker(ctx, nil, slices.Concat([]string{"create", returnAfterReboot}, n.privileges, []string{
 		"--pull=never", "--tty", "--name", h.container(), "--hostname", h.Name, "--label", n.label(), "--network", h.subnet.name, "--ip", h.Address,
 		"--cgroupns=private", "--userns=host", "--tmpfs=/run", "--tmpfs=/tmp", "--volume=/var", "--env=container=docker", "--env=KEY=" + key,
 		"--env=NAMESERVER=" + n.address(gatewayByte), fmt.Sprint("--env=BARE=", h.Bare), fmt.Sprint("--env=LOW_DISK=", n.lowDisk),
@@ -94,6 +97,20 @@ func (h *Host) PowerOff(ctx context.Context) error {
 	}
 	_, err := docker(ctx, nil, "wait", h.container())
 	return err
+}
+
+// StayOff makes the next reboot leave the host off. The result waits for that, and switches it on.
+func (h *Host) StayOff(ctx context.Context) (powerOn func() error, err error) {
+	_, err = docker(ctx, nil, "update", "--restart=no", h.container())
+	return func() error {
+		limited, cancel := context.WithTimeout(ctx, bootTimeout)
+		defer cancel()
+		if _, err := docker(limited, nil, "wait", h.container()); err != nil {
+			return err
+		}
+		_, err := docker(ctx, nil, "update", returnAfterReboot, h.container())
+		return errors.Join(err, h.PowerOn(ctx))
+	}, err
 }
 
 // PowerOn returns when the host has booted.

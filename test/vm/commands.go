@@ -40,12 +40,14 @@ func (m *Machine) WaitFor(timeout time.Duration, command string) string {
 }
 
 // Try returns the output of a shell command of root, which includes its standard error.
-func (m *Machine) Try(command string) (string, error) {
+func (m *Machine) Try(command string) (string, error) { return m.tryWithin(commandTimeout, command) }
+
+func (m *Machine) tryWithin(limit time.Duration, command string) (string, error) {
 	if err := m.connect(); err != nil {
 		return "", err
 	}
 	client := m.client
-	timeout := time.AfterFunc(commandTimeout, func() { _ = client.Close() })
+	timeout := time.AfterFunc(limit, func() { _ = client.Close() })
 	defer timeout.Stop()
 	session, err := client.NewSession()
 	if err != nil {

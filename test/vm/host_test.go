@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 
@@ -55,12 +56,13 @@ func TestHost(t *testing.T) {
 
 	s.add()
 	s.createCluster()
-	s.testNode("before")
+	s.awaitNode()
 
 	const identities = managementKubectl + " get machines -o jsonpath='{.items[0].metadata.uid} {.items[*].metadata.name} {.items[*].metadata.deletionTimestamp}'"
 	machines := s.run(identities)
-	s.machine.Reboot()
-	s.testNode("after")
+	s.reboot()
+	s.awaitNode()
+	s.testPod("probe")
 	if s.run(identities) != machines {
 		t.Error("the reboot has replaced the Machine")
 	}
@@ -98,11 +100,34 @@ func (s server) createCluster() {
 	expect(s.t, s.run("grep server: one.kubeconfig"), "https://"+vm.FreeAddress+":6443")
 }
 
-// testNode waits for the Node of the current boot, and runs a Pod on it that resolves the name of a Service and finds its limits in effect.
-func (s server) testNode(pod string) {
+// rebootScript repeats only the wait for the node, which emulation can make longer than the controllers allow.
+const rebootScript = `slipway rollout reboot one --allow-outage --patch-command 'cat /proc/sys/kernel/random/boot_id' --wait=24m >reboot.log 2>&1 ||
+  { grep -q 'has rebooted, but' reboot.log && slipway rollout reboot one --retry --wait=10m >>reboot.log 2>&1; }
+echo "exit code $?" >>reboot.log`
+
+// reboot runs the command in the background, because the machine's clock needs care meanwhile.
+func (s server) reboot() {
+	before := s.machine.Run("cat /proc/sys/kernel/random/boot_id")
+	s.write("reboot.sh", rebootScript)
+	s.run("sh reboot.sh >/dev/null 2>&1 &")
+	if output := s.await("grep -q '^exit code' reboot.log; ended=$?; cat reboot.log; exit $ended"); !strings.HasSuffix(output, "exit code 0") {
+		s.t.Fatal("slipway rollout reboot has failed")
+	}
+	patched := s.machine.WaitFor(time.Minute, "cat /var/lib/slipway/host/patch/*/output") // the test's connection may be from the last boot
+	if after := s.machine.Run("cat /proc/sys/kernel/random/boot_id"); patched != before || after == before {
+		s.t.Errorf("the boot ID was %s, then %s for the patch command, and is %s", before, patched, after)
+	}
+}
+
+// awaitNode waits for the Node of the current boot, and for the cluster.
+func (s server) awaitNode() {
 	boot := s.machine.Run("cat /proc/sys/kernel/random/boot_id")
 	s.await(kubectl + ` get node debian -o jsonpath='{.status.nodeInfo.bootID} {.status.conditions[?(@.type=="Ready")].status}' | grep '` + boot + " True'")
 	s.await(`slipway why cluster/one -o json | grep '"done": true'`)
+}
+
+// testPod runs a Pod that resolves the name of a Service and finds its limits in effect.
+func (s server) testPod(pod string) {
 	s.await(kubectl + " taint node debian node-role.kubernetes.io/control-plane:NoSchedule- 2>&1 | grep -e untainted -e 'not found'")
 	image := s.machine.Run("cat /opt/slipway-host/pause-image")
 	s.write("pod.yaml", fmt.Sprintf(podManifest, pod, image, "memory.swap.max /proc/self/attr/current"))

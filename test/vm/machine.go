@@ -88,7 +88,7 @@ func (m *Machine) Reboot() {
 
 // SetClock sets the machine's clock to this host's, as a time server would. It tolerates a machine that does not answer.
 func (m *Machine) SetClock() {
-	_, _ = m.Try(fmt.Sprintf("date --set=@%d", time.Now().Unix()+1))
+	_, _ = m.tryWithin(loginTimeout, fmt.Sprintf("date --set=@%d", time.Now().Unix()+1))
 }
 
 const readBootID = "cat /proc/sys/kernel/random/boot_id"
