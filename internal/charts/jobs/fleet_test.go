@@ -35,7 +35,10 @@ func TestWaves(t *testing.T) {
 		f.expect("a/app 2.0.0-broken")
 		time.Sleep(time.Minute)
 		f.expect("a/app 2.0.0-broken")
-		// Neither a deleted object nor a new process lets the wave pass.
+		// The wave stays stopped after a pause, a deleted object and a new process.
+		f.patch("Cluster", "a", "spec: {paused: true}")
+		f.expect()
+		f.patch("Cluster", "a", "spec: {paused: false}")
 		f.delete(release, onA)
 		f.restart()
 		f.expect("a/app 2.0.0-broken")

@@ -17,7 +17,7 @@ import (
 
 // progress sorts the selected Clusters by their part in a change.
 type progress struct {
-	// current need no change of their release. changing are the ones among them that are in a wave, and not healthy.
+	// current need no change of their release. changing have got it in a wave, and are not healthy.
 	current, changing []Target
 	// fresh get their first release without a wave: they are new, or may need it to become available.
 	fresh []Target
@@ -42,6 +42,8 @@ func newProgress(s Snapshot) (p progress) {
 		switch {
 		case lifecycle.Moving(t.Cluster):
 			p.unknown = append(p.unknown, t)
+		case t.paused() && t.inWave() && !t.healthy() && (upToDate || !t.initialized()): // a pause to examine a failure must not spread it
+			p.changing = append(p.changing, t)
 		case t.paused() && upToDate:
 		case t.paused():
 			p.later = append(p.later, t)
