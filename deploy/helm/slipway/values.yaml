@@ -33,6 +33,8 @@ docker:
 controllers:
   # Keep the ConfigMap default-network in each namespace with Clusters.
   defaultNetwork: true
+  # Serve HelmChartProxies. Beside Cluster API's add-on provider for Helm they stay off; only "helm template" needs false for that.
+  charts: true
   # Serve clusters in the memory of these processes (DevCluster).
   inMemoryClusters: false
   # Multiply the limits on how often controllers replace machines; 0 for no limits.

@@ -69,7 +69,7 @@ func (i Installer) Prepare(ctx context.Context, request Request, now time.Time) 
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(p.checkInstalled(installed, request.Upgrade), i.checkOwners(ctx, p.Components)); err != nil {
+	if err := errors.Join(p.checkInstalled(installed, request.Upgrade), i.checkOwners(ctx, p.Components), i.checkCharts(ctx, p.Components)); err != nil {
 		return nil, err
 	}
 	running, err := deploymentsOf(ctx, i.Client, p.Namespace, p.Name)

@@ -141,7 +141,7 @@ func TestNamespacesComponent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := fmt.Sprintf("resources: [%[1]s]\ncomponents: [%[1]s/components/namespaces]\n", relative)
+	text := fmt.Sprintf("resources: [%[1]s]\ncomponents: [%[1]s/components/namespaces, %[1]s/components/without-charts]\n", relative)
 	if err := os.WriteFile(filepath.Join(folder, "kustomization.yaml"), []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -154,6 +154,9 @@ func TestNamespacesComponent(t *testing.T) {
 		t.Fatal(err)
 	}
 	objects := parse(t, string(result))
+	if strings.Contains(string(result), "listKind: Helm") {
+		t.Error("the component without-charts leaves a CRD of charts")
+	}
 	for _, name := range []string{"slipway-controllers", "slipway-controllers-own"} {
 		if objects["ClusterRoleBinding "+name] != nil {
 			t.Errorf("ClusterRoleBinding %s is left", name)
@@ -191,6 +194,10 @@ func TestValues(t *testing.T) {
 			absent: []string{"hostPath"},
 		},
 		"one process works": {values: []string{"share=false"}, absent: []string{"--share"}, gone: "ValidatingAdmissionPolicy slipway-controllers"},
+		"no charts": {
+			values: []string{"controllers.charts=false"}, want: []string{"- --disable=charts\n"},
+			gone: "CustomResourceDefinition helmchartproxies.addons.cluster.x-k8s.io",
+		},
 		"some namespaces": {
 			values: []string{"namespaces={team-a}"}, want: []string{"- --namespaces=team-a\n"}, absent: []string{"--share"},
 			gone: "ClusterRoleBinding slipway-controllers",

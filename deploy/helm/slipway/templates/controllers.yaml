@@ -56,6 +56,9 @@ spec:
         {{- if not .Values.controllers.defaultNetwork }}
         - --default-network=false
         {{- end }}
+        {{- if eq (toString .Values.controllers.charts) "false" }}
+        - --disable=charts
+        {{- end }}
         {{- if not .Values.docker.enabled }}
         - --disable=docker{{ if not .Values.controllers.inMemoryClusters }},memory{{ end }}
         {{- end }}

@@ -10,7 +10,12 @@
 {{- range $path := $paths }}
 {{- $crd := $.Files.Get $path | fromYaml }}
 {{- $kind := $crd.spec.names.kind }}
-{{- if and (or $.Values.docker.enabled (not (hasPrefix "Docker" $kind))) (or $devKinds (not (hasPrefix "Dev" $kind))) }}
+{{- $wanted := true }}
+{{- if hasPrefix "Helm" $kind }}
+{{- $installed := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" $crd.metadata.name }}
+{{- $wanted = and (ne (toString $.Values.controllers.charts) "false") (not (dig "metadata" "labels" "cluster.x-k8s.io/provider" "" $installed)) }}
+{{- end }}
+{{- if and $wanted (or $.Values.docker.enabled (not (hasPrefix "Docker" $kind))) (or $devKinds (not (hasPrefix "Dev" $kind))) }}
 {{- $_ := set $crd.metadata "annotations" (merge (dict "helm.sh/resource-policy" "keep") (default dict $crd.metadata.annotations)) }}
 {{- with $.Files.Get (printf "files/v1beta1/%s" (base $path)) | fromYamlArray }}
 {{- $_ := set $crd.spec "versions" (append $crd.spec.versions (set (index . 0).value "served" $.Values.crds.serveV1beta1)) }}

@@ -20,12 +20,12 @@ import (
 
 // Resources are encrypted in etcd. Besides Secrets, these are the kinds that can contain
 // passwords, tokens and private files of machines, also as variables of ClusterClasses, and the
-// ConfigMaps of ClusterResourceSets. Changes need a new entry only: EncryptStoredObjects encrypts the
-// existing objects.
+// ConfigMaps of ClusterResourceSets, and the values of charts. Changes need a new entry only:
+// EncryptStoredObjects encrypts the existing objects.
 var Resources = []string{
 	"secrets", "kubeadmconfigs.bootstrap.cluster.x-k8s.io", "kubeadmconfigtemplates.bootstrap.cluster.x-k8s.io",
 	"kubeadmcontrolplanes.controlplane.cluster.x-k8s.io", "kubeadmcontrolplanetemplates.controlplane.cluster.x-k8s.io", "configmaps",
-	"clusters.cluster.x-k8s.io", "clusterclasses.cluster.x-k8s.io",
+	"clusters.cluster.x-k8s.io", "clusterclasses.cluster.x-k8s.io", "helmchartproxies.addons.cluster.x-k8s.io", "helmreleaseproxies.addons.cluster.x-k8s.io",
 }
 
 // encryptionConfiguration is the EncryptionConfiguration of kube-apiserver.

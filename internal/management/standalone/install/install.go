@@ -57,6 +57,7 @@ func Objects(ctx context.Context, config *rest.Config, objects []client.Object, 
 			return fmt.Errorf("list CRDs: %w", err)
 		}
 	}
+	definitions = withoutForeignCharts(installed.Items, definitions)
 	if err := checkStoredVersions(installed.Items, definitions); err != nil {
 		return err
 	}
