@@ -187,6 +187,7 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, ma
 func declarations() []engine.Declaration {
 	all := enabledControllers(nil, nil, nil, cli.ControllerOptions{InMemory: true, DefaultNetwork: true})
 	all = slices.Concat(all, snapshotControllers(nil, cli.ControllerOptions{}), restoreControllers(nil, cli.ControllerOptions{}))
+	all = append(all, chartControllers(nil, nil, cli.ControllerOptions{})...)
 	all = append(all, updateControllers(nil, cli.ControllerOptions{})...)
 	all = append(all, extensionControllers(cli.ControllerOptions{})...)
 	declared := make([]engine.Declaration, len(all))
@@ -261,6 +262,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 		}
 	}
 	err = errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), addStateMetrics(mgr, sharding, options), reportReady(mgr, options.Ready),
+		addCharts(ctx, e, operators, options),
 		addExtensions(ctx, mgr, e, operators, options), addDelivery(mgr, operators, restoring.Machines, options), addLogs(mgr, restoring.Machines, options))
 	if err != nil {
 		return err
@@ -275,6 +277,9 @@ func newCheckedManager(ctx context.Context, known *runtime.Scheme, options *cli.
 		return nil, err
 	}
 	if err := disableMissingMaintenance(ctx, known, options); err != nil {
+		return nil, err
+	}
+	if err := disableMissingCharts(ctx, known, options); err != nil {
 		return nil, err
 	}
 	missing, err := checkRights(ctx, known, options)

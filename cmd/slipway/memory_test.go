@@ -85,7 +85,7 @@ func (f *testManagement) applyExample() (version string) {
 func TestClusterInMemory(t *testing.T) {
 	t.Parallel()
 	f := startTestManagement(t)
-	testClusterInMemory(f, testSnapshotsInMemory)
+	testClusterInMemory(f, testChartsInMemory, testSnapshotsInMemory)
 	testPoolInMemory(f)
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/management/components"
 	"github.com/slipway-project/slipway/internal/management/webhook"
+	"github.com/slipway-project/slipway/internal/model/charts"
 )
 
 // servesDevKinds reports whether a built-in provider is on. Both serve the kinds that begin with Dev.
@@ -40,7 +41,7 @@ func enabledCRDs(disabled cli.Disabled) ([]*apiextensionsv1.CustomResourceDefini
 		if crd.Spec.Group == infrav1.GroupVersion.Group {
 			return disabled.Has(cli.PartDocker)
 		}
-		return disabled.Has(cli.PartCore)
+		return disabled.Has(cli.PartCore) || disabled.Has(cli.PartCharts) && (crd.Name == charts.ChartCRD || crd.Name == charts.ReleaseCRD)
 	}), err
 }
 

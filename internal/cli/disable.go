@@ -17,6 +17,7 @@ const (
 	PartDocker  = creation.ProviderDocker
 	PartMemory  = creation.ProviderMemory
 	PartHosts   = creation.ProviderHosts
+	PartCharts  = "charts"
 	PartV1Beta1 = "v1beta1"
 	// PartCore stands for all controllers except the infrastructure providers. Only slipway controllers can run without them.
 	PartCore = "core"
@@ -24,7 +25,7 @@ const (
 	noParts = "none"
 )
 
-var optionalParts = []string{PartDocker, PartHosts, PartMemory, PartV1Beta1}
+var optionalParts = []string{PartCharts, PartDocker, PartHosts, PartMemory, PartV1Beta1}
 
 // Disabled lists the parts of Slipway that are switched off.
 type Disabled []string
@@ -41,7 +42,7 @@ func (d Disabled) flagValue() string {
 }
 
 func addDisableFlag(command *cobra.Command, into *[]string, defaultText string, further ...string) {
-	text := "switch off the built-in providers docker, hosts and memory, or the API version v1beta1; "
+	text := "switch off the built-in providers docker, hosts and memory, the installation of Helm charts (charts), or the API version v1beta1; "
 	if slices.Contains(further, PartCore) {
 		text += "core, to run only providers beside Cluster API's managers; "
 	}

@@ -92,7 +92,7 @@ func TestEveryCRDIsCompared(t *testing.T) {
 		t.Fatalf("find CRDs in %s: %v, %v", ourFolder, files, err)
 	}
 	for _, file := range files {
-		if strings.Contains(filepath.Base(file), ".slipway.dev_") {
+		if strings.Contains(filepath.Base(file), ".slipway.dev_") || strings.Contains(filepath.Base(file), "_helm") {
 			continue // upstream has no such kinds
 		}
 		if !slices.ContainsFunc(kinds, func(k struct{ file, module, folder string }) bool { return k.file == filepath.Base(file) }) {

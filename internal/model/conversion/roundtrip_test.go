@@ -192,6 +192,7 @@ func TestEachKindHasV1Beta1(t *testing.T) {
 	}
 	// Cluster API introduced the pools in v1beta2, and the others are Slipway's own.
 	want := []string{
+		"HelmChartProxy", "HelmReleaseProxy", // the add-on provider has only v1alpha1
 		"EtcdSnapshotPolicy", "DevMachinePool", "DevMachinePoolTemplate", "HostCluster", "HostClusterTemplate", "HostMachine", "HostMachineTemplate", "Host",
 		"MaintenancePolicy",
 		"ExtensionConfig",

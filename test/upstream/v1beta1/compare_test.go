@@ -48,7 +48,7 @@ func forEachKind(t *testing.T, check func(t *testing.T, ours, theirs *crd)) {
 		t.Fatal(err)
 	}
 	for _, ours := range crds {
-		if strings.HasSuffix(ours.Spec.Group, ".slipway.dev") && conversion.OldVersion(ours) == nil {
+		if (strings.HasSuffix(ours.Spec.Group, ".slipway.dev") || strings.HasPrefix(ours.Name, "helm")) && conversion.OldVersion(ours) == nil {
 			continue
 		}
 		theirs := &crd{}
