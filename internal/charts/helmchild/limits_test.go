@@ -49,6 +49,15 @@ func TestLimits(t *testing.T) {
 	}
 }
 
+func TestOutputIsLimited(t *testing.T) {
+	t.Parallel()
+	// JSON needs six bytes for each of these characters.
+	_, err := runner.New().Render(t.Context(), offline(testcharts.Chart{"templates/a.yaml": `a: b{{ repeat 6000000 "<" }}`}))
+	if reasonOf(err) != helm.ReasonChartOverLimit || !strings.Contains(err.Error(), "output") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestChartsReachNothing(t *testing.T) {
 	t.Parallel()
 	web := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a chart has sent a request") }))

@@ -3,6 +3,7 @@
 package sources
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -10,6 +11,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 
 	yamlv3 "go.yaml.in/yaml/v3"
@@ -25,6 +27,33 @@ type Entry struct {
 // SelectFromIndex finds a version or range in an index.yaml. Errors do not quote the text, which can come from any server
 // that the controllers reach.
 func SelectFromIndex(index []byte, name, version string) (Entry, error) {
+	entry, err := selectFrom(partOfChart(index, name), name, version)
+	if errors.Is(err, errNoIndex) { // another layout, or an alias of another chart's entry
+		return selectFrom(index, name, version)
+	}
+	return entry, err
+}
+
+var errNoIndex = errors.New("index.yaml is not the index of a chart repository; repoURL must be the address that helm repo add takes")
+
+// nextKey matches a key at the level of the charts, or above.
+var nextKey = regexp.MustCompile(`\n {0,2}[^\s#-]`)
+
+// partOfChart reduces an index in Helm's layout to one chart, or returns nil. Parsing all of a 27 MB index takes 400 MiB.
+func partOfChart(index []byte, name string) []byte {
+	_, entries, _ := bytes.Cut(index, []byte("\nentries:"))
+	start := bytes.Index(entries, []byte("\n  "+name+":\n"))
+	if start < 0 {
+		return nil
+	}
+	part := entries[start+1:]
+	if end := nextKey.FindIndex(part); end != nil {
+		part = part[:end[0]]
+	}
+	return append([]byte("entries:\n"), part...)
+}
+
+func selectFrom(index []byte, name, version string) (Entry, error) {
 	var parsed struct {
 		Entries map[string][]struct {
 			Version, Digest string
@@ -36,7 +65,7 @@ func SelectFromIndex(index []byte, name, version string) (Entry, error) {
 		unmarshal = json.Unmarshal
 	}
 	if unmarshal(index, &parsed) != nil || parsed.Entries == nil {
-		return Entry{}, errors.New("index.yaml is not the index of a chart repository; repoURL must be the address that helm repo add takes")
+		return Entry{}, errNoIndex
 	}
 	var entries []Entry
 	var versions []string

@@ -71,6 +71,17 @@ func TestVersions(t *testing.T) {
 	expect(t, newFetcher(), helm.Source{Archive: archive, Version: "2.0.0"}, "does not match")
 }
 
+func TestOnlyOneChartOfAnIndexIsParsed(t *testing.T) {
+	for _, entries := range []string{
+		"  a: [\n  sample:\n  - {version: 1.0.0, urls: [a]}\n\n# note\n  - version: 2.0.0\n    urls: [a]\n  z: [",
+		"  a: [{urls: &shared [a]}]\n  sample:\n  - {version: 2.0.0, urls: *shared}",
+	} {
+		if entry, err := SelectFromIndex([]byte("apiVersion: v1\nentries:\n"+entries), "sample", ""); err != nil || entry.Version != "2.0.0" {
+			t.Errorf("%q: %+v, %v", entries, entry, err)
+		}
+	}
+}
+
 func TestCredentialsAndTLS(t *testing.T) {
 	r := testcharts.Serve(t, testcharts.Options{TLS: true, Username: "ann", Password: "s3cret"})
 	r.Add(testcharts.Sample("1.0.0"))
@@ -200,6 +211,7 @@ func FuzzChartAndIndex(f *testing.F) {
 	for _, seed := range []string{indexWith("a.tgz"), "name: &a 1.0.0\nversion: *a", "[a]", `{"entries": {"sample": [null]}}`} {
 		f.Add(seed)
 	}
+	f.Add("apiVersion: v1\nentries:\n  sample:\n  - {version: 1.0.0, urls: [a]}\n  other: []")
 	f.Fuzz(func(t *testing.T, text string) {
 		if entry, err := SelectFromIndex([]byte(text), testcharts.Name, ""); err == nil && entry.Version == "" {
 			t.Error("an entry without a version")
