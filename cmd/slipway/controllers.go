@@ -262,9 +262,8 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 		}
 	}
 	err = errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), addStateMetrics(mgr, sharding, options), reportReady(mgr, options.Ready),
-		addCharts(ctx, e, operators, options),
 		addExtensions(ctx, mgr, e, operators, options), addDelivery(mgr, operators, restoring.Machines, options), addLogs(mgr, restoring.Machines, options))
-	if err != nil {
+	if err := errors.Join(err, addCharts(ctx, e, operators, options)); err != nil {
 		return err
 	}
 	return mgr.Start(ctx)
