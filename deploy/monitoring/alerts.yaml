@@ -52,6 +52,7 @@ groups:
   - alert: SlipwayRolloutSlow
     expr: |-
       max by (job, namespace, cluster) (last_over_time(slipway_cluster_condition{condition="RollingOut"}[3m])) == 1
+      unless on (job, namespace, cluster) last_over_time(slipway_cluster_waits_for_window[3m])
       unless on (job, namespace, cluster) last_over_time(slipway_cluster_condition{condition=~"Paused|Deleting"}[3m]) == 1
     for: 4h
     labels: {severity: warning}

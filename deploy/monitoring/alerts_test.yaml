@@ -104,6 +104,8 @@ tests:
   - {series: 'slipway_cluster_condition{namespace="team", cluster="b", condition="Deleting"}', values: 1x60}
   - {series: 'slipway_cluster_condition{namespace="team", cluster="c", condition="Paused"}', values: 1x1440}
   - {series: 'slipway_cluster_condition{namespace="team", cluster="c", condition="RollingOut"}', values: 1x240}
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="d", condition="RollingOut"}', values: 1x240}
+  - {series: 'slipway_cluster_waits_for_window{namespace="team", cluster="d"}', values: 1x240}
   alert_rule_test:
   - {alertname: SlipwayRolloutSlow, eval_time: 239m}
   - alertname: SlipwayRolloutSlow

@@ -141,3 +141,13 @@ func write(t *testing.T, path string, archive *txtar.Archive, got string) {
 		t.Fatal(fmt.Errorf("write the golden file: %w", err))
 	}
 }
+
+// Load returns the snapshot of a golden file in testdata, for tests that vary it.
+func Load[Snapshot any](t *testing.T, name string) Snapshot {
+	t.Helper()
+	archive, err := txtar.ParseFile(filepath.Join("testdata", name+".txtar"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return decode[Snapshot](t, section(t, archive, "snapshot.yaml"))
+}

@@ -13,6 +13,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/conditions"
@@ -25,6 +26,7 @@ func Controller() engine.Controller[Snapshot, Status] {
 		Name: name, Kind: kind,
 		Inputs: []engine.Input{
 			engine.For(&clusterv1.Cluster{}).WhenChanged(watchedClusterFields),
+			gates.Input(nil),
 			engine.Watches(&controlplanev1.KubeadmControlPlane{}, rotatingClustersOfControlPlane).WhenChanged(watchedControlPlaneFields),
 			engine.Watches(&clusterv1.Machine{}, rotatingCluster),
 			engine.Watches(&clusterv1.MachineSet{}, rotatingCluster),
@@ -58,7 +60,7 @@ func watchedClusterFields(object client.Object) string {
 	if !ok || !isConcerned(cluster) {
 		return ""
 	}
-	return fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, cluster.Annotations, isInitialized(cluster),
+	return fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, cluster.Labels, cluster.Annotations, isInitialized(cluster),
 		conditions.Find(cluster.Status.Conditions, clusterv1.RotatingAuthoritiesCondition))
 }
 

@@ -15,11 +15,13 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/engine/rotation"
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // Snapshot is the input of Plan. Most fields are read only in the part of a step that needs them.
@@ -27,6 +29,8 @@ type Snapshot struct {
 	Now time.Time
 	// Cluster is nil if it does not exist, or has never had a rotation.
 	Cluster *clusterv1.Cluster
+	// Gate is the verdict of the maintenance windows.
+	Gate windows.Gate
 	// Problem explains why the rotation cannot start or continue; empty if it can.
 	Problem string
 	// ControlPlanePaused is true if the KubeadmControlPlane has the annotation for a pause.
@@ -67,6 +71,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	if err != nil {
 		s.Problem = err.Error()
 		return s, nil
+	}
+	if s.Gate, err = gates.Read(ctx, reader, cluster); err != nil {
+		return s, err
 	}
 	if progress.Step == 0 {
 		s.Problem, err = rotation.Refusal(ctx, reader.APIReader(), cluster, s.Now)

@@ -27,6 +27,7 @@ const (
 	// for changes that other controllers are about to make.
 	recheckInterval = 10 * time.Second
 	recheckSoon     = 2 * time.Second
+	recheckHeld     = 10 * time.Minute
 )
 
 var (
@@ -41,6 +42,7 @@ var (
 func Plan(s Snapshot) plan.Plan[Status] {
 	progress, _ := authorities.ProgressOf(s.Cluster) // decide reports the error
 	decided := decide(s, progress)
+	decided.Recheck = plan.Earliest(decided.Recheck, s.Gate.Recheck)
 	return plan.New(decided, status(s, progress, decided.Outcome))
 }
 
@@ -57,6 +59,8 @@ func decide(s Snapshot, progress authorities.Progress) plan.Decision {
 	switch {
 	case s.Problem != "":
 		return block(s, s.Problem)
+	case progress.Step == 0 && s.Gate.Closed:
+		return s.Gate.Hold().RecheckAt(s.Now.Add(recheckHeld)) // the request can be withdrawn until then
 	case progress.Step == 0:
 		first := authorities.Progress{Request: s.Cluster.Annotations[clusterv1.RotateAuthoritiesAnnotation], Step: 1}
 		return plan.Act("StartingRotation", "", record(s, first, "a rotation of the authorities is requested"))

@@ -94,6 +94,8 @@ func replaceMachines(s Snapshot) plan.Decision {
 		return block(s, volumes.Message(volumes.CopyData, markedMachines(s)...))
 	case len(automatic) == 0:
 		return block(s, message)
+	case s.Gate.Closed && !slices.ContainsFunc(markedMachines(s), machines.Deleting):
+		return *s.Gate.Hold()
 	default:
 		return plan.Wait("WaitingForMachines", message)
 	}

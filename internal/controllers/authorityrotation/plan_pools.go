@@ -36,7 +36,7 @@ func deletePoolMachines(s Snapshot) (actions []plan.Action, tasks map[types.UID]
 	for i := range s.Pools {
 		own := authorities.MachinesOfPool(s.Machines, &s.Pools[i])
 		switch problem, machine := poolProblem(s, &s.Pools[i]), nextPoolMachine(&s.Pools[i], own); {
-		case problem == nil && machine != nil:
+		case problem == nil && machine != nil && !s.Gate.Closed:
 			actions = append(actions, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: machines.OutdatedAuthoritiesMessage})
 		case problem != nil && problem.Outcome.Kind == plan.Blocked:
 			for j := range own {

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // Status is the part of a Cluster's status that this controller reports: the condition RotatingAuthorities.
@@ -32,7 +33,7 @@ func status(s Snapshot, progress authorities.Progress, outcome plan.Outcome) Sta
 }
 
 func rotatingCondition(s Snapshot, progress authorities.Progress, outcome plan.Outcome) metav1.Condition {
-	reason, message := clusterv1.RotatingAuthoritiesReason, "Not started"
+	reason, message := windows.ReasonOr(outcome.Reason, clusterv1.RotatingAuthoritiesReason), "Not started"
 	if progress.Step > 0 {
 		message = fmt.Sprintf("Step %d of %d (%s)", progress.Step, len(authorities.Steps()), progress.Current().Title)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // availableCondition summarizes the conditions that make a cluster usable.
@@ -207,6 +208,7 @@ func remoteConnectionProbeCondition(s state) metav1.Condition {
 // activityCondition is true while the control plane or a group of workers has the same condition.
 func activityCondition(s state, conditionType, yes, no string) metav1.Condition {
 	var active []string
+	reason := "" // that of a maintenance window, if all active parts have it
 	add := func(owner string, condition *metav1.Condition) {
 		if condition == nil || condition.Status != metav1.ConditionTrue {
 			return
@@ -215,6 +217,9 @@ func activityCondition(s state, conditionType, yes, no string) metav1.Condition 
 			owner += ": " + condition.Message
 		}
 		active = append(active, owner)
+		if reason != yes {
+			reason = windows.ReasonOr(condition.Reason, yes)
+		}
 	}
 	if s.controlPlane != nil {
 		condition, _ := s.controlPlane.Condition(conditionType)
@@ -234,5 +239,5 @@ func activityCondition(s state, conditionType, yes, no string) metav1.Condition 
 	if len(active) == 0 {
 		return conditions.False(conditionType, no, "")
 	}
-	return conditions.True(conditionType, yes, strings.Join(active, "\n"))
+	return conditions.True(conditionType, reason, strings.Join(active, "\n"))
 }

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -39,6 +40,7 @@ func Controller() engine.Controller[Snapshot, Status] {
 		Name: name, Kind: kind,
 		Inputs: []engine.Input{
 			engine.For(&clusterv1.Cluster{}).WhenChanged(watchedClusterFields),
+			gates.Input(nil),
 			engine.Watches(&clusterv1.ClusterClass{}, clustersOfClass).WhenChanged(watchedClassFields),
 			engine.Watches(&clusterv1.MachineDeployment{}, labeledCluster).WhenChanged(watchedWorkersFields),
 			engine.Watches(&clusterv1.MachinePool{}, labeledCluster).WhenChanged(watchedWorkersFields),

@@ -15,6 +15,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/hooks"
@@ -22,12 +23,15 @@ import (
 	"github.com/slipway-project/slipway/internal/model/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // Snapshot is the input of Plan.
 type Snapshot struct {
 	Now     time.Time
 	Cluster *clusterv1.Cluster
+	// Gate is the verdict of the maintenance windows.
+	Gate windows.Gate
 	// Class is nil if it does not exist. It and its templates can be an earlier revision, which the Cluster still follows.
 	Class *clusterv1.ClusterClass
 	// Revision is the name of that revision; empty if it is not needed.
@@ -85,7 +89,11 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	if err := reader.Get(ctx, topology.ClassOf(cluster), class); err != nil {
 		return snapshot, client.IgnoreNotFound(err)
 	}
-	snapshot.Class = class
+	gate, err := gates.Read(ctx, reader, cluster)
+	if err != nil {
+		return snapshot, err
+	}
+	snapshot.Class, snapshot.Gate = class, gate
 	o := &observer{ctx: ctx, reader: reader, snapshot: &snapshot}
 	return snapshot, o.observeAll()
 }

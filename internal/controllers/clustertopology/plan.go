@@ -49,7 +49,7 @@ func Plan(s Snapshot) plan.Plan[Status] {
 	if s.RevisionIsStored {
 		decided = decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(revisionRecheck)))
 	}
-	decided.Recheck = plan.Earliest(decided.Recheck, s.External.RecheckAt)
+	decided.Recheck = plan.Earliest(decided.Recheck, s.External.RecheckAt, s.Gate.Recheck)
 	result := plan.New(decided, shown)
 	if found.warning != "" {
 		result.Warning = plan.Warning{Reason: "TopologyWarning", Message: found.warning}
@@ -63,6 +63,8 @@ type findings struct {
 	// active is false if the Cluster must not be changed.
 	active  bool
 	warning string
+	// held is true if the next version of the control plane waits for a maintenance window.
+	held bool
 	// hook is the life-cycle hook that is due; nil if there is none.
 	hook *hooks.Step
 }
@@ -108,6 +110,10 @@ func decide(s Snapshot) (plan.Decision, findings) {
 		return withHook(plan.Decision{}, found.hook), found
 	}
 	decided := decideChanges(&changes{Snapshot: s, upgrade: found.Upgrade, groups: input.Existing.Workers, secrets: wanted.Secrets}, wanted)
+	if found.held && decided.Outcome.Reason == clusterv1.ClusterUpgradingReason {
+		decided = *s.Gate.Hold()
+		decided.Outcome.Message = upgradeMessage(found.Upgrade)
+	}
 	return withHook(decided, found.hook), found
 }
 
@@ -116,6 +122,11 @@ func nextInput(s Snapshot, found *findings) (input topology.Input, err error) {
 	input = newInput(s)
 	if found.Upgrade, err = topology.NextVersionsBy(s.External.Value.Upgrade, s.Cluster, s.Class, input.Existing); err != nil {
 		return input, err
+	}
+	// Until the window, no hook announces the step, and repairs use the present version. An upgrade that cannot end is corrected at once.
+	if route := found.Route; s.Gate.Closed && route.ControlPlaneStable && route.WorkersStable && found.Versions.ControlPlane != route.ControlPlane {
+		found.ControlPlanePending = fmt.Sprintf("the control plane gets %s later: %s", found.Versions.ControlPlane, s.Gate.Message)
+		found.held, found.Versions.ControlPlane = true, route.ControlPlane
 	}
 	if found.hook = nextHook(s, found.Upgrade); found.hook != nil {
 		found.Hold(input.Existing, "the control plane gets its next version after the hooks of extensions")

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // Status is the part of a Cluster's status that this controller reports: the condition TopologyReconciled.
@@ -46,7 +47,7 @@ func reconciledCondition(s Snapshot, decided plan.Decision, upgrade topology.Upg
 	switch {
 	case s.Cluster.DeletionTimestamp != nil:
 		return conditions.False(conditionType, clusterv1.DeletingReason, "")
-	case outcome.Reason == clusterv1.PausedReason, outcome.Reason == waitingForDeletionReason, outcome.Kind == plan.Blocked:
+	case outcome.Reason == clusterv1.PausedReason, outcome.Reason == waitingForDeletionReason, outcome.Kind == plan.Blocked, windows.IsHold(outcome.Reason):
 		return conditions.False(conditionType, outcome.Reason, outcome.Message)
 	case s.LastFailure != nil:
 		return conditions.False(conditionType, clusterv1.ReconcileFailedReason, s.LastFailure.Action+": "+s.LastFailure.Message)

@@ -17,6 +17,7 @@ import (
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -32,6 +33,8 @@ func Controller() engine.Controller[Snapshot, controlplanev1.KubeadmControlPlane
 		Inputs: []engine.Input{
 			engine.For(&controlplanev1.KubeadmControlPlane{}),
 			engine.Watches(&clusterv1.Cluster{}, controlPlaneOfCluster).WhenChanged(watchedClusterFields),
+			gates.Input(controlPlaneOfCluster),
+			gates.ClusterInput(controlPlaneOfCluster),
 			engine.Watches(&clusterv1.Machine{}, controlPlanesOfMachine),
 			engine.Watches(&bootstrapv1.KubeadmConfig{}, controlPlaneOfMachineObject),
 			engine.WatchesContract("InfraMachineTemplate", controlPlanesOfTemplate),

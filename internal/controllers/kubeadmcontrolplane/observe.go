@@ -20,6 +20,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/credentials"
@@ -31,6 +32,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
 	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // Snapshot holds everything that a plan for a KubeadmControlPlane depends on. It contains no private
@@ -41,6 +43,8 @@ type Snapshot struct {
 	// Cluster is the Cluster that owns the control plane. Before it has an owner, it is the only
 	// Cluster that refers to it. It is nil when there is none, or more than one.
 	Cluster *clusterv1.Cluster
+	// Gate is the verdict of the maintenance windows.
+	Gate windows.Gate
 	// ReferringClusters are the sorted names of the Clusters whose controlPlaneRef names the control
 	// plane.
 	ReferringClusters []string
@@ -160,6 +164,10 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	}
 	if !managesMachines(s) {
 		return s, observeExpiries(ctx, reader, &s)
+	}
+	var err error
+	if s.Gate, err = gates.Read(ctx, reader, s.Cluster); err != nil {
+		return s, err
 	}
 	if err := observeObjects(ctx, reader, &s); err != nil {
 		return s, err

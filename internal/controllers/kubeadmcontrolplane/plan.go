@@ -107,7 +107,7 @@ func decideDetails(s *state) plan.Decision {
 	if kubeconfig != nil && certificates == nil {
 		decision = kubeconfig.RecheckAt(plan.Earliest(kubeconfig.Recheck, decision.Recheck))
 	}
-	decision = decision.RecheckAt(plan.Earliest(decision.Recheck, nextRecheck(s)))
+	decision = decision.RecheckAt(plan.Earliest(decision.Recheck, nextRecheck(s), s.Gate.Recheck))
 	if after := s.ControlPlane.Spec.Rollout.After.Time; after.After(s.Now) {
 		decision = decision.RecheckAt(plan.Earliest(decision.Recheck, after))
 	}

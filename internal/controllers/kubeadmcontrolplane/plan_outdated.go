@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // firstReasons shortens a list of reasons, so that the text that follows still fits into an event.
@@ -52,6 +53,9 @@ func renewalReasons(s *state, machine *machineState) []string {
 	}
 	if machine.joinHeld && machine.Annotations[clusterv1.RestoredEtcdAnnotation] != "" && !restore.InProgress(s.Cluster) {
 		reasons = append(reasons, "it was created for a restore that has ended without it")
+	}
+	if isAged(s, machine) {
+		reasons = append(reasons, windows.AgedMessage)
 	}
 	if machines.HasOutdatedAuthorities(machine) {
 		reasons = append(reasons, machines.OutdatedAuthoritiesMessage)

@@ -186,6 +186,9 @@ func scaleUp(s *state) *plan.Decision {
 		if problems := removalBlockers(s, nil); len(problems) > 0 {
 			return waitFor(s, "no Machine is replaced before all are healthy: %s", firstReasons(problems))
 		}
+		if hold := holdForWindow(s); hold != nil {
+			return hold
+		}
 	}
 	if decision := updateClusterConfiguration(s); decision != nil {
 		return decision
@@ -254,7 +257,7 @@ func scaleDown(s *state) *plan.Decision {
 	surplus := len(s.active) - s.replicas
 	switch {
 	case len(s.outdated) > 0 && (surplus > 0 && surplus <= s.maxSurge || surplus == 0 && s.maxSurge == 0):
-		candidates, reason = s.outdated, "it is outdated"
+		candidates, reason = mostUrgent(s, s.outdated), "it is outdated"
 	case surplus <= 0:
 		return nil
 	}
@@ -275,6 +278,9 @@ func scaleDown(s *state) *plan.Decision {
 		if problems := removalBlockers(s, machine); len(problems) > 0 {
 			return waitFor(s, "Machine %s is deleted when all others are healthy: %s", machine.Name, firstReasons(problems))
 		}
+	}
+	if hold := holdForWindow(s); hold != nil && surplus == 0 {
+		return hold
 	}
 	if decision := moveLeader(s, machine); decision != nil {
 		return decision

@@ -84,7 +84,8 @@ func updateNext(s *state) *plan.Decision {
 	if len(s.staying) == 0 {
 		return nil
 	}
-	machine := slices.MinFunc(sortedByAge(s.staying), func(a, b *machineState) int { return cmp.Compare(updatePriority(s, a), updatePriority(s, b)) })
+	candidates := sortedByAge(mostUrgent(s, s.staying))
+	machine := slices.MinFunc(candidates, func(a, b *machineState) int { return cmp.Compare(updatePriority(s, a), updatePriority(s, b)) })
 	return updateMachine(s, machine)
 }
 
@@ -94,6 +95,9 @@ func updateMachine(s *state, machine *machineState) *plan.Decision {
 	}
 	if problems := restartBlockers(s, machine); len(problems) > 0 {
 		return new(plan.Wait(clusterv1.InPlaceUpdatingReason, fmt.Sprintf("Machine %s is updated next, but has to wait: %s", machine.Name, firstReasons(problems))))
+	}
+	if hold := holdForWindow(s); hold != nil && !machine.update.Active() {
+		return hold
 	}
 	if decision := updateClusterConfiguration(s); decision != nil {
 		return decision

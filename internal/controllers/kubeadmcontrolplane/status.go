@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // status counts Machines until they are gone, because each of them is a member of the control plane until then.
@@ -244,7 +245,7 @@ func rollingOutCondition(s *state, outcome plan.Outcome) metav1.Condition {
 	for _, machine := range slices.Concat(s.outdated, s.staying) {
 		reasons = append(reasons, fmt.Sprintf("Machine %s: %s", machine.Name, strings.Join(machine.outdated, ", ")))
 	}
-	return conditions.True(clusterv1.RollingOutCondition, clusterv1.RollingOutReason,
+	return conditions.True(clusterv1.RollingOutCondition, windows.ReasonOr(outcome.Reason, clusterv1.RollingOutReason),
 		appendCause(s, fmt.Sprintf("Rolling out %s (%s)", plan.Pluralize(len(reasons), "not up-to-date replica", "not up-to-date replicas"), firstReasons(reasons)), outcome))
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
 	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 const day = 24 * time.Hour
@@ -104,6 +105,8 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 		certificates.nextStep = replaceMachinesStep(s) + ", and set " + field + ", so that a rollout renews the next ones"
 	case s.Now.Before(due):
 		certificates.renewal, certificates.recheck = fmt.Sprintf("a rollout renews them after %s (%s)", due.UTC().Format(time.RFC3339), field), due
+	case windows.IsHold(outcome.Reason) && expiryNotice(s.Now, certificates.expires) == "":
+		certificates.renewal = "a rollout renews them in the next maintenance window, or 30 days before they expire"
 	case slices.ContainsFunc(s.active, s.renewedInVain):
 		certificates.nextStep = "their expiry has not changed with an update in place; check them on the host with \"kubeadm certs check-expiration\", " +
 			"or remove the annotation " + inplace.RenewedAnnotation + " from the Machine for another update"

@@ -156,7 +156,8 @@ func watchedOwnerFields(object client.Object) string {
 		controller = *owner
 	}
 	return fmt.Sprint(object.GetGeneration(), " ", annotations[clusterv1.RevisionAnnotation], " ", annotations[machines.RolloutAfterAnnotation],
-		" ", machines.HasOutdatedAuthorities(object), " ", controller.Kind, " ", controller.Name, " ", controller.UID, annotations[inplace.RolloutAnnotation])
+		" ", machines.HasOutdatedAuthorities(object), " ", controller.Kind, " ", controller.Name, " ", controller.UID, annotations[inplace.RolloutAnnotation],
+		machines.IsAged(object))
 }
 
 // watchedClusterFields returns the fields of a Cluster that its Machines depend on. Most of its status only

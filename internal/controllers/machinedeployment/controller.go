@@ -11,7 +11,9 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/reconciling"
 )
 
@@ -23,7 +25,10 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachineDeploymentStatus]
 			engine.For(&clusterv1.MachineDeployment{}),
 			engine.Watches(&clusterv1.MachineSet{}, deploymentsOfSet),
 			engine.Watches(&clusterv1.Machine{}, deploymentOfMachine),
+			engine.Watches(&clusterv1.Machine{}, waitingDeployments).WhenChanged(watchedControlPlaneFields),
 			engine.Watches(&clusterv1.Cluster{}, deploymentsOfCluster).WhenChanged(watchedClusterFields),
+			gates.Input(deploymentsOfCluster),
+			gates.ClusterInput(deploymentsOfCluster),
 		},
 		Outputs: []engine.Output{
 			engine.Writes(kind, "patch", "patch status"),
@@ -82,4 +87,21 @@ func deploymentsOfCluster(ctx context.Context, reader engine.Reader, cluster cli
 // watchedClusterFields leaves out the status of a Cluster, which changes with each Machine.
 func watchedClusterFields(cluster client.Object) string {
 	return fmt.Sprint(cluster.GetGeneration(), cluster.GetDeletionTimestamp() != nil, cluster.GetAnnotations()[clusterv1.EtcdRestoreAnnotation])
+}
+
+// waitingDeployments returns the MachineDeployments that compare their version with that of a control-plane Machine, between windows.
+func waitingDeployments(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
+	machine := object.(*clusterv1.Machine)
+	if machines.ControlPlaneVersion(machine) == "" {
+		return nil
+	}
+	if policies, err := gates.Policies(ctx, reader, machine.Namespace); err == nil && len(policies) == 0 {
+		return nil
+	}
+	return deploymentsOfCluster(ctx, reader, &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: machine.Namespace, Name: machine.Spec.ClusterName}})
+}
+
+func watchedControlPlaneFields(object client.Object) string {
+	machine := object.(*clusterv1.Machine)
+	return machine.Spec.ClusterName + machines.ControlPlaneVersion(machine)
 }

@@ -13,8 +13,11 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // Snapshot is the input of Plan.
@@ -23,6 +26,10 @@ type Snapshot struct {
 	Deployment *clusterv1.MachineDeployment
 	// Cluster is nil if it does not exist.
 	Cluster *clusterv1.Cluster
+	// Gate is the verdict of the maintenance windows.
+	Gate windows.Gate
+	// ControlPlaneVersions are the versions of the control-plane Machines, while the gate is closed.
+	ControlPlaneVersions []string
 	// Sets are the MachineSets that the MachineDeployment controls.
 	Sets []*clusterv1.MachineSet
 	// Orphans are the MachineSets without a controller that it adopts.
@@ -47,6 +54,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	case !apierrors.IsNotFound(err):
 		return snapshot, fmt.Errorf("read Cluster: %w", err)
 	}
+	if snapshot.Gate, err = gates.Read(ctx, reader, snapshot.Cluster); err != nil {
+		return snapshot, err
+	}
 	sets := &clusterv1.MachineSetList{}
 	if err := reader.List(ctx, sets, client.InNamespace(key.Namespace), indexes.ForCluster(deployment.Spec.ClusterName)); err != nil {
 		return snapshot, fmt.Errorf("list MachineSets: %w", err)
@@ -59,15 +69,20 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 			snapshot.Orphans = append(snapshot.Orphans, set)
 		}
 	}
-	machines := &clusterv1.MachineList{}
+	list := &clusterv1.MachineList{}
 	// Plan does not modify the Machines, so they need not be copied from the cache.
-	if err := reader.List(ctx, machines, client.InNamespace(key.Namespace), indexes.ForCluster(deployment.Spec.ClusterName), client.UnsafeDisableDeepCopy); err != nil {
+	err = reader.List(ctx, list, client.InNamespace(key.Namespace), indexes.ForCluster(deployment.Spec.ClusterName), client.UnsafeDisableDeepCopy)
+	if err != nil {
 		return snapshot, fmt.Errorf("list Machines: %w", err)
 	}
-	for i := range machines.Items {
+	for i := range list.Items {
+		machine := &list.Items[i]
+		if snapshot.Gate.Closed && machines.ControlPlaneVersion(machine) != "" && machine.Spec.ClusterName == deployment.Spec.ClusterName {
+			snapshot.ControlPlaneVersions = append(snapshot.ControlPlaneVersions, machine.Spec.Version)
+		}
 		for _, set := range snapshot.Sets {
-			if metav1.IsControlledBy(&machines.Items[i], set) {
-				snapshot.Machines = append(snapshot.Machines, &machines.Items[i])
+			if metav1.IsControlledBy(machine, set) {
+				snapshot.Machines = append(snapshot.Machines, machine)
 			}
 		}
 	}

@@ -38,7 +38,7 @@ func Plan(snapshot Snapshot) plan.Plan[clusterv1.MachineDeploymentStatus] {
 	s := newState(snapshot)
 	decided := decide(s)
 	_, due := machinesReportingUpToDate(snapshot)
-	decided.Recheck = plan.Earliest(decided.Recheck, due)
+	decided.Recheck = plan.Earliest(decided.Recheck, due, s.Gate.Recheck)
 	if after, due := machines.RolloutDue(s.Deployment, s.Now); !due {
 		decided.Recheck = plan.Earliest(decided.Recheck, after)
 	}

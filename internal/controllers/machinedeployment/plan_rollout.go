@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // reconcileSets creates a MachineSet for the current template if there is none, scales all MachineSets as the rollout
@@ -20,6 +21,9 @@ import (
 func reconcileSets(s state) plan.Decision {
 	if blocked := tooManyReplicas(s); blocked != nil {
 		return updateSetsInPlace(s, *blocked)
+	}
+	if decided := unmarkAged(s); decided != nil {
+		return *decided
 	}
 	switch {
 	case s.halfReplaced, s.newSet == nil && postponesRollout(s):
@@ -87,6 +91,9 @@ func createSet(s state) plan.Decision {
 	}
 	if slices.ContainsFunc(s.sets, func(old *machineSet) bool { return machines.HasOutdatedAuthorities(old) }) {
 		reason += ", or " + machines.OutdatedAuthoritiesMessage
+	}
+	if slices.ContainsFunc(s.sets, func(old *machineSet) bool { return machines.IsAged(old) }) {
+		reason += ", or " + windows.AgedMessage
 	}
 	return plan.Act("CreatingMachineSet", "", plan.Create{Object: set, Reason: reason})
 }
@@ -167,6 +174,8 @@ func waitForProgress(s state, step machines.RolloutStep) plan.Decision {
 	switch {
 	case step.WaitFor >= 0:
 		return plan.Wait("WaitingForMachineSet", fmt.Sprintf("waiting for MachineSet %s to report its Machines after it was scaled", s.sets[step.WaitFor].Name))
+	case waitsForWindow(s):
+		return *s.Gate.Hold()
 	case outdated > 0 && s.rolloutPaused:
 		return plan.Wait(rolloutsPausedReason, fmt.Sprintf("%s not replaced while spec.paused is true", plan.Pluralize(outdated, "outdated Machine is", "outdated Machines are")))
 	case outdated > 0 && s.rollout.OnDelete && have <= want && have-outdated == s.newSetState().Replicas:
@@ -178,7 +187,7 @@ func waitForProgress(s state, step machines.RolloutStep) plan.Decision {
 	case have != want:
 		return plan.Wait("ScalingMachineSet", fmt.Sprintf("%d of %s%s", have, plan.Pluralize(want, "Machine exists", "Machines exist"), setMessage(s, "; ", clusterv1.ScalingUpCondition)))
 	default:
-		return plan.Converge("MachineSetUpToDate")
+		return markAged(s, plan.Converge("MachineSetUpToDate"))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -70,9 +71,9 @@ func delegate(s state) *plan.Decision {
 	}
 	if reported := conditions.Find(s.newSet.Status.Conditions, clusterv1.MachinesUpToDateCondition); reported != nil {
 		switch reported.Reason {
-		case inplace.NotPossibleReason, clusterv1.InPlaceUpdateFailedReason:
+		case inplace.NotPossibleReason, clusterv1.InPlaceUpdateFailedReason, maintenancev1.NoWindowReason:
 			return new(plan.Block(reported.Reason, reported.Message))
-		case clusterv1.InPlaceUpdatingReason:
+		case clusterv1.InPlaceUpdatingReason, maintenancev1.WaitingForWindowReason:
 			return new(plan.Wait(reported.Reason, reported.Message))
 		}
 	}

@@ -24,6 +24,8 @@ type state struct {
 	// rolloutPaused is spec.paused. It stops the creation of new MachineSets and the replacement of Machines. Scaling,
 	// in-place updates and deletion continue.
 	rolloutPaused bool
+	// keepsTemplate is true if the rollout counts as paused until the next window, because its version cannot join the control plane yet.
+	keepsTemplate bool
 	// sets are the MachineSets, the oldest first.
 	sets []*machineSet
 	// newSet is the oldest one that matches the template and is not being deleted; nil if there is none.
@@ -52,11 +54,13 @@ type machineSet struct {
 
 func newState(snapshot Snapshot) state {
 	s := state{Snapshot: snapshot, replicas: int(ptr.Deref(snapshot.Deployment.Spec.Replicas, 1)), rolloutPaused: ptr.Deref(snapshot.Deployment.Spec.Paused, false)}
+	s.keepsTemplate = !s.rolloutPaused && keepsTemplate(snapshot)
+	s.rolloutPaused = s.rolloutPaused || s.keepsTemplate
 	strategy := snapshot.Deployment.Spec.Rollout.Strategy
 	// An invalid strategy blocks the decision, so the limits of 0 are not used.
 	maxSurge, maxUnavailable, _ := machines.RolloutLimits(strategy, s.replicas)
 	s.rollout = machines.RolloutState{
-		Replicas: s.replicas, MaxSurge: maxSurge, MaxUnavailable: maxUnavailable, New: -1,
+		Replicas: s.replicas, MaxSurge: maxSurge, MaxUnavailable: maxUnavailable, New: -1, WindowClosed: snapshot.Gate.Closed,
 		OnDelete: strategy.Type == clusterv1.OnDeleteMachineDeploymentStrategyType,
 	}
 	for i, object := range oldestFirst(snapshot.Sets) {
@@ -77,6 +81,7 @@ func newState(snapshot Snapshot) state {
 		}
 	}
 	s.chooseInPlace()
+	s.limitForAge()
 	for _, machine := range snapshot.Machines {
 		if !machines.Deleting(machine) && machines.Unreachable(machine) {
 			s.unreachable++

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 func status(s state, outcome plan.Outcome) clusterv1.MachineDeploymentStatus {
@@ -150,7 +151,7 @@ func rollingOutCondition(s state, outcome plan.Outcome) metav1.Condition {
 			}
 		}
 	}
-	if s.rolloutPaused {
+	if s.rolloutPaused && !s.keepsTemplate {
 		return conditions.False(clusterv1.RollingOutCondition, clusterv1.NotRollingOutReason, "spec.paused is true: "+strings.Join(lines, "\n"))
 	}
 	switch {
@@ -159,7 +160,7 @@ func rollingOutCondition(s state, outcome plan.Outcome) metav1.Condition {
 	case outcome.Kind == plan.Waiting || outcome.Kind == plan.Blocked:
 		lines = append(lines, "* "+outcome.Message)
 	}
-	return conditions.True(clusterv1.RollingOutCondition, clusterv1.RollingOutReason, "Rolling out "+strings.Join(lines, "\n"))
+	return conditions.True(clusterv1.RollingOutCondition, windows.ReasonOr(outcome.Reason, clusterv1.RollingOutReason), "Rolling out "+strings.Join(lines, "\n"))
 }
 
 func scalingUpCondition(s state, outcome plan.Outcome) metav1.Condition {

@@ -10,6 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/reconciling"
@@ -25,6 +26,9 @@ const (
 
 // Controller returns the MachinePool controller.
 func Controller() engine.Controller[Snapshot, clusterv1.MachinePoolStatus] {
+	ofCluster := func(ctx context.Context, reader engine.Reader, cluster client.Object) []engine.Key {
+		return poolsOfCluster(ctx, reader, cluster.GetNamespace(), cluster.GetName())
+	}
 	return engine.Controller[Snapshot, clusterv1.MachinePoolStatus]{
 		Name: name, Kind: kind,
 		Inputs: []engine.Input{
@@ -32,11 +36,11 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachinePoolStatus] {
 			engine.Watches(&clusterv1.Machine{}, func(ctx context.Context, reader engine.Reader, machine client.Object) []engine.Key {
 				return poolsOfCluster(ctx, reader, machine.GetNamespace(), machines.SpecClusterName(machine))
 			}),
-			engine.Watches(&clusterv1.Cluster{}, func(ctx context.Context, reader engine.Reader, cluster client.Object) []engine.Key {
-				return poolsOfCluster(ctx, reader, cluster.GetNamespace(), cluster.GetName())
-			}).WhenChanged(func(cluster client.Object) string {
+			engine.Watches(&clusterv1.Cluster{}, ofCluster).WhenChanged(func(cluster client.Object) string {
 				return fmt.Sprint(cluster.GetGeneration(), cluster.GetDeletionTimestamp() != nil)
 			}),
+			gates.Input(ofCluster),
+			gates.ClusterInput(ofCluster),
 			engine.WatchesContract(roleBootstrap, poolsReferencing),
 			engine.WatchesContract(roleInfrastructure, poolsReferencing),
 			engine.WatchesContract(roleInfraMachine, poolsOfLabeledCluster),

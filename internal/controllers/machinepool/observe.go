@@ -19,10 +19,12 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // Snapshot is the input of a plan for a MachinePool.
@@ -31,6 +33,8 @@ type Snapshot struct {
 	Pool *clusterv1.MachinePool
 	// Cluster is nil if it does not exist.
 	Cluster *clusterv1.Cluster
+	// Gate is the verdict of the maintenance windows.
+	Gate windows.Gate
 	// Bootstrap and Infrastructure are the objects that the pool refers to.
 	Bootstrap, Infrastructure ReferencedObject
 	// ControlPlane is the object that the Cluster refers to.
@@ -66,6 +70,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	}
 	if err == nil {
 		s.Cluster = cluster
+	}
+	if s.Gate, err = gates.Read(ctx, reader, s.Cluster); err != nil {
+		return s, err
 	}
 	if s.ControlPlane, err = observeObject(ctx, reader, roleControlPlane, cluster.Spec.ControlPlaneRef, key.Namespace); err != nil {
 		return s, err

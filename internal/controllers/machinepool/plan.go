@@ -42,7 +42,7 @@ func Plan(snapshot Snapshot) plan.Plan[clusterv1.MachinePoolStatus] {
 	s := newState(snapshot)
 	decided := decide(s)
 	decided.Actions = decided.Actions[:min(len(decided.Actions), maxActions)]
-	decided.Recheck = plan.Earliest(decided.Recheck, s.counted.nextAvailable)
+	decided.Recheck = plan.Earliest(decided.Recheck, s.counted.nextAvailable, s.Gate.Recheck)
 	return plan.New(decided, status(s, decided.Outcome))
 }
 

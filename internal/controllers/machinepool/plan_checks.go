@@ -76,6 +76,7 @@ func preflight(s state) *plan.Decision {
 			checks.MachineVersions = append(checks.MachineVersions, machine.Spec.Version)
 		}
 	}
+	checks.WindowClosed = s.Gate.Closed
 	return checks.Run(s.Cluster)
 }
 

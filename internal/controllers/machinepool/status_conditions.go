@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 func allConditions(s state, outcome plan.Outcome) []metav1.Condition {
@@ -37,10 +38,15 @@ func allConditions(s state, outcome plan.Outcome) []metav1.Condition {
 		return conditions.False(conditionType, "Not"+conditionType, "")
 	}
 	scaling := fmt.Sprintf("from %d to %s", have, plan.Pluralize(want, "replica", "replicas"))
+	rollingOut := activity(clusterv1.RollingOutCondition, s.counted.outdated > 0,
+		"Replacing "+plan.Pluralize(s.counted.outdated, "outdated replica", "outdated replicas"))
+	infrastructure := infrastructureReadyCondition(s)
+	if s.counted.outdated > 0 && windows.IsHold(infrastructure.Reason) {
+		rollingOut.Reason, rollingOut.Message = infrastructure.Reason, rollingOut.Message+"; "+infrastructure.Message
+	}
 	return []metav1.Condition{
-		availableCondition(s, obstacle), bootstrapReadyCondition(s), infrastructureReadyCondition(s),
-		machinesReadyCondition(s), machinesUpToDateCondition(s),
-		activity(clusterv1.RollingOutCondition, s.counted.outdated > 0, "Replacing "+plan.Pluralize(s.counted.outdated, "outdated replica", "outdated replicas")),
+		availableCondition(s, obstacle), bootstrapReadyCondition(s), infrastructure,
+		machinesReadyCondition(s), machinesUpToDateCondition(s), rollingOut,
 		activity(clusterv1.ScalingUpCondition, have < want, "Scaling up "+scaling),
 		activity(clusterv1.ScalingDownCondition, have > want, "Scaling down "+scaling),
 		machines.RemediatingCondition(s.owned),

@@ -14,8 +14,10 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/machines"
 )
 
 // Controller returns the MachineSet controller.
@@ -27,6 +29,8 @@ func Controller() engine.Controller[Snapshot, clusterv1.MachineSetStatus] {
 			engine.Watches(&clusterv1.Machine{}, setsOfMachine),
 			engine.Watches(&clusterv1.Machine{}, setsOfControlPlaneMachine).WhenChanged(watchedControlPlaneMachineFields),
 			engine.Watches(&clusterv1.Cluster{}, setsOfCluster).WhenChanged(watchedClusterFields),
+			gates.Input(setsOfCluster),
+			gates.ClusterInput(setsOfCluster),
 			engine.Watches(&clusterv1.MachineDeployment{}, setsOfDeployment),
 			engine.WatchesContract("BootstrapConfigTemplate", setsOfTemplate),
 			engine.WatchesContract("InfraMachineTemplate", setsOfTemplate),
@@ -74,7 +78,7 @@ func setsOfMachine(ctx context.Context, reader engine.Reader, object client.Obje
 // setsOfControlPlaneMachine returns the MachineSets that compare their version with the one of a control-plane Machine.
 func setsOfControlPlaneMachine(ctx context.Context, reader engine.Reader, object client.Object) []engine.Key {
 	machine, ok := object.(*clusterv1.Machine)
-	if !ok || controlPlaneVersion(machine) == "" {
+	if !ok || machines.ControlPlaneVersion(machine) == "" {
 		return nil
 	}
 	return setsWhere(ctx, reader, machine.Namespace, func(set *clusterv1.MachineSet) bool {
@@ -145,10 +149,10 @@ func watchedClusterFields(cluster client.Object) string {
 // worker.
 func watchedControlPlaneMachineFields(object client.Object) string {
 	machine, ok := object.(*clusterv1.Machine)
-	if !ok || controlPlaneVersion(machine) == "" {
+	if !ok || machines.ControlPlaneVersion(machine) == "" {
 		return ""
 	}
-	return machine.Spec.ClusterName + " " + controlPlaneVersion(machine)
+	return machine.Spec.ClusterName + " " + machines.ControlPlaneVersion(machine)
 }
 
 // watchedControlPlaneFields returns the fields that preflight checks read, and the owners: a new control plane has none at

@@ -18,10 +18,12 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // Snapshot is the input of Plan.
@@ -30,6 +32,8 @@ type Snapshot struct {
 	MachineSet *clusterv1.MachineSet
 	// Cluster is nil if it does not exist.
 	Cluster *clusterv1.Cluster
+	// Gate is the verdict of the maintenance windows.
+	Gate windows.Gate
 	// Deployment is the MachineDeployment that owns the MachineSet; nil if there is none.
 	Deployment *clusterv1.MachineDeployment
 	// Machines are the Machines that the MachineSet controls, and the matching ones without a controller.
@@ -87,6 +91,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 			return snapshot, fmt.Errorf("read MachineDeployment: %w", err)
 		}
 	}
+	if snapshot.Gate, err = gates.Read(ctx, reader, snapshot.Cluster); err != nil {
+		return snapshot, err
+	}
 	if err := observeMachines(ctx, reader, &snapshot); err != nil {
 		return snapshot, err
 	}
@@ -119,22 +126,13 @@ func observeMachines(ctx context.Context, reader engine.Reader, s *Snapshot) err
 		if ours || orphan {
 			s.Machines = append(s.Machines, machine)
 		}
-		if version := controlPlaneVersion(machine); version != "" && machine.Spec.ClusterName == machineSet.Spec.ClusterName {
+		if version := machines.ControlPlaneVersion(machine); version != "" && machine.Spec.ClusterName == machineSet.Spec.ClusterName {
 			s.ControlPlaneVersions = append(s.ControlPlaneVersions, version)
 		}
 	}
 	slices.Sort(s.ControlPlaneVersions)
 	s.ControlPlaneVersions = slices.Compact(s.ControlPlaneVersions)
 	return nil
-}
-
-// controlPlaneVersion returns the version of a control-plane Machine, and nothing for a worker, even if its template has the
-// label of control planes by mistake.
-func controlPlaneVersion(machine *clusterv1.Machine) string {
-	if owner := metav1.GetControllerOf(machine); !machines.IsControlPlane(machine) || owner != nil && owner.Kind == kind.Kind {
-		return ""
-	}
-	return machine.Spec.Version
 }
 
 // observeObjects reads the objects of Machines. After the bootstrap data or the host exists, an object that was deleted does

@@ -16,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/machines"
 )
 
 // fakeProviders returns a fixed result for each kind, and counts the reads.
@@ -101,7 +102,7 @@ func TestControlPlaneVersion(t *testing.T) {
 		if test.controller != "" {
 			machine.OwnerReferences = []metav1.OwnerReference{{Kind: test.controller, Name: "owner", Controller: &yes}}
 		}
-		if version := controlPlaneVersion(machine); version != test.want {
+		if version := machines.ControlPlaneVersion(machine); version != test.want {
 			t.Errorf("%s: version %q, want %q", test.name, version, test.want)
 		}
 	}

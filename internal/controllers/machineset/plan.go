@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 const (
@@ -51,7 +52,7 @@ func Plan(snapshot Snapshot) plan.Plan[clusterv1.MachineSetStatus] {
 	decided := decide(s)
 	decided.Actions = decided.Actions[:min(len(decided.Actions), maxActions)]
 	_, due := machinesReportingUpToDate(s)
-	decided.Recheck = plan.Earliest(decided.Recheck, due)
+	decided.Recheck = plan.Earliest(decided.Recheck, due, s.Gate.Recheck)
 	return plan.New(decided, status(s, decided.Outcome))
 }
 
@@ -110,6 +111,9 @@ func decide(s state) plan.Decision {
 			decided = rollout
 		}
 		// The templates of the MachineDeployment cause no events until the MachineSet refers to them.
+		if windows.IsHold(decided.Outcome.Reason) {
+			return decided.RecheckAt(s.Now.Add(heldRecheck))
+		}
 		return decided.RecheckAt(plan.Earliest(decided.Recheck, s.Now.Add(unreadableRecheck)))
 	}
 	return decided
@@ -137,6 +141,9 @@ func reconcileReplicas(s state) plan.Decision {
 	}
 	if remediated := remediate(s); len(remediated) > 0 {
 		return plan.Act(clusterv1.RemediatingReason, "", remediated...)
+	}
+	if deletes := unjoinedDeletes(s); len(deletes) > 0 {
+		return plan.Act(clusterv1.RollingOutReason, "", append(recordOrdinal(s, deletes), deletes...)...)
 	}
 	if hold := holdSurplus(s); hold != nil {
 		return *hold
@@ -207,6 +214,9 @@ func scaleUp(s state) plan.Decision {
 	case have < want:
 		if problem := preflight(s.Snapshot); problem != nil {
 			return *problem
+		}
+		if isSurgeBetweenWindows(s) {
+			return plan.Wait("WaitingForMachineDeployment", templateOwner(s.Snapshot)+" has enough Machines, and no maintenance window is open")
 		}
 		creates, err := machineCreates(s, min(want-have, maxActions))
 		if err != nil {

@@ -13,7 +13,7 @@ func preflight(s Snapshot) *plan.Decision {
 	template := &s.MachineSet.Spec.Template.Spec
 	checks := machines.Preflight{
 		Workers: s.MachineSet, TemplateOwner: templateOwner(s), Version: template.Version,
-		Kubeadm: template.Bootstrap.ConfigRef.Kind == "KubeadmConfigTemplate", MachineVersions: s.ControlPlaneVersions,
+		Kubeadm: template.Bootstrap.ConfigRef.Kind == "KubeadmConfigTemplate", MachineVersions: s.ControlPlaneVersions, WindowClosed: s.Gate.Closed,
 	}
 	if bootstrap := s.BootstrapTemplate.Value; bootstrap != nil {
 		checks.TemplateAnnotations = bootstrap.GetAnnotations()

@@ -89,11 +89,11 @@ func remediationLimit(s state, inFlight int) (limit int, others metav1.Condition
 	}
 	// replacement is the snapshot for the creation of a replacement.
 	replacement := s.Snapshot
-	rolloutsPaused := s.Deployment != nil && ptr.Deref(s.Deployment.Spec.Paused, false)
+	rolloutsPaused := s.Deployment != nil && ptr.Deref(s.Deployment.Spec.Paused, false) || keepsTemplate(s)
 	// While rollouts are paused, an outdated MachineSet replaces its own Machines.
 	outdated := s.Deployment != nil && !rolloutsPaused && len(machines.OutdatedReasons(s.MachineSet, s.Deployment, s.Now)) > 0
 	switch {
-	case outdated && s.onDelete:
+	case outdated && (s.onDelete || s.Gate.Closed):
 		// The new MachineSet creates the replacement, as after a deletion by a user.
 		replacement = withDeploymentTemplate(replacement)
 	case outdated:

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/inplace"
@@ -49,6 +50,8 @@ func rollOutInPlace(s state) plan.Decision {
 			inplace.WriteRollout(s.MachineSet, refusal, "its Machines are replaced: "+cmp.Or(obstacle, "the strategy has changed")))
 	case pending != "":
 		return plan.Wait(clusterv1.InPlaceUpdatingReason, pending).RecheckAt(s.Now.Add(hooks.HandlersRecheck))
+	case keepsTemplate(s) && !slices.ContainsFunc(s.active, isDamaged):
+		return *s.Gate.Hold()
 	case !machines.EqualTemplates(s.MachineSet.Spec.Template, s.Deployment.Spec.Template):
 		return plan.Act(clusterv1.InPlaceUpdatingReason, "", takeTemplate(s))
 	case !mixed:
@@ -257,6 +260,9 @@ func updateNext(s state, routes []route.Route) plan.Decision {
 			return plan.Act(clusterv1.InPlaceUpdatingReason, "", append(recordOrdinal(s, deletion), deletion...)...)
 		}
 	}
+	if hold := s.Gate.Hold(); hold != nil && (last < 0 || !isDamaged(routes[0].Machine)) {
+		return *hold
+	}
 	repairs := last >= 0 && !routes[0].HasFailed() && routes[0].From.Version == routes[0].To.Version
 	if problem != nil && !repairs {
 		if problem.Outcome.Reason = clusterv1.InPlaceUpdatingReason; problem.Outcome.Kind == plan.Blocked {
@@ -301,7 +307,10 @@ func withinBudget(s state, routes []route.Route) plan.Decision {
 		fmt.Sprintf("the next Machine is updated when it and %d others are available; %d of %d are", max(required, 0), available, s.replicas))
 }
 
-var updateReasons = []string{clusterv1.InPlaceUpdatingReason, clusterv1.InPlaceUpdateFailedReason, inplace.NotPossibleReason}
+var updateReasons = []string{
+	clusterv1.InPlaceUpdatingReason, clusterv1.InPlaceUpdateFailedReason, inplace.NotPossibleReason,
+	maintenancev1.WaitingForWindowReason, maintenancev1.NoWindowReason,
+}
 
 // updateCondition passes the state of a rollout in place to the MachineDeployment; nil if there is nothing to report.
 func updateCondition(s state, outcome plan.Outcome) *metav1.Condition {

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
@@ -30,6 +31,9 @@ var (
 	clusterReplicas = describe(prometheus.GaugeOpts{
 		Name: "slipway_cluster_replicas", Help: "Replicas in the status of a Cluster, by role (control_plane, worker) and state (desired, ready, up_to_date).",
 	}, []string{"namespace", "cluster", "role", "state"})
+	clusterWaits = describe(prometheus.GaugeOpts{
+		Name: "slipway_cluster_waits_for_window", Help: "1 for each Cluster whose rollout waits for a maintenance window. Other Clusters have no series.",
+	}, []string{"namespace", "cluster"})
 	machineCount = describe(prometheus.GaugeOpts{
 		Name: "slipway_machines", Help: "Machines of a cluster, by phase and the Kubernetes version in their spec.",
 	}, []string{"namespace", "cluster", "phase", "version"})
@@ -81,7 +85,7 @@ func (c Collector) Start(ctx context.Context) error {
 
 // Describe implements prometheus.Collector.
 func (Collector) Describe(to chan<- *prometheus.Desc) {
-	for _, each := range []*prometheus.Desc{clusterCount, clusterCondition, clusterReplicas, machineCount, machineNotReady, machineUpdateFailed} {
+	for _, each := range []*prometheus.Desc{clusterCount, clusterCondition, clusterReplicas, clusterWaits, machineCount, machineNotReady, machineUpdateFailed} {
 		to <- each
 	}
 }
@@ -121,6 +125,10 @@ func (c Collector) collectClusters(to chan<- prometheus.Metric, clusters []clust
 				value = 1
 			}
 			to <- gauge(clusterCondition, value, cluster.Namespace, cluster.Name, condition)
+		}
+		rollout := meta.FindStatusCondition(cluster.Status.Conditions, clusterv1.RollingOutCondition)
+		if rollout != nil && rollout.Reason == maintenancev1.WaitingForWindowReason {
+			to <- gauge(clusterWaits, 1, cluster.Namespace, cluster.Name)
 		}
 		replicas := func(role string, desired, ready, upToDate *int32) {
 			for state, count := range map[string]*int32{"desired": desired, "ready": ready, "up_to_date": upToDate} {

@@ -81,6 +81,9 @@ func TestSeries(t *testing.T) {
 	odd.machines[0].Status = clusterv1.MachineStatus{}
 	odd.machines[2].Annotations = map[string]string{inplace.RecordAnnotation: `{"id":"a","change":"b","step":"RolledBack"}`}
 	odd.machines[1].DeletionTimestamp = &metav1.Time{}
+	held := healthyFleet(2)
+	held.clusters[0].Status.Conditions = []metav1.Condition{{Type: "RollingOut", Status: "True", Reason: "WaitingForMaintenanceWindow"}}
+	held.clusters[1].Status.Conditions = []metav1.Condition{{Type: "RollingOut", Status: "True", Reason: "NoMaintenanceWindow"}}
 	for name, c := range map[string]struct {
 		collector Collector
 		count     int
@@ -88,6 +91,7 @@ func TestSeries(t *testing.T) {
 	}{
 		"no clusters": {Collector{Cache: &fleet{}}, 1, []string{"slipway_clusters Provisioned 0"}},
 		"large fleet": {Collector{Cache: healthyFleet(2000)}, 1 + 14*2000, []string{"slipway_cluster_replicas c7 n worker ready 7"}},
+		"held":        {Collector{Cache: held}, 2 + 14*2, []string{"slipway_cluster_waits_for_window c0 n 1"}},
 		"no shards":   {Collector{Cache: odd, Shards: owned{}}, 0, nil},
 		"some shards": {Collector{Cache: odd, Shards: owned{"c1"}}, 1 + 14, []string{"slipway_machines c1 n Running v1 10"}},
 		"incomplete statuses": {Collector{Cache: odd}, 28, []string{

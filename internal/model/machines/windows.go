@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
@@ -17,8 +18,23 @@ func IsAged(set metav1.Object) bool {
 	return marked
 }
 
-// AheadOfControlPlane reports whether workers of a version can join only after an upgrade of the control-plane Machines.
-func AheadOfControlPlane(workers string, controlPlane []string) bool {
+// ControlPlaneVersion returns the version of a control-plane Machine, and nothing for a worker, even if its template has the
+// label of control planes by mistake.
+func ControlPlaneVersion(machine *clusterv1.Machine) string {
+	if owner := metav1.GetControllerOfNoCopy(machine); !IsControlPlane(machine) || owner != nil && owner.Kind == clusterv1.MachineSetKind {
+		return ""
+	}
+	return machine.Spec.Version
+}
+
+// KeepsTemplate reports whether new Machines of a MachineSet can join the control plane, and ones with the version of its
+// MachineDeployment cannot yet. Between windows, that MachineSet then scales and repairs with its own template.
+func KeepsTemplate(set *clusterv1.MachineSet, deployment *clusterv1.MachineDeployment, controlPlane []string) bool {
+	return isAhead(deployment.Spec.Template.Spec.Version, controlPlane) && !isAhead(set.Spec.Template.Spec.Version, controlPlane)
+}
+
+// isAhead reports whether workers of a version can join only after an upgrade of the control-plane Machines.
+func isAhead(workers string, controlPlane []string) bool {
 	wanted, err := versions.Parse(workers)
 	return err == nil && slices.ContainsFunc(controlPlane, func(text string) bool {
 		running, err := versions.Parse(text)

@@ -12,6 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
@@ -38,11 +39,11 @@ func controller(name string, kinds conversion.Kinds) engine.Controller[Snapshot,
 			engine.Watches(&clusterv1.MachinePool{}, func(ctx context.Context, reader engine.Reader, pool client.Object) []engine.Key {
 				return o.poolsInCluster(ctx, reader, pool, machines.SpecClusterName(pool))
 			}),
-			engine.Watches(&clusterv1.Cluster{}, func(ctx context.Context, reader engine.Reader, cluster client.Object) []engine.Key {
-				return o.poolsInCluster(ctx, reader, cluster, cluster.GetName())
-			}).WhenChanged(func(cluster client.Object) string {
+			engine.Watches(&clusterv1.Cluster{}, o.poolsOfCluster).WhenChanged(func(cluster client.Object) string {
 				return fmt.Sprint(cluster.GetGeneration(), cluster.GetDeletionTimestamp() != nil, cluster.GetAnnotations()[clusterv1.EtcdRestoreAnnotation])
 			}),
+			gates.Input(o.poolsOfCluster),
+			gates.ClusterInput(o.poolsOfCluster),
 			engine.WatchesContract("ControlPlane", func(ctx context.Context, reader engine.Reader, controlPlane client.Object) []engine.Key {
 				return o.poolsInCluster(ctx, reader, controlPlane, controlPlane.GetLabels()[clusterv1.ClusterNameLabel])
 			}),
@@ -66,6 +67,10 @@ func controller(name string, kinds conversion.Kinds) engine.Controller[Snapshot,
 		Plan:                  Plan,
 		DebouncedStatusFields: []string{"replicas", "instances"},
 	}
+}
+
+func (o observer) poolsOfCluster(ctx context.Context, reader engine.Reader, cluster client.Object) []engine.Key {
+	return o.poolsInCluster(ctx, reader, cluster, cluster.GetName())
 }
 
 // poolsOfHost returns the owner of a host or, without one, the pools that may adopt it.

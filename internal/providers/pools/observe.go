@@ -17,9 +17,11 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
 )
 
@@ -32,6 +34,8 @@ type Snapshot struct {
 	// MachinePool is the owner, Cluster its cluster; nil if there is none.
 	MachinePool *clusterv1.MachinePool
 	Cluster     *clusterv1.Cluster
+	// Gate is the verdict of the maintenance windows.
+	Gate windows.Gate
 	// Hosts are the infrastructure machines that the pool owns or may adopt, sorted by name.
 	Hosts []*infrav1.DevMachine
 	// StaleOwners is true if the cache shows only a part of a deletion with --cascade=orphan.
@@ -85,7 +89,11 @@ func observeCluster(ctx context.Context, reader engine.Reader, key engine.Key, s
 	if err := reader.Get(ctx, key, cluster); err != nil {
 		return client.IgnoreNotFound(err)
 	}
-	s.Cluster = cluster
+	gate, err := gates.Read(ctx, reader, cluster)
+	if err != nil {
+		return err
+	}
+	s.Cluster, s.Gate = cluster, gate
 	if !cluster.Spec.ControlPlaneRef.IsDefined() {
 		return nil
 	}

@@ -31,6 +31,7 @@ var (
 func Plan(snapshot Snapshot) plan.Plan[infrav1.MachinePoolStatus] {
 	s := newState(snapshot)
 	decided := decide(s)
+	decided.Recheck = plan.Earliest(decided.Recheck, gateRecheck(s))
 	return plan.New(decided, status(s, decided.Outcome))
 }
 
@@ -78,8 +79,14 @@ func reconcileReplicas(s state) plan.Decision {
 	if surplus := surplusHosts(s); len(surplus) > 0 {
 		return plan.Act(clusterv1.ScalingDownReason, "", append(recordOrdinal(s, surplus), deleteHosts(s, surplus, "the pool has enough other machines")...)...)
 	}
+	if unjoined := unjoinedHosts(s); len(unjoined) > 0 {
+		return plan.Act(clusterv1.RollingOutReason, "", append(recordOrdinal(s, unjoined), deleteHosts(s, unjoined, "it is outdated and has not joined")...)...)
+	}
 	// A rollout has one extra host. Hosts count until they are gone, so a blocked drain also stops the rollout.
 	room := s.replicas + min(len(s.outdated), 1) - len(s.all)
+	if waitsForWindow(s) {
+		room = s.replicas - len(s.all)
+	}
 	if missing := min(s.replicas-len(s.current), room); missing > 0 {
 		return scaleUp(s, missing)
 	}
@@ -88,6 +95,8 @@ func reconcileReplicas(s state) plan.Decision {
 		return *hold
 	case len(s.deleting) > 0:
 		return plan.Wait("MachinesDeleting", "waiting for the deletion of "+describe(s.deleting))
+	case waitsForWindow(s) && len(s.all) == s.replicas:
+		return *s.Gate.Hold()
 	case len(s.outdated) > 0:
 		return plan.Wait(clusterv1.RollingOutReason, fmt.Sprintf("%d of the machines are outdated; waiting for the availability of %s",
 			len(s.outdated), describe(where(s.current, func(h *host) bool { return !h.available }))))

@@ -67,6 +67,7 @@ func preflight(s state) *plan.Decision {
 	template := &s.MachinePool.Spec.Template.Spec
 	checks := machines.Preflight{
 		Workers: s.MachinePool, TemplateOwner: "MachinePool " + s.MachinePool.Name, Version: template.Version, Kubeadm: template.Bootstrap.ConfigRef.Kind == "KubeadmConfig",
+		WindowClosed: s.Gate.Closed,
 	}
 	if !s.ControlPlane.OK() && !checks.Skips(clusterv1.MachineSetPreflightCheckAll) {
 		return new(plan.Wait("ControlPlaneNotKnown", "the control plane cannot be read: "+s.ControlPlane.Err).RecheckAt(s.Now.Add(unreadableRecheck)))

@@ -16,6 +16,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/providers/pools/hosts"
 )
 
@@ -138,6 +139,8 @@ func difference(s state, h *host) string {
 		return "its bootstrap data is not from Secret " + secret
 	case len(domains) > 0 && !slices.Contains(domains, h.failureDomain()):
 		return "it is in none of the failure domains of MachinePool " + s.MachinePool.Name
+	case isAged(s, h):
+		return windows.AgedMessage
 	default:
 		return ""
 	}

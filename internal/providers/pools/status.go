@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // maxInstances limits status.instances. A complete list of the largest pool would exceed the size limit of etcd.
@@ -51,7 +52,7 @@ func readyCondition(s state, outcome plan.Outcome) metav1.Condition {
 	case s.Pool.DeletionTimestamp != nil:
 		return conditions.False(clusterv1.ReadyCondition, clusterv1.DeletingReason, message)
 	case s.inUse() && ready >= s.replicas:
-		return conditions.True(clusterv1.ReadyCondition, clusterv1.ReadyReason, message)
+		return conditions.True(clusterv1.ReadyCondition, windows.ReasonOr(reason, clusterv1.ReadyReason), message)
 	case message == "":
 		reason = clusterv1.NotReadyReason
 	}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machineset
+
+import (
+	"time"
+
+	"k8s.io/utils/ptr"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// heldRecheck is the interval of a rollout in place that may wait for days.
+const heldRecheck = 5 * time.Minute
+
+func keepsTemplate(s state) bool {
+	return s.Gate.Closed && s.Deployment != nil && machines.KeepsTemplate(s.MachineSet, s.Deployment, s.ControlPlaneVersions)
+}
+
+func isDamaged(machine *clusterv1.Machine) bool { return inplace.RecordOf(machine).Damaged }
+
+// isSurgeBetweenWindows reports whether a new Machine would start a replacement. The MachineDeployment may have asked for it in the last
+// window, while a preflight check failed, and is about to take that back.
+func isSurgeBetweenWindows(s state) bool {
+	if !s.Gate.Closed || s.Deployment == nil {
+		return false
+	}
+	return ptr.Deref(s.Deployment.Status.Replicas, 0) >= ptr.Deref(s.Deployment.Spec.Replicas, 1)
+}
+
+// unjoinedDeletes make the correction of a template take effect between windows: Machines that have not joined run no Pods.
+func unjoinedDeletes(s state) (deletes []plan.Action) {
+	if !s.Gate.Closed || !s.creationDisabled || s.onDelete || s.Deployment == nil || keepsTemplate(s) ||
+		machines.EqualTemplates(s.MachineSet.Spec.Template, s.Deployment.Spec.Template) {
+		return nil
+	}
+	for _, machine := range s.active {
+		if !machines.HasJoined(machine) {
+			deletes = append(deletes, plan.Delete{
+				Ref: plan.RefTo(machineKind, machine), ResourceVersion: machine.ResourceVersion, Reason: "it has not joined, and the template has changed",
+			})
+		}
+	}
+	return deletes
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machineset
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
+	"github.com/slipway-project/slipway/test/plantest"
+)
+
+func TestBetweenWindows(t *testing.T) {
+	plantest.BetweenWindows(t, Plan, func(s *Snapshot) (*windows.Gate, time.Time) { return &s.Gate, s.Now }, map[string]string{
+		// No rollout replaces the unhealthy Machine before the window.
+		"remediation_outdated": "Acting Remediating",
+	})
+}
+
+func TestCorrectionDeletesOnlyUnjoinedMachines(t *testing.T) {
+	s := plantest.Load[Snapshot](t, "remediation_outdated")
+	s.Gate.Closed = true
+	metav1.SetMetaDataAnnotation(&s.MachineSet.ObjectMeta, clusterv1.DisableMachineCreateAnnotation, "true")
+	for _, machine := range s.Machines {
+		machine.Status, machine.Spec.ProviderID = clusterv1.MachineStatus{}, "joined"
+	}
+	s.Machines[0].Spec.ProviderID = ""
+	deletes := slices.DeleteFunc(Plan(s).Actions, func(action plan.Action) bool { return action.Verb() != "delete" })
+	if len(deletes) != 1 || deletes[0].Target().Name != s.Machines[0].Name {
+		t.Errorf("got %v, want the deletion of %s", deletes, s.Machines[0].Name)
+	}
+}
+
+func TestNoSurgeBetweenWindows(t *testing.T) {
+	for existing, want := range map[int32]plan.OutcomeKind{2: plan.Acting, 3: plan.Waiting} {
+		s := plantest.Load[Snapshot](t, "creates")
+		s.Gate.Closed, s.Deployment = true, &clusterv1.MachineDeployment{}
+		s.Deployment.Spec.Replicas, s.Deployment.Status.Replicas = new(int32(3)), &existing
+		if got := scaleUp(newState(s)).Outcome; got.Kind != want {
+			t.Errorf("with %d of 3 Machines: %s, want %s", existing, got, want)
+		}
+	}
+}
