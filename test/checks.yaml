@@ -160,6 +160,9 @@ shards:
 - name: sim-volumes
   steps:
   - {name: volumes, run: make sim KIND=volumes}
+- name: sim-windows
+  steps:
+  - {name: windows, run: make sim KIND=windows}
 # This has a step for each fuzz target of the tree.
 - name: fuzz
   fuzzTime: 20s

@@ -13,10 +13,11 @@ import (
 	"github.com/slipway-project/slipway/test/simulation/restores"
 	"github.com/slipway-project/slipway/test/simulation/updates"
 	"github.com/slipway-project/slipway/test/simulation/volumes"
+	"github.com/slipway-project/slipway/test/simulation/windows"
 )
 
 // Kinds are all kinds of runs. The first is the default.
-var Kinds = []*core.Kind{mainKind, hosts.Kind, extensions.Kind, moves.Kind, restores.Kind, updates.Kind, mixed.Kind, volumes.Kind}
+var Kinds = []*core.Kind{mainKind, hosts.Kind, extensions.Kind, moves.Kind, restores.Kind, updates.Kind, mixed.Kind, volumes.Kind, windows.Kind}
 
 // KindNamed returns one of Kinds.
 func KindNamed(name string) (*core.Kind, error) {

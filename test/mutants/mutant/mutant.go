@@ -55,6 +55,7 @@ func All() []Mutant {
 		ofKind("main", engineMutants, controlPlaneMutants, workerMutants, poolMutants, machineMutants, clusterMutants, classMutants, authorityMutants),
 		ofKind("hosts", hostMutants), ofKind("extensions", extensionMutants), ofKind("moves", moveMutants),
 		ofKind("restores", restoreMutants), ofKind("updates", updateMutants), ofKind("mixed", mixedMutants), ofKind("volumes", volumeMutants),
+		ofKind("windows", windowMutants),
 	)
 }
 

@@ -15,6 +15,7 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
@@ -113,6 +114,9 @@ func (inv *Invariants) checkOneSetPerTemplate(created *unstructured.Unstructured
 		}
 		if rollout := inplace.RolloutOf(other); rollout.Mixed && !rollout.Delegated {
 			continue // it took the template, and gave up the update of its Machines
+		}
+		if _, aged := other.GetAnnotations()[maintenancev1.AgedAnnotation]; aged {
+			continue
 		}
 		if _, rotated := other.GetAnnotations()[clusterv1.OutdatedAuthoritiesAnnotation]; sameTemplate(created, other) && !rotated {
 			inv.sim.ReportViolation(invariantOneSetPerTemplate, "%s and %s have the same template", KindAndName(created), KindAndName(other))

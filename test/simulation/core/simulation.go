@@ -173,6 +173,9 @@ func (sim *Simulation) RunUntil(end time.Time) {
 	}
 }
 
+// StartAt moves the start of a run that has no events yet to a later date.
+func (sim *Simulation) StartAt(start time.Time) { sim.Now, sim.startedAt = start, start }
+
 // Logf adds a line to the log of the run.
 func (sim *Simulation) Logf(format string, arguments ...any) {
 	if sim.Log == nil {
