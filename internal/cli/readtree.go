@@ -70,11 +70,11 @@ func (m *managementCluster) providerReferences(ctx context.Context, cluster *clu
 }
 
 // permittedKinds adds the kind Event, and removes optional kinds that the user may not list. Without events, only some details
-// are missing, and roles for clusters without pools need not name the kinds of pools.
+// are missing, and roles for clusters without pools or charts need not name their kinds.
 func (m *managementCluster) permittedKinds(ctx context.Context, kinds []schema.GroupVersionKind, namespace string) ([]schema.GroupVersionKind, error) {
 	var permitted []schema.GroupVersionKind
 	for _, kind := range append(slices.Clone(kinds), clustertree.EventKind) {
-		if kind == clustertree.EventKind || strings.HasSuffix(kind.Kind, clusterv1.MachinePoolKind) {
+		if kind == clustertree.EventKind || strings.HasSuffix(kind.Kind, clusterv1.MachinePoolKind) || clustertree.IsOfCharts(kind.Kind) {
 			list := &unstructured.UnstructuredList{}
 			list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
 			if err := m.client.List(ctx, list, client.InNamespace(namespace), client.Limit(1)); apierrors.IsForbidden(err) {

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/contract"
 )
 
@@ -53,7 +54,7 @@ func Kinds(references ...clusterv1.ContractVersionedObjectReference) []schema.Gr
 	for _, kind := range []schema.GroupVersionKind{
 		ClusterKind, MachineDeploymentKind, MachineSetKind, MachineKind, MachineHealthCheckKind, ClusterResourceSetKind, ClusterResourceSetBindingKind,
 		DockerClusterKind, DockerMachineKind, DevClusterKind, DevMachineKind, KubeadmControlPlaneKind, KubeadmConfigKind,
-		DockerMachinePoolKind, DevMachinePoolKind,
+		DockerMachinePoolKind, DevMachinePoolKind, charts.ChartKind, charts.ReleaseKind,
 	} {
 		kinds = append(kinds, kind.GroupKind())
 	}

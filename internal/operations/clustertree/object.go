@@ -88,7 +88,7 @@ func (t Tree) Objects() []Object {
 	if t.Cluster != nil {
 		list = append(list, OfCluster(t.Cluster))
 	}
-	provided := slices.Concat([]*contract.Object{t.Infrastructure, t.ControlPlane}, t.HealthChecks, t.Others)
+	provided := slices.Concat([]*contract.Object{t.Infrastructure, t.ControlPlane}, t.HealthChecks, t.Charts, t.Releases, t.Others)
 	for _, machine := range t.Machines {
 		provided = append(provided, t.BootstrapConfigs[machine.Name], t.InfraMachines[machine.Name])
 		list = append(list, OfMachine(machine))

@@ -14,6 +14,7 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/machines"
 )
@@ -36,6 +37,8 @@ type Tree struct {
 	// ResourceSets select the Cluster. Their conditions are about this Cluster only.
 	ResourceSets       []addonsv1.ClusterResourceSet
 	ResourceSetBinding *addonsv1.ClusterResourceSetBinding
+	// Charts are the HelmChartProxies that select the Cluster; their conditions are about all their Clusters. Releases are its HelmReleaseProxies.
+	Charts, Releases []*contract.Object
 	// BlockedEvents are the events with which controllers report blocked objects.
 	BlockedEvents []eventsv1.Event
 	// FailureEvents report failed actions.
@@ -62,6 +65,7 @@ func New(objects []*unstructured.Unstructured, name string) (Tree, error) {
 			c.ResourceSets = append(c.ResourceSets, c.forCluster(set))
 		}
 	}
+	c.Charts = slices.DeleteFunc(c.Charts, c.isForOthers)
 	c.sort()
 	return c.Tree, nil
 }
@@ -97,6 +101,12 @@ func (c *collector) add(object *unstructured.Unstructured) error {
 			return appendIf(&c.BlockedEvents, object, isWarning)
 		case "Act":
 			return appendIf(&c.FailureEvents, object, isWarning)
+		}
+	case charts.ChartKind.GroupKind():
+		c.Charts = append(c.Charts, fromUnstructured(object))
+	case charts.ReleaseKind.GroupKind():
+		if ClusterNameOf(object) == c.name {
+			c.Releases = append(c.Releases, fromUnstructured(object))
 		}
 	case MachinePoolKind:
 		return appendIf(&c.MachinePools, object, func(p *clusterv1.MachinePool) bool { return p.Spec.ClusterName == c.name })
@@ -170,7 +180,7 @@ func (c *collector) sort() {
 	slices.SortFunc(c.MachinePools, func(a, b clusterv1.MachinePool) int { return strings.Compare(a.Name, b.Name) })
 	slices.SortFunc(c.Machines, func(a, b clusterv1.Machine) int { return strings.Compare(a.Name, b.Name) })
 	slices.SortFunc(c.ResourceSets, func(a, b addonsv1.ClusterResourceSet) int { return strings.Compare(a.Name, b.Name) })
-	for _, list := range [][]*contract.Object{c.HealthChecks, c.Others} {
+	for _, list := range [][]*contract.Object{c.HealthChecks, c.Charts, c.Releases, c.Others} {
 		slices.SortFunc(list, func(a, b *contract.Object) int {
 			return strings.Compare(a.GetKind()+"/"+a.GetName(), b.GetKind()+"/"+b.GetName())
 		})

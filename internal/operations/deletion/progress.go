@@ -61,7 +61,7 @@ func Problems(tree clustertree.Tree) []diagnosis.Problem {
 func Remaining(tree clustertree.Tree) []string {
 	var list []string
 	for _, object := range tree.Objects() {
-		if object.Kind != clustertree.ClusterResourceSetKind.Kind { // other Clusters may use it
+		if object.Kind != clustertree.ClusterResourceSetKind.Kind && !clustertree.IsOfCharts(object.Kind) { // the Cluster does not own these
 			list = append(list, object.String())
 		}
 	}

@@ -58,7 +58,7 @@ func (a analysis) childrenOfCluster(cluster clustertree.Object) []clustertree.Ob
 	if a.Cluster != nil && ptr.Deref(a.Cluster.Status.Initialization.ControlPlaneInitialized, false) {
 		resourceSets = each(a.ResourceSets, clustertree.OfResourceSet)
 	}
-	return slices.Concat(infrastructure, controlPlane, resourceSets, workers)
+	return slices.Concat(infrastructure, controlPlane, resourceSets, workers, a.releases(cluster))
 }
 
 // workers returns the MachineDeployments and MachinePools, and the MachineSets and Machines without an owner.

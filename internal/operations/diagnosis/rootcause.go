@@ -126,6 +126,9 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 
 // needsAction reports whether a problem of the object itself needs action.
 func (a analysis) needsAction(object clustertree.Object) bool {
+	if chartIsBlocked(object) {
+		return true
+	}
 	return setAside(object) != nil || failedWrite(a, object, metav1.Condition{}) != nil || slices.ContainsFunc(problemsOf(a.Tree, object), func(p Problem) bool {
 		// Most problems do not prevent a deletion.
 		return p.NeedsAction && (object.GetDeletionTimestamp() == nil || p.Condition.Type == clusterv1.DeletingCondition || p.Condition.Type == clusterv1.PausedCondition)
@@ -189,7 +192,7 @@ var evidenceRules = []func(a analysis, object clustertree.Object, given metav1.C
 	},
 	pauseOrDeletion,
 	func(_ analysis, object clustertree.Object, _ metav1.Condition) *metav1.Condition {
-		return cmp.Or(withoutEtcd(object), updateOf(object))
+		return cmp.Or(withoutEtcd(object), updateOf(object), chartProblem(object))
 	},
 	failedTopology, failedWrite, missingReference, failedHealthCheck, specificProblem, specificUnknown,
 }

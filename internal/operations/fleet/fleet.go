@@ -143,7 +143,7 @@ func (f *Fleet) store(key objectKey, object *unstructured.Unstructured) {
 		case key.kind != eventKind && key.kind != hostKind:
 			// A cluster may be waiting for this object.
 			f.recheck(func(s Summary) bool {
-				return s.Namespace == key.namespace && (s.State != Ready || key.kind == resourceSetKind)
+				return s.Namespace == key.namespace && (s.State != Ready || key.kind == chartKind || key.kind == resourceSetKind)
 			})
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
@@ -22,8 +23,9 @@ var (
 	hostKind        = clustertree.HostKind.GroupKind()
 	eventKind       = clustertree.EventKind.GroupKind()
 	resourceSetKind = clustertree.ClusterResourceSetKind.GroupKind()
+	chartKind       = charts.ChartKind.GroupKind()
 	// sharedKinds belong to no single cluster.
-	sharedKinds = []schema.GroupKind{hostKind, classKind, resourceSetKind}
+	sharedKinds = []schema.GroupKind{hostKind, classKind, chartKind, resourceSetKind}
 )
 
 type objectKey struct {
@@ -114,6 +116,11 @@ func (x *index) ofCluster(cluster client.ObjectKey) (all []*unstructured.Unstruc
 	for key := range x.byKind[resourceSetKind] {
 		if key.namespace == cluster.Namespace {
 			add(key)
+		}
+	}
+	for key, chart := range x.byKind[chartKind] {
+		if key.namespace == cluster.Namespace {
+			all = append(all, chart) // its events are about all its clusters
 		}
 	}
 	return all

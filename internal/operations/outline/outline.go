@@ -123,6 +123,9 @@ func New(tree clustertree.Tree, o Options) Row {
 	if ready := conditions.Find(tree.Cluster.Status.Conditions, addons.ReadyCondition); ready != nil && addons.Managed(tree.Cluster) {
 		root.Children = append(root.Children, Row{Name: "Add-ons", Condition: ready})
 	}
+	if rows := o.chartRows(tree); len(rows) > 0 {
+		root.Children = append(root.Children, Row{Name: "Charts", Children: rows})
+	}
 	if len(tree.Others) > 0 {
 		others := Row{Name: "Others"}
 		for _, other := range tree.Others {

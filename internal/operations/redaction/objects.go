@@ -26,6 +26,7 @@ var (
 		image customImage imageRepository imageTag imagePullPolicy preLoadImages criSocket ignorePreflightErrors skipPhases
 		path hostPath mountPath containerPath pathType permissions owner encoding format contentFormat folder
 		type status reason message phase state severity conditionType polarity effect operator propagation strategy order op variable required
+		chartName releaseName dependsOn reconcileStrategy
 		clusterResourceSetName encryptionAlgorithm failureReason failureMessage`)...)
 	// harmlessText matches versions, booleans and the empty text.
 	harmlessText = regexp.MustCompile(`^(v\d+\.\d+\.\d+|true|false|)$`)

@@ -104,6 +104,9 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	if steps := a.forLostRestore(cause); steps != nil {
 		return steps
 	}
+	if clustertree.IsOfCharts(cause.Kind) && cause.Condition.Type != clusterv1.PausedCondition {
+		return a.forCharts(cause)
+	}
 	if diagnosis.IsAboutAddons(cause.Condition) {
 		return a.forAddons(cause)
 	}

@@ -72,6 +72,8 @@
   metadata: {name: hooks}
   spec: {clientConfig: {url: "https://example.com/PLANT"}, settings: {a: PLANT}}
 - {apiVersion: etcd.slipway.dev/v1alpha1, kind: EtcdSnapshotPolicy, metadata: {name: daily}, spec: {store: {s3: {endpoint: "https://a:PLANT@s3"}}}}
+- {apiVersion: addons.cluster.x-k8s.io/v1alpha1, kind: HelmChartProxy, metadata: {name: db}, spec: {repoURL: "oci://a:PLANT@b", valuesTemplate: "a: PLANT"}}
+- {apiVersion: addons.cluster.x-k8s.io/v1alpha1, kind: HelmReleaseProxy, metadata: {name: db}, spec: {values: "a: PLANT\nb: {name: PLANT}"}}
 - {apiVersion: v1, kind: Secret, metadata: {name: ssh, annotations: {a: PLANT}}, data: {name: PLANT64, ssh-privatekey: PLANT64}}
 - {apiVersion: v1, kind: Namespace, metadata: {name: cloud-system, labels: {cluster.x-k8s.io/provider: infrastructure-cloud}}}
 - {apiVersion: v1, kind: Secret, metadata: {name: account, namespace: cloud-system}, data: {credentials: PLANT64}}
