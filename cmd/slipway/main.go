@@ -14,8 +14,11 @@ import (
 	"time"
 
 	"github.com/slipway-project/slipway/internal/charts/helmchild"
+	"github.com/slipway-project/slipway/internal/charts/runner"
 	"github.com/slipway-project/slipway/internal/cli"
+	"github.com/slipway-project/slipway/internal/controllers/helmchartproxy"
 	"github.com/slipway-project/slipway/internal/engine/workload"
+	"github.com/slipway-project/slipway/internal/simulate"
 )
 
 // version is set by builds in a checkout. Programs of go install know the version of their module.
@@ -54,5 +57,6 @@ func main() {
 	os.Exit(cli.Main(ctx, cli.Wiring{
 		RunControllers: runControllers, InstalledObjects: objectsFor, SharingObjects: sharingObjects, Version: programVersion(),
 		SimulatedControllers: simulatedControllers, ConnectWorkloads: connectWorkloads, WorkloadConfig: workload.RESTConfig,
+		Charts: simulate.ChartTools{Controller: register(helmchartproxy.Controller(nil)).newStepper, Helm: runner.New()},
 	}))
 }

@@ -68,7 +68,7 @@ missing in the files stay.`,
 	f.BoolVar(&flags.dryRun, "dry-run", false, "only show the plan")
 	f.Bool("server-side", true, "has no effect; for command lines of kubectl")
 	_ = f.MarkHidden("server-side")
-	addWaitFlag(command, &flags.wait, "wait until the machines of the affected clusters are up to date and available")
+	addWaitFlag(command, &flags.wait, "wait until the machines and charts of the affected clusters are up to date and available")
 	return command
 }
 
@@ -119,7 +119,7 @@ func (t *tool) applyFiles(ctx context.Context, in io.Reader, flags applyFlags) e
 			return err
 		}
 	}
-	return nil
+	return proposal.AwaitCharts(ctx, deadline, func(state string) { fmt.Fprintln(t.err, state) })
 }
 
 func (t *tool) newReview(ctx context.Context, m *managementCluster, flags applyFlags) changes.Review {

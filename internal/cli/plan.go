@@ -54,7 +54,8 @@ controllers run in memory on a copy of its objects, with simulated infrastructur
 start. Nothing is written. Secrets are not read, except kubeconfigs, to connect to workload clusters,
 manifests of ClusterResourceSets, stored revisions of classes, and the approved changes of running updates in place.
 The plan does not show durations, or the work of infrastructure providers.
-Machines on Hosts get the real Hosts, so the plan shows if there are too few.`,
+Machines on Hosts get the real Hosts, so the plan shows if there are too few.
+For Helm charts it reads their Secrets, fetches and renders them, and shows their waves and the changed objects.`,
 		Example: `  slipway plan -f upgrade.yaml
   slipway plan -f upgrade.yaml --field-manager upgrade --force-conflicts -o json
 
@@ -143,7 +144,7 @@ func (t *tool) showForecast(forecast simulate.Forecast, flags planFlags) (err er
 func (t *tool) newPlanner(m *managementCluster, flags planFlags) changes.Planner {
 	return changes.Planner{
 		Client: m.client, Namespace: m.namespace, Controllers: t.wiring.SimulatedControllers, Connect: t.wiring.ConnectWorkloads, Now: t.now,
-		FieldManager: flags.fieldManager, ForceConflicts: flags.forceConflicts, Details: flags.details, Timeout: flags.timeout,
+		FieldManager: flags.fieldManager, ForceConflicts: flags.forceConflicts, Details: flags.details, Timeout: flags.timeout, Charts: t.wiring.Charts,
 		Extensions: m.extensions(), ShowValues: flags.showValues, PruneFields: flags.pruneFields, TakeFromCommands: len(flags.files) > 0,
 		CheckImages: func(ctx context.Context, forecast *simulate.Forecast) {
 			addImagesToForecast(ctx, m, flags.target, forecast)
@@ -160,7 +161,7 @@ func (t *tool) planClusterCommand() *cobra.Command {
 		Use:   "cluster NAME",
 		Short: "Show the next steps of the controllers for a cluster, without taking them",
 		Long: `Show the next steps that the controllers would take for a cluster, and their reasons. To see later steps
-too, use slipway plan -f. Nothing is written. Controllers of infrastructure providers are not included.`,
+too, use slipway plan -f. Nothing is written. Infrastructure providers and Helm charts are not included.`,
 		Example: `  slipway plan cluster demo
 
   # with written objects, statuses, and controllers without a next step

@@ -26,6 +26,8 @@ type Wiring struct {
 	// SimulatedControllers returns the controllers that slipway plan can run. Controllers of providers are missing,
 	// because they change real infrastructure.
 	SimulatedControllers func() []simulate.Controller
+	// Charts forecasts Helm charts, and reads their releases.
+	Charts simulate.ChartTools
 	// ConnectWorkloads connects to workload clusters, whose kubeconfigs it reads, until the context ends.
 	ConnectWorkloads func(context.Context, client.Reader) engine.Workloads
 	// WorkloadConfig parses the kubeconfig of a workload cluster, and refuses one that names files or programs.

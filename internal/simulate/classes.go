@@ -65,6 +65,8 @@ type ClassForecast struct {
 	Held []string `json:"-"`
 	// details adds the names of Machines to the text.
 	details bool
+	// ofCharts has only the effects on Helm charts.
+	ofCharts Forecast
 }
 
 // topologyController is the name of the controller that applies classes.
@@ -179,7 +181,16 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	for i := range forecast.Rollouts {
 		forecast.Rollouts[i].stopAtRefusal(forecast.Effects)
 	}
-	return forecast, nil
+	err = simulator.forecastCharts(ctx, options, clusters, &forecast.ofCharts)
+	return forecast, err
+}
+
+// Whole returns the forecast that contains this one.
+func (f *ClassForecast) Whole() Forecast {
+	whole := f.ofCharts
+	whole.Changes, whole.Classes = f.Changes, f
+	whole.Notes, whole.Warnings = slices.Concat(f.Notes, whole.Notes), slices.Concat(f.Warnings, whole.Warnings)
+	return whole
 }
 
 // missingValue is the text that Go templates write for an unknown variable.

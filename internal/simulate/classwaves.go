@@ -123,14 +123,16 @@ func (r *ClassRollout) stopAtRefusal(effects []ClusterEffect) {
 	}
 }
 
-// text shows the first waves, the last one, and the one in which the change stops.
-func (r ClassRollout) text() string {
+func (r ClassRollout) text() string { return r.textOf("ClusterClass " + r.Class) }
+
+// textOf shows the first waves, the last one, and the one in which the change stops.
+func (r ClassRollout) textOf(object string) string {
 	const firstWaves, namesPerWave = 3, 4
 	if len(r.Waves) == 0 && r.Stopped == "" {
 		return ""
 	}
 	var out strings.Builder
-	fmt.Fprintf(&out, "\nWaves of ClusterClass %s:\n", r.Class)
+	fmt.Fprintf(&out, "\nWaves of %s:\n", object)
 	isShown := func(number int) bool { return number <= firstWaves || number == r.StoppedIn || number == len(r.Waves) }
 	for i, wave := range r.Waves {
 		switch {

@@ -22,6 +22,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
+	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 )
@@ -121,6 +122,8 @@ func (s *Simulator) copyManagementObjects(ctx context.Context, source Source, cr
 		err := s.copyKind(ctx, source, preferredVersion(crd))
 		if crd.Spec.Group == hostsv1.GroupVersion.Group && apierrors.IsForbidden(err) {
 			hostsRefused = err
+		} else if (crd.Name == charts.ChartCRD || crd.Name == charts.ReleaseCRD) && apierrors.IsForbidden(err) {
+			s.chartsHidden = true
 		} else if err != nil {
 			return err
 		}

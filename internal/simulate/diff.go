@@ -83,6 +83,8 @@ func Diff(before, after *unstructured.Unstructured, enumMembers ...string) Chang
 type visibility struct {
 	all   bool
 	texts []string
+	// byName compares the items of all lists by their names, as for the containers of a Pod.
+	byName bool
 }
 
 func (v visibility) diff(before, after *unstructured.Unstructured) Change {
@@ -91,7 +93,7 @@ func (v visibility) diff(before, after *unstructured.Unstructured) Change {
 		change.New = true
 		return change
 	}
-	d := differ{secret: after.GetKind() == "Secret", redactor: plan.RedactorFor(before, after)}
+	d := differ{secret: after.GetKind() == "Secret", byName: v.byName, redactor: plan.RedactorFor(before, after)}
 	d.redactor.EnumMembers = v.texts
 	if d.all = v.all && !d.secret; d.all {
 		d.redactor = plan.Redactor{}
@@ -121,9 +123,9 @@ func userFields(object *unstructured.Unstructured) map[string]any {
 
 // differ collects the changed fields of one object.
 type differ struct {
-	secret, all bool
-	redactor    plan.Redactor
-	changes     []FieldChange
+	secret, all, byName bool
+	redactor            plan.Redactor
+	changes             []FieldChange
 }
 
 // compare gets the path twice: for people, and as the names of fields, without those of items.
@@ -147,7 +149,7 @@ func (d *differ) compare(before, after any, path string, fields []string) {
 	// Variables and patches are too long to show as a whole. In a list with hidden values, only the path shows the change.
 	byItem := strings.HasSuffix(path, ".variables") || path == ".spec.patches" || !equality.Semantic.DeepEqual([]any{before, after}, []any{change.From, change.To})
 	// Within the value of a variable, names are values too.
-	byItem = byItem && d.redactor.Value(append(slices.Clip(fields), "name"), "any") != plan.Redacted
+	byItem = (byItem || d.byName) && d.redactor.Value(append(slices.Clip(fields), "name"), "any") != plan.Redacted
 	if left, right = itemsByName(before), itemsByName(after); !byItem || left == nil || right == nil || !sameOrder(before, after, left, right) {
 		d.changes = append(d.changes, change)
 		return

@@ -30,6 +30,7 @@ type ForecastOptions struct {
 	Source      Source
 	Scheme      *runtime.Scheme
 	Controllers []Controller
+	Charts      ChartTools
 	Start       time.Time
 	DryRuns     []DryRunResult
 	// Details includes the secondary actions that accompany actions on machines.
@@ -52,8 +53,10 @@ type Forecast struct {
 	Changes []Change `json:"changes"`
 	Report
 	// Classes describes the effects of changed classes on their Clusters; nil if none is changed. The other fields then have
-	// only the changes and notes.
+	// only the changes, charts and notes.
 	Classes *ClassForecast `json:"classes,omitempty"`
+	// Charts are the HelmChartProxies that are applied, or whose releases change.
+	Charts []ChartForecast `json:"charts,omitempty"`
 	// Mistakes are defects in the applied classes themselves.
 	Mistakes []string `json:"mistakes,omitempty"`
 	// Warnings name lost volumes, and the hazards of upgrades, which the caller finds in the workload clusters.
@@ -146,7 +149,8 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 			forecast.IncompleteReason += fmt.Sprintf(". The first %d actions are shown, %d more are not", maxActions, more)
 		}
 	}
-	return forecast, nil
+	err = simulator.forecastCharts(ctx, options, nil, &forecast)
+	return forecast, err
 }
 
 // runWithTimeout returns why the result is incomplete; empty if everything is settled.
@@ -172,12 +176,12 @@ func (s *Simulator) runWithTimeout(ctx context.Context, began time.Time, limit t
 // Text formats the forecast for people.
 func (f Forecast) Text() string {
 	if f.Classes != nil {
-		return f.Classes.Text() + f.notesText()
+		return f.Classes.Text() + chartsText(f.Charts) + f.notesText()
 	}
 	var out strings.Builder
 	out.WriteString(changesText(f.Changes) + mistakesText(f.Mistakes))
 	out.WriteString("\nThen:\n")
-	out.WriteString(f.Report.Text())
+	out.WriteString(f.Report.Text() + chartsText(f.Charts))
 	if f.IncompleteReason != "" {
 		fmt.Fprintf(&out, "\nThe forecast ends here, and this state may change again: %s.\n", f.IncompleteReason)
 	}

@@ -77,6 +77,8 @@ type Simulator struct {
 	blocked []PendingObject
 	// untrackedChanges counts changes that no store shows.
 	untrackedChanges uint64
+	// chartsHidden is true if the user may not list the objects of charts.
+	chartsHidden bool
 	// idle is true if the last round of Run changed nothing.
 	idle bool
 	// reconcileCount counts the reconciles of all controllers.

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/inplace"
@@ -127,6 +128,9 @@ func (b *basis) read(ctx context.Context, key listKey, list *unstructured.Unstru
 
 // dependsOn leaves out the providers' objects of machines, which come and go with their Machines.
 func (b *basis) dependsOn(kind string) bool {
+	if kind == helmv1.HelmReleaseProxyKind {
+		return false // or the waves of a chart would outdate the plan that stops them
+	}
 	if b.ofClasses {
 		return kind == clusterv1.ClusterKind || kind == clusterv1.ClusterClassKind || isTemplate(kind)
 	}

@@ -21,6 +21,11 @@ func BlockedObjects(forecast simulate.Forecast) []string {
 			objects = append(objects, pending.Object)
 		}
 	}
+	for _, chart := range forecast.Charts {
+		if chart.Stopped != "" {
+			objects = append(objects, "HelmChartProxy "+chart.Chart)
+		}
+	}
 	mistakes := forecast.Mistakes
 	if forecast.Classes != nil {
 		mistakes = forecast.Classes.Mistakes

@@ -38,6 +38,7 @@ type Planner struct {
 	// Namespace is for objects without one.
 	Namespace   string
 	Controllers func() []simulate.Controller
+	Charts      simulate.ChartTools
 	// Connect connects to workload clusters until the context ends; may be nil.
 	Connect func(context.Context, client.Reader) engine.Workloads
 	// Extensions calls the hooks without effects; may be nil.
@@ -108,7 +109,7 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	proposal.basis = newBasis(reader, p.only, p.Index)
 	question := simulate.ForecastOptions{
 		Source: simulate.Source{Reader: proposal.basis, Extensions: p.Extensions}, Scheme: p.Client.Scheme(), Controllers: p.Controllers(), Start: p.Now(),
-		Details: p.Details, Timeout: p.Timeout, KeepRevisions: p.keepRevision, ShowValues: p.ShowValues, DryRuns: proposal.results,
+		Details: p.Details, Timeout: p.Timeout, KeepRevisions: p.keepRevision, ShowValues: p.ShowValues, DryRuns: proposal.results, Charts: p.Charts,
 	}
 	for _, result := range proposal.results {
 		namespaces[result.After.GetNamespace()] = true
@@ -130,8 +131,8 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 		if reader.limited && len(classes) > 0 {
 			notes = append(notes, "You may not list all namespaces, so this plan has only the Clusters in the namespaces of the files.")
 		}
-		hazards = append(hazards, effects.Warnings...)
-		proposal.Forecast = simulate.Forecast{Changes: effects.Changes, Notes: append(notes, effects.Notes...), Warnings: hazards, Classes: &effects}
+		proposal.Forecast = effects.Whole()
+		proposal.Forecast.Notes, proposal.Forecast.Warnings = append(notes, proposal.Forecast.Notes...), append(hazards, proposal.Forecast.Warnings...)
 		return proposal, err
 	}
 	if p.Narrow {

@@ -11,6 +11,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/simulate"
@@ -67,10 +68,13 @@ func (p *Proposal) Apply(ctx context.Context) error {
 }
 
 // inOrder puts new templates first, so that no controller reports them as missing. They need their namespaces.
+// Charts are last, so that a new version does not start with the old values of a Secret.
 func (p *Proposal) inOrder() []Write {
 	rank := func(w Write) int {
 		if kind := w.Object.GetKind(); kind == "Namespace" || w.before == nil && isTemplate(kind) {
 			return 0
+		} else if kind == helmv1.HelmChartProxyKind {
+			return 2
 		}
 		return 1
 	}

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -38,6 +39,9 @@ func (p Planner) narrowed(ctx context.Context, proposal *Proposal) Planner {
 
 func mayAffectOthers(result simulate.DryRunResult) bool {
 	object := result.After
+	if object.GetKind() == helmv1.HelmChartProxyKind {
+		return true // also without a change, its plan has the remaining waves
+	}
 	if !simulate.Diff(result.Before, object).Any() {
 		return false
 	}

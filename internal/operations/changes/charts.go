@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package changes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/charts"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/simulate"
+	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/system/shell"
+)
+
+// chartGrace is the time for which a failure must last to end a wait. It covers the first repetition, and the next read of a corrected Secret.
+const chartGrace, chartInterval = 30 * time.Second, 500 * time.Millisecond
+
+// AwaitCharts returns when the planned releases are deployed or removed. It reports each new state.
+func (p *Proposal) AwaitCharts(ctx context.Context, deadline time.Time, report func(string)) error {
+	for _, chart := range p.Forecast.Charts {
+		namespace, name, _ := strings.Cut(chart.Chart, "/")
+		why := shell.Command("slipway why helmchartproxy/%s%s", name, operations.NamespaceFlag(namespace))
+		for last, wellAt := "", p.planner.Now(); ; time.Sleep(chartInterval) {
+			pending, failed := p.planner.chartState(ctx, client.ObjectKey{Namespace: namespace, Name: name}, chart)
+			if pending = phrase.OneLine(pending); pending == "" {
+				break
+			}
+			switch now := p.planner.Now(); {
+			case ctx.Err() != nil:
+				return fmt.Errorf("interrupted; the controllers continue with HelmChartProxy %s, see: %s", chart.Chart, why)
+			case now.After(deadline), failed && now.Sub(wellAt) > chartGrace:
+				return fmt.Errorf("HelmChartProxy %s is not ready: %s; see: %s", chart.Chart, pending, why)
+			case !failed:
+				wellAt = now
+			}
+			if pending != last {
+				last = pending
+				report("HelmChartProxy " + chart.Chart + ": " + pending)
+			}
+		}
+		report("The releases of HelmChartProxy " + chart.Chart + " are as planned.")
+	}
+	return nil
+}
+
+// chartState looks at the releases too: after an edit of a Secret or a Cluster, nothing shows whether the chart's conditions are current.
+func (p Planner) chartState(ctx context.Context, key client.ObjectKey, planned simulate.ChartForecast) (pending string, failed bool) {
+	chart, clusters, releases, here := &helmv1.HelmChartProxy{}, &clusterv1.ClusterList{}, &helmv1.HelmReleaseProxyList{}, client.InNamespace(key.Namespace)
+	err := errors.Join(p.Client.Get(ctx, key, chart), p.Client.List(ctx, clusters, here),
+		p.Client.List(ctx, releases, here, client.MatchingLabels{helmv1.HelmChartProxyLabel: key.Name}))
+	if err != nil {
+		return err.Error(), true
+	}
+	content, unread := charts.ReadContent(key.Namespace, chart.Spec.ReleaseSettings,
+		func(key client.ObjectKey, into plan.Object) error { return p.Client.Get(ctx, key, into) })
+	byCluster := map[string]*helmv1.HelmReleaseProxy{}
+	for i := range releases.Items {
+		byCluster[releases.Items[i].Spec.ClusterRef.Name] = &releases.Items[i]
+	}
+	var open []string
+	for i := range clusters.Items {
+		cluster := &clusters.Items[i]
+		changes := slices.ContainsFunc(planned.Effects, func(effect simulate.ReleaseEffect) bool { return slices.Contains(effect.Clusters, cluster.Name) })
+		switch release := byCluster[cluster.Name]; {
+		case !planned.Written && !changes, cluster.DeletionTimestamp != nil:
+		case release != nil && charts.Failed(release):
+			return "the release on Cluster " + cluster.Name + " fails: " + charts.Readiness(release).Message, true
+		case charts.Selects(chart, cluster) != (release != nil),
+			release != nil && (!charts.Ready(release) || unread == nil && !charts.Once(release) && release.Spec.ContentDigest != content.Digest):
+			open = append(open, cluster.Name)
+		}
+	}
+	switch ready := conditions.Find(chart.Status.Conditions, clusterv1.ReadyCondition); {
+	case ready == nil || ready.ObservedGeneration != chart.Generation:
+		return "waiting for its controller", false
+	case len(open) == 0 && (!planned.Written || ready.Status == metav1.ConditionTrue):
+		return "", false
+	case len(open) == 0 || diagnosis.ChartNeedsAction(*ready):
+		return cmp.Or(ready.Message, ready.Reason), diagnosis.ChartNeedsAction(*ready)
+	}
+	return "waiting for Cluster " + plan.JoinFirst(open, 3, ", "), false
+}
