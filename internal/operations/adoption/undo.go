@@ -50,6 +50,9 @@ func Undo(ctx context.Context, o Options) error {
 	for _, policy := range policies {
 		o.Progress(fmt.Sprintf("Warning: %s takes no more snapshots of etcd, because Cluster API has no controller for it", referenceOf(policy)))
 	}
+	if err := o.leaveCharts(ctx); err != nil {
+		return err
+	}
 	return recordReference.delete(ctx, o.Client)
 }
 

@@ -72,11 +72,14 @@ func Imported(ctx context.Context, planner changes.Planner, engine containers.Op
 	return paused, nil
 }
 
-// compare returns the clusters whose containers, hosts or Nodes differ from their restored objects.
+// compare returns the clusters whose containers, hosts, releases or Nodes differ from their restored objects.
 func compare(ctx context.Context, planner changes.Planner, engine containers.Options) ([]Difference, error) {
 	differences, err := compareContainers(ctx, planner.Client, engine)
 	if err == nil {
 		differences, err = addChangedHosts(ctx, planner.Client, differences)
+	}
+	if err == nil {
+		differences, err = addChangedReleases(ctx, planner, differences)
 	}
 	if err != nil {
 		return nil, err

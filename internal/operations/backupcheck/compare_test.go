@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
@@ -40,7 +41,8 @@ func newObject(apiVersion, kind, namespace, name string, labels map[string]strin
 func newStore(t *testing.T, objects ...*unstructured.Unstructured) *apistore.Store {
 	t.Helper()
 	known := runtime.NewScheme()
-	if err := errors.Join(corev1.AddToScheme(known), clusterv1.AddToScheme(known), infrav1.AddToScheme(known), hostsv1.AddToScheme(known)); err != nil {
+	if err := errors.Join(corev1.AddToScheme(known), helmv1.AddToScheme(known),
+		clusterv1.AddToScheme(known), infrav1.AddToScheme(known), hostsv1.AddToScheme(known)); err != nil {
 		t.Fatal(err)
 	}
 	store, err := apistore.New("", known, time.Now, nil)

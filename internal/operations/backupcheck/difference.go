@@ -23,6 +23,8 @@ type Difference struct {
 	changedHosts []string
 	// updatedMachines were updated in place during or after the backup.
 	updatedMachines []string
+	// changedReleases are the HelmReleaseProxies whose releases were upgraded, installed or uninstalled after the backup.
+	changedReleases []string
 	// moved is true if the cluster has left this management cluster after the backup.
 	moved bool
 	// problem explains why the comparison failed.
@@ -49,6 +51,9 @@ func (d Difference) String() string {
 	}
 	if len(d.updatedMachines) > 0 {
 		parts = append(parts, "machines updated in place during or after the backup: "+sortedList(d.updatedMachines))
+	}
+	if len(d.changedReleases) > 0 {
+		parts = append(parts, d.releasesText())
 	}
 	if len(parts) == 0 {
 		parts = []string{"no changed machine was found"}

@@ -3,29 +3,15 @@
 package move
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
-// inBatches splits jobs in their order. The clusters of a class that changes in waves share one batch of any size: if a cluster
+// inBatches splits jobs in their order. The clusters of a class or chart that changes in waves share one batch of any size: if a cluster
 // that stops the waves left first, the source would give the change to the others.
 func inBatches(jobs []*job, size int) (batches [][]*job) {
-	var groups [][]*job
-	groupOf := map[key]int{}
-	for _, j := range jobs {
-		if at := slices.IndexFunc(j.shared, changesInWaves); at >= 0 {
-			class := keyOf(j.shared[at])
-			if i, known := groupOf[class]; known {
-				groups[i] = append(groups[i], j)
-				continue
-			}
-			groupOf[class] = len(groups)
-		}
-		groups = append(groups, []*job{j})
-	}
-	for _, group := range groups {
+	for _, group := range byWaves(jobs) {
 		if last := len(batches) - 1; last >= 0 && len(batches[last])+len(group) <= size {
 			batches[last] = append(batches[last], group...)
 		} else {
@@ -35,8 +21,36 @@ func inBatches(jobs []*job, size int) (batches [][]*job) {
 	return batches
 }
 
+// byWaves groups the jobs that changing classes and charts connect, also through other jobs.
+func byWaves(jobs []*job) (groups [][]*job) {
+	users, grouped := map[key][]*job{}, map[*job]bool{}
+	for _, j := range jobs {
+		for _, o := range j.shared {
+			if changesInWaves(o) {
+				users[keyOf(o)] = append(users[keyOf(o)], j)
+			}
+		}
+	}
+	for _, first := range jobs {
+		var group []*job
+		for queue := []*job{first}; len(queue) > 0; queue = queue[1:] {
+			if j := queue[0]; !grouped[j] {
+				grouped[j], group = true, append(group, j)
+				for _, o := range j.shared {
+					queue = append(queue, users[keyOf(o)]...)
+					delete(users, keyOf(o))
+				}
+			}
+		}
+		if len(group) > 0 {
+			groups = append(groups, group)
+		}
+	}
+	return groups
+}
+
 func changesInWaves(o *object) bool {
-	return hasSeveralRevisions(o) && (hasAnnotation(o, topology.MaxChangingAnnotation) || hasAnnotation(o, topology.FirstAnnotation))
+	return (hasSeveralRevisions(o) || isChangingChart(o)) && (hasAnnotation(o, topology.MaxChangingAnnotation) || hasAnnotation(o, topology.FirstAnnotation))
 }
 
 func hasSeveralRevisions(o *object) bool {

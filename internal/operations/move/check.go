@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/phrase"
@@ -35,6 +36,7 @@ func (m *mover) check(ctx context.Context, jobs []*job) error {
 			return err
 		}
 	}
+	m.keepWavesTogether(jobs)
 	for _, j := range healthy(jobs) {
 		if m.DryRun {
 			j.state = Movable
@@ -50,6 +52,11 @@ func (m *mover) checkTurn(u *unit) error {
 	}
 	if m.Source == nil || !is(u.root, clusterKind) {
 		return nil
+	}
+	for _, chart := range ofKind(u.shared, charts.ChartKind) {
+		if chart.GetDeletionTimestamp() != nil {
+			return refusef("%s is being deleted, and its copy would install the release again; wait until it is gone", refTo(chart))
+		}
 	}
 	cluster := typed[clusterv1.Cluster](u.root)
 	delete(cluster.Annotations, clusterv1.MoveAnnotation) // refuseOtherMoves has left only this move

@@ -21,6 +21,8 @@ type Prospect struct {
 	Destination
 	// Problem keeps it in the source, and Extensions does so until they are installed in the target.
 	Problem, Extensions error
+	// Repositories has the repoURL of each HelmChartProxy.
+	Repositories map[string]string
 }
 
 // Preview runs the checks that need neither kinds nor controllers in the target. It changes nothing.
@@ -36,7 +38,8 @@ func Preview(ctx context.Context, options Options) (prospects []Prospect, err er
 		return nil, err
 	}
 	for _, j := range m.addJobs(func(root *object) bool { return is(root, clusterKind) }) {
-		prospects = append(prospects, Prospect{m.destinationOf(j.unit), cmp.Or(m.checkTurn(j.unit), j.tangled), m.checkExtensions(ctx, j.root)})
+		problem := cmp.Or(m.checkTurn(j.unit), j.tangled)
+		prospects = append(prospects, Prospect{m.destinationOf(j.unit), problem, m.checkExtensions(ctx, j.root), repositoriesOf(j.unit)})
 	}
 	return prospects, nil
 }

@@ -18,6 +18,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/charts"
 )
 
 // clusterctlGroup is the group of the inventory of providers, and the label of the CRDs that clusterctl has installed.
@@ -106,5 +107,5 @@ func isAlwaysShared(o *object) bool {
 }
 
 func selectsClusters(o *object) bool {
-	return is(o, resourceSetKind) || is(o, drainRuleKind) || is(o, snapshotPolicyKind)
+	return is(o, charts.ChartKind) || is(o, resourceSetKind) || is(o, drainRuleKind) || is(o, snapshotPolicyKind)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/charts"
 )
 
 // unit is a set of objects that only one management cluster may have.
@@ -149,7 +150,8 @@ func (g *graph) needs(members, shared []*object) []*object {
 	var add func(objects []*object)
 	add = func(objects []*object) {
 		for _, o := range objects {
-			if seen[o] || g.unitOf[o] != nil {
+			// A release without its Cluster would act on a Cluster of the target with that name.
+			if seen[o] || g.unitOf[o] != nil || is(o, charts.ReleaseKind) {
 				continue
 			}
 			seen[o], found = true, append(found, o)
@@ -175,7 +177,7 @@ func appliesTo(o, root *object) bool {
 		return len(terms) == 0 || slices.ContainsFunc(terms, func(term map[string]any) bool { return matches(term["clusterSelector"], root) })
 	}
 	selector := field(o.Object, "spec", "clusterSelector")
-	return matches(selector, root) && (is(o, snapshotPolicyKind) || !parseSelector(selector).Empty())
+	return matches(selector, root) && (!is(o, resourceSetKind) || !parseSelector(selector).Empty())
 }
 
 func (s Selection) includes(o *object) bool {

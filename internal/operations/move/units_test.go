@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/slipway-project/slipway/internal/model/charts"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -20,6 +21,7 @@ func graphOf(t *testing.T, lines string) *graph {
 	kinds := map[string]schema.GroupVersionKind{}
 	for _, kind := range []schema.GroupVersionKind{
 		clusterKind, classKind, drainRuleKind, snapshotPolicyKind, resourceSetKind, hostKind, secretKind, configMapKind, extensionKind, machineKind, hostMachineKind,
+		charts.ChartKind, charts.ReleaseKind,
 	} {
 		kinds[kind.Kind] = kind
 	}
@@ -100,6 +102,16 @@ var unitTests = map[string]struct {
 		Secret key
 		Secret s3`,
 		[]string{"Cluster/a | EtcdSnapshotPolicy/all Secret/key Secret/s3"}},
+	"a chart is shared with its content, and each release follows its Cluster": {`
+		Cluster a
+		Cluster b
+		HelmChartProxy c {spec: {clusterSelector: {}, archive: {kind: ConfigMap, name: c}, credentials: {secret: {name: s, namespace: x}}}}
+		HelmReleaseProxy a <HelmChartProxy/c {metadata: {labels: {cluster.x-k8s.io/cluster-name: a}}, spec: {valuesFrom: [{kind: Secret, name: old}]}}
+		HelmReleaseProxy orphan <HelmChartProxy/c
+		ConfigMap c
+		Secret old
+		Secret x/s`,
+		[]string{"Cluster/a HelmReleaseProxy/a | HelmChartProxy/c ConfigMap/c Secret/s Secret/old", "Cluster/b | HelmChartProxy/c ConfigMap/c Secret/s"}},
 	"templates of two clusters": {`
 		Cluster a
 		Cluster b

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"net/url"
 	"slices"
@@ -76,7 +77,7 @@ func (o Options) checkMoves(ctx context.Context, p provider) error {
 			o.Note(fmt.Sprintf("Cluster %s will stay: %v", key, problem))
 			continue
 		}
-		if problem = cmp.Or(problem, checkPodsServe(cluster.Needs)); problem != nil {
+		if problem = cmp.Or(problem, checkPodsServe(cluster.Needs, cluster.Repositories)); problem != nil {
 			return fmt.Errorf("Cluster %s cannot move: %w", key, problem)
 		}
 		// The target gets the kind ExtensionConfig only from the pivot, which therefore has to begin.
@@ -88,7 +89,7 @@ func (o Options) checkMoves(ctx context.Context, p provider) error {
 }
 
 // checkPodsServe refuses needs, which may be nil, that are tied to the machine of the present controllers.
-func checkPodsServe(of *needs.Needs) error {
+func checkPodsServe(of *needs.Needs, repositories map[string]string) error {
 	if of == nil {
 		return nil
 	}
@@ -96,6 +97,12 @@ func checkPodsServe(of *needs.Needs) error {
 	if server, err := url.Parse(of.BucketServer); of.Folder != "" || err == nil && isLocal(server.Hostname()) {
 		return fmt.Errorf("EtcdSnapshotPolicy %s saves to %s, which the controllers' Pods would lack, so its snapshots would end; "+
 			"change the policy to a bucket that the nodes reach; %s", of.Policy, cmp.Or(of.Folder, of.BucketServer), needs.Override)
+	}
+	for _, chart := range slices.Sorted(maps.Keys(repositories)) {
+		if server, err := url.Parse(repositories[chart]); err == nil && isLocal(server.Hostname()) {
+			return fmt.Errorf("the controllers' Pods would not reach %s, the repository of HelmChartProxy %s; use one that the nodes reach, or an archive; %s",
+				server.Host, chart, needs.Override)
+		}
 	}
 	for _, server := range of.SSHServers {
 		if host, _, _ := net.SplitHostPort(server); isLocal(host) {

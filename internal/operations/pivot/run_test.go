@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/yaml"
 
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
@@ -65,13 +66,15 @@ func (w *world) run(t *testing.T) error {
 		return &contract.Object{Unstructured: object}
 	}
 	tree.Infrastructure, tree.ControlPlane = parse(w.infrastructure), parse(w.controlPlane)
-	if err := errors.Join(scheme.AddToScheme(known), clusterv1.AddToScheme(known), hostsv1.AddToScheme(known), etcdv1.AddToScheme(known)); err != nil {
+	if err := errors.Join(scheme.AddToScheme(known), helmv1.AddToScheme(known),
+		clusterv1.AddToScheme(known), hostsv1.AddToScheme(known), etcdv1.AddToScheme(known)); err != nil {
 		t.Fatal(err)
 	}
 	const definition = `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: %[1]s, labels: {clusterctl.cluster.x-k8s.io: ""}},
   spec: {group: %[1]s, scope: Namespaced, names: {kind: %[3]s}, versions: [{name: %[2]s, storage: true}]}}`
 	w.source = append(w.source, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: metav1.NamespaceSystem, UID: "source"}},
 		parse(fmt.Sprintf(definition, "cluster.x-k8s.io", "v1beta2", "Cluster")).Unstructured,
+		parse(fmt.Sprintf(definition, "addons.cluster.x-k8s.io", "v1alpha1", "HelmChartProxy")).Unstructured,
 		parse(fmt.Sprintf(definition, "etcd.slipway.dev", "v1alpha1", "EtcdSnapshotPolicy")).Unstructured)
 	w.target = append(w.target, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: metav1.NamespaceSystem, UID: "target"}})
 	w.Source = fake.NewClientBuilder().WithScheme(known).WithObjects(w.cluster).WithObjects(w.source...).Build()
@@ -124,6 +127,10 @@ func TestChecksComeFirst(t *testing.T) {
 		"saves to http://[::1]:9000": func(w *world) {
 			w.DryRun = true
 			w.addPolicy(etcdv1.Store{S3: &etcdv1.S3Store{Endpoint: "http://[::1]:9000"}})
+		},
+		"would not reach localhost:5000, the repository": func(w *world) {
+			chart := &helmv1.HelmChartProxy{ObjectMeta: w.cluster.ObjectMeta}
+			chart.Spec.RepoURL, w.source = "oci://localhost:5000/charts", append(w.source, chart)
 		},
 		"a restore has to end first": func(w *world) {
 			w.cluster.Annotations = map[string]string{clusterv1.EtcdRestoreAnnotation: `{"id": 1, "step": "Registering"}`}
