@@ -72,6 +72,9 @@ shards:
 - name: workloads
   prepare: make images from-images
   e2e: [TestWorkloads, TestHostsWorkloads, TestHostsLoadBalancer]
+- name: charts
+  prepare: make images && hack/prerequisites tests
+  e2e: [TestCharts]
 - name: manual
   prepare: make images from-images && hack/prerequisites prometheus
   e2e: [TestTutorial, TestProductionPath]

@@ -69,6 +69,7 @@ func TestTalk(t *testing.T) {
 	m.step("runtime", func(t *testing.T) { w.testRuntime(t, w.nodes(t)[1]) })
 	m.step("logs", w.testLogs)
 	m.step("etcd tools", w.testEtcdTools)
+	m.step("chart", w.testChart)
 	m.step("image load", w.testImageLoad)
 	m.stage("outage", w.testOutage)
 	m.stage("restore", w.testRestore)
