@@ -2,10 +2,10 @@
 
 import { Badge, Card, Limited, Notes } from "./parts";
 import { plural, withKeys } from "./text";
-import type { Action, Change, ClassForecast, Plan, Way } from "./types";
+import type { Action, Change, ChartForecast, ClassForecast, Plan, Way } from "./types";
 
 export function ForecastCards({ plan }: { plan: Plan }) {
-  const { changes, classes, mistakes, notes, unrest, warnings, ways } = plan.forecast;
+  const { changes, charts, classes, mistakes, notes, unrest, warnings, ways } = plan.forecast;
   return (
     <>
       <Notes list={classes?.mistakes ?? mistakes} className="notice bad" />
@@ -18,15 +18,7 @@ export function ForecastCards({ plan }: { plan: Plan }) {
         </Card>
       )}
       <Card title="Changes">
-        <Limited list={withKeys(changes)} first={20}>
-          {(shown) => (
-            <ul className="rows">
-              {shown.map(([key, change]) => (
-                <Changed key={key} change={change} />
-              ))}
-            </ul>
-          )}
-        </Limited>
+        <Changes changes={changes} />
       </Card>
       {classes ? (
         <Effects forecast={classes} />
@@ -41,6 +33,9 @@ export function ForecastCards({ plan }: { plan: Plan }) {
           <Actions plan={plan} />
         </>
       )}
+      {charts?.map((chart) => (
+        <Releases key={chart.chart} forecast={chart} />
+      ))}
       {notes && (
         <Card title="Notes">
           <Limited list={notes} first={10}>
@@ -66,6 +61,58 @@ function Changed({ change }: { change: Change }) {
         </p>
       ))}
     </li>
+  );
+}
+
+function Changes({ changes }: { changes: Change[] }) {
+  return (
+<Limited list={withKeys(changes)} first={20}>
+          {(shown) => (
+            <ul className="rows">
+              {shown.map(([key, change]) => (
+                <Changed key={key} change={change} />
+              ))}
+            </ul>
+          )}
+        </Limited>
+  );
+}
+
+function Waves({ waves }: { waves: string[][] }) {
+  return (
+<Limited list={withKeys(waves)} first={10}>
+            {(shown) => (
+              <ol className="steps">
+                {shown.map(([key, wave]) => (
+                  <li key={key}>{wave.join(", ")}</li>
+                ))}
+              </ol>
+            )}
+          </Limited>
+  );
+}
+
+function Releases({ forecast }: { forecast: ChartForecast }) {
+  const { chart, releases, stopped, waiting, waves } = forecast;
+  return (
+    <Card title={`Releases of ${chart}`}>
+      {stopped && <p className="notice bad">Blocked: {stopped}</p>}
+      {waiting && <p className="notice warn">Not complete: {waiting}</p>}
+      {!releases && !waiting && <p>No release changes.</p>}
+      {withKeys(releases ?? []).map(([key, effect]) => (
+        <div key={key}>
+          <p>
+            <b>{effect.clusters.join(", ")}</b>: {effect.summary}
+          </p>
+          {effect.problem && <p className="notice bad">This fails: {effect.problem}</p>}
+          {effect.unknown && <p className="notice warn">The difference is unknown, because {effect.unknown}</p>}
+          {effect.removed && <p className="notice warn">Deleted: {effect.removed.join(", ")}</p>}
+          {effect.changes && <Changes changes={effect.changes} />}
+        </div>
+      ))}
+      {waves && <p>Waves:</p>}
+      {waves && <Waves waves={waves} />}
+    </Card>
   );
 }
 
@@ -168,15 +215,7 @@ function Effects({ forecast }: { forecast: ClassForecast }) {
       </Card>
       {forecast.rollouts?.map((rollout) => (
         <Card key={rollout.class} title={`Waves of ${rollout.class}`}>
-          <Limited list={withKeys(rollout.waves)} first={10}>
-            {(shown) => (
-              <ol className="steps">
-                {shown.map(([key, wave]) => (
-                  <li key={key}>{wave.join(", ")}</li>
-                ))}
-              </ol>
-            )}
-          </Limited>
+          <Waves waves={rollout.waves} />
           {rollout.stopped && (
             <p className="notice bad">
               The change {rollout.stoppedInWave ? `stops in wave ${rollout.stoppedInWave}` : "does not start"}: {rollout.stopped}.
