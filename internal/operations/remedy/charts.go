@@ -68,5 +68,5 @@ func (a Advisor) forRelease(cause diagnosis.Problem) []Suggestion {
 	case helmv1.ContentUnavailableReason, helmv1.ReleaseConflictReason:
 		return []Suggestion{advice("make the change that the root cause names; for the chart:"), edit}
 	}
-	return []Suggestion{advice("list the charts and their releases; slipway why explains each:"), run("kubectl get helmchartproxies,helmreleaseproxies%s", namespace)}
+	return []Suggestion{advice("list charts and releases; slipway why explains each:"), run("kubectl get helmchartproxies,helmreleaseproxies%s", namespace)}
 }
