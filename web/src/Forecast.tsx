@@ -64,31 +64,31 @@ function Changed({ change }: { change: Change }) {
   );
 }
 
-function Changes({ changes }: { changes: Change[] }) {
+function Changes({ changes }: { changes: Change[] | null }) {
   return (
-<Limited list={withKeys(changes)} first={20}>
-          {(shown) => (
-            <ul className="rows">
-              {shown.map(([key, change]) => (
-                <Changed key={key} change={change} />
-              ))}
-            </ul>
-          )}
-        </Limited>
+    <Limited list={withKeys(changes)} first={20}>
+      {(shown) => (
+        <ul className="rows">
+          {shown.map(([key, change]) => (
+            <Changed key={key} change={change} />
+          ))}
+        </ul>
+      )}
+    </Limited>
   );
 }
 
-function Waves({ waves }: { waves: string[][] }) {
+function Waves({ waves }: { waves: string[][] | null }) {
   return (
-<Limited list={withKeys(waves)} first={10}>
-            {(shown) => (
-              <ol className="steps">
-                {shown.map(([key, wave]) => (
-                  <li key={key}>{wave.join(", ")}</li>
-                ))}
-              </ol>
-            )}
-          </Limited>
+    <Limited list={withKeys(waves)} first={10}>
+      {(shown) => (
+        <ol className="steps">
+          {shown.map(([key, wave]) => (
+            <li key={key}>{wave.join(", ")}</li>
+          ))}
+        </ol>
+      )}
+    </Limited>
   );
 }
 
@@ -99,10 +99,10 @@ function Releases({ forecast }: { forecast: ChartForecast }) {
       {stopped && <p className="notice bad">Blocked: {stopped}</p>}
       {waiting && <p className="notice warn">Not complete: {waiting}</p>}
       {!releases && !waiting && <p>No release changes.</p>}
-      {withKeys(releases ?? []).map(([key, effect]) => (
+      {withKeys(releases ?? null).map(([key, effect]) => (
         <div key={key}>
           <p>
-            <b>{effect.clusters.join(", ")}</b>: {effect.summary}
+            <b>{effect.clusters?.join(", ")}</b>: {effect.summary}
           </p>
           {effect.problem && <p className="notice bad">This fails: {effect.problem}</p>}
           {effect.unknown && <p className="notice warn">The difference is unknown, because {effect.unknown}</p>}

@@ -19,6 +19,15 @@ export interface Change {
   fields?: FieldChange[];
 }
 
+export interface ChartForecast {
+  chart: string;
+  releases?: ReleaseEffect[];
+  waves?: string[][];
+  stopped?: string;
+  stoppedInWave?: number;
+  waiting?: string;
+}
+
 export interface Class {
   namespace: string;
   name: string;
@@ -136,6 +145,7 @@ export interface Forecast {
   reached: Reached[] | null;
   open?: PendingObject[];
   classes?: ClassForecast;
+  charts?: ChartForecast[];
   mistakes?: string[];
   warnings?: string[];
   notes?: string[];
@@ -247,6 +257,15 @@ export interface Reached {
   upToDate: number;
   version?: string;
   text: string;
+}
+
+export interface ReleaseEffect {
+  clusters: string[] | null;
+  summary: string;
+  changes?: Change[];
+  removed?: string[];
+  unknown?: string;
+  problem?: string;
 }
 
 export interface Row {
