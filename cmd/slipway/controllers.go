@@ -262,6 +262,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 		}
 	}
 	err = errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), addStateMetrics(mgr, sharding, options), reportReady(mgr, options.Ready),
+		addSigner(mgr, options),
 		addExtensions(ctx, mgr, e, operators, options), addDelivery(mgr, operators, restoring.Machines, options), addLogs(mgr, restoring.Machines, options))
 	if err := errors.Join(err, addCharts(ctx, e, operators, options)); err != nil {
 		return err

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/shards"
 	"github.com/slipway-project/slipway/internal/management/components"
+	"github.com/slipway-project/slipway/internal/management/signer"
 	"github.com/slipway-project/slipway/internal/management/standalone/pki"
 	"github.com/slipway-project/slipway/internal/management/webhook"
 	machineadmission "github.com/slipway-project/slipway/internal/model/machines/admission"
@@ -108,7 +109,7 @@ func rbacObjects() ([]client.Object, error) {
 	if err != nil {
 		return nil, err
 	}
-	global.Rules = slices.Concat(global.Rules, webhook.ClusterRules(crds), extensionRules())
+	global.Rules = slices.Concat(global.Rules, webhook.ClusterRules(crds), extensionRules(), signer.Rules())
 	account := &corev1.ServiceAccount{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"},
 		ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: roleName},
@@ -126,7 +127,7 @@ func rbacObjects() ([]client.Object, error) {
 	objects = append(objects, systemRole(roleName+"-inventory", components.InventoryRules()...)...)
 	bundlePolicy, bundleBinding := webhook.Policy(controllerUsers())
 	objects = append(append(objects, systemRole(webhook.Name, webhook.SystemRules()...)...), bundlePolicy, bundleBinding)
-	return slices.Concat(objects, probeRole(), writePolicyObjects(), protection.Objects(),
+	return slices.Concat(objects, probeRole(), signer.UserRoles(), writePolicyObjects(), protection.Objects(),
 		policy.Objects(controllerUsers()), admission.Objects(), machineadmission.Objects()), nil
 }
 

@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/internal/model/personal"
 )
 
 // writePolicyObjects limits the writes of the controllers outside their own API groups. RBAC cannot restrict the types of Secrets or
@@ -35,16 +36,21 @@ func writePolicyObjects() []client.Object {
 			TypeMeta:   metav1.TypeMeta{APIVersion: admissionv1.SchemeGroupVersion.String(), Kind: "ValidatingAdmissionPolicy"},
 			ObjectMeta: metav1.ObjectMeta{Name: name},
 			Spec: admissionv1.ValidatingAdmissionPolicySpec{
-				FailurePolicy:    &fail,
-				MatchConstraints: &admissionv1.MatchResources{ResourceRules: []admissionv1.NamedRuleWithOperations{rule("", "secrets", "configmaps"), rule("coordination.k8s.io", "leases")}},
-				MatchConditions:  []admissionv1.MatchCondition{{Name: "controllers", Expression: fmt.Sprintf(`request.userInfo.username in ["%s"]`, strings.Join(controllerUsers(), `", "`))}},
-				Variables:        []admissionv1.Variable{{Name: "object", Expression: "object == null ? oldObject : object"}},
+				FailurePolicy: &fail,
+				MatchConstraints: &admissionv1.MatchResources{ResourceRules: []admissionv1.NamedRuleWithOperations{
+					rule("", "secrets", "configmaps"), rule("coordination.k8s.io", "leases"),
+					rule("certificates.k8s.io", "certificatesigningrequests", "certificatesigningrequests/status"),
+				}},
+				MatchConditions: []admissionv1.MatchCondition{{Name: "controllers", Expression: fmt.Sprintf(`request.userInfo.username in ["%s"]`, strings.Join(controllerUsers(), `", "`))}},
+				Variables:       []admissionv1.Variable{{Name: "object", Expression: "object == null ? oldObject : object"}},
 				Validations: []admissionv1.Validation{
 					only("secrets", fmt.Sprintf(`variables.object.type == "%s" || variables.object.type.startsWith("slipway.dev/")`, clusterv1.ClusterSecretType),
 						fmt.Sprintf("the controllers write only Secrets of the types %s and slipway.dev/...", clusterv1.ClusterSecretType)),
 					only("configmaps", fmt.Sprintf(`variables.object.metadata.name == "%s" || variables.object.metadata.name.endsWith("-lock") || %s`, network.ConfigMapName, own),
 						fmt.Sprintf("the controllers write only the ConfigMaps %s and CLUSTER-lock, and their own in %s", network.ConfigMapName, metav1.NamespaceSystem)),
 					only("leases", own, "the controllers write only their own Leases"),
+					only("certificatesigningrequests", fmt.Sprintf(`variables.object.spec.signerName == "%s"`, personal.SignerName),
+						"the controllers write only the CertificateSigningRequests of their own signer"),
 				},
 			},
 		},

@@ -698,6 +698,8 @@ rules:
   resourceNames:
   - clusterresourcesetbindings.addons.cluster.x-k8s.io
   - clusterresourcesets.addons.cluster.x-k8s.io
+  - helmchartproxies.addons.cluster.x-k8s.io
+  - helmreleaseproxies.addons.cluster.x-k8s.io
   - kubeadmconfigs.bootstrap.cluster.x-k8s.io
   - kubeadmconfigtemplates.bootstrap.cluster.x-k8s.io
   - clusterclasses.cluster.x-k8s.io
@@ -730,6 +732,7 @@ rules:
   - hosts.infrastructure.slipway.dev
   - ipaddressclaims.ipam.cluster.x-k8s.io
   - ipaddresses.ipam.cluster.x-k8s.io
+  - maintenancepolicies.maintenance.slipway.dev
   - extensionconfigs.runtime.cluster.x-k8s.io
   resources:
   - customresourcedefinitions
@@ -758,6 +761,34 @@ rules:
   - extensionconfigs/status
   verbs:
   - patch
+- apiGroups:
+  - certificates.k8s.io
+  resources:
+  - certificatesigningrequests
+  verbs:
+  - get
+  - watch
+  - delete
+- apiGroups:
+  - certificates.k8s.io
+  resources:
+  - certificatesigningrequests/status
+  verbs:
+  - update
+- apiGroups:
+  - certificates.k8s.io
+  resourceNames:
+  - slipway.dev/personal
+  resources:
+  - signers
+  verbs:
+  - sign
+- apiGroups:
+  - authorization.k8s.io
+  resources:
+  - subjectaccessreviews
+  verbs:
+  - create
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -1037,6 +1068,46 @@ subjects:
   name: slipway-controllers
   namespace: kube-system
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: slipway-personal-requests
+rules:
+- apiGroups:
+  - certificates.k8s.io
+  resources:
+  - certificatesigningrequests
+  verbs:
+  - create
+  - get
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: slipway-personal-viewer
+rules:
+- apiGroups:
+  - cluster.x-k8s.io
+  resources:
+  - clusters
+  verbs:
+  - get
+  - view-workload
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: slipway-personal-admin
+rules:
+- apiGroups:
+  - cluster.x-k8s.io
+  resources:
+  - clusters
+  verbs:
+  - get
+  - view-workload
+  - administer-workload
+---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1069,6 +1140,17 @@ spec:
       - DELETE
       resources:
       - leases
+    - apiGroups:
+      - certificates.k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - certificatesigningrequests
+      - certificatesigningrequests/status
   validations:
   - expression: request.resource.resource != "secrets" || variables.object.type ==
       "cluster.x-k8s.io/secret" || variables.object.type.startsWith("slipway.dev/")
@@ -1084,6 +1166,11 @@ spec:
   - expression: request.resource.resource != "leases" || (request.namespace == "kube-system"
       && variables.object.metadata.name.matches("^slipway-controllers($|[.-])"))
     message: 'slipway: the controllers write only their own Leases'
+    reason: Forbidden
+  - expression: request.resource.resource != "certificatesigningrequests" || variables.object.spec.signerName
+      == "slipway.dev/personal"
+    message: 'slipway: the controllers write only the CertificateSigningRequests of
+      their own signer'
     reason: Forbidden
   variables:
   - expression: 'object == null ? oldObject : object'
@@ -1248,6 +1335,22 @@ spec:
       operations:
       - UPDATE
       resources:
+      - clusters
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - machines
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
       - machinesets
     - apiGroups:
       - controlplane.cluster.x-k8s.io
@@ -1293,6 +1396,22 @@ spec:
     message: 'slipway: the annotation slipway.dev/in-place-update records an unfinished
       update in place; use kubectl apply with a manifest that lacks it, or wait for
       the end. To change it on purpose, add --field-manager=slipway-repair'
+    reason: Forbidden
+  - expression: request.resource.resource != "clusters" || oldObject.metadata.?annotations[?"slipway.dev/reboot"].orValue("")
+      == object.metadata.?annotations[?"slipway.dev/reboot"].orValue("") || [oldObject.metadata.?annotations[?"slipway.dev/reboot"].orValue(""),
+      object.metadata.?annotations[?"slipway.dev/reboot"].orValue("")].all(text, text
+      == "" || text.contains('"ended":'))
+    message: 'slipway: the annotation slipway.dev/reboot records an unfinished reboot
+      of hosts; use kubectl apply with a manifest that lacks it, or wait for the end.
+      To change it on purpose, add --field-manager=slipway-repair'
+    reason: Forbidden
+  - expression: request.resource.resource != "machines" || oldObject.metadata.?annotations[?"slipway.dev/host-care"].orValue("")
+      == object.metadata.?annotations[?"slipway.dev/host-care"].orValue("") || [oldObject.metadata.?annotations[?"slipway.dev/host-care"].orValue(""),
+      object.metadata.?annotations[?"slipway.dev/host-care"].orValue("")].all(text,
+      text == "" || false)
+    message: 'slipway: the annotation slipway.dev/host-care records an unfinished
+      reboot or maintenance; use kubectl apply with a manifest that lacks it, or wait
+      for the end. To change it on purpose, add --field-manager=slipway-repair'
     reason: Forbidden
   - expression: request.resource.resource != "machinesets" || oldObject.metadata.?annotations[?"slipway.dev/in-place-rollout"].orValue("")
       == object.metadata.?annotations[?"slipway.dev/in-place-rollout"].orValue("")

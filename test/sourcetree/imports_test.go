@@ -54,7 +54,7 @@ var leaves = map[string][]string{
 	"providers/docker/operations": {
 		"model/plan", "system/reachability", "providers/docker/containers", "providers/cloudconfig", "providers/docker/policy", "providers/docker/initkeys",
 	},
-	"providers/memory/clusters": {"inmemory/...", "model/bootstrap", "model/credentials", "providers/cloudconfig"},
+	"providers/memory/clusters": {"inmemory/...", "model/bootstrap", "model/credentials", "model/personal", "providers/cloudconfig"},
 }
 
 type listed struct {

@@ -13,6 +13,8 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -20,6 +22,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/personal"
 )
 
 // certificateValidity is kubeadm's default for server certificates.
@@ -86,8 +89,8 @@ func connContext(ctx context.Context, conn net.Conn) context.Context {
 	return ctx
 }
 
-// authorize admits administrators with a certificate of the cluster's CA. Roles are stored but not
-// enforced. The result is kept for the connection until the authorities change.
+// authorize admits administrators and personal viewers with a certificate of the cluster's CA. Roles are stored but not
+// enforced. The verification is kept for the connection until the authorities change.
 func authorize(r *http.Request) error {
 	from, ok := r.Context().Value(callerKey{}).(*caller)
 	if !ok || r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
@@ -99,9 +102,12 @@ func authorize(r *http.Request) error {
 	from.mu.Lock()
 	defer from.mu.Unlock()
 	if len(from.trusted) == 0 || !bytes.Equal(from.trusted, trusted) {
-		from.trusted, from.err = trusted, authorizeCertificate(trusted, r.TLS.PeerCertificates)
+		from.trusted, from.err = trusted, verifyCertificate(trusted, r.TLS.PeerCertificates)
 	}
-	return from.err
+	if from.err != nil {
+		return from.err
+	}
+	return from.cluster.authorizeSubject(r.TLS.PeerCertificates[0].Subject, r)
 }
 
 // useAuthorities switches to the authorities of the newest control-plane machine, since all machines share one server.
@@ -112,7 +118,7 @@ func (c *cluster) useAuthorities(data bootstrapData) {
 	c.clusterCA, c.etcdCA = data.clusterCA, data.etcdCA
 }
 
-func authorizeCertificate(trusted []byte, chain []*x509.Certificate) error {
+func verifyCertificate(trusted []byte, chain []*x509.Certificate) error {
 	roots, intermediates := x509.NewCertPool(), x509.NewCertPool()
 	roots.AppendCertsFromPEM(trusted)
 	for _, certificate := range chain[1:] {
@@ -121,12 +127,19 @@ func authorizeCertificate(trusted []byte, chain []*x509.Certificate) error {
 	if _, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err != nil {
 		return apierrors.NewUnauthorized("Unauthorized")
 	}
-	for _, organization := range chain[0].Subject.Organization {
-		if organization == "system:masters" || organization == "kubeadm:cluster-admins" {
+	return nil
+}
+
+func (c *cluster) authorizeSubject(subject pkix.Name, r *http.Request) error {
+	isPrivate := func(part string) bool { return part == "secrets" || part == "portforward" }
+	for _, group := range subject.Organization {
+		if group == "system:masters" || group == "kubeadm:cluster-admins" || group == personal.Admin.Group(c.Key) ||
+			group == personal.Viewer.Group(c.Key) && r.Method == http.MethodGet && !slices.ContainsFunc(strings.Split(r.URL.Path, "/"), isPrivate) {
 			return nil
 		}
 	}
-	return apierrors.NewForbidden(schema.GroupResource{}, "", fmt.Errorf("user %q is not an administrator; clusters in memory admit only administrators", chain[0].Subject.CommonName))
+	return apierrors.NewForbidden(schema.GroupResource{}, "",
+		fmt.Errorf("user %q is not an administrator; clusters in memory admit only administrators, and the reads of personal viewers", subject.CommonName))
 }
 
 // endpointCertificate creates the certificate of the API server at the first connection, and again before it
