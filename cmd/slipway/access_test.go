@@ -35,7 +35,7 @@ func (u *testUser) grant(arguments string, parts ...string) *testUser {
 	teammate := newTestUser(u.T)
 	path := filepath.Join(teammate.folder, "kubeconfig")
 	u.expect(0, "access grant "+arguments+" --output-file "+path, parts...)
-	teammate.environment = append(teammate.environment, "KUBECONFIG="+path)
+	teammate.environment = append(teammate.environment, "KUBECONFIG="+path, "XDG_CACHE_HOME="+filepath.Join(teammate.folder, "cache"))
 	return teammate
 }
 
@@ -76,6 +76,7 @@ func TestTeammates(t *testing.T) {
 	checkLogs(alice, bob)
 	bob.expect(1, "delete cluster one", "forbidden")
 	checkLimits(alice)
+	viewer, editor := checkPersonal(admin, bob), alice.inside("self", "slipway:admins:team/self")
 	alice.expect(0, "delete cluster one --wait")
 	if log := admin.expect(0, "audit"); !regexp.MustCompile(`:alice .* delete +clusters team/one +done`).MatchString(log) {
 		t.Errorf("the audit log does not name alice:\n%s", log)
@@ -87,10 +88,17 @@ func TestTeammates(t *testing.T) {
 		_, err := alice.kubectl("", "get clusters")
 		return err != nil
 	})
+	editor.forgetCertificates()
+	editor.expectKubectl("get --raw /api", "no new certificate for Cluster team/self")
+	admin.mustKubectl("", `patch clusterrole slipway-users-view --patch {"rules":[]}`) // the next start updates the roles of earlier versions
 	// The restart ends the server's cache of tokens. The new address must not end the tokens of others.
 	server := admin.state()
 	admin.expect(0, "down")
+	bob.expect(0, "access credential self", "clientKeyData")
+	viewer.forgetCertificates()
+	viewer.expectKubectl("get --raw /api", "the management cluster does not answer")
 	admin.expect(0, "up --detach --no-controllers --listen-address 127.0.0.3")
+	admin.expectKubectl("get clusterrole slipway-users-view -o yaml", "view-workload")
 	admin.grant("alice --edit team").expect(0, "get clusters")
 	moved := fmt.Sprintf("get clusters --server https://127.0.0.3:%d", server.APIServerPort)
 	bob.mustKubectl("", moved)

@@ -66,6 +66,7 @@ func newTestClient(t *testing.T, config *rest.Config) client.Client {
 type testManagement struct {
 	*testing.T
 	client    client.Client
+	config    *rest.Config
 	namespace string
 	// step is called before each check of a wait. It may be nil.
 	step func()
@@ -84,7 +85,8 @@ func manageNamespace(t *testing.T, server *standalone.ManagementCluster, namespa
 	t.Helper()
 	stop := startControllers(t, server.KubeconfigPath(), namespace)
 	t.Cleanup(func() { stop() })
-	return &testManagement{T: t, client: newTestClient(t, server.AdminConfig()), namespace: namespace, restartControllers: func() {
+	config := server.AdminConfig()
+	return &testManagement{T: t, client: newTestClient(t, config), config: config, namespace: namespace, restartControllers: func() {
 		stop()
 		stop = startControllers(t, server.KubeconfigPath(), namespace)
 	}}

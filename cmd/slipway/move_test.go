@@ -53,6 +53,8 @@ func TestMove(t *testing.T) {
 	m.testChecks()
 	m.testRollback()
 	m.testResumption()
+	expectPersonal(t, m.source.config, m.source.key("memory"), "", "after a move")
+	expectPersonal(t, m.target.config, m.target.key("memory"), "", "O=slipway:admins:")
 	m.source, m.target = m.target, m.source
 	m.testFile()
 

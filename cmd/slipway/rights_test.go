@@ -59,6 +59,7 @@ func TestRightsInOneNamespace(t *testing.T) {
 		t.Errorf("the process does not report namespace late:\n%s", text)
 	}
 	checkLimitedAccess(t, p.client, newTestClient(t, server.ControllersConfig()))
+	checkPersonalRoles(t, server.AdminConfig(), newTestClient(t, server.ControllersConfig()))
 	testMoveProbe(f, "team")
 	testDeletionProtection(f, "team", "late")
 

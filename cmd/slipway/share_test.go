@@ -151,6 +151,7 @@ func TestProcessesShareClusters(t *testing.T) {
 		h.add(1)
 	}
 	h.waitUntil("shared by three processes", func() string { return cmp.Or(p.sharingProblem(), h.mismatch()) })
+	expectPersonal(t, p.server.AdminConfig(), h.key("cluster-1"), "", "O=slipway:admins:")
 
 	busy := p.watchServerStalls()
 	seed := uint64(time.Now().UnixNano())

@@ -21,7 +21,8 @@ import (
 
 func (t *tool) accessCommand() *cobra.Command {
 	return commandGroup("access", "Give teammates limited rights (RBAC) in the management cluster",
-		"  slipway access grant alice --edit team-a --output-file alice.kubeconfig", t.accessGrantCommand(), t.accessListCommand(), t.accessRevokeCommand())
+		"  slipway access grant alice --edit team-a --output-file alice.kubeconfig", t.accessGrantCommand(), t.accessListCommand(), t.accessRevokeCommand(),
+		t.accessCredentialCommand())
 }
 
 type grantFlags struct {
@@ -36,9 +37,10 @@ func (t *tool) accessGrantCommand() *cobra.Command {
 		Short: "Create a kubeconfig with rights in some namespaces",
 		Long: `Create a user of the management cluster of slipway up, and print its kubeconfig or write it to a file.
 
-With --view, the user reads the clusters and classes of a namespace, but no Secrets. With --edit, the user
-also creates, changes and deletes them, and gets their kubeconfigs. Machines in containers are privileged,
-so --edit makes the user root on this machine, unless slipway up runs with --disable=docker.
+With --view, the user reads the clusters and classes of a namespace, but no Secrets, and is a viewer inside these
+clusters with slipway get kubeconfig --personal. With --admin, the user is an administrator inside them. With
+--edit, the user also creates, changes and deletes clusters, and reads their Secrets. Machines in containers are
+privileged, so --admin and --edit make the user root on this machine, unless slipway up runs with --disable=docker.
 
 Other machines reach the API server after slipway up --listen-address.`,
 		Example: `  slipway access grant alice --edit team-a --view classes --output-file alice.kubeconfig
@@ -53,6 +55,7 @@ Other machines reach the API server after slipway up --listen-address.`,
 	addHomeFlag(command, &flags.home)
 	f := command.Flags()
 	f.StringSliceVar(&flags.request.Edit, "edit", nil, "namespaces in which the user manages clusters")
+	f.StringSliceVar(&flags.request.Admin, "admin", nil, "like --view, and the user is an administrator inside the clusters of these namespaces")
 	f.StringSliceVar(&flags.request.View, "view", nil, "namespaces that the user reads, without Secrets")
 	f.DurationVar(&flags.request.Lifetime, "expires", 30*24*time.Hour, "time after which the kubeconfig stops working")
 	f.StringVar(&flags.server, "server", "", "HOST or HOST:PORT at which the user reaches the API server (default: its address and port)")
@@ -114,6 +117,8 @@ func (t *tool) grantAccess(ctx context.Context, flags grantFlags) error {
 	p.println("%s has access at %s until %s. To end it sooner: %s", granted.Name, server, granted.Expires.Local().Format(time.DateTime), revoke)
 	if len(granted.Edit) > 0 && !Disabled(state.Disabled).Has(PartDocker) {
 		p.println("Warning: %s may create machines in privileged containers, and so become root on the host of the container engine.", granted.Name)
+	} else if len(granted.Admin) > 0 && !Disabled(state.Disabled).Has(PartDocker) {
+		p.println("Warning: as an administrator of a cluster of containers, %s can become root on the host of the container engine.", granted.Name)
 	}
 	if listen.IsLoopback() {
 		p.println("Note: the API server listens on %s, which other machines reach only through a tunnel. To change that: slipway down%[2]s, then slipway up --detach --listen-address ADDRESS%[2]s",
@@ -153,7 +158,8 @@ func (t *tool) listAccess(ctx context.Context, home string, output format) error
 		fmt.Fprintf(t.err, "No users; add one with: slipway access grant NAME --view NAMESPACE%s\n", homeFlag(home))
 		return nil
 	}
-	rows := [][]string{{"NAME", "EDIT", "VIEW", "EXPIRES"}}
+	cell := func(namespaces []string) string { return orDash(strings.Join(namespaces, ",")) }
+	rows := [][]string{{"NAME", "EDIT", "VIEW", "EXPIRES", "ADMIN"}}
 	for _, user := range users {
 		expires := user.Expires.Local().Format(time.DateTime)
 		if user.Expires.IsZero() {
@@ -161,7 +167,7 @@ func (t *tool) listAccess(ctx context.Context, home string, output format) error
 		} else if user.Expires.Before(t.now()) {
 			expires = "expired at " + expires
 		}
-		rows = append(rows, []string{user.Name, orDash(strings.Join(user.Edit, ",")), orDash(strings.Join(user.View, ",")), expires})
+		rows = append(rows, []string{user.Name, cell(user.Edit), cell(user.View), expires, cell(user.Admin)})
 	}
 	return writeTable(t.out, rows)
 }
@@ -171,8 +177,9 @@ func (t *tool) accessRevokeCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "revoke NAME",
 		Short: "End the rights and the kubeconfig of a user",
-		Long: `End the rights and the kubeconfig of a user. The user's clusters remain. Kubeconfigs of workload clusters that
-the user has read keep working until slipway rotate authorities.`,
+		Long: `End the rights and the kubeconfig of a user. The user's clusters remain. Personal certificates of workload
+clusters expire within 24 hours. Kubeconfigs that the user has read from Secrets with --edit
+keep working until slipway rotate authorities.`,
 		Example: `  slipway access revoke alice`,
 		Args:    oneName("user"),
 		RunE: func(command *cobra.Command, arguments []string) error {
@@ -199,6 +206,7 @@ func (t *tool) revokeAccess(ctx context.Context, home, name string) error {
 	if !existed {
 		return fmt.Errorf("there is no user %s; see: slipway access list%s", name, homeFlag(home))
 	}
-	newProgress(t.err, t.now).println("The access of %s has ended. Kubeconfigs of workload clusters stay valid until: slipway rotate authorities CLUSTER", name)
+	newProgress(t.err, t.now).println("The access of %s has ended, and personal certificates expire within 24 hours. "+
+		"Kubeconfigs from Secrets stay valid until: slipway rotate authorities CLUSTER", name)
 	return nil
 }

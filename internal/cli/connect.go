@@ -136,6 +136,9 @@ type loadedConfig struct {
 	namespace, currentNamespace string
 	// ownNamespaces are the namespaces of all contexts with the same cluster and user.
 	ownNamespaces []string
+	// paths and contextName select the same context again.
+	paths       []string
+	contextName string
 }
 
 func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
@@ -198,7 +201,8 @@ func (s kubeconfigSource) loadConfig(contextName string) (loadedConfig, error) {
 	config.UserAgent = "slipway"
 	namespaceOf := func(name string) string { return ptr.Deref(raw.Contexts[name], clientcmdapi.Context{}).Namespace }
 	loaded := loadedConfig{Config: config, namespace: namespaceOf(cmp.Or(contextName, raw.CurrentContext)), currentNamespace: namespaceOf(raw.CurrentContext)}
-	selected := raw.Contexts[cmp.Or(contextName, raw.CurrentContext)]
+	loaded.paths, loaded.contextName = s.paths, cmp.Or(contextName, raw.CurrentContext)
+	selected := raw.Contexts[loaded.contextName]
 	for _, other := range raw.Contexts {
 		if selected != nil && other.Cluster == selected.Cluster && other.AuthInfo == selected.AuthInfo && other.Namespace != "" {
 			loaded.ownNamespaces = append(loaded.ownNamespaces, other.Namespace)

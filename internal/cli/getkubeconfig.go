@@ -11,28 +11,40 @@ import (
 	"path/filepath"
 
 	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/personal"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/kubeconfigs"
+	"github.com/slipway-project/slipway/internal/operations/personalaccess"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
+type kubeconfigFlags struct {
+	target          targetFlags
+	output          format
+	merge, personal bool
+	destination     kubeconfigs.Request
+	certificate     personal.Request
+}
+
 func (t *tool) getKubeconfigCommand() *cobra.Command {
-	var flags targetFlags
-	var output format
-	var merge bool
-	var request kubeconfigs.Request
+	var flags kubeconfigFlags
+	request := &flags.destination
 	command := &cobra.Command{
 		Use:   "kubeconfig CLUSTER",
 		Short: "Print the kubeconfig of a cluster, or add it to yours",
 		Long: `Print the kubeconfig of a cluster, or write it to a file. It grants all rights in the cluster:
 --output-file creates a file that only you can read.
+
+With --personal, it has your own name and your role, viewer or administrator, and needs no right to read
+Secrets. kubectl then runs slipway, which gets certificates for some hours from the management cluster.
 
 --merge adds a context to the file of --output-file, else to that of $KUBECONFIG, else to ~/.kube/config.
 The context has the cluster's name, with a number if that is taken. Other entries and the current context
@@ -41,45 +53,66 @@ stay as they are. Merge again to renew the credentials.`,
   kubectl --context demo get nodes
 
   slipway get kubeconfig demo --output-file demo.kubeconfig
-  kubectl --kubeconfig demo.kubeconfig get nodes`,
+  kubectl --kubeconfig demo.kubeconfig get nodes
+
+  slipway get kubeconfig demo --personal --merge
+  kubectl --context demo-personal get nodes`,
 		Args: oneName("cluster"),
 		RunE: func(command *cobra.Command, arguments []string) error {
 			switch {
-			case merge && output != formatTable:
+			case flags.merge && flags.output != formatTable:
 				return operations.UsageErrorf("--merge keeps the format of the file; remove --output")
-			case merge:
-				return t.mergeKubeconfig(command.Context(), flags, arguments[0], request)
-			case request.Name != "" || request.Overwrite:
+			case !flags.personal && (command.Flags().Changed("role") || command.Flags().Changed("expires")):
+				return operations.UsageErrorf("--role and --expires need --personal")
+			case !flags.merge && (request.Name != "" || request.Overwrite):
 				return operations.UsageErrorf("--context-name and --overwrite need --merge")
 			}
-			return t.getKubeconfig(command.Context(), flags, arguments[0], output, request.File)
+			return t.getKubeconfig(command.Context(), flags, arguments[0])
 		},
-		ValidArgsFunction: t.completeClusters(&flags),
+		ValidArgsFunction: t.completeClusters(&flags.target),
 	}
-	flags.addFlags(command)
-	output.addFlag(command)
+	flags.target.addFlags(command)
+	addPersonalFlags(command, &flags.certificate)
+	flags.output.addFlag(command)
 	f := command.Flags()
 	f.StringVar(&request.File, "output-file", "", "write to this file, readable only by you, instead of standard output")
-	f.BoolVar(&merge, "merge", false, "add the cluster to your kubeconfig as a context, and keep the current context")
+	f.BoolVar(&flags.personal, "personal", false, "use short-lived certificates in your own name, instead of the administrator's")
+	f.BoolVar(&flags.merge, "merge", false, "add the cluster to your kubeconfig as a context, and keep the current context")
 	f.StringVar(&request.Name, "context-name", "", "with --merge, the name of the new context (default: that of the cluster)")
 	f.BoolVar(&request.Overwrite, "overwrite", false, "with --merge, replace a context of this name that was merged for another cluster")
 	_ = command.MarkFlagFilename("output-file")
 	return command
 }
 
-func (t *tool) getKubeconfig(ctx context.Context, flags targetFlags, name string, output format, file string) error {
-	m, cluster, err := t.findCluster(ctx, flags, name, harmlessUse)
+func (t *tool) getKubeconfig(ctx context.Context, flags kubeconfigFlags, name string) error {
+	if err := personalaccess.Check(flags.certificate); err != nil {
+		return err
+	}
+	m, cluster, err := t.findCluster(ctx, flags.target, name, harmlessUse)
 	if err != nil {
 		return err
 	}
-	text, err := operations.ReadKubeconfig(ctx, m.client, cluster)
+	request := flags.destination
+	request.Cluster, flags.certificate.Cluster = cluster, client.ObjectKeyFromObject(cluster)
+	if flags.personal {
+		request.Kubeconfig, request.Variant, err = t.personalKubeconfig(ctx, flags)
+	} else if request.Kubeconfig, err = operations.ReadKubeconfig(ctx, m.client, cluster); apierrors.IsForbidden(err) {
+		return withHint(err, "For a kubeconfig in your own name, which needs no Secret, add --personal.")
+	}
 	if err != nil {
 		return err
 	}
+	if flags.merge {
+		return t.mergeKubeconfig(ctx, request)
+	}
+	return t.printKubeconfig(flags.certificate.Cluster, request.Kubeconfig, flags.output, request.File)
+}
+
+func (t *tool) printKubeconfig(cluster client.ObjectKey, text []byte, output format, file string) error {
 	if output == formatJSON {
 		converted, err := yaml.YAMLToJSON(text)
 		if err != nil {
-			key := client.ObjectKey{Namespace: cluster.Namespace, Name: credentials.KubeconfigSecretName(name)}
+			key := client.ObjectKey{Namespace: cluster.Namespace, Name: credentials.KubeconfigSecretName(cluster.Name)}
 			return fmt.Errorf("Secret %s has an invalid kubeconfig (%s); delete the Secret to create it again", key, phrase.OneLine(err.Error()))
 		}
 		var printed bytes.Buffer
@@ -91,19 +124,12 @@ func (t *tool) getKubeconfig(ctx context.Context, flags targetFlags, name string
 	if file != "" {
 		return writePrivateFile(file, text)
 	}
-	_, err = terminal.Unwrap(t.out).Write(text)
+	_, err := terminal.Unwrap(t.out).Write(text)
 	return err
 }
 
-func (t *tool) mergeKubeconfig(ctx context.Context, flags targetFlags, name string, request kubeconfigs.Request) error {
-	m, cluster, err := t.findCluster(ctx, flags, name, harmlessUse)
-	if err != nil {
-		return err
-	}
-	if request.Kubeconfig, err = operations.ReadKubeconfig(ctx, m.client, cluster); err != nil {
-		return err
-	}
-	request.Cluster, request.List = cluster, filepath.SplitList(os.Getenv(clientcmd.RecommendedConfigPathEnvVar))
+func (t *tool) mergeKubeconfig(ctx context.Context, request kubeconfigs.Request) error {
+	request.List = filepath.SplitList(os.Getenv(clientcmd.RecommendedConfigPathEnvVar))
 	request.Home, _ = os.UserHomeDir() // Merge reports it if it is needed
 	if home, err := datadir.DefaultHome(); err == nil {
 		request.Generated = filepath.Join(home, "kubeconfig")
@@ -115,8 +141,8 @@ func (t *tool) mergeKubeconfig(ctx context.Context, flags targetFlags, name stri
 	for _, note := range result.Notes {
 		t.printNote("%s", note)
 	}
-	fmt.Fprintln(t.out, terminal.EscapeLine(fmt.Sprintf("Context %s in %s is for Cluster %s. The current context is unchanged; try:",
-		result.Context, result.File, client.ObjectKeyFromObject(cluster))))
+	fmt.Fprintln(t.out, terminal.EscapeLine(fmt.Sprintf("Context %s in %s is for Cluster %s/%s. The current context is unchanged; try:",
+		result.Context, result.File, request.Cluster.GetNamespace(), request.Cluster.GetName())))
 	fmt.Fprintln(t.out, "  "+terminal.EscapeLine(result.Command))
 	return nil
 }

@@ -44,6 +44,7 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 	if err := os.WriteFile(manifest, document, 0o600); err != nil {
 		t.Fatal(err)
 	}
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	t.Setenv("RACK_TOKEN", hostileText)
 	const components = "../../test/provider/infrastructure-components.yaml"
 	lines := map[string][][]string{
@@ -53,7 +54,8 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway provider list":      {{}, {"-o", "yaml"}},
 		"slipway provider remove":    {{hostileName}},
 		"slipway get clusters":       {{}, {"-A"}, {"-o", "json"}, {"-o", "yaml"}},
-		"slipway get kubeconfig":     {{hostileName}, {"other"}},
+		"slipway get kubeconfig":     {{hostileName}, {"other"}, {hostileName, "--personal"}},
+		"slipway access credential":  {{hostileName}, {hostileName, "--context", hostileText}},
 		"slipway get machines":       {{"-o", "wide"}, {"-o", "name"}, {hostileText}, {"-l", hostileText}},
 		"slipway get hosts":          {{}, {"--cluster", hostileText}},
 		"slipway get snapshots":      {{}},

@@ -35,6 +35,7 @@ func TestSurvival(t *testing.T) {
 	k.stage("availability", func(t *testing.T) { cluster().testAvailability(t) })
 	k.step("settled", func(t *testing.T) { cluster().testSettled(t) })
 	k.step("safe defaults", func(t *testing.T) { cluster().testSafeDefaults(t) })
+	k.step("personal", func(t *testing.T) { cluster().testPersonal(t) })
 	k.stage("recovery", func(t *testing.T) { withSnapshots().testRecover(t) })
 	k.stage("update in place", func(t *testing.T) { withSnapshots().testInPlace(t) })
 	cluster()

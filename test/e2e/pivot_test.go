@@ -113,6 +113,7 @@ func (p *pivotTest) pivotWithKills() {
 	p.home = p.own.waitForCluster(p.home.key, 3, 0)
 	p.own.waitForControllers()
 	p.home.expectAddonsManaged(p.t)
+	p.home.personalKubectl(p.t, p.t.TempDir())("auth whoami", "slipway:admins:default/home")
 	logf(p.t, "%s", p.own.mustSlipway("pivot", "home")) // an update
 	if after := p.nodeUIDs(); !slices.Equal(before, after) {
 		p.t.Fatalf("the Nodes %v have become %v", before, after)

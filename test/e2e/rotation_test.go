@@ -42,6 +42,7 @@ func TestRotateAuthorities(t *testing.T) {
 		}
 		return ""
 	})
+	personal := during.personalKubectl(t, t.TempDir())
 	probes := []*probe{during.probeAPI(t), during.probeAPIConnection(t)}
 	// The whole rotation may take longer than the tests allow one command.
 	eventually(t, rotationTimeout, "the last step begins", func() string {
@@ -59,6 +60,7 @@ func TestRotateAuthorities(t *testing.T) {
 
 	w := m.waitForCluster(before.key, 3, 1)
 	w.expectVoters(t, 3)
+	personal("get nodes", "exit code 0")
 	w.testCheck(t) // metrics-server verifies the kubelets with the new authority
 	if actions := machineActions(); len(actions) != 2*(3*3+2) {
 		t.Errorf("want 11 replacements, got: %v", actions)

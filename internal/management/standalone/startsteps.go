@@ -16,6 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/management/standalone/access"
 	"github.com/slipway-project/slipway/internal/management/standalone/auditlog"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/management/standalone/encryption"
@@ -241,7 +242,10 @@ func (m *ManagementCluster) installObjects(ctx context.Context) (string, error) 
 	if m.objects = nil; err != nil {
 		return "", err
 	}
-	return "", install.Objects(ctx, m.AdminConfig(), objects)
+	if err := install.Objects(ctx, m.AdminConfig(), objects); err != nil {
+		return "", err
+	}
+	return "", access.UpdateRoles(ctx, m.AdminConfig())
 }
 
 func (m *ManagementCluster) startControllerManager(ctx context.Context) (string, error) {

@@ -36,6 +36,8 @@ type Request struct {
 	Name string
 	// Overwrite replaces the entries of that name if they were merged for another Cluster.
 	Overwrite bool
+	// Variant is set for a personal kubeconfig, which this program has written. It gets entries of its own, and may run a plug-in.
+	Variant string
 }
 
 // Result describes the merged context.
@@ -48,11 +50,11 @@ type Result struct {
 
 // Merge adds or renews the entries of a cluster. It never sets the current context, by which slipway finds the management cluster.
 func Merge(ctx context.Context, r Request) (Result, error) {
-	source, err := readSource(r.Kubeconfig)
+	source, err := r.readSource()
 	if err != nil {
 		return Result{}, fmt.Errorf("the kubeconfig of Cluster %s is not merged: %w", r.Cluster.GetName(), err)
 	}
-	m := &merger{Request: r, id: string(lifecycle.FirstUID(r.Cluster))}
+	m := &merger{Request: r, id: r.withVariant(string(lifecycle.FirstUID(r.Cluster)))}
 	if err := m.chooseFile(); err != nil {
 		return Result{}, err
 	}
@@ -60,7 +62,9 @@ func Merge(ctx context.Context, r Request) (Result, error) {
 	if err != nil {
 		return Result{}, fmt.Errorf("merge into %s: %w", m.result.File, err)
 	}
-	if wasShared {
+	if wasShared && r.Variant != "" {
+		m.note("only you can read %s now.", m.result.File)
+	} else if wasShared {
 		m.note("only you can read %s now, because it has the credentials of an administrator.", m.result.File)
 	}
 	m.result.Command = shell.Command("kubectl --context %s get nodes", m.result.Context)
@@ -72,9 +76,17 @@ func Merge(ctx context.Context, r Request) (Result, error) {
 	return m.result, nil
 }
 
+func (r Request) withVariant(name string) string {
+	if r.Variant == "" {
+		return name
+	}
+	return name + "-" + r.Variant
+}
+
 // readSource returns the fields of the current cluster and user. All editors of a namespace can write the Secret, so it must not
 // make kubectl run a program or send a local file.
-func readSource(text []byte) (map[section]*yamlv3.Node, error) {
+func (r Request) readSource() (map[section]*yamlv3.Node, error) {
+	text := r.Kubeconfig
 	if _, err := credentials.ParseKubeconfig(text); err != nil {
 		return nil, err
 	}
@@ -83,7 +95,7 @@ func readSource(text []byte) (map[section]*yamlv3.Node, error) {
 		return nil, err
 	}
 	current := config.Contexts[config.CurrentContext]
-	if user := config.AuthInfos[current.AuthInfo]; user.Exec != nil || user.AuthProvider != nil {
+	if user := config.AuthInfos[current.AuthInfo]; user.Exec != nil && r.Variant == "" || user.AuthProvider != nil {
 		return nil, errors.New("it runs a program to authenticate; write it to a file without --merge, and read it before you use it")
 	}
 	config.Clusters[current.Cluster].Extensions, config.AuthInfos[current.AuthInfo].Extensions = nil, nil
@@ -169,7 +181,7 @@ func (m *merger) merge(text []byte, source map[section]*yamlv3.Node) (merged []b
 	if m.target, err = parse(text); err != nil {
 		return nil, err
 	}
-	wanted, names := cmp.Or(m.Name, m.Cluster.GetName()), map[section]string{}
+	wanted, names := cmp.Or(m.Name, m.withVariant(m.Cluster.GetName())), map[section]string{}
 	for _, s := range []section{clusters, users, contexts} {
 		names[s] = m.chooseName(s, wanted)
 	}
@@ -189,7 +201,11 @@ func (m *merger) merge(text []byte, source map[section]*yamlv3.Node) (merged []b
 	if own := m.target.config.Contexts[m.result.Context]; own != nil && markOf(m.target.body(contexts, m.result.Context)) == m.id &&
 		m.target.config.Clusters[own.Cluster] != nil && own.AuthInfo != names[users] && m.defines(users, own.AuthInfo) {
 		source[contexts] = mapping()
-		m.note("context %s keeps its user %s; the administrator is the user %s.", m.result.Context, own.AuthInfo, names[users])
+		holder := "administrator"
+		if m.Variant != "" {
+			holder = "personal one"
+		}
+		m.note("context %s keeps its user %s; the %s is the user %s.", m.result.Context, own.AuthInfo, holder, names[users])
 	}
 	for _, s := range []section{clusters, contexts, users} {
 		m.target.put(s, names[s], m.id, source[s])

@@ -214,7 +214,7 @@ func FuzzMerge(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		m := &merger{Request: request("a"), id: "a"}
-		source, err := readSource(m.Kubeconfig)
+		source, err := m.readSource()
 		check(t, err)
 		merged, err := m.merge(text, source)
 		if err != nil {

@@ -21,16 +21,18 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone/install"
+	"github.com/slipway-project/slipway/internal/model/personal"
 )
 
 const (
 	// Namespace has the accounts. No user gets rights in it.
-	Namespace = "slipway-users"
+	Namespace = personal.TeammatesNamespace
 	// userLabel marks the account and the RoleBindings of a user.
 	userLabel = "slipway.dev/user"
 	// expiresAnnotation on an account has the end of its token.
@@ -47,19 +49,20 @@ var ErrExists = errors.New("already has access")
 // User has rights in some namespaces.
 type User struct {
 	Name string `json:"name"`
-	// Edit and View are namespaces.
+	// Edit, Admin and View are namespaces.
 	Edit    []string  `json:"edit,omitempty"`
+	Admin   []string  `json:"admin,omitempty"`
 	View    []string  `json:"view,omitempty"`
 	Expires time.Time `json:"expires,omitzero"`
 }
 
-func (u User) namespaces() []string { return slices.Concat(u.Edit, u.View) }
+func (u User) namespaces() []string { return slices.Concat(u.Edit, u.Admin, u.View) }
 
 // Request asks for a new user.
 type Request struct {
-	Name       string
-	Edit, View []string
-	Lifetime   time.Duration
+	Name              string
+	Edit, Admin, View []string
+	Lifetime          time.Duration
 }
 
 // Check finds the mistakes that need no management cluster.
@@ -71,19 +74,19 @@ func (r Request) Check() error {
 		return fmt.Errorf("--expires must be between 10m and %.0fh, such as 720h for 30 days", maxLifetime.Hours())
 	}
 	seen := map[string]bool{}
-	for _, namespace := range slices.Concat(r.Edit, r.View) {
+	for _, namespace := range slices.Concat(r.Edit, r.Admin, r.View) {
 		switch {
 		case len(validation.IsDNS1123Label(namespace)) > 0:
 			return fmt.Errorf("%q is not the name of a namespace; separate several names with commas", namespace)
 		case namespace == Namespace || strings.HasPrefix(namespace, "kube-"):
 			return fmt.Errorf("namespace %s belongs to the management cluster itself; choose one for clusters", namespace)
 		case seen[namespace]:
-			return fmt.Errorf("namespace %s is named twice; name it once, with --edit or with --view", namespace)
+			return fmt.Errorf("namespace %s is named twice; name it once, with --edit, --admin or --view", namespace)
 		}
 		seen[namespace] = true
 	}
 	if len(seen) == 0 {
-		return errors.New("name at least one namespace, with --edit or --view")
+		return errors.New("name at least one namespace, with --edit, --admin or --view")
 	}
 	return nil
 }
@@ -108,7 +111,7 @@ func (m Manager) Grant(ctx context.Context, request Request, deliver func(user U
 	if err := request.Check(); err != nil {
 		return err
 	}
-	user := User{Name: request.Name, Edit: request.Edit, View: request.View}
+	user := User{Name: request.Name, Edit: request.Edit, Admin: request.Admin, View: request.View}
 	for _, namespace := range user.namespaces() {
 		if err := m.checkNamespace(ctx, namespace); err != nil {
 			return err
@@ -137,6 +140,20 @@ func (m Manager) Grant(ctx context.Context, request Request, deliver func(user U
 	return nil
 }
 
+// UpdateRoles gives the users of an earlier version the rights of this one. Without users it writes nothing.
+func UpdateRoles(ctx context.Context, config *rest.Config) error {
+	api, err := kubernetes.NewForConfig(config)
+	if err != nil {
+		return err
+	}
+	if _, err := api.RbacV1().ClusterRoles().Get(ctx, viewRole, metav1.GetOptions{}); apierrors.IsNotFound(err) {
+		return nil
+	} else if err != nil {
+		return fmt.Errorf("read ClusterRole %s: %w", viewRole, err)
+	}
+	return install.Objects(ctx, config, sharedObjects())
+}
+
 // checkNamespace refuses the namespaces of providers, whose Secrets configure programs on the host.
 func (m Manager) checkNamespace(ctx context.Context, name string) error {
 	namespace, deployments := &corev1.Namespace{}, &appsv1.DeploymentList{}
@@ -160,7 +177,7 @@ func (m Manager) complete(ctx context.Context, user *User, account *corev1.Servi
 	if _, err := m.deleteBindings(ctx, user.Name); err != nil {
 		return "", err
 	}
-	for role, namespaces := range map[string][]string{editRole: user.Edit, viewRole: user.View} {
+	for role, namespaces := range map[string][]string{editRole: user.Edit, adminRole: user.Admin, viewRole: user.View} {
 		for _, namespace := range namespaces {
 			if err := m.Client.Create(ctx, newBinding(user.Name, role, namespace)); err != nil {
 				return "", fmt.Errorf("give %s rights in namespace %s: %w", user.Name, namespace, err)
@@ -223,6 +240,8 @@ func (m Manager) List(ctx context.Context) ([]User, error) {
 		switch user := byName[binding.Labels[userLabel]]; {
 		case user != nil && binding.RoleRef.Name == editRole:
 			user.Edit = append(user.Edit, binding.Namespace)
+		case user != nil && binding.RoleRef.Name == adminRole:
+			user.Admin = append(user.Admin, binding.Namespace)
 		case user != nil && binding.RoleRef.Name == viewRole:
 			user.View = append(user.View, binding.Namespace)
 		}

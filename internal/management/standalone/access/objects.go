@@ -10,12 +10,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/personal"
 )
 
 const (
 	editRole = "slipway-users-edit"
 	viewRole = "slipway-users-view"
-	// kindsRole has the only right outside namespaces: slipway plan reads the CRDs.
+	// adminRole is viewRole for administrators of the workload clusters.
+	adminRole = "slipway-users-admin"
+	// kindsRole has the only rights outside namespaces: slipway plan reads the CRDs, and personal certificates need requests.
 	kindsRole = "slipway-users-kinds"
 	// usersGroup is the group that the API server gives all accounts in Namespace.
 	usersGroup = "system:serviceaccounts:" + Namespace
@@ -24,7 +27,7 @@ const (
 // clusterGroups also have the kinds of other providers. clusterctl's inventory is not among them.
 var clusterGroups = []string{
 	"cluster.x-k8s.io", "addons.cluster.x-k8s.io", "bootstrap.cluster.x-k8s.io", "controlplane.cluster.x-k8s.io", "infrastructure.cluster.x-k8s.io",
-	"ipam.cluster.x-k8s.io", "infrastructure.slipway.dev", "etcd.slipway.dev",
+	"ipam.cluster.x-k8s.io", "infrastructure.slipway.dev", "etcd.slipway.dev", "maintenance.slipway.dev",
 }
 
 // sharedObjects returns the objects that all users need. Kubernetes' roles edit and view do not fit: the first may
@@ -36,16 +39,22 @@ func sharedObjects() []client.Object {
 		{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: read},
 		{APIGroups: []string{"", "events.k8s.io"}, Resources: []string{"events"}, Verbs: read},
 		{APIGroups: []string{""}, Resources: []string{"namespaces"}, Verbs: []string{"get"}},
+		personal.Viewer.Rule(),
 	}
+	admin := append([]rbacv1.PolicyRule{personal.Admin.Rule()}, view...)
 	edit := append([]rbacv1.PolicyRule{
 		{APIGroups: clusterGroups, Resources: []string{rbacv1.ResourceAll}, Verbs: write},
 		{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: read},
 		{APIGroups: []string{""}, Resources: []string{"configmaps", "secrets"}, Verbs: write},
-	}, view...)
-	kinds := []rbacv1.PolicyRule{{APIGroups: []string{"apiextensions.k8s.io"}, Resources: []string{"customresourcedefinitions"}, Verbs: read}}
+	}, admin...)
+	kinds := []rbacv1.PolicyRule{
+		{APIGroups: []string{"apiextensions.k8s.io"}, Resources: []string{"customresourcedefinitions"}, Verbs: read},
+		personal.RequestRule(),
+	}
 	return append(classPolicy(),
 		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: Namespace}},
 		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: viewRole}, Rules: view},
+		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: adminRole}, Rules: admin},
 		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: editRole}, Rules: edit},
 		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: kindsRole}, Rules: kinds},
 		&rbacv1.ClusterRoleBinding{
