@@ -16,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/etcdcare"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/records"
@@ -32,6 +33,8 @@ func testRecordPolicy(t *testing.T, s *server) {
 		{"Cluster", clusterv1.EtcdRestoreAnnotation, text(restore.Record{Step: restore.Fencing}), text(restore.Record{Step: restore.Done})},
 		{"Cluster", clusterv1.AuthorityRotationAnnotation, text(authorities.Progress{Step: 2}), text(authorities.Progress{Request: `"step":`})},
 		{"Machine", inplace.RecordAnnotation, text(inplace.Record{Step: inplace.Failed}), text(inplace.Record{Step: inplace.RolledBack})},
+		{"Cluster", hostcare.RequestAnnotation, text(hostcare.Run{Stopped: `"ended":`}), text(hostcare.Run{Ended: metav1.Now().Time})},
+		{"Machine", hostcare.RecordAnnotation, text(hostcare.Record{Step: hostcare.Away}), ""},
 		{"MachineSet", inplace.RolloutAnnotation, text(inplace.Rollout{Mixed: true}), ""},
 		{"KubeadmControlPlane", controlplanev1.EtcdCareAnnotation, care(false), care(true)},
 		{"Host", clusterv1.MoveAnnotation, `{"phase":"Held"}`, ""},

@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -151,7 +152,7 @@ func isBetterTarget(machine, best *clusterv1.Machine) bool {
 // mayBeBroken includes a running update in place, which the fence stops without a rollback.
 func mayBeBroken(machine *clusterv1.Machine) bool {
 	update := inplace.RecordOf(machine)
-	return machines.RemediationRequested(machine) || update.Restarts() || update.Damaged || update.Step == inplace.Unknown
+	return machines.RemediationRequested(machine) || update.Restarts() || update.Damaged || update.Step == inplace.Unknown || hostcare.RecordOf(machine).MayBeOff()
 }
 
 func changesSince(s state, source restore.Snapshot) []string {

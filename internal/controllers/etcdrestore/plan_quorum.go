@@ -12,6 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -70,8 +71,11 @@ func quorumProblemOf(s state, all []*clusterv1.Machine) string {
 			conditions.HasStatus(machine.Status.Conditions, clusterv1.InfrastructureReadyCondition, metav1.ConditionFalse) {
 			problem = "is not ready at its provider"
 		}
+		if care := hostcare.RecordOf(machine); care.Outage && care.MayBeOff() {
+			continue // a user has accepted that it stops
+		}
 		if update := inplace.RecordOf(machine); s.Members[machine.Name].State == restore.Stopped && !machines.Deleting(machine) {
-			if precedence.Running(nil, machine) != 0 {
+			if precedence.Running(nil, machine) != 0 && update.Active() {
 				continue
 			} else if update.Damaged {
 				broken++

@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -166,6 +167,8 @@ func moveLeader(s *state, machine *machineState) *plan.Decision {
 	cause := "deleted"
 	if machine.update.Active() && !machine.deleting {
 		cause = "updated"
+	} else if hostcare.RecordOf(machine).Holds() && !machine.deleting {
+		cause = "taken out of service"
 	}
 	return new(plan.Act("MovingLeader", "", plan.Operate{
 		System: etcd.System, Reason: fmt.Sprintf("Machine %s is being %s, and etcd would stop until the election of another leader", machine.Name, cause),
@@ -212,6 +215,9 @@ func waitBeforeRelease(s *state, machine *machineState) *plan.Decision {
 func neededReason(s *state, machine *machineState) string {
 	if !slices.ContainsFunc(s.all, func(other *machineState) bool { return other != machine && other.healthy }) {
 		return "no other Machine of the control plane is healthy"
+	}
+	if cause := neededForCare(s, machine); cause != "" {
+		return cause
 	}
 	if !anyHealthy(s.active) {
 		return "all other healthy Machines of the control plane are being deleted too"

@@ -36,6 +36,7 @@ type remediationCheck func(*state, *machineState) *remediationRefusal
 // was never initialized, because it has no data to lose.
 var remediationChecks = []remediationCheck{
 	checkNoneInProgress, checkRetriesLeft, checkRetryPeriod,
+	checkNoneInCare,
 	checkJoinNotHeld, checkNotOnlyMachine, checkNoneJoining, checkNoneDeleting, checkReachable, checkQuorum, checkOtherHealthy, checkVolumes, checkReplaceable,
 }
 

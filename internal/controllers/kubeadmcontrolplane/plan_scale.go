@@ -337,7 +337,7 @@ func removalBlockers(s *state, removed *machineState) []string {
 	if s.unreachable != "" {
 		return []string{s.unreachable}
 	}
-	var problems []string
+	problems := hostsInCare(s)
 	for _, machine := range sortedByAge(s.all) {
 		switch {
 		case machine == removed:

@@ -32,6 +32,7 @@ var machineSteps = []step{
 	{decide: releaseDeletingMachines},
 	{decide: checkMaximum, final: true},
 	{decide: remediate},
+	{decide: spareHost},
 
 	// Complete the control plane, and initialize it with the first Machine.
 	{stopIf: lacksCertificates, decide: adoptMachines},

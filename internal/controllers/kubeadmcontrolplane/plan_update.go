@@ -168,6 +168,8 @@ func restartBlockers(s *state, machine *machineState) []string {
 		return []string{s.unreachable}
 	case !machine.Status.NodeRef.IsDefined() || machine.mayStillJoin:
 		return []string{"it has not joined yet"}
+	case len(hostsInCare(s)) > 0:
+		return hostsInCare(s)
 	case mayBeDown:
 		return quorumBlockers(s, machine)
 	case running(s).Holds(precedence.Update):

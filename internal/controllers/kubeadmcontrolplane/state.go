@@ -16,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
@@ -185,7 +186,7 @@ func (s *state) deriveMember(machine *machineState) {
 }
 
 func (m *machineState) remediationRequested() bool {
-	return m.givenUp || machines.RemediationRequested(m.Machine)
+	return m.givenUp && !hostcare.RecordOf(m).SuspendsRepair() || machines.RemediationRequested(m.Machine)
 }
 
 func (s *state) deriveHealth(machine *machineState) {

@@ -9,7 +9,6 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
 // observeUpdate asks the API server before a cordon is lifted: the cache of Nodes may be ahead of the cache of Machines.
@@ -17,11 +16,11 @@ func observeUpdate(ctx context.Context, reader engine.Reader, s *Snapshot) error
 	if drainsForUpdate(s.Machine) {
 		observeDrain(ctx, reader, s)
 	}
-	if !hasUpdateCordon(s.Node.Value) || s.Machine.DeletionTimestamp != nil || inplace.RecordOf(s.Machine).OutOfService() {
+	if !hasUpdateCordon(s.Node.Value) || s.Machine.DeletionTimestamp != nil || keepsCordon(s.Machine) {
 		return nil
 	}
 	current := &clusterv1.Machine{}
 	err := reader.APIReader().Get(ctx, client.ObjectKeyFromObject(s.Machine), current)
-	s.StaleUpdate = inplace.RecordOf(current).OutOfService()
+	s.StaleUpdate = keepsCordon(current)
 	return client.IgnoreNotFound(err)
 }

@@ -245,6 +245,8 @@ func progress(s state, shown clusterv1.MachineStatus) plan.Decision {
 		return plan.Block(clusterv1.InPlaceUpdateFailedReason, s.update.Message(s.Machine))
 	case s.update.Active():
 		return plan.Wait(clusterv1.InPlaceUpdatingReason, s.update.Message(s.Machine))
+	case s.care.OutOfService():
+		return plan.Wait(s.care.Reason(), s.care.Message(s.Machine))
 	case !s.Node.OK() && s.Connection.Connected:
 		// The cluster answers, but its response is unusable or this request failed. No event announces a
 		// change.

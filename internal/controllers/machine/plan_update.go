@@ -8,18 +8,41 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
-// drainsForUpdate reports whether an update in place waits for the drain. Controller machineupdate has the other steps, and the deadline.
+// drainsForUpdate reports whether an update in place or the care of a host waits for the drain. Their controllers have the other steps, and the deadline.
 func drainsForUpdate(machine *clusterv1.Machine) bool {
-	return machine.DeletionTimestamp == nil && inplace.RecordOf(machine).Step == inplace.Draining
+	return machine.DeletionTimestamp == nil && (inplace.RecordOf(machine).Step == inplace.Draining || hostcare.RecordOf(machine).Step == hostcare.Draining)
+}
+
+func keepsCordon(machine *clusterv1.Machine) bool {
+	return inplace.RecordOf(machine).OutOfService() || hostcare.RecordOf(machine).OutOfService()
+}
+
+// drainForCare also cordons a Node that is excluded from drains.
+func drainForCare(s state) plan.Decision {
+	decided, done := drainNode(s)
+	switch node := s.Node.Value; {
+	case done && node != nil && !node.Spec.Unschedulable:
+		return plan.Act(s.care.Reason(), "", cordonForUpdate(s, node))
+	case done:
+		return hostcare.Advance(s.Machine, hostcare.Drained, s.Now, "its Node is drained")
+	}
+	if noted := hostcare.Stay(s.Machine, decided.Outcome.Message); len(decided.Actions) == 0 && len(noted.Actions) > 0 {
+		return noted
+	}
+	return decided
 }
 
 func drainForUpdate(s state) plan.Decision {
+	if s.care.Step == hostcare.Draining {
+		return drainForCare(s)
+	}
 	decided, done := drainNode(s)
 	if done {
 		return plan.Act(clusterv1.InPlaceUpdatingReason, "", inplace.Write(s.Machine, s.update.AfterDrain(s.Machine, s.Now), "its Node is drained"))
@@ -33,9 +56,13 @@ func drainForUpdate(s state) plan.Decision {
 
 // cordonForUpdate tests the resource version, so that it never claims the cordon of a user.
 func cordonForUpdate(s state, node *corev1.Node) plan.Patch {
-	return plan.Patch{Ref: nodeRef(s, node), Reason: "its Machine is updated in place", Operations: []plan.PatchOperation{
+	id, reason := s.update.ID, "its Machine is updated in place"
+	if s.care.Step == hostcare.Draining {
+		id, reason = s.care.Reason(), "its host is taken out of service"
+	}
+	return plan.Patch{Ref: nodeRef(s, node), Reason: reason, Operations: []plan.PatchOperation{
 		{Op: "test", Path: "/metadata/resourceVersion", Value: node.ResourceVersion},
-		inplace.SetAnnotation(node, inplace.CordonAnnotation, s.update.ID),
+		inplace.SetAnnotation(node, inplace.CordonAnnotation, id),
 		{Op: "add", Path: "/spec/unschedulable", Value: true},
 	}}
 }
@@ -46,7 +73,7 @@ func hasUpdateCordon(node *corev1.Node) bool {
 
 // liftCordon depends on the Node alone, so it also works after a restore of either cluster.
 func liftCordon(s state) []plan.Action {
-	if !hasUpdateCordon(s.Node.Value) || s.StaleUpdate || s.update.OutOfService() {
+	if !hasUpdateCordon(s.Node.Value) || s.StaleUpdate || keepsCordon(s.Machine) {
 		return nil
 	}
 	patch := plan.RemoveAnnotation(nodeKind, s.Node.Value, inplace.CordonAnnotation, "the update of its Machine has ended")
@@ -56,8 +83,9 @@ func liftCordon(s state) []plan.Action {
 }
 
 // runsUpdate reports whether a Pod may be this program. In a cluster that manages itself it may have no other Node.
+// It leaves a host in maintenance, which does not return by itself.
 func runsUpdate(s state, pod *corev1.Pod) bool {
-	return !s.deleting && pod.Labels["app"] == "slipway-controllers"
+	return !s.deleting && pod.Labels["app"] == "slipway-controllers" && (!s.care.Maintenance || s.care.Outage || s.care.Step != hostcare.Draining)
 }
 
 // rolloutDifferences compares a Machine with its MachineDeployment, and adds its way if a MachineSet has chosen one.
@@ -84,6 +112,8 @@ func updatingCondition(s state) metav1.Condition {
 		return conditions.True(clusterv1.UpdatingCondition, clusterv1.InPlaceUpdateFailedReason, s.update.Message(s.Machine))
 	case s.update.Active():
 		return conditions.True(clusterv1.UpdatingCondition, clusterv1.InPlaceUpdatingReason, s.update.Message(s.Machine))
+	case s.care.OutOfService():
+		return conditions.True(clusterv1.UpdatingCondition, s.care.Reason(), s.care.Message(s.Machine))
 	case hasUpdateCordon(s.Node.Value):
 		return conditions.True(clusterv1.UpdatingCondition, clusterv1.InPlaceUpdatingReason, "lifting the cordon of its Node")
 	case s.update.Step == inplace.RolledBack:

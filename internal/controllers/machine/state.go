@@ -11,6 +11,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -42,6 +43,8 @@ type state struct {
 	awaitsRestore bool
 	// update is the Machine's update in place, which shares the drain with the deletion.
 	update inplace.Record
+	// care is the reboot or the maintenance of its host, which does so too.
+	care hostcare.Record
 }
 
 func newState(snapshot Snapshot) state {
@@ -67,11 +70,17 @@ func newState(snapshot Snapshot) state {
 	if s.update = inplace.RecordOf(machine); drainsForUpdate(machine) {
 		s.needsNodeCleanup, started.NodeDrainStartTime = true, metav1.NewTime(s.update.Since)
 	}
+	drainTimeout := machine.Spec.Deletion.NodeDrainTimeoutSeconds
+	if s.care = hostcare.RecordOf(machine); s.care.Step == hostcare.Draining && !s.deleting {
+		if started.NodeDrainStartTime = metav1.NewTime(s.care.Since); s.care.Maintenance {
+			drainTimeout = nil // its user takes the end of the drain as proof
+		}
+	}
 	restoring := s.deleting && s.hasNode && !s.clusterDeleting && !machines.IsControlPlane(machine) && restore.InProgress(snapshot.Cluster)
 	// Draining and the wait for volumes are over once the host is being deleted or the wait for pre-terminate hooks has begun.
 	over := !s.hostMayExist || s.infrastructure != nil && s.infrastructure.GetDeletionTimestamp() != nil ||
 		!started.WaitForPreTerminateHookStartTime.IsZero() && !restoring
-	s.drain = newTimedStep(s, clusterv1.DrainingNodeReason, clusterv1.ExcludeNodeDrainingAnnotation, started.NodeDrainStartTime, machine.Spec.Deletion.NodeDrainTimeoutSeconds, over)
+	s.drain = newTimedStep(s, clusterv1.DrainingNodeReason, clusterv1.ExcludeNodeDrainingAnnotation, started.NodeDrainStartTime, drainTimeout, over)
 	s.detach = newTimedStep(s, clusterv1.WaitingForVolumeDetachReason, clusterv1.ExcludeWaitForNodeVolumeDetachAnnotation,
 		started.WaitForNodeVolumeDetachStartTime, machine.Spec.Deletion.NodeVolumeDetachTimeoutSeconds, over || !s.deleting)
 	s.awaitsRestore = restoring && !s.drain.over

@@ -121,7 +121,7 @@ func phase(s state, shown clusterv1.MachineStatus, outcome plan.Outcome) cluster
 		return clusterv1.MachinePhaseDeleting
 	case infrastructure.Reason == clusterv1.ObjectDeletedReason || shown.Deprecated.V1Beta1.FailureReason != nil:
 		return clusterv1.MachinePhaseFailed
-	case s.update.OutOfService():
+	case s.update.OutOfService(), s.care.OutOfService():
 		return clusterv1.MachinePhaseUpdating
 	case ptr.Deref(shown.Initialization.InfrastructureProvisioned, false) && shown.NodeRef.IsDefined():
 		return clusterv1.MachinePhaseRunning

@@ -11,6 +11,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -130,7 +131,7 @@ func machineSetState(set *clusterv1.MachineSet, owned []*clusterv1.Machine) mach
 	for _, machine := range owned {
 		available := conditions.Find(machine.Status.Conditions, clusterv1.AvailableCondition)
 		annotated := machines.HasDeleteAnnotation(machine) && !allAnnotated
-		if !machines.Deleting(machine) && volumes.Held(machine) {
+		if !machines.Deleting(machine) && (volumes.Held(machine) || hostcare.RecordOf(machine).Holds()) {
 			state.Held, annotated = state.Held+1, false
 			if !machines.Available(machine) {
 				state.HeldUnavailable++

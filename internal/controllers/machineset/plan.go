@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/owners"
@@ -170,8 +171,13 @@ func surplusMachines(s state) []*clusterv1.Machine {
 	return slices.DeleteFunc(order[:len(order)-s.replicas], machines.Deleting)
 }
 
-// holdSurplus returns nil unless local volumes hold a surplus Machine.
+// holdSurplus returns nil unless local volumes or the care of its host hold a surplus Machine.
 func holdSurplus(s state) *plan.Decision {
+	for _, machine := range surplusMachines(s) {
+		if record := hostcare.RecordOf(machine); record.Holds() {
+			return new(plan.Wait(hostcare.MaintenanceReason, record.Message(machine)))
+		}
+	}
 	if !slices.ContainsFunc(s.active, volumes.Held) {
 		return nil
 	}
@@ -181,6 +187,9 @@ func holdSurplus(s state) *plan.Decision {
 func surplusDeletes(s state) []plan.Action {
 	var deletes []plan.Action
 	for _, machine := range surplusMachines(s) {
+		if hostcare.RecordOf(machine).Holds() {
+			continue
+		}
 		if !volumes.Held(machine) {
 			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: "there are more Machines than spec.replicas"})
 		}

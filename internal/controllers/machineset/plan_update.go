@@ -13,6 +13,7 @@ import (
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/hooks"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -225,7 +226,7 @@ func takeTemplate(s state) plan.Patch {
 
 // givesUp explains why an outdated Machine is deleted in a rollout in place; empty if it is not.
 func givesUp(s state, machine *clusterv1.Machine) string {
-	if s.Update == nil || !differs(s, machine, s.Deployment.Spec.Template) {
+	if s.Update == nil || !differs(s, machine, s.Deployment.Spec.Template) || hostcare.RecordOf(machine).SuspendsRepair() {
 		return ""
 	}
 	strategy, _ := inplace.StrategyOf(s.Deployment)
@@ -297,6 +298,9 @@ func withinBudget(s state, routes []route.Route) plan.Decision {
 	}
 	for _, way := range routes {
 		machine := way.Machine
+		if hostcare.RecordOf(machine).Holds() {
+			continue
+		}
 		unhealthy := conditions.HasStatus(machine.Status.Conditions, clusterv1.ReadyCondition, metav1.ConditionFalse) && !machines.Unreachable(machine) &&
 			!conditions.HasStatus(machine.Status.Conditions, clusterv1.UpdatingCondition, metav1.ConditionTrue)
 		if inplace.RecordOf(machine).Damaged || unhealthy && machine.Status.NodeRef.IsDefined() && !machines.RemediationRequested(machine) {

@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -101,7 +102,7 @@ func scalingDownCondition(s state, outcome plan.Outcome) metav1.Condition {
 	})
 	if deleteFailed {
 		message += ": " + s.LastFailure.Message
-	} else if outcome.Reason == volumes.AtRiskReason {
+	} else if outcome.Reason == volumes.AtRiskReason || outcome.Reason == hostcare.MaintenanceReason {
 		message += " is blocked: " + outcome.Message
 	}
 	return conditions.True(clusterv1.ScalingDownCondition, clusterv1.ScalingDownReason, message)

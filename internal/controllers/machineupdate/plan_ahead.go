@@ -6,6 +6,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/records"
 )
 
 // maxRemovals may fail; then unused programs stay until the next update. Servers ban clients whose logins keep failing.
@@ -36,7 +37,7 @@ func stageAhead(s Snapshot) plan.Decision {
 		staging.Ended = true
 		return act(inplace.WriteStaging(s.Machine, staging, "its node has the programs"))
 	case s.LastFailure.Of(send):
-		staging.Ended, staging.Problem = true, short(s.LastFailure.Message)
+		staging.Ended, staging.Problem = true, records.Short(s.LastFailure.Message)
 		return act(inplace.WriteStaging(s.Machine, staging, "it gets the programs at its turn"), remove)
 	}
 	return act(send)

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/records"
 )
 
 // verify does not trust the updater, which may have changed nothing.
@@ -27,7 +28,7 @@ func verify(s state) plan.Decision {
 		return s.stay(problem)
 	case !s.record.Extension && !s.record.Irreversible:
 		record := s.record.At(inplace.RollingBack, s.Now)
-		record.Problem = short(s.timedOut(problem))
+		record.Problem = records.Short(s.timedOut(problem))
 		return s.write(record, record.Problem)
 	case s.Workload.OK():
 		return s.fail(s.timedOut(problem), true)

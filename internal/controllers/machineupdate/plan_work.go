@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/records"
 )
 
 func operate(operation plan.Operation, reason string) plan.Action {
@@ -115,7 +116,7 @@ func callExtension(s state) plan.Decision {
 func interrupt(s state, step hooks.Step) plan.Decision {
 	record := s.record
 	if record.Interrupted, record.Detail = true, ""; step.Failed {
-		record.Problem = short(step.Message)
+		record.Problem = records.Short(step.Message)
 	}
 	return s.write(record, "the permission to restart it has expired")
 }

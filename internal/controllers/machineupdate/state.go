@@ -8,13 +8,11 @@ import (
 	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/precedence"
+	"github.com/slipway-project/slipway/internal/model/records"
 )
 
 const (
@@ -44,15 +42,7 @@ type state struct {
 func newState(snapshot Snapshot) state {
 	s := state{Snapshot: snapshot, record: inplace.RecordOf(snapshot.Machine), timeout: stepTimeout}
 	s.attempt = inplace.Attempt{Machine: plan.RefTo(kind, s.Machine), ID: s.record.ID}
-	s.age = min(s.Now.Sub(s.record.Since), s.Now.Sub(s.Watching))
-	if restored, _ := restore.RecordOf(s.Cluster); restored != nil {
-		s.age = min(s.age, s.Now.Sub(restored.Since))
-	}
-	if paused := conditions.Find(s.Machine.Status.Conditions, clusterv1.PausedCondition); paused != nil && paused.Status == metav1.ConditionTrue {
-		s.age = 0 // the condition follows the end of the pause
-	} else if paused != nil {
-		s.age = min(s.age, s.Now.Sub(paused.LastTransitionTime.Time))
-	}
+	s.age = precedence.Unheld(min(s.Now.Sub(s.record.Since), s.Now.Sub(s.Watching)), s.Cluster, s.Machine, s.Now)
 	if drain := s.Machine.Spec.Deletion.NodeDrainTimeoutSeconds; s.record.Step == inplace.Draining && drain != nil {
 		s.timeout += time.Duration(*drain) * time.Second // the update continues after the user's timeout
 	}
@@ -93,7 +83,7 @@ func (s state) advance(step inplace.Step, reason string) plan.Decision {
 // fail ends the attempt. damaged is false if the machine works as before.
 func (s state) fail(problem string, damaged bool) plan.Decision {
 	record := s.record.At(inplace.CleaningUp, s.Now)
-	record.Problem, record.Damaged = short(problem), damaged
+	record.Problem, record.Damaged = records.Short(problem), damaged
 	return s.write(record, "its update has failed")
 }
 
@@ -104,18 +94,12 @@ func (s state) stay(detail string, actions ...plan.Action) plan.Decision {
 			detail = s.LastFailure.Message
 		}
 	}
-	if record := s.record; record.Detail != short(detail) {
-		record.Detail = short(detail)
+	if record := s.record; record.Detail != records.Short(detail) {
+		record.Detail = records.Short(detail)
 		actions = append([]plan.Action{inplace.Write(s.Machine, record, inplace.DetailReason)}, actions...)
 	}
 	if len(actions) > 0 {
 		return plan.Act(clusterv1.InPlaceUpdatingReason, "", actions...)
 	}
 	return plan.Wait(clusterv1.InPlaceUpdatingReason, s.record.Message(s.Machine))
-}
-
-// short limits a text for the record, which several conditions repeat.
-func short(text string) string {
-	const longest = 1000
-	return strings.ToValidUTF8(text[:min(len(text), longest)], "")
 }

@@ -71,11 +71,14 @@ func Free(host *hostsv1.Host) bool { return Busy(host) == "" }
 // Busy returns why no machine can claim a Host, in words that follow its name; empty if it is free.
 func Busy(host *hostsv1.Host) string {
 	_, paused := host.Annotations[clusterv1.PausedAnnotation]
+	_, maintained := host.Annotations[hostsv1.MaintenanceAnnotation]
 	switch claim := host.Spec.Claim; {
 	case host.Status.State == hostsv1.HostQuarantined || claim != nil && claim.Phase == hostsv1.ClaimQuarantined:
 		return "quarantined (see slipway host release)"
 	case claim != nil && claim.Phase == hostsv1.ClaimActive:
 		return "in use"
+	case maintained:
+		return "in maintenance (see slipway host maintain --done)"
 	case claim != nil || host.Status.State == hostsv1.HostCleaning:
 		return "being cleaned"
 	case host.DeletionTimestamp != nil:
