@@ -57,8 +57,15 @@ func hostRows(list []hostsv1.Host, withNamespace, wide bool) [][]string {
 		for _, finding := range host.Status.Findings {
 			checks = append(checks, string(finding.Check))
 		}
+		if system.RebootRequired {
+			checks = append(checks, "RebootRequired")
+		}
+		state := string(host.Status.State)
+		if _, requested := host.Annotations[hostsv1.MaintenanceAnnotation]; requested {
+			state = strings.TrimPrefix(state+",Maintenance", ",")
+		}
 		row := []string{
-			host.Namespace, host.Name, host.Spec.Address, string(host.Status.State), claim.Cluster, cpus, memory, strings.Join(slices.Compact(checks), ","),
+			host.Namespace, host.Name, host.Spec.Address, state, claim.Cluster, cpus, memory, strings.Join(slices.Compact(checks), ","),
 			claim.Machine, host.Spec.FailureDomain, system.Architecture, system.OperatingSystem,
 		}
 		rows = append(rows, row)

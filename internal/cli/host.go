@@ -23,7 +23,7 @@ func (t *tool) hostCommand() *cobra.Command {
 	return commandGroup("host", "Manage the Linux hosts (bare metal or VMs) on which clusters run",
 		`  slipway host add admin@10.0.0.11 admin@10.0.0.12 admin@10.0.0.13 --key ~/.ssh/fleet
   slipway host list`,
-		t.hostAddCommand(), t.hostListCommand(), t.hostCheckCommand(), t.hostReleaseCommand(), t.hostRemoveCommand())
+		t.hostAddCommand(), t.hostListCommand(), t.hostCheckCommand(), t.hostMaintainCommand(), t.hostReleaseCommand(), t.hostRemoveCommand())
 }
 
 func (t *tool) hostAddCommand() *cobra.Command {

@@ -94,6 +94,8 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway host add":           {{hostileText}, {server.address, "--key", hostileText}, {server.address, "--label", hostileText}},
 		"slipway host list":          {{}, {"-A", "-o", "wide"}, {"-o", "yaml"}},
 		"slipway host check":         {{hostileName}, {hostileText}},
+		"slipway host maintain":      {{hostileName, "--timeout=1ms"}, {hostileName, "--done", "--timeout=1ms"}, {hostileText}},
+		"slipway rollout reboot":     {{hostileName}, {hostileName, "--cancel"}},
 		"slipway host release":       {{hostileName}, {hostileText}},
 		"slipway host remove":        {{hostileName}, {hostileText}},
 		"slipway image load":         {{"./" + hostileText, "--cluster", hostileName}, {manifest, "--cluster", hostileName}},

@@ -26,11 +26,12 @@ var rolloutKinds = map[schema.GroupVersionKind][]string{
 }
 
 func (t *tool) rolloutCommand() *cobra.Command {
-	return commandGroup("rollout", "Follow, restart, pause and resume rollouts",
+	return commandGroup("rollout", "Follow, restart, pause and resume rollouts, and reboot hosts",
 		`  slipway rollout status cluster/demo
   slipway rollout restart machinedeployment/demo-workers
   slipway rollout pause kcp/demo-control-plane`,
 		t.rolloutStatusCommand(),
+		t.rolloutRebootCommand(),
 		t.rolloutVerbCommand("restart", "Replace all machines",
 			`Replace all existing machines, although nothing has changed, with the rollout strategy of the object. This
 sets spec.rollout.after to the current time. On Hosts, it first checks that there are enough.`, destructiveUse, rollout.Restart),

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
@@ -80,6 +81,9 @@ func (s *Simulator) restartNode(machine *clusterv1.Machine) error {
 // copyUpdates reads the approved changes of the updates in progress, which may differ from the specs of their owners by now.
 func (s *Simulator) copyUpdates(ctx context.Context, source Source, copied *CopyResult) {
 	for _, machine := range s.machineObjects() {
+		if care := hostcare.RecordOf(machine); care.Holds() && !care.Maintenance {
+			copied.addNote("The reboot of Host %s does not end in this plan, so other work may seem to wait; plan again after it.", care.Host)
+		}
 		record := inplace.RecordOf(machine)
 		if !record.Active() || record.Step == inplace.CleaningUp {
 			continue

@@ -21,6 +21,8 @@ func reboot(s state, m member) plan.Decision {
 	switch record := m.record; {
 	case !s.owns(m) && !isAtWork(m), record.Step == hostcare.Waiting && !s.awaits(s.run, m):
 		return m.write(hostcare.Record{}, "its reboot is not wanted any more")
+	case s.owns(m) && s.run.Stopped != "" && record.SuspendsRepair(): // the process has ended between the two writes
+		return fail(s, m, s.run.Stopped)
 	case record.In(hostcare.Asking, hostcare.Admitted) && cmp.Or(s.Closed, rebootObstacle(s, m)) != "":
 		return m.write(hostcare.Record{}, "its reboot has to wait")
 	case record.Step == hostcare.Admitted:

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
@@ -178,7 +179,7 @@ func MachineDeploymentProblems(tree clustertree.Tree, deployment clusterv1.Machi
 func machineProblems(tree clustertree.Tree, machines []clusterv1.Machine) []Problem {
 	var list []Problem
 	for _, machine := range machines {
-		if infra := tree.InfraMachines[machine.Name]; infra != nil {
+		if infra := tree.InfraMachines[machine.Name]; infra != nil && !hostcare.RecordOf(&machine).MayBeOff() {
 			list = append(list, problemsOf(tree, clustertree.Of(infra))...)
 		}
 		if bootstrap := tree.BootstrapConfigs[machine.Name]; bootstrap != nil {

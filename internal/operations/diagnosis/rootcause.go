@@ -13,6 +13,7 @@ import (
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -85,7 +86,7 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 	if a.Cluster != nil && conditions.HasStatus(a.Cluster.Status.Conditions, clusterv1.EtcdQuorumLostCondition, metav1.ConditionTrue) {
 		return new(clustertree.OfCluster(a.Cluster)), nil
 	}
-	if a.refusesCorrection(object) {
+	if a.refusesCorrection(object) || hostcare.RecordOf(object).OutOfService() && updateOf(object) != nil {
 		return nil, nil
 	}
 	if owner := a.ControllerOf(object); owner != nil && !visited[owner.String()] && lacksObject(object) && failedWrite(a, *owner, condition) != nil && !isReady(*owner) {
@@ -171,7 +172,7 @@ func isMissingReference(condition metav1.Condition) bool {
 }
 
 // rootReasons need action if they are the root cause. Otherwise the object may work in spite of them.
-var rootReasons = append([]string{machines.TemplateChangedReason, clusterv1.InPlaceUpdateFailedReason}, missingReferenceReasons...)
+var rootReasons = append([]string{machines.TemplateChangedReason, clusterv1.InPlaceUpdateFailedReason, hostcare.StoppedReason}, missingReferenceReasons...)
 
 func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condition) Problem {
 	condition = a.evidence(object, condition)

@@ -10,6 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -77,9 +78,10 @@ func awaitsTopology(tree clustertree.Tree, owner clustertree.Object) bool {
 	return found != nil && found.ObservedGeneration < tree.Cluster.Generation
 }
 
-// updateOf returns the condition of a Machine whose update in place runs or has failed. It explains the Machine's other conditions.
+// updateOf returns the condition of a Machine whose update in place runs or has failed, or whose host is out of service.
+// It explains the Machine's other conditions.
 func updateOf(object clustertree.Object) *metav1.Condition {
-	if object.GetDeletionTimestamp() != nil || inplace.RecordOf(object).Step == "" {
+	if object.GetDeletionTimestamp() != nil || inplace.RecordOf(object).Step == "" && !hostcare.RecordOf(object).OutOfService() {
 		return nil
 	}
 	return findCondition(object.Conditions, func(c metav1.Condition) bool { return c.Type == clusterv1.UpdatingCondition && c.Message != "" })

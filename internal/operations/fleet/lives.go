@@ -15,6 +15,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -106,7 +107,7 @@ func (l Life) continued(machine *clusterv1.Machine, provided []metav1.Condition,
 	switch deleted := machine.DeletionTimestamp; {
 	case deleted != nil && now.Sub(deleted.Time) < patience:
 		l.Tone = Busy
-	case deleted == nil && update.Active():
+	case deleted == nil && update.Active(), deleted == nil && hostcare.RecordOf(machine).Holds():
 		l.Tone = Busy
 	case update.Ended():
 		l.Tone = Bad

@@ -18,6 +18,7 @@ import (
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/delivery"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/protection"
@@ -33,7 +34,7 @@ var stateAnnotations = []string{
 	corev1.LastAppliedConfigAnnotation, "cluster.x-k8s.io/conversion-data", clusterv1.V1Beta1FieldsAnnotation,
 	clusterv1.RevisionAnnotation, machines.NextOrdinalAnnotation, inplace.RolloutAnnotation,
 	clusterv1.OriginAnnotation, clusterv1.ManagementIDAnnotation, topology.MovesAnnotation,
-	clusterv1.RotateAuthoritiesAnnotation, clusterv1.AuthorityRotationAnnotation,
+	clusterv1.RotateAuthoritiesAnnotation, clusterv1.AuthorityRotationAnnotation, hostcare.RequestAnnotation,
 	clusterv1.EtcdRestoreRequestAnnotation, clusterv1.EtcdRestoreAnnotation, etcdv1.SnapshotRequestAnnotation, etcdv1.SnapshotsAnnotation,
 	controlplanev1.EtcdCareAnnotation, controlplanev1.InitializedAnnotation, controlplanev1.RemediationInProgressAnnotation,
 	topology.RevisionAnnotation, topology.DoneRevisionAnnotation, topology.VariablesAnnotation,

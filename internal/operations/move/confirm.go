@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
@@ -71,7 +72,7 @@ func (j *job) pauseOfCopy(o *object) metav1.ConditionStatus {
 		return metav1.ConditionUnknown
 	case wasPaused(j.root), wasPaused(o), !confirmsCopy(o) && !is(o, kubeadmConfigKind):
 		return ""
-	case is(o, machineKind) && inplace.RecordOf(typed[clusterv1.Machine](o)).Step != "":
+	case is(o, machineKind) && inplace.RecordOf(typed[clusterv1.Machine](o)).Step != "", hostcare.RecordOf(o).Step != "":
 		return "" // the timeout of its step starts again when the condition changes
 	}
 	return metav1.ConditionFalse

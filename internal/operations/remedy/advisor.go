@@ -110,6 +110,9 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	if diagnosis.IsAboutAddons(cause.Condition) {
 		return a.forAddons(cause)
 	}
+	if steps := a.forHostCare(cause); steps != nil {
+		return steps
+	}
 	if steps := a.forVolumes(cause); steps != nil {
 		return steps
 	}

@@ -67,6 +67,7 @@ type explainedCause struct {
 // ExplainWithWarnings also reports what will stop the object later.
 func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 	e := a.Explain(start)
+	e.Notes = append(e.Notes, diagnosis.RebootNotes(a.Tree, start)...)
 	if saved := conditions.Find(start.Conditions, etcdv1.EtcdSnapshotCurrentCondition); saved != nil && saved.Status != metav1.ConditionFalse {
 		e.Notes = append(e.Notes, saved.Message)
 	}

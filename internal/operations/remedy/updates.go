@@ -26,8 +26,7 @@ func (a Advisor) forUpdate(cause diagnosis.Problem) []Suggestion {
 		return []Suggestion{advice("undo the change, or choose another strategy; a replaced machine loses the data on its disks:"), a.editSpec(cause.Object)}
 	}
 	if cause.Condition.Type == clusterv1.UpdatingCondition && inplace.RecordOf(cause).Step == inplace.Draining {
-		return append([]Suggestion{advice("the pods must leave the node first; often a PodDisruptionBudget prevents that:")},
-			a.runInWorkload("get poddisruptionbudgets --all-namespaces")...)
+		return a.forBlockedDrain()
 	}
 	return nil
 }

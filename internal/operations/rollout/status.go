@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/reconciling"
@@ -43,6 +44,10 @@ func (s Status) Steps(tree clustertree.Tree) (steps []diagnosis.Step) {
 	}
 	add := func(title, open string) {
 		steps = append(steps, diagnosis.Step{Title: title, Done: open == "", Detail: open, Cause: cause})
+	}
+	// The reboots of a policy have no end for which a user waits.
+	if run := hostcare.RunOf(tree.Cluster); len(s.Only) == 0 && run.Active() && (run.Policy == "" || run.Stopped != "") {
+		add("Reboots", diagnosis.RebootProgress(tree))
 	}
 	if len(s.Only) == 0 && tree.ControlPlane == nil && tree.Cluster.Spec.ControlPlaneRef.IsDefined() {
 		add("Control plane", "it does not exist yet")
@@ -127,7 +132,7 @@ func (g Group) remainingWork(tree clustertree.Tree) string {
 
 func isIncomplete(machine clusterv1.Machine) bool {
 	list := machine.Status.Conditions
-	return machine.DeletionTimestamp != nil || inplace.RecordOf(&machine).Active() ||
+	return machine.DeletionTimestamp != nil || inplace.RecordOf(&machine).Active() || hostcare.RecordOf(&machine).OutOfService() ||
 		conditions.HasStatus(list, clusterv1.UpToDateCondition, metav1.ConditionFalse) ||
 		!conditions.HasStatus(list, clusterv1.AvailableCondition, metav1.ConditionTrue)
 }
@@ -149,6 +154,9 @@ func (g Group) awaitsVersion(cluster *clusterv1.Cluster) bool {
 // Problems returns the problems of the Cluster and of the incomplete groups.
 func (s Status) Problems(tree clustertree.Tree) []diagnosis.Problem {
 	list, rest := diagnosis.ClusterProblems(tree), upgrade.WithoutReplacedMachines(tree)
+	if len(s.Only) == 0 {
+		list = append(list, diagnosis.StoppedReboots(clustertree.OfCluster(tree.Cluster))...)
+	}
 	if !ptr.Deref(tree.Cluster.Status.Initialization.InfrastructureProvisioned, false) {
 		list = append(list, diagnosis.InfrastructureProblems(tree)...)
 	}

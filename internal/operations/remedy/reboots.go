@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package remedy
+
+import (
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
+	"github.com/slipway-project/slipway/internal/model/records"
+	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+)
+
+// forHostCare precedes the advice on a Machine that is not ready, which is often its deletion.
+func (a Advisor) forHostCare(cause diagnosis.Problem) []Suggestion {
+	record, namespace := hostcare.RecordOf(cause), operations.NamespaceFlag(cause.GetNamespace())
+	switch {
+	case cause.Condition.Type != clusterv1.UpdatingCondition || record.Step == "" || a.Tree.Cluster == nil:
+		return nil
+	case record.Step == hostcare.Unknown:
+		return []Suggestion{advice("check that its host works, and remove the record:"),
+			{Text: records.Repair(kubectlResource(cause.Object), cause, hostcare.RecordAnnotation+"-"), Command: true}}
+	case record.Step == hostcare.Draining:
+		return a.forBlockedDrain()
+	case record.Maintenance && record.In(hostcare.Verifying, hostcare.Failed):
+		return []Suggestion{advice("switch the host on, and check it:"), run("slipway host check %s%s", record.Host, namespace)}
+	case record.Maintenance:
+		return []Suggestion{advice("after your work on the host, hand it back:"), run("slipway host maintain %s%s --done", record.Host, namespace)}
+	case record.Step == hostcare.Failed:
+		return []Suggestion{
+			advice("correct the cause on the host, and continue:"), run("slipway rollout reboot %s%s --retry", a.Tree.Cluster.Name, namespace),
+			advice("or end the reboots, which lifts the cordon:"), run("slipway rollout reboot %s%s --cancel", a.Tree.Cluster.Name, namespace),
+		}
+	}
+	return []Suggestion{advice("follow the reboots:"), run("slipway rollout status cluster/%s%s", a.Tree.Cluster.Name, namespace)}
+}
+
+func (a Advisor) forBlockedDrain() []Suggestion {
+	return append([]Suggestion{advice("the pods must leave the node first; often a PodDisruptionBudget prevents that:")},
+		a.runInWorkload("get poddisruptionbudgets --all-namespaces")...)
+}
