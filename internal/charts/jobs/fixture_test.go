@@ -42,7 +42,9 @@ type fleet struct {
 	*testing.T
 	helm.Client
 	engine.Workloads
-	store    *apistore.Store
+	store *apistore.Store
+	// cache is the store, unless a test needs a stale one.
+	cache    client.Reader
 	steppers []*engine.Stepper
 	stop     context.CancelFunc
 	// writes counts the actions besides jobs, and texts has all plans.
@@ -89,7 +91,7 @@ func (f *fleet) restart() {
 	ctx, stop := context.WithCancel(f.Context())
 	running := New(ctx, f)
 	options := engine.StepperOptions{
-		Scheme: f.store.Scheme(), Cache: f.store, APIReader: f.store, Writer: f.store, Now: time.Now, Workloads: f,
+		Scheme: f.store.Scheme(), Cache: cmp.Or[client.Reader](f.cache, f.store), APIReader: f.store, Writer: f.store, Now: time.Now, Workloads: f,
 		Operators: map[string]engine.Operator{charts.System: running},
 	}
 	f.stop, f.steppers = stop, []*engine.Stepper{
@@ -208,5 +210,13 @@ func (f *fleet) Uninstall(_ context.Context, request helm.Request) error {
 	defer f.mu.Unlock()
 	delete(f.releases, nameOf(request.Target))
 	f.calls = append(f.calls, "uninstall "+nameOf(request.Target))
+	return nil
+}
+
+func (f *fleet) Settle(_ context.Context, request helm.Request) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	name := nameOf(request.Target)
+	f.releases[name], f.calls = helm.Release{Revision: f.releases[name].Revision, Status: helm.StatusFailed}, append(f.calls, "settle "+name)
 	return nil
 }

@@ -117,6 +117,24 @@ func TestOrder(t *testing.T) {
 		f.patch(chart, "app", "spec: {version: 2.0.0}")
 		f.patch(chart, "base", "spec: {version: 2.0.0}")
 		f.expect("a/base 2.0.0", "a/app 2.0.0")
+		f.create("Secret", "values", "data: {v: b25l}")
+		for i, edit := range []struct{ kind, name, fields string }{
+			{chart, "base", `spec: {valuesTemplate: "a: 1", valuesFrom: [{kind: Secret, name: values}]}`},
+			{chart, "base", `spec: {valuesTemplate: "a: 2"}`},
+			{chart, "base", `spec: {valuesTemplate: "a: {{ 3 }}"}`},
+			{"Secret", "values", "data: {v: dHdv}"},
+		} {
+			// The pause stands for a later wave.
+			f.patch(chart, "base", "metadata: {annotations: {cluster.x-k8s.io/paused: now}}")
+			f.patch(edit.kind, edit.name, edit.fields)
+			f.patch(chart, "app", fmt.Sprintf(`spec: {valuesTemplate: "a: %d"}`, i))
+			f.expect()
+			f.patch(chart, "base", "metadata: {annotations: {cluster.x-k8s.io/paused: null}}")
+			f.expect("a/base 2.0.0", "a/app 2.0.0")
+		}
+		f.patch(chart, "base", `spec: {valuesTemplate: "a: {{ add 1 2 }}"}`)
+		f.patch(chart, "app", "spec: {version: 3.0.0}")
+		f.expect("a/app 3.0.0")
 		f.delete(chart, "base")
 		f.expect()
 		f.delete(chart, "app")
@@ -190,6 +208,12 @@ spec: {clusterRef: {name: a}, repoURL: "https://charts.example.com", chartName: 
 		f.must(f.store.Create(f.Context(), moved))
 		f.expect()
 		f.shows(release, helmv1.HelmReleaseDeployedReason)
+		// The generated name outlives its object.
+		for range 2 {
+			f.delete(release, f.store.All(charts.ReleaseKind.GroupKind())[0].GetName())
+			f.expect()
+			f.shows(chart, `"Reconciled"`)
+		}
 		f.delete(chart, "app")
 		f.expect("uninstall a/app-1700000000")
 	})

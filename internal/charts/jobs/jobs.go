@@ -96,6 +96,8 @@ func (j *Jobs) call(ctx context.Context, run charts.Run) (helm.Chart, error) {
 	switch run.Verb {
 	case charts.Resolve:
 		return j.client.Resolve(ctx, run.Request.Source)
+	case charts.Settle:
+		return helm.Chart{}, j.client.Settle(ctx, run.Request)
 	case charts.Uninstall:
 		return helm.Chart{}, j.client.Uninstall(ctx, run.Request)
 	default:

@@ -53,10 +53,16 @@ func (r *Runner) Apply(ctx context.Context, request helm.Request) (helm.Release,
 		_, err = r.change(ctx, Job{Operation: Apply, Request: request, Chart: found.Chart, Payload: found.Archive})
 	} else if Unfinished(before.Status) {
 		// The release must not stay pending while its repository is down. The next call repeats a failed attempt.
-		_, _ = r.change(ctx, Job{Operation: Settle, Request: request})
+		_ = r.Settle(ctx, request)
 	}
 	after, stateErr := r.State(ctx, request.Target)
 	return after, cmp.Or(err, stateErr)
+}
+
+// Settle implements helm.Client.
+func (r *Runner) Settle(ctx context.Context, request helm.Request) error {
+	_, err := r.change(ctx, Job{Operation: Settle, Request: request})
+	return err
 }
 
 // Uninstall implements helm.Client.

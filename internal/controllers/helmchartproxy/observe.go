@@ -48,6 +48,8 @@ type Snapshot struct {
 type Target struct {
 	Cluster *clusterv1.Cluster
 	Release *helmv1.HelmReleaseProxy
+	// Predecessor is a deleted object that waits until a new one continues its release under the same name.
+	Predecessor *helmv1.HelmReleaseProxy
 	// Selected is false for a Cluster that is being deleted, and for a second release on a Cluster.
 	Selected bool
 	// Arriving is true shortly after a move has created the Cluster, or the release without its Cluster.
@@ -62,9 +64,12 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs cha
 		return s, client.IgnoreNotFound(err)
 	}
 	all, clusters, releases := &helmv1.HelmChartProxyList{}, &clusterv1.ClusterList{}, &helmv1.HelmReleaseProxyList{}
-	here := client.InNamespace(key.Namespace)
+	here, from := client.InNamespace(key.Namespace), client.Reader(reader)
+	if chart.DeletionTimestamp != nil { // the cache can still show the owner of an orphaned release
+		from = reader.APIReader()
+	}
 	err := errors.Join(reader.List(ctx, all, here, client.UnsafeDisableDeepCopy), reader.List(ctx, clusters, here, client.UnsafeDisableDeepCopy),
-		reader.List(ctx, releases, here, client.MatchingLabels{helmv1.HelmChartProxyLabel: key.Name}, client.UnsafeDisableDeepCopy))
+		from.List(ctx, releases, here, client.MatchingLabels{helmv1.HelmChartProxyLabel: key.Name}, client.UnsafeDisableDeepCopy))
 	if err != nil {
 		return s, fmt.Errorf("list charts, Clusters and releases: %w", err)
 	}
@@ -118,12 +123,17 @@ func pair(chart *helmv1.HelmChartProxy, clusters []clusterv1.Cluster, releases [
 	slices.SortFunc(targets, func(a, b Target) int {
 		return cmp.Or(lifecycle.CompareCreated(a.Release, b.Release), cmp.Compare(a.Release.Name, b.Release.Name))
 	})
+	predecessors := map[string]*helmv1.HelmReleaseProxy{}
 	for i, target := range targets {
+		if target.Release.DeletionTimestamp != nil && charts.HasOwnName(target.Release, chart) {
+			predecessors[target.name()] = target.Release
+			continue
+		}
 		targets[i].Selected = selected[target.name()]
 		delete(selected, target.name())
 	}
 	for name := range selected {
-		targets = append(targets, Target{Cluster: byName[name], Selected: true})
+		targets = append(targets, Target{Cluster: byName[name], Predecessor: predecessors[name], Selected: true})
 	}
 	slices.SortStableFunc(targets, func(a, b Target) int { return cmp.Compare(a.name(), b.name()) })
 	return targets

@@ -32,8 +32,8 @@ func desiredSpec(s Snapshot, t Target) helmv1.HelmReleaseProxySpec {
 	if !known && t.Release != nil && t.Release.Spec.Version == spec.Version && t.Release.Spec.ChartName == spec.ChartName { // in a forecast
 		spec.ChartDigest = t.Release.Spec.ChartDigest
 	}
-	if t.Release != nil { // the add-on provider may have generated its name
-		spec.ClusterRef, spec.ReleaseName = t.Release.Spec.ClusterRef, cmp.Or(spec.ReleaseName, t.Release.Spec.ReleaseName)
+	if last := cmp.Or(t.Release, t.Predecessor); last != nil { // the add-on provider may have generated its name
+		spec.ClusterRef, spec.ReleaseName = last.Spec.ClusterRef, cmp.Or(spec.ReleaseName, last.Spec.ReleaseName)
 	}
 	place := charts.PlaceFor(spec.ReleaseSettings, s.Chart.Name)
 	spec.ReleaseNamespace, spec.ReleaseName = place.Namespace, place.Name
@@ -64,8 +64,16 @@ func write(s Snapshot, t Target, inWave bool) []plan.Action {
 	if delete(wanted.Annotations, helmv1.WaveAnnotation); inWave {
 		wanted.Annotations[helmv1.WaveAnnotation] = "true"
 	}
+	template := charts.TemplateOf(s.Chart)
+	if delete(wanted.Annotations, charts.TemplateAnnotation); template != "" {
+		wanted.Annotations[charts.TemplateAnnotation] = template
+	}
 	if t.Release == nil {
-		wanted.Namespace, wanted.Name = s.Chart.Namespace, s.Chart.Name+"-"+t.name()+"-"+charts.Hash(s.Chart.Name, t.name())[:5]
+		suffix := charts.Hash(s.Chart.Name, t.name())
+		if t.Predecessor != nil {
+			suffix = charts.Hash(t.Predecessor.Name)
+		}
+		wanted.Namespace, wanted.Name = s.Chart.Namespace, s.Chart.Name+"-"+t.name()+"-"+suffix[:5]
 		wanted.Labels = map[string]string{clusterv1.ClusterNameLabel: t.name(), helmv1.HelmChartProxyLabel: s.Chart.Name}
 		wanted.OwnerReferences = []metav1.OwnerReference{*plan.OwnerReference(charts.ChartKind, s.Chart, true)}
 		wanted.Finalizers = []string{helmv1.HelmReleaseProxyFinalizer}
@@ -78,6 +86,8 @@ func write(s Snapshot, t Target, inWave bool) []plan.Action {
 	if !reflect.DeepEqual(wanted.Spec, t.Release.Spec) && !reflect.DeepEqual(specFields(wanted.Spec), specFields(t.Release.Spec)) {
 		patch.Operations = append(patch.Operations, plan.PatchOperation{Op: "replace", Path: "/spec", Value: specFields(wanted.Spec), Secret: true})
 		patch.Reason = "Cluster " + t.name() + " gets the current spec of the chart"
+	} else if template != t.Release.Annotations[charts.TemplateAnnotation] {
+		patch.Reason = "the current valuesTemplate leaves its values as they are"
 	} else if inWave == t.inWave() {
 		return nil
 	}

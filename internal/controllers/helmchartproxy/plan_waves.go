@@ -79,7 +79,12 @@ func (p progress) next(waves topology.Waves, limited bool) []Target {
 	case len(p.changing)+len(p.unknown)+len(p.invalid)+len(p.fresh) > 0:
 		return nil
 	}
-	return topology.NextWave(candidates, waves, func(t Target) map[string]string { return t.Cluster.Labels }, Target.healthy)
+	wave := topology.NextWave(candidates, waves, func(t Target) map[string]string { return t.Cluster.Labels }, Target.healthy)
+	// A user may have deleted the object of a failed release to try again. That attempt must not take installed releases along.
+	if missing := slices.DeleteFunc(slices.Clone(wave), func(t Target) bool { return t.Release != nil }); len(missing) > 0 {
+		return missing
+	}
+	return wave
 }
 
 func planWaves(s Snapshot) plan.Decision {

@@ -48,6 +48,8 @@ type Snapshot struct {
 	Request helm.Request `json:"-"`
 	// ContentDigest identifies the archive and the further values in Request. ContentProblem explains why they are missing.
 	ContentDigest, ContentProblem string
+	// Outdated names the dependencies whose last edit has not reached the Cluster. It is read together with the content.
+	Outdated []string
 }
 
 type observer struct {
@@ -79,6 +81,11 @@ func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.
 		var err error
 		if s.Request, s.ContentDigest, err = charts.NewRequest(release, get); err != nil {
 			s.ContentProblem = err.Error()
+		}
+		for _, other := range s.Others {
+			if chart := s.Charts[charts.ChartOf(other)]; chart != nil && needs(release, other) && charts.Outdated(other, chart, get) {
+				s.Outdated = append(s.Outdated, chart.Name)
+			}
 		}
 	}
 	s.Request.Values = release.Spec.Values // errors of an uninstallation hide all others

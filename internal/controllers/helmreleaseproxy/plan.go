@@ -104,21 +104,38 @@ func planRelease(s Snapshot, record charts.Record) plan.Decision {
 	case deployed, final && !restored:
 		return plan.Converge(helmv1.HelmReleaseDeployedReason)
 	case s.ContentProblem != "":
-		return plan.Block(helmv1.ContentUnavailableReason, s.ContentProblem)
+		return settleBefore(s, plan.Block(helmv1.ContentUnavailableReason, s.ContentProblem))
 	case !final && !s.followsContent() && s.ContentDigest != release.Spec.ContentDigest:
-		return plan.Wait(helmv1.PreparingToHelmInstallReason, "the content of archive or valuesFrom has changed; waiting for the wave that brings it to this Cluster")
+		return settleBefore(s,
+			plan.Wait(helmv1.PreparingToHelmInstallReason, "the content of archive or valuesFrom has changed; waiting for the wave that brings it to this Cluster"))
 	}
 	if decided, waits := waitForDependencies(s); waits {
-		return decided
+		return settleBefore(s, decided)
 	}
 	switch {
 	case record.Place == place:
 		return start(s, charts.Apply, fmt.Sprintf("release %s is not deployed with this chart and these values", place))
 	case s.absent(), reasonToKeep(s, record.Place) != "":
 		record.Place = place
-		return writeRecord(s, record, charts.Installed(release), "the spec names another release")
+		return settleBeforeLeaving(s, writeRecord(s, record, charts.Installed(release), "the spec names another release"))
 	}
 	return start(s, charts.Uninstall, fmt.Sprintf("release %s replaces %s", place, record.Place))
+}
+
+// settleBefore keeps a release from staying pending, which blocks the command helm, while the interrupted operation cannot be repeated.
+func settleBefore(s Snapshot, next plan.Decision) plan.Decision {
+	if s.pending() {
+		return start(s, charts.Settle, "the release is "+s.State.Status)
+	}
+	return next
+}
+
+// settleBeforeLeaving waits neither for other programs nor after a failure, because keeping a release is the way out of errors.
+func settleBeforeLeaving(s Snapshot, next plan.Decision) plan.Decision {
+	if !s.pending() || s.State.Mark == "" || s.Job.Of(newRun(s, charts.Settle)) && s.Job.Failed() {
+		return next
+	}
+	return settleBefore(s, next)
 }
 
 func newRun(s Snapshot, verb charts.Verb) charts.Run {

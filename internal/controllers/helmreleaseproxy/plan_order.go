@@ -5,7 +5,6 @@ package helmreleaseproxy
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -33,7 +32,7 @@ func conflict(s Snapshot, place charts.Place) (_ plan.Decision, conflicts bool) 
 }
 
 func waitForDependencies(s Snapshot) (_ plan.Decision, waits bool) {
-	if strings.HasPrefix(s.State.Status, "pending-") && s.State.Mark == charts.Mark(s.Release.Spec) { // it was its turn before the interruption
+	if s.pending() && s.State.Mark == charts.Mark(s.Release.Spec) { // it was its turn before the interruption
 		return plan.Decision{}, false
 	}
 	for _, name := range s.Release.Spec.DependsOn {
@@ -44,16 +43,11 @@ func waitForDependencies(s Snapshot) (_ plan.Decision, waits bool) {
 				fmt.Sprintf("HelmChartProxy %s does not exist or does not select Cluster %s; change that, or remove it from dependsOn", name, s.Cluster.Name)), true
 		case i < 0 || !charts.Ready(s.Others[i]):
 			return plan.Wait(helmv1.WaitingForDependencyReason, "waiting for the release of HelmChartProxy "+name+" to be ready"), true
-		case !s.absent() && awaitsVersion(s.Others[i], chart): // a missing release does not wait for the waves of another chart
-			return plan.Wait(helmv1.WaitingForDependencyReason, "waiting for the new version of HelmChartProxy "+name+" to reach this Cluster"), true
+		case !s.absent() && slices.Contains(s.Outdated, name): // a missing release does not wait for the waves of another chart
+			return plan.Wait(helmv1.WaitingForDependencyReason, "waiting for the change of HelmChartProxy "+name+" to reach this Cluster"), true
 		}
 	}
 	return plan.Decision{}, false
-}
-
-func awaitsVersion(release *helmv1.HelmReleaseProxy, chart *helmv1.HelmChartProxy) bool {
-	resolved, _ := charts.ResolvedOf(chart)
-	return !charts.Once(release) && release.Spec.Version != resolved.Version
 }
 
 // firstDependent returns a release that has to be uninstalled first; nil if there is none. A cycle has no order.

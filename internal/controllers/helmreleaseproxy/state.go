@@ -5,6 +5,7 @@ package helmreleaseproxy
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -75,4 +76,8 @@ func (s Snapshot) deployed() bool {
 
 func (s Snapshot) absent() bool {
 	return s.State.Revision == 0 || s.State.Status == helm.StatusUninstalled
+}
+
+func (s Snapshot) pending() bool {
+	return s.State != nil && strings.HasPrefix(s.State.Status, "pending-")
 }

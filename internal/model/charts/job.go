@@ -23,6 +23,7 @@ type Verb string
 const (
 	Resolve   Verb = "look up the version of"
 	Apply     Verb = "install or upgrade"
+	Settle    Verb = "end the interrupted operation on"
 	Uninstall Verb = "uninstall"
 	Cancel    Verb = "stop the work on"
 )

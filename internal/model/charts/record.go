@@ -36,6 +36,11 @@ func PlaceFor(settings helmv1.ReleaseSettings, name string) Place {
 	return Place{Namespace: cmp.Or(settings.ReleaseNamespace, metav1.NamespaceDefault), Name: cmp.Or(settings.ReleaseName, name)}
 }
 
+// HasOwnName reports whether only the object of a release knows its name: the add-on provider has generated it, or the chart had it earlier.
+func HasOwnName(release *helmv1.HelmReleaseProxy, chart *helmv1.HelmChartProxy) bool {
+	return chart.Spec.ReleaseName == "" && PlaceOf(release).Name != PlaceFor(chart.Spec.ReleaseSettings, chart.Name).Name
+}
+
 // Record is the value of helmv1.ReleaseAnnotation.
 type Record struct {
 	// Place is written before Helm runs. It differs from the spec until the release with the earlier name is uninstalled.

@@ -3,10 +3,15 @@
 package charts
 
 import (
+	"strings"
+
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/helm"
 	"github.com/slipway-project/slipway/internal/model/records"
 )
+
+// TemplateAnnotation on a HelmReleaseProxy identifies the valuesTemplate of its values, so that dependent releases wait for an edit. The controllers write it.
+const TemplateAnnotation = "slipway.dev/values-template"
 
 // Resolved is the answer of a repository, and the value of helmv1.ResolvedAnnotation.
 type Resolved struct {
@@ -31,4 +36,28 @@ func ResolvedOf(chart *helmv1.HelmChartProxy) (_ Resolved, known bool) {
 		return record, true
 	}
 	return asked, false
+}
+
+// TemplateOf returns the value of TemplateAnnotation; empty for plain values, which can be compared directly.
+func TemplateOf(chart *helmv1.HelmChartProxy) string {
+	if !strings.Contains(chart.Spec.ValuesTemplate, "{{") {
+		return ""
+	}
+	return Hash(chart.Spec.ValuesTemplate)
+}
+
+// Outdated reports whether an edit of a chart, or of its content, has not reached a release yet.
+func Outdated(release *helmv1.HelmReleaseProxy, chart *helmv1.HelmChartProxy, get Getter) bool {
+	if Once(release) {
+		return false
+	}
+	wanted, template := release.Spec, TemplateOf(chart)
+	resolved, _ := ResolvedOf(chart)
+	wanted.RepoURL, wanted.ChartName, wanted.Version, wanted.ChartDigest = chart.Spec.RepoURL, chart.Spec.ChartName, resolved.Version, resolved.Digest
+	if template == "" {
+		wanted.Values = chart.Spec.ValuesTemplate
+	}
+	content, err := ReadContent(chart.Namespace, chart.Spec.ReleaseSettings, get)
+	wanted.ContentDigest = content.Digest
+	return err != nil || Mark(wanted) != Mark(release.Spec) || release.Annotations[TemplateAnnotation] != template
 }

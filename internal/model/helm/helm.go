@@ -21,6 +21,8 @@ type Client interface {
 	// Apply installs or upgrades a release, unless it is deployed with the same chart and values. It continues after an
 	// interrupted operation, and never uninstalls. After an error, the result is the state of the release, if known.
 	Apply(ctx context.Context, request Request) (Release, error)
+	// Settle marks an interrupted revision as failed, so that Helm accepts further commands. It needs no chart and no values.
+	Settle(ctx context.Context, request Request) error
 	// Uninstall removes a release, if it exists. It ignores Source.
 	Uninstall(ctx context.Context, request Request) error
 	// Render predicts Apply and writes nothing. Without a kubeconfig it renders an installation for KubernetesVersion.
