@@ -86,8 +86,11 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 	if a.Cluster != nil && conditions.HasStatus(a.Cluster.Status.Conditions, clusterv1.EtcdQuorumLostCondition, metav1.ConditionTrue) {
 		return new(clustertree.OfCluster(a.Cluster)), nil
 	}
-	if a.refusesCorrection(object) || hostcare.RecordOf(object).OutOfService() && updateOf(object) != nil {
+	if a.refusesCorrection(object) {
 		return nil, nil
+	}
+	if hostcare.RecordOf(object).OutOfService() && updateOf(object) != nil {
+		return nil, nil // its Host may be off on purpose
 	}
 	if owner := a.ControllerOf(object); owner != nil && !visited[owner.String()] && lacksObject(object) && failedWrite(a, *owner, condition) != nil && !isReady(*owner) {
 		return owner, nil
