@@ -57,8 +57,6 @@ func connect(ctx context.Context, source helm.Source) (*connection, error) {
 	dialer := &net.Dialer{Timeout: 10 * time.Second, Control: func(_, address string, _ syscall.RawConn) error { return checkAddress(address) }}
 	return &connection{source, address, credential, &http.Transport{
 		Proxy: proxyFor, DialContext: dialer.DialContext, TLSClientConfig: trust, TLSHandshakeTimeout: 10 * time.Second, ResponseHeaderTimeout: time.Minute,
-		// Some servers declare an archive as an encoded tar file, which Go would unpack.
-		DisableCompression: true,
 	}}, nil
 }
 

@@ -9,9 +9,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 
 	yamlv3 "go.yaml.in/yaml/v3"
@@ -27,6 +29,9 @@ type Entry struct {
 // SelectFromIndex finds a version or range in an index.yaml. Errors do not quote the text, which can come from any server
 // that the controllers reach.
 func SelectFromIndex(index []byte, name, version string) (Entry, error) {
+	if lacksChart(index, name) {
+		return Entry{}, errNoChart
+	}
 	entry, err := selectFrom(partOfChart(index, name), name, version)
 	if errors.Is(err, errNoIndex) { // another layout, or an alias of another chart's entry
 		return selectFrom(index, name, version)
@@ -35,6 +40,12 @@ func SelectFromIndex(index []byte, name, version string) (Entry, error) {
 }
 
 var errNoIndex = errors.New("index.yaml is not the index of a chart repository; repoURL must be the address that helm repo add takes")
+
+// lacksChart finds a mistyped name without parsing the index, which could end at the memory limit.
+func lacksChart(index []byte, name string) bool {
+	hasKey := func(end string) bool { return bytes.Contains(index, []byte(name+end)) }
+	return bytes.Contains(index, []byte("\nentries:")) && !slices.ContainsFunc([]string{":", " :", `"`, "'"}, hasKey)
+}
 
 // nextKey matches a key at the level of the charts, or above.
 var nextKey = regexp.MustCompile(`\n {0,2}[^\s#-]`)
@@ -89,7 +100,7 @@ type indexed struct {
 }
 
 func (r indexed) find(ctx context.Context) (Entry, error) {
-	index, err := r.get(ctx, r.address.JoinPath("index.yaml"), maxIndex)
+	index, err := r.get(ctx, r.address.JoinPath("index.yaml"), maxIndex, nil)
 	if err != nil {
 		return Entry{}, err
 	}
@@ -116,7 +127,8 @@ func (r indexed) download(ctx context.Context, entry Entry) ([]byte, error) {
 	if reference.Host == "" {
 		address.RawQuery = cmp.Or(address.RawQuery, r.address.RawQuery) // object stores take their token there
 	}
-	return r.get(ctx, address, maxArchive)
+	// Some servers declare an archive as an encoded tar file, which Go would unpack without this header.
+	return r.get(ctx, address, maxArchive, http.Header{"Accept-Encoding": {"identity"}})
 }
 
 // downloadFromRegistry serves repositories that keep their index after moving the charts to a registry.
@@ -143,11 +155,12 @@ func (r indexed) downloadFromRegistry(ctx context.Context, address *url.URL, ver
 	return from.download(ctx, entry)
 }
 
-func (r indexed) get(ctx context.Context, address *url.URL, limit int) ([]byte, error) {
+func (r indexed) get(ctx context.Context, address *url.URL, limit int, header http.Header) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address.String(), nil)
 	if err != nil {
 		return nil, err
 	}
+	maps.Copy(request.Header, header)
 	response, err := (&http.Client{Transport: r, CheckRedirect: checkRedirect}).Do(request)
 	if err != nil {
 		return nil, err

@@ -36,6 +36,7 @@ func newRegistry(c *connection) (registry, error) {
 	if err != nil {
 		return registry{}, err
 	}
+	c.transport.DisableCompression = true // digests and sizes refer to the stored bytes
 	chart.PlainHTTP = c.source.PlainHTTP
 	chart.Client = &auth.Client{
 		Client:     &http.Client{Transport: c.transport, CheckRedirect: checkRedirect},

@@ -4,6 +4,7 @@ package sources
 
 import (
 	"cmp"
+	"compress/gzip"
 	"context"
 	"fmt"
 	"net/http"
@@ -80,6 +81,28 @@ func TestOnlyOneChartOfAnIndexIsParsed(t *testing.T) {
 			t.Errorf("%q: %+v, %v", entries, entry, err)
 		}
 	}
+}
+
+func TestMistypedNameParsesNothing(t *testing.T) {
+	address := serve(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "apiVersion: v1\nentries:\n  samples: [") })
+	expect(t, newFetcher(), helm.Source{RepoURL: address}, "no chart of this name")
+}
+
+func TestOnlyTheIndexIsDecompressed(t *testing.T) {
+	address := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Encoding", "gzip")
+		switch r.URL.Path {
+		case "/index.yaml":
+			packed := gzip.NewWriter(w)
+			fmt.Fprint(packed, indexWith("moved"))
+			_ = packed.Close()
+		case "/moved":
+			http.Redirect(w, r, "/sample.tgz", http.StatusFound)
+		default:
+			_, _ = w.Write(testcharts.Sample("1.0.0").Archive())
+		}
+	})
+	expect(t, newFetcher(), helm.Source{RepoURL: address}, "1.0.0")
 }
 
 func TestCredentialsAndTLS(t *testing.T) {

@@ -11,6 +11,8 @@ import (
 	"github.com/Masterminds/semver/v3"
 )
 
+var errNoChart = errors.New("the repository has no chart of this name")
+
 // selectVersion returns the position of the wanted version, or else of the newest in that range.
 func selectVersion(versions []string, wanted string) (int, error) {
 	if i := slices.Index(versions, wanted); i >= 0 && wanted != "" {
@@ -36,7 +38,7 @@ func selectVersion(versions []string, wanted string) (int, error) {
 	}
 	switch {
 	case newest == nil:
-		return 0, errors.New("the repository has no chart of this name")
+		return 0, errNoChart
 	case best == nil:
 		return 0, fmt.Errorf("no version matches %q; the newest is %s", cmp.Or(wanted, "*"), newest.Original())
 	}
