@@ -90,7 +90,7 @@ func (c workloadClient) IsObjectNamespaced(object runtime.Object) (bool, error) 
 	switch {
 	case kind == definitionKind.WithVersion("v1") || kind == apiServiceKind:
 		return false, nil
-	case clientgoscheme.Scheme.Recognizes(kind):
+	case clientgoscheme.Scheme.Recognizes(kind) && kind.Group != definitionKind.Group: // Helm's library registers v1beta1, which no cluster serves
 		return c.Store.IsObjectNamespaced(object)
 	}
 	namespaced, err := c.scopeByDefinition(kind)

@@ -75,7 +75,8 @@ func (s *Store) emptyObject(kind schema.GroupVersionKind, valueSchema metav1.Obj
 func normalizeBuiltIn(object *unstructured.Unstructured) error {
 	kind := object.GroupVersionKind()
 	typed, err := clientgoscheme.Scheme.New(kind)
-	if err != nil {
+	// Helm's library adds CRDs to this scheme. A store must behave the same in programs with and without it.
+	if err != nil || kind.Group == "apiextensions.k8s.io" {
 		return nil // kinds without a Go type stay as they are
 	}
 	managed := managedFields(object)
