@@ -89,21 +89,6 @@ func (o *operation) upgrade() *action.Upgrade {
 	return a
 }
 
-func (o *operation) uninstall() error {
-	if len(o.history) == 0 {
-		return nil
-	}
-	o.prepared()
-	o.objects.skipUnknown = true
-	a := action.NewUninstall(o.config)
-	a.Timeout, a.WaitStrategy, a.DisableHooks = o.Timeout(), waitStrategy(o.Options.Wait), o.Options.DisableHooks
-	if options := o.Options.Uninstall; options != nil {
-		a.KeepHistory, a.Description = options.KeepHistory, options.Description
-	}
-	_, err := a.Run(o.Name)
-	return err
-}
-
 func (o *operation) reusesValues() bool {
 	options := o.Options.Upgrade
 	return !options.ResetValues && (options.ReuseValues || options.ResetThenReuseValues)
