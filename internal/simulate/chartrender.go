@@ -30,7 +30,7 @@ type ReleaseEffect struct {
 	Clusters []string `json:"clusters"`
 	// Summary names the operation and the versions.
 	Summary string `json:"summary"`
-	// Changes and Removed compare the rendered objects with the last deployed revision. Hooks and the folder crds are not included.
+	// Changes and Removed compare the rendered objects with the last deployed revision. The folder crds is not included.
 	Changes []Change `json:"changes,omitempty"`
 	Removed []string `json:"removed,omitempty"`
 	// Unknown explains why nothing was compared. Problem is an error that the controllers would have too.
@@ -158,7 +158,8 @@ func (e *ReleaseEffect) compare(rendered helm.Rendered, namespace string) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(deployed)) {
-		if object := deployed[name]; desired[name] == nil && object.GetAnnotations()["helm.sh/resource-policy"] != "keep" {
+		object := deployed[name]
+		if marks := object.GetAnnotations(); desired[name] == nil && marks["helm.sh/resource-policy"] != "keep" && marks["helm.sh/hook"] == "" {
 			e.Removed = append(e.Removed, displayName(object.GetKind(), client.ObjectKeyFromObject(object)))
 		}
 	}

@@ -3,6 +3,9 @@
 package helmchild
 
 import (
+	"slices"
+	"strings"
+
 	"helm.sh/helm/v4/pkg/action"
 	chartcommon "helm.sh/helm/v4/pkg/chart/common"
 	"helm.sh/helm/v4/pkg/release"
@@ -28,7 +31,7 @@ func (o *operation) render() (result helm.Rendered, err error) {
 	deployed, _ := o.current()
 	if deployed != nil {
 		result.DeployedVersion = deployed.Chart.Metadata.Version
-		if result.Deployed, err = o.hidden.inManifest(deployed.Manifest); err != nil || result.Unchanged {
+		if result.Deployed, err = o.hidden.inManifest(o.withHooks(deployed, false)); err != nil || result.Unchanged {
 			result.Desired = result.Deployed
 			return result, err
 		}
@@ -37,8 +40,19 @@ func (o *operation) render() (result helm.Rendered, err error) {
 	if err != nil {
 		return result, err
 	}
-	result.Desired, err = o.hidden.inManifest(desired.(*releasev1.Release).Manifest)
+	result.Desired, err = o.hidden.inManifest(o.withHooks(desired.(*releasev1.Release), deployed == nil))
 	return result, err
+}
+
+// withHooks puts the hooks of an installation or an upgrade before the manifest. Hooks with generateName cannot be compared.
+func (o *operation) withHooks(revision *releasev1.Release, installs bool) string {
+	var parts []string
+	for _, hook := range revision.Hooks {
+		if !o.Options.DisableHooks && hook.Name != "" && slices.ContainsFunc(hook.Events, dueEvents(installs)) {
+			parts = append(parts, hook.Manifest)
+		}
+	}
+	return strings.Join(append(parts, documents(revision.Manifest)...), "\n---\n")
 }
 
 // connectReadOnly gives Helm a settled copy of the history, because it refuses even a dry run for a pending release.

@@ -48,6 +48,16 @@ func lastActivity(revision *releasev1.Release) time.Time {
 	return slices.MaxFunc(times, time.Time.Compare)
 }
 
+// dueEvents matches the hook events of an installation or an upgrade.
+func dueEvents(installs bool) func(releasev1.HookEvent) bool {
+	return func(event releasev1.HookEvent) bool {
+		if installs {
+			return event == releasev1.HookPreInstall || event == releasev1.HookPostInstall
+		}
+		return event == releasev1.HookPreUpgrade || event == releasev1.HookPostUpgrade
+	}
+}
+
 // kindsWithData are never deleted in order to repeat a hook.
 var kindsWithData = []string{"PersistentVolumeClaim", "PersistentVolume", "StatefulSet", "Namespace", "CustomResourceDefinition"}
 
@@ -60,11 +70,7 @@ func (o *operation) resumeHooks(next *releasev1.Release) error {
 		return nil
 	}
 	installs := next.Info.Status == releasecommon.StatusPendingInstall
-	events := []releasev1.HookEvent{releasev1.HookPreUpgrade, releasev1.HookPostUpgrade}
-	if installs {
-		events = []releasev1.HookEvent{releasev1.HookPreInstall, releasev1.HookPostInstall}
-	}
-	due := func(event releasev1.HookEvent) bool { return slices.Contains(events, event) }
+	due := dueEvents(installs)
 	for _, hook := range next.Hooks {
 		replaces := len(hook.DeletePolicies) == 0 || slices.Contains(hook.DeletePolicies, releasev1.HookBeforeHookCreation)
 		if !slices.ContainsFunc(hook.Events, due) || replaces && !installs {

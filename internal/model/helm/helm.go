@@ -98,7 +98,7 @@ type Release struct {
 	Updated time.Time
 }
 
-// Rendered compares a release with the result of a request. The manifests are streams of YAML without hooks. The data of
+// Rendered compares a release with the result of a request. The manifests are streams of YAML with the due hooks. The data of
 // Secrets and the texts of SecretValues are replaced by placeholders, which differ if the content does.
 type Rendered struct {
 	Chart Chart
