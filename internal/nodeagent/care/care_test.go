@@ -121,6 +121,10 @@ func TestPatchFails(t *testing.T) {
 	h.care().runPatch("b", 10*time.Millisecond)
 	h.expectPatch("b", failed, "it did not end within 10ms")
 
+	h.write(folderOf("e")+commandFile, "#! /bin/sh -e\nfalse\ntrue\n")
+	h.care().runPatch("e", time.Minute)
+	h.expectPatch("e", failed, "exit code 1")
+
 	h.write(folderOf("c")+stateFile, running)
 	h.care().Locked(folderOf("c"), 0, func() {
 		if h.expectPatch("c", running, ""); h.patch("d", "") == nil || h.run("reboot", "a-b.1", "") == nil {

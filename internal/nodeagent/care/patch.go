@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"strings"
 	"syscall"
 	"time"
 
@@ -108,7 +109,9 @@ func (c care) runPatch(id string, limit time.Duration) {
 func execute(folder string, limit time.Duration) string {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	command, output := exec.CommandContext(ctx, "/bin/sh", folder+commandFile), &rotatingOutput{folder: folder}
+	script, _ := os.ReadFile(folder + commandFile) // sh reports an error
+	words := append(interpreter(string(script)), folder+commandFile)
+	command, output := exec.CommandContext(ctx, words[0], words[1:]...), &rotatingOutput{folder: folder}
 	// After an update of a library, needrestart would restart this very unit.
 	command.Env = append(os.Environ(), "PATH="+node.SearchPath, "HOME=/root", "DEBIAN_FRONTEND=noninteractive", "NEEDRESTART_SUSPEND=1")
 	command.Stdout, command.Stderr, command.WaitDelay = output, output, time.Second
@@ -124,6 +127,15 @@ func execute(folder string, limit time.Duration) string {
 		return fmt.Sprintf("exit code %d", exit.ExitCode())
 	}
 	return err.Error()
+}
+
+// interpreter follows a first line with #!, also on a file system with noexec. Without its -e, a failed script could count as a success.
+func interpreter(script string) []string {
+	first, _, _ := strings.Cut(script, "\n")
+	if named, found := strings.CutPrefix(first, "#!"); found && strings.TrimSpace(named) != "" {
+		return strings.Fields(named)
+	}
+	return []string{"/bin/sh"}
 }
 
 // rotatingOutput never fails, because a broken pipe would end a package manager in the middle of its work.

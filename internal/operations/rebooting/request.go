@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"time"
 
@@ -58,13 +59,16 @@ func (r Request) Validate() error {
 	return nil
 }
 
+// lineEnd includes a single CR, with which a script that begins with a comment would do nothing, and succeed.
+var lineEnd = regexp.MustCompile(`\r+\n|\r`)
+
 // ReadCommand reads a script. sh would take a byte order mark and the line ends of Windows as parts of commands.
 func ReadCommand(from io.Reader) (string, error) {
 	text, err := io.ReadAll(io.LimitReader(from, hostcare.MaxPatchSize+1))
 	if len(text) > hostcare.MaxPatchSize {
 		return string(text), err // Validate refuses it; a shorter text would run without its end
 	}
-	return strings.ReplaceAll(strings.TrimPrefix(string(text), "\uFEFF"), "\r\n", "\n"), err
+	return lineEnd.ReplaceAllString(strings.TrimPrefix(string(text), "\uFEFF"), "\n"), err
 }
 
 // Apply records a request, and returns the Run with a sentence about it.

@@ -19,6 +19,7 @@ import (
 func TestPatchFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"\uFEFFa\r\nb\r\n": "a\nb\n", "echo '$ä'": "echo '$ä'", " \n": "", "\xff\xfea\x00": "", strings.Repeat("a\r\n", 30000): "",
+		"# a\rb\r": "# a\nb\n",
 	} {
 		command, err := ReadCommand(strings.NewReader(text))
 		if err = cmp.Or(err, Request{Command: &command}.Validate()); (err != nil) != (want == "") || err == nil && command != want {
