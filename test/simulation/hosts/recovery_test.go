@@ -10,6 +10,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/model/repair"
@@ -70,6 +71,14 @@ var recoveries = map[string]func(recoveryTest){
 		r.setCondition("m2", controlplanev1.EtcdMemberHealthyCondition, "True", "Up")
 		r.expectSteps(time.Minute, kept, 1, 1)
 	},
+	"another control plane is drained, or only asks for that": func(r recoveryTest) {
+		r.SetField(core.MachineKind, "m2", `{"step":"Drained","maintenance":true}`, "metadata", "annotations", hostcare.RecordAnnotation)
+		r.setCondition("m1", clusterv1.HealthCheckSucceededCondition, "False", clusterv1.UnhealthyNodeReason)
+		r.setCondition("m1", clusterv1.OwnerRemediatedCondition, "False", clusterv1.RemediationDeferredReason)
+		r.expectSteps(4*time.Minute, kept, 1, 0)
+		r.SetField(core.MachineKind, "m2", `{"step":"Asking","maintenance":true}`, "metadata", "annotations", hostcare.RecordAnnotation)
+		r.expectSteps(time.Minute, kept, 1, 1)
+	},
 	"above the limit, or with a remediation template": func(r recoveryTest) {
 		r.setCondition("m1", clusterv1.HealthCheckSucceededCondition, "False", clusterv1.UnhealthyNodeReason)
 		r.expectSteps(time.Minute, kept, 0, 0)
@@ -79,13 +88,16 @@ var recoveries = map[string]func(recoveryTest){
 		r.setCondition("m1", clusterv1.OwnerRemediatedCondition, "False", repair.WaitingReason)
 		r.expectSteps(time.Minute, replaced, 0, 0)
 	},
-	"maintenance also delays the clean-up": func(r recoveryTest) {
+	"maintenance delays the clean-up, but no deletion": func(r recoveryTest) {
 		r.SetField(hosts.HostKind, r.host.name, "true", "metadata", "annotations", hostsv1.MaintenanceAnnotation)
 		r.expectAfter(10*time.Second, kept)
 		r.setFailed("m1", true)
 		r.expectSteps(time.Minute, kept, 0, 0)
 		r.replaceMachine("m1")
-		r.expectAfter(2*time.Minute, kept+" m4")
+		r.expectAfter(2*time.Minute, replaced)
+		if r.host.claim == "" {
+			r.t.Error("the host was cleaned")
+		}
 	},
 }
 

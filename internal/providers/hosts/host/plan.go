@@ -89,8 +89,9 @@ func planRelease(s Snapshot) plan.Decision {
 	quarantine := func(message, reason string) plan.Decision {
 		return plan.Act(string(hostsv1.HostQuarantined), message, hosts.SetPhase(s.Host, hostsv1.ClaimQuarantined, message, reason))
 	}
-	if _, maintained := s.Host.Annotations[hostsv1.MaintenanceAnnotation]; maintained {
-		return plan.Block("InMaintenance", fmt.Sprintf("the host is cleaned after its maintenance; end that with slipway host maintain %s --done", s.Host.Name))
+	// A wait would hold the deletion of its Machine, and with it a restore of etcd.
+	if _, maintained := s.Host.Annotations[hostsv1.MaintenanceAnnotation]; maintained && (s.Inspection.Problem != nil || hasClaim(s)) {
+		return quarantine("the host is not cleaned during its maintenance; end that with slipway host maintain "+s.Host.Name+" --done", "it is in maintenance")
 	}
 	if problem := s.Inspection.Problem; problem != nil {
 		reachable := conditions.Find(s.Host.Status.Conditions, hostsv1.ReachableCondition)

@@ -58,9 +58,12 @@ func keepsQuorum(all []clusterv1.Machine) bool {
 }
 
 func supportsQuorum(machine *clusterv1.Machine) bool {
-	list := machine.Status.Conditions
+	list, care := machine.Status.Conditions, hostcare.RecordOf(machine)
+	if care.SuspendsRepair() && care.Holds() { // a maintenance that has not begun waits for this repair
+		return false
+	}
 	return machines.ServesAPI(machine) && conditions.HasStatus(list, controlplanev1.APIServerPodHealthyCondition, metav1.ConditionTrue) &&
-		!conditions.HasStatus(list, clusterv1.HealthCheckSucceededCondition, metav1.ConditionFalse) && !hostcare.RecordOf(machine).SuspendsRepair()
+		!conditions.HasStatus(list, clusterv1.HealthCheckSucceededCondition, metav1.ConditionFalse)
 }
 
 // currentAttempt returns the step that runs or is to begin. It is the zero value if only a replacement remains.
