@@ -44,11 +44,12 @@ type careBench struct {
 	names []string
 }
 
-func newCareBench(t *testing.T, controlPlanes, workers int32) *careBench {
+func newCareBench(t *testing.T, controlPlanes, workers int32, more ...Controller) *careBench {
 	t.Helper()
 	b := &careBench{t: t, boots: map[string]int{}, offUntil: map[string]time.Time{}, withdrawn: map[string]bool{}, patches: map[string]hostcare.PatchState{}}
 	b.Simulator = createdWithEndpoint(t, controlPlanes, workers,
-		hostsv1.HostClusterSpec{ControlPlaneEndpoint: clusterv1.APIEndpoint{Host: "192.0.2.100", Port: 6443}}, newController(hostreboot.Controller(b)))
+		hostsv1.HostClusterSpec{ControlPlaneEndpoint: clusterv1.APIEndpoint{Host: "192.0.2.100", Port: 6443}},
+		append(more, newController(hostreboot.Controller(b)))...)
 	b.operators[hostcare.System], b.names = b, machines.Names(b.machineObjects())
 	return b
 }

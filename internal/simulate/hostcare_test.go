@@ -127,16 +127,17 @@ func TestPolicyRebootsOnceInItsWindow(t *testing.T) {
 	policy("patchCommandSecret: other")
 	nextWindow()
 	b.expect("", "needs the type")
-	policy("allowOutage: false")
+	b.forceApply(t, "{apiVersion: v1, kind: Secret, metadata: {namespace: default, name: patch}, type: slipway.dev/patch-command, data: {command: aWQ=}}")
+	policy("patchCommandSecret: patch")
 	nextWindow()
-	b.expect("reboot2", "only control plane")
+	b.expect("id2 reboot2", "only control plane")
 	nextWindow()
 	b.expect("", "until it stops asking")
 	b.ask(2, false)
 	nextWindow()
 	b.ask(2, true)
 	nextWindow()
-	b.expect("reboot2", "")
+	b.expect("id2 reboot2", "")
 }
 
 func TestMaintenanceHoldsRepairsAndRollouts(t *testing.T) {

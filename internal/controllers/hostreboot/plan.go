@@ -3,6 +3,7 @@
 package hostreboot
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -34,10 +35,10 @@ type Status struct{}
 
 // Plan decides the next step of the reboots and the maintenance in a Cluster.
 func Plan(snapshot Snapshot) plan.Plan[Status] {
-	if held := hold(snapshot.Cluster); held != nil {
-		return plan.New(*held, Status{})
-	}
 	s := newState(snapshot)
+	if decided := cmp.Or(stopForDeleted(s), hold(s.Cluster)); decided != nil {
+		return plan.New(*decided, Status{})
+	}
 	return plan.New(decide(s).RecheckAt(nextRecheck(s)), Status{})
 }
 
@@ -46,6 +47,21 @@ func hold(cluster *clusterv1.Cluster) *plan.Decision {
 		return new(plan.Wait(clusterv1.PausedReason, why))
 	}
 	return precedence.Hold(precedence.Reboot, cluster)
+}
+
+// stopForDeleted keeps a bad patch from the next host if a user or a restore removes a Machine before the deadline of its reboot.
+func stopForDeleted(s state) *plan.Decision {
+	run := s.run
+	if paused, _ := lifecycle.Paused(s.Cluster, s.Cluster); paused || !run.Active() || run.Stopped != "" {
+		return nil
+	}
+	for _, machine := range s.Machines {
+		if record := hostcare.RecordOf(machine); machines.Deleting(machine) && record.MayBeOff() && record.Run == run.ID && record.Attempt == run.Attempt {
+			run.Stopped, run.Waiting = fmt.Sprintf("Machine %s was deleted before Host %s had returned from its reboot", machine.Name, record.Host), ""
+			return new(s.writeRun(run, run.Stopped))
+		}
+	}
+	return nil
 }
 
 // decide takes one step, so that the next one sees its result. An action that has failed delays no other host.

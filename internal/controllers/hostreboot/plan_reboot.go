@@ -62,6 +62,8 @@ func patch(s state, m member) plan.Decision {
 	switch report := m.Report.Value; {
 	case !m.Report.OK():
 		return within(s, m, patchTimeout, "does not answer", m.Report.Err)
+	case m.record.BootID != "" && report.BootID != m.record.BootID: // its shutdown was slow, and the answer to the request was lost
+		return s.advance(m, hostcare.Verifying, "its host has a new boot ID")
 	case report.Patch == hostcare.PatchRunning:
 		return within(s, m, patchTimeout, unpatched, "the patch command is running")
 	case report.Patch == hostcare.PatchFailed:

@@ -62,7 +62,8 @@ func beginRun(s state) plan.Decision {
 // beginNext passes over the hosts that have to wait, so that one of them does not stop all others.
 func beginNext(s state) plan.Decision {
 	left := slices.DeleteFunc(slices.Clone(s.all), func(m member) bool { return !s.awaits(s.run, m) })
-	if len(left) == 0 {
+	// A host runs the patch command once for each Run, so one that asks again needs the policy's next Run.
+	if len(left) == 0 || slices.ContainsFunc(left, func(m member) bool { return hostcare.LastOf(m).Run == s.run.ID }) {
 		return endRun(s)
 	}
 	if cause := cmp.Or(s.Patch.Err, s.Closed); cause != "" {

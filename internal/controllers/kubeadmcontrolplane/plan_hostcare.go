@@ -7,10 +7,14 @@ import (
 	"fmt"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/precedence"
+	"github.com/slipway-project/slipway/internal/model/repair"
 )
 
 // spareHost answers a reboot or a maintenance twice: before the drain, and before the host may stop.
@@ -59,9 +63,29 @@ func careBlockers(s *state, machine *machineState, record hostcare.Record) []str
 			return []string{fmt.Sprintf("Machine %s is joining or leaving", other.Name)}
 		case hostcare.RecordOf(other).OutOfService():
 			return []string{hostcare.RecordOf(other).Message(other)}
+		case rebootsForRepair(s, other):
+			return []string{fmt.Sprintf("a repair reboots the host of Machine %s", other.Name)}
 		}
 	}
 	return quorumBlockers(s, machine)
+}
+
+// rebootsForRepair covers the seconds of a shutdown in which the member still votes. The repair records its reboot, and then looks for
+// drained Machines, so at least one of the two sees the other.
+func rebootsForRepair(s *state, machine *machineState) bool {
+	attempt := repair.LastAttempt(machine.Machine)
+	return attempt.Step == repair.Rebooting && s.Now.Before(attempt.Deadline()) &&
+		!conditions.HasStatus(machine.Status.Conditions, clusterv1.HealthCheckSucceededCondition, metav1.ConditionTrue)
+}
+
+// hostInMaintenance describes a maintenance for which rollouts wait; empty without one.
+func hostInMaintenance(s *state) string {
+	for _, machine := range s.active {
+		if record := hostcare.RecordOf(machine); record.Maintenance && record.Holds() {
+			return record.Message(machine)
+		}
+	}
+	return ""
 }
 
 // hostsInCare returns the reboots and maintenances for which rollouts and updates wait.

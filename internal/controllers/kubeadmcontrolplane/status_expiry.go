@@ -105,6 +105,8 @@ func renewMachineCertificates(s *state, outcome plan.Outcome, certificates *expi
 		certificates.nextStep = replaceMachinesStep(s) + ", and set " + field + ", so that a rollout renews the next ones"
 	case s.Now.Before(due):
 		certificates.renewal, certificates.recheck = fmt.Sprintf("a rollout renews them after %s (%s)", due.UTC().Format(time.RFC3339), field), due
+	case hostInMaintenance(s) != "":
+		certificates.nextStep = "their renewal has to wait: " + hostInMaintenance(s)
 	case windows.IsHold(outcome.Reason) && expiryNotice(s.Now, certificates.expires) == "":
 		certificates.renewal = "a rollout renews them in the next maintenance window, or 30 days before they expire"
 	case slices.ContainsFunc(s.active, s.renewedInVain):

@@ -26,6 +26,7 @@ import (
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/protection"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -35,6 +36,7 @@ type world struct {
 	Options
 	cluster                      *clusterv1.Cluster
 	node                         *corev1.Node
+	machines                     []clusterv1.Machine
 	infrastructure, controlPlane string
 	// source and target are further objects.
 	source, target []client.Object
@@ -57,7 +59,7 @@ func newWorld(t *testing.T) *world {
 
 func (w *world) run(t *testing.T) error {
 	t.Helper()
-	known, tree := runtime.NewScheme(), clustertree.Tree{Cluster: w.cluster}
+	known, tree := runtime.NewScheme(), clustertree.Tree{Cluster: w.cluster, Machines: w.machines}
 	parse := func(text string) *contract.Object {
 		object := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte(text), object); err != nil {
@@ -134,6 +136,12 @@ func TestChecksComeFirst(t *testing.T) {
 		},
 		"a restore has to end first": func(w *world) {
 			w.cluster.Annotations = map[string]string{clusterv1.EtcdRestoreAnnotation: `{"id": 1, "step": "Registering"}`}
+		},
+		"the maintenance of a host has to end first": func(w *world) {
+			w.machines = append(w.machines, clusterv1.Machine{Spec: clusterv1.MachineSpec{ClusterName: w.cluster.Name}, ObjectMeta: metav1.ObjectMeta{
+				Namespace: "default", Name: "m", Annotations: map[string]string{hostcare.RecordAnnotation: `{"step":"Away","maintenance":true}`},
+				Labels: map[string]string{clusterv1.ClusterNameLabel: w.cluster.Name, clusterv1.MachineControlPlaneLabel: ""},
+			}})
 		},
 		"complete that first": func(w *world) {
 			w.Update, w.cluster.Annotations = true, map[string]string{clusterv1.MoveAnnotation: "{}"}
