@@ -188,6 +188,7 @@ func declarations() []engine.Declaration {
 	all := enabledControllers(nil, nil, nil, cli.ControllerOptions{InMemory: true, DefaultNetwork: true})
 	all = slices.Concat(all, snapshotControllers(nil, cli.ControllerOptions{}), restoreControllers(nil, cli.ControllerOptions{}))
 	all = append(all, chartControllers(nil, nil, cli.ControllerOptions{})...)
+	all = append(all, patchControllers(nil, nil, cli.ControllerOptions{})...)
 	all = append(all, updateControllers(nil, nil, cli.ControllerOptions{})...)
 	all = append(all, extensionControllers(cli.ControllerOptions{})...)
 	declared := make([]engine.Declaration, len(all))
@@ -256,6 +257,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	e := engine.New(mgr, engine.Options{Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Known: objects,
 		Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers, Crashes: crashes, Unavailable: unavailableKinds(options)})
 	enabled := slices.Concat(enabledControllers(docker, fleet, machines, options), snapshotControllers(saving, options), restoreControllers(restoring, options))
+	enabled = append(enabled, patchControllers(docker, mgr.GetCache(), options)...)
 	for _, registration := range append(enabled, updateControllers(updating, nodeupdate.Care(updating), options)...) {
 		if err := registration.add(e); err != nil {
 			return err

@@ -38,7 +38,7 @@ var imports = map[string][]string{
 	},
 	"cmd": {
 		"api/...", "model/...", "deploy/...", "engine/...", "controllers/...", "providers/...", "simulate", "management/...", "cli", "etcddata/...",
-		"nodeagent/commands", "nodeagent/protocol", "nodeimage", "charts/...",
+		"nodeagent/commands", "nodeagent/protocol", "nodeimage", "nodeimage/bundles", "charts/...",
 	},
 	"hack": {"deploy/...", "nodeimage/...", "cli", "system/files"},
 	"test": {"..."},

@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
 )
@@ -30,7 +31,7 @@ func forObject(ctx context.Context, reader client.Reader, object client.Object) 
 	case *addonsv1.ClusterResourceSetBinding:
 		name = cmp.Or(object.Spec.ClusterName, object.Name)
 	case *addonsv1.ClusterResourceSet, *helmv1.HelmChartProxy, *clusterv1.ClusterClass, *infrav1.DockerMachineTemplate, *infrav1.DevMachineTemplate,
-		*hostsv1.Host, *hostsv1.HostMachineTemplate, *runtimev1.ExtensionConfig:
+		*hostsv1.Host, *hostsv1.HostMachineTemplate, *runtimev1.ExtensionConfig, *maintenancev1.MaintenancePolicy:
 		// They affect many clusters, so each has its own shard.
 		return ForCluster(object.GetNamespace(), "/"+object.GetName()), true
 	default:

@@ -74,8 +74,8 @@ func (c *warningClient) Apply(ctx context.Context, configuration runtime.ApplyCo
 }
 
 func (c *warningClient) Delete(ctx context.Context, object client.Object, options ...client.DeleteOption) error {
-	if owner := firstTool(object); owner.name != "" {
-		c.show(fmt.Sprintf("%s manages %s, and may create it again. Remove it from %s.", owner.name, c.subject(object), owner.source))
+	if owner := firstTool(object); owner.Name != "" {
+		c.show(fmt.Sprintf("%s manages %s, and may create it again. Remove it from %s.", owner.Name, c.subject(object), owner.Source))
 	}
 	return c.Client.Delete(ctx, object, options...)
 }
@@ -88,7 +88,7 @@ func (c *warningClient) check(ctx context.Context, object client.Object, writer 
 	}
 	before := &metav1.PartialObjectMetadata{}
 	before.SetGroupVersionKind(kind)
-	if err != nil || c.Get(ctx, client.ObjectKeyFromObject(object), before) != nil || firstTool(before).name == "" {
+	if err != nil || c.Get(ctx, client.ObjectKeyFromObject(object), before) != nil || firstTool(before).Name == "" {
 		return
 	}
 	if after := object.DeepCopyObject().(client.Object); write(client.NewDryRunClient(c.Client), after) == nil {

@@ -4,7 +4,6 @@
 package gitops
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,29 +11,18 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
+	"github.com/slipway-project/slipway/internal/model/appliers"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
-// tool applies objects from a source, again and again.
-type tool struct{ name, source string }
-
-// tools are known by the default names of their field managers. Labels would not do: controllers copy them to other objects.
-var tools = map[string]tool{
-	"kustomize-controller":          {"Flux", "the source of its Kustomization"},
-	"helm-controller":               {"Flux", "its HelmRelease"},
-	"argocd-controller":             {"Argo CD", "the source of its Application"},
-	"argocd-application-controller": {"Argo CD", "the source of its Application"},
-	"helm":                          {"Helm", "the chart or its values"},
-}
-
 // firstTool has no name if no tool applies the object.
-func firstTool(object metav1.Object) tool {
+func firstTool(object metav1.Object) appliers.Tool {
 	for _, entry := range object.GetManagedFields() {
-		if found, known := tools[entry.Manager]; known && entry.Subresource == "" {
+		if found, known := appliers.Tools[entry.Manager]; known && entry.Subresource == "" {
 			return found
 		}
 	}
-	return tool{}
+	return appliers.Tool{}
 }
 
 // changeWarnings names the fields that tools lose to a writer. The API server takes a field from its managers exactly if a write changes
@@ -42,32 +30,24 @@ func firstTool(object metav1.Object) tool {
 func changeWarnings(subject, writer string, before, after metav1.Object) (warnings []string) {
 	const mostFields = 5
 	for _, entry := range before.GetManagedFields() {
-		owner, known := tools[entry.Manager]
+		owner, known := appliers.Tools[entry.Manager]
 		if !known || entry.Manager == writer {
 			continue
 		}
-		lost := fieldsOf(entry)
+		lost := appliers.Fields(entry)
 		for _, kept := range after.GetManagedFields() {
 			if kept.Manager == entry.Manager {
-				lost = lost.Difference(fieldsOf(kept))
+				lost = lost.Difference(appliers.Fields(kept))
 			}
 		}
 		var paths []string
 		lost.Leaves().Iterate(func(path fieldpath.Path) { paths = append(paths, pathText(path)) })
 		if slices.Sort(paths); len(paths) > 0 {
 			warnings = append(warnings, fmt.Sprintf("%s manages %s of %s, and may undo this change. Make it in %s.",
-				owner.name, plan.JoinFirst(slices.Compact(paths), mostFields, ", "), subject, owner.source))
+				owner.Name, plan.JoinFirst(slices.Compact(paths), mostFields, ", "), subject, owner.Source))
 		}
 	}
 	return warnings
-}
-
-func fieldsOf(entry metav1.ManagedFieldsEntry) *fieldpath.Set {
-	fields := fieldpath.NewSet()
-	if entry.FieldsV1 != nil {
-		_ = fields.FromJSON(bytes.NewReader(entry.FieldsV1.GetRawBytes())) // the server has encoded them
-	}
-	return fields
 }
 
 // pathText identifies the items of lists only by their names. Their other keys, such as the value of an argument, may be secret.

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package maintenancepolicy
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/versions"
+	"github.com/slipway-project/slipway/internal/model/windows"
+)
+
+const (
+	// maxWave limits the Clusters that one plan changes, as for classes.
+	maxWave = 50
+	// obstacleRecheck is for images, bundles and field managers, whose changes cause no event.
+	obstacleRecheck = time.Minute
+)
+
+// Plan decides which Clusters get their patch version now.
+func Plan(s Snapshot) plan.Plan[maintenancev1.MaintenancePolicyStatus] {
+	waves, err := wavesOf(s)
+	invalid, gate := cmp.Or(windows.Validate(s.Policy), err), windows.OfPolicy(s.Policy, s.Now)
+	var p progress
+	var decided plan.Decision
+	switch paused, why := lifecycle.Paused(nil, s.Policy); {
+	case invalid != nil:
+		decided = plan.Block("InvalidSpec", invalid.Error())
+	case paused && hasPatches(s.Policy):
+		decided = plan.Wait(clusterv1.PausedReason, why)
+	default:
+		p = newProgress(s, waves)
+		decided = p.decide(s.Policy.Name)
+	}
+	result := plan.New(decided.RecheckAt(plan.Earliest(p.recheck, gate.Recheck)), newStatus(s, gate, invalid, decided.Outcome, p.pending))
+	if len(p.obstacles) > 0 {
+		result.Warning = plan.Warning{Reason: p.obstacles[0].Reason, Message: sentence(p.obstacles[0])}
+	}
+	return result
+}
+
+func wavesOf(s Snapshot) (topology.Waves, error) {
+	spec := ptr.Deref(s.Policy.Spec.PatchVersions, maintenancev1.PatchVersions{})
+	for _, version := range spec.Versions {
+		if _, err := versions.Parse(version); err != nil {
+			return topology.Waves{}, fmt.Errorf("spec.patchVersions.versions: %w", err)
+		}
+	}
+	waves, err := topology.ParseWaves(cmp.Or(spec.MaxChangingClusters, new(intstr.FromInt32(1))).String(), spec.ChangeFirst, int(s.Selected))
+	if err != nil {
+		return waves, fmt.Errorf("spec.patchVersions: %w", err)
+	}
+	return waves, nil
+}
+
+// progress is the state of the waves.
+type progress struct {
+	next []Cluster
+	// pending has the causes first, then the Clusters that wait for them.
+	pending, obstacles []maintenancev1.PendingPatch
+	recheck            time.Time
+}
+
+func newProgress(s Snapshot, waves topology.Waves) (p progress) {
+	var stopping, held, later []maintenancev1.PendingPatch
+	lacking := slices.DeleteFunc(slices.Clone(s.Clusters), func(c Cluster) bool { return len(c.Edits) == 0 || c.paused() })
+	first := topology.FirstOf(lacking, waves, Cluster.GetLabels)
+	if !slices.ContainsFunc(s.Clusters, stops) {
+		p.next = nextWave(s, first, waves)
+	}
+	for _, c := range s.Clusters {
+		add := func(list *[]maintenancev1.PendingPatch, reason, message string) {
+			*list = append(*list, maintenancev1.PendingPatch{Cluster: c.Name, Version: c.Target, Reason: reason, Message: message})
+		}
+		same, gate := func(other Cluster) bool { return other.Name == c.Name }, s.gateOf(c)
+		p.recheck = plan.Earliest(p.recheck, gate.Recheck)
+		switch reason, message := c.stop(); {
+		case reason == upgradingReason, reason != "" && len(lacking) > 0:
+			add(&stopping, reason, fmt.Sprintf("%s, and the next wave waits for it; see: slipway why cluster/%s -n %s", message, c.Name, c.Namespace))
+		case len(c.Edits) == 0:
+		case slices.ContainsFunc(p.next, same):
+			add(&stopping, upgradingReason, "it gets "+c.Target)
+		case c.paused():
+			add(&later, clusterv1.PausedReason, "it is paused")
+		case c.Obstacle != nil:
+			add(&p.obstacles, c.Obstacle.Reason, c.Obstacle.Message)
+			p.recheck = plan.Earliest(p.recheck, s.Now.Add(obstacleRecheck))
+		case gate.Closed && slices.ContainsFunc(first, same):
+			add(&held, gate.Hold().Outcome.Reason, gate.Message)
+		case !isSettled(c.Cluster):
+			add(&held, busyReason, "another change of it is not complete")
+		default:
+			add(&later, waveReason, "other Clusters are upgraded first")
+		}
+	}
+	p.pending = slices.Concat(stopping, p.obstacles, held, later)
+	return p
+}
+
+// gateOf begins no upgrade during an override, which a person has set for some other, urgent change.
+func (s Snapshot) gateOf(c Cluster) windows.Gate {
+	if c.begun() {
+		return windows.Of(s.Policies, c.Cluster, s.Now)
+	}
+	return windows.Scheduled(s.Policies, c.Cluster, s.Now)
+}
+
+// nextWave completes the workers of the last wave before it begins with other control planes.
+func nextWave(s Snapshot, first []Cluster, waves topology.Waves) []Cluster {
+	wave := slices.DeleteFunc(slices.Clone(first), func(c Cluster) bool { return c.Obstacle != nil || !isSettled(c.Cluster) || s.gateOf(c).Closed })
+	if slices.ContainsFunc(wave, Cluster.begun) {
+		wave = slices.DeleteFunc(wave, func(c Cluster) bool { return !c.begun() })
+	}
+	return wave[:min(len(wave), waves.Size, maxWave)]
+}
+
+func sentence(patch maintenancev1.PendingPatch) string {
+	return fmt.Sprintf("%s for Cluster %s: %s", patch.Version, patch.Cluster, patch.Message)
+}
+
+func (p progress) decide(policy string) plan.Decision {
+	if len(p.pending) == 0 {
+		return plan.Converge("UpToDate")
+	}
+	if len(p.next) == 0 {
+		return plan.Wait(p.pending[0].Reason, sentence(p.pending[0]))
+	}
+	var actions []plan.Action
+	created := map[*unstructured.Unstructured]bool{}
+	for _, c := range p.next {
+		edits := c.Edits
+		if !c.begun() {
+			edits = edits[:1] // the workers follow when the control plane is upgraded and healthy
+		}
+		for _, edit := range edits {
+			if template := edit.Template; template != nil && template.GetUID() == "" && !created[template] {
+				created[template] = true
+				actions = append(actions, plan.Create{Object: template, Reason: "it has the image of " + c.Target})
+			}
+			actions = append(actions, edit.patch(c.Target, policy))
+		}
+	}
+	return plan.Act(upgradingReason, sentence(p.pending[0]), actions...)
+}
+
+// patch fails if the spec has changed meanwhile, so that it never takes back a user's newer version.
+func (e Edit) patch(target, policy string) plan.Patch {
+	changes := []plan.PatchOperation{
+		{Op: "test", Path: "/metadata/uid", Value: string(e.Object.GetUID())},
+		{Op: "test", Path: "/metadata/generation", Value: e.Object.GetGeneration()},
+		{Op: "replace", Path: "/" + strings.Join(e.VersionPath, "/"), Value: target},
+	}
+	if e.Template != nil {
+		changes = append(changes, plan.PatchOperation{Op: "replace", Path: "/" + strings.Join(e.InfrastructurePath, "/") + "/name", Value: e.Template.GetName()})
+	}
+	return plan.Patch{Ref: plan.RefTo(e.Kind, e.Object), Operations: changes, Reason: fmt.Sprintf("MaintenancePolicy %s lists %s", policy, target)}
+}
