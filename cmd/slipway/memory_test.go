@@ -85,7 +85,7 @@ func (f *testManagement) applyExample() (version string) {
 func TestClusterInMemory(t *testing.T) {
 	t.Parallel()
 	f := startTestManagement(t)
-	testClusterInMemory(f, testChartsInMemory, testSnapshotsInMemory)
+	testClusterInMemory(f, testMaintenanceWindows, testChartsInMemory, testSnapshotsInMemory)
 	testPoolInMemory(f)
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/controllers/defaultnetwork"
 	"github.com/slipway-project/slipway/internal/controllers/machineupdate"
+	"github.com/slipway-project/slipway/internal/controllers/maintenancepolicy"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/workload"
 	"github.com/slipway-project/slipway/internal/providers/pools"
@@ -21,6 +22,7 @@ import (
 func simulatedControllers() []simulate.Controller {
 	fresh := func() []registeredController {
 		return append(coreControllers(), register(defaultnetwork.Controller()), register(pools.DockerController()), register(pools.DevController()),
+			register(maintenancepolicy.Controller(nil)),
 			register(machineupdate.Controller(simulate.Nodes{})))
 	}
 	var all []simulate.Controller

@@ -76,6 +76,7 @@ Name an object as for kubectl: cluster demo, or cluster/demo. Commands use the m
 	root.AddGroup(&cobra.Group{ID: clusters, Title: "Clusters:"}, &cobra.Group{ID: management, Title: "Management cluster and node images:"})
 	for id, commands := range map[string][]*cobra.Command{
 		clusters: {
+			t.maintenanceCommand(),
 			t.applyCommand(), t.scaleCommand(),
 			t.logsCommand(), t.supportBundleCommand(),
 			t.volumeCommand(), t.checkCommand(),

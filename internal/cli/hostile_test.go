@@ -108,6 +108,7 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway why":                {{"cluster", "other"}, {hostileText, hostileName}, {"Machine", hostileName}, {"Machine", hostileName, "-o", "json"}},
 		"slipway ui":                 {{"--context", hostileText}, {"--kubeconfig", hostileText}}, // it prints no objects; the tests in web/ cover the page
 	}
+	lines["slipway maintenance override"] = [][]string{{hostileName, "--for", "1h"}, {hostileName, "--end"}}
 	tool, _, _ := newTool()
 	forEachCommand(tool.rootCommand(), func(command *cobra.Command) {
 		path := command.CommandPath()

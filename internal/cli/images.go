@@ -18,6 +18,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
+	"github.com/slipway-project/slipway/internal/model/nodeimages"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -198,7 +199,7 @@ func missingImageText(name string, from buildFlags) string {
 func hostImages(hosts []simulate.Host) (names []string, first map[string]simulate.Host) {
 	first = map[string]simulate.Host{}
 	for _, host := range hosts {
-		path := machineimage.Path(host.Object)
+		path := nodeimages.Path(host.Object)
 		if path == nil {
 			continue
 		}

@@ -16,8 +16,6 @@ import (
 	"k8s.io/client-go/discovery"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
-	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/move"
@@ -75,7 +73,7 @@ func matchKind(served []*metav1.APIResourceList, word string) (schema.GroupVersi
 		if err != nil {
 			continue
 		}
-		ours := strings.HasSuffix(version.Group, clusterAPIGroupSuffix) || version.Group == hostsv1.GroupVersion.Group || version.Group == etcdv1.GroupVersion.Group
+		ours := strings.HasSuffix(version.Group, clusterAPIGroupSuffix) || strings.HasSuffix(version.Group, ".slipway.dev")
 		for _, resource := range list.APIResources {
 			if strings.Contains(resource.Name, "/") {
 				continue

@@ -45,6 +45,8 @@ type tool struct {
 	// out and err escape control characters. Output for programs goes to terminal.Unwrap(out).
 	out, err io.Writer
 	now      func() time.Time
+	// windowNotice is the last note about a closed maintenance window.
+	windowNotice string
 	// build replaces nodeimage.BuildAll in tests.
 	build func(context.Context, buildenv.Options, func(buildenv.Image), ...nodeimage.Build) error
 }

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
@@ -30,7 +31,7 @@ func TestTreeWithoutRightsForPools(t *testing.T) {
 		mapper.Add(kind.WithVersion(clusterv1.GroupVersion.Version), meta.RESTScopeNamespace)
 	}
 	forbidPools := interceptor.Funcs{List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
-		if kind, _ := c.GroupVersionKindFor(list); strings.Contains(kind.Kind, "Pool") || strings.HasPrefix(kind.Kind, "Helm") {
+		if kind, _ := c.GroupVersionKindFor(list); strings.Contains(kind.Kind, "Pool") || strings.HasPrefix(kind.Kind, "Helm") || kind.Group == windows.PolicyKind.Group {
 			return apierrors.NewForbidden(schema.GroupResource{Resource: kind.Kind}, "", errors.New("no role allows it"))
 		}
 		return c.List(ctx, list, options...)

@@ -95,7 +95,8 @@ func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.Group
 		return err
 	}
 	key := client.ObjectKey{Namespace: namespace, Name: name}
-	if _, err := m.getObject(ctx, kind, key); err != nil { // the error suggests similar names
+	object, err := m.getObject(ctx, kind, key) // the error suggests similar names
+	if err != nil {
 		return err
 	}
 	if restart {
@@ -108,5 +109,8 @@ func (t *tool) rollout(ctx context.Context, flags targetFlags, kind schema.Group
 		return err
 	}
 	fmt.Fprintln(t.err, terminal.EscapeLine(message))
+	if restart {
+		t.noteWindow(ctx, m, client.ObjectKey{Namespace: namespace, Name: clustertree.ClusterNameOf(object)})
+	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/maintenance"
 	"github.com/slipway-project/slipway/internal/operations/rollout"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
@@ -111,6 +112,9 @@ func (t *tool) printRollout(ctx context.Context, m *managementCluster, key clien
 	if notStarted != "" && diagnosis.AllDone(steps) {
 		fmt.Fprintln(t.out, terminal.EscapeLine("Next: "+notStarted))
 	}
+	if text, _ := maintenance.Held(tree, status.Problems(tree), t.now()); text != "" {
+		t.printNote("%s", text)
+	}
 	if problems := status.Problems(tree); len(problems) > 0 && problems[0].NeedsAction {
 		t.warnf("%s", diagnosis.ProblemSummary(problems[0]))
 	}
@@ -137,6 +141,7 @@ func (t *tool) waitForRollout(ctx context.Context, m *managementCluster, key cli
 			}
 			return t.waitFor(ctx, m, clusterWait{
 				key: key, timeout: timeLeft(deadline), operation: "rollout", targetState: "up to date", kinds: kinds, steps: status.Steps, problems: status.Problems,
+				planned: true,
 			}, p)
 		},
 	}.Run(ctx, deadline)

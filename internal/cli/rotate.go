@@ -89,6 +89,7 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 	for _, note := range rotating.ManualTasks(tree) {
 		p.println("%s", note)
 	}
+	t.noteWindow(ctx, m, key)
 	if flags.dryRun {
 		return writeTable(t.out, rotationRows(tree))
 	}
@@ -100,7 +101,7 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 	}
 	if err := t.waitFor(ctx, m, clusterWait{
 		key: key, timeout: flags.wait, operation: "rotation", targetState: "ready with new authorities", kinds: clustertree.Kinds(), problems: diagnosis.Problems,
-		steps: func(tree clustertree.Tree) []diagnosis.Step { return rotating.Steps(tree.Cluster, request) },
+		steps: func(tree clustertree.Tree) []diagnosis.Step { return rotating.Steps(tree.Cluster, request) }, planned: true,
 	}, p); err != nil {
 		return err
 	}

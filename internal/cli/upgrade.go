@@ -4,6 +4,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -143,6 +144,7 @@ func (t *tool) upgradeCluster(ctx context.Context, flags upgradeFlags, name stri
 	for _, warning := range u.VolumeWarnings(ctx, flags.request) {
 		p.println("Warning: %s", warning)
 	}
+	t.noteWindow(ctx, m, u.Key)
 	if err := t.prepareUpgradeOnHosts(ctx, m, flags, u, stages, p); err != nil {
 		return err
 	}
@@ -166,6 +168,7 @@ func (t *tool) newUpgrader(m *managementCluster, key client.ObjectKey, p *progre
 			}
 			return t.waitFor(ctx, m, clusterWait{
 				key: key, timeout: phase.Timeout, operation: "upgrade", targetState: "upgraded", kinds: kinds, steps: phase.Steps, problems: phase.Problems,
+				planned: true,
 			}, p)
 		},
 	}
@@ -233,7 +236,11 @@ func (t *tool) upgradeStage(ctx context.Context, m *managementCluster, flags upg
 			return err
 		}
 	}
-	if err := u.Run(ctx, stage, edits, flags.wait); err != nil {
+	if err := u.Run(ctx, stage, edits, flags.wait); errors.Is(err, errHeld) && edits.OfClass() {
+		return err
+	} else if errors.Is(err, errHeld) {
+		return withHint(err, "This command gives the workers their version after the control plane: run it again then, or now with a longer limit, such as --wait=48h")
+	} else if err != nil {
 		return withHint(err, "Run the same command again to resume the upgrade; if the image was wrong, use another --image")
 	}
 	return nil

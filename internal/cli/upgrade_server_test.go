@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -81,7 +82,7 @@ func (c fakeControllers) replaceMachines(ctx context.Context, object metav1.Obje
 			ownerKind = clustertree.MachineSetKind
 		}
 		machine := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{
-			Namespace: object.GetNamespace(), Name: object.GetName() + "-" + creation.VersionInObjectName(version), Labels: map[string]string{clusterv1.ClusterNameLabel: "demo"},
+			Namespace: object.GetNamespace(), Name: object.GetName() + "-" + nodeimages.VersionInName(version), Labels: map[string]string{clusterv1.ClusterNameLabel: "demo"},
 			OwnerReferences: []metav1.OwnerReference{*plan.OwnerReference(ownerKind, owner, true)},
 		}}
 		for key, value := range labels {

@@ -15,12 +15,12 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
-	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/operations/upgrade"
 )
 
@@ -107,7 +107,7 @@ func TestUpgradeEdits(t *testing.T) {
 		"own-templates": {request: upgrade.Request{ControlPlaneTemplate: "mine", WorkersTemplate: "mine"}, change: func(t *testing.T, objects []*unstructured.Unstructured) []*unstructured.Unstructured {
 			mine := objectOfKind(t, objects, "DockerMachineTemplate").DeepCopy()
 			mine.SetName("mine")
-			setField(t, mine, "slipway/node:v1.37.1", machineimage.TemplatePath...)
+			setField(t, mine, "slipway/node:v1.37.1", nodeimages.TemplatePath...)
 			return append(objects, mine)
 		}},
 	} {
@@ -137,7 +137,7 @@ func TestUpgradeEdits(t *testing.T) {
 func withoutImages(_ *testing.T, objects []*unstructured.Unstructured) []*unstructured.Unstructured {
 	for _, object := range objects {
 		if object.GetKind() == "DockerMachineTemplate" {
-			unstructured.RemoveNestedField(object.Object, machineimage.TemplatePath...)
+			unstructured.RemoveNestedField(object.Object, nodeimages.TemplatePath...)
 		}
 	}
 	return objects
@@ -330,22 +330,22 @@ func TestUpgradeRefusals(t *testing.T) {
 			return list
 		}},
 		{name: "image by digest", change: func(list objects) objects {
-			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "kindest/node:v1.36.3@sha256:aaaa", machineimage.TemplatePath...)
+			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "kindest/node:v1.36.3@sha256:aaaa", nodeimages.TemplatePath...)
 			return list
 		}},
 		{name: "image without version", change: func(list objects) objects {
-			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "registry:5000/node:latest", machineimage.TemplatePath...)
+			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "registry:5000/node:latest", nodeimages.TemplatePath...)
 			return list
 		}},
 		{name: "image without tag", change: func(list objects) objects {
-			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "registry:5000/node", machineimage.TemplatePath...)
+			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "registry:5000/node", nodeimages.TemplatePath...)
 			return list
 		}},
 		{name: "named template missing", request: upgrade.Request{Version: "v1.37.1", ControlPlaneTemplate: "mine"}},
 		{name: "named template of another version", request: upgrade.Request{Version: "v1.37.1", WorkersTemplate: "demo-workers-v1-36-3"}},
 		{name: "image of another version", request: upgrade.Request{Version: "v1.37.1", Image: "kindest/node:v1.37.0@sha256:aaaa"}},
 		{name: "image with its own versions", change: func(list objects) objects {
-			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "registry:5000/node:2.0.1", machineimage.TemplatePath...)
+			setField(t, objectOfKind(t, list, "DockerMachineTemplate"), "registry:5000/node:2.0.1", nodeimages.TemplatePath...)
 			return list
 		}},
 		{name: "image for another provider", request: upgrade.Request{Version: "v1.37.1", Image: "a:b"}, change: func(list objects) objects { return withOtherProvider(t, list) }},

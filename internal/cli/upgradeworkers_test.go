@@ -12,11 +12,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
-	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/operations/upgrade"
 )
 
@@ -70,7 +70,7 @@ func TestUpgradeWithAnotherImage(t *testing.T) {
 			t.Errorf("--image %q: got template %s, want %s", step.image, template, step.template)
 		}
 		found, _ := templatesFrom(objects)(clustertree.DockerMachineTemplateKind.GroupKind(), template)
-		if image, _, _ := unstructured.NestedString(found.Object, machineimage.TemplatePath...); step.image != "" && image != step.image {
+		if image, _, _ := unstructured.NestedString(found.Object, nodeimages.TemplatePath...); step.image != "" && image != step.image {
 			t.Errorf("--image %q: got machines with %s", step.image, image)
 		}
 		// Templates are immutable.

@@ -35,6 +35,8 @@ type clusterWait struct {
 	kinds                  []schema.GroupKind
 	steps                  func(clustertree.Tree) []diagnosis.Step
 	problems               func(clustertree.Tree) []diagnosis.Problem
+	// planned is true for work that waits for maintenance windows.
+	planned bool
 }
 
 // waitForCluster shows the creation of a cluster until its nodes and add-ons are ready. It returns early if a problem needs
@@ -114,6 +116,9 @@ func (t *tool) waitFor(ctx context.Context, m *managementCluster, a clusterWait,
 			p.failed()
 			return withHint(fmt.Errorf("Cluster %s cannot become %s until you fix this problem: %s", a.key, a.targetState, diagnosis.ProblemDetails(*stuck)),
 				"The controllers then continue. For details, run: %s", shell.Command("slipway why %s/%s%s", strings.ToLower(stuck.Kind), stuck.GetName(), operations.NamespaceFlag(a.key.Namespace)))
+		}
+		if err := t.reportHold(a, current, problems, deadline, p); err != nil {
+			return err
 		}
 		if next > 0 {
 			timer.Reset(next)

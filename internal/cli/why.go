@@ -138,6 +138,8 @@ func explanationText(e remedy.Explanation, now time.Time, width int) string {
 			line("This needs action. Next:")
 		case e.InProgress(now):
 			line("This is a normal step, and needs no action. If it lasts for minutes:")
+		case e.AwaitsWindow():
+			line("No action is needed: the controllers continue then. For details:")
 		case e.Replacement != "":
 			line("No action is needed: %s. For details:", e.Replacement)
 		default:

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // Action is an action that a controller carried out in the simulation.
@@ -23,7 +24,7 @@ type Action struct {
 	// Subject is the object that the controller reconciled, as "Kind namespace/name".
 	Subject string `json:"by"`
 	// Verb is a fixed text: "create", "delete", "scale", "evict", "cordon", "uncordon", "move
-	// leadership", "remove member", "let join", "update in place" or "update", and "write" for others such as owner
+	// leadership", "remove member", "let join", "update in place", "update", "upgrade" or "wait", and "write" for others such as owner
 	// references and finalizers.
 	Verb string `json:"do"`
 	// Target is the changed object as "Kind namespace/name", or the name of an etcd member.
@@ -228,6 +229,8 @@ func describePatch(action *Action, target plan.Ref, applied plan.Patch) {
 	for _, operation := range applied.Operations {
 		switch {
 		case operation.Op == "test":
+		case strings.HasPrefix(action.Subject, windows.PolicyKind.Kind+" "):
+			action.Verb, action.Detail = "upgrade", false
 		case operation.Path == "/spec/replicas" && controlsMachines(target.Kind):
 			if number := asInt64(operation.Value); number != nil {
 				action.Verb, action.Replicas, action.Detail = "scale", number, false

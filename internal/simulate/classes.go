@@ -61,7 +61,7 @@ type ClassForecast struct {
 	// Notes and Warnings belong into the Forecast.
 	Notes    []string `json:"-"`
 	Warnings []string `json:"-"`
-	// Held are the Clusters whose rollout would wait for consent to the loss of volumes.
+	// Held are the Clusters whose rollout would wait for consent to the loss of volumes, or for a window that never opens.
 	Held []string `json:"-"`
 	// details adds the names of Machines to the text.
 	details bool
@@ -157,6 +157,10 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 			simulator.Store.AcceptDryRun(dryRun.After)
 		}
 	}
+	policies, err := simulator.removePolicies(ctx)
+	if err != nil {
+		return forecast, err
+	}
 	for _, class := range classes {
 		rollout, err := simulator.forecastRollout(ctx, class)
 		if err != nil {
@@ -176,6 +180,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	}
 	simulator.nameReplacedMachines(forecast.Effects)
 	simulator.addVolumes(&forecast)
+	simulator.addWindows(&forecast, policies)
 	forecast.warnOfMissingValues()
 	forecast.Notes = simulator.extensionNotes(options.DryRuns)
 	for i := range forecast.Rollouts {

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // DryRunResult holds an object before and after a server-side dry run. Before is nil for a new object.
@@ -120,9 +121,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	if err != nil {
 		return forecast, err
 	}
-	if options.KeepRevisions {
-		simulator.steppers = slices.DeleteFunc(simulator.steppers, func(s *engine.Stepper) bool { return s.Name() == classController })
-	}
+	simulator.steppers = slices.DeleteFunc(simulator.steppers, options.leavesOut)
 	result, err := simulator.Copy(ctx, options.Source)
 	if err != nil {
 		return forecast, fmt.Errorf("copy the management cluster: %w", err)
@@ -134,6 +133,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	simulator.validateClassWrites()
 	// Details name the token of each Machine, which a copy does not have.
 	simulator.equal = equalMachines{enabled: !options.inFull && !options.Details, members: map[engine.Key]*member{}}
+	simulator.awaitsWindows = len(simulator.policies()) > 0
 	before := simulator.machineObjects()
 	reason, err := simulator.runWithTimeout(ctx, began(), options.Timeout)
 	if err != nil {
@@ -142,6 +142,8 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	forecast.Report, forecast.Notes, forecast.Hosts = simulator.Report(options.Details), append(result.Notes, simulator.Notes...), simulator.hosts
 	forecast.Notes = append(forecast.Notes, simulator.extensionNotes(options.DryRuns)...)
 	forecast.Warnings = simulator.volumeWarnings(before)
+	forecast.Warnings = append(forecast.Warnings, firstWindowWarnings(simulator.windowWarnings)...)
+	forecast.Summaries = append(forecast.Summaries, simulator.policySummaries(options.DryRuns)...)
 	if reason != "" {
 		forecast.IncompleteReason = reason
 		if more := len(forecast.Actions) - maxActions; more > 0 {
@@ -151,6 +153,11 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	}
 	err = simulator.forecastCharts(ctx, options, nil, &forecast)
 	return forecast, err
+}
+
+// leavesOut omits the controllers of waves where the copy may lack the other Clusters. Patch versions are no effect of other files anyway.
+func (o ForecastOptions) leavesOut(stepper *engine.Stepper) bool {
+	return stepper.Name() == classController && o.KeepRevisions || stepper.Name() == windows.Controller && !slices.ContainsFunc(o.DryRuns, DryRunResult.IsPolicy)
 }
 
 // runWithTimeout returns why the result is incomplete; empty if everything is settled.

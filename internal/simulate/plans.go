@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // ControllerPlan is the current plan of one controller for one object.
@@ -46,7 +47,7 @@ func PlanCluster(ctx context.Context, options engine.StepperOptions, controllers
 	var plans []ControllerPlan
 	for _, controller := range controllers {
 		stepper := controller(options)
-		if stepper.Name() == updateController {
+		if stepper.Name() == updateController || stepper.Name() == windows.Controller {
 			continue
 		}
 		list := &unstructured.UnstructuredList{}

@@ -45,6 +45,7 @@ type lastReconcile struct {
 	due    time.Time
 	result engine.ReconcileResult
 	err    string
+	window *awaitedWindow
 }
 
 // Run lets the simulated environment and the controllers act in rounds, always in the same order, until
@@ -58,6 +59,7 @@ func (s *Simulator) Run(ctx context.Context) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
+		s.recordOpenings()
 		before := s.changeCount()
 		if err := s.round(ctx); err != nil {
 			return err
@@ -69,6 +71,9 @@ func (s *Simulator) Run(ctx context.Context) error {
 		}
 		next := s.nextDue()
 		if next.IsZero() || next.Sub(s.now) > maxIdle || idle >= maxIdle {
+			if idle = 0; s.skipToOpening() {
+				continue
+			}
 			return nil
 		}
 		// Without changes the result stays the same, so the pauses grow.
@@ -169,7 +174,7 @@ func (s *Simulator) reconcile(ctx context.Context, id reconcileKey) *lastReconci
 	for _, action := range result.Applied {
 		s.recordAction(stepper, key, action)
 	}
-	created := &lastReconcile{dependencies: dependencies, result: result}
+	created := &lastReconcile{dependencies: dependencies, result: result, window: s.awaitedBy(id, result.Outcome)}
 	if result.RequeueAfter > 0 {
 		created.due = s.now.Add(result.RequeueAfter)
 	}

@@ -75,6 +75,10 @@ type Simulator struct {
 	equal              equalMachines
 	// blocked are the objects that the simulated infrastructure could not provision in the last round.
 	blocked []PendingObject
+	// awaitsWindows makes Run skip the time until a maintenance window opens. It counts these openings.
+	awaitsWindows  bool
+	openings       int
+	windowWarnings []string
 	// untrackedChanges counts changes that no store shows.
 	untrackedChanges uint64
 	// chartsHidden is true if the user may not list the objects of charts.

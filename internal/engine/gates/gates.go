@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -61,7 +62,9 @@ func Policies(ctx context.Context, reader engine.Reader, namespace string) ([]ma
 		return nil, nil
 	}
 	list := &maintenancev1.MaintenancePolicyList{}
-	if err := reader.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil && !meta.IsNoMatchError(err) {
+	// A cache is never refused. Commands show plans with the rights of their user, whose role may be older than this kind.
+	err := reader.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
+	if err != nil && !meta.IsNoMatchError(err) && !apierrors.IsForbidden(err) {
 		return nil, fmt.Errorf("list MaintenancePolicies: %w", err)
 	}
 	return list.Items, nil

@@ -249,6 +249,12 @@ func TestWarnings(t *testing.T) {
 	}
 }
 
+func TestUndoRefusesWindows(t *testing.T) {
+	c := newCluster(t, `{apiVersion: maintenance.slipway.dev/v1alpha1, kind: MaintenancePolicy, metadata: {namespace: team, name: nights}}`)
+	c.must(c.adopt())
+	expectError(t, c.undo(), "team/nights")
+}
+
 func TestUndoNeedsTheKeyInTheSpec(t *testing.T) {
 	const controlPlane = `{apiVersion: controlplane.cluster.x-k8s.io/v1beta2, kind: KubeadmControlPlane, metadata: {namespace: team, name: z},
   spec: {kubeadmConfigSpec: {files: [{path: /a, contentFrom: {secret: {name: z-sa, key: encryption.yaml}}}],

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -25,6 +26,13 @@ func Undo(ctx context.Context, o Options) error {
 	}
 	if r == nil {
 		return errors.New("nothing to undo: slipway adopt has not taken over this management cluster, or has given it back")
+	}
+	held, err := list(ctx, o.Client, windows.PolicyKind)
+	if err != nil {
+		return err
+	}
+	if r.phase == phaseAdopted && len(held) > 0 {
+		return fmt.Errorf("Cluster API would ignore %s, and start all held rollouts at once; delete the MaintenancePolicies first", referenceOf(held[0]))
 	}
 	if r.phase == phaseAdopted {
 		if err := cmp.Or(o.checkOwnUpdates(ctx), o.checkOwnFields(ctx, r)); err != nil {

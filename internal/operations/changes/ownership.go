@@ -18,7 +18,9 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -44,7 +46,8 @@ func conflictsOnlyWithCommands(err error) bool {
 		manager, _, _ := strings.Cut(rest, `"`)
 		// The controller stores the defaults of variables once, and gives them up only when it is idle.
 		isDefault := manager == topology.FieldManager && strings.HasPrefix(cause.Field, ".spec.topology.")
-		return !isDefault && !slices.Contains(commandManagers, manager)
+		isPatchVersion := manager == plan.FieldManager(windows.Controller)
+		return !isDefault && !isPatchVersion && !slices.Contains(commandManagers, manager)
 	})
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/simulate"
@@ -148,6 +149,13 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 		return nil, err
 	}
 	proposal.Forecast.Notes, proposal.Forecast.Warnings = append(notes, proposal.Forecast.Notes...), append(hazards, proposal.Forecast.Warnings...)
+	p.loosenBasis(proposal)
+	p.CheckImages(ctx, &proposal.Forecast)
+	return proposal, nil
+}
+
+// loosenBasis forgets the objects whose changes need not outdate a plan.
+func (p Planner) loosenBasis(proposal *Proposal) {
 	// Other clusters claim and release Hosts all the time.
 	if !slices.ContainsFunc(proposal.Forecast.Hosts, func(host simulate.Host) bool { return host.Object.GetKind() == hostsv1.HostMachineKind }) {
 		maps.DeleteFunc(proposal.basis.lists, func(key listKey, _ map[string]version) bool { return key.kind.Kind == hostsv1.HostKind+"List" })
@@ -156,8 +164,10 @@ func (p Planner) Plan(ctx context.Context, writes []Write, notes ...string) (*Pr
 	if p.Narrow && len(proposal.Clusters()) == 0 && !slices.ContainsFunc(proposal.results, mayAffectOthers) {
 		clear(proposal.basis.lists)
 	}
-	p.CheckImages(ctx, &proposal.Forecast)
-	return proposal, nil
+	// A freeze is most urgent while Machines come and go.
+	if !slices.ContainsFunc(proposal.results, func(r simulate.DryRunResult) bool { return !r.IsPolicy() }) {
+		maps.DeleteFunc(proposal.basis.lists, func(key listKey, _ map[string]version) bool { return key.kind.Group != windows.PolicyKind.Group })
+	}
 }
 
 func (w Write) notes(result simulate.DryRunResult, warnings []string) (notes []string) {

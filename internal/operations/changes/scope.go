@@ -39,7 +39,7 @@ func (p Planner) narrowed(ctx context.Context, proposal *Proposal) Planner {
 
 func mayAffectOthers(result simulate.DryRunResult) bool {
 	object := result.After
-	if object.GetKind() == helmv1.HelmChartProxyKind {
+	if object.GetKind() == helmv1.HelmChartProxyKind || result.IsPolicy() {
 		return true // also without a change, its plan has the remaining waves
 	}
 	if !simulate.Diff(result.Before, object).Any() {
@@ -77,6 +77,9 @@ func (p *Proposal) Creates(cluster client.ObjectKey) bool {
 
 // NewHosts returns the planned hosts of the Clusters. The forecast can also have hosts for which other clusters wait.
 func (p *Proposal) NewHosts() []simulate.Host {
+	if slices.ContainsFunc(p.results, simulate.DryRunResult.IsPolicy) { // its patch versions need their images before the window
+		return p.Forecast.Hosts
+	}
 	clusters := p.Clusters()
 	return slices.DeleteFunc(slices.Clone(p.Forecast.Hosts), func(host simulate.Host) bool {
 		return !slices.Contains(clusters, client.ObjectKey{Namespace: host.Machine.Namespace, Name: host.Object.GetLabels()[clusterv1.ClusterNameLabel]})

@@ -11,10 +11,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/operations/rollout"
 	"github.com/slipway-project/slipway/internal/operations/upgrade"
 	"github.com/slipway-project/slipway/internal/simulate"
@@ -89,7 +89,7 @@ func checkWorkerVersion(result simulate.DryRunResult, readTree func(client.Objec
 func (p *Proposal) checkImageVersions() error {
 	targets := upgradeTargets(p.results)
 	for _, host := range p.Forecast.Hosts {
-		path, cluster := machineimage.Path(host.Object), client.ObjectKey{Namespace: host.Machine.Namespace, Name: clusterOf(host.Object)}
+		path, cluster := nodeimages.Path(host.Object), client.ObjectKey{Namespace: host.Machine.Namespace, Name: clusterOf(host.Object)}
 		if path == nil || !versions.Same(targets[cluster], host.Version) {
 			continue
 		}

@@ -17,6 +17,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // Kinds of the objects in a tree.
@@ -50,7 +51,7 @@ var (
 
 // Kinds returns the kinds that a tree can contain: the kinds of Slipway, and the given ones.
 func Kinds(references ...clusterv1.ContractVersionedObjectReference) []schema.GroupKind {
-	kinds := []schema.GroupKind{MachinePoolKind}
+	kinds := []schema.GroupKind{MachinePoolKind, windows.PolicyKind.GroupKind()}
 	for _, kind := range []schema.GroupVersionKind{
 		ClusterKind, MachineDeploymentKind, MachineSetKind, MachineKind, MachineHealthCheckKind, ClusterResourceSetKind, ClusterResourceSetBindingKind,
 		DockerClusterKind, DockerMachineKind, DevClusterKind, DevMachineKind, KubeadmControlPlaneKind, KubeadmConfigKind,

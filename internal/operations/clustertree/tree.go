@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,9 +15,11 @@ import (
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // Tree is a Cluster with its objects, sorted by name.
@@ -43,6 +46,9 @@ type Tree struct {
 	BlockedEvents []eventsv1.Event
 	// FailureEvents report failed actions.
 	FailureEvents []eventsv1.Event
+	// Policies select the Cluster, and Window is their verdict at the time of New. A user who may not list them has none.
+	Policies []maintenancev1.MaintenancePolicy
+	Window   windows.Gate
 	// Others are objects of providers that nothing refers to any more, as during a deletion.
 	Others []*contract.Object
 }
@@ -60,6 +66,7 @@ func New(objects []*unstructured.Unstructured, name string) (Tree, error) {
 		}
 	}
 	c.resolveReferences()
+	c.selectPolicies()
 	if c.Cluster != nil {
 		for _, set := range SelectResourceSets(c.resourceSets, c.Cluster) {
 			c.ResourceSets = append(c.ResourceSets, c.forCluster(set))
@@ -108,6 +115,8 @@ func (c *collector) add(object *unstructured.Unstructured) error {
 		if ClusterNameOf(object) == c.name {
 			c.Releases = append(c.Releases, fromUnstructured(object))
 		}
+	case windows.PolicyKind.GroupKind():
+		return appendIf(&c.Policies, object, func(*maintenancev1.MaintenancePolicy) bool { return true })
 	case MachinePoolKind:
 		return appendIf(&c.MachinePools, object, func(p *clusterv1.MachinePool) bool { return p.Spec.ClusterName == c.name })
 	case MachineHealthCheckKind.GroupKind():
@@ -172,6 +181,13 @@ func (c *collector) resolveReferences() {
 			c.Others = append(c.Others, object)
 		}
 	}
+}
+
+func (c *collector) selectPolicies() {
+	c.Policies = slices.DeleteFunc(c.Policies, func(p maintenancev1.MaintenancePolicy) bool {
+		return c.Cluster == nil || !windows.Selects(&p, c.Cluster)
+	})
+	c.Window = windows.Of(c.Policies, c.Cluster, time.Now())
 }
 
 func (c *collector) sort() {

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
@@ -107,7 +108,7 @@ func Manifests(p Spec) []*unstructured.Unstructured {
 // templateName returns the name of a machine template. It contains the version, because an upgrade replaces the
 // template.
 func (p Spec) templateName(role string) string {
-	return p.Name + "-" + role + "-" + VersionInObjectName(p.Version)
+	return p.Name + "-" + role + "-" + nodeimages.VersionInName(p.Version)
 }
 
 // workersName returns the name of the MachineDeployment, which is a value of a label and so as short as the name of the
@@ -119,11 +120,6 @@ func (p Spec) workersName() string {
 	}
 	unique := "-" + machines.StableSuffix(p.Name) + role
 	return strings.TrimRight(p.Name[:machines.MaxNameLength-len(unique)], "-.") + unique
-}
-
-// VersionInObjectName formats a version for an object name: v1-37-1.
-func VersionInObjectName(version string) string {
-	return strings.NewReplacer(".", "-", "+", "-", "_", "-").Replace(strings.ToLower(version))
 }
 
 // NodeImage returns the node image of the machines.

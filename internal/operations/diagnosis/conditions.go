@@ -59,7 +59,7 @@ var readinessConditions = []string{
 
 // notReadyRules return the condition by which an object is not ready. The first result decides.
 var notReadyRules = []func(clustertree.Object) *metav1.Condition{
-	setAside, paused, chartProblem, deleting, withoutEtcd, abnormal, poolObjectNotReady, RolloutPaused, notReported, notObserved,
+	setAside, paused, chartProblem, deleting, withoutEtcd, abnormal, poolObjectNotReady, RolloutPaused, notReported, notObserved, policyNotReady,
 }
 
 // NotReady returns the condition by which an object is not ready; nil if it is ready.

@@ -35,7 +35,8 @@ var troubleWords = regexp.MustCompile(`(?i)\b(blocked|cannot|fail(s|ed|ing)|refu
 func OrdinaryUntil(tree clustertree.Tree, root Problem) time.Time {
 	c := root.Condition
 	usual := slices.Contains(ordinaryReasons, c.Reason) || strings.HasPrefix(c.Reason, "WaitingFor") || inplace.RecordOf(root).Active()
-	if !usual || root.NeedsAction || root.Replacement != nil || troubleWords.MatchString(c.Message) || FailureEvent(tree, root.GetUID(), c) != nil {
+	if !usual || root.IsHeld() || root.NeedsAction || root.Replacement != nil ||
+		troubleWords.MatchString(c.Message) || FailureEvent(tree, root.GetUID(), c) != nil {
 		return time.Time{}
 	}
 	var limits []time.Time

@@ -16,6 +16,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
@@ -100,7 +101,7 @@ func FailureEvent(tree clustertree.Tree, uid types.UID, condition metav1.Conditi
 func Problems(tree clustertree.Tree) []Problem {
 	var list []Problem
 	if tree.Cluster != nil {
-		list = append(list, ClusterProblems(tree)...)
+		list = append(ClusterProblems(tree), heldRotation(tree)...)
 		if !ptr.Deref(tree.Cluster.Status.Initialization.InfrastructureProvisioned, false) {
 			list = append(list, InfrastructureProblems(tree)...)
 		}
@@ -117,7 +118,8 @@ func Problems(tree clustertree.Tree) []Problem {
 // summarize other objects.
 func ClusterProblems(tree clustertree.Tree) []Problem {
 	return slices.DeleteFunc(problemsOf(tree, clustertree.OfCluster(tree.Cluster)), func(p Problem) bool {
-		return !p.NeedsAction && !isMissingReference(p.Condition) && !waitsForExtension(p.Condition)
+		heldVersion := p.IsHeld() && p.Condition.Type == clusterv1.TopologyReconciledCondition
+		return !p.NeedsAction && !heldVersion && !isMissingReference(p.Condition) && !waitsForExtension(p.Condition)
 	})
 }
 
@@ -196,6 +198,12 @@ func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 	for _, condition := range object.Conditions {
 		if condition.Type == clusterv1.ReconcilingCondition {
 			continue // it repeats the others
+		}
+		if windows.IsHold(condition.Reason) {
+			if !hasOpened(tree) {
+				own = append(own, Problem{Object: object, Condition: condition})
+			}
+			continue
 		}
 		if asksForConsent(object, condition) {
 			own = append(own, Problem{Object: object, Condition: condition, NeedsAction: awaitsConsent(tree, object, condition)})

@@ -10,11 +10,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
@@ -114,6 +116,9 @@ func (a analysis) nextCause(object clustertree.Object, condition metav1.Conditio
 	if a.needsAction(object) || updateOf(object) != nil || slices.ContainsFunc(object.Conditions, waitsForExtension) {
 		return nil, nil
 	}
+	if waitsOnlyForWindow(object, condition, candidates) {
+		return nil, nil
+	}
 	if found := a.prerequisite(object, condition); found != nil && !visited[found.String()] && !isReady(*found) {
 		return found, except(*found)
 	}
@@ -155,6 +160,9 @@ func (a analysis) compareCauses(x, y clustertree.Object) int {
 		if a.isOutdated(object, *NotReady(object)) { // it waits for its successor
 			return 2
 		}
+		if windows.IsHold(NotReady(object).Reason) {
+			return 2
+		}
 		switch NotReady(object).Type {
 		case clusterv1.ReadyCondition, clusterv1.AvailableCondition, clusterv1.DeletingCondition:
 			return 0
@@ -175,7 +183,8 @@ func isMissingReference(condition metav1.Condition) bool {
 }
 
 // rootReasons need action if they are the root cause. Otherwise the object may work in spite of them.
-var rootReasons = append([]string{machines.TemplateChangedReason, clusterv1.InPlaceUpdateFailedReason, hostcare.StoppedReason}, missingReferenceReasons...)
+var rootReasons = append([]string{machines.TemplateChangedReason, clusterv1.InPlaceUpdateFailedReason, hostcare.StoppedReason, maintenancev1.NoWindowReason},
+	missingReferenceReasons...)
 
 func (a analysis) rootProblem(object clustertree.Object, condition metav1.Condition) Problem {
 	condition = a.evidence(object, condition)

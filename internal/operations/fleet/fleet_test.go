@@ -4,6 +4,7 @@ package fleet
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,9 +19,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/manifest"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/remedy"
 )
 
 // fleetOf loads test data of package cli. Its first line ends with the time.
@@ -119,6 +125,22 @@ func TestChangeWithoutProgressNeedsAttention(t *testing.T) {
 		if got := summarize(tree, true, f.clusters[cluster].lives, f.Now().Add(after)); got.State != want {
 			t.Errorf("after %s: %s, want %s", after, got.State, want)
 		}
+	}
+}
+
+func TestHeldRolloutIsNotStalled(t *testing.T) {
+	f, cluster := fleetOf(t, testdata+"objects/ready.yaml")
+	policy := plan.IntentFor(windows.PolicyKind, &metav1.ObjectMeta{Namespace: cluster.Namespace, Name: "all"})
+	f.store(keyOf(policy), policy)
+	tree, _ := f.Tree(cluster)
+	if why := explain(remedy.Advisor{Tree: tree}, clustertree.OfCluster(tree.Cluster)); !strings.Contains(fmt.Sprint(why.Notes), "MaintenancePolicy all") {
+		t.Errorf("the notes lack the window: %+v", why)
+	}
+	held := conditions.True(clusterv1.RollingOutCondition, maintenancev1.WaitingForWindowReason, "on Monday")
+	held.LastTransitionTime = metav1.NewTime(f.Now())
+	meta.SetStatusCondition(&tree.Cluster.Status.Conditions, held)
+	if got := summarize(tree, true, f.clusters[cluster].lives, f.Now().Add(time.Hour)); got.State != Waiting || !strings.Contains(got.Cause, "Monday") {
+		t.Errorf("got %+v", got)
 	}
 }
 

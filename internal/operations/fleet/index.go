@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/charts"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
@@ -25,7 +26,7 @@ var (
 	resourceSetKind = clustertree.ClusterResourceSetKind.GroupKind()
 	chartKind       = charts.ChartKind.GroupKind()
 	// sharedKinds belong to no single cluster.
-	sharedKinds = []schema.GroupKind{hostKind, classKind, chartKind, resourceSetKind}
+	sharedKinds = []schema.GroupKind{hostKind, classKind, chartKind, resourceSetKind, windows.PolicyKind.GroupKind()}
 )
 
 type objectKey struct {
@@ -121,6 +122,11 @@ func (x *index) ofCluster(cluster client.ObjectKey) (all []*unstructured.Unstruc
 	for key, chart := range x.byKind[chartKind] {
 		if key.namespace == cluster.Namespace {
 			all = append(all, chart) // its events are about all its clusters
+		}
+	}
+	for key := range x.byKind[windows.PolicyKind.GroupKind()] {
+		if key.namespace == cluster.Namespace {
+			add(key)
 		}
 	}
 	return all

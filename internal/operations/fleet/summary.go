@@ -44,6 +44,7 @@ const (
 	Creating    = "Creating"
 	Upgrading   = "Upgrading"
 	Changing    = "Changing"
+	Waiting     = "Waiting"
 	Deleting    = "Deleting"
 	Paused      = "Paused"
 	Ready       = "Ready"
@@ -149,6 +150,8 @@ func (s Summary) state(cluster *clusterv1.Cluster, e remedy.Explanation, lives [
 		return Unavailable, Bad
 	case machineFailed:
 		return Degraded, Warn
+	case e.AwaitsWindow():
+		return Waiting, Neutral
 	case isStalled(e, lives, now):
 		return Stalled, Warn
 	case !e.Ready && len(s.Versions) > 1:

@@ -6,9 +6,10 @@ import (
 	"strings"
 
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
-// inBatches splits jobs in their order. The clusters of a class or chart that changes in waves share one batch of any size: if a cluster
+// inBatches splits jobs in their order. The clusters of a class, chart or policy that changes in waves share one batch of any size: if a cluster
 // that stops the waves left first, the source would give the change to the others.
 func inBatches(jobs []*job, size int) (batches [][]*job) {
 	for _, group := range byWaves(jobs) {
@@ -26,7 +27,7 @@ func byWaves(jobs []*job) (groups [][]*job) {
 	users, grouped := map[key][]*job{}, map[*job]bool{}
 	for _, j := range jobs {
 		for _, o := range j.shared {
-			if changesInWaves(o) {
+			if changesInWaves(o) || patchesInWaves(o) {
 				users[keyOf(o)] = append(users[keyOf(o)], j)
 			}
 		}
@@ -55,4 +56,8 @@ func changesInWaves(o *object) bool {
 
 func hasSeveralRevisions(o *object) bool {
 	return is(o, classKind) && strings.Contains(o.GetAnnotations()[topology.RecordedRevisionsAnnotation], ",")
+}
+
+func patchesInWaves(o *object) bool {
+	return is(o, windows.PolicyKind) && len(objectsAt(o.Object, "status", "patches")) > 0
 }

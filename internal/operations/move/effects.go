@@ -11,6 +11,7 @@ import (
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/providers/probe/needs"
 )
 
@@ -56,7 +57,7 @@ func (m *mover) checkEffects(ctx context.Context, u *unit) error {
 	for _, o := range u.shared {
 		if existing := m.target.byKey[keyOf(o)]; existing == nil {
 			after = append(after, o)
-		} else if (is(o, resourceSetKind) || is(o, classKind) || is(o, charts.ChartKind)) && wasPaused(o) != wasPaused(existing) {
+		} else if (is(o, resourceSetKind) || is(o, classKind) || is(o, charts.ChartKind) || is(o, windows.PolicyKind)) && wasPaused(o) != wasPaused(existing) {
 			return m.refuseChange("%s is paused on one side only; pause or resume it on both", refTo(o))
 		} else if setting := otherChartSetting(o, existing); setting != "" {
 			return m.refuseChange("%s has another annotation %s in the target; make the two equal", refTo(o), setting)

@@ -68,6 +68,9 @@ func TestEffects(t *testing.T) {
 		"policies in another order": {
 			source: policy("a", "2020", "") + policy("b", "2021", ""), target: policy("a", "2022", "") + policy("b", "2021", ""), want: gains,
 		},
+		"windows for all":           {source: "MaintenancePolicy m", want: resident},
+		"windows of the target":     {target: "MaintenancePolicy m", want: gains},
+		"equal windows":             {source: "MaintenancePolicy m", target: "MaintenancePolicy m"},
 		"another namespace":         {target: policy("other/own", "2021", "")},
 		"a rule for all":            {source: rule(""), want: resident},
 		"a rule that can stay":      {source: rule(selector("name: resident")), only: "one"},

@@ -13,12 +13,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/yaml"
+
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // graphOf reads lines of the form "KIND [NAMESPACE/]NAME [<OWNER ...] [{YAML}]". An owner is KIND/NAME.
 func graphOf(t *testing.T, lines string) *graph {
 	t.Helper()
-	kinds := map[string]schema.GroupVersionKind{}
+	kinds := map[string]schema.GroupVersionKind{windows.PolicyKind.Kind: windows.PolicyKind}
 	for _, kind := range []schema.GroupVersionKind{
 		clusterKind, classKind, drainRuleKind, snapshotPolicyKind, resourceSetKind, hostKind, secretKind, configMapKind, extensionKind, machineKind, hostMachineKind,
 		charts.ChartKind, charts.ReleaseKind,
@@ -112,6 +114,11 @@ var unitTests = map[string]struct {
 		Secret old
 		Secret x/s`,
 		[]string{"Cluster/a HelmReleaseProxy/a | HelmChartProxy/c ConfigMap/c Secret/s Secret/old", "Cluster/b | HelmChartProxy/c ConfigMap/c Secret/s"}},
+	"a policy for maintenance with its patch command": {`
+		Cluster a
+		MaintenancePolicy all {spec: {reboots: {patchCommandSecret: apt}}}
+		Secret apt`,
+		[]string{"Cluster/a | MaintenancePolicy/all Secret/apt"}},
 	"templates of two clusters": {`
 		Cluster a
 		Cluster b

@@ -17,7 +17,9 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/precedence"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/move"
 	"github.com/slipway-project/slipway/internal/operations/moveprobe"
 	"github.com/slipway-project/slipway/internal/providers/probe/needs"
@@ -52,11 +54,17 @@ func (o Options) turnIn(tree clustertree.Tree) (pending string, err error) {
 	switch answer, cause := running.Decide(precedence.Pivot); {
 	case o.Update || answer < precedence.Waits:
 		return "", nil
+	case answer == precedence.Waits && tree.Window.Closed && slices.ContainsFunc(diagnosis.ControlPlaneProblems(tree), diagnosis.Problem.IsHeld):
+		return "", fmt.Errorf("%s has to end first, but %w", cause, closedWindow(tree))
 	case answer == precedence.Waits:
 		return cause.String() + " is in progress", nil
 	default:
 		return "", fmt.Errorf("in Cluster %s, %s has to end first", o.Key, cause)
 	}
+}
+
+func closedWindow(tree clustertree.Tree) error {
+	return fmt.Errorf("%s; repeat the command in a window, or after: %s", tree.Window.Message, windows.OverrideCommand(tree.Cluster))
 }
 
 // checkMoves finds the reasons for which the moves would fail later, after machines were replaced and the controllers installed.

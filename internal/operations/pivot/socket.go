@@ -15,10 +15,9 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/nodeimages"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
-	"github.com/slipway-project/slipway/internal/operations/machineimage"
-	"github.com/slipway-project/slipway/internal/operations/upgrade"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -51,6 +50,9 @@ func (d *docker) provideSocket(ctx context.Context, tree clustertree.Tree) (clus
 	if tree.Cluster.Spec.Topology.IsDefined() {
 		return tree, fmt.Errorf("the control planes need the engine's socket; add {hostPath: %s, containerPath: %s} to extraMounts of their template in "+
 			"ClusterClass %s, and repeat the command", d.socket, socketInNodes, tree.Cluster.Spec.Topology.ClassRef.Name)
+	}
+	if tree.Window.Closed {
+		return tree, fmt.Errorf("the control planes need the engine's socket, which only new machines can get, but %w", closedWindow(tree))
 	}
 	copied, err := d.templateWithSocket(template, tree.Cluster, read)
 	if err != nil {
@@ -100,7 +102,7 @@ func (d *docker) lacksSocket(tree clustertree.Tree) string {
 
 // mountsPath returns the field with the mounts of a machine or its template; nil for machines without containers.
 func mountsPath(object *unstructured.Unstructured) []string {
-	image := machineimage.Path(object)
+	image := nodeimages.Path(object)
 	if image == nil {
 		return nil
 	}
@@ -124,7 +126,7 @@ func (d *docker) findMount(object *unstructured.Unstructured) string {
 // templateWithSocket also copies a template that has the socket, because machines are replaced only for a template of another name.
 func (d *docker) templateWithSocket(old *unstructured.Unstructured, cluster *clusterv1.Cluster, read clustertree.TemplateReader,
 ) (*unstructured.Unstructured, error) {
-	copied := upgrade.CopyTemplateAs(old, cluster, old.GetName()+"-socket")
+	copied := nodeimages.CopyTemplateAs(old, cluster, old.GetName()+"-socket")
 	if d.mounted == "" {
 		d.mounted = socketInNodes
 		mounts, _, _ := unstructured.NestedSlice(copied.Object, mountsPath(old)...)

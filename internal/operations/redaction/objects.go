@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 var (
@@ -28,6 +29,8 @@ var (
 		type status reason message phase state severity conditionType polarity effect operator propagation strategy order op variable required
 		chartName releaseName dependsOn reconcileStrategy
 		clusterResourceSetName encryptionAlgorithm failureReason failureMessage`)...)
+	// scheduleFields are the parts of a MaintenancePolicy that have no commands.
+	scheduleFields = sets.New("clusterSelector", "timeZone", "windows", "freezes", "patchVersions")
 	// harmlessText matches versions, booleans and the empty text.
 	harmlessText = regexp.MustCompile(`^(v\d+\.\d+\.\d+|true|false|)$`)
 	// measure matches times, durations, sizes, IPv4 addresses and their ranges.
@@ -64,6 +67,7 @@ func isShown(own bool, path []string, text string) bool {
 // mapTexts returns a copy of an object without its managed fields, in which change has replaced each text.
 func mapTexts(object *unstructured.Unstructured, change func(path []string, text string, shown bool) string) map[string]any {
 	own := ownKind.MatchString(object.GroupVersionKind().GroupKind().String())
+	isSchedule := object.GroupVersionKind().GroupKind() == windows.PolicyKind.GroupKind()
 	var walk func(path []string, value any) any
 	walk = func(path []string, value any) any {
 		switch value := value.(type) {
@@ -76,7 +80,7 @@ func mapTexts(object *unstructured.Unstructured, change func(path []string, text
 				value[at] = walk(path, inner)
 			}
 		case string:
-			return change(path, value, isShown(own, path, value))
+			return change(path, value, isShown(own, path, value) || isSchedule && path[0] == "spec" && scheduleFields.HasAny(path...))
 		}
 		return value
 	}

@@ -116,6 +116,9 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	if steps := a.forVolumes(cause); steps != nil {
 		return steps
 	}
+	if steps := a.forWindow(cause); steps != nil {
+		return steps
+	}
 	if steps := a.forEtcd(cause); steps != nil {
 		return steps
 	}

@@ -68,6 +68,7 @@ type explainedCause struct {
 func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 	e := a.Explain(start)
 	e.Notes = append(e.Notes, diagnosis.RebootNotes(a.Tree, start)...)
+	e.Notes = append(e.Notes, a.windowNotes(start, e)...)
 	if saved := conditions.Find(start.Conditions, etcdv1.EtcdSnapshotCurrentCondition); saved != nil && saved.Status != metav1.ConditionFalse {
 		e.Notes = append(e.Notes, saved.Message)
 	}

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/nodeimages"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/machineimage"
@@ -50,7 +51,7 @@ func (a Advisor) imagesOfCondition(cause diagnosis.Problem) (images []string, fi
 		images, _, _ = unstructured.NestedStringSlice(object.Object, at("preLoadImages")...)
 		return images, strings.Join(at("preLoadImages"), ".")
 	}
-	path := machineimage.Path(object)
+	path := nodeimages.Path(object)
 	name, _, _ := unstructured.NestedString(object.Object, path...)
 	if name == "" {
 		for _, machine := range a.Tree.Machines {

@@ -30,6 +30,18 @@ import (
 type Status struct {
 	// Only limits it to some groups, as "Kind/name".
 	Only []string
+	// Scaling accepts outdated machines while the maintenance window is closed.
+	Scaling bool
+}
+
+func (s Status) acceptsOutdated(tree clustertree.Tree) bool { return s.Scaling && tree.Window.Closed }
+
+func (s Status) remainingWork(g Group, tree clustertree.Tree) string {
+	scaled := !lags(g.Object) && ptr.Equal(g.Desired, g.Current) && ptr.Equal(g.Desired, g.Available)
+	if s.acceptsOutdated(tree) && scaled {
+		return ""
+	}
+	return g.remainingWork(tree)
 }
 
 func (s Status) groups(tree clustertree.Tree) []Group {
@@ -60,12 +72,12 @@ func (s Status) Steps(tree clustertree.Tree) (steps []diagnosis.Step) {
 	}
 	for _, group := range s.groups(tree) {
 		if group.ControlPlane {
-			add("Control plane", group.remainingWork(tree))
+			add("Control plane", s.remainingWork(group, tree))
 		} else {
-			add("Workers "+group.GetName(), group.remainingWork(tree))
+			add("Workers "+group.GetName(), s.remainingWork(group, tree))
 		}
 	}
-	if len(s.Only) == 0 && tree.Cluster.Spec.Topology.IsDefined() {
+	if len(s.Only) == 0 && tree.Cluster.Spec.Topology.IsDefined() && !s.acceptsOutdated(tree) {
 		add("Topology", remainingTopology(tree.Cluster))
 	}
 	// The Cluster follows its machines with a delay, and has further checks.
@@ -161,7 +173,7 @@ func (s Status) Problems(tree clustertree.Tree) []diagnosis.Problem {
 		list = append(list, diagnosis.InfrastructureProblems(tree)...)
 	}
 	for _, group := range s.groups(tree) {
-		if group.remainingWork(tree) == "" {
+		if s.remainingWork(group, tree) == "" {
 			continue
 		}
 		switch object := group.Object.Object.(type) {
@@ -181,7 +193,7 @@ func (s Status) Problems(tree clustertree.Tree) []diagnosis.Problem {
 			list = append(list, diagnosis.ControlPlaneProblems(rest)...)
 		}
 	}
-	return diagnosis.ActionFirst(list)
+	return diagnosis.ActionFirst(slices.DeleteFunc(list, func(p diagnosis.Problem) bool { return s.Scaling && p.IsHeld() }))
 }
 
 // Summary describes a complete rollout.
@@ -191,5 +203,8 @@ func (s Status) Summary(tree clustertree.Tree) string {
 		count += int(ptr.Deref(group.Current, 0))
 	}
 	subject := cmp.Or(strings.Join(s.Only, " and "), "Cluster/"+tree.Cluster.Name)
+	if s.acceptsOutdated(tree) {
+		return fmt.Sprintf("The scaling of %s is complete: %s available.", subject, phrase.Plural(count, "machine"))
+	}
 	return fmt.Sprintf("The rollout of %s is complete: %s up to date and available.", subject, phrase.Plural(count, "machine"))
 }

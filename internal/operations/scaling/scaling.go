@@ -83,9 +83,10 @@ type Plan struct {
 
 // Status returns the rollout of the changed groups.
 func (p Plan) Status() (status rollout.Status) {
+	status.Scaling = true
 	for _, change := range p.Changes {
 		if change.isNew {
-			return rollout.Status{}
+			return rollout.Status{Scaling: true}
 		}
 		status.Only = append(status.Only, change.String())
 	}

@@ -11,6 +11,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -49,21 +50,16 @@ func (r Request) addPoolEdits(u *Plan, tree clustertree.Tree) error {
 
 // choosePoolImage sets the image of a pool of containers. Unlike a template, an infrastructure pool is edited in place.
 func (r Request) choosePoolImage(e *Edit, pool *unstructured.Unstructured) (note string, err error) {
-	path := []string{"spec", "template", "customImage"}
-	switch pool.GroupVersionKind().GroupKind() {
-	case clustertree.DockerMachinePoolKind.GroupKind():
-	case clustertree.DevMachinePoolKind.GroupKind():
-		path = []string{"spec", "backend", "docker", "customImage"}
-		if _, found, _ := unstructured.NestedFieldNoCopy(pool.Object, path[:len(path)-1]...); !found {
-			return "", nil // machines in memory have no image
-		}
-	default:
+	path := nodeimages.Path(pool)
+	if path == nil && pool.GroupVersionKind().GroupKind() == clustertree.DevMachinePoolKind.GroupKind() {
+		return "", nil // machines in memory have no image
+	} else if path == nil {
 		return fmt.Sprintf("%s: only the version changes. If %s %s has an image for a version, change that too.", e.ObjectName(), pool.GetKind(), pool.GetName()), nil
 	}
 	old, _, _ := unstructured.NestedString(pool.Object, path...)
 	image := cmp.Or(r.Image, old)
 	if r.Image == "" && old != "" && e.From != e.To {
-		if image, err = replaceImageVersion(old, e.From, e.To); err != nil {
+		if image, err = nodeimages.Retag(old, e.From, e.To); err != nil {
 			return "", fmt.Errorf("%s %s: customImage %q: %w; choose the image for %s with --image", pool.GetKind(), pool.GetName(), old, err, e.To)
 		}
 	}

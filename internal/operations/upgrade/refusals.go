@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/nodeimages"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -29,7 +30,7 @@ func (e Edit) ValidateImage() error {
 	if repository != containers.NodeRepository && repository != "kindest/node" {
 		return nil
 	}
-	if tagVersion := versionInTag.FindString(tag); tagVersion == "" || strings.ReplaceAll(tagVersion, "_", "+") == e.To {
+	if tagVersion := nodeimages.VersionInTag.FindString(tag); tagVersion == "" || strings.ReplaceAll(tagVersion, "_", "+") == e.To {
 		return nil
 	}
 	return fmt.Errorf("%s would get image %s with version %s, and its machines would not start; choose an image or a template for %s", e.ObjectName(), e.Image, e.To, e.To)

@@ -63,7 +63,10 @@ func TestAdoptAndReturn(t *testing.T) {
 		delete(restored, name)
 	}
 	// A new CRD stays, because its deletion would take the objects of users with it.
-	if left := slices.Sorted(maps.Keys(restored)); !slices.Equal(left, []string{"CustomResourceDefinition /etcdsnapshotpolicies.etcd.slipway.dev"}) {
+	if left := slices.Sorted(maps.Keys(restored)); !slices.Equal(left, []string{
+		"CustomResourceDefinition /etcdsnapshotpolicies.etcd.slipway.dev",
+		"CustomResourceDefinition /maintenancepolicies.maintenance.slipway.dev",
+	}) {
 		t.Errorf("left behind: %v", left)
 	}
 

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/windows"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+)
+
+// Notice is for a command that starts planned work. It is empty if the window is open or unknown.
+func Notice(ctx context.Context, c client.Reader, key client.ObjectKey, now time.Time) string {
+	cluster := &clusterv1.Cluster{}
+	if c.Get(ctx, key, cluster) != nil {
+		return ""
+	}
+	if gate, err := readGate(ctx, c, cluster, now); err == nil && gate.Closed {
+		return sentence(cluster, gate.Message)
+	}
+	return ""
+}
+
+func sentence(cluster *clusterv1.Cluster, cause string) string {
+	return fmt.Sprintf("planned work on Cluster %s/%s waits: %s. To start it now: %s", cluster.Namespace, cluster.Name, cause, windows.OverrideCommand(cluster))
+}
+
+// Held explains that a window holds the work with these problems; empty if none does. late is true if the window stays closed until the
+// deadline. That is unknown to a user who may not list policies.
+func Held(tree clustertree.Tree, problems []diagnosis.Problem, deadline time.Time) (text string, late bool) {
+	at, gate := slices.IndexFunc(problems, diagnosis.Problem.IsHeld), tree.Window
+	if at < 0 {
+		return "", false
+	}
+	return sentence(tree.Cluster, cmp.Or(gate.Message, diagnosis.CauseText(problems[at]))), gate.Closed && (gate.Opens.IsZero() || gate.Opens.After(deadline))
+}
