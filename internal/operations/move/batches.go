@@ -61,3 +61,9 @@ func hasSeveralRevisions(o *object) bool {
 func patchesInWaves(o *object) bool {
 	return is(o, windows.PolicyKind) && len(objectsAt(o.Object, "status", "patches")) > 0
 }
+
+// holdsNextWave reports whether Clusters of a policy wait for the upgrade or the health of another one.
+func holdsNextWave(o *object) bool {
+	patches := objectsAt(o.Object, "status", "patches")
+	return is(o, windows.PolicyKind) && len(patches) > 1 && (patches[0]["reason"] == "Upgrading" || patches[0]["reason"] == "ClusterNotHealthy")
+}

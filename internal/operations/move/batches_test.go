@@ -3,6 +3,7 @@
 package move
 
 import (
+	"fmt"
 	"testing"
 )
 
@@ -23,5 +24,17 @@ func TestWavesOfPoliciesShareABatch(t *testing.T) {
 	batches := inBatches(jobs, 1)
 	if len(batches) != 2 || len(batches[0]) != 4 || batches[1][0].root.GetName() != "b" || len(batches[1][0].shared) != 1 {
 		t.Errorf("got %v, want a, c, d and e together, and then b with the policy for all", batches)
+	}
+}
+
+func TestStoppedPatchVersionKeepsItsClustersTogether(t *testing.T) {
+	const source = `Cluster two {metadata: {labels: {name: one}}}
+		MaintenancePolicy p {spec: {clusterSelector: {matchLabels: {name: one}}}, status: {patches: [{reason: %s}, {}]}}`
+	for reason, refused := range map[string]bool{"ClusterNotHealthy": true, "ManagedByGitOps": false} {
+		m := &mover{Options: Options{Source: willingSide{}}, source: graphOf(t, "Cluster one {metadata: {labels: {name: one}}}\n"+fmt.Sprintf(source, reason))}
+		j := &job{unit: m.source.units[0]}
+		if m.keepWavesTogether([]*job{j}); (j.problem != nil) != refused {
+			t.Errorf("%s: got %v", reason, j.problem)
+		}
 	}
 }

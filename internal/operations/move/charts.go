@@ -24,7 +24,7 @@ func isChangingChart(o *object) bool {
 	return is(o, charts.ChartKind) && findCondition(o, helmv1.HelmReleaseProxySpecsUpToDateCondition)["status"] == "False"
 }
 
-// keepWavesTogether refuses to divide the Clusters of a chart during its waves. The side without the failed Cluster would continue.
+// keepWavesTogether refuses to divide the Clusters of a chart or policy during its waves. The side without the failed Cluster would continue.
 func (m *mover) keepWavesTogether(jobs []*job) {
 	if m.Source == nil || m.AcceptChanges {
 		return
@@ -35,7 +35,7 @@ func (m *mover) keepWavesTogether(jobs []*job) {
 		moving[keyOf(j.root)] = j
 	}
 	for _, chart := range m.source.selecting {
-		if !isChangingChart(chart) || !slices.ContainsFunc(m.source.dependents[chart], inWave) {
+		if !holdsNextWave(chart) && (!isChangingChart(chart) || !slices.ContainsFunc(m.source.dependents[chart], inWave)) {
 			continue
 		}
 		users := slices.DeleteFunc(slices.Clone(m.source.units), func(u *unit) bool {
