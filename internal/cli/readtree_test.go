@@ -31,7 +31,8 @@ func TestTreeWithoutRightsForPools(t *testing.T) {
 		mapper.Add(kind.WithVersion(clusterv1.GroupVersion.Version), meta.RESTScopeNamespace)
 	}
 	forbidPools := interceptor.Funcs{List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
-		if kind, _ := c.GroupVersionKindFor(list); strings.Contains(kind.Kind, "Pool") || strings.HasPrefix(kind.Kind, "Helm") || kind.Group == windows.PolicyKind.Group {
+		if kind, _ := c.GroupVersionKindFor(list); strings.Contains(kind.Kind, "Pool") || strings.HasPrefix(kind.Kind, "Helm") ||
+			kind.Group == windows.PolicyKind.Group {
 			return apierrors.NewForbidden(schema.GroupResource{Resource: kind.Kind}, "", errors.New("no role allows it"))
 		}
 		return c.List(ctx, list, options...)

@@ -82,7 +82,8 @@ func (c fakeControllers) replaceMachines(ctx context.Context, object metav1.Obje
 			ownerKind = clustertree.MachineSetKind
 		}
 		machine := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{
-			Namespace: object.GetNamespace(), Name: object.GetName() + "-" + nodeimages.VersionInName(version), Labels: map[string]string{clusterv1.ClusterNameLabel: "demo"},
+			Namespace: object.GetNamespace(), Name: object.GetName() + "-" + nodeimages.VersionInName(version),
+			Labels:          map[string]string{clusterv1.ClusterNameLabel: "demo"},
 			OwnerReferences: []metav1.OwnerReference{*plan.OwnerReference(ownerKind, owner, true)},
 		}}
 		for key, value := range labels {

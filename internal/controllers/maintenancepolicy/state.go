@@ -145,8 +145,9 @@ func controlPlaneEdit(object *contract.Object) Edit {
 
 func workersEdit(workers topology.ExistingWorkers) Edit {
 	edit := Edit{
-		Kind: deploymentKind, Object: workers.Object(), From: workers.MachineSpec().Version, Infrastructure: contract.RefFrom(workers.MachineSpec().InfrastructureRef),
-		VersionPath: []string{"spec", "template", "spec", "version"}, InfrastructurePath: []string{"spec", "template", "spec", "infrastructureRef"},
+		Kind: deploymentKind, Object: workers.Object(), From: workers.MachineSpec().Version,
+		Infrastructure: contract.RefFrom(workers.MachineSpec().InfrastructureRef),
+		VersionPath:    []string{"spec", "template", "spec", "version"}, InfrastructurePath: []string{"spec", "template", "spec", "infrastructureRef"},
 	}
 	if workers.Pool != nil {
 		edit.Kind = poolKind

@@ -46,7 +46,7 @@ type Tree struct {
 	BlockedEvents []eventsv1.Event
 	// FailureEvents report failed actions.
 	FailureEvents []eventsv1.Event
-	// Policies select the Cluster, and Window is their verdict at the time of New. A user who may not list them has none.
+	// Policies select the Cluster, and Window is their verdict at the time of New. Both are empty without the right to list them.
 	Policies []maintenancev1.MaintenancePolicy
 	Window   windows.Gate
 	// Others are objects of providers that nothing refers to any more, as during a deletion.

@@ -34,7 +34,7 @@ func sentence(cluster *clusterv1.Cluster, cause string) string {
 }
 
 // Held explains that a window holds the work with these problems; empty if none does. late is true if the window stays closed until the
-// deadline. That is unknown to a user who may not list policies.
+// deadline. That is unknown without the right to list policies.
 func Held(tree clustertree.Tree, problems []diagnosis.Problem, deadline time.Time) (text string, late bool) {
 	at, gate := slices.IndexFunc(problems, diagnosis.Problem.IsHeld), tree.Window
 	if at < 0 {
