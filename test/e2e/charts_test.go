@@ -198,14 +198,14 @@ func (c *chartsTest) testKill(t *testing.T) {
 	c.expectDeployed(c.managementCluster, "3.0.0")
 }
 
-// testBackup restores a backup twice: at once, and after an upgrade, which must not be undone.
+// testBackup restores one backup at once, and another after an upgrade, which must not be undone.
 func (c *chartsTest) testBackup(t *testing.T) {
-	m, backup := c.managementCluster, filepath.Join(t.TempDir(), "backup.age")
+	m, current, outdated := c.managementCluster, filepath.Join(t.TempDir(), "current.age"), filepath.Join(t.TempDir(), "outdated.age")
 	m.mustSlipway("backup", "key", c.keyFile)
 	m.mustKubectl(fmt.Sprintf(snapshotPolicy, regexp.MustCompile(`age1\w+`).FindString(tail(c.keyFile, 100)), m.folderStore()), "apply", "-f", "-")
 	m.mustSlipway("snapshot", "create", "canary")
-	m.mustSlipway("backup", backup)
-	restore := func() (report string) {
+	m.mustSlipway("backup", current)
+	restore := func(backup string) (report string) {
 		m.kill()
 		if err := errors.Join(os.RemoveAll(m.home), os.Remove(m.foregroundLog())); err != nil {
 			t.Fatal(err)
@@ -215,11 +215,12 @@ func (c *chartsTest) testBackup(t *testing.T) {
 		m.waitUntilReady()
 		return regexp.MustCompile(`.*since the backup.*`).FindString(tail(m.foregroundLog(), 10000))
 	}
-	expectParts(t, restore(), "no changes")
+	expectParts(t, restore(current), "no changes")
+	m.mustSlipway("backup", outdated)
 	c.apply(m, "4.0.0", "--wait=2m")
 	before := c.expectDeployed(m, "4.0.0")
 	expectParts(t, c.list(c.beta), "\t3 ") // one revision for each version
-	advice := restore()
+	advice := restore(outdated)
 	t.Log(advice)
 	c.apply(m, "4.0.0")
 	c.follow(advice, `kubectl (annotate [^&]*|delete [^)]*|patch [^}]*}})`, 6)
