@@ -65,6 +65,8 @@ func TestAdoptAndReturn(t *testing.T) {
 	// A new CRD stays, because its deletion would take the objects of users with it.
 	if left := slices.Sorted(maps.Keys(restored)); !slices.Equal(left, []string{
 		"CustomResourceDefinition /etcdsnapshotpolicies.etcd.slipway.dev",
+		"CustomResourceDefinition /helmchartproxies.addons.cluster.x-k8s.io",
+		"CustomResourceDefinition /helmreleaseproxies.addons.cluster.x-k8s.io",
 		"CustomResourceDefinition /maintenancepolicies.maintenance.slipway.dev",
 	}) {
 		t.Errorf("left behind: %v", left)
