@@ -38,6 +38,12 @@ var windowSteps = map[string]core.StepType{
 		})
 	}},
 	patchStep: {Do: func(sim *core.Simulation, _ core.Step) {
+		// The policy refuses a cluster whose images would not fit the version.
+		sim.RemoveField(core.TemplateKind, "c-1", "spec", "template", "spec", "customImage")
+		sim.RemoveField(core.TemplateKind.GroupVersion().WithKind("DockerMachinePool"), pool.name, "spec", "template", "customImage")
+		if sim.OfClass {
+			sim.SetField(core.ClusterKind, core.ClusterName, []any{map[string]any{"name": "image", "value": "node:" + patchVersion}}, "spec", "topology", "variables")
+		}
 		sim.SetField(policyKind, policyName, []any{patchVersion, core.NewVersion}, "spec", "patchVersions", "versions")
 		expectNone(sim, "lacks the patch", func(machine *clusterv1.Machine) bool { return machine.Spec.Version != patchVersion })
 	}},
