@@ -16,8 +16,8 @@ const (
 	refusalFile = "/var/lib/slipway/host/reboot-refused"
 	// shutdownLimit is the time for a shutdown to begin, and the pause after one that has not: each attempt stops a control plane.
 	shutdownLimit = 10 * time.Minute
-	// resume runs however the unit ends. During a shutdown, systemd refuses it.
-	resume = "--property=ExecStopPost=-/bin/sh -c 'systemctl start --no-block kubelet.service; systemctl start --no-block slipway-endpoint.service'"
+	// resume runs however the unit ends. During a shutdown, systemd refuses it. A missing unit does not affect the other.
+	resume = "--property=ExecStopPost=-/bin/systemctl start --no-block kubelet.service slipway-endpoint.service"
 )
 
 type refusal struct {
