@@ -64,7 +64,7 @@ func TestTeammates(t *testing.T) {
 	alice := admin.grant("alice --edit team --view classes", "become root on the host")
 	bob := admin.grant("bob --view team --expires 1h")
 	admin.expect(1, "access grant alice --edit private", "slipway access revoke alice")
-	if list := admin.expect(0, "access list"); !regexp.MustCompile(`alice +team +classes +2.*\nbob +- +team +2`).MatchString(list) {
+	if list := admin.expect(0, "access list"); !regexp.MustCompile(`EXPIRES\nalice +team +classes +2.*\nbob +- +team +2`).MatchString(list) {
 		t.Errorf("users:\n%s", list)
 	}
 

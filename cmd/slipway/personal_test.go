@@ -91,6 +91,8 @@ func checkPersonal(admin, bob *testUser) *testUser {
 	viewer.expectKubectl("get secrets", `"slipway:teammate:bob" cannot list`)
 	viewer.expectKubectl("create configmap note", `"slipway:teammate:bob" cannot create`)
 
+	p.checkEndOfAccess(bob.config("kubeconfig"))
+
 	// A restore of etcd can lose the bindings.
 	p.must(p.api.Delete(p.Context(), &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: "slipway:viewers-cluster"}}))
 	// A rotation begins.
@@ -102,6 +104,7 @@ func checkPersonal(admin, bob *testUser) *testUser {
 	viewer.expectKubectl("get nodes", "new CA; replace this kubeconfig with: slipway get kubeconfig self -n team --personal\nNo resources found")
 
 	carol := admin.grant("carol --admin team", "become root on the host")
+	admin.expect(0, "access list", "ADMIN\n", " team\n")
 	carol.expect(1, "get kubeconfig self", "forbidden", "--personal")
 	carol.expect(0, "get kubeconfig self --personal --merge", "Context self-personal")
 	carol.mustKubectl("", "config use-context self-personal")
@@ -152,6 +155,24 @@ func (p personalTest) checkRefusals(viewer *rest.Config) {
 		return strings.Contains(fmt.Sprint(personal.Refusal(other)), "name of the sender") && len(other.Status.Certificate) == 0
 	})
 	p.expectKubectl("get clusterrolebinding slipway:viewers", "NotFound")
+}
+
+// checkEndOfAccess needs bob, whose access lasts one hour.
+func (p personalTest) checkEndOfAccess(bob *rest.Config) {
+	self := client.ObjectKey{Namespace: "team", Name: "self"}
+	credential, err := personalaccess.Obtain(p.Context(), bob, personal.Request{Cluster: self, Lifetime: personal.MaxLifetime})
+	if left := time.Until(credential.Leaf().NotAfter); err != nil || left > time.Hour+time.Minute {
+		p.Errorf("the certificate lasts %s: %v", left, err)
+	}
+	// A request that has waited while the name was revoked and granted again has this sender.
+	earlier := p.config("home/kubeconfig")
+	earlier.Impersonate = rest.ImpersonationConfig{UserName: "system:serviceaccount:slipway-users:bob", UID: "earlier"}
+	expectPersonal(p.T, earlier, self, "", "your access was revoked")
+
+	const annotate = "annotate -n slipway-users serviceaccount bob --overwrite " + personal.ExpiresAnnotation
+	p.mustKubectl("", annotate+"=2020-01-01T00:00:00Z")
+	expectPersonal(p.T, bob, self, "", "your access has expired")
+	p.mustKubectl("", annotate+"-")
 }
 
 // expectPersonal checks a part of the certificate's subject, or of the error. It repeats the request, because new rights take a moment.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -168,6 +169,11 @@ func (t *tool) listAccess(ctx context.Context, home string, output format) error
 			expires = "expired at " + expires
 		}
 		rows = append(rows, []string{user.Name, cell(user.Edit), cell(user.View), expires, cell(user.Admin)})
+	}
+	if !slices.ContainsFunc(users, func(user access.User) bool { return len(user.Admin) > 0 }) {
+		for i, row := range rows {
+			rows[i] = row[:len(row)-1] // EXPIRES has spaces, so scripts read it as the rest of the line
+		}
 	}
 	return writeTable(t.out, rows)
 }

@@ -30,6 +30,11 @@ func (s *Signer) issue(ctx context.Context, sender certificatesv1.CertificateSig
 	if err != nil {
 		return nil, none, err
 	}
+	limit, err := s.longestLifetime(ctx, sender)
+	if err != nil {
+		return nil, none, err
+	}
+	request.Lifetime = min(request.Lifetime, limit)
 	cluster, err := s.readCluster(ctx, request.Cluster)
 	if err != nil {
 		return nil, none, err
@@ -70,6 +75,19 @@ func (s *Signer) authorize(ctx context.Context, sender certificatesv1.Certificat
 	}
 	return "", fmt.Errorf("%s lacks the verb %s on this Cluster; an administrator gives it with slipway access grant, or with a RoleBinding of ClusterRole %s",
 		sender.Username, role.Verb(), rolePrefix+string(role))
+}
+
+// longestLifetime must follow authorize: if the account is still the sender's, the rights were too.
+func (s *Signer) longestLifetime(ctx context.Context, sender certificatesv1.CertificateSigningRequestSpec) (time.Duration, error) {
+	name, ok := personal.Teammate(sender.Username)
+	if !ok {
+		return personal.MaxLifetime, nil
+	}
+	account := &corev1.ServiceAccount{}
+	if err := s.Client.Get(ctx, client.ObjectKey{Namespace: personal.TeammatesNamespace, Name: name}, account); client.IgnoreNotFound(err) != nil {
+		return 0, fmt.Errorf("the controllers cannot check your account: %w", err)
+	}
+	return personal.TeammateLifetime(account, sender.UID, time.Now())
 }
 
 func (s *Signer) readCluster(ctx context.Context, key client.ObjectKey) (*workloadCluster, error) {

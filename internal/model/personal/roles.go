@@ -4,7 +4,6 @@ package personal
 
 import (
 	"slices"
-	"strings"
 
 	certificatesv1 "k8s.io/api/certificates/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -22,9 +21,6 @@ const (
 	Viewer Role = "viewer"
 	Admin  Role = "admin"
 )
-
-// TeammatesNamespace has the accounts of slipway access grant.
-const TeammatesNamespace = "slipway-users"
 
 // Candidates returns the roles that answer a request for this one, the highest first; nil for an unknown role.
 func (r Role) Candidates() []Role {
@@ -54,7 +50,7 @@ func (r Role) Group(cluster types.NamespacedName) string {
 
 // UserName translates a name of the management cluster. Different users get different names, and none of Kubernetes or kubeadm.
 func UserName(authenticated string) string {
-	if teammate, ok := strings.CutPrefix(authenticated, "system:serviceaccount:"+TeammatesNamespace+":"); ok {
+	if teammate, ok := Teammate(authenticated); ok {
 		return "slipway:teammate:" + teammate
 	}
 	return "slipway:user:" + authenticated

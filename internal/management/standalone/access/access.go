@@ -35,8 +35,6 @@ const (
 	Namespace = personal.TeammatesNamespace
 	// userLabel marks the account and the RoleBindings of a user.
 	userLabel = "slipway.dev/user"
-	// expiresAnnotation on an account has the end of its token.
-	expiresAnnotation = "slipway.dev/expires"
 
 	// The API server issues no shorter tokens.
 	minLifetime = 10 * time.Minute
@@ -189,7 +187,7 @@ func (m Manager) complete(ctx context.Context, user *User, account *corev1.Servi
 		return "", fmt.Errorf("create the token of %s: %w", user.Name, err)
 	}
 	user.Expires = request.Status.ExpirationTimestamp.UTC()
-	metav1.SetMetaDataAnnotation(&account.ObjectMeta, expiresAnnotation, user.Expires.Format(time.RFC3339))
+	metav1.SetMetaDataAnnotation(&account.ObjectMeta, personal.ExpiresAnnotation, user.Expires.Format(time.RFC3339))
 	if err := m.Client.Update(ctx, account); err != nil {
 		return "", fmt.Errorf("record the expiry of %s: %w", user.Name, err)
 	}
@@ -233,7 +231,7 @@ func (m Manager) List(ctx context.Context) ([]User, error) {
 	}
 	byName := map[string]*User{}
 	for _, account := range accounts.Items {
-		expires, _ := time.Parse(time.RFC3339, account.Annotations[expiresAnnotation]) // missing after an interrupted Grant
+		expires, _ := time.Parse(time.RFC3339, account.Annotations[personal.ExpiresAnnotation]) // missing after an interrupted Grant
 		byName[account.Name] = &User{Name: account.Name, Expires: expires}
 	}
 	for _, binding := range bindings.Items {

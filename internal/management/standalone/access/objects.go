@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/management/standalone/pki"
 	"github.com/slipway-project/slipway/internal/model/personal"
 )
 
@@ -51,7 +52,7 @@ func sharedObjects() []client.Object {
 		{APIGroups: []string{"apiextensions.k8s.io"}, Resources: []string{"customresourcedefinitions"}, Verbs: read},
 		personal.RequestRule(),
 	}
-	return append(classPolicy(),
+	objects := append(classPolicy(),
 		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: Namespace}},
 		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: viewRole}, Rules: view},
 		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: adminRole}, Rules: admin},
@@ -62,6 +63,19 @@ func sharedObjects() []client.Object {
 			Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: usersGroup}},
 		},
 	)
+	return append(objects, signerRights()...)
+}
+
+// signerRights lets the controllers check that the sender of a request for a personal certificate still has access.
+func signerRights() []client.Object {
+	name := metav1.ObjectMeta{Namespace: Namespace, Name: "slipway-controllers-accounts"}
+	return []client.Object{
+		&rbacv1.Role{ObjectMeta: name, Rules: []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"serviceaccounts"}, Verbs: []string{"get"}}}},
+		&rbacv1.RoleBinding{ObjectMeta: name, RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: name.Name}, Subjects: []rbacv1.Subject{
+			{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: pki.ControllersUser},
+			{Kind: rbacv1.ServiceAccountKind, Namespace: metav1.NamespaceSystem, Name: "slipway-controllers"},
+		}},
+	}
 }
 
 // classPolicy refuses a class that the user may not read, because the controllers would copy its templates into the
