@@ -28,6 +28,7 @@ import (
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/providers/nodelogs"
 )
 
 // hostileText contains control characters, invisible characters, a line that imitates a suggestion, and commands that
@@ -194,6 +195,10 @@ func (s *hostileServer) objects(r *http.Request, version string, parts []string)
 	object := s.object(kind)
 	if r.Method == http.MethodPatch { // the result of the dry run
 		object["spec"] = map[string]any{hostileText: hostileText, "list": []any{hostileText, map[string]any{hostileText: hostileText}}}
+	}
+	if r.Method == http.MethodPost && kind.Kind == "Secret" { // without an answer, slipway logs waits for its timeout
+		logs, _ := json.Marshal(nodelogs.Answer{Parts: []nodelogs.Part{{Source: nodelogs.Kubelet, Text: []byte(hostileText + "\n")}}, Problem: hostileText})
+		object["data"].(map[string]any)[nodelogs.AnswerKey(0)] = logs
 	}
 	return http.StatusOK, object
 }
