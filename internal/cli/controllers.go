@@ -266,6 +266,11 @@ func checkNoOtherControllers(ctx context.Context, m *managementCluster, homes []
 // findLocalState returns the state of slipway up, if it runs this management cluster in one of the data directories.
 func findLocalState(ctx context.Context, m *managementCluster, homes []string) (standalone.State, bool) {
 	for _, home := range homes {
+		if dir, err := datadir.Open(home); err == nil {
+			if _, running := datadir.FindRunningCluster(dir); !running {
+				continue // to explain that, Status would read the open files of all processes
+			}
+		}
 		// Errors mean that the directory is not a data directory, so slipway up does not run in it.
 		state, _ := standalone.Status(ctx, home)
 		// Compare the id too: the URLs may differ for the same server.
