@@ -79,6 +79,50 @@ rules:
   verbs:
   - patch
 - apiGroups:
+  - addons.cluster.x-k8s.io
+  resources:
+  - helmchartproxies
+  verbs:
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - addons.cluster.x-k8s.io
+  resources:
+  - helmchartproxies/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - addons.cluster.x-k8s.io
+  resources:
+  - helmchartproxies/status
+  verbs:
+  - patch
+- apiGroups:
+  - addons.cluster.x-k8s.io
+  resources:
+  - helmreleaseproxies
+  verbs:
+  - create
+  - delete
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - addons.cluster.x-k8s.io
+  resources:
+  - helmreleaseproxies/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - addons.cluster.x-k8s.io
+  resources:
+  - helmreleaseproxies/status
+  verbs:
+  - patch
+- apiGroups:
   - apiextensions.k8s.io
   resources:
   - customresourcedefinitions
@@ -617,6 +661,26 @@ rules:
   - infrastructure.slipway.dev
   resources:
   - hosts/status
+  verbs:
+  - patch
+- apiGroups:
+  - maintenance.slipway.dev
+  resources:
+  - maintenancepolicies
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - maintenance.slipway.dev
+  resources:
+  - maintenancepolicies/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - maintenance.slipway.dev
+  resources:
+  - maintenancepolicies/status
   verbs:
   - patch
 - apiGroups:
