@@ -16,7 +16,7 @@ import (
 func TestWithoutCoreLeavesClusterAPIAlone(t *testing.T) {
 	options := cli.ControllerOptions{Disabled: cli.Disabled{cli.PartCore}, InMemory: true, DefaultNetwork: true}
 	all := len(declarations()) - len(snapshotControllers(nil, cli.ControllerOptions{})) - len(restoreControllers(nil, cli.ControllerOptions{}))
-	all -= len(chartControllers(nil, nil, cli.ControllerOptions{}))
+	all -= len(chartControllers(nil, nil, cli.ControllerOptions{})) + len(patchControllers(nil, nil, cli.ControllerOptions{}))
 	all -= len(updateControllers(nil, nil, cli.ControllerOptions{}))
 	all -= len(extensionControllers(cli.ControllerOptions{})) - len(extensionControllers(options))
 	if got, want := len(enabledControllers(nil, nil, nil, options)), all-len(coreControllers())-3; got != want {
