@@ -50,7 +50,9 @@ var ErrNoAnswer = errors.New("the machine does not answer")
 // write sends a write request, which may fail, and may kill the process.
 func (c *apiClient) write(what string, object any, do func() error) error {
 	p, sim := c.process, c.process.Sim
-	sim.WriteRequests++
+	if !sim.renewsPoolToken(object) {
+		sim.WriteRequests++
+	}
 	p.Yield()
 	if c.workload && !sim.Workload.Reachable() {
 		return fmt.Errorf("%s: %w", what, ErrTimeout)

@@ -159,8 +159,8 @@ func (sim *Simulation) runUntilSettled(end time.Time) bool {
 	return false
 }
 
-// CheckSettles runs until the goals are met, and reports whether that was in time.
-func (sim *Simulation) CheckSettles(longest time.Duration) bool {
+// checkSettles runs until the goals are met, and reports whether that was in time.
+func (sim *Simulation) checkSettles(longest time.Duration) bool {
 	if !sim.runUntilSettled(sim.Now.Add(longest)) {
 		sim.ReportViolation(InvariantConvergence, "%s after the last fault: %s%s", longest, strings.Join(sim.UnmetGoals(), "; "), sim.ConditionMessages())
 		return false
@@ -171,7 +171,7 @@ func (sim *Simulation) CheckSettles(longest time.Duration) bool {
 // CheckConvergence ends a run: without further faults, the goals must be met, and then the controllers
 // must stop writing.
 func (sim *Simulation) CheckConvergence(longest time.Duration) {
-	if !sim.CheckSettles(longest) {
+	if !sim.checkSettles(longest) {
 		return
 	}
 	before := map[string]int{}

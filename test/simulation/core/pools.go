@@ -115,3 +115,19 @@ func (sim *Simulation) imageOf(kind schema.GroupVersionKind, name string, path .
 	image, _, _ := unstructured.NestedString(object.Object, append(path, "customImage")...)
 	return image
 }
+
+// renewsPoolToken reports whether a write is of a Secret with the token of a pool, in the first minute of a later period of that token.
+// Such a write is not counted, because a settled pool needs it too.
+func (sim *Simulation) renewsPoolToken(written any) bool {
+	const period = 2 * time.Hour
+	object, ok := written.(interface{ GetObjectKind() schema.ObjectKind })
+	if !ok || sim.Actor.Kind != KubeadmConfigKind.Kind || object.GetObjectKind().GroupVersionKind() != SecretKind {
+		return false
+	}
+	config := sim.Find(KubeadmConfigKind, sim.Actor.Key.Name)
+	if config == nil || !Mentions(config.Object["metadata"], poolKind.Kind) {
+		return false
+	}
+	age := sim.Now.Sub(config.GetCreationTimestamp().Time)
+	return age >= period && age%period < time.Minute
+}

@@ -188,10 +188,12 @@ func (sim *Simulation) Logf(format string, arguments ...any) {
 
 // OnChange is called by the store of the management cluster after each change.
 func (sim *Simulation) OnChange(before, after *unstructured.Unstructured) {
-	sim.Writes++
 	object := after
 	if after == nil {
 		object = before
+	}
+	if !sim.renewsPoolToken(object) {
+		sim.Writes++
 	}
 	kind, key := object.GroupVersionKind().GroupKind(), client.ObjectKeyFromObject(object)
 	sim.History[kind] = append(sim.History[kind], Change{key: key, object: after, At: sim.Now})

@@ -94,8 +94,7 @@ func (r *run) checkBefore(next period) {
 				return
 			}
 		}
-		// A pool renews its token at all times.
-		if sim.WriteRequests > requests && sim.Find(pool.kind, pool.name) == nil {
+		if sim.WriteRequests > requests {
 			sim.ReportViolation(invariantHeldIsQuiet, "%d write requests in %s", sim.WriteRequests-requests, quiet)
 		}
 		for _, which := range []string{clusterv1.RollingOutCondition, clusterv1.RotatingAuthoritiesCondition} {

@@ -52,10 +52,6 @@ func play(sim *core.Simulation, seed uint64, start core.InitialCluster, steps []
 		sim.CheckWakeups(seed, end)
 	}
 	sim.RunUntil(n.long.from)
-	if start.WithPool { // after so long, the renewal of its token may fall into the time without writes
-		sim.CheckSettles(core.ConvergenceTimeout)
-		return
-	}
 	sim.CheckConvergence(core.ConvergenceTimeout)
 }
 
