@@ -84,6 +84,18 @@ func TestPatchVersionsWithoutClass(t *testing.T) {
 	if pending := s.Report(false).Pending; len(pending) > 0 || len(s.hosts) != len(s.machineObjects()) {
 		t.Errorf("%d new machines, and pending: %v", len(s.hosts), pending)
 	}
+	for _, object := range workers {
+		if err := s.Apply(object, "unknown-tool", true); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.expectPatches(t, listed, "VersionReverted")
+
+	s = demoSimulator(t).withPatches(t, nil)
+	s.edit(t, "MachineDeployment", "default", "demo-workers", func(spec map[string]any) {
+		spec["rollout"] = map[string]any{"strategy": map[string]any{"type": "OnDelete"}}
+	})
+	s.expectPatches(t, listed, "has the strategy OnDelete")
 }
 
 func TestPatchVersionsOfClass(t *testing.T) {

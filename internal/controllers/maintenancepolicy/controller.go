@@ -83,7 +83,7 @@ func patchingPolicies(ctx context.Context, reader engine.Reader, object client.O
 
 func watchedSpec(object client.Object) string {
 	_, paused := object.GetAnnotations()[clusterv1.PausedAnnotation]
-	return fmt.Sprint(object.GetGeneration(), paused, object.GetDeletionTimestamp() != nil)
+	return fmt.Sprint(object.GetGeneration(), paused, object.GetDeletionTimestamp() != nil, object.GetAnnotations()[windows.PatchedAnnotation])
 }
 
 func watchedClusterFields(object client.Object) string {

@@ -2,6 +2,6 @@
 
 // Package maintenancepolicy reports the windows of a MaintenancePolicy, and gives its Clusters newer patch versions in waves.
 //
-// It stores nothing: the specified and the running versions show how far each Cluster is, also after a move or a restore. It writes only
-// versions and copies of templates. The owners of the machines do the rest, and keep to the windows themselves.
+// The specified and the running versions show how far each Cluster is, also after a move or a restore. It writes only
+// versions, a mark with each, and copies of templates. The owners of the machines do the rest, and keep to the windows themselves.
 package maintenancepolicy

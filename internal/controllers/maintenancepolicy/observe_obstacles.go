@@ -33,6 +33,8 @@ func (o observer) prepare(ctx context.Context, c Cluster) error {
 		case err != nil:
 		case deployment != nil && ptr.Deref(deployment.Spec.Paused, false):
 			err = obstacle(clusterv1.PausedReason, "MachineDeployment %s is paused; resume it", deployment.Name)
+		case deployment != nil && deployment.Spec.Rollout.Strategy.Type == clusterv1.OnDeleteMachineDeploymentStrategyType:
+			err = fmt.Errorf("MachineDeployment %s has the strategy OnDelete, so its upgrade would not end; upgrade to %s yourself", deployment.Name, c.Target)
 		case edit.Kind == clusterKind:
 			err = o.checkClass(ctx, c)
 		case edit.InfrastructurePath != nil:

@@ -87,6 +87,8 @@ func newProgress(s Snapshot, waves topology.Waves) (p progress) {
 		same, gate := func(other Cluster) bool { return other.Name == c.Name }, s.gateOf(c)
 		p.recheck = plan.Earliest(p.recheck, gate.Recheck)
 		switch reason, message := c.stop(); {
+		case reason == revertedReason:
+			add(&stopping, reason, message)
 		case reason == upgradingReason, reason != "" && len(lacking) > 0:
 			add(&stopping, reason, fmt.Sprintf("%s, and the next wave waits for it; see: slipway why cluster/%s -n %s", message, c.Name, c.Namespace))
 		case len(c.Edits) == 0:
@@ -162,6 +164,12 @@ func (e Edit) patch(target, policy string) plan.Patch {
 		{Op: "test", Path: "/metadata/generation", Value: e.Object.GetGeneration()},
 		{Op: "replace", Path: "/" + strings.Join(e.VersionPath, "/"), Value: target},
 	}
+	if len(e.Object.GetAnnotations()) == 0 {
+		changes = append(changes, plan.PatchOperation{Op: "test", Path: "/metadata/resourceVersion", Value: e.Object.GetResourceVersion()},
+			plan.PatchOperation{Op: "add", Path: "/metadata/annotations", Value: map[string]string{}})
+	}
+	mark := "/metadata/annotations/" + strings.ReplaceAll(windows.PatchedAnnotation, "/", "~1")
+	changes = append(changes, plan.PatchOperation{Op: "add", Path: mark, Value: target})
 	if e.Template != nil {
 		changes = append(changes, plan.PatchOperation{Op: "replace", Path: "/" + strings.Join(e.InfrastructurePath, "/") + "/name", Value: e.Template.GetName()})
 	}

@@ -76,6 +76,7 @@ func obstacle(reason, format string, values ...any) *Obstacle {
 const (
 	upgradingReason   = "Upgrading"
 	unhealthyReason   = "ClusterNotHealthy"
+	revertedReason    = "VersionReverted"
 	busyReason        = "ClusterBusy"
 	waveReason        = "WaitingForWave"
 	gitOpsReason      = "ManagedByGitOps"
@@ -172,6 +173,8 @@ func (c Cluster) stop() (reason, message string) {
 	case c.paused() && lifecycle.Moving(c.Cluster):
 		return clusterv1.PausedReason, "it is being moved"
 	case c.paused():
+	case slices.ContainsFunc(c.Edits, func(e Edit) bool { return e.Object.GetAnnotations()[windows.PatchedAnnotation] == c.Target }):
+		return revertedReason, "its version was set back, so the waves have stopped; remove " + c.Target + " from the list, or upgrade this Cluster yourself"
 	case slices.ContainsFunc(controlPlaneVersions(c.Cluster), lags), slices.ContainsFunc(c.Workers, topology.ExistingWorkers.IsUpgrading):
 		return upgradingReason, "its upgrade to " + c.Version + " is not complete"
 	case !isAvailable(c.Cluster):

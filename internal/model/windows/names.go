@@ -14,6 +14,9 @@ import (
 // Controller is the name of the controller that sets patch versions.
 const Controller = "maintenancepolicy"
 
+// PatchedAnnotation has the last patch version that a MaintenancePolicy has given an object. The policy does not set that version twice.
+const PatchedAnnotation = "maintenance.slipway.dev/patched-to"
+
 // PolicyKind is the kind MaintenancePolicy.
 var PolicyKind = maintenancev1.GroupVersion.WithKind(maintenancev1.MaintenancePolicyKind)
 

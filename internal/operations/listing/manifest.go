@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/protection"
 	"github.com/slipway-project/slipway/internal/model/registries"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -33,7 +34,7 @@ import (
 var stateAnnotations = []string{
 	corev1.LastAppliedConfigAnnotation, "cluster.x-k8s.io/conversion-data", clusterv1.V1Beta1FieldsAnnotation,
 	clusterv1.RevisionAnnotation, machines.NextOrdinalAnnotation, inplace.RolloutAnnotation,
-	clusterv1.OriginAnnotation, clusterv1.ManagementIDAnnotation, topology.MovesAnnotation,
+	clusterv1.OriginAnnotation, clusterv1.ManagementIDAnnotation, topology.MovesAnnotation, windows.PatchedAnnotation,
 	clusterv1.RotateAuthoritiesAnnotation, clusterv1.AuthorityRotationAnnotation, hostcare.RequestAnnotation,
 	clusterv1.EtcdRestoreRequestAnnotation, clusterv1.EtcdRestoreAnnotation, etcdv1.SnapshotRequestAnnotation, etcdv1.SnapshotsAnnotation,
 	controlplanev1.EtcdCareAnnotation, controlplanev1.InitializedAnnotation, controlplanev1.RemediationInProgressAnnotation,
