@@ -89,7 +89,9 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 	for _, note := range rotating.ManualTasks(tree) {
 		p.println("%s", note)
 	}
-	t.noteWindow(ctx, m, key)
+	if t.noteWindow(ctx, m, key); t.windowNotice != "" {
+		t.printNote("the rotation does not wait if an authority expires within 30 days")
+	}
 	if flags.dryRun {
 		return writeTable(t.out, rotationRows(tree))
 	}

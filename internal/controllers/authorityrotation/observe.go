@@ -31,6 +31,8 @@ type Snapshot struct {
 	Cluster *clusterv1.Cluster
 	// Gate is the verdict of the maintenance windows.
 	Gate windows.Gate
+	// Expires is the first expiry of the authorities, before a rotation under a MaintenancePolicy.
+	Expires time.Time
 	// Problem explains why the rotation cannot start or continue; empty if it can.
 	Problem string
 	// ControlPlanePaused is true if the KubeadmControlPlane has the annotation for a pause.
@@ -76,6 +78,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		return s, err
 	}
 	if progress.Step == 0 {
+		if err := observeExpiry(ctx, reader, &s); err != nil {
+			return s, err
+		}
 		s.Problem, err = rotation.Refusal(ctx, reader.APIReader(), cluster, s.Now)
 		return s, err
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/rotation"
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // observeSecrets returns the present pairs, and adds the updates that the step needs to the snapshot.
@@ -66,4 +67,19 @@ func newSecretUpdate(secret *corev1.Secret, pair map[string][]byte) SecretUpdate
 	delete(data, credentials.NextKeyKey)
 	maps.Copy(data, pair)
 	return SecretUpdate{Name: secret.Name, UID: secret.UID, ResourceVersion: secret.ResourceVersion, Data: data}
+}
+
+func observeExpiry(ctx context.Context, reader engine.Reader, s *Snapshot) error {
+	if len(s.Gate.Policies) == 0 {
+		return nil
+	}
+	for _, purpose := range credentials.Purposes() {
+		secret, err := rotation.ReadSecret(ctx, reader.APIReader(), s.Cluster.Namespace, credentials.SecretName(s.Cluster.Name, purpose))
+		if secret == nil {
+			return err
+		}
+		s.Expires = plan.Earliest(s.Expires, credentials.Expiry(secret, purpose))
+	}
+	s.Gate = s.Gate.ForRotation(s.Expires, s.Now)
+	return nil
 }

@@ -62,7 +62,7 @@ func decide(s Snapshot, progress authorities.Progress) plan.Decision {
 	case progress.Step == 0 && s.Gate.Closed:
 		return s.Gate.Hold().RecheckAt(s.Now.Add(recheckHeld)) // the request can be withdrawn until then
 	case progress.Step == 0:
-		first := authorities.Progress{Request: s.Cluster.Annotations[clusterv1.RotateAuthoritiesAnnotation], Step: 1}
+		first := authorities.Progress{Request: s.Cluster.Annotations[clusterv1.RotateAuthoritiesAnnotation], Step: 1, Expires: s.Expires}
 		return plan.Act("StartingRotation", "", record(s, first, "a rotation of the authorities is requested"))
 	case s.ControlPlanePaused:
 		return block(s, fmt.Sprintf("KubeadmControlPlane %s is paused; resume it", s.Cluster.Spec.ControlPlaneRef.Name))
@@ -144,7 +144,8 @@ func publish(s Snapshot, progress authorities.Progress) *plan.Decision {
 func finishStep(s Snapshot, progress authorities.Progress) plan.Decision {
 	const reason = "all Machines of this step are replaced"
 	if progress.Step < len(authorities.Steps()) {
-		return plan.Act("StartingNextStep", "", record(s, authorities.Progress{Request: progress.Request, Step: progress.Step + 1}, reason))
+		progress.Step, progress.Marked = progress.Step+1, false
+		return plan.Act("StartingNextStep", "", record(s, progress, reason))
 	}
 	var actions []plan.Action
 	if authentication := s.Workload.Value.Authentication; authentication != nil {

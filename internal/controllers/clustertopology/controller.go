@@ -119,7 +119,7 @@ func watchedWorkersFields(object client.Object) string {
 	default:
 		return ""
 	}
-	return fmt.Sprint(watchedMetadataFields(object), workers.IsUpgrading(), workers.IsComplete())
+	return fmt.Sprint(watchedMetadataFields(object), workers.IsUpgrading(), workers.IsComplete(), workers.CannotJoin())
 }
 
 func watchedSetFields(object client.Object) string {

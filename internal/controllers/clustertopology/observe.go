@@ -89,11 +89,11 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	if err := reader.Get(ctx, topology.ClassOf(cluster), class); err != nil {
 		return snapshot, client.IgnoreNotFound(err)
 	}
-	gate, err := gates.Read(ctx, reader, cluster)
+	policies, err := gates.Policies(ctx, reader, cluster.Namespace)
 	if err != nil {
 		return snapshot, err
 	}
-	snapshot.Class, snapshot.Gate = class, gate
+	snapshot.Class, snapshot.Gate = class, windows.Of(policies, cluster, snapshot.Now) // an urgent rotation starts no upgrade
 	o := &observer{ctx: ctx, reader: reader, snapshot: &snapshot}
 	return snapshot, o.observeAll()
 }

@@ -128,6 +128,9 @@ func nextInput(s Snapshot, found *findings) (input topology.Input, err error) {
 		found.ControlPlanePending = fmt.Sprintf("the control plane gets %s later: %s", found.Versions.ControlPlane, s.Gate.Message)
 		found.held, found.Versions.ControlPlane = true, route.ControlPlane
 	}
+	if s.Gate.Closed {
+		found.AdvanceIncomplete(input.Existing)
+	}
 	if found.hook = nextHook(s, found.Upgrade); found.hook != nil {
 		found.Hold(input.Existing, "the control plane gets its next version after the hooks of extensions")
 		input.Draft = isNew(s.Cluster)

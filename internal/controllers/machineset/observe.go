@@ -3,6 +3,7 @@
 package machineset
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,6 +35,8 @@ type Snapshot struct {
 	Cluster *clusterv1.Cluster
 	// Gate is the verdict of the maintenance windows.
 	Gate windows.Gate
+	// SuccessorTemplateErr explains, while the gate is closed, why a template of the MachineDeployment cannot be read.
+	SuccessorTemplateErr string
 	// Deployment is the MachineDeployment that owns the MachineSet; nil if there is none.
 	Deployment *clusterv1.MachineDeployment
 	// Machines are the Machines that the MachineSet controls, and the matching ones without a controller.
@@ -106,6 +109,11 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	spec := machineSet.Spec.Template.Spec
 	snapshot.BootstrapTemplate = observeTemplate(ctx, reader, "BootstrapConfigTemplate", spec.Bootstrap.ConfigRef, key.Namespace)
 	snapshot.InfrastructureTemplate = observeTemplate(ctx, reader, "InfraMachineTemplate", spec.InfrastructureRef, key.Namespace)
+	if snapshot.Gate.Closed && snapshot.Deployment != nil {
+		next := &snapshot.Deployment.Spec.Template.Spec
+		snapshot.SuccessorTemplateErr = cmp.Or(observeTemplate(ctx, reader, "InfraMachineTemplate", next.InfrastructureRef, key.Namespace).Err,
+			observeTemplate(ctx, reader, "BootstrapConfigTemplate", next.Bootstrap.ConfigRef, key.Namespace).Err)
+	}
 	observeUpdate(ctx, reader, &snapshot)
 	return snapshot, nil
 }

@@ -54,6 +54,9 @@ func Plan(snapshot Snapshot) plan.Plan[clusterv1.MachineSetStatus] {
 	decided.Actions = decided.Actions[:min(len(decided.Actions), maxActions)]
 	_, due := machinesReportingUpToDate(s)
 	decided.Recheck = plan.Earliest(decided.Recheck, due, s.Gate.Recheck)
+	if s.SuccessorTemplateErr != "" { // that template causes no event for this MachineSet
+		decided.Recheck = plan.Earliest(decided.Recheck, s.Now.Add(unreadableRecheck))
+	}
 	return plan.New(decided, status(s, decided.Outcome))
 }
 

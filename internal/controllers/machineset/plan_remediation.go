@@ -93,6 +93,8 @@ func remediationLimit(s state, inFlight int) (limit int, others metav1.Condition
 	// While rollouts are paused, an outdated MachineSet replaces its own Machines.
 	outdated := s.Deployment != nil && !rolloutsPaused && len(machines.OutdatedReasons(s.MachineSet, s.Deployment, s.Now)) > 0
 	switch {
+	case outdated && s.SuccessorTemplateErr != "":
+		return deferred("no replacement can be created: " + s.SuccessorTemplateErr)
 	case outdated && (s.onDelete || s.Gate.Closed):
 		// The new MachineSet creates the replacement, as after a deletion by a user.
 		replacement = withDeploymentTemplate(replacement)

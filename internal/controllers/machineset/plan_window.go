@@ -37,6 +37,9 @@ func unjoinedDeletes(s state) (deletes []plan.Action) {
 		machines.EqualTemplates(s.MachineSet.Spec.Template, s.Deployment.Spec.Template) {
 		return nil
 	}
+	if ptr.Deref(s.Deployment.Spec.Paused, false) || s.SuccessorTemplateErr != "" || preflight(withDeploymentTemplate(s.Snapshot)) != nil {
+		return nil // they may still join, and would get no successors
+	}
 	for _, machine := range s.active {
 		if !machines.HasJoined(machine) {
 			deletes = append(deletes, plan.Delete{

@@ -6,6 +6,7 @@ package gates
 import (
 	"context"
 	"fmt"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -14,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
@@ -43,7 +45,12 @@ func Input(ofCluster func(context.Context, engine.Reader, client.Object) []engin
 
 // Fields is the fingerprint of the parts of a Cluster on which its gate depends.
 func Fields(cluster client.Object) string {
-	return fmt.Sprint(cluster.GetLabels(), cluster.GetAnnotations()[maintenancev1.OpenUntilAnnotation])
+	return fmt.Sprint(cluster.GetLabels(), cluster.GetAnnotations()[maintenancev1.OpenUntilAnnotation], rotationDeadline(cluster).Unix())
+}
+
+func rotationDeadline(cluster client.Object) time.Time {
+	progress, _ := authorities.ProgressOf(cluster) // its controller reports the error
+	return progress.Expires
 }
 
 // ClusterInput watches Fields, and reconciles nothing in namespaces without policies.
@@ -70,11 +77,11 @@ func Policies(ctx context.Context, reader engine.Reader, namespace string) ([]ma
 	return list.Items, nil
 }
 
-// Read returns the gate of a Cluster, which may be nil.
+// Read returns the gate for the replacements and updates of a Cluster, which may be nil.
 func Read(ctx context.Context, reader engine.Reader, cluster *clusterv1.Cluster) (windows.Gate, error) {
 	if cluster == nil {
 		return windows.Gate{}, nil
 	}
 	policies, err := Policies(ctx, reader, cluster.Namespace)
-	return windows.Of(policies, cluster, reader.Now()), err
+	return windows.Of(policies, cluster, reader.Now()).ForRotation(rotationDeadline(cluster), reader.Now()), err
 }

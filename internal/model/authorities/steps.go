@@ -5,6 +5,7 @@ package authorities
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -44,6 +45,8 @@ type Progress struct {
 	Step int `json:"step,omitempty"`
 	// Marked is true once all Machines that the step replaces have clusterv1.OutdatedAuthoritiesAnnotation.
 	Marked bool `json:"marked,omitempty"`
+	// Expires is the first expiry of the old authorities. It is recorded only under a MaintenancePolicy.
+	Expires time.Time `json:"expires,omitzero"`
 }
 
 // Valid checks the step.

@@ -73,7 +73,7 @@ func (p Preflight) Run(cluster *clusterv1.Cluster) *plan.Decision {
 			continue
 		}
 		if problem := check.run(); problem != nil {
-			return problem
+			return p.withWindow(problem, cluster)
 		}
 	}
 	return nil

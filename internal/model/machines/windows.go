@@ -4,12 +4,15 @@ package machines
 
 import (
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/versions"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // IsAged reports whether a MachineSet is replaced for the age of its Machines.
@@ -60,4 +63,25 @@ func (p Preflight) joinsBetweenWindows() bool {
 		return err != nil || versions.KubeletTooNew(wanted, running) || versions.KubeletTooOld(wanted, running) ||
 			p.Kubeadm && !versions.KubeadmCanJoin(wanted, running)
 	})
+}
+
+// awaitsUpgrade is at the start of its message, because the conditions of owners shorten the end.
+const awaitsUpgrade = "new workers can join only after an upgrade that waits for a maintenance window"
+
+// AwaitsUpgrade reports whether a condition is about a repair or a new Machine that a held upgrade prevents.
+func AwaitsUpgrade(condition metav1.Condition) bool {
+	return strings.Contains(condition.Message, awaitsUpgrade)
+}
+
+// withWindow names the remedy for a failed check that would end by itself in a window.
+func (p Preflight) withWindow(problem *plan.Decision, cluster *clusterv1.Cluster) *plan.Decision {
+	_, managed := p.Workers.GetLabels()[clusterv1.ClusterTopologyOwnedLabel]
+	switch check := FailedCheck(problem.Outcome); {
+	case !p.WindowClosed:
+	case check == clusterv1.MachineSetPreflightCheckControlPlaneIsStable:
+		problem.Outcome.Message = awaitsUpgrade + "; to continue it now, run: " + windows.OverrideCommand(cluster)
+	case check == clusterv1.MachineSetPreflightCheckKubeadmVersionSkew && managed && !p.pinned:
+		problem.Outcome.Message = awaitsUpgrade + "; remove any annotation that defers the upgrade of this group, and run: " + windows.OverrideCommand(cluster)
+	}
+	return problem
 }

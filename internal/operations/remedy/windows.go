@@ -4,10 +4,12 @@ package remedy
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -19,7 +21,7 @@ func (a Advisor) forWindow(cause diagnosis.Problem) []Suggestion {
 	switch {
 	case cause.Kind == maintenancev1.MaintenancePolicyKind:
 		return []Suggestion{run("kubectl describe maintenancepolicy %s%s", cause.GetName(), namespace)}
-	case !cause.IsHeld() || a.Tree.Cluster == nil:
+	case !cause.IsHeld() && !machines.AwaitsUpgrade(cause.Condition) || a.Tree.Cluster == nil:
 		return nil
 	}
 	return []Suggestion{
@@ -30,8 +32,11 @@ func (a Advisor) forWindow(cause diagnosis.Problem) []Suggestion {
 
 // windowNotes name the window and the pending patch version of a Cluster.
 func (a Advisor) windowNotes(start clustertree.Object, e Explanation) (notes []string) {
+	if slices.ContainsFunc(start.Conditions, machines.AwaitsUpgrade) && a.Tree.Cluster != nil {
+		notes = append(notes, "Repairs and new workers wait for the rest of an upgrade. To continue it now: "+windows.OverrideCommand(a.Tree.Cluster))
+	}
 	if start.Kind != clusterv1.ClusterKind {
-		return nil
+		return notes
 	}
 	if !strings.Contains(e.RootCause, a.Tree.Window.Message) {
 		notes = append(notes, "Maintenance: "+a.Tree.Window.Message+".")

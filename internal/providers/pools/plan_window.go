@@ -14,7 +14,7 @@ func waitsForWindow(s state) bool { return s.Gate.Closed && len(s.outdated) > 0 
 
 // unjoinedHosts make a correction take effect between windows: outdated hosts that have not joined run no Pods.
 func unjoinedHosts(s state) []*host {
-	if !s.Gate.Closed {
+	if !waitsForWindow(s) || preflight(s) != nil {
 		return nil
 	}
 	return firstBatch(where(s.outdated, func(h *host) bool {
