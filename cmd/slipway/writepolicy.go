@@ -41,8 +41,10 @@ func writePolicyObjects() []client.Object {
 					rule("", "secrets", "configmaps"), rule("coordination.k8s.io", "leases"),
 					rule("certificates.k8s.io", "certificatesigningrequests", "certificatesigningrequests/status"),
 				}},
-				MatchConditions: []admissionv1.MatchCondition{{Name: "controllers", Expression: fmt.Sprintf(`request.userInfo.username in ["%s"]`, strings.Join(controllerUsers(), `", "`))}},
-				Variables:       []admissionv1.Variable{{Name: "object", Expression: "object == null ? oldObject : object"}},
+				MatchConditions: []admissionv1.MatchCondition{
+					{Name: "controllers", Expression: fmt.Sprintf(`request.userInfo.username in ["%s"]`, strings.Join(controllerUsers(), `", "`))},
+				},
+				Variables: []admissionv1.Variable{{Name: "object", Expression: "object == null ? oldObject : object"}},
 				Validations: []admissionv1.Validation{
 					only("secrets", fmt.Sprintf(`variables.object.type == "%s" || variables.object.type.startsWith("slipway.dev/")`, clusterv1.ClusterSecretType),
 						fmt.Sprintf("the controllers write only Secrets of the types %s and slipway.dev/...", clusterv1.ClusterSecretType)),
