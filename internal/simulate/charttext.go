@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
 // add groups the Clusters by their effects and by their waves. Removals wait for no wave.
@@ -52,14 +51,14 @@ func chartsText(forecasts []ChartForecast) string {
 		}
 		switch {
 		case f.Stopped != "" && len(f.Waves) == 0:
-			fmt.Fprintf(&out, "  Blocked: %s\n", phrase.OneLine(f.Stopped))
+			fmt.Fprintf(&out, "  Blocked: %s\n", oneLine(f.Stopped))
 		case f.Waiting != "":
-			fmt.Fprintf(&out, "  Not complete: %s\n", phrase.OneLine(f.Waiting))
+			fmt.Fprintf(&out, "  Not complete: %s\n", oneLine(f.Waiting))
 		case len(f.Effects) == 0:
 			out.WriteString("  No release changes.\n")
 		}
 		if len(f.Waves) > 0 {
-			out.WriteString(ClassRollout{Waves: f.Waves, Stopped: phrase.OneLine(f.Stopped), StoppedIn: f.StoppedIn}.textOf("HelmChartProxy " + f.Chart))
+			out.WriteString(ClassRollout{Waves: f.Waves, Stopped: oneLine(f.Stopped), StoppedIn: f.StoppedIn}.textOf("HelmChartProxy " + f.Chart))
 		}
 	}
 	return out.String()
@@ -68,9 +67,9 @@ func chartsText(forecasts []ChartForecast) string {
 func (e ReleaseEffect) text() string {
 	switch {
 	case e.Problem != "":
-		return "  This fails: " + phrase.OneLine(e.Problem) + "\n"
+		return "  This fails: " + oneLine(e.Problem) + "\n"
 	case e.Unknown != "":
-		return "  The difference is unknown, because " + phrase.OneLine(e.Unknown) + "\n"
+		return "  The difference is unknown, because " + oneLine(e.Unknown) + "\n"
 	}
 	_, text, _ := strings.Cut(changesText(e.Changes), "\n")
 	for _, object := range e.Removed {
@@ -78,3 +77,6 @@ func (e ReleaseEffect) text() string {
 	}
 	return text
 }
+
+// oneLine keeps an error of Helm from imitating further lines of a plan.
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

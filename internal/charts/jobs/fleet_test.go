@@ -124,7 +124,7 @@ func TestOrder(t *testing.T) {
 			{chart, "base", `spec: {valuesTemplate: "a: {{ 3 }}"}`},
 			{"Secret", "values", "data: {v: dHdv}"},
 		} {
-			// The pause stands for a later wave.
+			// A paused release waits like one in a later wave.
 			f.patch(chart, "base", "metadata: {annotations: {cluster.x-k8s.io/paused: now}}")
 			f.patch(edit.kind, edit.name, edit.fields)
 			f.patch(chart, "app", fmt.Sprintf(`spec: {valuesTemplate: "a: %d"}`, i))

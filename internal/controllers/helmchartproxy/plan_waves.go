@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
-	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // progress sorts the selected Clusters by their part in a change.
@@ -123,7 +122,7 @@ func (p progress) explain() plan.Decision {
 	for _, t := range p.changing {
 		if cause := stopCause(t); cause != "" && left > 0 {
 			return plan.Block(helmv1.WaveStoppedReason, fmt.Sprintf("%s, because %s; correct the chart or the cluster, or continue without it: %s", waiting, cause,
-				shell.Command("kubectl annotate helmreleaseproxy %s -n %s %s", t.Release.Name, t.Release.Namespace, helmv1.WaveAnnotation+"-")))
+				charts.SkipCommand(t.Release)))
 		}
 	}
 	switch {

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/helm"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // planDeletion keeps the finalizer until the cluster shows that the release is gone.
@@ -88,7 +87,7 @@ func hasInvalidSelector(chart *helmv1.HelmChartProxy) bool {
 
 func keepAdvice(s Snapshot) string {
 	return "; to leave the release in the cluster, run: " +
-		shell.Command("kubectl annotate helmreleaseproxy %s -n %s --overwrite %s=true", s.Release.Name, s.Release.Namespace, helmv1.KeepReleaseAnnotation)
+		charts.KeepCommand(s.Release)
 }
 
 func finish(s Snapshot, reason string) plan.Decision {
