@@ -78,5 +78,5 @@ func (e ReleaseEffect) text() string {
 	return text
 }
 
-// oneLine keeps an error of Helm from imitating further lines of a plan.
+// oneLine keeps a message from imitating further lines of a plan.
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

@@ -112,7 +112,7 @@ func (s Summary) withReplicas(replicas int, conds []metav1.Condition) Summary {
 		s.Text += fmt.Sprintf(", %d more than specified", replicas-s.Desired)
 	}
 	if upToDate := conditions.Find(conds, clusterv1.MachinesUpToDateCondition); upToDate != nil && upToDate.Reason == machines.TemplateChangedReason {
-		s.Text += "; " + strings.Join(strings.Fields(upToDate.Message), " ")
+		s.Text += "; " + oneLine(upToDate.Message)
 	}
 	return s
 }
@@ -172,7 +172,7 @@ func clusterAvailability(list []metav1.Condition) (bool, string) {
 	default:
 		// The message is a list, whose later items mostly follow from the first.
 		first, _, _ := strings.Cut(strings.TrimPrefix(condition.Message, "* "), "\n* ")
-		first = strings.NewReplacer(": * ", ": ", " * ", "; ").Replace(strings.Join(strings.Fields(first), " "))
+		first = strings.NewReplacer(": * ", ": ", " * ", "; ").Replace(oneLine(first))
 		return false, "not Available: " + cmp.Or(first, condition.Reason)
 	}
 }
