@@ -150,7 +150,7 @@ func (c hostCluster) testReboots(t *testing.T) {
 		c.expectCordons(t, all[0])
 	}, all[0])
 	c.expectReboots(t, func() {
-		logf(t, "%s", c.mustSlipway("rollout", "reboot", "demo", "--retry", "--boot-timeout=4m", "--wait=10m"))
+		c.mustSlipway("rollout", "reboot", "demo", "--retry", "--boot-timeout=4m", "--wait=10m")
 	}, all[1:]...)
 	c.expectCordons(t)
 	for _, host := range all {
