@@ -2,13 +2,6 @@
 
 package move
 
-import (
-	"strings"
-
-	"github.com/slipway-project/slipway/internal/model/topology"
-	"github.com/slipway-project/slipway/internal/model/windows"
-)
-
 // inBatches splits jobs in their order. The clusters of a class, chart or policy that changes in waves share one batch of any size: if a cluster
 // that stops the waves left first, the source would give the change to the others.
 func inBatches(jobs []*job, size int) (batches [][]*job) {
@@ -22,7 +15,7 @@ func inBatches(jobs []*job, size int) (batches [][]*job) {
 	return batches
 }
 
-// byWaves groups the jobs that changing classes and charts connect, also through other jobs.
+// byWaves groups the jobs that changing classes, charts and policies connect, also through other jobs.
 func byWaves(jobs []*job) (groups [][]*job) {
 	users, grouped := map[key][]*job{}, map[*job]bool{}
 	for _, j := range jobs {
@@ -48,22 +41,4 @@ func byWaves(jobs []*job) (groups [][]*job) {
 		}
 	}
 	return groups
-}
-
-func changesInWaves(o *object) bool {
-	return (hasSeveralRevisions(o) || isChangingChart(o)) && (hasAnnotation(o, topology.MaxChangingAnnotation) || hasAnnotation(o, topology.FirstAnnotation))
-}
-
-func hasSeveralRevisions(o *object) bool {
-	return is(o, classKind) && strings.Contains(o.GetAnnotations()[topology.RecordedRevisionsAnnotation], ",")
-}
-
-func patchesInWaves(o *object) bool {
-	return is(o, windows.PolicyKind) && len(objectsAt(o.Object, "status", "patches")) > 0
-}
-
-// holdsNextWave reports whether Clusters of a policy wait for the upgrade or the health of another one.
-func holdsNextWave(o *object) bool {
-	patches := objectsAt(o.Object, "status", "patches")
-	return is(o, windows.PolicyKind) && len(patches) > 1 && (patches[0]["reason"] == "Upgrading" || patches[0]["reason"] == "ClusterNotHealthy")
 }

@@ -28,6 +28,8 @@ type graph struct {
 	dependents, referred, referrers map[*object][]*object
 	// unresolved are the references to objects that the graph lacks.
 	unresolved map[*object][]reference
+	// served are the kinds that a server has listed.
+	served map[schema.GroupKind]bool
 
 	// selecting are the objects that select Clusters.
 	selecting []*object
@@ -40,6 +42,7 @@ type graph struct {
 // load reads one namespace, or all if it is empty or its objects need others. Kinds that the server lacks have no objects.
 func load(ctx context.Context, c client.Client, kinds []Kind, namespace string) (*graph, error) {
 	var objects []*object
+	served := map[schema.GroupKind]bool{}
 	builtIn := []Kind{{GroupVersionKind: secretKind, Namespaced: true}, {GroupVersionKind: configMapKind, Namespaced: true}}
 	for _, kind := range slices.Concat(kinds, builtIn) {
 		options := &client.ListOptions{Limit: pageSize}
@@ -60,10 +63,11 @@ func load(ctx context.Context, c client.Client, kinds []Kind, namespace string) 
 				page.Items[i].SetGroupVersionKind(kind.GroupVersionKind)
 				objects = append(objects, &page.Items[i])
 			}
-			options.Continue = page.GetContinue()
+			options.Continue, served[kind.GroupKind()] = page.GetContinue(), true
 		}
 	}
 	g := newGraph(kinds, objects)
+	g.served = served
 	if namespace != "" && g.leaves(namespace) {
 		return load(ctx, c, kinds, "")
 	}

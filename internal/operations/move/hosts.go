@@ -7,10 +7,18 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/equality"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
+	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
 // checkHosts compares the Hosts of both sides, from which all clusters of a namespace choose.
 func (m *mover) checkHosts(ctx context.Context, u *unit) error {
+	// Versions without this kind would replace the Machine of a host that is off on purpose, and would never lift its cordon.
+	if at := slices.IndexFunc(u.members, isInCare); at >= 0 && !m.target.served[windows.PolicyKind.GroupKind()] {
+		return m.refuseChange("the target is too old to continue the reboot or maintenance of %s; end that first, or update Slipway there", refTo(u.members[at]))
+	}
 	for _, host := range ofKind(u.members, hostKind) {
 		for _, other := range m.target.hosts {
 			if keyOf(host) != keyOf(other) && isSameHost(host, other) {
@@ -35,6 +43,10 @@ func (m *mover) checkHosts(ctx context.Context, u *unit) error {
 		}
 	}
 	return nil
+}
+
+func isInCare(o *object) bool {
+	return hostcare.RunOf(o).Active() || hasAnnotation(o, hostcare.RecordAnnotation) || is(o, hostKind) && hasAnnotation(o, hostsv1.MaintenanceAnnotation)
 }
 
 // checkSpare refuses a free Host that a cluster of the target would claim at once, unless it follows that cluster, as after an interruption.

@@ -189,6 +189,8 @@ func refusedBy(err error, o *object) error {
 	switch {
 	case err == nil:
 		return nil
+	case meta.IsNoMatchError(err) && selectsClusters(o):
+		return refusef("the target does not serve %s of %s; update Slipway there, with all its CRDs", o.GetKind(), o.GetAPIVersion())
 	case meta.IsNoMatchError(err):
 		return refusef("the target does not serve %s of %s; install its provider there, in the same version", o.GetKind(), o.GetAPIVersion())
 	case isRefusal(err):
