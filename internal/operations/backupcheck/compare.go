@@ -81,17 +81,16 @@ func compare(ctx context.Context, planner changes.Planner, engine containers.Opt
 	if err == nil {
 		differences, err = addChangedReleases(ctx, planner, differences)
 	}
+	if err == nil {
+		differences, err = addHostCare(ctx, planner.Client, differences)
+	}
 	if err != nil {
 		return nil, err
 	}
 	updated, err := planner.UpdatedMachines(ctx)
 	for _, machine := range updated {
-		cluster := types.NamespacedName{Namespace: machine.Namespace, Name: machine.Spec.ClusterName}
-		at := slices.IndexFunc(differences, func(d Difference) bool { return d.cluster == cluster })
-		if at < 0 {
-			at, differences = len(differences), append(differences, Difference{cluster: cluster})
-		}
-		differences[at].updatedMachines = append(differences[at].updatedMachines, machine.Name)
+		d := entryFor(&differences, machine.Namespace, machine.Spec.ClusterName)
+		d.updatedMachines = append(d.updatedMachines, machine.Name)
 	}
 	return differences, err
 }

@@ -5,6 +5,7 @@ package backupcheck
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -23,6 +24,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/inmemory/apistore"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/operations/move"
@@ -122,6 +124,25 @@ func TestOnlyChangedClustersArePaused(t *testing.T) {
 		report.Results = append(report.Results, move.Result{Root: move.Ref{Kind: "Cluster", Namespace: "default", Name: name}, State: move.Moved})
 		if paused, err := Imported(t.Context(), planner, containers.Options{}, report); err != nil || len(paused) != want {
 			t.Errorf("after the import of %s, the paused clusters are %v, %v", name, paused, err)
+		}
+	}
+}
+
+func TestRestoreFindsUnfinishedCareOfHosts(t *testing.T) {
+	for _, test := range []struct{ run, record, want string }{
+		{run: `{"id":"a"}`, want: "slipway rollout reboot demo -n lab --cancel"},
+		{run: `{"id":"a","ended":"2026-01-01T00:00:00Z"}`, want: "[]"},
+		{run: `{"id":"a","policy":"nights"}`, want: "[]"},
+		{record: `{"step":"Away","host":"one","maintenance":true}`, want: "kubectl annotate host one -n lab slipway.dev/maintenance-"},
+	} {
+		core := clusterv1.GroupVersion.String()
+		cluster, machine := newObject(core, "Cluster", "lab", "demo", nil), newObject(core, "Machine", "lab", "demo-a", nil)
+		machine.Object["spec"] = map[string]any{"clusterName": "demo"}
+		cluster.SetAnnotations(map[string]string{hostcare.RequestAnnotation: test.run})
+		machine.SetAnnotations(map[string]string{hostcare.RecordAnnotation: test.record})
+		got, err := compare(t.Context(), changes.Planner{Client: newStore(t, cluster, machine)}, containers.Options{})
+		if err != nil || !strings.Contains(fmt.Sprint(got), test.want) {
+			t.Errorf("%+v: got %v, %v", test, got, err)
 		}
 	}
 }

@@ -25,10 +25,22 @@ type Difference struct {
 	updatedMachines []string
 	// changedReleases are the HelmReleaseProxies whose releases were upgraded, installed or uninstalled after the backup.
 	changedReleases []string
+	// hostCare describes the reboots and the maintenance that were unfinished in the backup.
+	hostCare []string
 	// moved is true if the cluster has left this management cluster after the backup.
 	moved bool
 	// problem explains why the comparison failed.
 	problem string
+}
+
+// entryFor returns the Difference of a cluster, and adds it to the list if it is missing.
+func entryFor(list *[]Difference, namespace, name string) *Difference {
+	cluster := types.NamespacedName{Namespace: namespace, Name: name}
+	at := slices.IndexFunc(*list, func(d Difference) bool { return d.cluster == cluster })
+	if at < 0 {
+		at, *list = len(*list), append(*list, Difference{cluster: cluster})
+	}
+	return &(*list)[at]
 }
 
 // String ends with the command that resumes the cluster.
@@ -55,7 +67,7 @@ func (d Difference) String() string {
 	if len(d.changedReleases) > 0 {
 		parts = append(parts, d.releasesText())
 	}
-	if len(parts) == 0 {
+	if parts = append(parts, d.hostCare...); len(parts) == 0 {
 		parts = []string{"no changed machine was found"}
 	}
 	return fmt.Sprintf("%s: %s; to continue with the state of the backup: %s", d.cluster, strings.Join(parts, ", "),

@@ -5,7 +5,6 @@ package backupcheck
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -50,12 +49,8 @@ func addChangedReleases(ctx context.Context, planner changes.Planner, difference
 		if !changed[i] {
 			continue
 		}
-		cluster := client.ObjectKey{Namespace: release.Namespace, Name: release.Spec.ClusterRef.Name}
-		at := slices.IndexFunc(differences, func(d Difference) bool { return d.cluster == cluster })
-		if at < 0 {
-			at, differences = len(differences), append(differences, Difference{cluster: cluster})
-		}
-		differences[at].changedReleases = append(differences[at].changedReleases, release.Name)
+		d := entryFor(&differences, release.Namespace, release.Spec.ClusterRef.Name)
+		d.changedReleases = append(d.changedReleases, release.Name)
 	}
 	return differences, ctx.Err()
 }
