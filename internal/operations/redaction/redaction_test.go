@@ -11,6 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -37,6 +41,18 @@ func TestQuotedValuesAreRemoved(t *testing.T) {
 		learner.keep("worker-1")
 		if got := strings.ReplaceAll(learner.Redactor().Text(test.text), plan.Redacted, "*"); got != cmp.Or(test.want, test.text) {
 			t.Errorf("with %q: got %q, want %q", test.value, got, test.want)
+		}
+	}
+}
+
+// A hidden record would also remove its words from all conditions and logs.
+func TestRecordsAreShownWithoutSecrets(t *testing.T) {
+	for _, key := range []string{hostcare.RecordAnnotation, hostcare.RequestAnnotation, helmv1.ResolvedAnnotation} {
+		object, learner := &unstructured.Unstructured{}, NewLearner()
+		object.SetAnnotations(map[string]string{key: `{"detail":"web-1 refuses hunter22"}`, "note": "hunter22"})
+		learner.LearnObject(object)
+		if got := fmt.Sprint(learner.Redactor().Object(object)); !strings.Contains(got, "web-1 refuses "+plan.Redacted) {
+			t.Errorf("got %s", got)
 		}
 	}
 }
