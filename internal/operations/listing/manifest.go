@@ -15,6 +15,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/delivery"
@@ -35,7 +36,7 @@ var stateAnnotations = []string{
 	corev1.LastAppliedConfigAnnotation, "cluster.x-k8s.io/conversion-data", clusterv1.V1Beta1FieldsAnnotation,
 	clusterv1.RevisionAnnotation, machines.NextOrdinalAnnotation, inplace.RolloutAnnotation,
 	clusterv1.OriginAnnotation, clusterv1.ManagementIDAnnotation, topology.MovesAnnotation, windows.PatchedAnnotation,
-	clusterv1.RotateAuthoritiesAnnotation, clusterv1.AuthorityRotationAnnotation, hostcare.RequestAnnotation,
+	clusterv1.RotateAuthoritiesAnnotation, clusterv1.AuthorityRotationAnnotation, hostcare.RequestAnnotation, maintenancev1.OpenUntilAnnotation,
 	clusterv1.EtcdRestoreRequestAnnotation, clusterv1.EtcdRestoreAnnotation, etcdv1.SnapshotRequestAnnotation, etcdv1.SnapshotsAnnotation,
 	controlplanev1.EtcdCareAnnotation, controlplanev1.InitializedAnnotation, controlplanev1.RemediationInProgressAnnotation,
 	topology.RevisionAnnotation, topology.DoneRevisionAnnotation, topology.VariablesAnnotation,
