@@ -179,6 +179,7 @@ func TestValues(t *testing.T) {
 		want   []string // parts of the Deployment
 		absent []string // parts that it does not have
 		gone   string   // an object that is not rendered
+		crds   bool     // the values affect the CRDs, which take seconds to render
 	}{
 		"socket": {
 			values: []string{"docker.socket=/run/docker.sock", "docker.socketGroup=999"},
@@ -196,15 +197,16 @@ func TestValues(t *testing.T) {
 		"one process works": {values: []string{"share=false"}, absent: []string{"--share"}, gone: "ValidatingAdmissionPolicy slipway-controllers"},
 		"no charts": {
 			values: []string{"controllers.charts=false"}, want: []string{"- --disable=charts\n"},
-			gone: "CustomResourceDefinition helmchartproxies.addons.cluster.x-k8s.io",
+			gone: "CustomResourceDefinition helmchartproxies.addons.cluster.x-k8s.io", crds: true,
 		},
 		"some namespaces": {
 			values: []string{"namespaces={team-a}"}, want: []string{"- --namespaces=team-a\n"}, absent: []string{"--share"},
 			gone: "ClusterRoleBinding slipway-controllers",
 		},
 		"no metrics":          {values: []string{"metrics.enabled=false"}, absent: []string{"--metrics-bind-address"}, gone: "Service slipway-controllers-metrics"},
-		"CRDs by another way": {values: []string{"crds.install=false"}, gone: "CustomResourceDefinition clusters.cluster.x-k8s.io"},
+		"CRDs by another way": {values: []string{"crds.install=false"}, gone: "CustomResourceDefinition clusters.cluster.x-k8s.io", crds: true},
 		"arguments": {
+			crds:   true,
 			values: []string{"controllers.runawayLimit=0", "controllers.defaultNetwork=false", "controllers.inMemoryClusters=true", "controllers.debug=true", "extraArgs={--profiler-address=127.0.0.1:6060}"},
 			want:   []string{"- --runaway-limit=0\n", "- --default-network=false\n", "- --in-memory-clusters\n", "- --debug\n", "- --profiler-address=127.0.0.1:6060\n"},
 		},
@@ -214,6 +216,9 @@ func TestValues(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if !test.crds {
+				test.values = append(test.values, "crds.install=false")
+			}
 			objects := render(t, test.values...)
 			text, err := yaml.Marshal(objects["Deployment slipway-controllers"])
 			if err != nil {
