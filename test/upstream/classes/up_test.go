@@ -29,6 +29,7 @@ type installation struct {
 func (i *installation) run(arguments string) string {
 	command := exec.Command("../../../bin/slipway", strings.Fields(arguments)...)
 	command.Env = []string{"HOME=" + i.folder, "SLIPWAY_HOME=" + i.folder + "/home", "SLIPWAY_CACHE=" + i.folder + "/cache", "EXTENSION_LOG=" + i.log}
+	command.Env = append(command.Env, "GOGC="+os.Getenv("GOGC"))
 	output, err := command.CombinedOutput()
 	return fmt.Sprintf("slipway %s: %v\n%s", arguments, err, output)
 }
