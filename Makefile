@@ -124,7 +124,7 @@ e2e: images checks ## run the stories on containers, or any test or step (RUN=Te
 	@hack/prerequisites tests
 	$(WITH_PROGRAMS) SLIPWAY_TEST_E2E=1 SLIPWAY_E2E_VERSION=$(VERSION) $(if $(RUN),SLIPWAY_E2E_LONG=1)
 	run='$(or $(RUN),.*)' && test=$${run%%/*}
-	$(LESS_GC) bin/checks test -count=1 -timeout 4h -parallel 2 -v -run "^($$test)\$$$${run#"$$test"}" ./test/e2e
+	$(LESS_GC) bin/checks test "-toolexec='$$PWD/hack/link-once'" -count=1 -timeout 4h -parallel 2 -v -run "^($$test)\$$$${run#"$$test"}" ./test/e2e
 
 # test/checks.yaml has the shards. The other targets here are names of some.
 e2e-long: checks ## run the long tests, or those of SHARD=name; continues after a failure or an interruption
