@@ -128,6 +128,9 @@ type differ struct {
 	changes             []FieldChange
 }
 
+// switches are objects that have an effect even if they are empty. Other empty objects are no change, because clients add and drop them.
+var switches = []string{".spec.reboots"}
+
 // compare gets the path twice: for people, and as the names of fields, without those of items.
 func (d *differ) compare(before, after any, path string, fields []string) {
 	if equality.Semantic.DeepEqual(before, after) {
@@ -136,6 +139,9 @@ func (d *differ) compare(before, after any, path string, fields []string) {
 	left, isMap := before.(map[string]any)
 	right, areMaps := after.(map[string]any)
 	if (isMap || before == nil) && (areMaps || after == nil) && (isMap || areMaps) {
+		if len(left)+len(right) == 0 && slices.Contains(switches, path) {
+			d.changes = append(d.changes, FieldChange{Path: path[1:], From: before, To: after})
+		}
 		for _, name := range namesOfBoth(left, right) {
 			d.compare(left[name], right[name], path+pathElement(name), append(slices.Clip(fields), name))
 		}

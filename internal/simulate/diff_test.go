@@ -40,6 +40,18 @@ func TestDiffNamesSecretFields(t *testing.T) {
 	}
 }
 
+func TestDiffOfEmptyObjects(t *testing.T) {
+	with := func(field string) *unstructured.Unstructured {
+		return &unstructured.Unstructured{Object: map[string]any{"kind": "MaintenancePolicy", "spec": map[string]any{field: map[string]any{}}}}
+	}
+	off, on := with("clusterSelector"), with("reboots")
+	for want, change := range map[string]Change{"spec.reboots: set to {}": Diff(off, on), "spec.reboots: removed (was {})": Diff(on, off)} {
+		if len(change.Fields) != 1 || change.Fields[0].String() != want {
+			t.Errorf("got %v, want %s", change.Fields, want)
+		}
+	}
+}
+
 func TestDiffShowsTheChange(t *testing.T) {
 	long := strings.Repeat("x", 300)
 	for _, test := range []struct {
