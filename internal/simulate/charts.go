@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -126,6 +127,7 @@ func (r *chartRun) forecast(ctx context.Context, chart *helmv1.HelmChartProxy) (
 	inWaves := chart.Annotations[topology.MaxChangingAnnotation]+chart.Annotations[topology.FirstAnnotation] != ""
 	result.add(steps, inWaves && result.Written)
 	r.warnOfRemovals(chart, steps)
+	r.warnOfMistakes(chart, steps)
 	return result, err
 }
 
@@ -158,6 +160,33 @@ func (r *chartRun) prepare(ctx context.Context, chart *helmv1.HelmChartProxy, wr
 	}
 	stored.SetAnnotations(metadata.Annotations)
 	r.Store.Accept(stored)
+}
+
+// warnOfMistakes finds the typing errors that nothing rejects: in a selector, and in the fields that a template reads.
+func (r *chartRun) warnOfMistakes(chart *helmv1.HelmChartProxy, steps []*releaseStep) {
+	key := client.ObjectKeyFromObject(chart)
+	// Only with an applied chart is the copy sure to have all Clusters.
+	applied := slices.ContainsFunc(r.question.DryRuns, func(run DryRunResult) bool {
+		return run.After.GetKind() == helmv1.HelmChartProxyKind && client.ObjectKeyFromObject(run.After) == key
+	})
+	selects := false
+	for _, cluster := range r.Store.All(clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind).GroupKind()) {
+		selects = selects || charts.Selects(chart, cluster)
+	}
+	if applied && !selects {
+		r.warnings = append(r.warnings, fmt.Sprintf("HelmChartProxy %s selects no Cluster. For their labels, run: kubectl get clusters -n %s --show-labels",
+			key, key.Namespace))
+	}
+	var incomplete []string
+	for _, step := range steps {
+		if step.after != nil && strings.Contains(step.after.Spec.Values, missingValue) {
+			incomplete = append(incomplete, step.cluster().Name)
+		}
+	}
+	if len(incomplete) > 0 {
+		r.warnings = append(r.warnings, fmt.Sprintf("The valuesTemplate of HelmChartProxy %s writes %s for %s. Check the spelling of the fields that it reads.",
+			key, missingValue, plan.JoinFirst(incomplete, 5, ", ")))
+	}
 }
 
 func (r *chartRun) warnOfRemovals(chart *helmv1.HelmChartProxy, steps []*releaseStep) {

@@ -121,6 +121,8 @@ func TestForecastOfCharts(t *testing.T) {
 	show("a range", "", chart("1.0.0", "2.0.x"))
 	show("a password", "", strings.Replace(databaseValues, "Mg==", "Mw==", 1))
 	show("an inline password in a wrong template", "", chart("db: {{", "hunter2: {{ if"))
+	show("a misspelled field", "", chart("labels.db", "labels.bd"))
+	show("a misspelled selector", "", chart("name: db, annotations", "name: new, annotations", "key: db", "key: bd"))
 	show("labels", "", labeledCluster("a", ""), labeledCluster("c", "db: large"), labeledCluster("d", "db: small"))
 	show("another label", "", labeledCluster("a", "db: small, team: a"))
 	show("label and selector", "", labeledCluster("a", "store: small"), chart("key: db", "key: store", "labels.db", "labels.store"))
