@@ -65,6 +65,10 @@ func (p Planner) chartState(ctx context.Context, key client.ObjectKey, planned s
 	if err != nil {
 		return err.Error(), true
 	}
+	ready := conditions.Find(chart.Status.Conditions, clusterv1.ReadyCondition)
+	if ready == nil || ready.ObservedGeneration != chart.Generation {
+		return "waiting for its controller", false // a failure of a release would be that of the previous spec
+	}
 	content, unread := charts.ReadContent(key.Namespace, chart.Spec.ReleaseSettings,
 		func(key client.ObjectKey, into plan.Object) error { return p.Client.Get(ctx, key, into) })
 	byCluster := map[string]*helmv1.HelmReleaseProxy{}
@@ -84,9 +88,7 @@ func (p Planner) chartState(ctx context.Context, key client.ObjectKey, planned s
 			open = append(open, cluster.Name)
 		}
 	}
-	switch ready := conditions.Find(chart.Status.Conditions, clusterv1.ReadyCondition); {
-	case ready == nil || ready.ObservedGeneration != chart.Generation:
-		return "waiting for its controller", false
+	switch {
 	case len(open) == 0 && (!planned.Written || ready.Status == metav1.ConditionTrue):
 		return "", false
 	case len(open) == 0 || diagnosis.ChartNeedsAction(*ready):

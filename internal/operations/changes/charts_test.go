@@ -29,12 +29,14 @@ const awaitedChart = `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, meta
 
 // In most cases the chart still reports that it is ready.
 func TestAwaitCharts(t *testing.T) {
+	corrected := strings.NewReplacer("generation: 0", "generation: 1", `"True", reason: Deployed`, `"False", reason: HelmInstallOrUpgradeFailed`)
 	for _, test := range []struct {
 		old, new, want string
 		early          bool
 	}{
 		{"", "", "<nil>", true},
 		{"generation: 0", "generation: 1", "waiting for its controller", false},
+		{awaitedChart, corrected.Replace(awaitedChart), "waiting for its controller", false},
 		{`contentDigest: ""`, "contentDigest: old", "waiting for Cluster a", false},
 		{"clusterSelector: {}", "clusterSelector: {matchLabels: {a: b}}", "waiting for Cluster a", false},
 		{`"True", reason: Deployed`, `"False", reason: HelmInstallOrUpgradeFailed, message: refused`, "Cluster a fails: refused", true},
