@@ -49,20 +49,26 @@ func swappedCommand(root *cobra.Command, words []string) *cobra.Command {
 
 // flagError explains a wrong flag. For an unknown one it suggests similar flags, or the subcommand that has it.
 func flagError(command *cobra.Command, err error) error {
+	var unknown *pflag.NotExistError
+	var name, typed string
+	if errors.As(err, &unknown) {
+		name = unknown.GetSpecifiedName()
+		if typed = "--" + name; unknown.GetSpecifiedShortnames() != "" {
+			typed = "-" + name
+		}
+		// This comes first, because the value of an unknown flag looks like an unknown subcommand.
+		if advice := adviceFor(command, typed); advice != "" {
+			return operations.UsageErrorf("unknown flag %s; %s", typed, advice)
+		}
+	}
 	if word, _ := placeholder(command); word == "" && command.HasSubCommands() && command.Flags().NArg() > 0 {
 		return unknownCommandError(command, command.Flags().Args()...) // the flag is only a consequence
 	}
-	var unknown *pflag.NotExistError
-	if !errors.As(err, &unknown) {
+	if start, _, found := strings.Cut(err.Error(), "time: unknown unit"); found {
+		return operations.UsageErrorf("%suse the units s, m and h, such as 48h for two days", start)
+	}
+	if unknown == nil {
 		return operations.UsageErrorf("%s", err)
-	}
-	name := unknown.GetSpecifiedName()
-	typed := "--" + name
-	if unknown.GetSpecifiedShortnames() != "" {
-		typed = "-" + name
-	}
-	if advice := adviceFor(command, typed); advice != "" {
-		return operations.UsageErrorf("unknown flag %s; %s", typed, advice)
 	}
 	var owners, have []string
 	for _, child := range command.Commands() {

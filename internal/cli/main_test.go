@@ -81,6 +81,7 @@ func TestUsageErrors(t *testing.T) {
 		"pivot a --to-kubeconfig b", "move --to-directory a", "snapshot create a --name b", "create cluster -f a", "create cluster a --name b",
 		"create cluster a --dry-run=maybe", "create cluster a --dry-run client", "delete cluster machine/a", "delete cluster cluster a", "move cluster/ --to b",
 		"delete cluster a --timeout 0", "create cluster a --label b", "list -A", "status a", "rollout status a",
+		"maintenance override a --for 2d", "delete -f a.yaml",
 	} {
 		tool, out, failures := newTool()
 		if code := tool.run(context.Background(), strings.Fields(line)); code != exitUsage {

@@ -144,7 +144,7 @@ func (r Request) check(tree clustertree.Tree) error {
 	case tree.Cluster.DeletionTimestamp != nil:
 		return errors.New("it is being deleted")
 	case len(left) == 0:
-		return errors.New("none of its machines runs on a Host, and other providers cannot reboot; replace their machines with slipway rollout restart")
+		return errors.New("none of its machines runs on a Host, and other providers cannot reboot; to replace machines, see: slipway rollout restart --help")
 	case resume != "":
 		return errors.New("it is paused; resume it first: " + resume)
 	}
