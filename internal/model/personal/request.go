@@ -27,11 +27,12 @@ import (
 
 const (
 	// SignerName is the signer of the CertificateSigningRequests with which users ask for personal certificates of workload clusters.
-	SignerName = "slipway.dev/personal"
-	// EndpointCondition of an answered request has an Endpoint in JSON as its message.
-	EndpointCondition certificatesv1.RequestConditionType = "Endpoint"
-	targetScheme                                          = "slipway"
+	SignerName   = "slipway.dev/personal"
+	targetScheme = "slipway"
 )
+
+// EndpointCondition of an answered request has an Endpoint in JSON as its message.
+const EndpointCondition certificatesv1.RequestConditionType = "Endpoint"
 
 // The lifetimes of certificates. The API server accepts no request for a shorter one.
 const (
