@@ -159,8 +159,8 @@ func TestRoundTrip(t *testing.T) {
 			}
 		})
 	}
-	if kinds != 74 {
-		t.Errorf("%d kinds and lists are registered, want 74", kinds)
+	if kinds != 76 {
+		t.Errorf("%d kinds and lists are registered, want 76", kinds)
 	}
 }
 
