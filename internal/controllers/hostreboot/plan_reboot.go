@@ -83,9 +83,14 @@ func patch(s state, m member) plan.Decision {
 	return m.write(record, "it is ready for its reboot")
 }
 
+// usualBoot is the time for which a silent host is no reason to show the advice of a failed connection.
+const usualBoot = 5 * time.Minute
+
 func boot(s state, m member) plan.Decision {
 	bootTimeout := cmp.Or(time.Duration(s.run.BootSeconds)*time.Second, hostcare.BootTimeout)
 	switch {
+	case !m.Report.OK() && m.record.Step == hostcare.Away && m.age < min(usualBoot, bootTimeout):
+		return hostcare.Stay(m, "it is restarting")
 	case !m.Report.OK():
 		return within(s, m, bootTimeout, "has not returned from its reboot", m.Report.Err)
 	case m.Report.Value.BootID != m.record.BootID:

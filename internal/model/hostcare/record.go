@@ -59,7 +59,7 @@ const (
 
 var descriptions = map[Step]string{
 	Waiting: "waiting", Asking: "checking the quorum", Admitted: "starting", Draining: "draining", Drained: "drained",
-	HandingOver: "handing over", Stopping: "leaving the cluster", Away: "waiting for a new boot ID", Verifying: "waiting for its Node",
+	HandingOver: "handing over", Stopping: "stopping its services", Away: "waiting for a new boot ID", Verifying: "waiting for its Node",
 	Returning: "returning to service", Failed: "failed",
 }
 
