@@ -204,9 +204,12 @@ func (m *convertingManagement) checkOutage() {
 	workers := &clusterv1.MachineDeployment{}
 	m.patch(workers, "memory-workers", `{"spec":{"replicas":4}}`)
 	m.waitUntil("scaled during the outage", func() string { return m.availabilityProblem(3, 4, version) })
-	if log := m.processes.running[0].readOutput(); !strings.Contains(log, "conversion webhook for") {
-		m.Error("the log does not report that the status cannot be written")
-	}
+	m.waitUntil("the outage is logged", func() string { // the engine delays a status
+		if !strings.Contains(m.processes.running[0].readOutput(), "conversion webhook for") {
+			return "the log does not report that the status cannot be written"
+		}
+		return ""
+	})
 
 	m.startConverter()
 	m.waitForConversion()
