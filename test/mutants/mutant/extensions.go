@@ -18,7 +18,7 @@ var extensionMutants = []Mutant{
 		New:         `case selected && !known && hook == "":`,
 	},
 	{
-		Name: "extension-garbage-allows", Seed: 2, Invariant: "each step follows its hook",
+		Name: "extension-garbage-allows", Seed: 6, Invariant: "each step follows its hook",
 		Description: "a response without a status counts as a success",
 		File:        "internal/engine/extensions/calls.go",
 		Old:         `case response.Status != hooks.Success:`,
