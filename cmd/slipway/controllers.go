@@ -257,16 +257,16 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	e := engine.New(mgr, engine.Options{Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Known: objects,
 		Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers, Crashes: crashes, Unavailable: unavailableKinds(options)})
 	enabled := slices.Concat(enabledControllers(docker, fleet, machines, options), snapshotControllers(saving, options), restoreControllers(restoring, options))
-	enabled = append(enabled, patchControllers(docker, mgr.GetCache(), options)...)
-	for _, registration := range append(enabled, updateControllers(updating, nodeupdate.Care(updating), options)...) {
+	enabled = slices.Concat(enabled, patchControllers(docker, mgr.GetCache(), options), updateControllers(updating, nodeupdate.Care(updating), options))
+	for _, registration := range enabled {
 		if err := registration.add(e); err != nil {
 			return err
 		}
 	}
 	err = errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), addStateMetrics(mgr, sharding, options), reportReady(mgr, options.Ready),
-		addSigner(mgr, options),
-		addExtensions(ctx, mgr, e, operators, options), addDelivery(mgr, operators, restoring.Machines, options), addLogs(mgr, restoring.Machines, options))
-	if err := errors.Join(err, addCharts(ctx, e, operators, options)); err != nil {
+		addSigner(mgr, options), addExtensions(ctx, mgr, e, operators, options), addDelivery(mgr, operators, restoring.Machines, options),
+		addLogs(mgr, restoring.Machines, options), addCharts(ctx, e, operators, options))
+	if err != nil {
 		return err
 	}
 	return mgr.Start(ctx)
