@@ -199,6 +199,13 @@ func TestRollback(t *testing.T) {
 		if machines := f.listMachines(); !slices.ContainsFunc(machines, func(m clusterv1.Machine) bool { return m.Spec.Version == "v1.37.9" }) {
 			return "no new Machine was created"
 		}
+		old := &clusterv1.MachineSet{}
+		if err := f.client.Get(t.Context(), client.ObjectKeyFromObject(before), old); err != nil {
+			return err.Error()
+		}
+		if old.Annotations[clusterv1.DisableMachineCreateAnnotation] != "true" {
+			return "the old MachineSet may still create Machines"
+		}
 		return ""
 	})
 	f.patchDeployment(`{"spec":{"template":{"spec":{"version":"v1.37.1"}}}}`)
@@ -208,8 +215,8 @@ func TestRollback(t *testing.T) {
 	if after.UID != before.UID || after.Annotations[clusterv1.RevisionAnnotation] != "3" {
 		t.Errorf("MachineSet %s has the annotations %v, after %s", after.Name, after.Annotations, before.Name)
 	}
-	if _, disabled := after.Annotations[clusterv1.DisableMachineCreateAnnotation]; disabled {
-		t.Error("the restored MachineSet may not create Machines")
+	if value, found := after.Annotations[clusterv1.DisableMachineCreateAnnotation]; found {
+		t.Errorf("the restored MachineSet still has %s=%s", clusterv1.DisableMachineCreateAnnotation, value)
 	}
 	f.scale(3)
 	f.waitForVersion(3, "v1.37.1")
