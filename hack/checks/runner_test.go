@@ -137,6 +137,14 @@ func TestLogsOfHelpersHideNoAssertion(t *testing.T) {
 	}
 }
 
+func TestLogsOfParentHideNoAssertion(t *testing.T) {
+	const results = `{"Test": "TestOne/step", "Failure": "    a_test.go:5: the assertion\n"}, {"Test": "TestOne", "Failure": "    a_test.go:4: noise\n"}`
+	c := newCheckout(t, "ci: [{name: test, run: "+record(results)+"false'}]")
+	if end := c.expect("ci", false, "TestOne/step a_test.go:5: the assertion"); strings.Contains(end, "noise") {
+		t.Errorf("the summary has logs: %s", end)
+	}
+}
+
 func TestEveryTestRunsSomewhere(t *testing.T) {
 	const shard = "\nshards: [{name: long, steps: [{name: a, tests: [a TestLong]}]}]"
 	ci := func(results string) string { return "ci: [{name: test, run: " + record(results) + "'}]" }

@@ -80,7 +80,11 @@ func (r runner) printFailures(outcomes []outcome) error {
 // excerpt returns the first and last assertions of the failed tests, or else the end of the log.
 func (r runner) excerpt(o outcome, most int) (lines []string) {
 	for _, test := range o.results {
-		if assertions := r.assertions(test); len(assertions) > 0 {
+		assertions, lastLog := r.assertions(test)
+		if len(assertions) == 0 && len(lastLog) > 0 && !o.hasFailedSubtest(test) { // t.Log and t.FailNow
+			assertions = lastLog
+		}
+		if len(assertions) > 0 {
 			lines = append(append(lines, test.name()), assertions...)
 		}
 	}
@@ -94,15 +98,18 @@ func (r runner) excerpt(o outcome, most int) (lines []string) {
 	return lines[max(0, len(lines)-most):]
 }
 
+func (o outcome) hasFailedSubtest(parent result) bool {
+	return slices.ContainsFunc(o.results, func(r result) bool { return r.Failure != "" && strings.HasPrefix(r.name(), parent.name()+"/") })
+}
+
 var (
 	entryStart = regexp.MustCompile(`^\s+(\S+\.go):(\d+): `)
 	logCall    = regexp.MustCompile(`\.Logf?\(|\blogf\(`)
 )
 
-// assertions returns the output of a failed test without its logs. Go prints both alike, so the source decides. Logs of a helper
+// assertions separates the output of a failed test from its logs. Go prints both alike, so the source decides. Logs of a helper
 // function have the position of its call and look like assertions, so only the first and last entry of a position count.
-func (r runner) assertions(test result) []string {
-	var kept, lastLog []string
+func (r runner) assertions(test result) (kept, lastLog []string) {
 	isLog, seen := false, map[string]int{}
 	for line := range strings.Lines(test.Failure) {
 		line = strings.TrimRight(line, "\n")
@@ -126,8 +133,5 @@ func (r runner) assertions(test result) []string {
 			kept = append(kept, line)
 		}
 	}
-	if len(kept) == 0 { // t.Log and t.FailNow
-		return lastLog
-	}
-	return kept
+	return kept, lastLog
 }

@@ -122,7 +122,8 @@ func (w *workloadCluster) expectAllAnswered(t *testing.T) (stop func()) {
 		t.Helper()
 		for _, probe := range probes {
 			if got := probe.stopAndLog(); got.Requests == 0 || len(got.Failures) > 0 {
-				t.Errorf("%s: %d of %d requests failed", probe.name, len(got.Failures), got.Requests)
+				t.Errorf("%s: %d of %d requests failed, first %q", probe.name, len(got.Failures), got.Requests, got.Failures[:min(2, len(got.Failures))])
+				logf(t, "%s", probe.explain())
 			}
 		}
 	}
