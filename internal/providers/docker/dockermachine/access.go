@@ -59,7 +59,7 @@ func (a Access) Connect(ctx context.Context, machine *clusterv1.Machine) (access
 }
 
 // StopAPIServer returns the handover of a container. The API server finishes open requests and asks its clients to reconnect, which takes
-// up to four seconds, and does not start again.
+// four seconds, or up to 35 on a busy machine, and does not start again.
 func StopAPIServer(agent access.Agent) func(context.Context, containers.Node) error {
 	return func(ctx context.Context, node containers.Node) error {
 		return agent.Run(ctx, access.Node{Name: node.Name(), Stream: node.Stream}, access.Call{Args: []string{"stop-apiserver"}, Limit: time.Minute})
