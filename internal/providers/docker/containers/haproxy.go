@@ -38,18 +38,21 @@ const defaultWeight = 100
 //   - hard-stop-after: after a reload, old workers exit with their last connection or after this time.
 //   - timeouts of a day: watches can be idle for long, and both ends use TCP keep-alive.
 //   - the second bind: the engine publishes that port on the host, whatever the port of the endpoint.
-//   - httpchk over unverified TLS: it only checks whether the API server is ready; clients verify the certificate
+//   - two backends with the same servers: a server that is not ready gets no new connections while another is, but keeps
+//     its open ones, because a busy or starting server still answers them. Only a server that is not live loses them.
+//     Connections go through the backend "ready" only while the two checks disagree.
+//   - httpchk over unverified TLS: it only checks the health of the API server; clients verify the certificate
 //     themselves. API servers without anonymous access answer 401 or 403 and are up.
-//   - inter, downinter, rise: a new control plane gets connections within half a second.
+//   - downinter, rise: a new control plane gets connections within half a second.
 //   - timeout connect, redispatch: a connection that one control plane does not accept goes to another at once. On
 //     the same host the kernel accepts it, however busy the API server is.
 //   - no timeout check: a whole check then has the time of inter. With that setting, its TLS handshake would have to
 //     end within timeout connect, which a busy API server exceeds. After a reload, one failed check marks a server down.
-//     The price is that a frozen server is noticed only after seven to nine seconds.
+//     The price is that a frozen server gets new connections for up to 9 seconds, and keeps its open ones for up to 24.
 //   - log-health-checks: the container's log explains each change of a server's health.
-//   - observe, on-error: a failed connection triggers a check at once, and one failed check then counts as three.
+//   - observe, on-error: after a failed connection, the next failure of a connection or a check marks the server down.
 //   - shutdown-sessions: clients of a failed control plane reconnect at once instead of waiting for a timeout.
-//   - fall 20: the only API server keeps its connections while it is busy, because its clients have no other.
+//   - fall 10: the only API server that stays keeps its connections while it is busy, as when it takes over all clients.
 //   - backup: a terminating control plane still serves while no other does, and HAProxy is the first to notice that.
 const defaultTemplate = `# Written by slipway; changes are overwritten.
 global
@@ -68,6 +71,9 @@ defaults
   timeout server 24h
   retries 3
   option redispatch 1
+  balance roundrobin
+  option log-health-checks
+  default-server check check-ssl verify none downinter 500ms rise 1 fall 3 observe layer4 error-limit 1 on-error sudden-death
 
 frontend stats
   mode http
@@ -82,17 +88,29 @@ frontend control-plane
 {{- if ne .FrontendControlPlanePort .BackendControlPlanePort }}
   bind *:{{ .BackendControlPlanePort }}
 {{- end }}
+{{- range $name, $server := .BackendServers }}
+  use_backend ready if { srv_is_up(kube-apiservers/{{ $name }}) } !{ srv_is_up(ready/{{ $name }}) } { nbsrv(ready) gt 0 }
+{{- end }}
   default_backend kube-apiservers
 
-backend kube-apiservers
-  balance roundrobin
-  option log-health-checks
+backend ready
   option httpchk GET /readyz
   http-check expect rstatus ^(200|401|403)$
-  default-server check check-ssl verify none inter 2s downinter 500ms fastinter 500ms rise 1 fall 3 observe layer4 error-limit 1 on-error sudden-death on-marked-down shutdown-sessions
+  default-server inter 2s fastinter 500ms
 {{- range $name, $server := .BackendServers }}
   server {{ $name }} {{ JoinHostPort $server.Address $server.Port }} weight {{ $server.Weight }}
-{{- if and (eq (len $.BackendServers) 1) (not $.BackupServers) }} fall 20{{ end }}
+{{- end }}
+{{- range $name, $server := .BackupServers }}
+  server {{ $name }} {{ JoinHostPort $server.Address $server.Port }} weight {{ $server.Weight }} backup
+{{- end }}
+
+backend kube-apiservers
+  option httpchk GET /livez
+  http-check expect rstatus ^(200|401|403)$
+  default-server inter 5s fastinter 2s on-marked-down shutdown-sessions
+{{- range $name, $server := .BackendServers }}
+  server {{ $name }} {{ JoinHostPort $server.Address $server.Port }} weight {{ $server.Weight }}
+{{- if eq (len $.BackendServers) 1 }} fall 10{{ end }}
 {{- end }}
 {{- range $name, $server := .BackupServers }}
   server {{ $name }} {{ JoinHostPort $server.Address $server.Port }} weight {{ $server.Weight }} backup
