@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -18,8 +17,6 @@ const (
 	apiServerManifest = node.Manifests + "/kube-apiserver.yaml"
 	// kubeletDelay is the time for the kubelet to notice that a manifest is gone. Until then it may start the server again.
 	kubeletDelay = 500 * time.Millisecond
-	// listenerLimit is the time for a terminated API server to close its port. It writes to etcd first, which may be slow or down.
-	listenerLimit = 15 * time.Second
 )
 
 // Endpoint runs the agent of the virtual IP until the context ends.
@@ -77,21 +74,10 @@ func (h *Host) stopAPIServer(match func(process) bool, virtualIP *endpoint.Confi
 }
 
 func shutDown(n *node.Node, apiServer node.Processes, virtualIP *endpoint.Config) {
-	grace := node.APIServerGrace
 	if virtualIP == nil {
-		grace += closeListener(n, apiServer()) // a slow server needs longer for its open requests too
+		n.Terminate(apiServer)
 	} else {
 		n.Fail(endpoint.Handover(*virtualIP, func() error { n.Terminate(apiServer); return nil }))
 	}
-	n.AwaitEnd(apiServer, grace)
-}
-
-// closeListener terminates API servers, and returns how long they still listened. Only then do they send their clients away.
-func closeListener(n *node.Node, pids []int) time.Duration {
-	start := n.Now()
-	n.Terminate(func() []int { return pids })
-	n.AwaitEnd(func() []int {
-		return slices.DeleteFunc(slices.Clone(pids), func(pid int) bool { return !process{n.Tree, pid}.listens() })
-	}, listenerLimit)
-	return n.Now().Sub(start)
+	n.AwaitRequests(apiServer)
 }

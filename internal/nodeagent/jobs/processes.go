@@ -40,18 +40,6 @@ func (p process) shares(namespace string) bool {
 	return err == nil && own == p.link("ns/"+namespace)
 }
 
-// listens reports whether the process has an open TCP port.
-func (p process) listens() bool {
-	const stateColumn, inodeColumn, listening = 3, 9, "0A"
-	sockets := map[string]bool{}
-	for line := range strings.Lines(p.tree.Text("/proc/net/tcp") + p.tree.Text("/proc/net/tcp6")) {
-		if columns := strings.Fields(line); len(columns) > inodeColumn && columns[stateColumn] == listening {
-			sockets["socket:["+columns[inodeColumn]+"]"] = true
-		}
-	}
-	return slices.ContainsFunc(p.tree.Glob(p.path("fd/*")), func(file string) bool { return sockets[p.link("fd/"+filepath.Base(file))] })
-}
-
 // isAPIServer is false for the API server of another cluster that runs in a Pod, which has a network namespace of its own, and for
 // that of a management cluster on this host, which is in no Pod.
 func (p process) isAPIServer() bool { return p.servesAPI() && isInPodOfNode(p) }

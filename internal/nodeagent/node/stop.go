@@ -7,12 +7,8 @@ import (
 	"time"
 )
 
-const (
-	// APIServerGrace is the time for an API server's open requests. It would wait much longer for watches, which clients reopen anyway.
-	APIServerGrace = 3 * time.Second
-	// killLimit is the time for killed processes to end.
-	killLimit = 30 * time.Second
-)
+// killLimit is the time for killed processes to end.
+const killLimit = 30 * time.Second
 
 // Processes returns the IDs of the processes to stop that are still alive.
 type Processes func() []int

@@ -40,27 +40,31 @@ func (u *update) stopComponents(renew bool) {
 	}
 	u.report("stopping the control plane")
 	u.Systemctl("stop", kubeletUnit)
-	u.stop(10*time.Second, node.ControllerManager, node.Scheduler)
+	u.Stop(u.toRestart(node.ControllerManager, node.Scheduler), 10*time.Second)
 	u.handOver()
 	var group sync.WaitGroup
 	renewal := &update{Node: u.Aside(), Work: u.Work, starts: u.starts}
 	if renew {
 		group.Go(renewal.renewCertificates)
 	}
-	u.stop(node.APIServerGrace, node.APIServer)
-	u.stop(20*time.Second, node.Etcd)
+	apiServer := u.toRestart(node.APIServer)
+	u.Terminate(apiServer)
+	u.AwaitRequests(apiServer)
+	u.Kill(apiServer)
+	u.Stop(u.toRestart(node.Etcd), 20*time.Second)
 	group.Wait()
 	u.Fail(renewal.Err)
 }
 
-func (u *update) stop(grace time.Duration, components ...string) {
+// toRestart returns the processes of the components that have to restart.
+func (u *update) toRestart(components ...string) node.Processes {
 	var containers []string
 	for _, name := range components {
 		if u.Listed(restartList, name) {
 			containers = append(containers, u.Containers(name)...)
 		}
 	}
-	u.Stop(func() []int { return u.Tasks(containers...) }, grace)
+	return func() []int { return u.Tasks(containers...) }
 }
 
 // handOver passes the virtual IP of a host on. It calls the installed agent, which is the one that holds the address.

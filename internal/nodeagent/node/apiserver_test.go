@@ -1,29 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package jobs
+package node
 
 import (
 	"net"
 	"os"
-	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/slipway-project/slipway/internal/nodeagent/node"
-	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
-
-// slowServer closes its port some time after a signal.
-type slowServer struct {
-	node.Linux
-	listener net.Listener
-	delay    time.Duration
-}
-
-func (s slowServer) Signal(int, syscall.Signal) {
-	time.AfterFunc(s.delay-time.Millisecond, func() { s.listener.Close() })
-}
 
 // The test's own process is the API server, which never ends because of its watches.
 func TestOpenRequestsGetTheirTimeAfterThePortCloses(t *testing.T) {
@@ -38,8 +23,9 @@ func TestOpenRequestsGetTheirTimeAfterThePortCloses(t *testing.T) {
 		}
 		synctest.Test(t, func(t *testing.T) {
 			defer listener.Close()
-			n, start := &node.Node{Tree: undo.Tree{}, System: slowServer{listener: listener, delay: delay}}, time.Now()
-			shutDown(n, func() []int { return []int{os.Getpid()} }, nil)
+			time.AfterFunc(delay-time.Millisecond, func() { listener.Close() })
+			n, start := &Node{System: Linux{}}, time.Now()
+			n.AwaitRequests(func() []int { return []int{os.Getpid()} })
 			if got := time.Since(start); got != want || n.Err != nil {
 				t.Errorf("a server that listens for %s has got %s (%v); want %s", delay, got, n.Err, want)
 			}
