@@ -38,9 +38,9 @@ const defaultWeight = 100
 //   - hard-stop-after: after a reload, old workers exit with their last connection or after this time.
 //   - timeouts of a day: watches can be idle for long, and both ends use TCP keep-alive.
 //   - the second bind: the engine publishes that port on the host, whatever the port of the endpoint.
-//   - two backends with the same servers: a server that is not ready gets no new connections while another is, but keeps
-//     its open ones, because a busy or starting server still answers them. Only a server that is not live loses them.
-//     Connections go through the backend "ready" only while the two checks disagree.
+//   - two checks: a server that is not ready keeps its open connections, because a busy or starting server still answers
+//     them. Only a server that is not live loses them. The backend "ready" only checks, and gets no connections.
+//   - use-server: while a server is live but not ready, new connections go to the first one that is ready, if there is any.
 //   - httpchk over unverified TLS: it only checks the health of the API server; clients verify the certificate
 //     themselves. API servers without anonymous access answer 401 or 403 and are up.
 //   - downinter, rise: a new control plane gets connections within half a second.
@@ -48,11 +48,12 @@ const defaultWeight = 100
 //     the same host the kernel accepts it, however busy the API server is.
 //   - no timeout check: a whole check then has the time of inter. With that setting, its TLS handshake would have to
 //     end within timeout connect, which a busy API server exceeds. After a reload, one failed check marks a server down.
-//     The price is that a frozen server gets new connections for up to 9 seconds, and keeps its open ones for up to 24.
+//     The price is that a frozen server among several gets new connections for up to 9 seconds, and keeps its open ones for up to 24.
 //   - log-health-checks: the container's log explains each change of a server's health.
 //   - observe, on-error: after a failed connection, the next failure of a connection or a check marks the server down.
 //   - shutdown-sessions: clients of a failed control plane reconnect at once instead of waiting for a timeout.
-//   - fall 10: the only API server that stays keeps its connections while it is busy, as when it takes over all clients.
+//   - fall 10, exclude=etcd: the only API server that stays keeps its connections while it or its etcd is busy, as when it
+//     takes over all clients.
 //   - backup: a terminating control plane still serves while no other does, and HAProxy is the first to notice that.
 const defaultTemplate = `# Written by slipway; changes are overwritten.
 global
@@ -71,9 +72,8 @@ defaults
   timeout server 24h
   retries 3
   option redispatch 1
-  balance roundrobin
   option log-health-checks
-  default-server check check-ssl verify none downinter 500ms rise 1 fall 3 observe layer4 error-limit 1 on-error sudden-death
+  default-server check check-ssl verify none downinter 500ms rise 1 fall 3
 
 frontend stats
   mode http
@@ -88,29 +88,33 @@ frontend control-plane
 {{- if ne .FrontendControlPlanePort .BackendControlPlanePort }}
   bind *:{{ .BackendControlPlanePort }}
 {{- end }}
-{{- range $name, $server := .BackendServers }}
-  use_backend ready if { srv_is_up(kube-apiservers/{{ $name }}) } !{ srv_is_up(ready/{{ $name }}) } { nbsrv(ready) gt 0 }
-{{- end }}
   default_backend kube-apiservers
+{{- $alone := le (len .BackendServers) 1 }}
+{{- if not $alone }}
 
 backend ready
   option httpchk GET /readyz
   http-check expect rstatus ^(200|401|403)$
   default-server inter 2s fastinter 500ms
 {{- range $name, $server := .BackendServers }}
-  server {{ $name }} {{ JoinHostPort $server.Address $server.Port }} weight {{ $server.Weight }}
+  server {{ $name }} {{ JoinHostPort $server.Address $server.Port }}
 {{- end }}
-{{- range $name, $server := .BackupServers }}
-  server {{ $name }} {{ JoinHostPort $server.Address $server.Port }} weight {{ $server.Weight }} backup
 {{- end }}
 
 backend kube-apiservers
-  option httpchk GET /livez
+  balance roundrobin
+  option httpchk GET /livez{{ if $alone }}?exclude=etcd{{ end }}
   http-check expect rstatus ^(200|401|403)$
-  default-server inter 5s fastinter 2s on-marked-down shutdown-sessions
+  default-server inter 5s fastinter 2s observe layer4 error-limit 1 on-error sudden-death on-marked-down shutdown-sessions
+{{- range $name, $server := .BackendServers }}{{ if and $server.Weight (not $alone) }}
+  tcp-request content set-var(txn.unready) bool(1) if { srv_is_up({{ $name }}) } !{ srv_is_up(ready/{{ $name }}) }
+{{- end }}{{ end }}
+{{- range $name, $server := .BackendServers }}{{ if and $server.Weight (not $alone) }}
+  use-server {{ $name }} if { var(txn.unready) -m bool } { srv_is_up(ready/{{ $name }}) }
+{{- end }}{{ end }}
 {{- range $name, $server := .BackendServers }}
   server {{ $name }} {{ JoinHostPort $server.Address $server.Port }} weight {{ $server.Weight }}
-{{- if eq (len $.BackendServers) 1 }} fall 10{{ end }}
+{{- if $alone }} fall 10{{ end }}
 {{- end }}
 {{- range $name, $server := .BackupServers }}
   server {{ $name }} {{ JoinHostPort $server.Address $server.Port }} weight {{ $server.Weight }} backup

@@ -85,12 +85,16 @@ func TestHealthCheckInDocker(t *testing.T) {
 		t.Parallel()
 		c, network := setUpRealLoadBalancer(t)
 		first, other := startCheckedServer(t, "first", network), startCheckedServer(t, "other", network)
-		other.Backup = true
-		address := balance(t, c, first.Backend, other.Backend, Backend{Name: "stopped", Address: "127.0.0.1", Port: 1})
+		address := balance(t, c, first.Backend, other.Backend)
 		closed := first.connect(t, address)
 
 		first.failReadiness(t)
-		other.expectNewConnections(t, address)
+		eventually.NoError(t, "the other gets three connections in a row", func() (err error) {
+			for i := 0; i < 3 && err == nil; i++ {
+				_, err = other.dial(t, address)
+			}
+			return err
+		})
 		other.failReadiness(t)
 		first.expectNewConnections(t, address)
 		if closed.Load() {
