@@ -28,6 +28,7 @@ func TestForegroundDeletion(t *testing.T) {
 	f.apply("../../examples/memory.yaml") // the control plane has no time to adopt its Machines
 	f.deleteAndWait(cluster, metav1.DeletePropagationForeground)
 	f.waitUntil("all deleted", f.remainingObjects)
+	f.waitUntil("templates collected", f.ownedTemplates)
 
 	// Orphaned Secrets do not block the next cluster with the same name.
 	f.apply("../../examples/memory.yaml")

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
@@ -136,6 +137,16 @@ func (f *testManagement) remainingObjects() string {
 		}
 		if left := meta.LenList(list); left > 0 {
 			return fmt.Sprintf("%d remaining in %T", left, list)
+		}
+	}
+	return ""
+}
+
+// ownedTemplates names a template of the example that has an owner. The garbage collector deletes it only after its Cluster is gone.
+func (f *testManagement) ownedTemplates() string {
+	for name, template := range map[string]client.Object{"memory": &infrav1.DevMachineTemplate{}, "memory-workers": &bootstrapv1.KubeadmConfigTemplate{}} {
+		if err := f.client.Get(f.Context(), f.key(name), template); client.IgnoreNotFound(err) != nil || len(template.GetOwnerReferences()) > 0 {
+			return fmt.Sprintf("%T has the owners %v (%v)", template, template.GetOwnerReferences(), err)
 		}
 	}
 	return ""

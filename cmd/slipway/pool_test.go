@@ -22,13 +22,26 @@ import (
 
 const poolExample, poolName = "../../examples/pools/memory.yaml", "memory-pool"
 
+// markForDeletion waits until the controllers' cache has the annotation. It also changes the spec, because only that shows in the status.
+func (f *testManagement) markForDeletion(name string) {
+	machine := &clusterv1.Machine{}
+	f.patch(machine, name, `{"metadata":{"annotations":{"cluster.x-k8s.io/delete-machine":""}},"spec":{"deletion":{"nodeDeletionTimeoutSeconds":11}}}`)
+	f.waitUntil("marked", func() string {
+		if err := f.client.Get(f.Context(), f.key(name), machine); err != nil || machine.Status.ObservedGeneration < machine.Generation {
+			return fmt.Sprintf("generation %d is not observed (%v)", machine.Generation, err)
+		}
+		return ""
+	})
+}
+
 // testPoolInMemory creates, scales, upgrades and repairs a pool, moves it to other objects and deletes its cluster.
 func testPoolInMemory(f *testManagement) {
+	f.waitUntil("templates collected", f.ownedTemplates)
 	version := f.applyExample()
 	f.apply(poolExample)
 	first := f.waitForPool("created", 2, version)
 
-	f.patch(&clusterv1.Machine{}, first[0], `{"metadata":{"annotations":{"cluster.x-k8s.io/delete-machine":""}}}`)
+	f.markForDeletion(first[0])
 	f.patch(&clusterv1.MachinePool{}, poolName, `{"spec":{"replicas":1}}`)
 	f.waitForPool("scaled down", 1, version, first[0])
 
