@@ -63,7 +63,7 @@ func withAuditLog(t *testing.T, binaries string) (folder, log string) {
 type auditEvent struct {
 	Verb, RequestURI string
 	User             struct{ Extra map[string][]string }
-	ObjectRef        struct{ APIGroup, Resource, Name string }
+	ObjectRef        struct{ APIGroup, Resource, Subresource, Name string }
 	ResponseStatus   struct {
 		Code    int
 		Message string
@@ -73,7 +73,7 @@ type auditEvent struct {
 		Data map[string]string
 		Spec struct{ ClusterName string }
 	}
-	StageTimestamp metav1.MicroTime
+	RequestReceivedTimestamp, StageTimestamp metav1.MicroTime
 }
 
 // credentialID identifies the process: each has its own token.
@@ -97,8 +97,10 @@ func (r auditEvent) shard() string {
 	switch object.Kind {
 	case "Cluster":
 		name = object.Name
-	case "DevMachineTemplate": // it can serve many clusters, so it has its own shard
-		name = "/" + object.Name
+	case "DevMachineTemplate": // it can serve many clusters, so its status has its own shard; a Cluster adds itself as an owner
+		if r.ObjectRef.Subresource == "status" {
+			name = "/" + object.Name
+		}
 	}
 	for _, owner := range object.OwnerReferences {
 		if name == "" && owner.Kind == "Cluster" {
@@ -188,6 +190,11 @@ func (h auditHistory) checkShardHolders(t *testing.T) {
 	for _, write := range h.writes {
 		for at+1 < len(h.shardTables) && h.shardTables[at+1].resourceVersion() < write.resourceVersion() {
 			at++
+		}
+		// A request that arrived after a later version was stored has not written this one. Its writer was killed before the response.
+		if at+1 < len(h.shardTables) && write.RequestReceivedTimestamp.After(h.shardTables[at+1].StageTimestamp.Time) {
+			t.Logf("%s of %s returned the older version %d", write.Verb, write.ResponseObject.Name, write.resourceVersion())
+			continue
 		}
 		by, shard := write.credentialID(), write.shard()
 		if len(h.shardTables) == 0 || h.shardTables[at].resourceVersion() > write.resourceVersion() || h.holder(h.shardTables[at], shard) != by {
