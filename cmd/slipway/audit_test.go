@@ -191,14 +191,13 @@ func (h auditHistory) checkShardHolders(t *testing.T) {
 		for at+1 < len(h.shardTables) && h.shardTables[at+1].resourceVersion() < write.resourceVersion() {
 			at++
 		}
-		// A request that arrived after a later version was stored has not written this one. Its writer was killed before the response.
-		if at+1 < len(h.shardTables) && write.RequestReceivedTimestamp.After(h.shardTables[at+1].StageTimestamp.Time) {
-			t.Logf("%s of %s returned the older version %d", write.Verb, write.ResponseObject.Name, write.resourceVersion())
-			continue
-		}
 		by, shard := write.credentialID(), write.shard()
 		if len(h.shardTables) == 0 || h.shardTables[at].resourceVersion() > write.resourceVersion() || h.holder(h.shardTables[at], shard) != by {
 			t.Errorf("%s of %s %s at version %d is by a process that does not hold shard %s", write.Verb, write.ResponseObject.Kind, write.ResponseObject.Name, write.resourceVersion(), shard)
+			t.Logf("%s arrived at %s, and ended at %s", write.RequestURI, write.RequestReceivedTimestamp, write.StageTimestamp)
+			for _, table := range h.shardTables[at:min(at+2, len(h.shardTables))] {
+				t.Logf("table %d of %s gives the shard to that process: %t", table.resourceVersion(), table.StageTimestamp, h.holder(table, shard) == by)
+			}
 		}
 		if writers[shard] == nil {
 			writers[shard] = map[string]bool{}
