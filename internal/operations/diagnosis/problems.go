@@ -16,6 +16,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -198,6 +199,9 @@ func problemsOf(tree clustertree.Tree, object clustertree.Object) []Problem {
 	for _, condition := range object.Conditions {
 		if condition.Type == clusterv1.ReconcilingCondition {
 			continue // it repeats the others
+		}
+		if condition.Type == hosts.BundleCondition {
+			continue // a warning, which must end no wait
 		}
 		if windows.IsHold(condition.Reason) {
 			if !hasOpened(tree) {
