@@ -79,7 +79,7 @@ spec:
           limits:
             memory: 128Mi
         securityContext:
-          # Root, because the two mounts below belong to root; all that root may do but this is dropped.
+          # Root, because the mounts below belong to root; all that root may do but this is dropped.
           runAsUser: 0
           runAsGroup: 0
           allowPrivilegeEscalation: false
@@ -104,12 +104,25 @@ spec:
           timeoutSeconds: 5
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts:
+        - name: cni-results
+          mountPath: /var/lib/cni/results
+          readOnly: true
+        - name: sysctl-net
+          mountPath: /run/sysctl-net
         - name: cni-config
           mountPath: /etc/cni/net.d
         - name: kubelet-kubeconfig
           mountPath: /etc/kubernetes/kubelet.conf
           readOnly: true
       volumes:
+      # From these two, lost host ports, routes to Pods and forwarding return. The agent also runs without them.
+      - name: cni-results
+        hostPath:
+          path: /var/lib/cni/results
+          type: DirectoryOrCreate
+      - name: sysctl-net
+        hostPath:
+          path: /proc/sys/net
       - name: cni-config
         hostPath:
           path: /etc/cni/net.d

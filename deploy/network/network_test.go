@@ -35,7 +35,7 @@ func TestImage(t *testing.T) {
 
 func TestPolicies(t *testing.T) {
 	for manifest, want := range map[string]string{
-		Manifest():        "slipway.dev/network:v0.1 [] 128Mi [nodes] /etc/cni/net.d /etc/kubernetes/kubelet.conf",
+		Manifest():        "slipway.dev/network:v0.1 [] 128Mi [nodes] /var/lib/cni/results /proc/sys/net:/run/sysctl-net /etc/cni/net.d /etc/kubernetes/kubelet.conf",
 		WithoutPolicies(): "slipway.dev/network:v0.2 [] 128Mi [nodes] /etc/cni/net.d /etc/kubernetes/kubelet.conf",
 		WithPolicies(): "slipway.dev/network:v0.2 [--network-policies] 512Mi [namespaces pods] [networkpolicies] [nodes] " +
 			"/var/lib/cni/results /run/slipway-network /etc/cni/net.d /etc/kubernetes/kubelet.conf",
@@ -54,6 +54,8 @@ func TestPolicies(t *testing.T) {
 		for i, volume := range set.Spec.Template.Spec.Volumes {
 			if mount := agent.VolumeMounts[i]; mount.Name == volume.Name && mount.MountPath == volume.HostPath.Path {
 				got += " " + mount.MountPath
+			} else if mount.Name == volume.Name {
+				got += " " + volume.HostPath.Path + ":" + mount.MountPath
 			}
 		}
 		if got != want {

@@ -2,7 +2,10 @@
 
 package network
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 const (
 	// PoliciesImage is the series of the Pod network's agent that can enforce NetworkPolicies.
@@ -50,4 +53,10 @@ rules:
 
 // WithoutPolicies returns the objects that undo WithPolicies. Manifest cannot: on an older node its image is a program that
 // would leave the rules in the kernel, where they block all new Pods.
-func WithoutPolicies() string { return strings.Replace(manifest, Image(), PoliciesImage, 1) }
+func WithoutPolicies() string {
+	return laterMounts.ReplaceAllString(strings.Replace(manifest, Image(), PoliciesImage, 1), "$1$2")
+}
+
+// laterMounts matches the mounts and volumes that only new clusters get, because an update of Slipway must not widen the agent's rights.
+// An apply without them leaves them in place: they belong to the field manager that has created the DaemonSet.
+var laterMounts = regexp.MustCompile(`(?s)( volume(?:Mount)?s:\n).*?( +- name: cni-config\n)`)

@@ -106,6 +106,16 @@ func TestNetnsPartition(t *testing.T) {
 		current.shell("ip address del " + virtualIP + "/32 dev eth0")
 		eventually(t, "the address comes back", current.holds)
 	})
+	measure(t, "all links go down and up", newClient(false, time.Second), func() {
+		for _, one := range all {
+			one.shell("ip link set eth0 down")
+		}
+		eventually(t, "the holder gives the address up", func() bool { return !current.holds() })
+		for _, one := range all {
+			one.shell("ip link set eth0 up")
+		}
+		current, _ = holder(t, all)
+	})
 	measure(t, "the user stops the service", newClient(false, time.Second), func() {
 		current.must(current.agent.Process.Signal(syscall.SIGTERM))
 		if current.must(current.agent.Wait()); current.holds() {

@@ -14,8 +14,10 @@ import (
 )
 
 const (
-	// resyncInterval limits how long a route, rule or file is missing after another program removes it.
+	// resyncInterval limits how long a route, rule or file is missing after another program removes it without an event.
 	resyncInterval = 10 * time.Second
+	// settleTime joins the events of one cleanup, and slows a conflict with a program that undoes each repair.
+	settleTime = 200 * time.Millisecond
 
 	// waitingLogInterval is the time that a node can be without a pod CIDR before the agent logs the
 	// likely cause. The controller manager assigns a pod CIDR within seconds of the node's
@@ -30,6 +32,9 @@ type agent struct {
 	nodes   func() ([]node, []string)
 	log     *slog.Logger
 	health  *health
+
+	resultsDir string // directory of the CNI results
+	nodeRoutes nodeRoutes
 
 	settings tunnelSettings
 	prober   *prober
@@ -49,16 +54,37 @@ func (a *agent) run(ctx context.Context, trigger <-chan struct{}) error {
 	}
 	a.settings, a.prober = settings, newProber()
 	go a.prober.run(ctx)
+	go (&proxyKeeper{log: a.log}).run(ctx)
+	if checks := newChecker(os.Getenv); checks != nil {
+		go checks.run(ctx, a.log, a.policies, a.health.report)
+	}
+	damaged := newWakeup()
+	if err := errors.Join(watchDamage(ctx, damaged.send), watchFiles(ctx, a.confDir, damaged.send)); err != nil {
+		a.log.Warn("lost routes, rules or files return only with the periodic check", "error", err)
+	}
+	if err := watchFiles(ctx, a.resultsDir, damaged.send); err != nil {
+		a.log.Warn("cannot watch the CNI results, from which lost host ports and routes to Pods return", "directory", a.resultsDir, "error", err)
+	}
 	ticker := time.NewTicker(resyncInterval)
 	defer ticker.Stop()
 	for {
-		err := a.reconcile(time.Now())
+		start := time.Now()
+		err := a.reconcile(start)
 		if isPermissionDenied(err) {
 			return fmt.Errorf("%w: the agent needs the capability NET_ADMIN, the host's network and write access to %s", err, a.confDir)
 		}
+		if errors.Is(err, errDirectoryDeleted) {
+			return err
+		}
+		pause := min(settleTime+10*time.Since(start), 2*time.Second) // limits the processor time while many Pods start
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-damaged:
+			select {
+			case <-trigger:
+			case <-time.After(pause):
+			}
 		case <-trigger:
 		case <-a.prober.changed:
 		case <-ticker.C:
@@ -107,6 +133,9 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 		result.FilterChanges++
 		a.log.Info("packet filter written", "families", len(rules), "podCIDRs", self.PodCIDRs)
 	}
+	if err := a.repair(self, result); err != nil {
+		problems = append(problems, err.Error())
+	}
 	current, err := currentRoutes()
 	if err != nil {
 		return err
@@ -119,6 +148,7 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 		return err
 	}
 	plan := planRoutes(a.self, nodes, current, tunnels.Routes...)
+	result.Outage = cmp.Or(result.Outage, blockingRoute(a.self, nodes, current))
 	var refused error
 	for _, c := range plan.Changes {
 		if err := applyChange(c); err != nil {
@@ -132,13 +162,6 @@ func (a *agent) apply(nodes []node, self node, result *reconcileResult, problems
 		a.log.Info("route changed", "change", c.String())
 	}
 	problems = slices.Concat(problems, plan.Problems, a.prober.problems(a.settings.Port))
-	for _, rule := range rules {
-		on, err := ensureForwarding(forwardingPath(rule.IPv6))
-		if err != nil {
-			return err
-		}
-		a.log.Debug("forwarding", "ipv6", rule.IPv6, "on", on)
-	}
 	a.logProblems(problems)
 	result.Problems = len(problems)
 	gate, unenforced := a.policies.status()

@@ -76,6 +76,8 @@ func conflist(podCIDRs []netip.Prefix, mtu int, gate string) ([]byte, error) {
 	return append(b, '\n'), nil
 }
 
+var errDirectoryDeleted = errors.New("its directory was deleted, and only a new container can mount it again")
+
 // writeConflist writes the file atomically and reports whether its content changed.
 func writeConflist(dir string, content []byte) (bool, error) {
 	path := filepath.Join(dir, conflistName)
@@ -89,7 +91,9 @@ func writeConflist(dir string, content []byte) (bool, error) {
 	// The container runtime must not load the temporary file, so its name starts with a dot and does
 	// not end in .conflist.
 	temp := filepath.Join(dir, "."+conflistName+".new")
-	if err := writeSynced(temp, content); err != nil {
+	if err := writeSynced(temp, content); errors.Is(err, fs.ErrNotExist) {
+		return false, fmt.Errorf("write CNI configuration: %w: %w", err, errDirectoryDeleted)
+	} else if err != nil {
 		return false, fmt.Errorf("write CNI configuration: %w", err)
 	}
 	if err := os.Rename(temp, path); err != nil {

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"sync"
@@ -22,10 +23,11 @@ type reconcileResult struct {
 	Problems       int // number of problems that users must fix
 	Ready          bool
 	Err            error
+	Outage         string // a fault of the node that the agent cannot repair
 }
 
-// health serves /healthz (the agent reconciles), /readyz (the network of this node is complete) and
-// /metrics (Prometheus text format). Both checks succeed while the API server is unreachable, because
+// health serves /healthz (the agent reconciles), /readyz (the network of this node is complete and works) and
+// /metrics (Prometheus text format). /healthz succeeds while the API server is unreachable, because
 // the network continues to work and a restart would not help.
 type health struct {
 	now func() time.Time
@@ -37,6 +39,7 @@ type health struct {
 	totals        reconcileResult // sums of the counters; Nodes, Problems and Ready of the last reconcile
 	reconciles    int
 	failures      int
+	failedCheck   string
 }
 
 func newHealth(now func() time.Time) *health { return &health{now: now, started: now()} }
@@ -58,6 +61,15 @@ func (h *health) record(at time.Time, r reconcileResult) {
 	h.totals = r
 }
 
+// report takes the verdict of the checker.
+func (h *health) report(problem string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.failedCheck = problem
+}
+
+func (h *health) outage() string { return cmp.Or(h.totals.Outage, h.failedCheck) }
+
 // handler returns the handler of the three paths.
 func (h *health) handler() http.Handler {
 	mux := http.NewServeMux()
@@ -75,6 +87,8 @@ func (h *health) handler() http.Handler {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		switch {
+		case h.totals.Ready && h.outage() != "":
+			http.Error(w, h.outage(), http.StatusServiceUnavailable)
 		case h.totals.Ready:
 			fmt.Fprintln(w, "ok")
 		case h.totals.Err != nil:
@@ -94,7 +108,7 @@ func (h *health) metrics(w http.ResponseWriter, _ *http.Request) {
 	defer h.mu.Unlock()
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4")
 	ready := 0
-	if h.totals.Ready {
+	if h.totals.Ready && h.outage() == "" {
 		ready = 1
 	}
 	lastSuccess := 0.0

@@ -4,11 +4,12 @@
 // workload cluster and owns the CNI configuration 10-slipway.conflist, the routes with protocol 83 in
 // the kernel's main table, the VXLAN devices slipway-vx4 and slipway-vx6, and the nftables tables
 // slipway-network, slipway-tunnel and slipway-policies. The reference CNI plugins connect the pods.
-// The agent does not change other routes or rules, write to the API server or encrypt traffic.
+// The agent restores lost rules and routes of these plugins and of kube-proxy, and is not ready while Services or DNS fail on its node.
+// It does not write to the API server or encrypt traffic.
 //
 // It needs the host's network, the capability NET_ADMIN, write access to the CNI configuration
 // directory, and a service account that can get, list and watch nodes. With --network-policies it also
-// reads NetworkPolicies, Pods and Namespaces, and the container runtime's CNI results.
+// reads NetworkPolicies, Pods and Namespaces. The container runtime's CNI results describe the Pods of its node.
 package main
 
 import (
@@ -130,29 +131,20 @@ func run(ctx context.Context, args []string, getenv func(string) string, out io.
 	defer server.Close()
 
 	log.Info("starting", "version", version, "node", o.nodeName, "server", servers[0].Host)
-	trigger := make(chan struct{}, 1)
-	changed := func() {
-		select {
-		case trigger <- struct{}{}:
-		default: // a trigger is already pending
-		}
-	}
-	store, controller := watchNodes(client, changed)
+	trigger := newWakeup()
+	store, controller := watchNodes(client, trigger.send)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go controller.RunWithContext(ctx)
 	if !cache.WaitForCacheSync(ctx.Done(), controller.HasSynced) {
 		return nil // stopped before the API server responded
 	}
-	if err := watchDeletedRoutes(ctx, changed); err != nil {
-		log.Warn("deleted routes return only with the periodic check", "error", err)
-	}
-	policies, err := startEnforcer(ctx, o, client, store, log, changed)
+	policies, err := startEnforcer(ctx, o, client, store, log, trigger.send)
 	if err != nil {
 		return err
 	}
 	a := &agent{
-		self: o.nodeName, confDir: o.confDir, log: log, health: status, policies: policies,
+		self: o.nodeName, confDir: o.confDir, resultsDir: o.resultsDir, log: log, health: status, policies: policies,
 		nodes: func() ([]node, []string) { return parseNodes(store) },
 	}
 	return a.run(ctx, trigger)

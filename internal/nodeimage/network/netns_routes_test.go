@@ -20,8 +20,8 @@ func TestNetnsDeletedRouteTriggers(t *testing.T) {
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		t.Fatal(err)
 	}
-	deleted := make(chan struct{}, 1)
-	if err := watchDeletedRoutes(t.Context(), func() { deleted <- struct{}{} }); err != nil {
+	deleted := newWakeup()
+	if err := watchDamage(t.Context(), deleted.send); err != nil {
 		t.Fatal(err)
 	}
 	own := route{Dst: netip.MustParsePrefix("10.244.1.0/24"), Kind: kindUnreachable, Protocol: routeProtocol}

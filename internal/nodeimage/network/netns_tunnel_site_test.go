@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"runtime"
@@ -25,6 +26,9 @@ func runAgentWithoutAPI() {
 	if err == nil {
 		a := &agent{self: os.Getenv("NODE_NAME"), confDir: os.Getenv("CONF"), log: slog.Default(), health: newHealth(time.Now),
 			nodes: func() ([]node, []string) { return nodes, nil }}
+		a.resultsDir = os.Getenv("RESULTS")
+		slog.SetLogLoggerLevel(slog.LevelDebug)
+		go func() { _ = http.ListenAndServe("127.0.0.1:10283", a.health.handler()) }()
 		err = a.run(context.Background(), nil)
 	}
 	fmt.Println(err)
@@ -34,9 +38,11 @@ func runAgentWithoutAPI() {
 // site has a router with two subnets, which forwards no address of a pod. Node N has the namespace nN, and its pod pN.
 type site struct {
 	*testNetwork
-	nodes  []node
-	agents map[int]*exec.Cmd
-	runs   int
+	nodes   []node
+	agents  map[int]*exec.Cmd
+	runs    int
+	confDir string   // of the last agent
+	wrapper []string // a command that starts agents
 }
 
 func newSite(t *testing.T) *site {
@@ -104,11 +110,12 @@ func (s *site) runAgent(n int, env ...string) (configuration string) {
 	}
 	nodes, _ := json.Marshal(s.nodes)
 	self, _ := os.Executable()
-	dir := s.t.TempDir()
+	s.confDir = s.t.TempDir()
 	s.agents[n] = s.start("slt-"+nodeOf(n), fmt.Sprintf("n%d-%d.log", n, s.runs),
-		append(env, "SLIPWAY_TEST_PART=agent", "NODES="+string(nodes), "NODE_NAME="+nodeOf(n), "CONF="+dir), "setpriv", "--bounding-set=-all,+net_admin", self)
+		append(env, "SLIPWAY_TEST_PART=agent", "NODES="+string(nodes), "NODE_NAME="+nodeOf(n), "CONF="+s.confDir),
+		append(s.wrapper, "setpriv", "--bounding-set=-all,+net_admin", self)...)
 	s.eventually("the CNI configuration", func() error {
-		content, err := os.ReadFile(dir + "/" + conflistName)
+		content, err := os.ReadFile(s.confDir + "/" + conflistName)
 		configuration = string(content)
 		return err
 	})

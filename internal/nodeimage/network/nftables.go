@@ -21,8 +21,8 @@ const (
 	ownSet      = "own-pods"
 	clusterSet  = "cluster-pods"
 
-	// ruleComment identifies the version of the rule in the kernel. Change it together with the rule.
-	ruleComment = "slipway: pods of this node to outside the cluster's pods, 1"
+	// ruleComment identifies the version of the rule in the kernel. Change it together with the table's layout.
+	ruleComment = "slipway: pods of this node to outside the cluster's pods, 2"
 
 	// elementsPerMessage keeps messages with set elements below the limit of 64 KiB for a netlink
 	// attribute.

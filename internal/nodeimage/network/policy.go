@@ -38,7 +38,7 @@ type enforcer struct {
 	client  *rest.RESTClient
 	nodes   cache.Store
 	log     *slog.Logger
-	trigger chan struct{}
+	trigger wakeup
 	last    atomic.Pointer[policyStatus]
 
 	policies *watched[*networkingv1.NetworkPolicy]
@@ -58,10 +58,10 @@ func startEnforcer(ctx context.Context, o options, client *rest.RESTClient, node
 		}
 		return nil, nil
 	}
-	e := &enforcer{options: o, client: client, nodes: nodes, log: log, trigger: make(chan struct{}, 1)}
+	e := &enforcer{options: o, client: client, nodes: nodes, log: log, trigger: newWakeup()}
 	e.policies = watchAll(ctx, client, "/apis/networking.k8s.io/v1", "networkpolicies", &networkingv1.NetworkPolicy{}, e.wake)
 	interval := resyncInterval
-	if err := watchResults(ctx, o.resultsDir, e.wake); err != nil {
+	if err := watchFiles(ctx, o.resultsDir, e.wake); err != nil {
 		log.Warn("cannot watch the CNI results; looking for new Pods every second", "directory", o.resultsDir, "error", err)
 		interval = time.Second
 	}
@@ -74,12 +74,7 @@ func startEnforcer(ctx context.Context, o options, client *rest.RESTClient, node
 	return e, nil
 }
 
-func (e *enforcer) wake() {
-	select {
-	case e.trigger <- struct{}{}:
-	default:
-	}
-}
+func (e *enforcer) wake() { e.trigger.send() }
 
 // status returns the file that new Pods must wait for, if any, and an error while policies are not enforced.
 func (e *enforcer) status() (gate string, _ error) {

@@ -3,15 +3,9 @@
 package main
 
 import (
-	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -43,82 +37,18 @@ func readAttachments(own []netip.Prefix, resultsDir string) (attached []attachme
 			addresses[r.LinkIndex] = append(addresses[r.LinkIndex], dst)
 		}
 	}
-	links, err := netlink.LinkList()
-	for i := 1; i < dumpAttempts && errors.Is(err, netlink.ErrDumpInterrupted); i++ {
-		links, err = netlink.LinkList()
-	}
+	links, err := listLinks()
 	if err != nil {
-		return nil, fmt.Errorf("list links: %w", err)
+		return nil, err
 	}
 	for _, link := range links {
 		name, index := link.Attrs().Name, link.Attrs().Index
-		if len(addresses[index]) > 0 && (owners[name] != "" || len(owners) == 0) {
-			attached = append(attached, attachment{name, addresses[index], owners[name]})
+		if len(addresses[index]) > 0 && (owners[name].Owner != "" || len(owners) == 0) {
+			attached = append(attached, attachment{name, addresses[index], owners[name].Owner})
 		}
 	}
 	slices.SortFunc(attached, func(a, b attachment) int { return strings.Compare(a.Link, b.Link) })
 	return attached, nil
-}
-
-// readResults returns the owners of links. The runtime's CNI library writes a result before the Pod's first container starts.
-func readResults(dir string) (map[string]string, error) {
-	entries, err := os.ReadDir(dir)
-	owners := map[string]string{}
-	for _, entry := range entries {
-		if !entry.Type().IsRegular() || !strings.HasPrefix(entry.Name(), "slipway-") {
-			continue
-		}
-		content, err := os.ReadFile(filepath.Join(dir, entry.Name()))
-		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return nil, err
-		}
-		maps.Copy(owners, parseResult(content))
-	}
-	return owners, err
-}
-
-// parseResult returns nothing for a file that is incomplete.
-func parseResult(content []byte) map[string]string {
-	var file struct {
-		CNIArgs [][2]string
-		Result  struct {
-			Interfaces []struct{ Name, Sandbox string }
-		}
-	}
-	if json.Unmarshal(content, &file) != nil {
-		return nil
-	}
-	args := map[string]string{}
-	for _, arg := range file.CNIArgs {
-		args[arg[0]] = arg[1]
-	}
-	for _, link := range file.Result.Interfaces {
-		if args["K8S_POD_UID"] != "" && link.Sandbox == "" {
-			return map[string]string{link.Name: args["K8S_POD_NAMESPACE"] + "/" + args["K8S_POD_UID"]}
-		}
-	}
-	return nil
-}
-
-// watchResults calls changed after a file in dir was written or deleted.
-func watchResults(ctx context.Context, dir string, changed func()) error {
-	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
-	if err != nil {
-		return err
-	}
-	events := os.NewFile(uintptr(fd), "inotify")
-	if _, err := unix.InotifyAddWatch(fd, dir, unix.IN_CLOSE_WRITE|unix.IN_MOVED_TO|unix.IN_DELETE); err != nil {
-		return errors.Join(err, events.Close())
-	}
-	context.AfterFunc(ctx, func() { _ = events.Close() })
-	go func() {
-		for buffer := make([]byte, 4096); ; changed() {
-			if _, err := events.Read(buffer); err != nil {
-				return
-			}
-		}
-	}()
-	return nil
 }
 
 // flowsOf selects the tracked connections of addresses, also if they were made through a Service.

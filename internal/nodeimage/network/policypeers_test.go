@@ -62,9 +62,9 @@ func FuzzParseResult(f *testing.F) {
 	f.Add([]byte(cniResult("veth0", "a")))
 	f.Add([]byte(cniResult("veth0", "a")[:120]))
 	f.Fuzz(func(t *testing.T, content []byte) {
-		for link, owner := range parseResult(content) {
-			if len(owner) < 2 {
-				t.Errorf("link %q has the owner %q", link, owner)
+		for link, found := range parseResult(content) {
+			if len(found.Owner) < 2 {
+				t.Errorf("link %q has the owner %q", link, found.Owner)
 			}
 		}
 	})

@@ -40,17 +40,22 @@ func (r *ruleset) add(o filterObject) string {
 	for _, e := range o.Elements {
 		content = append(content, e.Key...)
 	}
-	for _, rule := range o.Rules {
-		for _, e := range rule {
-			content = fmt.Appendf(content, "%T%v", e, e)
-		}
-	}
-	o.Name = fmt.Sprintf("%.160s-%.12x", o.Name, sha256.Sum256(content))
+	o.Name = fmt.Sprintf("%.160s-%.12x", o.Name, sha256.Sum256(appendRules(content, o.Rules)))
 	if !r.names[o.Name] {
 		r.names[o.Name] = true
 		r.Objects = append(r.Objects, o)
 	}
 	return o.Name
+}
+
+// appendRules appends the input of a hash.
+func appendRules(content []byte, rules []clause) []byte {
+	for _, rule := range rules {
+		for _, e := range rule {
+			content = fmt.Appendf(content, "%T%v", e, e)
+		}
+	}
+	return content
 }
 
 func (r *ruleset) chain(name string, rules ...clause) string {

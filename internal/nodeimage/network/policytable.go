@@ -86,7 +86,7 @@ func newTableWriter(disturbed func()) (_ *tableWriter, err error) {
 // growBuffers limits transactions to the size that the kernel grants, which is less in a user namespace.
 func (w *tableWriter) growBuffers(own *netlink.Conn) error {
 	raw, err := own.SyscallConn()
-	if err := errors.Join(err, own.SetReadBuffer(socketBuffer), own.SetWriteBuffer(socketBuffer)); err != nil {
+	if err := errors.Join(err, setBuffers(own, socketBuffer)); err != nil {
 		return err
 	}
 	return raw.Control(func(fd uintptr) { // after an error, each message is a transaction

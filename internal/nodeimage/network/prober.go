@@ -25,7 +25,7 @@ const (
 
 // prober exchanges the probes of all paths with the other agents.
 type prober struct {
-	changed chan struct{} // signals that a path needs other routes
+	changed wakeup // signals that a path needs other routes
 
 	mu      sync.Mutex
 	paths   map[netip.Addr]*path // by the other node's tunnel address
@@ -33,7 +33,7 @@ type prober struct {
 }
 
 func newProber() *prober {
-	return &prober{changed: make(chan struct{}, 1), paths: map[netip.Addr]*path{}, sockets: map[netip.Addr]*net.UDPConn{}}
+	return &prober{changed: newWakeup(), paths: map[netip.Addr]*path{}, sockets: map[netip.Addr]*net.UDPConn{}}
 }
 
 // usesTunnel returns the choice for a pair. A new pair continues with the route that an earlier run has installed.
@@ -167,9 +167,6 @@ func (p *prober) send(way *path, kind probe, throughTunnel bool) {
 
 func (p *prober) signal(changed bool) {
 	if changed {
-		select {
-		case p.changed <- struct{}{}:
-		default: // a signal is already pending
-		}
+		p.changed.send()
 	}
 }

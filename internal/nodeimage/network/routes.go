@@ -3,12 +3,10 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
 	"net/netip"
-	"time"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
@@ -39,25 +37,6 @@ func currentRoutes() ([]route, error) {
 	return out, nil
 }
 
-// watchDeletedRoutes calls deleted after a network manager, for example, has removed routes of the agent.
-func watchDeletedRoutes(ctx context.Context, deleted func()) error {
-	updates := make(chan netlink.RouteUpdate, 256)
-	if err := netlink.RouteSubscribe(updates, ctx.Done()); err != nil {
-		return err
-	}
-	go func() {
-		// The delay joins the deletions of one cleanup, and slows a conflict with a program that deletes each new route.
-		delay := time.AfterFunc(time.Hour, deleted)
-		delay.Stop()
-		for update := range updates {
-			if update.Type == unix.RTM_DELROUTE && update.Protocol == routeProtocol {
-				delay.Reset(200 * time.Millisecond)
-			}
-		}
-	}()
-	return nil
-}
-
 func listRoutes(fam int) ([]netlink.Route, error) {
 	var list []netlink.Route
 	var err error
@@ -79,7 +58,7 @@ func listRoutes(fam int) ([]netlink.Route, error) {
 
 func kindOf(r netlink.Route) routeKind {
 	switch {
-	case r.Type == unix.RTN_UNREACHABLE:
+	case r.Type == unix.RTN_UNREACHABLE, r.Protocol != routeProtocol && (r.Type == unix.RTN_BLACKHOLE || r.Type == unix.RTN_PROHIBIT):
 		return kindUnreachable
 	case r.Type == unix.RTN_UNICAST && r.Gw != nil && len(r.MultiPath) == 0:
 		return kindVia

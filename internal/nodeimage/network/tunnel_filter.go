@@ -17,13 +17,13 @@ import (
 
 const tunnelTable, nodesSet = "slipway-tunnel", "nodes"
 
-type tunnelChain struct {
+type chainWithRules struct {
 	*nftables.Chain
 	rules [][]expr.Any
 }
 
 // tunnelChains admit only the tunnel packets of nodes. A packet of any other sender could claim the address of any pod.
-func tunnelChains(table *nftables.Table, own tunnelEnd, port int) []tunnelChain {
+func tunnelChains(table *nftables.Table, own tunnelEnd, port int) []chainWithRules {
 	type match = []expr.Any
 	source := &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: 12, Len: 4}
 	if own.Address.Is6() {
@@ -43,7 +43,7 @@ func tunnelChains(table *nftables.Table, own tunnelEnd, port int) []tunnelChain 
 	}
 	nat := filter("postrouting", nftables.ChainHookPostrouting)
 	nat.Type, nat.Priority = nftables.ChainTypeNAT, nftables.ChainPriorityNATSource
-	return []tunnelChain{
+	return []chainWithRules{
 		{filter("input", nftables.ChainHookInput), []match{
 			drop(source, isNode(false)), drop(destination, isNode(false)),
 			drop(&expr.Meta{Key: expr.MetaKeyIIFNAME, Register: 1}, equals([]byte("veth"))), // the prefix of the interfaces to pods
@@ -69,7 +69,7 @@ func ensureTunnelFilter(own tunnelEnd, others []tunnelEnd, port int) error {
 	nodes, chains := mergedRanges(addresses, v6), tunnelChains(table, own, port)
 	// The last number is the version of the rules.
 	mark := userdata.AppendString(nil, userdata.TypeComment, fmt.Sprintf("slipway: tunnel of %s on port %d, 1", own.Pods, port))
-	differs := func(chain tunnelChain) bool {
+	differs := func(chain chainWithRules) bool {
 		rules, err := conn.GetRules(table, chain.Chain)
 		return err != nil || len(rules) != len(chain.rules) || !bytes.Equal(rules[0].UserData, mark)
 	}
