@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
 
@@ -36,7 +37,7 @@ func addonsCondition(s state) (_ *metav1.Condition, recheck time.Time) {
 	case s.Addons == nil, !s.Addons.Read && last != nil && (s.Connection.Connected || !s.connectionGraceEnd.IsZero()):
 		return last, recheck // a restart of the controllers costs no write
 	}
-	c := addons.Circumstances{Now: s.Now, NotReadySince: s.Now, Report: addons.ReportOf(s.Cluster)}
+	c := addons.Circumstances{Now: s.Now, NotReadySince: s.Now, Report: addons.ReportOf(s.Cluster), Expected: expectedAddons(s)}
 	if last != nil && last.Status == metav1.ConditionFalse {
 		c.NotReadySince = last.LastTransitionTime.Time
 	}
@@ -51,6 +52,25 @@ func addonsCondition(s state) (_ *metav1.Condition, recheck time.Time) {
 	}
 	condition, recheck := s.Addons.Condition(c)
 	return &condition, recheck
+}
+
+// expectedAddons returns the add-ons whose absence is a fault.
+func expectedAddons(s state) (names []string) {
+	if s.Cluster.Labels[hosts.NetworkLabel] == hosts.DefaultNetwork {
+		names = append(names, addons.Network)
+	}
+	if s.controlPlane == nil || s.controlPlane.GetKind() != "KubeadmControlPlane" {
+		return names
+	}
+	phases, _, _ := unstructured.NestedStringSlice(s.controlPlane.Object, "spec", "kubeadmConfigSpec", "initConfiguration", "skipPhases")
+	expect := func(name, annotation string) {
+		if _, skipped := s.controlPlane.GetAnnotations()[annotation]; !skipped && !slices.Contains(phases, "addon") && !slices.Contains(phases, "addon/"+name) {
+			names = append(names, name)
+		}
+	}
+	expect(addons.KubeProxy, controlplanev1.SkipKubeProxyAnnotation)
+	expect(addons.CoreDNS, controlplanev1.SkipCoreDNSAnnotation)
+	return names
 }
 
 // isBehind reports whether a KubeadmControlPlane will give an add-on another version. That is known from the start of an upgrade, so a

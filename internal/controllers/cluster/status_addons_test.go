@@ -21,8 +21,13 @@ func TestAddonsCondition(t *testing.T) {
 		change func(*Snapshot)
 		reason string
 	}{
-		"ready":          {func(*Snapshot) {}, clusterv1.ReadyReason},
-		"no DNS":         {func(s *Snapshot) { s.Addons.Addons[1].Desired = 2 }, addons.StartingReason},
+		"ready":       {func(*Snapshot) {}, clusterv1.ReadyReason},
+		"no DNS":      {func(s *Snapshot) { s.Addons.Addons[1].Desired = 2 }, addons.StartingReason},
+		"deleted DNS": {func(s *Snapshot) { s.Addons.Addons = s.Addons.Addons[:1] }, addons.StartingReason},
+		"skipped DNS": {func(s *Snapshot) {
+			s.Addons.Addons = s.Addons.Addons[:1]
+			_ = unstructured.SetNestedStringSlice(s.ControlPlane.Object.Object, []string{"addon/coredns"}, "spec", "kubeadmConfigSpec", "initConfiguration", "skipPhases")
+		}, clusterv1.ReadyReason},
 		"in memory":      {func(s *Snapshot) { s.Machines[0].Spec.ProviderID = "in-memory://a" }, ""},
 		"no nodes":       {func(s *Snapshot) { s.Machines = nil }, ""},
 		"restart":        {func(s *Snapshot) { s.Addons.Read, s.Connection.Connected = false, true }, "Last"},

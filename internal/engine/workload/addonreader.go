@@ -11,11 +11,14 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	appsclient "k8s.io/client-go/kubernetes/typed/apps/v1"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
+	discoveryclient "k8s.io/client-go/kubernetes/typed/discovery/v1"
 	"k8s.io/client-go/rest"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
@@ -24,14 +27,15 @@ import (
 const (
 	// networkHealthPort is the port of the readiness probe in deploy/network.
 	networkHealthPort    = 10283
-	networkHealthTimeout = 2 * time.Second
+	networkHealthTimeout = 4 * time.Second
 )
 
 // addonReader does not use the link's rate limit, which drains and repairs need. followAddons paces it.
 type addonReader struct {
-	link *link
-	apps *appsclient.AppsV1Client
-	core *coreclient.CoreV1Client
+	link      *link
+	apps      *appsclient.AppsV1Client
+	core      *coreclient.CoreV1Client
+	discovery *discoveryclient.DiscoveryV1Client
 }
 
 func newAddonReader(l *link) (r addonReader, err error) {
@@ -40,22 +44,59 @@ func newAddonReader(l *link) (r addonReader, err error) {
 	if r.apps, err = appsclient.NewForConfigAndClient(config, l.httpClient); err == nil {
 		r.core, err = coreclient.NewForConfigAndClient(config, l.httpClient)
 	}
+	if err == nil {
+		r.discovery, err = discoveryclient.NewForConfigAndClient(config, l.httpClient)
+	}
 	return r, err
 }
 
-func (r addonReader) read(ctx context.Context, timeout time.Duration) (found []addons.Addon, _ error) {
+func (r addonReader) read(ctx context.Context, timeout time.Duration) (view addons.View, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for _, workload := range addons.Workloads {
 		switch addon, err := r.readOne(ctx, workload); {
 		case err == nil:
-			found = append(found, addon)
+			view.Addons = append(view.Addons, addon)
 		case apierrors.IsForbidden(err) && !slices.Contains(addons.Names, workload.Name): // the rights may end at kube-system
 		case !apierrors.IsNotFound(err):
-			return nil, err
+			return addons.View{}, err
+		case workload.Name == addons.Network:
+			_, err := r.core.ServiceAccounts(workload.Namespace).Get(ctx, workload.Name, metav1.GetOptions{})
+			view.NetworkDeleted = err == nil
 		}
 	}
-	return found, nil
+	view.Read = true
+	return view, r.readDNS(ctx, &view)
+}
+
+var dnsEndpoints = metav1.ListOptions{LabelSelector: discoveryv1.LabelServiceName + "=" + addons.DNSService}
+
+// readDNS needs no further rights: without them, only the Deployment counts.
+func (r addonReader) readDNS(ctx context.Context, view *addons.View) error {
+	list, err := r.discovery.EndpointSlices(metav1.NamespaceSystem).List(ctx, dnsEndpoints)
+	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	var endpoints []discoveryv1.Endpoint
+	for _, slice := range list.Items {
+		endpoints = append(endpoints, slice.Endpoints...)
+	}
+	if len(endpoints) > 0 {
+		view.DNSServed = slices.ContainsFunc(endpoints, func(e discoveryv1.Endpoint) bool { return ptr.Deref(e.Conditions.Ready, true) })
+		return nil
+	}
+	switch service, err := r.core.Services(metav1.NamespaceSystem).Get(ctx, addons.DNSService, metav1.GetOptions{}); {
+	case apierrors.IsNotFound(err):
+		view.DNSAbsence = addons.Deleted
+	case apierrors.IsForbidden(err):
+	case err != nil:
+		return err
+	case len(service.Spec.Selector) != 1 || service.Spec.Selector["k8s-app"] != addons.DNSService:
+		view.DNSAbsence = addons.OfNoPod
+	}
+	return nil
 }
 
 func (r addonReader) readOne(ctx context.Context, workload addons.Workload) (addons.Addon, error) {
@@ -95,15 +136,17 @@ func (r addonReader) withTrouble(ctx context.Context, addon addons.Addon, select
 	})
 	trouble := &addon.Trouble
 	switch at := slices.IndexFunc(pods.Items, func(pod corev1.Pod) bool { return pod.Name == trouble.Pod }); {
-	case at < 0 || trouble.NodeSilent || time.Since(trouble.Since) < addons.QuietPeriod/2 || pods.Items[at].DeletionTimestamp != nil:
-	case trouble.Cause == "":
+	case at < 0 || trouble.NodeSilent || pods.Items[at].DeletionTimestamp != nil:
+	case trouble.Cause == "" && time.Since(trouble.Since) >= addons.QuietPeriod/2:
 		trouble.Cause = r.currentWarning(ctx, &pods.Items[at])
-	case trouble.Cause == addons.ProbeFails && addon.Name == addons.Network:
-		if answer := r.networkProblem(ctx, trouble.Pod); answer != "" {
-			trouble.Cause += ": " + answer
-		}
+	case trouble.Cause == addons.ProbeFails && addon.Name == addons.Network && !slices.ContainsFunc(pods.Items[at].Status.ContainerStatuses, justStarted):
+		trouble.Cause = r.networkProblem(ctx, trouble.Pod)
 	}
 	return addon, nil
+}
+
+func justStarted(container corev1.ContainerStatus) bool {
+	return container.State.Running != nil && time.Since(container.State.Running.StartedAt.Time) < addons.QuietPeriod/2
 }
 
 // currentWarning returns the last event of an object if it is a warning. Only events report a sandbox, a volume or a DaemonSet's Pod
@@ -121,20 +164,27 @@ func (r addonReader) currentWarning(ctx context.Context, object metav1.Object) s
 	return addons.Excerpt(last.Message)
 }
 
-// networkProblem returns the answer to the readiness probe, of which the kubelet reports only the status code.
+// networkProblem returns the answer to the readiness probe, of which the kubelet reports only the status code. It is never stored, so
+// a dead agent has no report.
 func (r addonReader) networkProblem(ctx context.Context, pod string) string {
 	ctx, cancel := context.WithTimeout(ctx, networkHealthTimeout)
 	defer cancel()
 	response, err := httpGet(ctx, r.link.podTransport(ctx, pod, networkHealthPort), "http://localhost/readyz")
 	if err != nil {
-		return ""
+		return addons.ProbeFails
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(response.Body, 1<<10))
-	if err != nil || response.StatusCode != http.StatusServiceUnavailable {
+	switch answer := addons.Excerpt(string(text)); {
+	case response.StatusCode == http.StatusOK: // the kubelet has yet to notice
 		return ""
+	case err != nil || response.StatusCode != http.StatusServiceUnavailable || answer == "":
+		return addons.ProbeFails
+	case addons.IsReport(answer):
+		return answer
+	default:
+		return addons.ProbeFails + ": " + answer
 	}
-	return addons.Excerpt(string(text))
 }
 
 // podTransport sends each request to a port of a Pod in kube-system, whatever its URL names.

@@ -83,16 +83,23 @@ func (l *link) followAddons(timeout time.Duration, report func(addons.View)) {
 	named := func(object metav1.Object) bool { return slices.Contains(addons.Names, object.GetName()) }
 	go watchAddons(ctx, reader.apps.DaemonSets(metav1.NamespaceSystem).Watch, named, l.addons.signal)
 	go watchAddons(ctx, reader.apps.Deployments(metav1.NamespaceSystem).Watch, named, l.addons.signal)
+	go watchAddons(ctx, func(ctx context.Context, _ metav1.ListOptions) (watch.Interface, error) {
+		events, err := reader.discovery.EndpointSlices(metav1.NamespaceSystem).Watch(ctx, dnsEndpoints)
+		if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
+			sleep(ctx, time.Hour) // each attempt causes a read
+		}
+		return events, err
+	}, func(metav1.Object) bool { return true }, l.addons.signal)
 	for failures, delay := 0, addonRetryMin; ctx.Err() == nil; {
 		found, err := reader.read(ctx, timeout)
 		if failures++; err == nil {
 			failures = 0
-			report(addons.View{Read: true, Addons: found})
+			report(found)
 		} else if forbidden := apierrors.IsForbidden(err); forbidden || failures >= maxAddonFailures {
 			report(addons.View{Read: true, Err: "read the add-ons: " + addons.Excerpt(stableError(err).Error()), Forbidden: forbidden})
 		}
 		settled, pause := err == nil, addonPause
-		for _, addon := range found {
+		for _, addon := range found.Addons {
 			if !addon.Complete() {
 				settled, pause = false, pause+time.Duration(addon.Desired)*addonPausePerPod
 			}

@@ -8,10 +8,12 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
@@ -41,7 +43,11 @@ func connectToReal(t *testing.T, dial podDialer) *Connections {
 func TestAddonsAreFollowed(t *testing.T) {
 	t.Parallel()
 	server, ctx := realServer.Get(t), t.Context()
-	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no route", http.StatusServiceUnavailable) }))
+	var answer atomic.Value
+	answer.Store("no route")
+	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, answer.Load().(string), http.StatusServiceUnavailable)
+	}))
 	defer agent.Close()
 	c := connectToReal(t, func(context.Context, string, int) (net.Conn, error) {
 		return net.Dial("tcp", agent.Listener.Addr().String())
@@ -71,12 +77,23 @@ func TestAddonsAreFollowed(t *testing.T) {
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "a", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}}
 	eventually.NoError(t, "the Pod runs", func() error { return direct.Status().Update(ctx, pod) })
 	await("the answer of the probe", func(a addons.Addon) bool { return a.Trouble.Cause == addons.ProbeFails+": no route" })
+	answer.Store(addons.DNSFails + "silence")
+	await("the report", func(a addons.Addon) bool { return a.Trouble.Cause == answer.Load() })
+	agent.Close()
+	await("the end of a dead agent's report", func(a addons.Addon) bool { return a.Trouble.Cause == addons.ProbeFails })
 
 	set.Status.ObservedGeneration = set.Generation
 	eventually.NoError(t, "the DaemonSet is complete", func() error { return direct.Status().Update(ctx, set) })
 	await("readiness", addons.Addon.Complete)
 	eventually.NoError(t, "delete the DaemonSet", func() error { return direct.Delete(ctx, set) })
 	awaitEvent(t, events, "the deletion", func() bool { view := c.Addons(demo); return view.Read && len(view.Addons) == 0 })
+
+	slice := &discoveryv1.EndpointSlice{AddressType: discoveryv1.AddressTypeIPv4, Endpoints: []discoveryv1.Endpoint{{Addresses: []string{"192.0.2.1"}}}}
+	slice.Namespace, slice.Name, slice.Labels = pod.Namespace, "dns", map[string]string{discoveryv1.LabelServiceName: addons.DNSService}
+	createUntilCleanup(t, direct, slice)
+	awaitEvent(t, events, "DNS", func() bool { return c.Addons(demo).DNSServed })
+	eventually.NoError(t, "delete the endpoints", func() error { return direct.Delete(ctx, slice) })
+	awaitEvent(t, events, "the missing Service", func() bool { return c.Addons(demo).DNSAbsence == addons.Deleted })
 }
 
 func TestMetricsOfEachServer(t *testing.T) {

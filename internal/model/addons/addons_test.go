@@ -35,7 +35,7 @@ func TestCondition(t *testing.T) {
 		recheck     time.Duration
 	}{
 		"none":             {reason: NoneReason},
-		"scaled to zero":   {addons: []Addon{{Name: CoreDNS}}, reason: "Ready"},
+		"wants no Pod":     {addons: []Addon{{Name: CoreDNS}}, reason: "Ready"},
 		"normal start":     {addons: []Addon{broken(CoreDNS, 0, ProbeFails)}, reason: StartingReason, end: "0 of 3 Pods ready", recheck: QuietPeriod},
 		"slow start":       {addons: []Addon{broken(CoreDNS, time.Minute, ProbeFails)}, reason: StartingReason, end: ProbeFails, recheck: time.Minute},
 		"failure":          {addons: []Addon{broken(Network, time.Hour, "no route")}, reason: FailingReason, end: "Pod kube-system/p on Node n: no route"},

@@ -30,8 +30,12 @@ const (
 	UpgradePendingReason = "AddonUpgradePending"
 	// StartingReason: Pods of add-ons start or are being replaced.
 	StartingReason = "AddonsStarting"
-	// FailingReason: a Pod of an add-on has been failing for two minutes.
+	// FailingReason: a Pod of an add-on has been failing for two minutes, or all of CoreDNS crash.
 	FailingReason = "AddonsFailing"
+	// NotServingReason: an add-on has no serving Pod, because it is deleted or scaled to 0, or its Pods are down.
+	NotServingReason = "AddonsNotServing"
+	// NetworkFailingReason: the Pod network's agent reports that Services, DNS or the traffic of Pods fail on its node.
+	NetworkFailingReason = "PodNetworkFailing"
 	// NodeSilentReason: the only Pods that are not ready are on Nodes that do not report.
 	NodeSilentReason = "AddonsWaitForNode"
 	// LackingReason: all Pods are ready, and a selected add-on is not installed because its images or addresses are missing.
@@ -58,6 +62,8 @@ type Circumstances struct {
 	NodesPending bool
 	// Behind are the add-ons that the control plane has yet to upgrade.
 	Behind []string
+	// Expected are the Names that the Cluster and its control plane install.
+	Expected []string
 	// Report has the add-ons that the Cluster selects.
 	Report Report
 }
@@ -72,34 +78,21 @@ func (v View) Condition(c Circumstances) (condition metav1.Condition, recheck ti
 	case len(v.Addons)+len(c.Report.Addons) == 0:
 		return conditions.True(ReadyCondition, NoneReason, ""), recheck
 	}
-	var failing, starting, silent []string
-	basicsStart := false
-	for _, addon := range slices.Concat(v.Addons, c.Report.pending(v)) {
-		since := latest(addon.Trouble.Since, c.NotReadySince)
-		switch age := c.Now.Sub(since); {
-		case addon.Complete():
-		case addon.Trouble.NodeSilent:
-			silent = append(silent, addon.progress()+addon.Trouble.text())
-		case age < QuietPeriod:
-			starting, recheck = append(starting, addon.progress()), plan.Earliest(recheck, since.Add(QuietPeriod))
-		case addon.Name != Network && addon.Name != KubeProxy && (c.NodesPending || basicsStart):
-			starting = append(starting, addon.progress())
-		case age < gracePeriod:
-			starting, recheck = append(starting, addon.progress()+addon.Trouble.text()), plan.Earliest(recheck, since.Add(gracePeriod))
-		case addon.Trouble.Cause == "":
-			starting = append(starting, addon.progress()+addon.Trouble.text())
-		default:
-			failing = append(failing, addon.progress()+addon.Trouble.text())
-		}
-		basicsStart = basicsStart || len(starting) > 0 && slices.Contains(Names, addon.Name)
+	f := v.findings(c)
+	message := strings.Join(slices.Concat(f.absent, f.failing, f.down, f.reported, f.starting, f.silent), "; ")
+	if f.withoutDNS {
+		message = dnsDown + message
 	}
-	message := strings.Join(slices.Concat(failing, starting, silent), "; ")
-	switch {
-	case len(failing) > 0:
+	switch recheck = f.recheck; {
+	case len(f.absent) > 0, len(f.down) > 0 && len(f.failing) == 0:
+		return conditions.False(ReadyCondition, NotServingReason, message), recheck
+	case len(f.failing) > 0:
 		return conditions.False(ReadyCondition, FailingReason, message), recheck
-	case len(starting) > 0, len(silent) > 0 && len(c.Behind) > 0:
+	case len(f.reported) > 0:
+		return conditions.False(ReadyCondition, NetworkFailingReason, message), recheck
+	case len(f.starting) > 0, len(f.silent) > 0 && len(c.Behind) > 0:
 		return conditions.False(ReadyCondition, StartingReason, message), recheck
-	case len(silent) > 0:
+	case len(f.silent) > 0:
 		return conditions.False(ReadyCondition, NodeSilentReason, message), recheck
 	case len(c.Behind) > 0:
 		return conditions.True(ReadyCondition, UpgradePendingReason, "the control plane has yet to upgrade "+strings.Join(c.Behind, " and ")), recheck
@@ -107,6 +100,67 @@ func (v View) Condition(c Circumstances) (condition metav1.Condition, recheck ti
 		return conditions.True(ReadyCondition, LackingReason, c.Report.Summary()), recheck
 	}
 	return conditions.True(ReadyCondition, clusterv1.ReadyReason, c.Report.Summary()), recheck
+}
+
+// findings are the parts of a message, in its order.
+type findings struct {
+	absent, failing, down, reported, starting, silent []string
+
+	withoutDNS bool
+	recheck    time.Time
+}
+
+// before reports whether a time is yet to come, and notes it.
+func (f *findings) before(now, due time.Time) bool {
+	if now.Before(due) {
+		f.recheck = plan.Earliest(f.recheck, due)
+	}
+	return now.Before(due)
+}
+
+func (v View) findings(c Circumstances) (f findings) {
+	patience := QuietPeriod / 3 // for an object that is replaced
+	if c.NodesPending {
+		patience = gracePeriod // kubeadm may still be installing
+	}
+	if f.absent = v.absent(c); len(f.absent) > 0 && f.before(c.Now, c.NotReadySince.Add(patience)) {
+		f.absent, f.starting = nil, f.absent
+	}
+	f.withoutDNS = slices.ContainsFunc(f.absent, func(part string) bool { name, _ := SubjectOf(part); return name == CoreDNS || name == DNSService })
+	dns, _ := v.find(CoreDNS)
+	noDNS, confirmed, basicsStart := !v.DNSServed && (dns.Ready == 0 || v.DNSAbsence != ""), false, false
+	for _, addon := range slices.Concat(v.Addons, c.Report.pending(v)) {
+		since, cause := latest(addon.Trouble.Since, c.NotReadySince), addon.Trouble.Cause
+		list, text, allDNS := &f.starting, addon.progress()+addon.Trouble.text(), addon.Name == CoreDNS && noDNS
+		switch {
+		case addon.Complete():
+			continue
+		case addon.Trouble.NodeSilent && addon.Ready == 0 && !WorkloadOf(addon.Name).DaemonSet:
+			list = &f.down
+		case addon.Trouble.NodeSilent:
+			list = &f.silent
+		case addon.Name == Network && strings.HasPrefix(cause, DNSFails) && noDNS: // only a symptom, or DNS was removed on purpose
+			confirmed = true
+			continue
+		case addon.Name == Network && IsReport(cause): // the agent and the kubelet have waited already
+			list = &f.reported
+		case f.before(c.Now, since.Add(QuietPeriod)):
+			text = addon.progress()
+		case allDNS && addon.Trouble.Crashes() && !basicsStart:
+			list = &f.failing
+		case addon.Name != Network && addon.Name != KubeProxy && (c.NodesPending || basicsStart || len(f.reported) > 0):
+			text = addon.progress()
+		case !f.before(c.Now, since.Add(gracePeriod)) && cause != "":
+			list = &f.failing
+		}
+		if allDNS && confirmed && list == &f.starting {
+			list, text = &f.down, addon.progress()+addon.Trouble.text()
+		}
+		*list = append(*list, text)
+		f.withoutDNS = f.withoutDNS || allDNS && (list == &f.down || list == &f.failing)
+		basicsStart = basicsStart || list == &f.starting && slices.Contains(Names, addon.Name)
+	}
+	return f
 }
 
 func (a Addon) progress() string {
@@ -125,17 +179,19 @@ func (t Trouble) text() string {
 	case t.Node == "":
 		return fmt.Sprintf(": Pod %s/%s: %s", WorkloadOf(t.Pod).Namespace, t.Pod, cmp.Or(t.Cause, "it waits for the scheduler"))
 	case t.NodeSilent:
-		t.Cause = "the Node does not report"
+		t.Cause = nodeSilent
 	}
 	return fmt.Sprintf(": Pod %s/%s on Node %s: %s", WorkloadOf(t.Pod).Namespace, t.Pod, t.Node, cmp.Or(t.Cause, "it is starting or stopping"))
 }
+
+const nodeSilent = "the Node does not report"
 
 var namedPod = regexp.MustCompile(`: Pod [-a-z]+/([a-z0-9][-.a-z0-9]*)(?: on Node ([a-z0-9][-.a-z0-9]*))?: ([^;]*)`)
 
 // TroubleIn returns the first Pod that a message of the condition names; zero if there is none.
 func TroubleIn(message string) Trouble {
 	if match := namedPod.FindStringSubmatch(message); match != nil {
-		return Trouble{Pod: match[1], Node: match[2], Cause: match[3]}
+		return Trouble{Pod: match[1], Node: match[2], Cause: match[3], NodeSilent: match[3] == nodeSilent}
 	}
 	return Trouble{}
 }

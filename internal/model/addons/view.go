@@ -72,6 +72,11 @@ type View struct {
 	Forbidden bool
 	// Addons are in the order of Workloads, without the missing ones.
 	Addons []Addon
+	// DNSServed is true if DNSService has a ready endpoint. Otherwise DNSAbsence is its fault, if it has one.
+	DNSServed  bool
+	DNSAbsence Absence
+	// NetworkDeleted is true if the Pod network has a ServiceAccount and no DaemonSet.
+	NetworkDeleted bool
 }
 
 // Addon is a DaemonSet or Deployment.
@@ -83,6 +88,8 @@ type Addon struct {
 	Outdated bool
 	// Labelled is true if it has Label.
 	Labelled bool
+	// Absence is set if it wants no Pod.
+	Absence Absence
 	// Trouble is the best explanation of an add-on that is not complete.
 	Trouble Trouble
 }
@@ -103,11 +110,15 @@ func (a Addon) Complete() bool { return !a.Outdated && a.Ready >= a.Desired }
 // OfDaemonSet does not expect a rollout that is left to the user.
 func OfDaemonSet(set *appsv1.DaemonSet) Addon {
 	status, rolls := set.Status, set.Spec.UpdateStrategy.Type != appsv1.OnDeleteDaemonSetStrategyType
-	return Addon{
+	addon := Addon{
 		Name: set.Name, Image: imageOf(set.Spec.Template, set.Name), Desired: status.DesiredNumberScheduled, Ready: status.NumberReady,
 		Outdated: status.ObservedGeneration < set.Generation || rolls && status.UpdatedNumberScheduled < status.DesiredNumberScheduled,
 		Labelled: set.Labels[Label] != "",
 	}
+	if addon.Desired == 0 && !addon.Outdated && set.Generation > 1 { // the first template only waits for a Node
+		addon.Absence = OnNoNode
+	}
+	return addon
 }
 
 // OfDeployment is like OfDaemonSet.
@@ -118,6 +129,9 @@ func OfDeployment(deployment *appsv1.Deployment) Addon {
 		Desired: ptr.Deref(deployment.Spec.Replicas, 1), Ready: status.ReadyReplicas,
 		Outdated: status.ObservedGeneration < deployment.Generation || !deployment.Spec.Paused && status.UpdatedReplicas < status.Replicas,
 		Labelled: deployment.Labels[Label] != "",
+	}
+	if addon.Desired == 0 {
+		addon.Absence = ScaledToZero
 	}
 	for _, condition := range status.Conditions {
 		if condition.Type == appsv1.DeploymentReplicaFailure && condition.Status == corev1.ConditionTrue {
@@ -163,12 +177,16 @@ func Worst(pods []corev1.Pod, findNode func(string) *corev1.Node) (worst Trouble
 				}
 			}
 		}
+		found.NodeSilent = found.NodeSilent || ready.Reason == "NodeUnreachable" // the control planes notice that before Kubernetes does
 		if worst.Pod == "" || cmp.Or(found.rank()-worst.rank(), found.Since.Compare(worst.Since), cmp.Compare(found.Pod, worst.Pod)) < 0 {
 			worst = found
 		}
 	}
 	return worst
 }
+
+// Crashes reports whether a container of the Pod exits.
+func (t Trouble) Crashes() bool { return strings.Contains(t.Cause, " exits with code ") }
 
 func (t Trouble) rank() int {
 	switch {

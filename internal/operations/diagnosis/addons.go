@@ -27,17 +27,23 @@ func AddonProblems(tree clustertree.Tree) (list []Problem) {
 	for _, object := range append(objects(tree.ControlPlane), clustertree.OfCluster(tree.Cluster)) {
 		if c := findCondition(object.Conditions, IsAboutAddons); c != nil && IsAbnormal(*c) && c.Reason != addons.ForbiddenReason {
 			blocked := c.Type == addons.UpToDateCondition && c.Reason != addons.WaitingForImagesReason
-			list = append(list, Problem{Object: object, Condition: *c, NeedsAction: blocked || c.Reason == addons.FailingReason})
+			list = append(list, Problem{Object: object, Condition: *c, NeedsAction: blocked || staysDown(*c)})
 		}
 	}
 	return ActionFirst(list)
+}
+
+// staysDown is false for an outage that Kubernetes ends by starting other Pods.
+func staysDown(ready metav1.Condition) bool {
+	_, absence := addons.SubjectOf(ready.Message)
+	return addons.IsOutage(ready.Reason) && (ready.Reason != addons.NotServingReason || absence != "")
 }
 
 // LacksAddons reports whether the add-ons of a cluster fail, or are not ready although it is available.
 func LacksAddons(cluster *clusterv1.Cluster) bool {
 	ready := conditions.Find(cluster.Status.Conditions, addons.ReadyCondition)
 	return ready != nil && ready.Status == metav1.ConditionFalse &&
-		(ready.Reason == addons.FailingReason || conditions.HasStatus(cluster.Status.Conditions, clusterv1.AvailableCondition, metav1.ConditionTrue))
+		(addons.IsOutage(ready.Reason) || conditions.HasStatus(cluster.Status.Conditions, clusterv1.AvailableCondition, metav1.ConditionTrue))
 }
 
 // Lag is the time for which a problem can outlast its cause: a Pod is ready only at its next probe.
@@ -76,8 +82,11 @@ func (a analysis) withAddons(start clustertree.Object, chain Chain) Chain {
 		return chain
 	}
 	others := chain.AlsoNotReady
-	if len(chain.Problems)+len(others) > 0 && (problems[0].Condition.Reason != addons.FailingReason || withoutEtcd(start) != nil ||
+	if len(chain.Problems)+len(others) > 0 && (!staysDown(problems[0].Condition) || withoutEtcd(start) != nil ||
 		slices.ContainsFunc(a.children(start), a.needsActionBelow) || slices.ContainsFunc(chain.Problems, func(p Problem) bool { return p.NeedsAction })) {
+		if addons.IsOutage(problems[0].Condition.Reason) {
+			chain.AlsoNotReady = append([]string{problems[0].String()}, others...)
+		}
 		return chain
 	}
 	if last := len(chain.Problems) - 1; last > 0 {

@@ -18,13 +18,10 @@ import (
 
 func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 	trouble := addons.TroubleIn(cause.Condition.Message)
-	owner := addons.WorkloadOf(cmp.Or(trouble.Pod, cause.Condition.Message))
-	inWorkload := func(text, arguments string, values ...any) []Suggestion {
-		return append([]Suggestion{advice(text)}, a.runInWorkload(arguments, values...)...)
-	}
-	// then leaves out the command that gets the kubeconfig.
+	subject, absence := addons.SubjectOf(cause.Condition.Message)
+	owner, inWorkload := addons.WorkloadOf(cmp.Or(trouble.Pod, subject)), a.adviseInWorkload
 	then := func(text, arguments string) []Suggestion {
-		return slices.Delete(inWorkload(text, arguments, owner.Namespace, trouble.Pod), 1, 2)
+		return []Suggestion{advice(text), a.nextInWorkload(arguments, owner.Namespace, trouble.Pod)}
 	}
 	switch {
 	case a.Tree.Cluster == nil:
@@ -35,6 +32,13 @@ func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 		return a.forUndeliveredImages(cause)
 	case cause.Condition.Type == addons.UpToDateCondition:
 		return []Suggestion{advice("make one of the changes that the root cause names; for the control plane:"), a.edit(cause.Object)}
+	case absence != "" && cause.NeedsAction:
+		return a.forAbsentAddon(subject, absence)
+	case cause.Condition.Reason == addons.NetworkFailingReason:
+		return a.forNetworkReport(trouble)
+	case cause.Condition.Reason == addons.NotServingReason && trouble.NodeSilent:
+		return inWorkload("Kubernetes replaces the Pod after its eviction timeout; to replace it now:",
+			"-n %s delete pod %s --wait=false --ignore-not-found", owner.Namespace, trouble.Pod)
 	case cause.Condition.Reason == addons.NodeSilentReason:
 		return inWorkload("start the machine of that Node, or delete the Node if its machine is gone:", "describe node %s", trouble.Node)
 	case strings.HasPrefix(trouble.Cause, addons.ImageMissing+" slipway.dev/") && owner.Of != "" && addons.Selected(a.Tree.Cluster, owner.Of):
@@ -58,6 +62,12 @@ func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 	case strings.HasPrefix(trouble.Cause, addons.ImageMissing):
 		return append(steps, then("correct the image's name, or provide the image in the registry or on Node "+trouble.Node+"; then end the kubelet's back-off:",
 			"-n %s delete pod %s --ignore-not-found")...)
+	}
+	switch lacksConfig := strings.Contains(trouble.Cause, fmt.Sprintf("configmap %q not found", subject)); {
+	case lacksConfig && owner.Of == "" && owner.Name == subject:
+		return append(steps, a.reinstallAddon("create its ConfigMap again", subject)...)
+	case owner.Name == addons.CoreDNS && strings.Contains(trouble.Cause, " code 1 ") && cause.NeedsAction: // it refuses its configuration
+		return slices.Concat(steps, then("and its log:", "-n %s logs %s --tail 20"), a.forCorefile())
 	}
 	return append(steps, then("and its log, if it has started; it recovers when the cause is removed:", "-n %s logs %s --tail 20")...)
 }
