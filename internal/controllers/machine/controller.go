@@ -169,7 +169,7 @@ func watchedClusterFields(object client.Object) string {
 	}
 	return fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, lifecycle.OrphansDependents(cluster),
 		ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false), restore.InProgress(cluster), wasRestored(cluster), workerless.WishOf(cluster),
-		addons.Selected(cluster, addons.Storage))
+		addons.Selected(cluster, addons.Storage), cluster.Annotations[workerless.Annotation])
 }
 
 // machinesOfNode returns the Machine of a Node, or all Machines of the cluster if its connection changed.

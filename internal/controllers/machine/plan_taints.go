@@ -85,7 +85,7 @@ func desiredTaints(s state, node *corev1.Node) []corev1.Taint {
 	}
 	ownRoleTaint := slices.ContainsFunc(s.Machine.Spec.Taints, func(t clusterv1.MachineTaint) bool { return t.Key == workerless.Taint.Key })
 	if machines.IsControlPlane(s.Machine) && !ownRoleTaint {
-		wanted = workerless.WishOf(s.Cluster).Apply(wanted)
+		wanted = workerless.WishFor(s.Cluster, s.Machine).Apply(wanted)
 	}
 	for _, taint := range s.Machine.Spec.Taints {
 		if taint.Propagation == clusterv1.MachineTaintPropagationAlways || fresh {

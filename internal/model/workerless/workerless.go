@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // Annotation on a Cluster, with the value "true", lets its control plane run ordinary Pods while it has no workers. A change replaces no Machine.
@@ -45,6 +46,18 @@ func WishOf(cluster *clusterv1.Cluster) Wish {
 		return Accept
 	case ptr.Deref(workers.ReadyReplicas, 0) > 0:
 		return Refuse
+	}
+	return Unchanged
+}
+
+// WishFor returns the Wish for one control plane. A Pod whose local volume is there has no other Node, so only the value "false" closes it.
+func WishFor(cluster *clusterv1.Cluster, machine *clusterv1.Machine) Wish {
+	inUse := slices.ContainsFunc(volumes.RecordOf(machine).Volumes, func(volume volumes.Volume) bool { return !volume.Released })
+	switch value := cluster.Annotations[Annotation]; {
+	case !inUse || value == "false":
+		return WishOf(cluster)
+	case value == "true":
+		return Accept
 	}
 	return Unchanged
 }
