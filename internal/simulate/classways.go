@@ -12,6 +12,7 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/inplace"
@@ -26,6 +27,9 @@ func (s *Simulator) chooseWay(ctx context.Context, effect *ClusterEffect, before
 	count, _, _ := unstructured.NestedInt64(before.Object, "status", "replicas")
 	rollout, _, _ := unstructured.NestedString(after.Object, "spec", "rollout", "strategy", "type")
 	ofWorkers := after.GetKind() == clusterv1.MachineDeploymentKind
+	if strategy == inplace.Replace && !ofWorkers && s.renamesHosts(before, after) {
+		strategy = inplace.IfPossible
+	}
 	if strategy == inplace.Replace || count == 0 || rollout == "OnDelete" || !ofWorkers && after.GetKind() != "KubeadmControlPlane" {
 		return false
 	}
@@ -53,6 +57,16 @@ func (s *Simulator) chooseWay(ctx context.Context, effect *ClusterEffect, before
 		effect.Ways = append(effect.Ways, way.described())
 	}
 	return true
+}
+
+// renamesHosts reports whether a control plane on hosts only gets other names for its certificate, which needs no strategy.
+func (s *Simulator) renamesHosts(before, after *unstructured.Unstructured) bool {
+	var change route.Change
+	_, change.From = s.machineFrom(before, false)
+	_, change.To = s.machineFrom(after, false)
+	config, _ := change.To.Bootstrap.Config()
+	return change.To.Infrastructure.Kind == hostsv1.HostMachineKind && change.Fields() == route.NamesField &&
+		after.GetAnnotations()[inplace.StrategyAnnotation] == "" && len(config.PostKubeadmCommands) == 0
 }
 
 // releasesRollout reports whether a new strategy allows the replacement of machines that are outdated already.

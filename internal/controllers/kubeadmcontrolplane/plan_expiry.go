@@ -11,6 +11,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -108,15 +109,22 @@ func renewsInPlace(s *state, machine *machineState) bool {
 		len(s.ControlPlane.Spec.KubeadmConfigSpec.PostKubeadmCommands) == 0
 }
 
-// strategyFor returns the strategy for an outdated Machine. Any reason besides its certificates leaves it with that of the control plane.
+// strategyFor returns the strategy for an outdated Machine. Any reason besides the expiry and the names of its certificates leaves it with
+// that of the control plane.
 func strategyFor(s *state, machine *machineState) inplace.Strategy {
 	strategy, _ := inplace.StrategyOf(s.ControlPlane)
 	if strategy != inplace.Replace || !renewsInPlace(s, machine) {
 		return strategy
 	}
-	reasons := outdatedReasons(s, machine)
-	if slices.Equal(reasons, []string{expiryReason(s, machine)}) || len(reasons) == 0 && machine.update.Renew {
-		return inplace.IfPossible
+	for _, reason := range outdatedReasons(s, machine) {
+		if reason != expiryReason(s, machine) && (reason != configChanged || !onlyNamesDiffer(s, machine.Config)) {
+			return strategy
+		}
 	}
-	return strategy
+	return inplace.IfPossible
+}
+
+func onlyNamesDiffer(s *state, config *bootstrapv1.KubeadmConfig) bool {
+	wanted := configSpec(s.ControlPlane, joinsAsControlPlane(config))
+	return bootstrap.OnlyNamesDiffer(withoutAdditions(config.Spec, wanted), wanted)
 }

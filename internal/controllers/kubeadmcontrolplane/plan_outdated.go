@@ -21,6 +21,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
+const configChanged = "spec.kubeadmConfigSpec has changed"
+
 // firstReasons shortens a list of reasons, so that the text that follows still fits into an event.
 func firstReasons(reasons []string) string { return plan.JoinFirst(reasons, 2, "; ") }
 
@@ -39,7 +41,7 @@ func outdatedReasons(s *state, machine *machineState) []string {
 		reasons = append(reasons, fmt.Sprintf("it was created from %s %s", infrastructure.ClonedFromGroupKind, infrastructure.ClonedFromName))
 	}
 	if config := machine.Config; config != nil && !isSameNodeConfig(config.Spec, configSpec(s.ControlPlane, joinsAsControlPlane(config))) {
-		reasons = append(reasons, "spec.kubeadmConfigSpec has changed")
+		reasons = append(reasons, configChanged)
 	}
 	return reasons
 }

@@ -38,10 +38,13 @@ func volumeAdvice(s *state, machine *machineState) volumes.Advice {
 		return volumes.CopyData
 	case !slices.Contains(s.outdated, machine):
 		return volumes.ScaleBack
-	case machine.route == nil && len(renewalReasons(s, machine)) == 0:
-		return volumes.UpdateInPlace
+	case machine.route != nil || len(renewalReasons(s, machine)) > 0:
+		return volumes.UndoChange
 	}
-	return volumes.UndoChange
+	if obstacle := routeOf(s, machine).Obstacle; obstacle != "" {
+		return volumes.UndoChange + volumes.Advice(" (no update in place is possible: "+obstacle+")")
+	}
+	return volumes.UpdateInPlace
 }
 
 func checkVolumes(_ *state, machine *machineState) *remediationRefusal {

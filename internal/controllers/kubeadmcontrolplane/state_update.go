@@ -37,11 +37,11 @@ func (s *state) deriveUpdate(machine *machineState) {
 }
 
 func routeOf(s *state, machine *machineState) route.Route {
-	change := route.Change{Machine: machine.Machine, Renew: expiryReason(s, machine) != ""}
+	change := route.Change{Machine: machine.Machine, Renew: expiryReason(s, machine) != "", OwnAuthority: s.Certificates[credentials.ClusterCA].KeyMissing}
 	if reasons := renewalReasons(s, machine); len(reasons) > 0 && !machine.needsCorrection {
 		return route.Route{Change: change, Obstacle: reasons[0]}
 	}
-	if change.Renew && s.Certificates[credentials.ClusterCA].KeyMissing {
+	if change.Renew && change.OwnAuthority {
 		return route.Route{Change: change, Obstacle: "its certificates expire, and your own authority signs them"}
 	}
 	if !s.Template.OK() || machine.Config == nil || machine.Infrastructure == nil || machine.Infrastructure.Object == nil {

@@ -46,6 +46,8 @@ type Work struct {
 	Components []string
 	// Certificates is the folder of kubeadm's certificates, if they are to be renewed.
 	Certificates string
+	// Names is true if the certificate of the API server in that folder gets the names in Kubeadm. A renewal alone keeps the old ones.
+	Names bool
 	// Minor is true if a control plane gets another minor version.
 	Minor bool
 	// Kubeadm is kubeadm's configuration. Files is the part of a bootstrap that writes files, for sh.

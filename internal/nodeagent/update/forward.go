@@ -12,14 +12,13 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 )
 
-const certificateList = attempt + "/certificates"
-
 func (u *update) forward() {
 	u.once("install_programs", u.installPrograms)
 	u.once("configure", u.configure)
 	u.once("save_certificates", u.saveCertificates)
 	u.once("switch", u.switchOver)
 	u.startAndCheck(true)
+	u.checkServedCertificate()
 }
 
 func (u *update) installPrograms() {
@@ -85,30 +84,6 @@ func (u *update) configure() {
 		u.Store(next, withJoinedSettings(u.before(present), u.Get(next)))
 		u.ensureImage(u.Pod(next).Main().Image)
 	}
-}
-
-func (u *update) saveCertificates() {
-	if u.Certificates == "" {
-		return
-	}
-	paths := u.Tree.Glob("/etc/kubernetes/[acs]*.conf")
-	for _, pattern := range []string{"/apiserver*", "/front-proxy-client.*", "/etcd/[hps]*"} {
-		paths = append(paths, u.Tree.Glob(u.Certificates+pattern)...)
-	}
-	paths = slices.DeleteFunc(paths, func(path string) bool { return !u.Is(path, 0) })
-	u.Store(certificateList, strings.Join(paths, "\n"))
-	for _, path := range paths {
-		u.save(path)
-	}
-}
-
-// renewCertificates does as kubeadm upgrade: they would expire on a machine that is never replaced.
-func (u *update) renewCertificates() {
-	if u.starts > 1 { // kubeadm may have been killed between a key and its certificate
-		u.restore(without(u.Lines(certificateList), u.Owned)...)
-	}
-	u.runKubeadm("certs renew all")
-	u.syncFiles(u.Lines(certificateList))
 }
 
 func (u *update) switchOver() {

@@ -50,6 +50,8 @@ func (u *update) begin(id string, mebibytes int64, base, source string) {
 // reserveBytes is smaller in tests.
 var reserveBytes int64 = 4 << 20
 
+const endpointAnnotation = "kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint"
+
 // facts prefers the cluster's configuration of kubelets, because the node's own includes the old patches.
 func (u *update) facts() protocol.Facts {
 	const last = folder + "/kubelet-config.json" // serves while the API is down
@@ -61,7 +63,7 @@ func (u *update) facts() protocol.Facts {
 	server := u.Pod(node.Manifest(node.Manifests, node.APIServer))
 	return protocol.Facts{
 		State: u.Get(stateFile), Kubelet: cmp.Or(shared.Data.Kubelet, u.Get(kubeletConfig)),
-		Endpoint: server.Metadata.Annotations["kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint"],
+		Endpoint: server.Metadata.Annotations[endpointAnnotation],
 		Staged:   u.Has(sourceFile), QuickProbes: server.Main().Startup.Period == 1,
 	}
 }

@@ -52,6 +52,8 @@ type testNode struct {
 	newEtcd bool
 	// The unit is killed when fuse, which each of its effects counts down, reaches 0.
 	fuse int
+	// issued is the certificate that kubeadm writes, and endpoint the address of the API server.
+	issued, endpoint string
 }
 
 var (
@@ -171,11 +173,13 @@ func (n *testNode) Exec(_ context.Context, _ []string, argv ...string) (string, 
 		n.write("/etc/with blank", "new")
 		n.write("/etc/"+mode, "new")
 		return "", map[string]error{"full": syscall.ENOSPC, "killed": node.ErrKilled}[mode]
+	case has("certs apiserver"):
+		return "", n.issue()
 	case has("kubeadm init"):
 		image := map[bool]string{true: "old", false: "new"}[mode == "old"]
 		n.write(rendered+"/kubeadm-flags.env", flagsFile(mode))
 		n.write(node.Manifest(rendered, node.Etcd), manifest(node.Etcd, image, "--data-dir=/data"))
-		n.write(node.Manifest(rendered, node.APIServer), manifest(node.APIServer, image, "--mode="+mode))
+		n.write(node.Manifest(rendered, node.APIServer), n.withEndpoint(manifest(node.APIServer, image, "--mode="+mode)))
 	case has("tasks list"):
 		var list string
 		for name := range n.tasks {

@@ -47,8 +47,8 @@ func AsksAboutUpdate(condition metav1.Condition) bool {
 func isCurrentStop(tree clustertree.Tree, owner clustertree.Object, condition metav1.Condition) bool {
 	strategy, _ := inplace.StrategyOf(owner)
 	machine := StoppedMachine(tree, condition)
-	// Hosts renew their certificates in place without a strategy.
-	renews := machine != nil && inplace.RecordOf(machine).Renew && owner.GetAnnotations()[inplace.StrategyAnnotation] == ""
+	// Hosts get new certificates in place without a strategy.
+	renews := machine != nil && owner.GetAnnotations()[inplace.StrategyAnnotation] == ""
 	switch {
 	case notObserved(owner) != nil || strategy == inplace.Replace && !renews:
 		return false

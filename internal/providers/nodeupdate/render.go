@@ -76,7 +76,9 @@ func controlPlaneWork(on target, prepare inplace.Prepare, owned []string) (work 
 		work.Components = []string{"etcd"}
 	}
 	work.Components = append(work.Components, "kube-apiserver", "kube-controller-manager", "kube-scheduler")
-	if (prepare.Renew || prepare.From != prepare.To) && !slices.ContainsFunc(owned, bootstrap.IsRenewed) {
+	// Other names renew all certificates, because the controllers take the expiry of the API server's for that of all.
+	work.Names = bootstrap.NamesDiffer(prepare.Old, prepare.New)
+	if work.Names || (prepare.Renew || prepare.From != prepare.To) && !slices.ContainsFunc(owned, bootstrap.IsRenewed) {
 		work.Certificates = cmp.Or(cluster.CertificatesDir, "/etc/kubernetes/pki")
 	}
 	from, fromErr := versions.Parse(prepare.From)

@@ -78,3 +78,25 @@ func TestNewProbesCauseNoRestart(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherNamesRenewTheCertificates(t *testing.T) {
+	on := target{&clusterv1.Machine{}, access.Node{Updater: plainUpdater{}}}
+	on.machine.Labels = map[string]string{clusterv1.MachineControlPlaneLabel: ""}
+	for names, want := range map[string]bool{"b.example a.example": false, "b.example": true, "c.example a.example b.example": true} {
+		var prepare inplace.Prepare
+		prepare.Old.ClusterConfiguration.APIServer.CertSANs = []string{"a.example", "b.example"}
+		prepare.New.ClusterConfiguration.APIServer.CertSANs = strings.Fields(names)
+		in := bootstrap.Input{
+			Spec: prepare.New, Step: bootstrap.JoinControlPlane, ClusterName: "demo", KubernetesVersion: "v1.37.1", ControlPlaneEndpoint: "192.0.2.1:6443",
+		}
+		got, err := render(on, prepare, in, protocol.Facts{Endpoint: "192.0.2.2:6443"})
+		if err != nil || got.Names != want || (got.Certificates != "") != want {
+			t.Errorf("%s: got %+v, %v", names, got, err)
+		}
+		for _, name := range append(strings.Fields(names), "192.0.2.1", "192.0.2.2") {
+			if !strings.Contains(got.Kubeadm, name) {
+				t.Errorf("%s is missing in:\n%s", name, got.Kubeadm)
+			}
+		}
+	}
+}

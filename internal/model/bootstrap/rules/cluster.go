@@ -56,7 +56,7 @@ func (j *judge) etcd(at string, spec bootstrapv1.Etcd) {
 
 func (j *judge) certSANs(at string, names []string) {
 	for i, name := range names {
-		j.check(fmt.Sprintf("%s[%d]", at, i), name, isSAN, reasonSAN)
+		j.check(fmt.Sprintf("%s[%d]", at, i), name, IsSAN, reasonSAN)
 	}
 }
 
@@ -84,7 +84,8 @@ func (j *judge) featureGates(at string, spec map[string]bool) {
 	}
 }
 
-func isSAN(name string) bool {
+// IsSAN reports whether kubeadm accepts a name for a certificate.
+func IsSAN(name string) bool {
 	return len(validation.IsDNS1123Subdomain(name)) == 0 || len(validation.IsWildcardDNS1123Subdomain(name)) == 0 || isIP(name)
 }
 

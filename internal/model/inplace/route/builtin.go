@@ -33,9 +33,12 @@ var builtInFields = map[schema.GroupKind][]string{
 	hostKind:   {"bootstrapTimeoutSeconds"},
 }
 
+// NamesField has the names for the certificate of the API server.
+const NamesField = "clusterConfiguration.apiServer.certSANs"
+
 // configFields are the fields of a KubeadmConfig that the built-in updater applies, or that matter only until a node has joined.
 var configFields = slices.Concat(
-	[]string{"files", "verbosity", "joinConfiguration.discovery", "clusterConfiguration.dns"},
+	[]string{"files", "verbosity", "joinConfiguration.discovery", "clusterConfiguration.dns", NamesField},
 	product("clusterConfiguration.apiServer clusterConfiguration.controllerManager clusterConfiguration.scheduler", "extraArgs extraEnvs extraVolumes"),
 	product("clusterConfiguration.etcd.local", "extraArgs extraEnvs"),
 	product("initConfiguration joinConfiguration", "timeouts nodeRegistration.kubeletExtraArgs nodeRegistration.ignorePreflightErrors"),
@@ -96,8 +99,8 @@ func (c Change) configObstacle() string {
 			return "an entry of files with append changes"
 		}
 	}
-	if c.Renew && slices.ContainsFunc(to.Files, func(file bootstrapv1.File) bool { return bootstrap.IsRenewed(file.Path) }) {
-		return "files supplies one of them"
+	if obstacle := c.certificateObstacle(from, to); obstacle != "" {
+		return obstacle
 	}
 	for _, flag := range registrationFlags {
 		if !equality.Semantic.DeepEqual(kubeletFlag(from, flag), kubeletFlag(to, flag)) {
@@ -105,6 +108,22 @@ func (c Change) configObstacle() string {
 		}
 	}
 	return cmp.Or(bootstrap.UpdateObstacle(from), bootstrap.UpdateObstacle(to))
+}
+
+// certificateObstacle covers all of kubeadm's certificates, because other names renew them too.
+func (c Change) certificateObstacle(from, to bootstrapv1.KubeadmConfigSpec) string {
+	switch supplied := slices.ContainsFunc(to.Files, func(file bootstrapv1.File) bool { return bootstrap.IsRenewed(file.Path) }); {
+	case c.Renew && supplied:
+		return "files supplies one of them"
+	case !machines.IsControlPlane(c.Machine) || !bootstrap.NamesDiffer(from, to):
+	case c.OwnAuthority:
+		return "certSANs changes, and your own authority signs the certificate"
+	case supplied:
+		return "certSANs changes, and files supplies one of kubeadm's certificates"
+	case slices.ContainsFunc(to.ClusterConfiguration.APIServer.ExtraArgs, func(flag bootstrapv1.Arg) bool { return flag.Name == "tls-cert-file" }):
+		return "certSANs changes, and extraArgs sets tls-cert-file"
+	}
+	return ""
 }
 
 func firstOther(fields, allowed []string) string {

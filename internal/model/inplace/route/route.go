@@ -24,6 +24,8 @@ type Change struct {
 	From, To Target
 	// Renew is true if the certificates of a control plane are due for renewal.
 	Renew bool
+	// OwnAuthority is true if the user keeps the key of the cluster's authority, so that machines cannot sign certificates.
+	OwnAuthority bool
 }
 
 // Route is the way of a Change. Without Obstacle and Pending it is made in place.

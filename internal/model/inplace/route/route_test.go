@@ -68,7 +68,10 @@ func TestBuiltInRoutes(t *testing.T) {
 		{specs{}, kubelet("node-labels"), goes + "node-labels in kubeletExtraArgs changes"},
 		{specs{}, specs{"preKubeadmCommands: [secret]"}, goes + "preKubeadmCommands changes"},
 		{names("a, b"), names("b, a"), stays},
-		{names("a"), names("b"), goes + "clusterConfiguration.apiServer.certSANs changes"},
+		{names("a"), names("b"), stays + ": " + NamesField},
+		{names("a"), specs{}, stays + ": " + NamesField},
+		{names("a"), specs{"files: [{path: /pki/apiserver.crt}]"}, goes + "certSANs changes, and files supplies one of kubeadm's certificates"},
+		{names("a"), specs{"clusterConfiguration: {apiServer: {extraArgs: [{name: tls-cert-file}]}}"}, goes + "certSANs changes, and extraArgs sets tls-cert-file"},
 		{specs{}, specs{"format: cloud-config"}, stays},
 		{specs{"", "customImage: 'r:5000/a:1'"}, specs{"", "customImage: 'r:5000/a:2'"}, stays + ": customImage"},
 		{specs{}, specs{"", "customImage: 'slipway/node:v1.37.3'"}, stays + ": customImage"},
@@ -163,5 +166,13 @@ func TestOnlyTheSecretHasValues(t *testing.T) {
 	secret.Data[targetKey] = []byte(`{"version":"v1.38.0"}`)
 	if _, err := TargetIn(secret, change.Machine); err == nil {
 		t.Error("a Secret with another change is accepted")
+	}
+}
+
+func TestNamesNeedTheKeyOfTheAuthority(t *testing.T) {
+	change := changeOf(t, "DockerMachine", [2]string{}, [2]string{"clusterConfiguration: {apiServer: {certSANs: [a]}}"})
+	change.OwnAuthority = true
+	if got := change.Route(nil).Obstacle; !strings.Contains(got, "your own authority") {
+		t.Errorf("the obstacle is %q", got)
 	}
 }
