@@ -26,7 +26,7 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 	if flags.class.class == "" {
 		return operations.UsageErrorf("--set, --workers CLASS=NUMBER and --pools need a class: add --class NAME")
 	}
-	for _, name := range []string{"provider", "image", "endpoint", "load-balancer", "host-selector"} {
+	for _, name := range []string{"provider", "image", "endpoint", "load-balancer", "host-selector", "cert-name"} {
 		if command.Flags().Changed(name) {
 			return operations.UsageErrorf("--%s: the ClusterClass decides on it; omit the flag", name)
 		}

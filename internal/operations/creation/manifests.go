@@ -3,6 +3,7 @@
 package creation
 
 import (
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -53,6 +54,8 @@ type Spec struct {
 	HealthChecks    bool // create MachineHealthChecks
 	// Labels are the user's labels of the Cluster.
 	Labels map[string]string
+	// CertNames are the user's names for the certificate of the API server.
+	CertNames []string
 	Pods
 	// AddressSubnet is the subnet of Hosts that contains Addresses; may be empty.
 	AddressSubnet string
@@ -200,7 +203,7 @@ func withInMemoryBackend(object *unstructured.Unstructured, spec ...string) *uns
 
 func controlPlaneManifest(p Spec) *controlplanev1.KubeadmControlPlane {
 	_, template := p.infrastructureKinds()
-	configuration := bootstrapv1.ClusterConfiguration{APIServer: bootstrapv1.APIServer{CertSANs: []string{"localhost", "127.0.0.1"}}}
+	configuration := bootstrapv1.ClusterConfiguration{APIServer: bootstrapv1.APIServer{CertSANs: slices.Concat(localNames, p.CertNames)}}
 	if p.InMemory {
 		// Generating ECDSA keys is fast.
 		configuration = bootstrapv1.ClusterConfiguration{EncryptionAlgorithm: bootstrapv1.EncryptionAlgorithmECDSAP256}

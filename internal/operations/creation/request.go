@@ -26,6 +26,8 @@ type Request struct {
 	HealthChecks         bool
 	// Labels are lists of KEY=VALUE for the Cluster.
 	Labels []string
+	// CertNames are lists of names and addresses for the certificate of the API server.
+	CertNames []string
 	Pods
 	// Endpoint, LoadBalancer and HostSelector are for ProviderHosts.
 	Endpoint, HostSelector string
@@ -69,6 +71,9 @@ func (r Request) Validate() (Spec, error) {
 	p.InMemory = r.Provider == ProviderMemory
 	var err error
 	if p.Labels, err = parseLabels(r.Labels); err != nil {
+		return p, err
+	}
+	if p.CertNames, err = r.certNames(); err != nil {
 		return p, err
 	}
 	if p.Hosts, err = r.validateHosts(); err != nil {
