@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/utils/ptr"
 
+	"github.com/slipway-project/slipway/internal/model/drains"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -29,7 +30,7 @@ func reboot(s state, m member) plan.Decision {
 		return drainIfAdmitted(s, m)
 	case record.Step == hostcare.Draining && m.age > drainTimeout+time.Duration(ptr.Deref(m.Spec.Deletion.NodeDrainTimeoutSeconds, 0))*time.Second:
 		record = record.At(hostcare.Waiting, s.Now)
-		record.Detail = fmt.Sprintf("its drain is repeated after %s: %s", record.Since.Add(drainPause).Format(time.RFC3339), m.record.Detail)
+		record.Detail = fmt.Sprintf("its drain is repeated after %s: %s", record.Since.Add(drainPause).Format(time.RFC3339), drains.WithoutOffer(m.record.Detail))
 		return m.write(record, "its drain takes too long, so other hosts reboot first")
 	case record.Step == hostcare.Drained:
 		return patch(s, m)

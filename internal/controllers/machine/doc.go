@@ -54,7 +54,7 @@
 // The Node is cordoned. Then each plan reads its Pods, the MachineDrainRules and the PodDisruptionBudgets
 // again, because no events announce changes. plan_drainrules.go determines the order of Pods, plan_budgets.go
 // predicts whether the API server allows an eviction. A drain only evicts Pods, and deletes none: users override a
-// budget with the Machine's timeout or annotation.
+// budget with the Machine's timeout or annotation, or delete the Pod. plan_drainblocks.go has the Pods for which a drain does not wait.
 //
 // # Taints
 //

@@ -5,7 +5,6 @@ package machine
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -22,8 +21,6 @@ const (
 	remainsTimeout = 5 * time.Minute
 	// maxRemainsAttempts ends deletions that are refused, for example by a webhook.
 	maxRemainsAttempts = 8
-	// pinnedPodTimeout is how long an update in place waits for the budget of a Pod that cannot move.
-	pinnedPodTimeout = 5 * time.Minute
 )
 
 var (
@@ -100,18 +97,6 @@ func deleteRemains(s state) (decided plan.Decision, done bool) {
 	}
 	refused := slices.ContainsFunc(actions, s.LastFailure.Of) && s.LastFailure.Count >= maxRemainsAttempts
 	return plan.Act(clusterv1.DeletingNodeReason, message, actions...), len(actions) == 0 || refused
-}
-
-// staysWithVolume reports whether a Pod keeps running during an update in place, because a budget forbids its eviction and it cannot
-// move. The budget may wait for another such Pod, which returns only after the update.
-func staysWithVolume(s state, pod *corev1.Pod, block evictionBlock) bool {
-	if s.deleting || !block.permanent && s.Now.Sub(s.drain.start) < pinnedPodTimeout {
-		return false
-	}
-	return slices.ContainsFunc(volumes.Guarded(s.Machine), func(volume volumes.Volume) bool {
-		namespace, claim, _ := strings.Cut(volume.Claim, "/")
-		return !volume.Released && namespace == pod.Namespace && slices.Contains(claimNames(pod), claim)
-	})
 }
 
 func lossWarning(s state) plan.Warning {

@@ -83,7 +83,7 @@ func TestBudgetOfPodThatCannotMove(t *testing.T) {
 		waited          time.Duration
 		deleting, stays bool
 	}{
-		{"data", 1, 0, false, true}, {"data", 2, time.Minute, false, false}, {"data", 2, pinnedPodTimeout, false, true},
+		{"data", 1, 0, false, true}, {"data", 2, time.Minute, false, false}, {"data", 2, budgetPatience, false, true},
 		{"remote", 1, time.Hour, false, false}, {"data", 1, time.Hour, true, false},
 	} {
 		s := newState(drainingSnapshot(podWithClaim("db", test.claim)))

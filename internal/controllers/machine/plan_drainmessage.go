@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/records"
 )
 
 // Clients of Cluster API, such as the end-to-end tests of providers, search the condition Deleting for these phrases.
@@ -61,14 +62,13 @@ func (p classifiedPods) message(s state) string {
 		parts = append(parts, phraseLater+podNames(p.nextBatches))
 	}
 	part(p.completingLater, "awaited later, until completed")
-	if !s.drain.deadline.IsZero() || len(p.blocked)+len(stale) > 0 {
-		parts = append(parts, timeoutHint(s, s.drain))
-	}
+	ways := waysOn(s, p.blocked, len(stale) > 0)
 	title := fmt.Sprintf("Pods that have to leave Node %s:", s.Node.Value.Name)
 	if !s.deleting {
-		return title + " " + strings.Join(parts, "; ") // the progress of an update has one line for each Machine
+		// The progress of an update has one line for each Machine.
+		return records.ShortBefore(title+" "+strings.Join(parts, "; "), strings.Join(slices.Insert(ways, 0, ""), "; "))
 	}
-	return title + "\n* " + strings.Join(parts, "\n* ")
+	return title + "\n* " + strings.Join(append(parts, ways...), "\n* ")
 }
 
 // podNames names the user's Pods first, because the list is shortened.

@@ -59,6 +59,8 @@ func classifyPods(s state, staying ...*corev1.Pod) (classifiedPods, error) {
 		switch {
 		case behavior == clusterv1.MachineDrainRuleDrainBehaviorSkip, runsUpdate(s, pod), slices.Contains(staying, pod):
 			all.skipped = append(all.skipped, pod)
+		case (pod.DeletionTimestamp != nil || behavior != clusterv1.MachineDrainRuleDrainBehaviorDrain) && lostWithHost(s, pod):
+			// No kubelet would report its end.
 		case !presumedTerminated(s, pod):
 			remaining = append(remaining, candidate{pod, order, behavior == clusterv1.MachineDrainRuleDrainBehaviorDrain})
 		}
@@ -82,7 +84,7 @@ func classifyPods(s state, staying ...*corev1.Pod) (classifiedPods, error) {
 			switch cause := budgets.reserve(each.pod); {
 			case cause == nil:
 				all.evict = append(all.evict, each.pod)
-			case staysWithVolume(s, each.pod, *cause):
+			case staysWithVolume(s, each.pod, *cause), lostWithHost(s, each.pod):
 				return classifyPods(s, append(staying, each.pod)...) // its batch may be complete now
 			default:
 				all.blocked = append(all.blocked, blockedPod{each.pod, *cause})

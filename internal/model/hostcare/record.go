@@ -9,6 +9,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/inplace"
@@ -153,6 +154,14 @@ func (r Record) Message(machine metav1.Object) string {
 		message += ": " + r.Detail
 	}
 	return message
+}
+
+// EndCommand returns the command that ends the maintenance, or the reboots of the Cluster.
+func (r Record) EndCommand(cluster types.NamespacedName) string {
+	if r.Maintenance {
+		return shell.Command("slipway host maintain %s -n %s --done", r.Host, cluster.Namespace)
+	}
+	return shell.Command("slipway rollout reboot %s -n %s --cancel", cluster.Name, cluster.Namespace)
 }
 
 var machineKind = clusterv1.GroupVersion.WithKind(clusterv1.MachineKind)

@@ -20,13 +20,20 @@ const GoneClause = ", so the machine cannot return"
 // ProvenGone reports whether a MachineHealthCheck need not wait for its timeouts. That applies only to a default which would
 // also replace the Machine for its silent Node.
 func ProvenGone(healthCheck *clusterv1.MachineHealthCheck, machine *clusterv1.Machine) bool {
-	ready := conditions.Find(machine.Status.Conditions, clusterv1.InfrastructureReadyCondition)
-	if !IsDefault(healthCheck) || Deleting(machine) || ready == nil || ready.Status != metav1.ConditionFalse {
+	if !IsDefault(healthCheck) || Deleting(machine) || !ReportsGone(conditions.Find(machine.Status.Conditions, clusterv1.InfrastructureReadyCondition)) {
 		return false
 	}
-	firstLine, _, _ := strings.Cut(ready.Message, "\n")
 	silent := func(c clusterv1.UnhealthyNodeCondition) bool {
 		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionUnknown
 	}
-	return strings.Contains(firstLine, GoneClause) && slices.ContainsFunc(healthCheck.Spec.Checks.UnhealthyNodeConditions, silent)
+	return slices.ContainsFunc(healthCheck.Spec.Checks.UnhealthyNodeConditions, silent)
+}
+
+// ReportsGone reports whether a condition, which may be nil, has the proof.
+func ReportsGone(ready *metav1.Condition) bool {
+	if ready == nil || ready.Status != metav1.ConditionFalse {
+		return false
+	}
+	firstLine, _, _ := strings.Cut(ready.Message, "\n")
+	return strings.Contains(firstLine, GoneClause)
 }

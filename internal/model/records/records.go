@@ -67,7 +67,10 @@ func Repair(resource string, object metav1.Object, change string) string {
 }
 
 // Short limits a text for a record, which several conditions repeat.
-func Short(text string) string {
+func Short(text string) string { return ShortBefore(text, "") }
+
+// ShortBefore is Short for a text with an end that must stay whole, such as a command.
+func ShortBefore(text, end string) string {
 	const longest = 1000
-	return strings.ToValidUTF8(text[:min(len(text), longest)], "")
+	return strings.ToValidUTF8(text[:min(len(text), max(longest-len(end), 0))], "") + end
 }

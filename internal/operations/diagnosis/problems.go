@@ -60,7 +60,7 @@ func conditionNeedsAction(condition metav1.Condition) bool {
 	if condition.Status != metav1.ConditionTrue && (reasonsNeedingAction[condition.Reason] || slices.Contains(providerReasons, condition.Reason)) {
 		return true
 	}
-	return slices.ContainsFunc(conditionsNeedingAction, func(c metav1.Condition) bool {
+	return asksToStopPod(condition) || slices.ContainsFunc(conditionsNeedingAction, func(c metav1.Condition) bool {
 		return c.Type == condition.Type && c.Status == condition.Status && (c.Reason == "" || c.Reason == condition.Reason)
 	})
 }

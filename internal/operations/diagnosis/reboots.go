@@ -7,7 +7,10 @@ import (
 	"fmt"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/drains"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/system/phrase"
@@ -63,4 +66,13 @@ func RebootNotes(tree clustertree.Tree, object clustertree.Object) (notes []stri
 		}
 	}
 	return notes
+}
+
+// asksToStopPod reports whether a reboot or a maintenance waits for a user's decision on a Pod. The event of a blocked drain expires.
+func asksToStopPod(condition metav1.Condition) bool {
+	if condition.Reason != hostcare.MaintenanceReason && condition.Reason != hostcare.RebootingReason {
+		return false
+	}
+	_, asks := drains.Offered(condition.Message)
+	return asks
 }

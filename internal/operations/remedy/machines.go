@@ -78,8 +78,7 @@ func nodeName(object clustertree.Object) string {
 func (a Advisor) forDeletion(cause diagnosis.Problem) []Suggestion {
 	switch cause.Condition.Reason {
 	case clusterv1.DrainingNodeReason:
-		return append([]Suggestion{advice("the pods above must leave the node first; often a PodDisruptionBudget prevents that:")},
-			a.runInWorkload("get poddisruptionbudgets --all-namespaces")...)
+		return a.forBlockedDrain(cause)
 	case clusterv1.WaitingForVolumeDetachReason:
 		node := nodeName(cause.Object)
 		if node == "" {

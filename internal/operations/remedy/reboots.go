@@ -3,7 +3,10 @@
 package remedy
 
 import (
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/drains"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -20,7 +23,12 @@ func (a Advisor) forHostCare(cause diagnosis.Problem) []Suggestion {
 		return []Suggestion{advice("check that its host works, and remove the record:"),
 			{Text: records.Repair(kubectlResource(cause.Object), cause, hostcare.RecordAnnotation+"-"), Command: true}}
 	case record.Step == hostcare.Draining:
-		return a.forBlockedDrain()
+		steps := a.forBlockedDrain(cause)
+		if _, asks := drains.Offered(cause.Condition.Message); asks {
+			steps = append(steps, advice("or keep it running, and return the host to service:"),
+				Suggestion{Text: record.EndCommand(client.ObjectKeyFromObject(a.Tree.Cluster)), Command: true})
+		}
+		return steps
 	case record.Maintenance && record.In(hostcare.Verifying, hostcare.Failed):
 		return []Suggestion{advice("switch the host on, and check it:"), run("slipway host check %s%s", record.Host, namespace)}
 	case record.Maintenance:
@@ -34,7 +42,11 @@ func (a Advisor) forHostCare(cause diagnosis.Problem) []Suggestion {
 	return []Suggestion{advice("follow the reboots:"), run("slipway rollout status cluster/%s%s", a.Tree.Cluster.Name, namespace)}
 }
 
-func (a Advisor) forBlockedDrain() []Suggestion {
-	return append([]Suggestion{advice("the pods must leave the node first; often a PodDisruptionBudget prevents that:")},
+func (a Advisor) forBlockedDrain(cause diagnosis.Problem) []Suggestion {
+	if pod, asks := drains.Offered(cause.Condition.Message); asks {
+		return append([]Suggestion{advice("stop Pod " + pod.String() + " in spite of its budget; with a local volume, it cannot start on another node:")},
+			a.runInWorkload(drains.StopArguments, pod.Name, pod.Namespace)...)
+	}
+	return append([]Suggestion{advice("the pods above must leave the node first; often a PodDisruptionBudget prevents that:")},
 		a.runInWorkload("get poddisruptionbudgets --all-namespaces")...)
 }

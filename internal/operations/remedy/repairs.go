@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 )
 
-// forRefusedRepair does not offer to delete the Machine, which would destroy its node without a successor.
+// forRefusedRepair offers to delete the Machine only if its data is given up, because that destroys its node without a successor.
 func (a Advisor) forRefusedRepair(cause diagnosis.Problem) []Suggestion {
 	machine, refusal := diagnosis.RefusedRepair(a.Tree, cause.Object)
 	if refusal == nil {
@@ -22,5 +22,6 @@ func (a Advisor) forRefusedRepair(cause diagnosis.Problem) []Suggestion {
 	if host := a.Tree.HostOf(machine.Name); host != "" {
 		steps = append(steps, advice("switch the host on, or solve its findings:"), run("slipway host check %s%s", host, namespace))
 	}
-	return append(steps, advice("or add a Host, and the Machine is replaced there:"), run("slipway host add USER@ADDRESS --key FILE%s", namespace))
+	steps = append(steps, advice("or add a Host, and the Machine is replaced there:"), run("slipway host add USER@ADDRESS --key FILE%s", namespace))
+	return append(steps, forDiscarded(machine)...)
 }

@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -23,10 +25,16 @@ func (a Advisor) forUpdate(cause diagnosis.Problem) []Suggestion {
 		if _, invalid := inplace.StrategyOf(a.userManagedObject(cause.Object)); invalid != nil {
 			return []Suggestion{advice("correct the annotation that the root cause names:"), a.editSpec(cause.Object)}
 		}
+		if held := a.heldMachineOf(cause.Object); held != nil { // another strategy alone would only wait for the volumes
+			return []Suggestion{
+				advice("undo the change, which keeps the local volumes:"), a.editSpec(cause.Object),
+				advice("or give up the data of Machine " + held.Name + ", and allow new Machines:"), discard(held), a.setStrategy(cause.Object, inplace.IfPossible),
+			}
+		}
 		return []Suggestion{advice("undo the change, or choose another strategy; a replaced machine loses the data on its disks:"), a.editSpec(cause.Object)}
 	}
 	if cause.Condition.Type == clusterv1.UpdatingCondition && inplace.RecordOf(cause).Step == inplace.Draining {
-		return a.forBlockedDrain()
+		return a.forBlockedDrain(cause)
 	}
 	return nil
 }
@@ -64,4 +72,45 @@ func (a Advisor) editSpec(object clustertree.Object) Suggestion {
 		object = clustertree.OfCluster(a.Tree.Cluster)
 	}
 	return a.edit(object)
+}
+
+// setStrategy has one choice for a cluster of a class, whose command also covers groups that cannot be updated in place.
+func (a Advisor) setStrategy(object clustertree.Object, strategy inplace.Strategy) Suggestion {
+	owner, namespace := a.userManagedObject(object), operations.NamespaceFlag(object.GetNamespace())
+	if cluster := a.Tree.Cluster; cluster != nil && cluster.Spec.Topology.IsDefined() {
+		return run("slipway upgrade cluster %s%s --to %s --in-place=if-possible", cluster.Name, namespace, cluster.Spec.Topology.Version)
+	}
+	return run("kubectl annotate %s %s%s --overwrite %s", kubectlResource(owner), owner.GetName(), namespace, inplace.StrategyAnnotation+"="+string(strategy))
+}
+
+// workerObstacle returns the reason why the built-in updater would refuse the change of a worker; empty if there is none or it is unknown.
+// Without a strategy, the controllers of workers do not compare the templates.
+func (a Advisor) workerObstacle(machine *clusterv1.Machine) string {
+	owner := a.Tree.ControllerOf(clustertree.OfMachine(*machine))
+	if owner == nil || a.ReadTemplate == nil {
+		return ""
+	}
+	set, _ := owner.Object.(*clusterv1.MachineSet)
+	deployment, _ := a.userManagedObject(*owner).Object.(*clusterv1.MachineDeployment)
+	if set == nil || deployment == nil {
+		return ""
+	}
+	known := true
+	part := func(ref clusterv1.ContractVersionedObjectReference) (made route.Part) {
+		template, _ := a.ReadTemplate(contract.RefFrom(ref).GroupKind(), ref.Name)
+		if known = known && template != nil; known {
+			_, made = route.Parts(nil, &contract.Object{Unstructured: template}, "")
+		}
+		return made
+	}
+	target := func(spec clusterv1.MachineSpec) route.Target {
+		return route.Target{
+			Version: spec.Version, FailureDomain: spec.FailureDomain, Bootstrap: part(spec.Bootstrap.ConfigRef), Infrastructure: part(spec.InfrastructureRef),
+		}
+	}
+	change := route.Change{Machine: machine, From: target(set.Spec.Template.Spec), To: target(deployment.Spec.Template.Spec)}
+	if !known {
+		return ""
+	}
+	return change.Route(nil).Obstacle
 }

@@ -55,6 +55,7 @@ func TestProofOfDeletion(t *testing.T) {
 		"deleted":              {one, unchanged, true},
 		"during its bootstrap": {one, func(s *Snapshot) { s.DockerMachine.Status.Conditions = nil }, true},
 		"restart has failed":   {one, func(s *Snapshot) { s.LastFailure = &plan.Failure{Reason: "Failed", Message: "marked for removal"} }, true},
+		"Machine is deleted":   {one, func(s *Snapshot) { s.Machine.DeletionTimestamp = &s.Machine.CreationTimestamp }, true},
 		"another engine":       {"[]", unchanged, false},
 		"engine fails":         {"[", unchanged, false},
 		"another provider ID":  {one, func(s *Snapshot) { s.ProviderID += "-other" }, false},

@@ -84,6 +84,8 @@ func containerProvisionedCondition(s state, outcome plan.Outcome) metav1.Conditi
 		return conditions.False(conditionType, s.LastFailure.Reason, s.LastFailure.Message)
 	case !s.Container.OK():
 		return conditions.Unknown(conditionType, "ContainerEngineUnavailable", s.Container.Err)
+	case s.Gone && s.Machine != nil && machines.Deleting(s.Machine): // its drain needs the proof
+		return conditions.False(conditionType, outcome.Reason, "its container was deleted"+machines.GoneClause)
 	case !s.running:
 		return conditions.False(conditionType, outcome.Reason, outcome.Message)
 	}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machine
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/drains"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+)
+
+// budgetPatience is the time for the other Pods of a budget to become ready, for example on the host that rebooted last.
+const budgetPatience = 5 * time.Minute
+
+// lasts reports whether more waiting is unlikely to help.
+func (b evictionBlock) lasts(s state) bool {
+	return b.permanent || !s.drain.start.IsZero() && s.Now.Sub(s.drain.start) >= budgetPatience
+}
+
+func drainsForCare(s state) bool { return !s.deleting && s.care.Step == hostcare.Draining }
+
+func usesLocalVolume(s state, pod *corev1.Pod) bool {
+	return slices.ContainsFunc(volumes.Guarded(s.Machine), func(volume volumes.Volume) bool {
+		namespace, claim, _ := strings.Cut(volume.Claim, "/")
+		return !volume.Released && namespace == pod.Namespace && slices.Contains(claimNames(pod), claim)
+	})
+}
+
+// staysWithVolume reports whether a Pod keeps running during an update in place, because a budget forbids its eviction and it cannot
+// move. The budget may wait for another such Pod, which returns only after the update. A reboot or a maintenance would stop the Pod.
+func staysWithVolume(s state, pod *corev1.Pod, block evictionBlock) bool {
+	return !s.deleting && !drainsForCare(s) && block.lasts(s) && usesLocalVolume(s, pod)
+}
+
+// lostWithHost reports whether a deletion does not wait for a Pod. A silent Node alone may still run its Pods, so that needs the proof of
+// the provider, or a user's consent to the loss of the Machine's volumes. For Pods without such a volume, the host must have failed too.
+func lostWithHost(s state, pod *corev1.Pod) bool {
+	if !s.deleting || s.infrastructure == nil || !nodeUnreachable(s.Node.Value) {
+		return false
+	}
+	reported := s.infrastructure.Conditions()
+	hostFailed := conditions.HasStatus(reported, hostsv1.HostHealthyCondition, metav1.ConditionFalse)
+	return machines.ReportsGone(conditions.Find(reported, clusterv1.ReadyCondition)) || volumes.Discarded(s.Machine) && (hostFailed || usesLocalVolume(s, pod))
+}
+
+// waysOn returns the choices of a user whose drain waits. It offers to stop one Pod at a time, because several may be replicas of each other.
+func waysOn(s state, blocked []blockedPod, overdue bool) (ways []string) {
+	if !s.drain.deadline.IsZero() {
+		return []string{timeoutHint(s, s.drain)}
+	}
+	if at := slices.IndexFunc(blocked, func(each blockedPod) bool { return each.cause.lasts(s) }); at >= 0 {
+		ways = append(ways, drains.Offer(clusterKey(s), types.NamespacedName{Namespace: blocked[at].pod.Namespace, Name: blocked[at].pod.Name}))
+	}
+	switch {
+	case drainsForCare(s) && len(ways) > 0:
+		ways = append(ways, "to keep it running, run: "+s.care.EndCommand(clusterKey(s)))
+	case overdue, len(blocked) > 0 && !drainsForCare(s): // without a drain, a host would stop under running Pods
+		ways = append(ways, timeoutHint(s, s.drain))
+	}
+	return ways
+}
