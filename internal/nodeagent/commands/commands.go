@@ -13,13 +13,16 @@ import (
 	"syscall"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/care"
+	"github.com/slipway-project/slipway/internal/nodeagent/failover"
 	"github.com/slipway-project/slipway/internal/nodeagent/jobs"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
+	"github.com/slipway-project/slipway/internal/nodeagent/reinstall"
 	"github.com/slipway-project/slipway/internal/nodeagent/restore"
 	"github.com/slipway-project/slipway/internal/nodeagent/update"
 )
 
 const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | stage | endpoint |\n" +
+	"  install-failover | failover | reinstall ADDON |\n" +
 	"  stop-apiserver | update COMMAND ID ... | update-unit | restore COMMAND ID ... | care COMMAND ID | withdraw | rejoin"
 
 // Main runs the command of the process, and ends it.
@@ -53,10 +56,24 @@ func run(args []string) error {
 	if len(args) == 3 && args[0] == "import" {
 		return host.Import(args[1], args[2])
 	}
+	if len(args) == 2 && args[0] == "reinstall" {
+		reinstall.Addon(n, args[1])
+		return n.Err
+	}
 	if len(args) != 1 {
 		return errors.New(usage)
 	}
-	switch args[0] {
+	return runWithoutArguments(host, n, args[0])
+}
+
+func runWithoutArguments(host *jobs.Host, n *node.Node, command string) error {
+	switch command {
+	case "install-failover":
+		n.Fail(host.Own(failover.Paths...))
+		failover.Install(n)
+		return n.Err
+	case "failover":
+		failover.Run(n)
 	case "install":
 		return host.Install()
 	case "handover":

@@ -108,6 +108,7 @@ fi
 flock -w 500 8 || fail "a command of the machine does not end; reboot the host"
 claimed "$1" || exit 0
 [ ! -e "$dir/update" ] || systemctl stop ` + access.UpdateUnit + ` 2>/dev/null
+[ ! -e "$root/etc/systemd/system/` + protocol.FailoverUnit + `" ] || systemctl stop ` + protocol.FailoverUnit + ` 2>/dev/null
 [ ! -e "$dir/patch" ] || systemctl stop ` + protocol.PatchUnit + ` 2>/dev/null
 if [ -e "$dir/settings.json" ]; then
   [ -x "$agent" ] || [ -e "$dir/done/$2" ] || fail "$agent is missing, which has to undo the installation; install the host's system again"
