@@ -53,5 +53,5 @@ func watchedFields(object client.Object) string {
 	if !ok || !addons.Managed(cluster) {
 		return ""
 	}
-	return fmt.Sprint(cluster.Generation, cluster.Annotations, hold(cluster) == nil, desiredNodes(cluster))
+	return fmt.Sprint(cluster.Generation, cluster.Labels, cluster.Annotations, hold(cluster) == nil, desiredNodes(cluster))
 }

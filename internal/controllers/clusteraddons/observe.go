@@ -53,6 +53,10 @@ type Found struct {
 	RivalPort int32
 	// HasVolumes is read for storage that is not selected any more.
 	HasVolumes bool
+	// Stopped are the Deployments that are scaled to zero.
+	Stopped []plan.Ref
+	// OwnedKey is the Secret of MetalLB's speakers while it has an owner.
+	OwnedKey *plan.Ref
 }
 
 // surveyor is implemented by connections to real clusters.
@@ -150,6 +154,9 @@ func (v survey) find(ctx context.Context, name string) (found Found, err error) 
 	}[name](ctx, &found)
 	if err == nil && addons.Selected(v.cluster, name) && !found.runs() {
 		err = v.inspectImages(ctx, images[name], &found)
+	}
+	if err == nil {
+		err = v.inspectDamage(ctx, name, &found)
 	}
 	return found, err
 }

@@ -42,7 +42,7 @@ func decide(s Snapshot) plan.Decision {
 		return plan.Wait(clusterv1.InspectionFailedReason, s.ReadError).RecheckAt(s.Now.Add(waitRecheck))
 	}
 	last, report := addons.ReportOf(s.Cluster), addons.Report{Request: addons.RequestOf(s.Cluster), Addons: map[string]addons.Entry{}}
-	var actions, refused []plan.Action
+	var actions, refused, healing []plan.Action
 	recheck := settledRecheck
 	for _, name := range addons.All {
 		next := planAddon(s, name)
@@ -63,13 +63,14 @@ func decide(s Snapshot) plan.Decision {
 		default:
 			refused = slices.Concat(next.actions, refused)
 		}
+		healing = append(healing, next.healing...)
 		if next.entry.State != "" {
 			report.Addons[name] = next.entry
 		}
 		recheck = min(recheck, cmp.Or(next.recheck, recheck))
 	}
 	// The report comes first: without it, nothing would remove the objects of a Cluster that loses its selection.
-	if actions = slices.Concat(writeReport(s.Cluster, report), actions, refused); len(actions) > 0 {
+	if actions = slices.Concat(writeReport(s.Cluster, report), actions, refused, healing); len(actions) > 0 {
 		return plan.Act("ChangingAddons", "", actions...)
 	}
 	if open := report.In(addons.Queued, addons.Changing, addons.Lacking); len(open) > 0 {
@@ -96,6 +97,8 @@ func writeReport(cluster *clusterv1.Cluster, report addons.Report) []plan.Action
 type step struct {
 	entry   addons.Entry
 	actions []plan.Action
+	// healing does not count as a change, which would make a ready cluster look as if it started.
+	healing []plan.Action
 	recheck time.Duration
 }
 
@@ -109,7 +112,7 @@ func planAddon(s Snapshot, name string) step {
 	switch selected := addons.Selected(s.Cluster, name); {
 	case !selected && found.HasVolumes && found.runs():
 		next := waitIn(addons.Retained, "it serves existing volumes, and is not the default for new ones", time.Minute)
-		next.actions = a.install(parsed()[name]).actions
+		next.actions, next.healing = a.install(parsed()[name]).actions, a.heal()
 		return next
 	case found.RivalPort != 0:
 		return step{actions: []plan.Action{a.handOver()}}

@@ -22,7 +22,7 @@ type addon struct {
 }
 
 func (a addon) install(objects []*unstructured.Unstructured) step {
-	next, obsolete := step{entry: addons.Entry{State: addons.Installed}}, slices.Clone(a.Objects)
+	next, obsolete := step{entry: addons.Entry{State: addons.Installed}, healing: a.heal()}, slices.Clone(a.Objects)
 	if a.Rival != "" {
 		next.entry = addons.Entry{State: addons.Aside, Detail: a.Rival}
 	}
@@ -119,6 +119,24 @@ func (a addon) deleteAll(objects []metav1.PartialObjectMetadata, reason string) 
 			action.ResourceVersion = live.ResourceVersion
 		}
 		actions = append(actions, action)
+	}
+	return actions
+}
+
+// heal starts a Deployment without replicas. It also makes the speakers' key outlive MetalLB's controller: with a new key, a restarted
+// speaker would not hear the others, and two would announce each address.
+func (a addon) heal() (actions []plan.Action) {
+	patch := func(ref plan.Ref, reason string, operations ...plan.PatchOperation) {
+		ref.Cluster = a.cluster
+		actions = append(actions, plan.Patch{Ref: ref, Reason: reason, Operations: operations})
+	}
+	for _, ref := range a.Stopped {
+		patch(ref, "it has no replicas; slipway addons disable removes "+a.name,
+			plan.PatchOperation{Op: "test", Path: "/spec/replicas", Value: 0}, plan.PatchOperation{Op: "replace", Path: "/spec/replicas", Value: 1})
+	}
+	if key := a.OwnedKey; key != nil {
+		patch(*key, "the speakers keep their key if the controller is deleted",
+			plan.PatchOperation{Op: "test", Path: "/metadata/uid", Value: string(key.UID)}, plan.PatchOperation{Op: "remove", Path: "/metadata/ownerReferences"})
 	}
 	return actions
 }

@@ -118,6 +118,7 @@ func TestLifeOfAddons(t *testing.T) {
 	e.await(addons.Installed, addons.Metrics)
 	e.expect(true, ours(addons.Policies, "DaemonSet"), network.PoliciesFlag)
 	e.expect(true, pool(nil, nil)[0], "10.0.0.200-10.0.0.220")
+	e.damage()
 	e.move()
 	e.restore()
 	e.metricsServerOfHelm3()
@@ -132,6 +133,24 @@ func TestLifeOfAddons(t *testing.T) {
 	e.expect(false, ours(addons.Storage, "StorageClass"), "")
 	e.expect(true, ours(addons.Storage, "Namespace"), "phase:Active")
 	e.expect(true, ours(addons.Metrics, "APIService"), "name:theirs")
+}
+
+func (e testEnv) damage() {
+	key := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: speakersKey.Namespace, Name: speakersKey.Name}}
+	key.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: "controller", UID: "1"}}
+	e.Create(key)
+	agents, provisioner := ours(addons.Policies, "DaemonSet"), ours(addons.Storage, "Deployment")
+	e.Must(e.Client.Delete(e.Context(), agents))
+	e.Must(e.Client.Patch(e.Context(), provisioner, merge(`{"spec":{"replicas":0}}`)))
+	eventually.NoProblem(e, "the workloads return", func() string {
+		err := errors.Join(e.Client.Get(e.Context(), client.ObjectKeyFromObject(agents), agents), e.Client.Get(e.Context(), speakersKey, key),
+			e.Client.Get(e.Context(), client.ObjectKeyFromObject(provisioner), provisioner))
+		if replicas, _, _ := unstructured.NestedInt64(provisioner.Object, "spec", "replicas"); err != nil || replicas != 1 || len(key.OwnerReferences) > 0 {
+			return fmt.Sprint(err, replicas, key.OwnerReferences)
+		}
+		return ""
+	})
+	e.await(addons.Installed, addons.All...)
 }
 
 // move gives the Cluster another UID, as a move or a pivot does. It also drops the report, whose return shows that the controller is done.
