@@ -43,6 +43,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/clusterresourceset"
 	"github.com/slipway-project/slipway/internal/controllers/clustertopology"
 	"github.com/slipway-project/slipway/internal/controllers/defaultnetwork"
+	"github.com/slipway-project/slipway/internal/controllers/dnsspread"
 	"github.com/slipway-project/slipway/internal/controllers/kubeadmconfig"
 	"github.com/slipway-project/slipway/internal/controllers/kubeadmcontrolplane"
 	"github.com/slipway-project/slipway/internal/controllers/kubeletcertificates"
@@ -60,6 +61,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/nodetasks"
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
 	"github.com/slipway-project/slipway/internal/providers/capacity"
@@ -161,6 +163,7 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, ma
 	withCore, withDocker := !options.Disabled.Has(cli.PartCore), !options.Disabled.Has(cli.PartDocker)
 	if withCore {
 		enabled = append(coreControllers(), register(kubeletcertificates.Controller()), register(clusteraddons.Controller())) // simulated clusters have no kubelets
+		enabled = append(enabled, register(dnsspread.Controller()))
 	}
 	if withDocker {
 		enabled = append(enabled, dockerControllers(docker)...)
@@ -241,6 +244,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	operators := map[string]engine.Operator{
 		inplace.System:    updating,
 		hostcare.System:   nodeupdate.Care(updating),
+		nodetasks.System:  nodeupdate.Tasks(updating),
 		restore.System:    restoring,
 		snapshots.System:  saving,
 		hosts.System:      machines,

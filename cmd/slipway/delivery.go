@@ -12,8 +12,10 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/controllers/machinedelivery"
+	"github.com/slipway-project/slipway/internal/controllers/machinetasks"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/delivery"
+	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	dockerops "github.com/slipway-project/slipway/internal/providers/docker/operations"
 	hostops "github.com/slipway-project/slipway/internal/providers/hosts/operations"
@@ -39,7 +41,7 @@ func deliveryControllers(options cli.ControllerOptions) []registeredController {
 	if len(kinds) == 0 {
 		return nil
 	}
-	return []registeredController{register(machinedelivery.Controller(kinds))}
+	return []registeredController{register(machinedelivery.Controller(kinds)), register(machinetasks.Controller(kinds, nodeimage.AgentVersion))}
 }
 
 // addDelivery adds the operator for images and registry settings, also before the providers' bootstraps, and removes unused stored images.

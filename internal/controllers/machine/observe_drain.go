@@ -5,6 +5,7 @@ package machine
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -15,6 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -30,6 +32,8 @@ type Drain struct {
 	Namespaces map[string]map[string]string
 	// Budgets are the workload cluster's PodDisruptionBudgets. They are read only if there are Pods to evict.
 	Budgets []policyv1.PodDisruptionBudget
+	// DNS are the Pods of DNS on all Nodes. They are read only if one that serves is on this Node.
+	DNS []corev1.Pod
 }
 
 // Volumes are the volumes of a Node.
@@ -108,6 +112,13 @@ func readDrain(ctx context.Context, reader engine.Reader, workload client.Reader
 		pods.Items[i].ManagedFields = nil
 	}
 	observed.Pods = pods.Items
+	if slices.ContainsFunc(pods.Items, func(pod corev1.Pod) bool { return addons.ServesDNS(&pod) }) {
+		dns := &corev1.PodList{}
+		if err := workload.List(ctx, dns, client.InNamespace(metav1.NamespaceSystem), client.MatchingLabels(addons.DNSPods)); err != nil {
+			return fmt.Errorf("list the Pods of DNS: %w", err)
+		}
+		observed.DNS = dns.Items
+	}
 	rules := &clusterv1.MachineDrainRuleList{}
 	if err := reader.List(ctx, rules, client.InNamespace(s.Machine.Namespace)); err != nil {
 		return fmt.Errorf("list MachineDrainRules: %w", err)

@@ -42,6 +42,7 @@ func drainNode(s state) (decided plan.Decision, done bool) {
 	if err != nil {
 		return plan.Block(s.drain.reason, err.Error()).RecheckAt(s.drain.deadline), false
 	}
+	pods.spareLastDNS(s)
 	switch {
 	case pods.remaining() == 0:
 		return decided, true

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machinetasks
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/nodetasks"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+func TestTasks(t *testing.T) {
+	const install = "install the failover service on a"
+	for name, test := range map[string]struct {
+		installed, request string
+		change             func(*Snapshot)
+		want               string
+	}{
+		"existing machine":  {want: install},
+		"settled":           {installed: "new"},
+		"update of Slipway": {installed: "old", want: install},
+		"request":           {installed: "new", request: "coredns", want: "reinstall coredns from a"},
+		"other request":     {installed: "new", request: "all"},
+		"one control plane": {change: func(s *Snapshot) { *s.Cluster.Status.ControlPlane.DesiredReplicas = 1 }},
+		"joining":           {change: func(s *Snapshot) { s.Machine.Status.NodeRef.Name = "" }},
+		"paused":            {change: func(s *Snapshot) { s.Cluster.Spec.Paused = new(true) }},
+		"recent failures":   {change: func(s *Snapshot) { s.LastFailure = &plan.Failure{Count: 2, At: s.Now} }},
+		"earlier failures":  {change: func(s *Snapshot) { s.LastFailure = &plan.Failure{Count: 2, At: s.Now.Add(-time.Minute)} }, want: install},
+	} {
+		s := Snapshot{Now: time.Unix(1e9, 0), Machine: &clusterv1.Machine{}, Cluster: &clusterv1.Cluster{}, Agent: "new"}
+		s.Machine.Name, s.Machine.Status.NodeRef.Name, s.Machine.Status.Initialization.InfrastructureProvisioned = "a", "a", new(true)
+		s.Machine.Annotations = map[string]string{nodetasks.FailoverAnnotation: test.installed, addons.ReinstallAnnotation: test.request}
+		s.Cluster.Status.ControlPlane = &clusterv1.ClusterControlPlaneStatus{DesiredReplicas: new(int32(3))}
+		if test.change != nil {
+			test.change(&s)
+		}
+		actions := Plan(s).Actions
+		if test.want == "" && len(actions) > 0 || test.want != "" && (len(actions) != 2 || !strings.HasSuffix(actions[0].String(), test.want)) {
+			t.Errorf("%s: the actions are %v, want %q", name, actions, test.want)
+		}
+	}
+}
