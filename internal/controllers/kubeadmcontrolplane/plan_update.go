@@ -9,13 +9,13 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
-	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/precedence"
+	"github.com/slipway-project/slipway/internal/model/quorum"
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
@@ -192,16 +192,16 @@ func restartBlockers(s *state, machine *machineState) []string {
 
 // quorumBlockers accepts the outage of a single control plane.
 func quorumBlockers(s *state, machine *machineState) []string {
-	if len(s.all) == 1 {
-		return nil
+	evidence := quorum.ControlPlane{Voters: len(s.Etcd.Value.Voters())}
+	for _, m := range s.all {
+		member := quorum.Member{Name: m.Name, Vote: quorum.None, ServesAPI: !m.deleting && !slices.Contains(m.unhealthy, apiServer.condition)}
+		if m.hasVote {
+			member.Vote = quorum.Healthy
+		}
+		evidence.Members = append(evidence.Members, member)
 	}
-	if now := s.Etcd.Value.Without(); machine.hasVote && now.Healthy-1 < etcd.Quorum(now.Voters) {
-		return []string{fmt.Sprintf("etcd would lose its quorum meanwhile: there are %s", now)}
-	}
-	if !slices.ContainsFunc(s.active, func(other *machineState) bool {
-		return other != machine && !slices.Contains(other.unhealthy, apiServer.condition)
-	}) {
-		return []string{"no other API server is healthy"}
+	if refusal := evidence.StopRefusal(machine.Name); refusal != "" && len(s.all) > 1 {
+		return []string{refusal}
 	}
 	return nil
 }

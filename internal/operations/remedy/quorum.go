@@ -9,7 +9,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
-	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/quorum"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 )
@@ -38,10 +38,10 @@ func (a Advisor) forEtcd(cause diagnosis.Problem) []Suggestion {
 	return []Suggestion{advice(text), run("slipway recover cluster %s%s", a.Tree.Cluster.Name, operations.NamespaceFlag(a.Tree.Cluster.Namespace))}
 }
 
+// lacksMajority uses the providers' reports, because the conditions of the components are unknown without an API.
 func (a Advisor) lacksMajority() bool {
 	joined := slices.DeleteFunc(a.Tree.ControlPlaneMachines(), func(m clusterv1.Machine) bool { return !m.Status.NodeRef.IsDefined() })
-	running := slices.DeleteFunc(slices.Clone(joined), func(m clusterv1.Machine) bool {
-		return conditions.HasStatus(m.Status.Conditions, clusterv1.InfrastructureReadyCondition, metav1.ConditionFalse)
-	})
-	return len(joined) > 0 && len(running) < etcd.Quorum(len(joined))
+	return len(joined) > 0 && !quorum.Of(joined, func(m *clusterv1.Machine) bool {
+		return !conditions.HasStatus(m.Status.Conditions, clusterv1.InfrastructureReadyCondition, metav1.ConditionFalse)
+	}).Without("").HasQuorum()
 }

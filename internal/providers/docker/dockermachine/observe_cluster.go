@@ -66,7 +66,7 @@ func observeOtherControlPlanes(ctx context.Context, reader engine.Reader, snapsh
 
 // needsHandover reports whether another control plane can take over the machine's clients.
 func needsHandover(s Snapshot) bool {
-	return hasHandoverHook(s.Machine) && s.Machine.DeletionTimestamp != nil && s.OtherControlPlanes > 0
+	return handoverHook.On(s.Machine) && s.Machine.DeletionTimestamp != nil && s.OtherControlPlanes > 0
 }
 
 // observeRouting reads whether the load balancer still sends connections to the machine, and if so, the objects that

@@ -91,9 +91,9 @@ func planDeletion(s state) plan.Decision {
 	if !s.Container.OK() {
 		return waitForEngine(s)
 	}
-	if hasHandoverHook(s.Machine) {
+	if handoverHook.On(s.Machine) {
 		// The user deleted the DockerMachine before its Machine. Nothing would remove the hook later.
-		return plan.Act(clusterv1.DeletingReason, "", removeHandoverHook(s, fmt.Sprintf("its %s is being deleted, so no handover is possible", s.kind.Kind)))
+		return plan.Act(clusterv1.DeletingReason, "", handoverHook.Remove(s.Machine, fmt.Sprintf("its %s is being deleted, so no handover is possible", s.kind.Kind)))
 	}
 	// Without the container, only its volume may be left. A volume next to another object's container belongs to that
 	// object.

@@ -15,19 +15,14 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/quorum"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
 )
 
-// handoverHook is this provider's pre-terminate hook. By contract, the control plane removes a machine's etcd member
-// only after all other hooks are gone. Afterwards the machine's API server returns errors to connected clients. To
-// avoid this, the hook stays until another machine serves, the load balancer sends no new connections here, and the
-// API server has stopped gracefully, which makes its clients reconnect to the other machine.
-const handoverHook = clusterv1.PreTerminateDeleteHookAnnotationPrefix + "/slipway-docker"
-
-// maxHandoverAttempts limits attempts to stop the API server. If it does not respond, the deletion continues without
-// a handover.
-const maxHandoverAttempts = 3
+// handoverHook stays until the load balancer sends no new connections here, and the API server has stopped gracefully, which makes its
+// clients reconnect to another machine.
+const handoverHook quorum.Hook = clusterv1.PreTerminateDeleteHookAnnotationPrefix + "/slipway-docker"
 
 // loadBalancerRecheck is the interval for checking whether the load balancer has removed the machine. There is no
 // event for that.
@@ -35,12 +30,10 @@ const loadBalancerRecheck = time.Second
 
 // addHandoverHook returns the action that adds the hook to the Machine of a bootstrapped control plane.
 func addHandoverHook(s state) (hook plan.Action, needed bool) {
-	if hasHandoverHook(s.Machine) || !machines.IsControlPlane(s.Machine) || !s.bootstrapped {
+	if !s.bootstrapped {
 		return nil, false
 	}
-	intent := plan.IntentFor(machineKind, s.Machine)
-	intent.SetAnnotations(map[string]string{handoverHook: ""})
-	return plan.Apply{Object: intent, Aspect: "handover", Reason: "so that its API server stops gracefully before its etcd member is removed"}, true
+	return handoverHook.Add(s.Machine, "so that its API server stops gracefully before its etcd member is removed")
 }
 
 // planHandover decides the next actions while the Machine is terminating and the DockerMachine is not.
@@ -52,19 +45,14 @@ func planHandover(s state) plan.Decision {
 		stop := operations.StopBootstrap{ManagementID: s.id, Ref: s.target, Machine: s.key}
 		return plan.Act("MachineDeleting", "", operate(stop, "its Machine failed its health check and is being deleted"))
 	}
-	wait := plan.Wait("MachineDeleting", fmt.Sprintf("Machine %s is being deleted", s.Machine.Name))
-	if !hasHandoverHook(s.Machine) {
-		return wait
+	handover := quorum.Handover{
+		Hook: handoverHook, Cluster: s.Cluster, Machine: s.Machine, Others: s.OtherControlPlanes, Operation: operations.StopAPIServer{}, LastFailure: s.LastFailure,
 	}
-	if why, skip := skipHandover(s); skip {
-		return plan.Act("HandingOver", "", removeHandoverHook(s, why))
+	if s.Container.OK() && !s.running {
+		handover.Impossible = "its container does not run"
 	}
-	deleting := conditions.Find(s.Machine.Status.Conditions, clusterv1.DeletingCondition)
-	if deleting == nil || deleting.Reason != clusterv1.WaitingForPreTerminateHookReason {
-		return wait
-	}
-	if s.OtherControlPlanes == 0 {
-		return plan.Wait("WaitingForSuccessor", fmt.Sprintf("Machine %s is being deleted, and its API server keeps running until another control plane serves", s.Machine.Name))
+	if hold := handover.Hold(); hold != nil {
+		return *hold
 	}
 	if !s.Container.OK() {
 		return plan.Wait("ContainerEngineUnavailable", s.Container.Err).RecheckAt(s.Now.Add(engineRecheck))
@@ -74,7 +62,7 @@ func planHandover(s state) plan.Decision {
 	}
 	return plan.Act("HandingOver", "",
 		operate(operations.StopAPIServer{ManagementID: s.id, Ref: s.target, Machine: s.key}, "its clients must reconnect to another control plane"),
-		removeHandoverHook(s, "its API server has stopped"))
+		handoverHook.Remove(s.Machine, "its API server has stopped"))
 }
 
 // hasStuckJoin reports whether only the end of the bootstrap lets the control plane replace a failed Machine. It keeps the host while
@@ -89,22 +77,6 @@ func hasStuckJoin(s state) bool {
 func isNeededBySuccessor(s state) bool {
 	return s.stopped && s.bootstrapped && machines.IsControlPlane(s.Machine) && machines.HasControlPlaneHook(s.Machine) &&
 		s.OtherControlPlanes == 0 && s.Cluster != nil && s.Cluster.DeletionTimestamp == nil
-}
-
-// skipHandover reports whether the deletion continues without stopping the API server, and why.
-func skipHandover(s state) (why string, skip bool) {
-	switch {
-	case s.Cluster == nil || s.Cluster.DeletionTimestamp != nil:
-		return "its Cluster is being deleted", true
-	case s.OtherControlPlanes == 0 && !machines.HasControlPlaneHook(s.Machine):
-		return "there is no other control plane for its clients, and none will be created", true
-	case s.Container.OK() && !s.running:
-		return "its container does not run", true
-	case s.LastFailure != nil && s.LastFailure.Count >= maxHandoverAttempts:
-		return "its API server cannot be stopped: " + s.LastFailure.Message, true
-	default:
-		return "", false
-	}
 }
 
 // waitForLoadBalancer waits until the load balancer sends no new connections to the machine. It is Blocked if that needs
@@ -141,16 +113,4 @@ func routingProblem(s state) (problem string, blocked bool) {
 		}
 	}
 	return "", false
-}
-
-func hasHandoverHook(machine *clusterv1.Machine) bool {
-	if machine == nil {
-		return false
-	}
-	_, found := machine.Annotations[handoverHook]
-	return found
-}
-
-func removeHandoverHook(s state, reason string) plan.Action {
-	return plan.RemoveAnnotation(machineKind, s.Machine, handoverHook, reason)
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/quorum"
 	"github.com/slipway-project/slipway/internal/model/repair"
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
@@ -103,7 +104,7 @@ func forMachine(ctx context.Context, reader engine.Reader, object client.Object)
 // machineFingerprint leaves out the conditions that mirror the HostMachine, whose every change would else ask the host again.
 func machineFingerprint(object client.Object) string {
 	machine := object.(*clusterv1.Machine)
-	return fmt.Sprint(machine.Generation, machine.Labels, machine.Annotations, machine.Status.NodeRef, machines.ServesAPI(machine), awaitsHooks(machine),
+	return fmt.Sprint(machine.Generation, machine.Labels, machine.Annotations, machine.Status.NodeRef, machines.ServesAPI(machine), quorum.AwaitsHooks(machine),
 		repair.Asked(machine), conditions.Find(machine.Status.Conditions, repair.Condition), mayRecover(machine))
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/quorum"
 	"github.com/slipway-project/slipway/internal/model/repair"
 )
 
@@ -45,7 +46,8 @@ func (o *observer) observeRecovery(ctx context.Context, reader engine.Reader, s 
 	if err := reader.List(ctx, all, inCluster(s.Machine.Namespace, s.Machine.Spec.ClusterName)...); err != nil {
 		return err
 	}
-	s.Recovery = &Recovery{MayReboot: !machines.IsControlPlane(s.Machine) || keepsQuorum(all.Items)}
+	s.Recovery = &Recovery{MayReboot: !machines.IsControlPlane(s.Machine) || slices.ContainsFunc(all.Items, func(m clusterv1.Machine) bool { return m.UID == s.Machine.UID }) &&
+		quorum.OfMachines(all.Items).StopRefusal(s.Machine.Name) == ""}
 	last := repair.LastAttempt(s.Machine)
 	due := last.Step == "" || last.Step == repair.RestartingServices && s.Recovery.MayReboot && !s.Now.Before(last.Deadline())
 	if due && !isUnreachable(s.Host) {

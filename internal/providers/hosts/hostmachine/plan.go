@@ -79,9 +79,9 @@ func planDeletion(s Snapshot) plan.Decision {
 	switch claim := s.HostMachine.Spec.Claim; {
 	case !slices.Contains(s.HostMachine.Finalizers, hostsv1.MachineFinalizer):
 		return finish("")
-	case hasHandoverHook(s.Machine):
+	case handoverHook.On(s.Machine):
 		// The user deleted the HostMachine before its Machine. Nothing would remove the hook later.
-		return plan.Act(clusterv1.DeletingReason, "", removeHandoverHook(s, "its HostMachine is being deleted, so no handover is possible"))
+		return plan.Act(clusterv1.DeletingReason, "", handoverHook.Remove(s.Machine, "its HostMachine is being deleted, so no handover is possible"))
 	case claim != nil && hostForgotClaim(s):
 		released := &hostsv1.HostClaim{ID: claim.ID, Machine: s.HostMachine.Name, Phase: hostsv1.ClaimReleasing}
 		return plan.Act(clusterv1.DeletingReason, "", hosts.SetClaim(s.Host, released, "its HostMachine is being deleted"))

@@ -7,7 +7,6 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
@@ -41,29 +40,6 @@ func inMaintenance(s Snapshot) bool {
 
 func triesRecovery(s Snapshot) bool {
 	return mayRecover(s.Machine) && !inMaintenance(s) && !restore.InProgress(s.Cluster) && !metav1.HasAnnotation(s.Host.ObjectMeta, clusterv1.PausedAnnotation)
-}
-
-// keepsQuorum reports whether a majority of the control planes works. No failed one counts, so all of these may reboot at once.
-func keepsQuorum(all []clusterv1.Machine) bool {
-	members, working := 0, 0
-	for i := range all {
-		if machines.IsControlPlane(&all[i]) {
-			members++
-		}
-		if supportsQuorum(&all[i]) {
-			working++
-		}
-	}
-	return working > members/2
-}
-
-func supportsQuorum(machine *clusterv1.Machine) bool {
-	list, care := machine.Status.Conditions, hostcare.RecordOf(machine)
-	if care.SuspendsRepair() && care.Holds() { // a maintenance that has not begun waits for this repair
-		return false
-	}
-	return machines.ServesAPI(machine) && conditions.HasStatus(list, controlplanev1.APIServerPodHealthyCondition, metav1.ConditionTrue) &&
-		!conditions.HasStatus(list, clusterv1.HealthCheckSucceededCondition, metav1.ConditionFalse)
 }
 
 // currentAttempt returns the step that runs or is to begin. It is the zero value if only a replacement remains.
