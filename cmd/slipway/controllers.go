@@ -59,6 +59,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/workload"
 	"github.com/slipway-project/slipway/internal/etcddata/saver"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/nodetasks"
@@ -192,7 +193,7 @@ func declarations() []engine.Declaration {
 	all = slices.Concat(all, snapshotControllers(nil, cli.ControllerOptions{}), restoreControllers(nil, cli.ControllerOptions{}))
 	all = append(all, chartControllers(nil, nil, cli.ControllerOptions{})...)
 	all = append(all, patchControllers(nil, nil, cli.ControllerOptions{})...)
-	all = append(all, updateControllers(nil, nil, cli.ControllerOptions{})...)
+	all = append(all, updateControllers(nil, nil, nil, cli.ControllerOptions{})...)
 	all = append(all, extensionControllers(cli.ControllerOptions{})...)
 	declared := make([]engine.Declaration, len(all))
 	for i, registered := range all {
@@ -241,7 +242,9 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	machines := hosts.NewClient(pool, mgr.GetAPIReader())
 	saving, restoring := saver.New(ctx, mgr.GetAPIReader(), connections), newRestorer(mgr.GetAPIReader(), docker, machines, options)
 	updating := nodeupdate.Operator{Objects: restoring.Objects, Machines: restoring.Machines, Agent: restoring.Agent}
+	healer := &nodeupdate.Healer{Nodes: updating}
 	operators := map[string]engine.Operator{
+		healing.System:    healer,
 		inplace.System:    updating,
 		hostcare.System:   nodeupdate.Care(updating),
 		nodetasks.System:  nodeupdate.Tasks(updating),
@@ -261,7 +264,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	e := engine.New(mgr, engine.Options{Workloads: connections, Operators: operators, Indexes: indexes.All(), DryRun: options.DryRun, Known: objects,
 		Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers, Crashes: crashes, Unavailable: unavailableKinds(options)})
 	enabled := slices.Concat(enabledControllers(docker, fleet, machines, options), snapshotControllers(saving, options), restoreControllers(restoring, options))
-	enabled = slices.Concat(enabled, patchControllers(docker, mgr.GetCache(), options), updateControllers(updating, nodeupdate.Care(updating), options))
+	enabled = slices.Concat(enabled, patchControllers(docker, mgr.GetCache(), options), updateControllers(updating, nodeupdate.Care(updating), healer, options))
 	for _, registration := range enabled {
 		if err := registration.add(e); err != nil {
 			return err

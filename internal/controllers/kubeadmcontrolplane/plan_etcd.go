@@ -11,6 +11,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -83,6 +84,16 @@ func removeMember(s *state, ref plan.Ref, member etcd.Member, reason string) pla
 	return plan.Operate{System: etcd.System, Reason: reason, Operation: etcd.RemoveMember{
 		Ref: ref, Cluster: clusterKey(s.Snapshot), Nodes: others, Member: member,
 	}}
+}
+
+// holdForRebuild keeps the Machines and the members while one of these is rebuilt: it would count as stray, and its Machine as not joined.
+func holdForRebuild(s *state) *plan.Decision {
+	for _, machine := range s.active {
+		if record := healing.RecordOf(machine); record.Rebuilding() {
+			return new(plan.Wait("RebuildingEtcdMember", fmt.Sprintf("Machine %s: %s", machine.Name, record.Message())))
+		}
+	}
+	return nil
 }
 
 // removeStrayMember removes an etcd member that belongs to no Machine: its Machine is gone, or it was added and never

@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
@@ -106,7 +107,18 @@ func podHealthyCondition(s *state, machine *machineState, part component) metav1
 	if !found {
 		return conditions.False(part.condition, controlplanev1.DoesNotExistReason, fmt.Sprintf("Pod %s does not exist", pod))
 	}
-	return podCondition(part.condition, status)
+	condition := podCondition(part.condition, status)
+	if condition.Status != metav1.ConditionTrue && slices.ContainsFunc(s.Workload.Value.Nodes[machine.Status.NodeRef.Name].Taints, isUnreachableTaint) {
+		return conditions.False(part.condition, nodeUnreachableReason, "the kubelet has stopped reporting, so the state of the Pod is unknown")
+	}
+	return condition
+}
+
+// nodeUnreachableReason marks the condition of a mirror Pod whose status is stale.
+const nodeUnreachableReason = "NodeUnreachable"
+
+func isUnreachableTaint(taint corev1.Taint) bool {
+	return taint.Key == corev1.TaintNodeUnreachable
 }
 
 func memberHealthyCondition(s *state, machine *machineState) metav1.Condition {
@@ -181,6 +193,8 @@ func podCondition(conditionType string, status *corev1.PodStatus) metav1.Conditi
 			return conditions.False(conditionType, controlplanev1.FailedReason, containerProblem(container.Name, waiting.Reason, waiting.Message))
 		case ended != nil:
 			return conditions.False(conditionType, controlplanev1.FailedReason, containerProblem(container.Name, ended.Reason, ended.Message))
+		case container.State.Running != nil && container.RestartCount > 0, container.Ready, ptr.Deref(container.Started, false):
+			return conditions.False(conditionType, controlplanev1.ProvisioningReason, "the Pod has started, and is not ready")
 		}
 	}
 	return conditions.False(conditionType, controlplanev1.ProvisioningReason, "the Pod is starting")

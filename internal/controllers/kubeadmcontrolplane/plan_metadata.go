@@ -12,6 +12,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -46,7 +47,8 @@ func machineUpdate(s *state, machine *machineState, reason string) (plan.Patch, 
 	wanted := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{
 		Labels: machineLabels(s.Snapshot),
 		Annotations: templateAnnotations(s.ControlPlane, machine,
-			preTerminateHook, controlplanev1.RemediationForAnnotation, clusterv1.RestoredEtcdAnnotation, inplace.RecordAnnotation, hostcare.RecordAnnotation),
+			preTerminateHook, controlplanev1.RemediationForAnnotation, clusterv1.RestoredEtcdAnnotation, inplace.RecordAnnotation, hostcare.RecordAnnotation,
+			healing.RecordAnnotation),
 	}}
 	if !machine.deleting {
 		wanted.Annotations = withAnnotation(wanted.Annotations, preTerminateHook, "")

@@ -36,7 +36,7 @@ type remediationCheck func(*state, *machineState) *remediationRefusal
 // was never initialized, because it has no data to lose.
 var remediationChecks = []remediationCheck{
 	checkNoneInProgress, checkRetriesLeft, checkRetryPeriod,
-	checkNoneInCare,
+	checkNoneInCare, checkNoRebuild,
 	checkJoinNotHeld, checkNotOnlyMachine, checkNoneJoining, checkNoneDeleting, checkReachable, checkQuorum, checkOtherHealthy, checkVolumes, checkReplaceable,
 }
 
@@ -75,6 +75,13 @@ func checkRetryPeriod(s *state, machine *machineState) *remediationRefusal {
 	if due := retryNotBefore(s, machine); due.After(s.Now) {
 		return deferRemediation("it replaced Machine %s and is not replaced before %s, because of spec.remediation.retryPeriodSeconds",
 			previousAttempt(s, machine).Machine, due.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
+func checkNoRebuild(s *state, _ *machineState) *remediationRefusal {
+	if hold := holdForRebuild(s); hold != nil {
+		return deferRemediation("%s", hold.Outcome.Message)
 	}
 	return nil
 }

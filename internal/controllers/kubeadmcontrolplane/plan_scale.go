@@ -14,6 +14,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -125,7 +126,7 @@ func waitForInfrastructure(s *state) *plan.Decision {
 // correction of the spec takes effect on them at once.
 func deleteOutdatedBeforeJoin(s *state) *plan.Decision {
 	outside := slices.DeleteFunc(slices.Clone(s.outdated), func(machine *machineState) bool {
-		return !machine.joinHeld && !machine.awaitsData && !machine.failedToJoin
+		return !machine.joinHeld && !machine.awaitsData && !machine.failedToJoin || healing.RecordOf(machine).Step != "" // it had joined
 	})
 	if len(outside) == 0 {
 		return nil

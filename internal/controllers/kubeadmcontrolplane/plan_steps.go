@@ -28,6 +28,7 @@ var machineSteps = []step{
 	// Repair the existing Machines, whatever else is wrong.
 	{decide: addMissingHooks},
 	{decide: followUpdate, final: true},
+	{decide: holdForRebuild, final: true},
 	{decide: removeStrayMember},
 	{decide: releaseDeletingMachines},
 	{decide: checkMaximum, final: true},

@@ -31,12 +31,26 @@ func (c *Connections) Etcd(ctx context.Context, cluster engine.Key, nodes []stri
 	if err != nil {
 		return etcd.View{}, err
 	}
+	link.staticPods.Do(func() { go link.watchStaticPods(func() { c.events.publish(engine.WorkloadEvent{Cluster: cluster}) }) })
 	link.etcd.setSettled(c.settled(ctx, cluster))
 	view, err := link.etcd.view(ctx, nodes)
+	if err == nil && isSplitOff(view) {
+		view.Members, err = nil, fmt.Errorf("member %s runs as a cluster of its own", view.Members[0])
+	}
 	if err != nil {
 		return view, fmt.Errorf("etcd of Cluster %s: %w", cluster, err)
 	}
 	return view, nil
+}
+
+// isSplitOff reports a list from a first member that has lost its data and begun again. By that list, no other Machine would have a member.
+func isSplitOff(view etcd.View) bool {
+	for _, answer := range view.Statuses {
+		if len(view.Members) == 1 && answer.Leader != 0 && answer.Leader != view.Members[0].ID && answer.ID != view.Members[0].ID {
+			return true
+		}
+	}
+	return false
 }
 
 // statusReply is the result of reading one member's status.

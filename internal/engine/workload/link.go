@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -48,6 +49,7 @@ type link struct {
 	dialPod    podDialer
 	etcd       *etcdClients
 	addons     addonState
+	staticPods sync.Once
 
 	running context.Context // ends with stop
 	stop    context.CancelFunc

@@ -31,13 +31,15 @@ const (
 	// Reboot and Maintenance take one host out of service. They hold only a Repair that would cost the control plane a working member.
 	Reboot
 	Maintenance
+	// Rebuild gives a damaged etcd member new data. It goes before the operations that wait for healthy members.
+	Rebuild
 	count
 )
 
 var names = [count]string{
 	"a rollout", "an update in place", "the correction of a failed update", "the repair of a Machine", "a snapshot", "the snapshot before an upgrade",
 	"a restore", "a defragmentation", "the cleanup of a full etcd", "a rotation of the authorities", "a move", "a pivot",
-	"the reboot of a host", "the maintenance of a host",
+	"the reboot of a host", "the maintenance of a host", "the rebuild of an etcd member",
 }
 
 func (o Operation) String() string { return names[o] }
@@ -60,20 +62,21 @@ const b, f, w, r = Beside, First, Waits, Refused
 
 // answers has a row for the operation that wants to begin or continue. The columns are the running ones, in the same order.
 var answers = [count][count]Answer{
-	Rollout:         {b, w, w, w, b, w, w, w, b, b, w, w, w, w},
-	Update:          {w, w, w, w, b, w, w, w, b, b, w, w, w, w},
-	Correction:      {f, f, w, f, b, b, b, f, f, b, r, r, f, f},
-	Repair:          {f, w, w, w, b, b, w, w, b, b, w, w, w, w},
-	Snapshot:        {b, b, b, b, w, w, w, b, b, b, w, w, b, b},
-	UpgradeSnapshot: {b, b, b, b, w, w, w, b, b, b, w, w, b, b},
-	Restore:         {f, f, b, f, f, f, r, f, f, f, r, r, f, f},
-	Defragmentation: {w, w, w, w, w, w, w, w, w, w, w, w, w, w},
-	Reclaim:         {b, w, w, b, w, b, w, w, w, b, w, w, b, b},
-	Rotation:        {b, b, b, b, b, b, w, f, b, w, w, w, b, b},
-	Move:            {f, f, r, f, f, f, r, f, f, f, r, r, f, f},
-	Pivot:           {w, w, r, w, f, w, r, f, f, r, r, r, w, r},
-	Reboot:          {w, w, w, w, b, b, w, w, b, b, w, w, w, w},
-	Maintenance:     {b, w, w, w, b, b, w, w, b, b, w, w, w, w},
+	Rollout:         {b, w, w, w, b, w, w, w, b, b, w, w, w, w, w},
+	Update:          {w, w, w, w, b, w, w, w, b, b, w, w, w, w, w},
+	Correction:      {f, f, w, f, b, b, b, f, f, b, r, r, f, f, f},
+	Repair:          {f, w, w, w, b, b, w, w, b, b, w, w, w, w, w},
+	Snapshot:        {b, b, b, b, w, w, w, b, b, b, w, w, b, b, b},
+	UpgradeSnapshot: {b, b, b, b, w, w, w, b, b, b, w, w, b, b, b},
+	Restore:         {f, f, b, f, f, f, r, f, f, f, r, r, f, f, f},
+	Defragmentation: {w, w, w, w, w, w, w, w, w, w, w, w, w, w, w},
+	Reclaim:         {b, w, w, b, w, b, w, w, w, b, w, w, b, b, w},
+	Rotation:        {b, b, b, b, b, b, w, f, b, w, w, w, b, b, b},
+	Move:            {f, f, r, f, f, f, r, f, f, f, r, r, f, f, r},
+	Pivot:           {w, w, r, w, f, w, r, f, f, r, r, r, w, r, w},
+	Reboot:          {w, w, w, w, b, b, w, w, b, b, w, w, w, w, w},
+	Maintenance:     {b, w, w, w, b, b, w, w, b, b, w, w, w, w, w},
+	Rebuild:         {f, w, w, f, b, b, w, f, f, b, w, w, f, f, b},
 }
 
 // Decide answers for one pair.

@@ -12,6 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -33,6 +34,7 @@ func Running(cluster *clusterv1.Cluster, list ...*clusterv1.Machine) (running Se
 		if record := hostcare.RecordOf(machine); record.Holds() && machines.IsControlPlane(machine) && !machines.Deleting(machine) {
 			running = running.With(Maintenance, record.Maintenance).With(Reboot, !record.Maintenance)
 		}
+		running = running.With(Rebuild, healing.RecordOf(machine).Rebuilding() && machines.IsControlPlane(machine) && !machines.Deleting(machine))
 	}
 	return running
 }

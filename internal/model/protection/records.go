@@ -12,6 +12,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/records"
@@ -37,6 +38,7 @@ func RecordObjects() []client.Object {
 		{core, "machines", inplace.RecordAnnotation, "update in place", `text.contains('"step":"RolledBack"')`},
 		{core, "clusters", hostcare.RequestAnnotation, "reboot of hosts", `text.contains('"ended":')`},
 		{core, "machines", hostcare.RecordAnnotation, "reboot or maintenance", `false`},
+		{core, "machines", healing.RecordAnnotation, "repair", `text.contains('"step":"Done"') || text.contains('"step":"Failed"')`},
 		{core, "machinesets", inplace.RolloutAnnotation, "rollout in place", `false`},
 		{controlplanev1.GroupVersion.Group, "kubeadmcontrolplanes", controlplanev1.EtcdCareAnnotation, "defragmentation", `!text.endsWith('"done":false}]}')`},
 		{hostsv1.GroupVersion.Group, "hosts", clusterv1.MoveAnnotation, "move", `false`},

@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
 )
@@ -93,6 +94,7 @@ func works(machine *clusterv1.Machine) bool {
 	if care.SuspendsRepair() && care.Holds() { // a maintenance that has not begun waits for a repair
 		return false
 	}
-	return machines.ServesAPI(machine) && conditions.HasStatus(list, controlplanev1.APIServerPodHealthyCondition, metav1.ConditionTrue) &&
+	return machines.ServesAPI(machine) && !healing.RecordOf(machine).Rebuilding() &&
+		conditions.HasStatus(list, controlplanev1.APIServerPodHealthyCondition, metav1.ConditionTrue) &&
 		!conditions.HasStatus(list, clusterv1.HealthCheckSucceededCondition, metav1.ConditionFalse)
 }

@@ -11,14 +11,15 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 )
 
-// starting asks the services themselves, because the Node and its Pods still look ready after a quick reboot.
-func (c care) starting() string {
+// Starting names the first service that does not answer. It asks the services themselves, because the Node and its Pods still look ready
+// after a quick reboot.
+func Starting(n *node.Node) string {
 	// The kubelet opens its ports after containerd has answered. Users can change or close either.
-	if !c.Listens("10248") && !c.Listens("10250") {
+	if !n.Listens("10248") && !n.Listens("10250") {
 		return "kubelet"
 	}
 	for _, name := range slices.Backward(node.Components) {
-		if probe := c.Pod(node.Manifest(node.Manifests, name)).Main().HealthProbe(); probe.HTTP.Path != "" && !passes(probe) {
+		if probe := n.Pod(node.Manifest(node.Manifests, name)).Main().HealthProbe(); probe.HTTP.Path != "" && !passes(probe) {
 			return name
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/nodeagent/care"
 	"github.com/slipway-project/slipway/internal/nodeagent/failover"
+	"github.com/slipway-project/slipway/internal/nodeagent/heal"
 	"github.com/slipway-project/slipway/internal/nodeagent/jobs"
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/reinstall"
@@ -23,7 +24,7 @@ import (
 
 const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | stage | endpoint |\n" +
 	"  install-failover | failover | reinstall ADDON |\n" +
-	"  stop-apiserver | update COMMAND ID ... | update-unit | restore COMMAND ID ... | care COMMAND ID | withdraw | rejoin"
+	"  stop-apiserver | update COMMAND ID ... | update-unit | restore COMMAND ID ... | care COMMAND ID | heal COMMAND ... | withdraw | rejoin"
 
 // Main runs the command of the process, and ends it.
 func Main() {
@@ -51,6 +52,10 @@ func run(args []string) error {
 	}
 	if len(args) == 3 && args[0] == "care" {
 		care.Run(n, host, args[1], args[2], os.Stdin, os.Stdout)
+		return n.Err
+	}
+	if len(args) >= 2 && args[0] == "heal" {
+		heal.Run(n, args[1], args[2:], os.Stdout)
 		return n.Err
 	}
 	if len(args) == 3 && args[0] == "import" {

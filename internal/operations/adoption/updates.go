@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/slipway-project/slipway/internal/model/hardening"
+	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/records"
@@ -52,6 +53,8 @@ func (o Options) checkOwnUpdates(ctx context.Context) error {
 					records.Repair("machine."+kind.Group, object, inplace.RecordAnnotation+"-")+" "+inplace.EndedAnnotation+"=abandoned")
 			case hostcare.RecordOf(object).Step != "":
 				return fmt.Errorf("Cluster API would replace %s, or leave it cordoned: %s", referenceOf(object), hostcare.RecordOf(object).Message(object))
+			case healing.RecordOf(object).Rebuilding():
+				return fmt.Errorf("Cluster API cannot continue the repair of %s; wait for its end: %s", referenceOf(object), healing.RecordOf(object).Message())
 			case inplace.RolloutOf(object).Mixed:
 				return fmt.Errorf(unfinished, referenceOf(object), records.Repair("machineset."+kind.Group, object, inplace.RolloutAnnotation+"-"))
 			case kind == machineKind && localvolumes.Unguarded(object) != "":

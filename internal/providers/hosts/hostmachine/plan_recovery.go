@@ -10,6 +10,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -24,7 +25,7 @@ import (
 // question, because a Machine that cannot be replaced needs these steps most.
 func mayRecover(machine *clusterv1.Machine) bool {
 	if !machines.AwaitsRemediation(machine) || !machine.Status.NodeRef.IsDefined() || machines.SkipsHealthChecks(machine) ||
-		metav1.HasAnnotation(machine.ObjectMeta, clusterv1.RemediateMachineAnnotation) {
+		metav1.HasAnnotation(machine.ObjectMeta, clusterv1.RemediateMachineAnnotation) || healing.RecordOf(machine).Rebuilding() {
 		return false
 	}
 	// A kubelet would register a deleted Node again without the labels and taints of kubeadm.

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machineheal
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/healing"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/restore"
+)
+
+const (
+	name = "machineheal"
+	// A part that breaks more often than this within limitPeriod has a cause that a repair does not remove.
+	maxStarts, maxRebuilds = 5, 2
+	limitPeriod            = 24 * time.Hour
+	// startDelay leaves time to an administrator who restarts a service, or moves a manifest away and back.
+	startDelay = 20 * time.Second
+
+	minPollInterval, maxPollInterval = 3 * time.Second, time.Minute
+)
+
+// patience limits each step, because a rebuild holds the replacement of all control planes.
+var patience = map[healing.Step]time.Duration{
+	healing.Requested: 20 * time.Second, healing.Starting: time.Minute, healing.Removing: 3 * time.Minute,
+	healing.Joining: 15 * time.Minute, healing.Verifying: 6 * time.Minute,
+}
+
+var machineKind = clusterv1.GroupVersion.WithKind(clusterv1.MachineKind)
+
+// Status is empty, because the Machines have the conditions.
+type Status struct{}
+
+// Plan takes one step for one Machine, so that the next step sees its result. An action that has failed delays no other Machine.
+func Plan(snapshot Snapshot) plan.Plan[Status] {
+	s := newState(snapshot)
+	var marks, step []plan.Action
+	var recheck time.Time
+	for _, m := range s.Machines {
+		if mark := machines.ApplyCondition(m.Machine, s.conditionOf(m), s.Now, name, "parts", "the state of its parts has changed"); mark != nil {
+			marks = append(marks, mark)
+		}
+		if next := s.next(m); len(next) > 0 && (step == nil || slices.ContainsFunc(step, s.LastFailure.Of)) {
+			step = next
+		}
+		recheck = plan.Earliest(recheck, m.KeepAt, s.nextPoll(m))
+	}
+	if at := slices.IndexFunc(s.Machines, func(m Machine) bool { return m.Unkept }); at >= 0 && step == nil && !restore.InProgress(s.Cluster) {
+		keep := healing.Keep{Machine: plan.RefTo(machineKind, s.Machines[at]), Stamp: healing.Stamp(s.Machines[at].Machine)}
+		step = []plan.Action{plan.Operate{System: healing.System, Operation: keep, Reason: "so that a deleted one can return", NoEvent: true}}
+	}
+	// A first record tests the version of its Machine, so it goes before the conditions. An operation may fail, so it follows them.
+	actions := slices.Concat(marks, step)
+	if len(step) > 0 && step[0].Verb() != "operate" {
+		actions = step
+	}
+	if len(actions) > 0 {
+		return plan.New(plan.Act(healing.RepairingReason, "", actions...), Status{})
+	}
+	return plan.New(plan.Converge("NoStepDue").RecheckAt(recheck), Status{})
+}
+
+func (s state) nextPoll(m Machine) time.Time {
+	switch from := m.suspectFrom(s.Now); {
+	case m.Unsupported:
+		return time.Time{}
+	case !s.suspects(m):
+		return from
+	default:
+		return s.Now.Add(min(minPollInterval+s.Now.Sub(from)/10, maxPollInterval))
+	}
+}
+
+func (s state) next(m Machine) []plan.Action {
+	switch record := m.record(); {
+	case !record.Active():
+		return s.begin(m)
+	case record.Step == healing.Unknown:
+		return nil
+	case restore.InProgress(s.Cluster):
+		return s.fail(m, "a restore of etcd has begun")
+	case m.Unsupported || machines.Deleting(m.Machine):
+		return s.fail(m, cmp.Or(m.obstacle(), m.Silence))
+	case m.Report == nil || m.obstacle() != "":
+		return s.wait(m, cmp.Or(m.obstacle(), "the machine does not answer: "+m.Silence))
+	case record.Step == healing.Requested:
+		return s.answerRequest(m)
+	case record.Step == healing.Starting:
+		restart := record.ByUser && record.Cause == ""
+		return s.operate(m, m, healing.Verifying, "start", healing.Stamp(m.Machine), fmt.Sprint(restart))
+	case record.Step == healing.Removing:
+		return s.remove(m)
+	case record.Step == healing.Joining:
+		return s.join(m)
+	}
+	return s.verify(m)
+}
+
+// begin starts a repair without a request.
+func (s state) begin(m Machine) []plan.Action {
+	found, record := s.findingOf(m), m.record().Next(s.Now)
+	switch shown := m.condition(healing.Condition); {
+	case found.reason == "" || found.refusal != "" || s.needsUser(m, found) != "":
+		return nil
+	case found.reason == healing.EtcdDamagedReason:
+		record.Rebuilds = append(s.recent(record.Rebuilds), record.Since)
+		return s.beginRebuild(m, record, found)
+	case shown == nil || s.Now.Sub(shown.LastTransitionTime.Time) < startDelay:
+		return nil
+	}
+	record.Starts = append(s.recent(record.Starts), record.Since)
+	return s.beginStart(m, record, found)
+}
+
+func (s state) recent(times []time.Time) []time.Time {
+	return slices.DeleteFunc(slices.Clone(times), func(at time.Time) bool { return s.Now.Sub(at) > limitPeriod })
+}
+
+// needsUser explains why a finding is repaired only on request; empty if it needs none.
+func (s state) needsUser(m Machine, found finding) string {
+	switch rebuilds := found.reason == healing.EtcdDamagedReason; {
+	case !m.Checked:
+		return "no MachineHealthCheck repairs this Machine"
+	case metav1.HasAnnotation(m.ObjectMeta, clusterv1.RemediateMachineAnnotation):
+		return "a user has requested its replacement"
+	case m.Host != nil && metav1.HasAnnotation(m.Host.ObjectMeta, hostsv1.MaintenanceAnnotation) && !rebuilds:
+		return "its Host is in maintenance"
+	case rebuilds && len(s.recent(m.record().Rebuilds)) >= maxRebuilds:
+		return fmt.Sprintf("it was rebuilt %d times within a day, so check its disk", maxRebuilds)
+	case rebuilds && s.memberOf(m).ID == 0 && !m.Report.Etcd.Parked:
+		return "a user may have removed it on purpose"
+	case rebuilds:
+	case m.Host == nil:
+		return "only the services of hosts are started without a request"
+	case len(s.recent(m.record().Starts)) >= maxStarts:
+		return fmt.Sprintf("it was repaired %d times within a day", maxStarts)
+	case slices.Contains(m.missing(), "etcd") && s.majorityRefusal(m) != "":
+		return "a user may be restoring etcd"
+	}
+	return ""
+}
+
+func (s state) answerRequest(m Machine) []plan.Action {
+	switch found, record := s.findingOf(m), m.record(); {
+	case found.refusal != "":
+		return s.wait(m, found.message+": "+found.refusal)
+	case found.reason == healing.EtcdDamagedReason, found.reason == "" && record.Force:
+		if refusal := s.rebuildRefusal(m); refusal != "" {
+			return s.wait(m, refusal)
+		}
+		return s.beginRebuild(m, record, found)
+	case s.unwell(m) == "":
+		return write(m, record.At(healing.Done, s.Now))
+	case record.Started:
+		return s.wait(m, s.unwell(m))
+	default:
+		return s.beginStart(m, record, found)
+	}
+}
+
+func (s state) beginStart(m Machine, record healing.Record, found finding) []plan.Action {
+	record.Started, record.Cause = true, found.message
+	return write(m, record.At(healing.Starting, s.Now))
+}
+
+// verify notices damage that a stopped service has hidden.
+func (s state) verify(m Machine) []plan.Action {
+	found, record := s.findingOf(m), m.record()
+	switch rebuilds := !record.Rebuild && (found.reason == healing.EtcdDamagedReason || found.reason == "" && record.Force); {
+	case rebuilds && record.ByUser:
+		return write(m, record.At(healing.Requested, s.Now))
+	case rebuilds, found.reason != "" && s.Now.Sub(record.Since) > patience[healing.Starting]:
+		return s.fail(m, found.message)
+	case s.unwell(m) != "":
+		return s.wait(m, s.unwell(m))
+	}
+	return write(m, record.At(healing.Done, s.Now))
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package repairing is the user's side of the repair of a machine's parts: its request and its progress.
+package repairing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/healing"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/records"
+	"github.com/slipway-project/slipway/internal/operations"
+)
+
+// Request is the input of slipway repair machine.
+type Request struct {
+	RebuildEtcd bool
+	Timeout     time.Duration
+}
+
+// Run returns the result when the Machine works. It follows a repair that has already begun.
+func (r Request) Run(ctx context.Context, c client.Client, key client.ObjectKey, now time.Time, report func(string)) (string, error) {
+	if err := retry.RetryOnConflict(retry.DefaultBackoff, func() error { return r.submit(ctx, c, key, now) }); err != nil {
+		return "", fmt.Errorf("cannot repair Machine %s: %w", key.Name, err)
+	}
+	var last healing.Record
+	err := wait.PollUntilContextTimeout(ctx, time.Second, r.Timeout, true, func(ctx context.Context) (bool, error) {
+		machine := &clusterv1.Machine{}
+		if err := c.Get(ctx, key, machine); apierrors.IsNotFound(err) {
+			return false, err
+		} else if err != nil {
+			return false, nil // the machine may be one of the management cluster
+		}
+		record := healing.RecordOf(machine)
+		if record.Cause != last.Cause && record.Cause != "" {
+			report(record.Cause)
+		}
+		if record.Progress() != last.Progress() && record.Active() {
+			report(record.Progress())
+		}
+		last = record
+		return !record.Active(), nil
+	})
+	switch {
+	case wait.Interrupted(err) && ctx.Err() == nil:
+		return "", fmt.Errorf("Machine %s is not repaired after %s, and the controllers continue: %s", key.Name, r.Timeout, last.Progress())
+	case err != nil:
+		return "", err
+	case last.Step != healing.Done:
+		return "", fmt.Errorf("Machine %s is not repaired: %s", key.Name, cmp.Or(last.Detail, "its record was removed"))
+	case last.Rebuild:
+		return fmt.Sprintf("The etcd member of Machine %s is rebuilt. Any old data is in its data directory, as member.before-rebuild-%d.", key.Name, last.ID), nil
+	case last.Started:
+		return fmt.Sprintf("Machine %s works again.", key.Name), nil
+	}
+	return fmt.Sprintf("Machine %s works, and needs no repair.", key.Name), nil
+}
+
+func (r Request) submit(ctx context.Context, c client.Client, key client.ObjectKey, now time.Time) error {
+	machine, cluster := &clusterv1.Machine{}, &clusterv1.Cluster{}
+	if err := c.Get(ctx, key, machine); err != nil {
+		return err
+	}
+	if err := c.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: machine.Spec.ClusterName}, cluster); err != nil {
+		return err
+	}
+	switch paused, why := lifecycle.Paused(cluster, machine); {
+	case paused:
+		return errors.New(why)
+	case metav1.HasAnnotation(cluster.ObjectMeta, clusterv1.PausedAnnotation):
+		return errors.New("its Cluster has the annotation " + clusterv1.PausedAnnotation)
+	case machines.Deleting(machine) || cluster.DeletionTimestamp != nil:
+		return errors.New("it is being deleted")
+	case r.RebuildEtcd && !machines.IsControlPlane(machine):
+		return errors.New("a worker has no etcd member; omit --rebuild-etcd")
+	}
+	record := healing.RecordOf(machine)
+	if !record.Active() || record.Step == healing.Unknown {
+		record = record.Next(now)
+	}
+	record.ByUser, record.Force = true, record.Force || r.RebuildEtcd
+	changed := machine.DeepCopy()
+	metav1.SetMetaDataAnnotation(&changed.ObjectMeta, healing.RecordAnnotation, records.Encode(record))
+	return c.Patch(ctx, changed, client.MergeFromWithOptions(machine, client.MergeFromWithOptimisticLock{}), operations.FieldOwner)
+}
