@@ -193,7 +193,7 @@ func podCondition(conditionType string, status *corev1.PodStatus) metav1.Conditi
 			return conditions.False(conditionType, controlplanev1.FailedReason, containerProblem(container.Name, waiting.Reason, waiting.Message))
 		case ended != nil:
 			return conditions.False(conditionType, controlplanev1.FailedReason, containerProblem(container.Name, ended.Reason, ended.Message))
-		case container.State.Running != nil && container.RestartCount > 0, container.Ready, ptr.Deref(container.Started, false):
+		case container.Ready, ptr.Deref(container.Started, false):
 			return conditions.False(conditionType, controlplanev1.ProvisioningReason, "the Pod has started, and is not ready")
 		}
 	}

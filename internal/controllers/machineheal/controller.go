@@ -22,7 +22,7 @@ import (
 
 // Nodes reads the machines of built-in providers.
 type Nodes interface {
-	// Inspect returns access.ErrUnsupported for other providers.
+	// Inspect returns healing.ErrUnsupported for other providers.
 	Inspect(ctx context.Context, machine *clusterv1.Machine) (healing.Report, error)
 	Kept(machine *clusterv1.Machine) (kept bool, retry time.Time)
 }

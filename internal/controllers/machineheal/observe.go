@@ -25,7 +25,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
 	"github.com/slipway-project/slipway/internal/model/restore"
-	"github.com/slipway-project/slipway/internal/providers/access"
 )
 
 // Snapshot is the input of Plan.
@@ -126,7 +125,7 @@ func (o observer) inspect(ctx context.Context, s Snapshot) {
 		case s.suspects(*m) || all && m.hasEtcd() && m.Status.NodeRef.IsDefined():
 			group.Go(func() {
 				if report, err := o.nodes.Inspect(ctx, m.Machine); err != nil {
-					m.Silence, m.Unsupported = err.Error(), errors.Is(err, access.ErrUnsupported)
+					m.Silence, m.Unsupported = err.Error(), errors.Is(err, healing.ErrUnsupported)
 				} else {
 					m.Report = &report
 				}
@@ -148,7 +147,8 @@ func readHealthChecks(ctx context.Context, reader engine.Reader, s Snapshot) err
 	for i, m := range s.Machines {
 		if check := checks.ResponsibleFor(m.Machine); check != nil && !metav1.HasAnnotation(check.ObjectMeta, clusterv1.PausedAnnotation) {
 			limit := check.Spec.Remediation.TriggerIf.UnhealthyLessThanOrEqualTo // with 0, a check only reports
-			s.Machines[i].Checked = !machines.SkipsHealthChecks(m.Machine) && (limit == nil || strings.TrimSuffix(limit.String(), "%") != "0")
+			s.Machines[i].Checked = !machines.SkipsHealthChecks(m.Machine) && check.Spec.Remediation.TemplateRef.Name == "" &&
+				(limit == nil || strings.TrimSuffix(limit.String(), "%") != "0")
 		}
 	}
 	return err

@@ -114,6 +114,8 @@ func (s state) begin(m Machine) []plan.Action {
 	case found.reason == healing.EtcdDamagedReason:
 		record.Rebuilds = append(s.recent(record.Rebuilds), record.Since)
 		return s.beginRebuild(m, record, found)
+	case found.reason == healing.ServiceStoppedReason && machines.RemediationRequested(m.Machine):
+		return nil // its provider restarts them, and then reboots
 	case shown == nil || s.Now.Sub(shown.LastTransitionTime.Time) < startDelay:
 		return nil
 	}

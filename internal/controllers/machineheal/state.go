@@ -118,6 +118,8 @@ func (s state) findingOf(m Machine) finding {
 	case m.Report == nil || m.obstacle() != "":
 	case m.Report.FullDisk != "":
 		return finding{healing.DiskFullReason, "the disk with " + m.Report.FullDisk + " is full", "free some space on the machine"}
+	case s.damage(m) != "" && !slices.Contains(m.Report.Stopped, "kubelet") && !slices.Contains(m.Report.Stopped, "containerd"):
+		return finding{healing.EtcdDamagedReason, "its etcd member is damaged: " + s.damage(m), s.rebuildRefusal(m)}
 	case len(m.Report.Stopped) > 0:
 		return finding{reason: healing.ServiceStoppedReason, message: "services do not run: " + strings.Join(m.Report.Stopped, ", ")}
 	case len(m.missing()) > 0:
@@ -126,8 +128,6 @@ func (s state) findingOf(m Machine) finding {
 			found.refusal = "the machine has no copy; put the file back, or replace the Machine"
 		}
 		return found
-	case s.damage(m) != "":
-		return finding{healing.EtcdDamagedReason, "its etcd member is damaged: " + s.damage(m), s.rebuildRefusal(m)}
 	}
 	return finding{}
 }

@@ -110,7 +110,7 @@ func (s state) majorityRefusal(m Machine) string {
 	}
 	evidence.Voters = max(len(evidence.Members), len(etcd.View{Members: s.agreed.Members}.Voters()))
 	if left := evidence.Without(m.Name); !left.HasQuorum() {
-		return fmt.Sprintf("the other members are no healthy majority (%s)", left)
+		return fmt.Sprintf("%s (%s)", healing.NoMajority, left)
 	}
 	return evidence.StopRefusal(m.Name)
 }

@@ -12,11 +12,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/repair"
 )
 
 const inCare = "its host is in maintenance, or in a planned reboot"
@@ -89,7 +91,7 @@ func evaluate(s Snapshot, machine *clusterv1.Machine, node *Node) target {
 	case node == nil:
 		t = checkNodeStartup(s, t)
 	default:
-		t = checkNodeConditions(s, node, t)
+		t = checkAPIServer(s, checkNodeConditions(s, node, t))
 	}
 	t = checkExpressions(s, node, t)
 	if t.health == undetermined && t.message == "" {
@@ -206,6 +208,27 @@ func checkNodeConditions(s Snapshot, node *Node, t target) target {
 	}
 	return t
 }
+
+// checkAPIServer gives a failed API server the timeout of a silent Node. With kubeadm alone, the one causes the other; on containers and
+// hosts the kubelet changes to another server. A missing mirror Pod proves nothing, because a webhook can refuse it.
+func checkAPIServer(s Snapshot, t target) target {
+	server := conditions.Find(t.machine.Status.Conditions, controlplanev1.APIServerPodHealthyCondition)
+	failed := server != nil && (server.Reason == controlplanev1.FailedReason || server.Reason == controlplanev1.ProvisioningReason)
+	builtIn := repair.OnHost(t.machine) || slices.Contains([]string{"DockerMachine", "DevMachine"}, t.machine.Spec.InfrastructureRef.Kind)
+	if !failed || !builtIn || t.health == unhealthy || !conditions.HasStatus(t.machine.Status.Conditions, clusterv1.NodeReadyCondition, metav1.ConditionTrue) {
+		return t
+	}
+	for _, watched := range s.HealthCheck.Spec.Checks.UnhealthyNodeConditions {
+		if since := server.LastTransitionTime.Time; watched.Type == corev1.NodeReady && watched.Status == corev1.ConditionUnknown {
+			timeout := max(seconds(watched.TimeoutSeconds), minAPIServerTimeout)
+			return t.unhealthyAfter(s, since, timeout, clusterv1.UnhealthyMachineReason, "its API server is not ready since "+timestamp(since))
+		}
+	}
+	return t
+}
+
+// minAPIServerTimeout covers the start of an API server, and lets the rebuild of an etcd member begin first.
+const minAPIServerTimeout = 5 * time.Minute
 
 // notReadySince returns when the Machine reported that its Node is not ready. The times in a Node come from another clock. If
 // that clock is slow by more than the timeout, each new Node would seem unhealthy before it is ready, and be replaced.

@@ -3,6 +3,7 @@
 package healing
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -12,6 +13,9 @@ import (
 
 // System names the operator of these operations.
 const System = "healing"
+
+// ErrUnsupported reports a Machine without the agent.
+var ErrUnsupported = errors.New("only containers and hosts can be repaired; delete the Machine to replace it")
 
 // Operation is a command of the agent. The operator refuses it if the Machine has another Record by then.
 type Operation struct {

@@ -34,6 +34,9 @@ const (
 // Refused precedes, in the message of Condition, the cause for which a command would be refused too.
 const Refused = "; it cannot be repaired now: "
 
+// NoMajority begins one such cause.
+const NoMajority = "the other members are no healthy majority"
+
 // Step is the state of a Record.
 type Step string
 

@@ -47,6 +47,8 @@ type Handover struct {
 	Hook    Hook
 	Cluster *clusterv1.Cluster
 	Machine *clusterv1.Machine
+	// Bootstrapped is true if kubeadm has succeeded on the machine.
+	Bootstrapped bool
 	// Others is machines.OtherServingControlPlanes.
 	Others int
 	// Impossible explains why the provider cannot reach the machine; empty if it can.
@@ -59,7 +61,10 @@ type Handover struct {
 // Hold waits, or releases the Machine without a handover. It returns nil when the provider has to move the clients.
 func (h Handover) Hold() *plan.Decision {
 	deleting := fmt.Sprintf("Machine %s is being deleted", h.Machine.Name)
+	add, lacksHook := h.Hook.Add(h.Machine, "it was deleted during its bootstrap, and serves until a successor has joined")
 	switch why := h.skipReason(); {
+	case lacksHook && why == "" && h.Bootstrapped && h.Others == 0:
+		return new(plan.Act("MachineDeleting", "", add))
 	case h.Hook.On(h.Machine) && why != "":
 		return new(plan.Act("HandingOver", "", h.Hook.Remove(h.Machine, why)))
 	case !h.Hook.On(h.Machine) || !AwaitsHooks(h.Machine):

@@ -171,15 +171,15 @@ func TestStarting(t *testing.T) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(int(status.Load())) }))
 	defer server.Close()
 	h := newTestHost(t)
-	got := []string{h.care().starting()}
+	got := []string{Starting(h.care().Node)}
 	h.write("/proc/net/tcp", "0: 0100007F:2808 00000000:0000 0A 0:0\n")
-	got = append(got, h.care().starting())
+	got = append(got, Starting(h.care().Node))
 	h.write(node.Manifest(node.Manifests, node.APIServer), fmt.Sprintf(`{metadata: {name: a}, spec: {containers: [{name: a,
 ports: [{name: probe, containerPort: %d}], readinessProbe: {httpGet: {scheme: HTTPS, port: probe, path: /readyz}}}]}}`,
 		server.Listener.Addr().(*net.TCPAddr).Port))
 	for _, code := range []int32{http.StatusInternalServerError, http.StatusOK} {
 		status.Store(code)
-		got = append(got, h.care().starting())
+		got = append(got, Starting(h.care().Node))
 	}
 	if want := []string{"kubelet", "", node.APIServer, ""}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

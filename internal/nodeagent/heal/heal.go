@@ -114,6 +114,9 @@ func (h heal) stopped() []string {
 	if h.Has("/etc/systemd/system/slipway-endpoint.service") && !h.Has(hostFolder+"/retired") {
 		units = append(units, "slipway-endpoint")
 	}
+	if h.Has("/etc/systemd/system/slipway-failover.service") {
+		units = append(units, "slipway-failover")
+	}
 	return slices.DeleteFunc(units, func(unit string) bool {
 		return !slices.Contains([]string{"inactive", "failed"}, h.unitState(unit+".service"))
 	})

@@ -40,7 +40,7 @@ var (
 	ownWord = regexp.MustCompile(`^[\w.,:/=-]{0,120}$`)
 	// records are the annotations with the state of an operation. Others in JSON can be copies of a spec.
 	records = regexp.MustCompile(`slipway\.dev/(in-place-update|etcd-restore|etcd-care|snapshots|authority-rotation|addons-report|local-volumes|origin|` +
-		`host-care|reboot|rebooted|repair-attempt|helm-release|resolved-chart)$`)
+		`host-care|reboot|rebooted|repair-attempt|part-repair|helm-release|resolved-chart)$`)
 )
 
 // isShown decides on a text. Paths have no elements for the items of lists.

@@ -110,6 +110,9 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	if diagnosis.IsAboutAddons(cause.Condition) {
 		return a.forAddons(cause)
 	}
+	if steps := a.forParts(cause); steps != nil {
+		return steps
+	}
 	if steps := a.forHostCare(cause); steps != nil {
 		return steps
 	}
@@ -144,7 +147,7 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	} else if cause.GetDeletionTimestamp() != nil {
 		steps = a.forDeletion(cause)
 	} else if known := advisersByKind[cause.Kind]; known != nil {
-		steps = known(a, cause)
+		steps = append(a.tryRepair(cause), known(a, cause)...)
 	}
 	steps = a.withVolumeWarning(steps)
 	return append(steps, run("kubectl describe %s %s%s", kubectlResource(cause.Object), cause.GetName(), operations.NamespaceFlag(cause.GetNamespace())))

@@ -4,6 +4,7 @@ package nodeupdate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -53,7 +54,9 @@ func (h *Healer) Inspect(ctx context.Context, machine *clusterv1.Machine) (repor
 	connecting, cancel := context.WithTimeout(ctx, progressTimeout)
 	defer cancel()
 	on, err := h.Nodes.Machines.Connect(connecting, machine)
-	if err == nil {
+	if errors.Is(err, access.ErrUnsupported) {
+		err = healing.ErrUnsupported
+	} else if err == nil {
 		err = h.Nodes.Agent.Ask(ctx, on, access.Call{Args: []string{"heal", "inspect"}, Limit: inspectionTimeout}, &report)
 	}
 	return report, err

@@ -47,6 +47,7 @@ func planHandover(s state) plan.Decision {
 	}
 	handover := quorum.Handover{
 		Hook: handoverHook, Cluster: s.Cluster, Machine: s.Machine, Others: s.OtherControlPlanes, Operation: operations.StopAPIServer{}, LastFailure: s.LastFailure,
+		Bootstrapped: s.bootstrapped,
 	}
 	if s.Container.OK() && !s.running {
 		handover.Impossible = "its container does not run"

@@ -60,6 +60,8 @@ type Snapshot struct {
 	Problem  *hosts.Problem
 	// Bundles has the existing bundles of the Machine's version and of OtherVersions.
 	Bundles map[string]operations.Bundle
+	// LacksBundle is true if a machine that has joined could not be installed again, as after a restore of the management cluster elsewhere.
+	LacksBundle bool
 	// OwnCluster is the name of the Cluster in which the controllers run; empty if they do not manage it.
 	OwnCluster string
 	// Supplies are the files of the controllers, for a new control plane of their own cluster.
@@ -94,6 +96,10 @@ func (o *observer) observe(ctx context.Context, reader engine.Reader, key engine
 	}
 	if s.Machine == nil || s.Cluster == nil || !holdsActiveClaim(s) {
 		return s, nil
+	}
+	if architecture := s.Host.Status.System.Architecture; bootstrapped(s.HostMachine) && architecture != "" && !machines.Deleting(s.Machine) {
+		_, missing := o.remote.Bundle(s.Machine.Spec.Version, architecture)
+		s.LacksBundle = missing != nil
 	}
 	if err := observeOtherMachines(ctx, reader, &s); err != nil {
 		return s, err

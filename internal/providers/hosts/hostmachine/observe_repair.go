@@ -46,8 +46,8 @@ func (o *observer) observeRecovery(ctx context.Context, reader engine.Reader, s 
 	if err := reader.List(ctx, all, inCluster(s.Machine.Namespace, s.Machine.Spec.ClusterName)...); err != nil {
 		return err
 	}
-	s.Recovery = &Recovery{MayReboot: !machines.IsControlPlane(s.Machine) || slices.ContainsFunc(all.Items, func(m clusterv1.Machine) bool { return m.UID == s.Machine.UID }) &&
-		quorum.OfMachines(all.Items).StopRefusal(s.Machine.Name) == ""}
+	listed := slices.ContainsFunc(all.Items, func(m clusterv1.Machine) bool { return m.UID == s.Machine.UID }) // the list depends on a label
+	s.Recovery = &Recovery{MayReboot: !machines.IsControlPlane(s.Machine) || listed && quorum.OfMachines(all.Items).StopRefusal(s.Machine.Name) == ""}
 	last := repair.LastAttempt(s.Machine)
 	due := last.Step == "" || last.Step == repair.RestartingServices && s.Recovery.MayReboot && !s.Now.Before(last.Deadline())
 	if due && !isUnreachable(s.Host) {

@@ -21,6 +21,7 @@ func addHandoverHook(s Snapshot) (hook plan.Action, needed bool) {
 func planHandover(s Snapshot) plan.Decision {
 	handover := quorum.Handover{
 		Hook: handoverHook, Cluster: s.Cluster, Machine: s.Machine, Others: s.OtherControlPlanes, Operation: operations.HandOver{}, LastFailure: s.LastFailure,
+		Bootstrapped: bootstrapped(s.HostMachine),
 	}
 	if !holdsActiveClaim(s) {
 		handover.Impossible = "it has no Host"

@@ -47,6 +47,11 @@ func status(s Snapshot, outcome plan.Outcome) hostsv1.HostMachineStatus {
 		conditions.Part{Type: deleting.Type, Condition: &deleting, Negative: true})
 	next.Conditions = conditions.Update(old.Conditions, s.HostMachine.Generation, s.Now, machines.WithIgnoredFields(ready, bootstrap.Message),
 		claimed, bootstrap, healthy, deleting, lifecycle.PausedCondition(lifecycle.Paused(s.Cluster, s.HostMachine)))
+	if s.LacksBundle {
+		lacks := conditions.False(hosts.BundleCondition, hostsv1.BundleNotAvailableReason,
+			"the controllers have no programs to replace or add a machine; on their machine, run "+buildCommand(s, s.Machine.Spec.Version))
+		next.Conditions = append(next.Conditions, conditions.Update(old.Conditions, s.HostMachine.Generation, s.Now, lacks)...)
+	}
 	return next
 }
 

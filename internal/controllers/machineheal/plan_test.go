@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machineheal
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/healing"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/plan"
+)
+
+// damaged returns control planes of which the first has a corrupt database. test/repairs follows whole repairs on etcd itself.
+func damaged(count int) Snapshot {
+	s, members := Snapshot{Now: time.Unix(1e9, 0), Cluster: &clusterv1.Cluster{}}, make([]etcd.Member, count)
+	for i := range count {
+		name := fmt.Sprint("m", i)
+		members[i] = etcd.Member{ID: uint64(i + 1), Name: name, PeerURLs: []string{name}}
+		machine := &clusterv1.Machine{ObjectMeta: metav1.ObjectMeta{
+			Name: name, Labels: map[string]string{clusterv1.MachineControlPlaneLabel: ""}, Annotations: map[string]string{},
+		}}
+		machine.Status.NodeRef.Name = name
+		for _, conditionType := range append([]string{clusterv1.InfrastructureReadyCondition, clusterv1.NodeReadyCondition}, componentConditions...) {
+			machine.Status.Conditions = append(machine.Status.Conditions, conditions.True(conditionType, "", ""))
+		}
+		own := healing.Member{Name: name, PeerURL: name, Room: 1 << 30, ID: members[i].ID, Members: members}
+		s.Machines = append(s.Machines, Machine{Machine: machine, Checked: true, Report: &healing.Report{Etcd: own}})
+	}
+	corrupt(s.Machines[0])
+	return s
+}
+
+func corrupt(m Machine) {
+	m.Report.Etcd.Err, m.Report.Etcd.Damage = "no answer", "its database is corrupt"
+}
+
+func TestFirstAction(t *testing.T) {
+	annotate := func(i int, key, text string) func(Snapshot) {
+		return func(s Snapshot) { s.Machines[i].Annotations[key] = text }
+	}
+	removing := func(member int, then func(Snapshot)) func(Snapshot) {
+		return func(s Snapshot) {
+			s.Machines[0].Annotations[healing.RecordAnnotation] = fmt.Sprintf(`{"id":1,"step":"Removing","rebuild":true,"member":"%d"}`, member)
+			then(s)
+		}
+	}
+	nothing, silent := func(Snapshot) {}, func(s Snapshot) { s.Machines[1].Report = nil }
+	const begins, maintenance = "removing its etcd member", `{"step":"%s","maintenance":true}`
+	for name, c := range map[string]struct {
+		count  int
+		change func(Snapshot)
+		want   string
+	}{
+		"split off": {3, func(s Snapshot) {
+			s.Machines[0].Report.Etcd = healing.Member{PeerURL: "m0", Room: 1 << 30, ID: 7, ClusterID: 7, Members: []etcd.Member{{ID: 7}}}
+		}, "a cluster of its own; " + begins},
+		"of three":          {3, nothing, begins},
+		"single":            {1, nothing, healing.NoMajority},
+		"of two":            {2, nothing, healing.NoMajority},
+		"two of five":       {5, func(s Snapshot) { corrupt(s.Machines[1]) }, begins},
+		"silent of three":   {3, silent, healing.NoMajority},
+		"silent of five":    {5, silent, "m1 (2) has to be healthy first"},
+		"no evidence":       {3, func(s Snapshot) { s.Machines[0].Report.Etcd.Damage = "" }, "NoStepDue"},
+		"joining":           {3, func(s Snapshot) { s.Machines[0].Status.Conditions[0].Status = "False" }, "NoStepDue"},
+		"repairs off":       {3, func(s Snapshot) { s.Machines[0].Checked = false }, "needs a request"},
+		"no room":           {3, func(s Snapshot) { s.Machines[0].Report.Etcd.Room = 1 << 27 }, "free 1 GiB"},
+		"full disk":         {3, func(s Snapshot) { s.Machines[0].Report.FullDisk = "/var" }, healing.DiskFullReason},
+		"own maintenance":   {3, annotate(0, hostcare.RecordAnnotation, fmt.Sprintf(maintenance, "Away")), "NoStepDue"},
+		"other may stop":    {3, annotate(1, hostcare.RecordAnnotation, fmt.Sprintf(maintenance, "Away")), healing.NoMajority},
+		"other has to wait": {3, annotate(1, hostcare.RecordAnnotation, fmt.Sprintf(maintenance, "HandingOver")), begins},
+		"update":            {5, annotate(1, inplace.RecordAnnotation, `{"id":"1","change":"1","step":"Updating"}`), "an update in place is in progress"},
+		"unreadable":        {3, annotate(0, healing.RecordAnnotation, "{"), "is invalid; run: slipway repair machine"},
+		"removal":           {3, removing(1, nothing), "member remove 1 on"},
+		"majority lost":     {3, removing(1, silent), "not repaired: " + healing.NoMajority},
+		"old backup":        {3, removing(9, nothing), "copying etcd's data"},
+		"restore": {3, removing(1, func(s Snapshot) {
+			s.Cluster.Annotations = map[string]string{clusterv1.EtcdRestoreAnnotation: `{"id":1,"step":"Fencing"}`}
+		}), "not repaired: a restore"},
+	} {
+		s := damaged(c.count)
+		c.change(s)
+		if got := strings.Join(strings.Fields(plan.Print(Plan(s), s.Now)), " "); !strings.Contains(got, c.want) {
+			t.Errorf("%s: the plan lacks %q: %s", name, c.want, got)
+		}
+	}
+}
