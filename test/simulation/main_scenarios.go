@@ -86,6 +86,16 @@ var scenarios = map[string]core.Scenario{
 	}},
 	"control plane scale-up": {DrawSeed: 0xef51f98865eb9b6f, Start: core.Small, Steps: []core.Step{core.At(10, "the user scales the control plane", 0, 1)}},
 	"cluster creation":       {DrawSeed: 0x26393aa723a7f047, Start: core.InitialCluster{ControlPlanes: 3, Workers: 1, CreatedInRun: true}, Steps: nil},
+	"deletion of the first Machine before its cluster answers": {DrawSeed: 0x3c81e5a7d9046bf2, Start: core.Created, Steps: []core.Step{
+		core.At(0, "the workload cluster is unreachable", time.Minute, 0), core.At(0, "the user will delete the first Machine while it starts", 0, 15),
+	}},
+	"upgrade of the first Machine before its cluster answers": {DrawSeed: 0x95f20b6ce7a3481d, Start: core.Created, Steps: []core.Step{
+		core.At(0, "the workload cluster is unreachable", time.Minute, 0), core.At(0, "the user will upgrade while the first Machine starts", 0, 15),
+	}},
+	// Its host is released at once, and completes kubeadm init before the cloud terminates it.
+	"deletion of a first Machine that the cloud has not reported": {DrawSeed: 0x6ad7419e02c5f3b8, Start: core.Created, Steps: []core.Step{
+		core.At(0, "the cloud is slow", 2*time.Minute, 0), core.At(0, "the user will delete the first Machine while it starts", 0, 40),
+	}},
 	// With a single control plane machine, its host has the only copy of the data.
 	"remediation of the only control plane Machine": {
 		DrawSeed: 0xe6a58c4232586363, Start: core.Small, Steps: []core.Step{core.At(10, "the user requests the remediation of a Machine", 2*time.Minute, 0)},

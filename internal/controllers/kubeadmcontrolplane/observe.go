@@ -106,6 +106,8 @@ type Infrastructure struct {
 	Deleting bool
 	// ReadError explains why the object could not be read. It may exist.
 	ReadError string
+	// BootstrapBegun is true when the host may have run its bootstrap data. It is read only until the initialization.
+	BootstrapBegun bool
 	// BootstrapEnded is true when the provider reports that the bootstrap of the host has ended.
 	// BootstrapFailure is then its error; empty when it succeeded. Some providers do not report this.
 	BootstrapEnded   bool
@@ -270,6 +272,7 @@ func observeObjects(ctx context.Context, reader engine.Reader, s *Snapshot) erro
 			if s.ControlPlane.Annotations[inplace.StrategyAnnotation] != "" || repair.OnHost(machine) || volumes.Held(machine) {
 				objects.Infrastructure.Object = infrastructure
 			}
+			objects.Infrastructure.BootstrapBegun = !recordedInitialized(*s) && bootstrapMayHaveBegun(infrastructure)
 			objects.Infrastructure.BootstrapEnded, objects.Infrastructure.BootstrapFailure = bootstrapResult(infrastructure, machines.Deleting(machine))
 		case errors.Is(err, engine.ErrNoProvider), errors.Is(err, engine.ErrNotListed):
 			// The object may exist, so it does not count as missing.

@@ -61,6 +61,7 @@ func observeWorkload(ctx context.Context, reader engine.Reader, s *Snapshot) {
 	observed := Workload{Initialized: true, Pods: map[string]*corev1.PodStatus{}, Nodes: map[string]Node{}}
 	if !recordedInitialized(*s) {
 		observed.Initialized, err = observeInitialized(ctx, workload)
+		observed.Initialized = observed.Initialized && !isAbandoned(*s)
 	}
 	if err == nil && observed.Initialized {
 		err = observePods(ctx, workload, *s, observed.Pods)

@@ -88,7 +88,7 @@ func checkSurge(s *state) *plan.Decision {
 }
 
 // createFirstMachine creates the Machine that initializes the control plane, and no other before that is done. It replaces
-// the Machine when the spec changes meanwhile. It returns nil for an initialized control plane only.
+// the Machine when the spec changes and it holds no data. It returns nil for an initialized control plane only.
 func createFirstMachine(s *state) *plan.Decision {
 	deleting := len(s.all) - len(s.active)
 	switch {
@@ -109,7 +109,7 @@ func createFirstMachine(s *state) *plan.Decision {
 
 func notInitializedMessage(s *state) string {
 	message := fmt.Sprintf("the control plane of Cluster %s is not initialized yet", s.Cluster.Name)
-	if !s.holdsNoData {
+	if !s.holdsNoData && !s.initializing {
 		message = fmt.Sprintf("Cluster %s seems to have been initialized before, although no object records it; no Machine is changed until the cluster answers", s.Cluster.Name)
 	}
 	if !s.Workload.OK() && s.Workload.Err != "" {

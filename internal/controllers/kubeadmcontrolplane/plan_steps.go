@@ -27,6 +27,7 @@ var machineSteps = []step{
 
 	// Repair the existing Machines, whatever else is wrong.
 	{decide: addMissingHooks},
+	{decide: keepFirstMachine},
 	{decide: followUpdate, final: true},
 	{decide: holdForRebuild, final: true},
 	{decide: removeStrayMember},

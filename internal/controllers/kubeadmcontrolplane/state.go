@@ -40,6 +40,8 @@ type state struct {
 	initialized bool
 	// holdsNoData is true when no Machine can hold data of a cluster, so that any of them may be deleted.
 	holdsNoData bool
+	// initializing is true when the only reason to expect data is that kubeadm init may have begun.
+	initializing bool
 	// unreachable explains why the workload cluster or etcd could not be read, in which case their members and Machines stay
 	// as they are; empty when both could.
 	unreachable string
@@ -107,6 +109,9 @@ func newState(snapshot Snapshot) *state {
 		Snapshot: snapshot, replicas: replicas(snapshot.ControlPlane), maxSurge: 1, stackedEtcd: !hasExternalEtcd(snapshot.ControlPlane),
 		observed: managesMachines(snapshot), initialized: isInitialized(snapshot), holdsNoData: holdsNoData(snapshot),
 		all: machineStates(snapshot, snapshot.Machines), orphans: machineStates(snapshot, snapshot.Orphans),
+	}
+	if s.holdsNoData && slices.ContainsFunc(s.all, s.mayInitialize) {
+		s.holdsNoData, s.initializing = false, true
 	}
 	if surge := spec.Rollout.Strategy.RollingUpdate.MaxSurge; surge != nil {
 		s.maxSurge = surge.IntValue()

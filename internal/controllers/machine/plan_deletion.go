@@ -49,12 +49,17 @@ func waitForRestore(s state) (decided plan.Decision, done bool) {
 // plane serves. Before that, its Pods have nowhere to go; after the hook is removed, the Node would not be
 // drained any more.
 func waitForSuccessor(s state) (decided plan.Decision, done bool) {
-	if s.clusterDeleting || !s.hasNode || s.drain.over ||
+	if s.clusterDeleting || !s.hasNode && !mayInitialize(s) || s.drain.over ||
 		!machines.IsControlPlane(s.Machine) || !machines.HasControlPlaneHook(s.Machine) || s.ControlPlane.ServingMachines > 0 {
 		return decided, true
 	}
 	return plan.Wait("WaitingForSuccessor", fmt.Sprintf("no other control-plane Machine serves yet: the Node is drained when one has joined, or when somebody removes the annotation %s and accepts the outage",
 		controlplanev1.PreTerminateHookCleanupAnnotation)).RecheckAt(nextRecheck(s, s.Machine.DeletionTimestamp.Time)), false
+}
+
+// mayInitialize reports whether a control plane may still get the first Node of its cluster.
+func mayInitialize(s state) bool {
+	return s.ControlPlane.OtherMachines == 0 && s.Machine.Spec.Bootstrap.DataSecretName != nil && s.providerID != ""
 }
 
 // waitForPreDrainHooks ignores the hooks if the Node is not drained.

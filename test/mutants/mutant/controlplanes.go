@@ -5,6 +5,20 @@ package mutant
 // Control planes and their etcd members.
 var controlPlaneMutants = []Mutant{
 	{
+		Name: "first-machine-replaced", Invariant: "kubeadm init runs once", Scenario: "upgrade of the first Machine before its cluster answers",
+		Description: "the first Machine counts as empty until its cluster answers",
+		File:        "internal/controllers/kubeadmcontrolplane/state.go",
+		Old:         "slices.ContainsFunc(s.all, s.mayInitialize)",
+		New:         "false",
+	},
+	{
+		Name: "abandoned-cluster-recorded", Invariant: "the clusters converge", Scenario: "deletion of a first Machine that the cloud has not reported",
+		Description: "the initialization on a host that is being deleted is recorded",
+		File:        "internal/controllers/kubeadmcontrolplane/observe_workload.go",
+		Old:         "!isAbandoned(*s)",
+		New:         "true",
+	},
+	{
 		Name: "unreachable-etcd-ignored", Invariant: "an etcd member is removed before its host", Step: "deletes a control plane Machine", Scenario: "Machine deletion while unreachable",
 		Description: "while etcd is unreachable, Machines count as having no member",
 		File:        "internal/controllers/kubeadmcontrolplane/state.go",

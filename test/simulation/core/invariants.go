@@ -87,12 +87,14 @@ type Invariants struct {
 	createdBy map[types.UID]*Process
 	// deletedByUser contains the Machines that were not deleted by a controller.
 	deletedByUser map[types.UID]bool
+	// abandoned has the names of the Machines after which another one may run kubeadm init.
+	abandoned map[string]bool
 }
 
 func newInvariants(sim *Simulation) *Invariants {
 	return &Invariants{
 		sim: sim, instanceCount: map[types.UID]int{}, deletedByUser: map[types.UID]bool{}, createdBy: map[types.UID]*Process{},
-		CleanupBlocked: map[string]bool{},
+		CleanupBlocked: map[string]bool{}, abandoned: map[string]bool{},
 	}
 }
 
@@ -130,6 +132,7 @@ func (inv *Invariants) checkWrite(before, after *unstructured.Unstructured) {
 	inv.checkAuthority(before, after)
 	inv.CheckFinalizers(before, after)
 	inv.checkWave(before, after)
+	inv.noteRelease(before, after)
 	if after != nil {
 		inv.checkStatus(before, after)
 	}

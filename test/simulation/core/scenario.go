@@ -18,6 +18,7 @@ var (
 	Large    = InitialCluster{ControlPlanes: 3, Workers: 2}
 	Small    = InitialCluster{ControlPlanes: 1, Workers: 2}
 	WithPool = InitialCluster{ControlPlanes: 1, Workers: 1, WithPool: true}
+	Created  = InitialCluster{ControlPlanes: 1, Workers: 1, CreatedInRun: true}
 	// OfClass is a cluster of a ClusterClass.
 	OfClass = InitialCluster{ControlPlanes: 3, Workers: 2, OfClass: true}
 	// InFleet is one of six clusters of a class that changes two at a time.

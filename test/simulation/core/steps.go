@@ -43,7 +43,7 @@ type StepType struct {
 // StepTypes has the steps of all kinds of runs, by name.
 var StepTypes = map[string]StepType{}
 
-func init() { AddSteps(userActions, classActions, poolActions, faults) }
+func init() { AddSteps(userActions, classActions, poolActions, firstMachineActions, faults) }
 
 // AddSteps is for the init function of a kind of runs. Its steps need the weight 0, or the main kind would draw them.
 func AddSteps(groups ...map[string]StepType) {

@@ -233,11 +233,9 @@ func (sim *Simulation) RemoveField(kind schema.GroupVersionKind, name string, fi
 	sim.Edit(kind, name, func(object *unstructured.Unstructured) { unstructured.RemoveNestedField(object.Object, field...) })
 }
 
-// upgradeControlPlane requests another version and template. It does nothing while the first machine of
-// the control plane starts: the controllers would replace the machine at once and lose a cluster that
-// was just initialized on it. See deleteMachine.
+// upgradeControlPlane requests another version and template.
 func (sim *Simulation) upgradeControlPlane() (upgraded bool) {
-	if sim.Find(ControlPlaneKind, ControlPlaneName) == nil || !sim.controlPlaneInitialized() && sim.controlPlaneHasInstance() {
+	if sim.Find(ControlPlaneKind, ControlPlaneName) == nil {
 		return false
 	}
 	sim.Edit(ControlPlaneKind, ControlPlaneName, func(object *unstructured.Unstructured) {
@@ -245,16 +243,6 @@ func (sim *Simulation) upgradeControlPlane() (upgraded bool) {
 		_ = unstructured.SetNestedField(object.Object, "c-2", "spec", "machineTemplate", "spec", "infrastructureRef", "name")
 	})
 	return true
-}
-
-// controlPlaneHasInstance reports whether any control plane machine has a running host.
-func (sim *Simulation) controlPlaneHasInstance() bool {
-	for _, instance := range sim.Cloud.Instances {
-		if instance.ControlPlane && instance.Running {
-			return true
-		}
-	}
-	return false
 }
 
 // UpgradeWorkers follows an upgrade of the control plane, as the status asks the user to: kubeadm joins
@@ -284,14 +272,8 @@ func (sim *Simulation) chooseMachine(step Step, controlPlane bool) *unstructured
 	return candidates[step.Choice%len(candidates)]
 }
 
-// deleteMachine deletes a Machine, possibly the only one of the control plane, whose successor joins
-// first. While the control plane is not known to be initialized, a deletion removes its host at once
-// and may lose a cluster that was just initialized. That is correct behavior, so the simulation avoids
-// it.
+// deleteMachine deletes a Machine, possibly the only one of the control plane, whose successor joins first.
 func (sim *Simulation) deleteMachine(step Step, controlPlane bool) {
-	if controlPlane && !sim.controlPlaneInitialized() {
-		return
-	}
 	if machine := sim.chooseMachine(step, controlPlane); machine != nil {
 		sim.Logf("  Machine: %s", machine.GetName())
 		sim.DeleteObject(machine)

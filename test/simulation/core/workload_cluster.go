@@ -78,7 +78,7 @@ func (c *WorkloadCluster) bootInstance(i *Instance) {
 		sim.Hooks.EtcdData.BootRestored(i)
 		return
 	}
-	if c.InitInstance != nil {
+	if c.forgetAbandoned(); c.InitInstance != nil {
 		sim.ReportViolation(invariantOneControlPlane, "%s runs kubeadm init after %s did", i.Name, c.InitInstance.Name)
 		return
 	}
