@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-project/slipway/test/simulation/hosts"
 	"github.com/slipway-project/slipway/test/simulation/mixed"
 	"github.com/slipway-project/slipway/test/simulation/moves"
+	"github.com/slipway-project/slipway/test/simulation/reboots"
 	"github.com/slipway-project/slipway/test/simulation/restores"
 	"github.com/slipway-project/slipway/test/simulation/updates"
 	"github.com/slipway-project/slipway/test/simulation/volumes"
@@ -17,7 +18,9 @@ import (
 )
 
 // Kinds are all kinds of runs. The first is the default.
-var Kinds = []*core.Kind{mainKind, hosts.Kind, extensions.Kind, moves.Kind, restores.Kind, updates.Kind, mixed.Kind, volumes.Kind, windows.Kind}
+var Kinds = []*core.Kind{
+	mainKind, hosts.Kind, extensions.Kind, moves.Kind, restores.Kind, updates.Kind, mixed.Kind, volumes.Kind, windows.Kind, reboots.Kind,
+}
 
 // KindNamed returns one of Kinds.
 func KindNamed(name string) (*core.Kind, error) {

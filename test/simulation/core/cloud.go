@@ -16,6 +16,7 @@ import (
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
 
@@ -64,10 +65,17 @@ const (
 	infraClusterFinalizer = "cloud.example.com/cluster"
 )
 
+func (sim *Simulation) infraMachineKind() schema.GroupVersionKind {
+	if sim.onHosts {
+		return hosts.MachineKind
+	}
+	return InfraMachineKind
+}
+
 // onChange schedules a reconcile of the infrastructure objects that a change concerns.
 func (c *Cloud) onChange(kind schema.GroupKind, key types.NamespacedName) {
 	switch kind {
-	case InfraMachineKind.GroupKind(), MachineKind.GroupKind():
+	case c.sim.infraMachineKind().GroupKind(), MachineKind.GroupKind():
 		// The Machine and its infrastructure machine have the same name.
 		c.schedule(key, c.sim.RandomDuration(5*time.Millisecond, 300*time.Millisecond))
 	case InfraClusterKind.GroupKind(), ClusterKind.GroupKind():
@@ -179,7 +187,7 @@ func (sim *Simulation) reportPause(object *unstructured.Unstructured, paused boo
 // reconcileMachine moves an infrastructure machine one step forward.
 func (c *Cloud) reconcileMachine(key types.NamespacedName) {
 	sim := c.sim
-	object := sim.Store.Find(InfraMachineKind.GroupKind(), key)
+	object := sim.Store.Find(sim.infraMachineKind().GroupKind(), key)
 	if object == nil || sim.reportPause(object, IsPaused(sim, object)) {
 		return
 	}
@@ -304,7 +312,7 @@ func (c *Cloud) RunningInstances(matches func(*Instance) bool) []*Instance {
 
 // InstanceOfMachine returns the instance of a Machine, or nil.
 func (sim *Simulation) InstanceOfMachine(machine string) *Instance {
-	object := sim.Find(InfraMachineKind, machine)
+	object := sim.Find(sim.infraMachineKind(), machine)
 	if object == nil {
 		return nil
 	}

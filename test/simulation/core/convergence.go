@@ -100,7 +100,7 @@ func (sim *Simulation) countMismatches(machines, pooled int) []string {
 		}
 	}
 	count("Machines", len(sim.Store.All(MachineKind.GroupKind())))
-	count("infrastructure machines", len(sim.Store.All(InfraMachineKind.GroupKind())))
+	count("infrastructure machines", len(sim.Store.All(sim.infraMachineKind().GroupKind())))
 	count("KubeadmConfigs", len(sim.Store.All(KubeadmConfigKind.GroupKind()))-len(sim.Store.All(poolKind.GroupKind()))+pooled)
 	count("instances", len(sim.Cloud.RunningInstances(func(*Instance) bool { return true })))
 	count("Nodes", len(sim.Workload.Store.All(NodeKind.GroupKind())))

@@ -42,7 +42,7 @@ func (inv *Invariants) noteRelease(before, after *unstructured.Unstructured) {
 	if _, holds := after.GetAnnotations()[controlplanev1.PreTerminateHookCleanupAnnotation]; !held || holds || sim.controlPlaneInitialized() {
 		return
 	}
-	host := sim.ObservedByActor(InfraMachineKind.GroupKind(), client.ObjectKeyFromObject(after))
+	host := sim.ObservedByActor(sim.infraMachineKind().GroupKind(), client.ObjectKeyFromObject(after))
 	failed := ConditionFields(after, clusterv1.OwnerRemediatedCondition) != nil && !sim.Workload.APIAvailable()
 	inv.abandoned[after.GetName()] = failed || StatusOf(host)["initialization"] == nil
 }

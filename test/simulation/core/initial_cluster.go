@@ -15,6 +15,7 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 )
 
 const (
@@ -123,6 +124,12 @@ spec:
     unhealthyNodeConditions: [{type: Ready, status: Unknown, timeoutSeconds: 120}, {type: Ready, status: "False", timeoutSeconds: 120}]
 `
 
+var hostTemplates = strings.NewReplacer(
+	"infrastructure.cluster.x-k8s.io/v1beta2\nkind: DockerMachine", hostsv1.GroupVersion.String()+"\nkind: HostMachine",
+	"infrastructure.cluster.x-k8s.io, kind: DockerMachine", hostsv1.GroupVersion.Group+", kind: HostMachine",
+	"customImage: a", "bootstrapTimeoutSeconds: 600", "customImage: b", "bootstrapTimeoutSeconds: 900",
+)
+
 // ServerCount is the number of hosts that sites share.
 const ServerCount = 4
 
@@ -138,6 +145,8 @@ type InitialCluster struct {
 	InFleet bool
 	// WithPool adds a MachinePool.
 	WithPool bool
+	// OnHosts gives the cloud HostMachines instead of DockerMachines.
+	OnHosts bool
 	// Sites is the number of management clusters that share hosts; 0 for a cluster in the cloud.
 	Sites int
 }
@@ -181,6 +190,9 @@ func ManifestObjects(start InitialCluster) []*unstructured.Unstructured {
 	if start.WithPool {
 		text += poolManifests
 	}
+	if start.OnHosts {
+		text = hostTemplates.Replace(text)
+	}
 	for document := range strings.SplitSeq(fmt.Sprintf(text, start.ControlPlanes, start.Workers), "\n---\n") {
 		object := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte(document), &object.Object); err != nil {
@@ -195,7 +207,7 @@ func ManifestObjects(start InitialCluster) []*unstructured.Unstructured {
 func (r *Runner) Prepare(seed uint64, start InitialCluster) *Simulation {
 	if start.CreatedInRun {
 		created := r.NewSimulation(seed)
-		created.OfClass, created.withPool = start.OfClass, start.WithPool
+		created.OfClass, created.withPool, created.onHosts = start.OfClass, start.WithPool, start.OnHosts
 		return created
 	}
 	settle, _ := r.Settled.LoadOrStore(start, sync.OnceValue(func() *Simulation { return r.settle(start) }))
@@ -213,7 +225,7 @@ func (r *Runner) Prepare(seed uint64, start InitialCluster) *Simulation {
 // settle creates a cluster without any fault.
 func (r *Runner) settle(start InitialCluster) *Simulation {
 	sim := r.NewSimulation(0)
-	sim.OfClass, sim.withPool = start.OfClass, start.WithPool
+	sim.OfClass, sim.withPool, sim.onHosts = start.OfClass, start.WithPool, start.OnHosts
 	sim.catchPanic(func() {
 		sim.ApplyManifests(start)
 		sim.StartProcess()
@@ -228,7 +240,7 @@ func (r *Runner) settle(start InitialCluster) *Simulation {
 func (sim *Simulation) fork(seed uint64) *Simulation {
 	f := sim.Runner.NewSimulation(seed)
 	f.Now, f.startedAt, f.OfClass = sim.Now, sim.Now, sim.OfClass
-	f.withPool = sim.withPool
+	f.withPool, f.onHosts = sim.withPool, sim.onHosts
 	clock := func() time.Time { return f.Now }
 	f.Store = sim.Store.Fork(clock)
 	f.Store.ShareObjects()

@@ -37,10 +37,10 @@ type Simulation struct {
 	OfClass bool
 	// onTemplateCreated is called when a process creates a template; may be nil.
 	onTemplateCreated func()
-	// withPool is true if the cluster starts with a MachinePool.
-	withPool bool
-	Hooks    Hooks
-	states   []any
+	// withPool is true if the cluster starts with a MachinePool, and onHosts if it has HostMachines.
+	withPool, onHosts bool
+	Hooks             Hooks
+	states            []any
 	// Side is the name of this management cluster; empty in kinds of runs that have only one.
 	Side string
 	// sides is nil unless the clusters can move to a second management cluster.

@@ -3,6 +3,7 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -64,6 +65,21 @@ func PickName[T any](seed, turn uint64, entries map[string]T, draw func(T) (draw
 		}
 	}
 	return picked
+}
+
+// DrawSteps returns steps of the given names that begin within a period.
+func DrawSteps(random *rand.Rand, count int, period time.Duration, names ...string) (steps []Step) {
+	for range count {
+		step := At(random.IntN(int(period.Seconds())), names[random.IntN(len(names))], 0, random.IntN(1000))
+		step.Duration = time.Duration(float64(StepTypes[step.Name].MaxDuration) * random.Float64()).Truncate(time.Second)
+		steps = append(steps, step)
+	}
+	return steps
+}
+
+// InOrder merges lists of steps.
+func InOrder(lists ...[]Step) []Step {
+	return slices.SortedStableFunc(slices.Values(slices.Concat(lists...)), func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 }
 
 // StepNames returns the names of all user actions and faults, sorted.

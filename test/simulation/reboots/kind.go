@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package reboots has the simulation runs with the controller hostreboot, which takes hosts through reboots and maintenance.
+package reboots
+
+import (
+	"github.com/slipway-project/slipway/test/simulation/core"
+)
+
+// Kind describes these runs for the driver.
+var Kind = &core.Kind{
+	Name: "reboots", SeedsInCI: 7, Scenarios: scenarios, DrawRandom: drawSteps, Play: Play,
+}
+
+func init() { core.AddSteps(rebootSteps) }
+
+// The invariants that these runs add.
+const (
+	invariantOneControlPlane = "one control plane is out of service at a time"
+	invariantDrained         = "a host is drained before it stops"
+	invariantOneReboot       = "one reboot for each request"
+	invariantFailureStops    = "a failure stops the reboots"
+	invariantNoRepair        = "health checks leave a host in maintenance alone"
+)
