@@ -26,7 +26,8 @@ func TestAddonsCondition(t *testing.T) {
 		"deleted DNS": {func(s *Snapshot) { s.Addons.Addons = s.Addons.Addons[:1] }, addons.StartingReason},
 		"skipped DNS": {func(s *Snapshot) {
 			s.Addons.Addons = s.Addons.Addons[:1]
-			_ = unstructured.SetNestedStringSlice(s.ControlPlane.Object.Object, []string{"addon/coredns"}, "spec", "kubeadmConfigSpec", "initConfiguration", "skipPhases")
+			_ = unstructured.SetNestedStringSlice(s.ControlPlane.Object.Object, []string{"addon/coredns"},
+				"spec", "kubeadmConfigSpec", "initConfiguration", "skipPhases")
 		}, clusterv1.ReadyReason},
 		"in memory":      {func(s *Snapshot) { s.Machines[0].Spec.ProviderID = "in-memory://a" }, ""},
 		"no nodes":       {func(s *Snapshot) { s.Machines = nil }, ""},

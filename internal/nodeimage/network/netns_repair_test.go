@@ -40,6 +40,7 @@ COMMIT
 COMMIT
 E`, "nftables": `nft -f - <<E
 table ip kube-proxy {
+	comment "of kube-proxy"
 	counter refused {}
 	set affinity { type ipv4_addr; flags dynamic,timeout; timeout 3h; }
 	chain endpoint/a { meta l4proto udp dnat to 10.244.2.5:7; }

@@ -21,15 +21,16 @@ const (
 	// copyLimit is the size of the largest copy of a table in bytes. A restore needs several times as much of the agent's 128 MiB.
 	copyLimit = 6 << 20
 
-	tableHandle = 4 // NFTA_TABLE_HANDLE
+	tableHandle, tableComment, chainComment = 4, 6, 12 // NFTA_TABLE_HANDLE, NFTA_TABLE_USERDATA, NFTA_CHAIN_USERDATA
 )
 
 // tableCopy is Kubernetes' part of a table. It has none of the host's own rules, and none of the portmap plugin, whose Pods may be gone.
 type tableCopy struct {
 	tableID
-	handle string                  // differs for a later table of this name
-	chains map[string]attributes   // also the base chains of a shared table
-	rules  map[string][]attributes // by chain; in the base chains of a shared table, only the jumps
+	comment attributes
+	handle  string                  // differs for a later table of this name
+	chains  map[string]attributes   // also the base chains of a shared table
+	rules   map[string][]attributes // by chain; in the base chains of a shared table, only the jumps
 	// Only the mode nftables has these.
 	counters, sets, elements []attributes
 	size                     int
@@ -42,8 +43,10 @@ func (t tableID) owns(chain string) bool {
 	return !t.shared() || strings.HasPrefix(chain, "KUBE-") && !strings.HasSuffix(chain, "-CANARY") || chain == "DOCKER_OUTPUT" || chain == "DOCKER_POSTROUTING"
 }
 
-func copyTable(id tableID, handle string) (*tableCopy, error) {
-	c := &tableCopy{tableID: id, handle: handle, chains: map[string]attributes{}, rules: map[string][]attributes{}}
+func copyTable(id tableID, table attributes) (*tableCopy, error) {
+	c := &tableCopy{
+		tableID: id, handle: string(table.get(tableHandle)), comment: table.only(tableComment), chains: map[string]attributes{}, rules: map[string][]attributes{},
+	}
 	add := func(list []attributes, object attributes) []attributes {
 		if c.size += len(object); c.size > copyLimit {
 			return nil
@@ -122,7 +125,7 @@ func (c *tableCopy) repairs(now *tableCopy) (requests []netlink.Message) {
 
 // content replaces the owned chains and the sets. Each object precedes its users.
 func (c *tableCopy) content() []netlink.Message {
-	requests := []netlink.Message{c.request(unix.NFT_MSG_NEWTABLE, netlink.Create)}
+	requests := []netlink.Message{c.request(unix.NFT_MSG_NEWTABLE, netlink.Create, c.comment)}
 	if !c.shared() {
 		requests = append(requests, c.request(unix.NFT_MSG_DELTABLE, 0), requests[0])
 	}
@@ -151,7 +154,7 @@ func (c *tableCopy) content() []netlink.Message {
 
 // addChain omits the policy: without the host's own rules, "drop" would lock its administrator out.
 func (c *tableCopy) addChain(name string) netlink.Message {
-	return c.request(unix.NFT_MSG_NEWCHAIN, netlink.Create, c.chains[name].only(unix.NFTA_CHAIN_NAME, unix.NFTA_CHAIN_HOOK, unix.NFTA_CHAIN_TYPE))
+	return c.request(unix.NFT_MSG_NEWCHAIN, netlink.Create, c.chains[name].only(unix.NFTA_CHAIN_NAME, unix.NFTA_CHAIN_HOOK, unix.NFTA_CHAIN_TYPE, chainComment))
 }
 
 func (c *tableCopy) addRule(rule attributes, flags netlink.HeaderFlags) netlink.Message {

@@ -92,16 +92,16 @@ func (k *proxyKeeper) reconcile(ctx context.Context) error {
 }
 
 func copyTables() (map[tableID]*tableCopy, error) {
-	handles, copies := map[tableID]string{}, map[tableID]*tableCopy{}
+	tables, copies := map[tableID]attributes{}, map[tableID]*tableCopy{}
 	err := query(unix.NFT_MSG_GETTABLE, unix.NLM_F_DUMP, 0, nil, func(family byte, table attributes) {
 		name := table.text(unix.NFTA_TABLE_NAME)
 		if (family == unix.NFPROTO_IPV4 || family == unix.NFPROTO_IPV6) && slices.Contains([]string{"filter", "nat", proxyTable}, name) {
-			handles[tableID{family, name}] = string(table.get(tableHandle))
+			tables[tableID{family, name}] = table
 		}
 	})
-	for id, handle := range handles {
+	for id, table := range tables {
 		if err == nil {
-			copies[id], err = copyTable(id, handle)
+			copies[id], err = copyTable(id, table)
 		}
 	}
 	return copies, err
