@@ -31,7 +31,7 @@ const (
 
 // patience limits each step, because a rebuild holds the replacement of all control planes.
 var patience = map[healing.Step]time.Duration{
-	healing.Requested: 20 * time.Second, healing.Starting: time.Minute, healing.Removing: 3 * time.Minute,
+	healing.Requested: time.Minute, healing.Starting: time.Minute, healing.Removing: 3 * time.Minute,
 	healing.Joining: 15 * time.Minute, healing.Verifying: 6 * time.Minute,
 }
 

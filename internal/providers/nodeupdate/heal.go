@@ -24,7 +24,7 @@ const (
 	// inspectionTimeout includes a hash of etcd's data.
 	inspectionTimeout = 45 * time.Second
 	// keepPause follows a failed copy of the manifests.
-	keepPause = 10 * time.Minute
+	keepPause = 2 * time.Minute
 )
 
 // Healer implements the engine's operator for healing.System, and the reads of its controller.
