@@ -95,6 +95,7 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway host list":          {{}, {"-A", "-o", "wide"}, {"-o", "yaml"}},
 		"slipway host check":         {{hostileName}, {hostileText}},
 		"slipway host maintain":      {{hostileName, "--timeout=1ms"}, {hostileName, "--done", "--timeout=1ms"}, {hostileText}},
+		"slipway repair machine":     {{hostileName, "--timeout=1ms"}, {hostileText}},
 		"slipway rollout reboot":     {{hostileName}, {hostileName, "--cancel"}},
 		"slipway host release":       {{hostileName}, {hostileText}},
 		"slipway host remove":        {{hostileName}, {hostileText}},

@@ -21,7 +21,7 @@ func (s state) conditionOf(m Machine) metav1.Condition {
 		return conditions.False(healing.Condition, found.reason, records.Short(found.message+healing.Refused+found.refusal))
 	case found.reason != "":
 		if cause := s.needsUser(m, found); cause != "" {
-			found.message += "; the repair needs a request: " + cause
+			found.message += healing.OnRequest + cause
 		}
 		if record.Step == healing.Failed && (record.Started || record.Rebuild) && s.Now.Sub(record.Since) < limitPeriod {
 			found.message += "; the last one failed: " + record.Detail

@@ -37,6 +37,14 @@ const Refused = "; it cannot be repaired now: "
 // NoMajority begins one such cause.
 const NoMajority = "the other members are no healthy majority"
 
+// OnRequest precedes, in the message of Condition, the cause for which the repair waits for the command.
+const OnRequest = "; the repair needs a request: "
+
+// NeedsUser is false for a Condition whose repair runs, or is about to begin.
+func NeedsUser(condition metav1.Condition) bool {
+	return strings.Contains(condition.Message, Refused) || strings.Contains(condition.Message, OnRequest)
+}
+
 // Step is the state of a Record.
 type Step string
 
