@@ -5,12 +5,14 @@ package simulation
 import (
 	"fmt"
 
+	"github.com/slipway-project/slipway/test/simulation/addons"
 	"github.com/slipway-project/slipway/test/simulation/core"
 	"github.com/slipway-project/slipway/test/simulation/extensions"
 	"github.com/slipway-project/slipway/test/simulation/hosts"
 	"github.com/slipway-project/slipway/test/simulation/mixed"
 	"github.com/slipway-project/slipway/test/simulation/moves"
 	"github.com/slipway-project/slipway/test/simulation/reboots"
+	"github.com/slipway-project/slipway/test/simulation/rebuilds"
 	"github.com/slipway-project/slipway/test/simulation/restores"
 	"github.com/slipway-project/slipway/test/simulation/updates"
 	"github.com/slipway-project/slipway/test/simulation/volumes"
@@ -19,7 +21,8 @@ import (
 
 // Kinds are all kinds of runs. The first is the default.
 var Kinds = []*core.Kind{
-	mainKind, hosts.Kind, extensions.Kind, moves.Kind, restores.Kind, updates.Kind, mixed.Kind, volumes.Kind, windows.Kind, reboots.Kind,
+	mainKind, hosts.Kind, extensions.Kind, moves.Kind, restores.Kind, updates.Kind, mixed.Kind, volumes.Kind, windows.Kind,
+	reboots.Kind, addons.Kind, rebuilds.Kind,
 }
 
 // KindNamed returns one of Kinds.

@@ -55,7 +55,7 @@ func All() []Mutant {
 		ofKind("main", engineMutants, controlPlaneMutants, workerMutants, poolMutants, machineMutants, clusterMutants, classMutants, authorityMutants),
 		ofKind("hosts", hostMutants), ofKind("extensions", extensionMutants), ofKind("moves", moveMutants),
 		ofKind("restores", restoreMutants), ofKind("updates", updateMutants), ofKind("mixed", mixedMutants), ofKind("volumes", volumeMutants),
-		ofKind("windows", windowMutants),
+		ofKind("windows", windowMutants), ofKind("reboots", rebootMutants), ofKind("addons", addonMutants), ofKind("rebuilds", rebuildMutants),
 	)
 }
 

@@ -65,8 +65,8 @@ var updateMutants = []Mutant{
 		Scenario:    "a member stops before a delayed restart",
 		Description: "a member restarts while another one is down",
 		File:        "internal/controllers/kubeadmcontrolplane/plan_update.go",
-		Old:         "now.Healthy-1 <",
-		New:         "now.Healthy <",
+		Old:         "Voters: len(s.Etcd.Value.Voters())",
+		New:         "Voters: 1",
 	},
 	{
 		Name: "update-old-handover", Invariant: "etcd keeps its quorum",

@@ -42,6 +42,8 @@ type Instance struct {
 	Running                bool
 	neverJoins             bool
 	StoppedAt, RestartedAt time.Time
+	// EtcdDown keeps its member from starting with it.
+	EtcdDown bool
 	// Terminated instances never run again.
 	Terminated bool
 	// Registered is true after the kubelet registered its Node, at RegisteredAt.

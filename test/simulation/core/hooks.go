@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -41,6 +42,8 @@ type Hooks struct {
 	Environment func(before, after *unstructured.Unstructured)
 	// CertificateExpiry returns zero for a node with its first certificates. It is called concurrently.
 	CertificateExpiry func(node string) time.Time
+	// Addons returns the Pods of the add-ons, as a connection follows them.
+	Addons func() addons.View
 	// LocalVolumes returns the volumes on a host.
 	LocalVolumes func(host string) []volumes.Volume
 	EtcdData     EtcdData

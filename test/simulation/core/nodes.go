@@ -164,7 +164,7 @@ func (c *WorkloadCluster) SetRunning(i *Instance, on bool) {
 	_ = c.ChangeEtcd(func() error {
 		m, _ := c.MemberOn(i)
 		switch {
-		case !m.Started():
+		case !m.Started(), i.EtcdDown:
 		case on:
 			c.Etcd.Start(m.ID, m.Name, sim.Now)
 		default:

@@ -74,6 +74,9 @@ func (sim *Simulation) StartProcess() *Process {
 		Now: p.LocalNow, Workloads: workloads{p}, Operators: map[string]engine.Operator{etcd.System: etcdOperator{p}}, Governor: governor, OmitText: true,
 		EventRecorder: &secretScanner{sim: sim}, Log: &secretScanner{sim: sim},
 	}
+	if sim.Hooks.Addons != nil {
+		bench.Workloads = addonWorkloads{workloads{p}}
+	}
 	if sim.Side != "" {
 		p.Name = sim.Side + "/" + p.Name
 	}

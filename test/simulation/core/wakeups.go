@@ -311,7 +311,8 @@ var unwatchedReads = map[[2]string]string{
 	{"machineset", "KubeadmConfigTemplate"}: "it polls the templates of its MachineDeployment during a rollout in place",
 	{"machineset", "DockerMachineTemplate"}: "it polls the templates of its MachineDeployment during a rollout in place",
 
-	{"hostreboot", "Node"}: "it polls while a Machine has a record",
+	{"machineheal", "MachineHealthCheck"}: "it polls while a Machine has a problem",
+	{"hostreboot", "Node"}:                "it polls while a Machine has a record",
 
 	{"machineupdate", "Cluster"}:       "it polls during an update",
 	{"machineupdate", "KubeadmConfig"}: "it polls during an update",

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/etcdcare"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -126,6 +127,26 @@ func (w workloads) LocalVolumes(cluster engine.Key, host string) ([]volumes.Volu
 		return nil, false
 	}
 	return w.process.Sim.Hooks.LocalVolumes(host), true
+}
+
+// addonWorkloads are the connections of a run with add-ons.
+type addonWorkloads struct{ workloads }
+
+var _ engine.Inspector = addonWorkloads{}
+
+func (w addonWorkloads) AddonReader(cluster engine.Key) (client.Reader, error) {
+	return w.Writer(w.process.Sim.Runner.Context, cluster)
+}
+
+func (w addonWorkloads) Addons(cluster engine.Key) addons.View {
+	if w.connected(cluster) != nil {
+		return addons.View{}
+	}
+	return w.process.Sim.Hooks.Addons()
+}
+
+func (addonWorkloads) APIServerMetrics(context.Context, engine.Key, ...string) ([]engine.ServerMetrics, error) {
+	return nil, errors.New("the simulated API servers have no metrics")
 }
 
 // etcdOperator changes the etcd membership as package workload does: it checks the quorum first, and

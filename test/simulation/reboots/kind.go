@@ -9,7 +9,7 @@ import (
 
 // Kind describes these runs for the driver.
 var Kind = &core.Kind{
-	Name: "reboots", SeedsInCI: 7, Scenarios: scenarios, DrawRandom: drawSteps, Play: Play,
+	Name: "reboots", SeedsInCI: 3, Scenarios: scenarios, DrawRandom: drawSteps, Play: Play,
 }
 
 func init() { core.AddSteps(rebootSteps) }

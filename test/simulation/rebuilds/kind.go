@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package rebuilds adds damaged etcd members, and the controller machineheal, to the simulation runs with reboots.
+package rebuilds
+
+import (
+	"github.com/slipway-project/slipway/test/simulation/core"
+)
+
+// Kind describes these runs for the driver.
+var Kind = &core.Kind{
+	Name: "rebuilds", SeedsInCI: 3, Scenarios: scenarios, DrawRandom: drawSteps, Play: play,
+}
+
+func init() { core.AddSteps(rebuildSteps) }
+
+// The invariants that these runs add.
+const (
+	invariantRemovedFirst = "a member is removed before its data"
+	invariantMachineKept  = "a rebuild keeps its Machine"
+)
