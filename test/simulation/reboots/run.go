@@ -24,7 +24,7 @@ type run struct {
 	hosts map[string]*host
 	// stoppedBy has the Machine at which an attempt has failed, by the ID of its patch.
 	stoppedBy map[string]string
-	// onStep has the faults that wait for a step of a Machine.
+	// onStep lists faults by the awaited step of a Machine.
 	onStep map[hostcare.Step][]func(*host)
 	// patchFails and bootHangs are for the next host. killing kills processes at the writes and operations of hostreboot.
 	patchFails, bootHangs, killing bool
