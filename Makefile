@@ -126,6 +126,13 @@ e2e: images checks ## run the stories on containers, or any test or step (RUN=Te
 	run='$(or $(RUN),.*)' && test=$${run%%/*}
 	$(LESS_GC) bin/checks test "-toolexec='$$PWD/hack/link-once'" -count=1 -timeout 4h -parallel 2 -v -run "^($$test)\$$$${run#"$$test"}" ./test/e2e
 
+soak: RUN = TestSoak
+soak: export SLIPWAY_E2E_SEED = $(SEED)
+soak: export SLIPWAY_E2E_STEPS = $(STEPS)
+soak: prometheus e2e ## take an application on hosts through operations and faults (SEED=3, or STEPS='worker power@first')
+prometheus:
+	@hack/prerequisites prometheus
+
 # test/checks.yaml has the shards. The other targets here are names of some.
 e2e-long: checks ## run the long tests, or those of SHARD=name; continues after a failure or an interruption
 	@bin/checks shards $(SHARD)

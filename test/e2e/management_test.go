@@ -47,7 +47,9 @@ type managementCluster struct {
 	leftovers string
 	// env has further variables for commands.
 	env []string
-	api client.Client
+	// upFlags are further flags for startForeground.
+	upFlags []string
+	api     client.Client
 	// docker finds the containers of machines; engine is the client of the container engine itself.
 	docker *containers.Client
 	engine *dockerclient.Client
@@ -226,7 +228,7 @@ func (m *managementCluster) startForeground() {
 		m.t.Fatal(err)
 	}
 	defer log.Close()
-	command := exec.Command(slipwayPath, "up", "--verbose", "--kubernetes-version", version)
+	command := exec.Command(slipwayPath, append([]string{"up", "--verbose", "--kubernetes-version", version}, m.upFlags...)...)
 	command.Env, command.Stdout, command.Stderr = commandEnv(m.home), log, log
 	if err := command.Start(); err != nil {
 		m.t.Fatal(err)

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/test/testhosts"
+)
+
+// soakOperations are an administrator's everyday work.
+var soakOperations = []soakStep{
+	{name: "worker", do: both((*soak).toggleWorker, inCluster("delete pod db-0")), changesMachines: true},
+	{name: "chart", do: (*soak).applyChart},
+	{name: "snapshot", do: typed("slipway snapshot create prod; slipway snapshot verify prod --key slipway.key")},
+	{name: "check", do: typed("slipway check cluster prod")},
+	{name: "maintain@", do: (*soak).maintainHost},
+	{name: "reboot", do: (*soak).rebootAll},
+	{name: "upgrade", do: (*soak).upgrade},
+	{name: "certificate-name", do: (*soak).addCertificateName},
+	{name: "replace@", do: (*soak).replaceHost, changesMachines: true},
+}
+
+func typed(line string) soakAction { return func(s *soak, _ *testhosts.Host) { s.mustShell(line) } }
+
+func (s *soak) addHost() {
+	nodes := s.w.nodes(s.t)
+	for _, name := range slices.Sorted(maps.Keys(s.hosts)) {
+		if !slices.ContainsFunc(nodes, func(node corev1.Node) bool { return node.Name == name }) {
+			s.add(nil, s.hosts[name])
+			return
+		}
+	}
+}
+
+func (s *soak) removeHost(host *testhosts.Host) {
+	s.waitForHost(host, hostsv1.HostAvailable)
+	s.mustSlipway("host", "remove", host.Name)
+}
+
+// toggleWorker adds the first worker, or removes it.
+func (s *soak) toggleWorker(*testhosts.Host) {
+	if nodes := s.w.nodes(s.t); len(nodes) > 3 {
+		s.mustShell("slipway scale cluster prod --workers 0")
+		s.removeHost(s.hosts[nodes[3].Name])
+		return
+	}
+	s.addHost()
+	s.mustShell("slipway scale cluster prod --workers 1")
+	s.waitForCluster(s.w.key, 3, 1)
+	s.w.mustKubectl(s.t, "", "wait", "node/"+s.hostAs("first").Name, "--timeout=3m", "--for=jsonpath={.spec.taints[0].effect}=NoSchedule")
+}
+
+func (s *soak) maintainHost(host *testhosts.Host) {
+	line := "slipway host maintain " + host.Name
+	if host == s.hostAs("db") {
+		if got := s.shell(line + " --timeout=30s"); got.exitCode == 0 || !strings.Contains(got.stdout+got.stderr, "db-0") {
+			s.t.Fatalf("the maintenance does not wait for the budget of db-0: %s", got)
+		}
+		s.followAdvice("the database has stopped", func() string { return s.on(host, "grep -lsx postgres /proc/[0-9]*/comm || true") })
+	}
+	s.mustShell(line + " --timeout=4m")
+	s.reboot(host)
+	s.mustShell(line + " --done --timeout=4m")
+}
+
+func (s *soak) rebootAll(*testhosts.Host) {
+	nodes := s.w.nodes(s.t)
+	everywhere(script("touch /run/same-boot"))(s, nil)
+	s.mustShell("slipway rollout reboot prod")
+	s.followAdvice("all hosts have rebooted", func() string {
+		for _, node := range nodes {
+			if _, err := s.hosts[node.Name].Run(s.t.Context(), "test ! -e /run/same-boot"); err != nil {
+				return node.Name + " has not"
+			}
+		}
+		return ""
+	})
+	if len(s.advised) == 0 {
+		s.t.Error("the host of db-0 has rebooted against its budget, without consent")
+	}
+}
+
+func (s *soak) upgrade(*testhosts.Host) {
+	s.mustSlipway("upgrade", "cluster", "prod", "--to", talkTo, "--in-place", "--wait=15m")
+	s.w.expectVersions(s.t, true, talkTo, talkTo, talkTo)
+}
+
+func (s *soak) addCertificateName(*testhosts.Host) {
+	name, hosts := fmt.Sprintf("api-%d.example.com", time.Now().Unix()), s.controlPlanes()
+	s.mustKubectl("", "patch", "kubeadmcontrolplane", "prod-control-plane", "--type=merge", "--patch",
+		fmt.Sprintf(`{"spec": {"kubeadmConfigSpec": {"clusterConfiguration": {"apiServer": {"certSANs": [%q]}}}}}`, name))
+	s.followAdvice("each API server has the name "+name, func() string {
+		for _, host := range hosts {
+			if problem := s.apiServerProblem(host.Address, name); problem != "" {
+				return problem
+			}
+		}
+		return ""
+	})
+}
+
+// replaceHost gives a dead server up. With the database's, the administrator consents to the loss of all rows so far.
+func (s *soak) replaceHost(host *testhosts.Host) {
+	machine, hasDatabase := s.machineOn(host).Name, host == s.hostAs("db")
+	if hasDatabase && s.w.workers(s.t) > 0 {
+		s.toggleWorker(nil) // later steps expect the database on a control plane
+	}
+	workers := s.w.workers(s.t)
+	s.addHost()
+	s.powerOff(host)
+	s.observe(soakStep{cause: "HOST", harmless: !hasDatabase}, host, machine)
+	if hasDatabase {
+		s.client.discarded = len(s.client.since(time.Time{}))
+		s.mustShell("slipway volume discard --yes " + machine)
+	}
+	s.mustShell("kubectl delete machine --timeout=8m " + machine)
+	s.waitForCluster(s.w.key, 3, workers)
+	s.powerOn(host)
+	s.mustKubectl("", "wait", "host/"+host.Name, "--for=condition=Reachable", "--timeout=3m")
+	s.mustSlipway("host", "release", host.Name)
+	s.removeHost(host)
+}

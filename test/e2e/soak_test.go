@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/slipway-project/slipway/test/debianimage"
+	"github.com/slipway-project/slipway/test/ports"
+	"github.com/slipway-project/slipway/test/testcharts"
+	"github.com/slipway-project/slipway/test/testhosts"
+	"github.com/slipway-project/slipway/test/testimages"
+)
+
+// soakImage lacks PostgreSQL's compiler and Perl, which are half of its size.
+var soakImage = debianimage.Image{Name: "soak", Options: []string{
+	"--include=postgresql,busybox",
+	`--customize-hook=rm -rf "$1"/usr/lib/*/libLLVM* "$1"/usr/lib/*/libz3* "$1"/usr/lib/*/perl "$1"/usr/share/perl "$1"/usr/share/i18n ` +
+		`"$1"/usr/lib/postgresql/15/lib/bitcode "$1"/usr/lib/postgresql/15/lib/llvmjit* "$1"/var/lib/postgresql`,
+}}
+
+// soak is the cluster of docs/start/production.md with an application, its client, and Prometheus.
+type soak struct {
+	hostCluster
+	client *soakClient
+	// folder is the administrator's working directory.
+	folder                 string
+	repository, prometheus string
+	// databaseNode and revision are values of the chart.
+	databaseNode string
+	revision     int
+	// advised are the cures that the running step has taken from slipway why.
+	advised []string
+}
+
+// TestSoak takes an application through operations and faults. docs/development/soak.md has its rules.
+func TestSoak(t *testing.T) {
+	skipUnlessLongEnabled(t)
+	seed, err := strconv.ParseUint(envOr("SLIPWAY_E2E_SEED", "1"), 10, 64)
+	if err != nil {
+		t.Fatalf("the seed is no number: %v", err)
+	}
+	names := strings.Fields(envOr("SLIPWAY_E2E_STEPS", strings.Join(drawSoak(seed), " ")))
+	for _, name := range names {
+		if _, _, err := findSoakStep(name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Logf("replay all or a part with: make soak STEPS='%s'", strings.Join(names, " "))
+	s := startSoak(t, slices.Contains(names, "upgrade"))
+	table := fmt.Sprintf("%-32s %8s %8s %8s  %s", "STEP", "OUTAGE", "FAILED", "TOOK", "ADVICE")
+	defer func() { t.Logf("outages:\n%s", table) }()
+	for _, name := range names {
+		s.stage(name, func(*testing.T) {
+			began := time.Now()
+			defer func() {
+				outage, failed := s.client.figures(began)
+				table += fmt.Sprintf("\n%-32s %7.1fs %8d %7.0fs  %s", name, outage.Seconds(), failed, time.Since(began).Seconds(), strings.Join(s.advised, "; "))
+			}()
+			s.take(name)
+		})
+	}
+	s.stage("settled", s.w.testSettled)
+}
+
+func startSoak(t *testing.T, upgradable bool) *soak {
+	// Slipway learns of the last two only when a step needs them, so the cluster has no spare.
+	hosts := []*testhosts.Host{{Name: "server-1"}, {Name: "server-2"}, {Name: "server-3"}, {Name: "server-4"}, {Name: "server-5"}}
+	s := &soak{hostCluster: hostCluster{hostPool: newHostPool(t, hosts...)}, folder: t.TempDir()}
+	s.must(soakImage.Ensure(t.Context(), repoRoot))
+	metrics := fmt.Sprint("127.0.0.1:", ports.Free(t))
+	s.upFlags = []string{"--metrics-bind-address", metrics}
+	s.kill()
+	s.startManagement(nil)
+	s.add(nil, hosts[:3]...)
+	first := version
+	if upgradable {
+		first = talkFrom
+	}
+	s.mustSlipway(append([]string{
+		"create", "cluster", "prod", "--kubernetes-version", first, "--load-balancer-addresses", s.network.SecondVirtualIP(), "--wait=9m",
+	}, s.clusterFlags(3, 0)...)...)
+	s.w = s.waitForCluster(keyOf("prod"), 3, 0)
+	s.scheduleBackups()
+	s.startPrometheus(metrics)
+	s.mustSlipway("image", "load", soakImage.String(), "--cluster", "prod")
+	s.publishChart()
+	s.databaseNode = s.controlPlanes()[1].Name
+	s.applyChart(nil)
+	s.client = startSoakClient(t, s.network.SecondVirtualIP())
+	s.stage("installation", func(*testing.T) { s.expectRecovery() })
+	return s
+}
+
+func (s *soak) scheduleBackups() {
+	recipient := strings.TrimSpace(s.mustShell("mkdir backups snapshots; touch snapshots/.slipway-snapshots; slipway backup key slipway.key"))
+	s.mustShell("slipway backup schedule $PWD/backups --every 24h --keep 14")
+	s.mustKubectl(fmt.Sprintf(`{apiVersion: etcd.slipway.dev/v1alpha1, kind: EtcdSnapshotPolicy, metadata: {name: hourly}, spec: {
+  schedule: {every: 1h}, retention: {newest: 6, daily: 7}, store: {folder: %q}, recipients: [%s]}}`, filepath.Join(s.folder, "snapshots"), recipient),
+		"apply", "-f", "-")
+}
+
+func (s *soak) publishChart() {
+	chart, repository := testcharts.Chart{}, testcharts.Serve(s.t, testcharts.Options{})
+	for _, name := range []string{"Chart.yaml", "templates/db.yaml", "templates/web.yaml"} {
+		text, err := os.ReadFile(filepath.Join("testdata/soak", name))
+		s.must(err)
+		chart[name] = string(text)
+	}
+	repository.Add(chart)
+	s.repository = repository.URL
+}
+
+// applyChart installs the application, or replaces its web servers.
+func (s *soak) applyChart(*testhosts.Host) {
+	s.revision++
+	s.mustSlipway("apply", "--yes", "--wait=5m", "-f", testimages.File(s.t, fmt.Sprintf(`{apiVersion: addons.cluster.x-k8s.io/v1alpha1, kind: HelmChartProxy,
+  metadata: {name: shop}, spec: {clusterSelector: {}, repoURL: %q, chartName: sample, version: 1.0.0, namespace: default, options: {wait: true},
+  valuesTemplate: '{image: %q, databaseNode: %s, revision: r%d}'}}`, s.repository, soakImage, s.databaseNode, s.revision)))
+}
+
+// shell runs a line as the administrator would type it.
+func (s *soak) shell(line string) result {
+	env := []string{"PATH=" + filepath.Dir(slipwayPath) + ":" + binariesDir + ":" + os.Getenv("PATH"), "KUBECONFIG=" + filepath.Join(s.home, "kubeconfig")}
+	return s.run(env, "", "bash", "-ec", `cd "$0"; `+line, s.folder)
+}
+
+func (s *soak) mustShell(line string) string {
+	s.t.Helper()
+	got := s.shell(line)
+	if got.exitCode != 0 {
+		s.t.Fatalf("%s: %s", line, got)
+	}
+	return got.stdout
+}
+
+// controlPlanes returns their hosts in the order in which they joined.
+func (s *soak) controlPlanes() (hosts []*testhosts.Host) {
+	nodes := s.w.nodes(s.t)
+	slices.SortFunc(nodes, func(a, b corev1.Node) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+	for _, node := range nodes {
+		if isControlPlaneNode(node) {
+			hosts = append(hosts, s.hosts[node.Name])
+		}
+	}
+	return hosts
+}
+
+// hostAs returns the host that has one of soakRoles now.
+func (s *soak) hostAs(role string) *testhosts.Host {
+	pod := &corev1.Pod{}
+	s.must(s.w.api.Get(s.t.Context(), keyOf("db-0"), pod))
+	database := s.hosts[pod.Spec.NodeName]
+	others := slices.DeleteFunc(s.controlPlanes(), func(host *testhosts.Host) bool { return host == database })
+	return map[string]*testhosts.Host{"first": others[0], "db": database, "last": others[len(others)-1]}[role]
+}
