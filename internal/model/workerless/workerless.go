@@ -50,7 +50,7 @@ func WishOf(cluster *clusterv1.Cluster) Wish {
 	return Unchanged
 }
 
-// WishFor returns the Wish for one control plane. A Pod whose local volume is there has no other Node, so only the value "false" closes it.
+// WishFor returns the Wish for one control plane. The Pod of a local volume cannot move, so only the value "false" closes its Node.
 func WishFor(cluster *clusterv1.Cluster, machine *clusterv1.Machine) Wish {
 	inUse := slices.ContainsFunc(volumes.RecordOf(machine).Volumes, func(volume volumes.Volume) bool { return !volume.Released })
 	switch value := cluster.Annotations[Annotation]; {

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/inplace/route"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -48,7 +49,7 @@ func isCurrentStop(tree clustertree.Tree, owner clustertree.Object, condition me
 	strategy, _ := inplace.StrategyOf(owner)
 	machine := StoppedMachine(tree, condition)
 	// Hosts get new certificates in place without a strategy.
-	renews := machine != nil && owner.GetAnnotations()[inplace.StrategyAnnotation] == ""
+	renews := machine != nil && isForCertificates(inplace.RecordOf(machine)) && owner.GetAnnotations()[inplace.StrategyAnnotation] == ""
 	switch {
 	case notObserved(owner) != nil || strategy == inplace.Replace && !renews:
 		return false
@@ -67,6 +68,10 @@ func isCurrentStop(tree clustertree.Tree, owner clustertree.Object, condition me
 	}
 	record := inplace.RecordOf(machine)
 	return (record.Active() || !corrected) && machine.Annotations[inplace.RetryAnnotation] != record.ID
+}
+
+func isForCertificates(record inplace.Record) bool {
+	return record.Renew || record.Fields == route.NamesField
 }
 
 // awaitsTopology reports whether a correction in the topology may not have reached an object yet.
