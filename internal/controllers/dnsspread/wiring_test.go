@@ -20,6 +20,7 @@ import (
 
 func TestJoinMovesAPod(t *testing.T) {
 	e, s := wiring.New(t, servers.CRDs(t, "Cluster", "KubeadmControlPlane")...), crowded()
+	e.Must(controlplanev1.AddToScheme(e.Client.Scheme()))
 	e.Must(engine.Add(e.Engine, Controller()))
 	e.Start()
 	s.Set.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: addons.CoreDNS, UID: "1", Controller: new(true)}}

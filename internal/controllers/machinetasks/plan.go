@@ -20,8 +20,12 @@ import (
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
-// retryInterval follows repeated failures: servers ban clients whose logins fail more often.
-const retryInterval = time.Minute
+const (
+	// retryInterval follows maxAttempts failures: servers ban clients whose logins fail more often.
+	retryInterval, maxAttempts = time.Minute, 3
+	// failedFormat replaces the agent's version, because the engine forgets a failure when a plan waits.
+	failedFormat = "failed at " + time.RFC3339
+)
 
 // Status is empty: the result is in an annotation, which a move keeps.
 type Status struct{}
@@ -41,43 +45,56 @@ func Plan(s Snapshot) plan.Plan[Status] { return plan.New(decide(s), Status{}) }
 
 func decide(s Snapshot) plan.Decision {
 	paused, why := lifecycle.Paused(s.Cluster, s.Machine)
-	addon, requested := s.Machine.Annotations[addons.ReinstallAnnotation]
-	switch step, actions := inplace.RecordOf(s.Machine).Step, tasks(s); {
+	addon, installed := s.Machine.Annotations[addons.ReinstallAnnotation], s.Machine.Annotations[nodetasks.FailoverAnnotation]
+	requested := addon == addons.CoreDNS || addon == addons.KubeProxy
+	due := requested || installed != s.Agent && (installed != "" || hasPeers(s.Cluster))
+	switch step := inplace.RecordOf(s.Machine).Step; {
 	case paused:
 		return plan.Wait(clusterv1.PausedReason, why)
 	case s.Machine.DeletionTimestamp != nil || s.Cluster.DeletionTimestamp != nil:
 		return plan.Converge(clusterv1.DeletingReason)
-	case len(actions) == 0 && requested:
+	case !due && addon != "":
 		return plan.Block("UnknownAddon", fmt.Sprintf("the annotation %s is %.40q; set it to coredns or kube-proxy", addons.ReinstallAnnotation, addon))
-	case len(actions) == 0:
+	case !due:
 		return plan.Converge("TasksDone")
 	case !hasJoined(s.Machine) || nodeIsSilent(s.Machine):
 		return plan.Wait("WaitingForNode", "the Node of the Machine does not report")
 	case step == inplace.Updating || step == inplace.RollingBack || restore.InProgress(s.Cluster):
 		return plan.Wait("NodeBusy", "an update in place or a restore of etcd uses the node")
-	case s.LastFailure != nil && s.LastFailure.Count > 1 && s.Now.Before(s.LastFailure.At.Add(retryInterval)):
-		return plan.Wait(s.LastFailure.Reason, s.LastFailure.Message).RecheckAt(s.LastFailure.At.Add(retryInterval))
-	default:
-		return plan.Act("RunningTasks", "", actions...)
+	case requested:
+		return reinstall(s, addon)
 	}
+	return installFailover(s, installed)
 }
 
-// tasks records each one afterwards, because all can be repeated.
-func tasks(s Snapshot) (actions []plan.Action) {
-	ref := plan.RefTo(kind, s.Machine)
-	if installed := s.Machine.Annotations[nodetasks.FailoverAnnotation]; installed != s.Agent && (installed != "" || hasPeers(s.Cluster)) {
+// reinstall drops a request that keeps failing, which would otherwise take effect at a time that the user does not expect.
+func reinstall(s Snapshot, addon string) plan.Decision {
+	task := nodetasks.ReinstallAddon{Machine: plan.RefTo(kind, s.Machine), Name: addon}
+	end := func(reason string) plan.Action {
+		return plan.RemoveAnnotation(kind, s.Machine, addons.ReinstallAnnotation, reason)
+	}
+	if s.LastFailure.OfOperation(task) && s.LastFailure.Count >= maxAttempts {
+		return plan.Act("Marking", "", end(addon+" was not reinstalled: "+addons.Excerpt(s.LastFailure.Message)))
+	}
+	run := plan.Operate{System: nodetasks.System, Operation: task, Reason: "an annotation asks for it"}
+	return plan.Act("RunningTasks", "", run, end("kubeadm has written "+addon))
+}
+
+func installFailover(s Snapshot, installed string) plan.Decision {
+	task := nodetasks.InstallFailover{Machine: plan.RefTo(kind, s.Machine)}
+	record := func(value, reason string) plan.Action {
 		intent := plan.IntentFor(kind, s.Machine)
-		intent.SetAnnotations(map[string]string{nodetasks.FailoverAnnotation: s.Agent})
-		actions = append(actions,
-			plan.Operate{System: nodetasks.System, Operation: nodetasks.InstallFailover{Machine: ref}, Reason: "Services have to survive the loss of one server"},
-			plan.Apply{Object: intent, Reason: "the failover service is installed"})
+		intent.SetAnnotations(map[string]string{nodetasks.FailoverAnnotation: value})
+		return plan.Apply{Object: intent, Reason: reason}
 	}
-	if addon := s.Machine.Annotations[addons.ReinstallAnnotation]; addon == addons.CoreDNS || addon == addons.KubeProxy {
-		actions = append(actions,
-			plan.Operate{System: nodetasks.System, Operation: nodetasks.ReinstallAddon{Machine: ref, Name: addon}, Reason: "an annotation asks for it"},
-			plan.RemoveAnnotation(kind, s.Machine, addons.ReinstallAnnotation, "kubeadm has written "+addon))
+	switch failed, err := time.Parse(failedFormat, installed); {
+	case err == nil && s.Now.Sub(failed).Abs() < retryInterval:
+		return plan.Wait("FailoverNotInstalled", "the events of the Machine have the cause").RecheckAt(failed.Add(retryInterval))
+	case s.LastFailure.OfOperation(task) && (err == nil || s.LastFailure.Count >= maxAttempts):
+		return plan.Act("Marking", "", record(s.Now.UTC().Format(failedFormat), "to delay the next attempt"))
 	}
-	return actions
+	install := plan.Operate{System: nodetasks.System, Operation: task, Reason: "Services have to survive the loss of one server"}
+	return plan.Act("RunningTasks", "", install, record(s.Agent, "the failover service is installed"))
 }
 
 func hasPeers(cluster *clusterv1.Cluster) bool {

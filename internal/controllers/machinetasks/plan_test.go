@@ -23,13 +23,13 @@ func TestTasks(t *testing.T) {
 		"existing machine":  {want: install},
 		"settled":           {installed: "new"},
 		"update of Slipway": {installed: "old", want: install},
-		"request":           {installed: "new", request: "coredns", want: "reinstall coredns from a"},
+		"request":           {request: "coredns", want: "reinstall coredns from a"},
 		"other request":     {installed: "new", request: "all"},
 		"one control plane": {change: func(s *Snapshot) { *s.Cluster.Status.ControlPlane.DesiredReplicas = 1 }},
 		"joining":           {change: func(s *Snapshot) { s.Machine.Status.NodeRef.Name = "" }},
 		"paused":            {change: func(s *Snapshot) { s.Cluster.Spec.Paused = new(true) }},
-		"recent failures":   {change: func(s *Snapshot) { s.LastFailure = &plan.Failure{Count: 2, At: s.Now} }},
-		"earlier failures":  {change: func(s *Snapshot) { s.LastFailure = &plan.Failure{Count: 2, At: s.Now.Add(-time.Minute)} }, want: install},
+		"recent failures":   {installed: "failed at 2001-09-09T01:46:30Z"},
+		"earlier failures":  {installed: "failed at 2001-09-09T01:45:30Z", want: install},
 	} {
 		s := Snapshot{Now: time.Unix(1e9, 0), Machine: &clusterv1.Machine{}, Cluster: &clusterv1.Cluster{}, Agent: "new"}
 		s.Machine.Name, s.Machine.Status.NodeRef.Name, s.Machine.Status.Initialization.InfrastructureProvisioned = "a", "a", new(true)
@@ -41,6 +41,11 @@ func TestTasks(t *testing.T) {
 		actions := Plan(s).Actions
 		if test.want == "" && len(actions) > 0 || test.want != "" && (len(actions) != 2 || !strings.HasSuffix(actions[0].String(), test.want)) {
 			t.Errorf("%s: the actions are %v, want %q", name, actions, test.want)
+		} else if len(actions) > 0 {
+			s.LastFailure = &plan.Failure{Key: plan.KeyOf(actions[0]), Count: maxAttempts}
+			if next := Plan(s).Actions; len(next) != 1 || s.LastFailure.Of(next[0]) {
+				t.Errorf("%s: after failures the actions are %v, want only their record", name, next)
+			}
 		}
 	}
 }

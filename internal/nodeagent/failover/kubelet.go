@@ -57,19 +57,21 @@ func (k *kubelet) step(n *node.Node) error {
 		}
 		return n.Err
 	}
-	used, localReady := n.Get(serverFile), k.own.Get("/readyz", nil) == nil
+	used, localReady := n.Get(serverFile), checkServer(k.own) == nil
 	if !localReady {
 		k.localFailed = n.Now()
 	}
-	peerReady := used != "" && used != undecided && k.own.At(used).Get("/readyz", nil) == nil
-	switch {
-	case used != "" && localReady && (!peerReady || n.Now().Sub(k.localFailed) >= returnAfter):
+	peerReady := used != "" && used != undecided && checkServer(k.own.At(used)) == nil
+	if peerReady || localReady && used == "" {
+		k.served = n.Now()
+	}
+	switch failed := used == undecided || n.Now().Sub(k.served) >= leaveAfter; {
+	case used != "" && localReady && (failed || n.Now().Sub(k.localFailed) >= returnAfter):
 		k.switchTo(n, "")
 	case localReady || peerReady:
-		k.served = n.Now()
 	case n.Has(node.EndedManifest) && !n.Has(node.Manifest(node.Manifests, node.APIServer)): // a deletion, or maintenance
 		k.served = n.Now().Add(startTime)
-	case used == undecided || n.Now().Sub(k.served) >= leaveAfter:
+	case failed:
 		peer, err := k.findPeer(n)
 		if err != nil {
 			return fmt.Errorf("the kubelet's API server is not ready, and no other can replace it: %w", err)
@@ -145,6 +147,14 @@ func checkPeer(peer kubeapi.Client, kubeletMinor int) error {
 	if _, err := fmt.Sscanf(version.GitVersion, "v1.%d", &minor); err != nil || minor < kubeletMinor {
 		return fmt.Errorf("%s runs %q, which is older than the kubelet", peer.Server, version.GitVersion)
 	}
-	// The Node must exist, or the returning host of a deleted Machine would register again.
-	return cmp.Or(peer.Get("/readyz", nil), peer.Get("/api/v1/nodes/"+strings.TrimPrefix(peer.User, "system:node:"), nil))
+	return checkServer(peer)
+}
+
+// checkServer also asks for the Node. An etcd member that has lost its data can run as an empty cluster, and the returning host of a
+// deleted Machine must not register again.
+func checkServer(server kubeapi.Client) error {
+	if err := server.Get("/readyz", nil); err != nil {
+		return err
+	}
+	return server.Get("/api/v1/nodes/"+strings.TrimPrefix(server.User, "system:node:"), nil)
 }

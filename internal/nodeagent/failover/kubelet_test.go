@@ -42,6 +42,13 @@ func TestKubeletLeavesAndReturns(t *testing.T) {
 	}
 }
 
+func TestKubeletLeavesAnEmptyCluster(t *testing.T) {
+	c, k := failed(t)
+	c.local.Store("/readyz", "ok")
+	c.local.Delete("/api/v1/nodes/")
+	c.expect(k, 2*time.Minute, c.peer, 1)
+}
+
 func TestKubeletStays(t *testing.T) {
 	for name, change := range map[string]func(*controlPlane){
 		"older peer":      func(c *controlPlane) { c.peer.Store("/version", `{"gitVersion":"v1.36.9"}`) },
@@ -69,12 +76,13 @@ func TestInterruptedSwitchIsRepeated(t *testing.T) {
 	}
 }
 
-func TestRestoredServerGetsItsKubeletAtOnce(t *testing.T) {
+func TestKubeletReturnsEarlyFromAFailedPeer(t *testing.T) {
 	c, k := failed(t)
 	c.expect(k, time.Minute, c.peer, 1)
 	c.peer.Delete("/readyz")
 	c.local.Store("/readyz", "ok")
-	c.expect(k, interval, c.local, 2)
+	c.expect(k, interval, c.peer, 1)
+	c.expect(k, leaveAfter, c.local, 2)
 }
 
 func TestUpdateStartsTheKubeletWithItsOwnServer(t *testing.T) {

@@ -77,16 +77,15 @@ func (l *lookout) step(n *node.Node) error {
 	problems := make([]error, len(silent))
 	var group sync.WaitGroup
 	for i, name := range silent {
-		if beat := l.beats[name]; !beat.handled {
-			group.Go(func() { beat.handled, problems[i] = l.withdraw(api, name, n.Now()) })
-		}
+		beat := l.beats[name]
+		group.Go(func() { beat.handled, problems[i] = l.withdraw(api, name, n.Now()) })
 	}
 	group.Wait()
 	n.Sleep(time.Duration(len(leases.Items)) * pausePerNode)
 	return errors.Join(problems...)
 }
 
-// silentNodes returns none if most are silent. The fault is then more likely that of the control plane.
+// silentNodes returns none if most fall silent at once. The fault is then more likely that of the control plane.
 func (l *lookout) silentNodes(leases []object, now time.Time) (names []string) {
 	beats := map[string]*heartbeat{}
 	for _, lease := range leases {
@@ -95,7 +94,7 @@ func (l *lookout) silentNodes(leases []object, now time.Time) (names []string) {
 			beats[name] = &heartbeat{renewTime: lease.Spec.RenewTime, seen: now}
 		}
 		// A kubelet renews after a quarter of the duration. It gets half as long again: 15 seconds by default.
-		if now.Sub(beats[name].seen) > time.Duration(lease.Spec.LeaseDurationSeconds)*time.Second*3/8 {
+		if !beats[name].handled && now.Sub(beats[name].seen) > time.Duration(lease.Spec.LeaseDurationSeconds)*time.Second*3/8 {
 			names = append(names, name)
 		}
 	}
