@@ -93,9 +93,9 @@ func TestOtherPartsAndRefusals(t *testing.T) {
 	expect(t, b.command(s, false, 0), "needs no repair")
 	expect(t, b.command(s, true, 0), "is rebuilt")
 	before := s.Text(scheduler) + s.Text(manifest)
-	must(t, errors.Join(os.Remove(s.At(scheduler)), os.Remove(s.At(manifest))))
+	must(t, errors.Join(s.Write(scheduler, "{"), os.Remove(s.At(manifest))))
 	s.kill()
-	b.until(s, "lacks the manifest of kube-scheduler, etcd")
+	b.until(s, "lacks a valid manifest of kube-scheduler, etcd")
 	s.kubeletStopped = true
 	b.until(s, "services do not run: kubelet")
 	b.pass(time.Minute)

@@ -123,7 +123,7 @@ func (s state) findingOf(m Machine) finding {
 	case len(m.Report.Stopped) > 0:
 		return finding{reason: healing.ServiceStoppedReason, message: "services do not run: " + strings.Join(m.Report.Stopped, ", ")}
 	case len(m.missing()) > 0:
-		found := finding{reason: healing.ManifestMissingReason, message: "/etc/kubernetes/manifests lacks the manifest of " + strings.Join(m.missing(), ", ")}
+		found := finding{reason: healing.ManifestMissingReason, message: "/etc/kubernetes/manifests lacks a valid manifest of " + strings.Join(m.missing(), ", ")}
 		if m.Report.Kept != healing.Stamp(m.Machine) {
 			found.refusal = "the machine has no copy; put the file back, or replace the Machine"
 		}

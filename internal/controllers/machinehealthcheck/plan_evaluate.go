@@ -15,6 +15,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -210,10 +211,13 @@ func checkNodeConditions(s Snapshot, node *Node, t target) target {
 }
 
 // checkAPIServer gives a failed API server the timeout of a silent Node. With kubeadm alone, the one causes the other; on containers and
-// hosts the kubelet changes to another server. A missing mirror Pod proves nothing, because a webhook can refuse it.
+// hosts the kubelet changes to another server. A missing mirror Pod alone proves nothing, because a webhook can refuse it.
 func checkAPIServer(s Snapshot, t target) target {
 	server := conditions.Find(t.machine.Status.Conditions, controlplanev1.APIServerPodHealthyCondition)
 	failed := server != nil && (server.Reason == controlplanev1.FailedReason || server.Reason == controlplanev1.ProvisioningReason)
+	if parts := conditions.Find(t.machine.Status.Conditions, healing.Condition); parts != nil && parts.Reason == healing.ManifestMissingReason {
+		failed = failed || server != nil && server.Reason == controlplanev1.DoesNotExistReason
+	}
 	builtIn := repair.OnHost(t.machine) || slices.Contains([]string{"DockerMachine", "DevMachine"}, t.machine.Spec.InfrastructureRef.Kind)
 	if !failed || !builtIn || t.health == unhealthy || !conditions.HasStatus(t.machine.Status.Conditions, clusterv1.NodeReadyCondition, metav1.ConditionTrue) {
 		return t

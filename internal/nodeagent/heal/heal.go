@@ -122,10 +122,10 @@ func (h heal) stopped() []string {
 	})
 }
 
-// missing leaves out manifests that a handover or a rebuild has moved. On a worker it has all components.
+// missing includes unreadable manifests, and leaves out manifests that a handover or a rebuild has moved. On a worker it has all components.
 func (h heal) missing() []string {
 	return slices.DeleteFunc(slices.Clone(node.Components), func(name string) bool {
-		return h.Size(node.Manifest(node.Manifests, name)) > 0 || len(h.Copies(name)) > 0 ||
+		return h.Pod(node.Manifest(node.Manifests, name)).Metadata.Name != "" || len(h.Copies(name)) > 0 ||
 			name == node.APIServer && h.Has(node.EndedManifest) || name == node.Etcd && h.Has(parked)
 	})
 }
@@ -148,6 +148,7 @@ func (h heal) keep(stamp string) {
 func (h heal) start(stamp string, restart bool) {
 	for _, name := range h.missing() {
 		if kept := node.Manifest(copies, name); h.Get(stampFile) == stamp && h.Has(kept) {
+			h.Put(node.Manifest(node.Manifests, name), node.Manifest(folder, name)+".invalid") // it may be an edit with a typo
 			h.Put(kept, node.Manifest(node.Manifests, name))
 		}
 	}
