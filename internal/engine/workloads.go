@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/podadmission"
 )
 
 // ErrNotConnected reports that a workload cluster is currently unreachable.
@@ -43,6 +44,13 @@ type Inspector interface {
 	Addons(cluster Key) addons.View
 	// APIServerMetrics reads the named metrics from each API server that runs as a static Pod. If none answers, it also asks the endpoint.
 	APIServerMetrics(ctx context.Context, cluster Key, names ...string) ([]ServerMetrics, error)
+}
+
+// AdmissionProber is another part of Workloads that simulated clusters lack.
+type AdmissionProber interface {
+	// FailingWebhook returns the last result of a Pod's dry run at once. These are repeated until a call with suspected false, and
+	// Subscribe reports changes.
+	FailingWebhook(cluster Key, suspected bool) (_ podadmission.Webhook, known bool)
 }
 
 // ServerMetrics is the answer of one API server.

@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/podadmission"
 	"github.com/slipway-project/slipway/internal/model/reconciling"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
@@ -49,6 +50,8 @@ type Snapshot struct {
 	Connection engine.Probe
 	// Addons is nil if they are not followed.
 	Addons *addons.View
+	// Webhook refuses new Pods. It is empty if none does, and nil if that is unknown.
+	Webhook *podadmission.Webhook
 	// Kubeconfig is set only if this controller has to create it.
 	Kubeconfig Kubeconfig
 	// LooseKeys have lost their owners, and SharedTemplates are in use without another owner. Each is set for one step of a deletion.
@@ -111,6 +114,11 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 		snapshot.Connection = workloads.Probe(key)
 		if inspector, inspects := workloads.(engine.Inspector); inspects && runsPods(snapshot) {
 			snapshot.Addons = new(inspector.Addons(key))
+		}
+		if prober, probes := workloads.(engine.AdmissionProber); probes && snapshot.Addons != nil {
+			if failing, known := prober.FailingWebhook(key, mayLackPods(snapshot)); known {
+				snapshot.Webhook = &failing
+			}
 		}
 	}
 	if needsKubeconfig(newState(snapshot)) {

@@ -54,6 +54,7 @@ func status(s state, outcome plan.Outcome) clusterv1.ClusterStatus {
 	if ready, _ := addonsCondition(s); ready != nil {
 		parts = append(parts, *ready)
 	}
+	parts = append(parts, admissionCondition(s)...)
 	parts = append(parts, fieldsIgnoredCondition(s)...)
 	parts = append([]metav1.Condition{availableCondition(s, parts)}, parts...)
 	shown.Conditions = conditions.Update(s.Cluster.Status.Conditions, s.Cluster.Generation, s.Now, parts...)

@@ -44,6 +44,7 @@ func TestRealServer(t *testing.T) {
 	checkReadAfterWrite(t, c, node.UID)
 	checkUncachedReads(t, c)
 	checkVolumes(t, c, writes, events)
+	checkFailingWebhook(t, c, writes, events)
 
 	server.Stop(t)
 	awaitEvent(t, events, "lost", func() bool { return !isConnected(c)() })

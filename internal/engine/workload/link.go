@@ -50,6 +50,7 @@ type link struct {
 	etcd       *etcdClients
 	addons     addonState
 	staticPods sync.Once
+	admission  admissionState
 
 	running context.Context // ends with stop
 	stop    context.CancelFunc

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package cluster
+
+import (
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/podadmission"
+)
+
+// mayLackPods is false for a settled cluster, which then gets no request.
+func mayLackPods(s Snapshot) bool {
+	return conditions.Find(s.Cluster.Status.Conditions, podadmission.Condition) != nil ||
+		slices.ContainsFunc(s.Addons.Addons, func(addon addons.Addon) bool { return !addon.Complete() }) ||
+		slices.ContainsFunc(s.Machines, func(m *clusterv1.Machine) bool {
+			ready := conditions.HasStatus(m.Status.Conditions, clusterv1.ReadyCondition, metav1.ConditionTrue)
+			return m.Status.NodeRef.IsDefined() && (!ready || inplace.RecordOf(m).Step != "")
+		})
+}
+
+func admissionCondition(s state) []metav1.Condition {
+	switch last := conditions.Find(s.Cluster.Status.Conditions, podadmission.Condition); {
+	case s.Addons == nil:
+	case s.Webhook == nil && last != nil: // a restart of the controllers costs no write
+		return []metav1.Condition{*last}
+	case s.Webhook != nil && s.Webhook.Name != "":
+		return []metav1.Condition{s.Webhook.Refusal()}
+	}
+	return nil
+}
