@@ -73,6 +73,72 @@ groups:
     annotations:
       summary: Cluster {{ $labels.namespace }}/{{ $labels.cluster }} is paused, which stops repairs and renewals.
       command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+# These report the findings of slipway why. They look back only while no process reports the cluster, so they end with their cause.
+- name: slipway-findings
+  rules:
+  - alert: SlipwayClusterDegraded
+    expr: |-
+      max by (job, namespace, cluster) (slipway_cluster_finding{level="failed"}
+        or (last_over_time(slipway_cluster_finding{level="failed"}[3m]) unless on (job, namespace, cluster) slipway_cluster_condition))
+    for: 2m
+    labels: {severity: critical}
+    annotations:
+      summary: A machine, host, etcd member or add-on of cluster {{ $labels.namespace }}/{{ $labels.cluster }} has failed.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+  - alert: SlipwayClusterBlocked
+    expr: |-
+      max by (job, namespace, cluster) (slipway_cluster_finding{level="blocked"}
+        or (last_over_time(slipway_cluster_finding{level="blocked"}[3m]) unless on (job, namespace, cluster) slipway_cluster_condition))
+      unless on (job, namespace, cluster) last_over_time(slipway_cluster_condition{condition="Paused"}[3m]) == 1
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: Cluster {{ $labels.namespace }}/{{ $labels.cluster }} has a problem that remains until you act.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+  - alert: SlipwayClusterStalled
+    expr: |-
+      max by (job, namespace, cluster, object) (slipway_cluster_finding{level="stalled"}
+        or (last_over_time(slipway_cluster_finding{level="stalled"}[3m]) unless on (job, namespace, cluster) slipway_cluster_condition))
+      and on (job, namespace, cluster) last_over_time(slipway_cluster_condition{condition="ControlPlaneInitialized"}[3m]) == 1
+      unless on (job, namespace, cluster) last_over_time(slipway_cluster_condition{condition=~"Paused|Deleting"}[3m]) == 1
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: '{{ $labels.object }} of cluster {{ $labels.namespace }}/{{ $labels.cluster }} makes no progress.'
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+  - alert: SlipwayClusterAtRisk
+    expr: |-
+      max by (job, namespace, cluster, condition) (slipway_cluster_finding{level="warning"}
+        or (last_over_time(slipway_cluster_finding{level="warning"}[3m]) unless on (job, namespace, cluster) slipway_cluster_condition))
+      unless on (job, namespace, cluster) last_over_time(slipway_cluster_condition{condition=~"Paused|Deleting"}[3m]) == 1
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: Cluster {{ $labels.namespace }}/{{ $labels.cluster }} has a warning about {{ $labels.condition }}.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+- name: slipway-backups
+  rules:
+  - alert: SlipwayBackupFailing
+    expr: max by (job) (slipway_backup_failing) == 1
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: The last scheduled backup of the management cluster has failed.
+      command: slipway status
+  - alert: SlipwayBackupOverdue
+    expr: max by (job) (slipway_backup_due_timestamp_seconds) < time() - 30 * 60
+    for: 30m
+    labels: {severity: critical}
+    annotations:
+      summary: The backup of the management cluster is overdue.
+      command: slipway status
+  - alert: SlipwayBackupNotScheduled
+    expr: max by (job) (slipway_backup_scheduled) == 0 and on (job) slipway_clusters > 0
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: The management cluster has clusters, and no schedule of backups.
+      command: slipway status
 - name: slipway-etcd-care
   rules:
   - alert: SlipwayEtcdNearQuota

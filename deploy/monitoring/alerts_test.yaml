@@ -283,3 +283,105 @@ tests:
       exp_annotations:
         summary: Actions of controller machine keep failing.
         command: kubectl get events -A --field-selector type=Warning,reportingComponent=slipway-machine
+- name: the level failed alerts across a gap and a new reason, and ends with its cause
+  interval: 1m
+  input_series:
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="a", condition="ControlPlaneInitialized"}', values: 1 stale 1x20}
+  - {series: 'slipway_cluster_finding{namespace="team", cluster="a", level="failed", object="Machine/m", condition="Ready", reason="A"}', values: 1 stale}
+  - {series: 'slipway_cluster_finding{namespace="team", cluster="a", level="failed", object="Machine/m", condition="Ready", reason="B"}', values: _ _ 1x9 stale}
+  alert_rule_test:
+  - {alertname: SlipwayClusterDegraded, eval_time: 1m}
+  - alertname: SlipwayClusterDegraded
+    eval_time: 2m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: team, cluster: a}
+      exp_annotations:
+        summary: A machine, host, etcd member or add-on of cluster team/a has failed.
+        command: slipway why cluster/a -n team
+  - {alertname: SlipwayClusterDegraded, eval_time: 12m}
+- name: the level blocked alerts across a gap and a new reason, and ends with its cause
+  interval: 1m
+  input_series:
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="a", condition="ControlPlaneInitialized"}', values: 1 stale 1x20}
+  - {series: 'slipway_cluster_finding{namespace="team", cluster="a", level="blocked", object="Machine/m", condition="Ready", reason="A"}', values: 1 stale}
+  - {series: 'slipway_cluster_finding{namespace="team", cluster="a", level="blocked", object="Machine/m", condition="Ready", reason="B"}', values: _ _ 1x9 stale}
+  alert_rule_test:
+  - {alertname: SlipwayClusterBlocked, eval_time: 4m}
+  - alertname: SlipwayClusterBlocked
+    eval_time: 5m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: team, cluster: a}
+      exp_annotations:
+        summary: Cluster team/a has a problem that remains until you act.
+        command: slipway why cluster/a -n team
+  - {alertname: SlipwayClusterBlocked, eval_time: 12m}
+- name: the level stalled alerts across a gap and a new reason, and ends with its cause
+  interval: 1m
+  input_series:
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="a", condition="ControlPlaneInitialized"}', values: 1 stale 1x20}
+  - {series: 'slipway_cluster_finding{namespace="team", cluster="a", level="stalled", object="Machine/m", condition="Ready", reason="A"}', values: 1 stale}
+  - {series: 'slipway_cluster_finding{namespace="team", cluster="a", level="stalled", object="Machine/m", condition="Ready", reason="B"}', values: _ _ 1x9 stale}
+  alert_rule_test:
+  - {alertname: SlipwayClusterStalled, eval_time: 9m}
+  - alertname: SlipwayClusterStalled
+    eval_time: 10m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: team, cluster: a, object: Machine/m}
+      exp_annotations:
+        summary: Machine/m of cluster team/a makes no progress.
+        command: slipway why cluster/a -n team
+  - {alertname: SlipwayClusterStalled, eval_time: 12m}
+- name: the level warning alerts across a gap and a new reason, and ends with its cause
+  interval: 1m
+  input_series:
+  - {series: 'slipway_cluster_condition{namespace="team", cluster="a", condition="ControlPlaneInitialized"}', values: 1 stale 1x20}
+  - {series: 'slipway_cluster_finding{namespace="team", cluster="a", level="warning", object="Machine/m", condition="Ready", reason="A"}', values: 1 stale}
+  - {series: 'slipway_cluster_finding{namespace="team", cluster="a", level="warning", object="Machine/m", condition="Ready", reason="B"}', values: _ _ 1x9 stale}
+  alert_rule_test:
+  - {alertname: SlipwayClusterAtRisk, eval_time: 4m}
+  - alertname: SlipwayClusterAtRisk
+    eval_time: 5m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: team, cluster: a, condition: Ready}
+      exp_annotations:
+        summary: Cluster team/a has a warning about Ready.
+        command: slipway why cluster/a -n team
+  - {alertname: SlipwayClusterAtRisk, eval_time: 12m}
+- name: backups of the management cluster
+  interval: 1m
+  input_series:
+  - {series: 'slipway_backup_failing{job="fails"}', values: 1x70}
+  - {series: 'slipway_backup_failing{job="works"}', values: 0x70}
+  - {series: 'slipway_backup_due_timestamp_seconds{job="hangs"}', values: 0x70}
+  - {series: 'slipway_backup_due_timestamp_seconds{job="works"}', values: 86400x70}
+  - {series: 'slipway_backup_scheduled{job="none"}', values: 0x70}
+  - {series: 'slipway_backup_scheduled{job="empty"}', values: 0x70}
+  - {series: 'slipway_backup_scheduled{job="works"}', values: 1x70}
+  - {series: 'slipway_clusters{job="none"}', values: 1x70}
+  - {series: 'slipway_clusters{job="empty"}', values: 0x70}
+  - {series: 'slipway_clusters{job="works"}', values: 1x70}
+  alert_rule_test:
+  - {alertname: SlipwayBackupFailing, eval_time: 4m}
+  - alertname: SlipwayBackupFailing
+    eval_time: 5m
+    exp_alerts:
+    - exp_labels: {severity: warning, job: fails}
+      exp_annotations:
+        summary: The last scheduled backup of the management cluster has failed.
+        command: slipway status
+  - {alertname: SlipwayBackupOverdue, eval_time: 60m}
+  - alertname: SlipwayBackupOverdue
+    eval_time: 61m
+    exp_alerts:
+    - exp_labels: {severity: critical, job: hangs}
+      exp_annotations:
+        summary: The backup of the management cluster is overdue.
+        command: slipway status
+  - {alertname: SlipwayBackupNotScheduled, eval_time: 59m}
+  - alertname: SlipwayBackupNotScheduled
+    eval_time: 60m
+    exp_alerts:
+    - exp_labels: {severity: warning, job: none}
+      exp_annotations:
+        summary: The management cluster has clusters, and no schedule of backups.
+        command: slipway status

@@ -51,6 +51,8 @@ type Tree struct {
 	Window   windows.Gate
 	// Others are objects of providers that nothing refers to any more, as during a deletion.
 	Others []*contract.Object
+	// StartControllers is set by a caller that finds no running controllers. It is the command that starts them, or shows their failure.
+	StartControllers string
 }
 
 // New selects the objects of a Cluster from the objects of its namespace.

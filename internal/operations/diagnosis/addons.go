@@ -84,9 +84,6 @@ func (a analysis) withAddons(start clustertree.Object, chain Chain) Chain {
 	others := chain.AlsoNotReady
 	if len(chain.Problems)+len(others) > 0 && (!staysDown(problems[0].Condition) || withoutEtcd(start) != nil ||
 		slices.ContainsFunc(a.children(start), a.needsActionBelow) || slices.ContainsFunc(chain.Problems, func(p Problem) bool { return p.NeedsAction })) {
-		if addons.IsOutage(problems[0].Condition.Reason) {
-			chain.AlsoNotReady = append([]string{problems[0].String()}, others...)
-		}
 		return chain
 	}
 	if last := len(chain.Problems) - 1; last > 0 {

@@ -164,8 +164,7 @@ func notObserved(object clustertree.Object) *metav1.Condition {
 	if observed := object.ObservedGeneration(); observed == 0 || observed >= object.GetGeneration() {
 		return nil
 	}
-	return &metav1.Condition{
-		Type: "ChangeObserved", Status: metav1.ConditionFalse, Reason: "NotObserved",
-		Message: "its controller has not observed the latest change of the spec yet",
-	}
+	return new(changeNotObserved)
 }
+
+var changeNotObserved = conditions.False("ChangeObserved", "NotObserved", "its controller has not observed the latest change of the spec yet")

@@ -27,15 +27,17 @@ type Chain struct {
 	// AlsoNotReady lists other objects, as "Kind/name", that could be causes too. For a ready object, it lists its children
 	// that are not ready.
 	AlsoNotReady []string
+	// displaced needs action too, after the root cause.
+	displaced *Problem
 }
 
 // RootCause follows an object that is not ready to the root cause.
 func RootCause(tree clustertree.Tree, start clustertree.Object) Chain {
 	a := analysis{tree}
 	if start.Kind == clustertree.ClusterKind.Kind || withStatus(start, addons.UpToDateCondition, metav1.ConditionFalse) != nil {
-		return a.withAddons(start, a.follow(start))
+		return a.current(start, a.withAddons(start, a.follow(start)))
 	}
-	return a.follow(start)
+	return a.current(start, a.follow(start))
 }
 
 func (a analysis) follow(start clustertree.Object) Chain {

@@ -110,7 +110,7 @@ func (f *Fleet) describe(ctx context.Context, key client.ObjectKey, described *r
 	objects, stored := f.objects.ofCluster(key), f.objects.get(objectKey{classKind, classNamespace, className})
 	f.mutex.Unlock()
 	c := &Cluster{Summary: described.summary, Lives: described.lives}
-	tree, err := clustertree.New(objects, key.Name)
+	tree, err := f.newTree(objects, key.Name)
 	if err != nil || tree.Cluster == nil {
 		c.Why = Why{Object: clusterv1.ClusterKind + "/" + key.Name, Cause: c.Summary.Cause, NeedsAction: err != nil}
 		return c

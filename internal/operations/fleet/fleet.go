@@ -31,6 +31,8 @@ type Options struct {
 	// ManagementID is as in remedy.Advisor.
 	ManagementID string
 	Now          func() time.Time
+	// StartControllers returns that field of a tree. It may be nil.
+	StartControllers func(context.Context) string
 }
 
 // Fleet is a copy of the clusters of a management cluster, which watches keep current. It never reads a Secret.
@@ -50,6 +52,8 @@ type Fleet struct {
 	// Urgent clusters have changed. The later ones may have.
 	urgent, later sets.Set[client.ObjectKey]
 	changed       chan struct{}
+	// stopped is the last result of StartControllers.
+	stopped string
 }
 
 // record describes a cluster. It is replaced as a whole, and never modified.
@@ -76,6 +80,7 @@ func (f *Fleet) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { f.probe(ctx) })
+	running.Go(func() { f.followControllers(ctx) })
 	// States also depend on ages.
 	aging := time.Tick(time.Minute)
 	for ctx.Err() == nil {
@@ -169,7 +174,7 @@ func (f *Fleet) describeNext() bool {
 	if before != nil && before.uid == next.uid {
 		next.lives = before.lives
 	}
-	if tree, err := clustertree.New(objects, key.Name); err != nil {
+	if tree, err := f.newTree(objects, key.Name); err != nil {
 		next.summary = Summary{Namespace: key.Namespace, Name: key.Name, State: Blocked, Tone: Bad, Cause: err.Error()}
 	} else {
 		if loaded {

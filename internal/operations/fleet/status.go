@@ -12,11 +12,13 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
 const (
@@ -39,6 +41,31 @@ func (f *Fleet) probe(ctx context.Context) {
 		}
 		f.update(func() { f.lost = err })
 	}
+}
+
+// followControllers finds stopped controllers, which leave all objects as they are.
+func (f *Fleet) followControllers(ctx context.Context) {
+	for ticks := time.Tick(15 * probeInterval); f.StartControllers != nil && ctx.Err() == nil; {
+		asking, done := context.WithTimeout(ctx, probeTimeout)
+		command := f.StartControllers(asking)
+		done()
+		f.update(func() {
+			f.recheck(func(Summary) bool { return command != f.stopped })
+			f.stopped = command
+		})
+		select {
+		case <-ctx.Done():
+		case <-ticks:
+		}
+	}
+}
+
+func (f *Fleet) newTree(objects []*unstructured.Unstructured, name string) (clustertree.Tree, error) {
+	tree, err := clustertree.New(objects, name)
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	tree.StartControllers = f.stopped
+	return tree, err
 }
 
 // Status states how complete and current the descriptions are.

@@ -106,7 +106,9 @@ func summarize(tree clustertree.Tree, complete bool, lives []Life, now time.Time
 	if s.Cause = e.RootCause; e.Ready && len(e.Warnings) > 0 {
 		s.Cause = e.Warnings[0].Object + ": " + e.Warnings[0].Condition.Message
 	}
-	s.State, s.Tone = s.state(cluster, e, lives, now)
+	if s.State, s.Tone = s.state(cluster, e, lives, now); s.Tone != Bad && len(e.Warnings) > 0 {
+		s.Tone = Warn // a change must not hide them
+	}
 	return s
 }
 
@@ -125,9 +127,9 @@ func (s *Summary) count(ready, desired *int32, running []clusterv1.StatusVersion
 	})
 }
 
-// rootOf returns the part of an explanation that has the root cause, with all warnings.
+// rootOf returns the part of an explanation that has the root cause, with all warnings and findings.
 func rootOf(e remedy.Explanation) remedy.Explanation {
-	for warnings := e.Warnings; e.Child != nil; e.Warnings = warnings {
+	for top := e; e.Child != nil; e.Warnings, e.Findings = top.Warnings, top.Findings {
 		e = *e.Child
 	}
 	return e
@@ -148,7 +150,7 @@ func (s Summary) state(cluster *clusterv1.Cluster, e remedy.Explanation, lives [
 		return Creating, Busy
 	case !s.available && (machineFailed || !onlyGrows(list, lives) || now.Sub(transition(list, clusterv1.AvailableCondition)) > patience):
 		return Unavailable, Bad
-	case machineFailed:
+	case machineFailed, slices.ContainsFunc(e.Findings, func(f remedy.Finding) bool { return f.Failed }):
 		return Degraded, Warn
 	case e.AwaitsWindow():
 		return Waiting, Neutral

@@ -10,8 +10,10 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/podadmission"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
@@ -96,8 +98,20 @@ var advisersByEvent = map[string]adviser{
 	"InvalidKubeconfig": Advisor.forSecret, "KubeconfigNotRenewable": Advisor.forSecret,
 }
 
-// Suggest returns the next steps for a root cause.
+// Suggest returns the next steps for a root cause, without the steps that a guard would refuse.
 func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
+	switch {
+	case cause.Condition.Reason == diagnosis.ControllersStoppedReason:
+		return []Suggestion{advice("bring the controllers back:"), {Text: a.Tree.StartControllers, Command: true}}
+	case cause.Condition.Type == podadmission.Condition:
+		return a.forWebhook(cause)
+	case cause.Condition.Type == hosts.BundleCondition:
+		return a.forHostMachine(cause)
+	}
+	return a.guarded(a.withLastResort(cause, a.candidates(cause)))
+}
+
+func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {
 	if cause.Condition.Type == clusterv1.SetAsideCondition {
 		return []Suggestion{advice("a crash is a defect in Slipway: please report it, with the object and the end of the log before the crash"), a.edit(cause.Object)}
 	}
@@ -149,7 +163,6 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	} else if known := advisersByKind[cause.Kind]; known != nil {
 		steps = append(a.tryRepair(cause), known(a, cause)...)
 	}
-	steps = a.withVolumeWarning(steps)
 	return append(steps, run("kubectl describe %s %s%s", kubectlResource(cause.Object), cause.GetName(), operations.NamespaceFlag(cause.GetNamespace())))
 }
 

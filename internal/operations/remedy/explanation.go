@@ -5,12 +5,12 @@ package remedy
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -33,10 +33,13 @@ type Explanation struct {
 	// Child explains a part of the object that is not ready, if the object itself waits for nothing.
 	Child *Explanation `json:"but,omitempty"`
 	Notes []string     `json:"notes,omitempty"`
-	// Warnings are problems that will stop the object unless a user acts.
+	// Warnings are the findings besides the root cause.
 	Warnings []explainedCause `json:"warnings,omitempty"`
 	// AlsoNotReady lists other objects that are not ready.
 	AlsoNotReady []string `json:"notDoneEither,omitempty"`
+	// Findings and Commands repeat the causes and the next steps of all parts, for programs. An object without findings is fine.
+	Findings []Finding `json:"findings,omitempty"`
+	Commands []Command `json:"commands,omitempty"`
 
 	ordinaryUntil time.Time
 }
@@ -62,9 +65,22 @@ func (e Explanation) Messages() []string {
 type explainedCause struct {
 	Object    string           `json:"object"`
 	Condition metav1.Condition `json:"condition"`
+	// Next is set for some warnings.
+	Next []Suggestion `json:"next,omitempty"`
 }
 
-// ExplainWithWarnings also reports what will stop the object later.
+// Finding is a diagnosis.Finding.
+type Finding struct {
+	Object      string `json:"object"`
+	Condition   string `json:"condition"`
+	Reason      string `json:"reason"`
+	Message     string `json:"message"`
+	NeedsAction bool   `json:"needsAction"`
+	// Failed is true for a part that has stopped working.
+	Failed bool `json:"failed"`
+}
+
+// ExplainWithWarnings also reports all other findings.
 func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 	e := a.Explain(start)
 	e.Notes = append(e.Notes, diagnosis.RebootNotes(a.Tree, start)...)
@@ -74,10 +90,30 @@ func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 	}
 	e.Notes = append(e.Notes, AddonNotes(start)...)
 	e.Notes = append(e.Notes, diagnosis.RepairNotes(a.Tree, start)...)
-	for _, warning := range diagnosis.Warnings(a.Tree, start) {
-		e.Warnings = append(e.Warnings, explainedCause{Object: warning.String(), Condition: warning.Condition})
+	for part := &e; part != nil; part = part.Child {
+		e.Commands = append(e.Commands, commandsIn(part.Next)...)
+	}
+	for _, found := range diagnosis.Findings(a.Tree, start) {
+		c := found.Condition
+		e.Findings = append(e.Findings, Finding{found.String(), c.Type, c.Reason, c.Message, found.NeedsAction, found.Level == diagnosis.Failed})
+		if !found.Root {
+			next := a.forWarning(found)
+			e.Warnings, e.Commands = append(e.Warnings, explainedCause{found.String(), c, next}), append(e.Commands, commandsIn(next)...)
+		}
 	}
 	return e
+}
+
+// forWarning offers no step that loses data, because the root cause may explain the finding. Most warnings have their remedy in the message.
+func (a Advisor) forWarning(found diagnosis.Finding) []Suggestion {
+	if !found.NeedsAction || found.Level == diagnosis.Warning && found.Kind != hostsv1.HostMachineKind {
+		return nil
+	}
+	steps := a.Suggest(found.Problem)
+	if at := slices.IndexFunc(steps, func(s Suggestion) bool { return s.Command && EffectOf(s.Text) == LosesData }); at >= 0 {
+		steps = withoutIntroduction(steps[:at])
+	}
+	return steps
 }
 
 // Explain explains why an object is not ready. If the object itself is ready, as a usable Cluster is, it explains the
@@ -88,29 +124,14 @@ func (a Advisor) Explain(start clustertree.Object) Explanation {
 		return a.explainProblem(start, chain)
 	}
 	e := Explanation{Object: start.String(), Ready: true, AlsoNotReady: chain.AlsoNotReady}
-	if child := a.worstOf(chain.AlsoNotReady); child != nil {
+	if worst := diagnosis.WorstChild(a.Tree, chain); worst != nil {
+		child := new(a.Explain(*worst))
 		e.Child, e.Ready = child, false
 		e.AlsoNotReady = slices.DeleteFunc(chain.AlsoNotReady, func(other string) bool {
 			return other == child.Object || slices.Contains(child.AlsoNotReady, other)
 		})
 	}
 	return e
-}
-
-// worstOf prefers an object that needs action, then the control plane, then the first. It returns nil without objects.
-func (a Advisor) worstOf(objects []string) (worst *Explanation) {
-	for _, candidate := range objects {
-		kind, name, _ := strings.Cut(candidate, "/")
-		object := a.Tree.Find(kind, name)
-		if object == nil {
-			continue
-		}
-		e, isControlPlane := a.Explain(*object), a.Tree.ControlPlane != nil && candidate == clustertree.Of(a.Tree.ControlPlane).String()
-		if worst == nil || e.NeedsAction && !worst.NeedsAction || isControlPlane && e.NeedsAction == worst.NeedsAction {
-			worst = &e
-		}
-	}
-	return worst
 }
 
 func (a Advisor) explainProblem(start clustertree.Object, chain diagnosis.Chain) Explanation {

@@ -71,6 +71,9 @@ func (a Advisor) forHostMachine(cause diagnosis.Problem) []Suggestion {
 		return append([]Suggestion{logs}, hostSteps(host)...)
 	}
 	if cause.GetDeletionTimestamp() == nil && hasError(host, hostsv1.CheckConnection, hostsv1.CheckClaim) {
+		if diagnosis.FailedMachine(a.Tree, cause) == nil && !hasError(host, hostsv1.CheckClaim) && cause.Condition.Type == hostsv1.HostHealthyCondition {
+			return hostSteps(host) // its node may work
+		}
 		return append(hostSteps(host), advice("if the host does not return, replace the Machine, which needs a spare Host:"), replace)
 	}
 	return hostSteps(host)
@@ -99,6 +102,8 @@ func hostSteps(host *hostsv1.Host) []Suggestion {
 		return append(steps, advice("when the cause is solved, clean the host:"), Suggestion{Text: release, Command: true})
 	case host.Status.State == hostsv1.HostForeign:
 		return append(steps, advice("if the cluster of that claim is gone, destroy its node:"), Suggestion{Text: release + " --force", Command: true})
+	case hasError(host, hostsv1.CheckConnection):
+		return append(steps, advice("switch the host on or connect it, and check it:"), Suggestion{Text: inventory.Command("check", host), Command: true})
 	}
 	return append(steps, advice("check the host, also after each remedy:"), Suggestion{Text: inventory.Command("check", host), Command: true})
 }

@@ -3,8 +3,6 @@
 package remedy
 
 import (
-	"cmp"
-	"slices"
 	"strings"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -63,16 +61,4 @@ func (a Advisor) heldMachineOf(object clustertree.Object) *clusterv1.Machine {
 		}
 	}
 	return nil
-}
-
-// withVolumeWarning precedes the advice to delete a Machine with the claims that it would cost.
-func (a Advisor) withVolumeWarning(steps []Suggestion) []Suggestion {
-	for i := range a.Tree.Machines {
-		machine := &a.Tree.Machines[i]
-		warning := cmp.Or(volumes.Message(volumes.RepairHost, machine), volumes.LossWarning(machine))
-		if warning != "" && slices.Contains(steps, deleteMachine(machine.Namespace, machine.Name)) {
-			return slices.Insert(steps, 0, advice(warning))
-		}
-	}
-	return steps
 }
