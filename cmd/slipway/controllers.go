@@ -270,7 +270,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 			return err
 		}
 	}
-	err = errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), addStateMetrics(mgr, sharding, options), reportReady(mgr, options.Ready),
+	err = errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), addStateMetrics(mgr, e, sharding, options), reportReady(mgr, options.Ready),
 		addSigner(mgr, options), addExtensions(ctx, mgr, e, operators, options), addDelivery(mgr, operators, restoring.Machines, options),
 		addLogs(mgr, restoring.Machines, options), addCharts(ctx, e, operators, options))
 	if err != nil {

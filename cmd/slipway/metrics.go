@@ -12,7 +12,7 @@ import (
 )
 
 // addStateMetrics reports the clusters that this process manages. Dry runs and processes with only providers manage none.
-func addStateMetrics(mgr manager.Manager, sharding engine.Sharding, options cli.ControllerOptions) error {
+func addStateMetrics(mgr manager.Manager, e *engine.Engine, sharding engine.Sharding, options cli.ControllerOptions) error {
 	if options.MetricsAddress == "0" || options.DryRun || options.Disabled.Has(cli.PartCore) {
 		return nil
 	}
@@ -20,5 +20,6 @@ func addStateMetrics(mgr manager.Manager, sharding engine.Sharding, options cli.
 	if shared, ok := sharding.(*shards.Manager); ok {
 		collector.Shards = shared
 	}
+	collector.More = options.Collectors(e.Cached, collector.Owns)
 	return mgr.Add(collector)
 }

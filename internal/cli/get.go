@@ -67,7 +67,7 @@ type listedKind struct {
 	// none returns the message for a namespace without objects.
 	none func(context.Context, *lister) string
 	// hints returns lines for the end of the table. It may be nil.
-	hints func(client.Object) []string
+	hints func(context.Context, *lister, []client.Object) []string
 }
 
 // listCommand completes a command that lists all objects of a kind, or the named ones.
@@ -183,15 +183,11 @@ func (l *lister) list(ctx context.Context) error {
 		}
 		return l.output.print(l.out, list)
 	}
-	if err := l.send(ctx, printer.update, objects...); err != nil || l.hints == nil || !l.output.isTable() {
+	if err := l.send(ctx, printer.update, objects...); err != nil || l.hints == nil || len(objects) == 0 || !l.output.isTable() {
 		return err
 	}
-	for _, object := range objects {
-		for _, hint := range l.hints(object) {
-			if hint != "" {
-				fmt.Fprintln(l.err, terminal.EscapeLine(hint))
-			}
-		}
+	for _, hint := range l.hints(ctx, l, objects) {
+		fmt.Fprintln(l.err, terminal.EscapeLine(hint))
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -21,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/operations/findings"
 	"github.com/slipway-project/slipway/internal/operations/move"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -57,30 +57,21 @@ func noClusters(ctx context.Context, l *lister) string {
 	return fmt.Sprintf("No clusters in %s; create one with: slipway create cluster demo%s", l.where(), operations.NamespaceFlag(l.m.namespace))
 }
 
-func clusterHints(object client.Object) []string {
-	cluster := *object.(*clusterv1.Cluster)
-	return []string{certificatesHint(cluster), stoppedUpdateHint(cluster), addonsHint(cluster)}
-}
-
-// certificatesHint returns a line about certificates that a user has to renew; empty if there are none.
-func certificatesHint(cluster clusterv1.Cluster) string {
-	expiring := conditions.Find(cluster.Status.Conditions, clusterv1.CertificatesExpiringCondition)
-	if expiring == nil || expiring.Status != metav1.ConditionTrue {
-		return ""
+// clusterHints returns a line for each cluster in trouble, which may well be Available.
+func clusterHints(ctx context.Context, l *lister, clusters []client.Object) (hints []string) {
+	if command := l.startControllers(ctx, l.m, l.target); command != "" {
+		return []string{"No controllers run, so this list may be outdated. Next: " + command}
 	}
-	state := "expire soon"
-	if expiring.Reason == clusterv1.CertificatesExpiredReason {
-		state = "have expired"
+	found, err := findings.Read(ctx, l.m.client, l.query.Namespace, clusters)
+	if err != nil {
+		return []string{"The clusters may have problems that this list does not show: " + operations.ErrorText(err)}
 	}
-	return fmt.Sprintf("Certificates of %s %s; see: %s", cluster.Name, state, whyCommandFor(cluster))
-}
-
-// stoppedUpdateHint returns a line about an update in place that waits for a user; empty if there is none. Such a cluster is usually available.
-func stoppedUpdateHint(cluster clusterv1.Cluster) string {
-	if !slices.ContainsFunc(cluster.Status.Conditions, diagnosis.AsksAboutUpdate) {
-		return ""
+	for _, cluster := range valuesOf[clusterv1.Cluster](clusters) {
+		if summary := findings.Summary(found[client.ObjectKeyFromObject(&cluster)], l.now()); summary != "" {
+			hints = append(hints, fmt.Sprintf("Cluster %s: %s; see: %s", cluster.Name, summary, whyCommandFor(cluster)))
+		}
 	}
-	return fmt.Sprintf("An update in place of %s has stopped; see: %s", cluster.Name, whyCommandFor(cluster))
+	return hints
 }
 
 // addonsHint returns a line about add-ons that are not ready, which no column shows; empty if there are none.

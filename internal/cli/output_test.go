@@ -15,7 +15,6 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/standalone/localetcd"
-	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 )
 
@@ -86,35 +85,6 @@ func TestClusterRows(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
-	}
-}
-
-func TestCertificatesHint(t *testing.T) {
-	for want, condition := range map[string]metav1.Condition{
-		"": {Status: metav1.ConditionFalse, Reason: clusterv1.RenewalScheduledReason},
-		"Certificates of demo expire soon; see: slipway why cluster/demo -n team":  {Status: metav1.ConditionTrue, Reason: clusterv1.CertificatesExpiringReason},
-		"Certificates of demo have expired; see: slipway why cluster/demo -n team": {Status: metav1.ConditionTrue, Reason: clusterv1.CertificatesExpiredReason},
-	} {
-		condition.Type = clusterv1.CertificatesExpiringCondition
-		cluster := clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "demo"}, Status: clusterv1.ClusterStatus{Conditions: []metav1.Condition{condition}}}
-		if got := certificatesHint(cluster); got != want {
-			t.Errorf("%s: got %q, want %q", condition.Reason, got, want)
-		}
-	}
-}
-
-func TestStoppedUpdateHint(t *testing.T) {
-	machine := &metav1.ObjectMeta{Namespace: "team", Name: "demo-a"}
-	for step, want := range map[inplace.Step]string{
-		inplace.Updating:   "",
-		inplace.RolledBack: "An update in place of demo has stopped; see: slipway why cluster/demo -n team",
-	} {
-		cluster := clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "demo"}}
-		message := inplace.Record{ID: "a1", Step: step}.Message(machine)
-		cluster.Status.Conditions = []metav1.Condition{{Type: clusterv1.RollingOutCondition, Status: metav1.ConditionTrue, Message: message}}
-		if got := stoppedUpdateHint(cluster); got != want {
-			t.Errorf("%s: got %q, want %q", step, got, want)
-		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/management/backup"
+	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/standalone/backups"
 	"github.com/slipway-project/slipway/internal/operations"
 )
@@ -84,8 +85,16 @@ func (t *tool) restore(ctx context.Context, path string, flags restoreFlags) err
 		return err
 	}
 	p.done("")
+	builds, err := missingBuilds(ctx, standalone.Contents{Home: restored.Home, ID: restored.Manifest.ManagementClusterID})
+	if err != nil {
+		restored.Notes = append(restored.Notes, "bundles and node images, which no backup contains, could not all be checked: "+operations.ErrorText(err))
+	}
 	if flags.output != formatTable {
-		return flags.output.print(t.out, restored)
+		return flags.output.print(t.out, struct {
+			backups.RestoreResult
+			MissingBuilds []string `json:"missingBuilds,omitempty"`
+			Next          string   `json:"next"`
+		}{restored, builds, upAgainCommand(flags.home)})
 	}
 	fmt.Fprintf(t.out, "Restored to %s.\n%s\n", restored.Home, describeBackup(restored.Manifest, t.now()))
 	if restored.PreviousData != "" {
@@ -94,7 +103,8 @@ func (t *tool) restore(ctx context.Context, path string, flags restoreFlags) err
 	for _, note := range restored.Notes {
 		fmt.Fprintf(t.out, "Note: %s.\n", note)
 	}
-	fmt.Fprintf(t.out, "\nNext: slipway up --detach%s\n", homeFlag(flags.home))
+	writeMissingBuilds(t.out, builds)
+	fmt.Fprintf(t.out, "\nNext: %s\n", upAgainCommand(flags.home))
 	return nil
 }
 

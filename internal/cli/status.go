@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,8 @@ import (
 	"github.com/slipway-project/slipway/internal/management/standalone/localetcd"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/findings"
+	"github.com/slipway-project/slipway/internal/operations/listing"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
 	"github.com/slipway-project/slipway/internal/system/phrase"
@@ -40,6 +43,8 @@ type statusReport struct {
 	Clusters        []clusterSummary       `json:"clusters"`
 	ContainerEngine engineSummary          `json:"containerEngine"`
 	Orphans         []orphanSummary        `json:"orphans"`
+	// MissingBuilds are the commands for the bundles and node images that a restored management cluster lacks.
+	MissingBuilds []string `json:"missingBuilds,omitempty"`
 	// Problem describes missing information.
 	Problem string `json:"problem,omitempty"`
 	// onlyHosts is true if there are clusters, and all run on Hosts.
@@ -98,6 +103,9 @@ func (t *tool) status(ctx context.Context, home string, output format) error {
 	}
 	if from, restored, _ := datadir.ReadRestoreRecord(home); restored {
 		report.Restored = &from
+		if state.Healthy { // other lines report the problems of etcd and the container engine
+			report.MissingBuilds, _ = missingBuilds(ctx, standalone.Contents{Home: state.Home, ID: state.ManagementClusterID, Running: true})
+		}
 	}
 	if state.Running && !state.Suspended && state.Kubeconfig != "" {
 		if err := fillStatus(ctx, &report); err != nil {
@@ -124,8 +132,16 @@ func fillStatus(ctx context.Context, report *statusReport) error {
 	if err := m.client.List(ctx, clusters); err != nil {
 		return fmt.Errorf("list Clusters: %w", err)
 	}
+	found, err := findings.Read(ctx, m.client, metav1.NamespaceAll, listing.Items(clusters))
+	if err != nil {
+		report.Problem = operations.ErrorText(err)
+	}
 	for _, cluster := range clusters.Items {
-		report.Clusters = append(report.Clusters, summarizeCluster(cluster))
+		summary := summarizeCluster(cluster)
+		if operations.ResumeCommand(&cluster) == "" {
+			summary.Message = cmp.Or(findings.Summary(found[client.ObjectKeyFromObject(&cluster)], time.Now()), summary.Message)
+		}
+		report.Clusters = append(report.Clusters, summary)
 	}
 	report.onlyHosts = len(clusters.Items) > 0 && !slices.ContainsFunc(clusters.Items, func(cluster clusterv1.Cluster) bool {
 		return cluster.Spec.InfrastructureRef.Kind != hostsv1.HostClusterKind
@@ -231,6 +247,7 @@ func writeStatus(out io.Writer, report statusReport, now time.Time) error {
 	if report.ManagementCluster.ManagementClusterID != "" {
 		fmt.Fprintf(out, "\nBackups: %s\n", strings.Join(backupLines(report.Backups, report.ManagementCluster.Home, now), "\n  "))
 	}
+	writeMissingBuilds(out, report.MissingBuilds)
 	if report.Problem != "" {
 		fmt.Fprintf(out, "\nIncomplete: %s\n", report.Problem)
 	}

@@ -93,6 +93,7 @@ func (t *tool) newPageServer(ctx context.Context, flags uiFlags) (*page.Server, 
 		return nil, err
 	}
 	options := fleet.Options{Namespaces: []string{m.namespace}, ManagementID: m.id, Now: t.now}
+	options.StartControllers = func(ctx context.Context) string { return t.startControllers(ctx, m, flags.target) }
 	options.Client, err = client.NewWithWatch(m.config, client.Options{Scheme: m.client.Scheme(), Mapper: m.client.RESTMapper()})
 	if err == nil && flags.target.namespaceFlag.Changed {
 		err = creation.CheckNamespace(ctx, m.client, m.namespace)

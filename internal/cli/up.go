@@ -19,6 +19,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/standalone/auditlog"
+	"github.com/slipway-project/slipway/internal/management/standalone/backups"
 	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/management/standalone/ports"
 	"github.com/slipway-project/slipway/internal/management/standalone/supervisor"
@@ -291,6 +292,7 @@ func (t *tool) upForeground(ctx context.Context, flags upFlags, p *progress, beg
 		Home: flags.home, TakeOver: flags.takeOver, ReplacedClaims: flags.replacedClaims, BinariesDir: flags.binaries, Log: log.WithName("standalone"),
 		ListenAddress: flags.listenAddress, APIServerPort: flags.apiServerPort, EtcdPort: flags.etcdPort, AuditPolicy: flags.auditPolicy,
 		Progress: startReporter(p), Disabled: flags.disable, NoControllers: flags.noControllers, Webhook: newWebhookHandler,
+		ControllerFlags: flags.controllerFlags(),
 		ObjectsFor: func(facts standalone.Facts) ([]client.Object, error) {
 			return t.wiring.InstalledObjects(Installation{Disabled: facts.Disabled, Conversion: &webhook.Endpoint{URL: facts.WebhookURL, CABundle: facts.CABundle}})
 		},
@@ -353,6 +355,7 @@ func (t *tool) runUpControllers(ctx context.Context, flags upFlags, m *standalon
 		Config: m.ControllersConfig(), ManagementID: m.ID(), EngineRecord: engine.RecordPath, Claims: engine.Claims, Place: engine.Place, DefaultNetwork: true, RunawayLimit: flags.runawayLimit,
 		CrashRecord: m.CrashRecordPath(), ImageStore: m.ImageStorePath(), InMemory: !Disabled(m.Disabled()).Has(PartMemory), Disabled: m.Disabled(),
 		MetricsAddress: flags.metricsAddress, HealthAddress: "0", ProfilerAddress: flags.profiler, Log: log, SecretMetadata: m.SecretMetadataConfig(),
+		Backups: &backups.Collector{Home: flags.home},
 		Ready: func() {
 			if err := m.Report(phaseControllers, true, ""); err != nil {
 				log.Error(err, "record readiness")

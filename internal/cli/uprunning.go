@@ -8,17 +8,21 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/standalone/auditlog"
+	"github.com/slipway-project/slipway/internal/management/standalone/datadir"
 	"github.com/slipway-project/slipway/internal/management/standalone/ports"
+	"github.com/slipway-project/slipway/internal/operations/findings"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -96,5 +100,51 @@ func restartCommand(state standalone.State) string {
 	if state.Service != "" {
 		return shell.Command("sudo systemctl restart %s", state.Service)
 	}
-	return fmt.Sprintf("slipway down%[1]s, then slipway up --detach%[1]s", homeFlag(state.Home))
+	return fmt.Sprintf("slipway down%s, then %s", homeFlag(state.Home), upAgainCommand(state.Home))
+}
+
+// controllerFlags returns the flags that apply to one start only, and differ from their defaults.
+func (flags *upFlags) controllerFlags() map[string]string {
+	values := func(f upFlags) map[string]string {
+		return map[string]string{
+			flagMetricsAddress: f.metricsAddress, flagProfilerAddress: f.profiler, flagRunawayLimit: strconv.FormatFloat(f.runawayLimit, 'g', -1, 64),
+		}
+	}
+	given, defaults := values(*flags), values(parseUpArguments(nil))
+	maps.DeleteFunc(given, func(name, value string) bool { return value == defaults[name] })
+	return given
+}
+
+// upAgainCommand starts a management cluster as it ran last. An address of another machine becomes loopback.
+func upAgainCommand(home string) string {
+	command := fmt.Sprintf("slipway up --detach%s", homeFlag(home))
+	dir, err := datadir.Open(home)
+	if err != nil {
+		return command
+	}
+	recorded, _ := dir.ReadSettings() // the start reports damage
+	for _, name := range []string{flagMetricsAddress, flagProfilerAddress, flagRunawayLimit} {
+		value, given := recorded.ControllerFlags[name]
+		if host, port, _ := net.SplitHostPort(value); net.ParseIP(host) != nil && errors.Is(ports.TryListen(net.ParseIP(host), 0), syscall.EADDRNOTAVAIL) {
+			value = net.JoinHostPort("127.0.0.1", port)
+		}
+		if given {
+			command += shell.Command(" --"+name+" %s", value)
+		}
+	}
+	return command
+}
+
+// startControllers returns the value of clustertree.Tree.StartControllers.
+func (t *tool) startControllers(ctx context.Context, m *managementCluster, target targetFlags) string {
+	var command string
+	if state, local := findLocalState(ctx, m, kubeconfigHomes(target.kubeconfig)); !local {
+		command = findings.StoppedDeployment(ctx, m.client)
+	} else if state.NoControllers {
+		command = fmt.Sprintf("slipway down%s && %s", homeFlag(state.Home), upAgainCommand(state.Home))
+	}
+	if command == "" || findings.ControllersHoldLease(ctx, m.client, t.now()) {
+		return ""
+	}
+	return command
 }

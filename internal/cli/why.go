@@ -86,6 +86,7 @@ func (t *tool) explain(ctx context.Context, flags targetFlags, word, name string
 	if err != nil {
 		return remedy.Explanation{}, err
 	}
+	tree.StartControllers = t.startControllers(ctx, m, flags)
 	start := tree.Find(kind.Kind, name)
 	if start == nil {
 		outside := clustertree.OfUnstructured(object)
@@ -116,6 +117,8 @@ func explanationText(e remedy.Explanation, now time.Time, width int) string {
 		text.WriteString(terminal.EscapeLine(fmt.Sprintf(format, values...)) + "\n")
 	}
 	switch {
+	case e.Ready && len(e.Warnings) > 0:
+		line("%s is ready, but has %s.", e.Object, phrase.Plural(len(e.Warnings), "warning"))
 	case e.Ready:
 		line("%s is ready.", e.Object)
 	case e.Child != nil:
@@ -145,13 +148,7 @@ func explanationText(e remedy.Explanation, now time.Time, width int) string {
 		default:
 			line("The controllers continue when this is resolved. For details:")
 		}
-		for _, step := range e.Next {
-			prompt := ""
-			if step.Command {
-				prompt = "$ "
-			}
-			line("  %s%s", prompt, step.Text)
-		}
+		text.WriteString(nextStepsText(e.Next))
 	}
 	if e.Child != nil {
 		line("But its %s is not ready:", e.Child.Object)
@@ -169,9 +166,20 @@ func explanationText(e remedy.Explanation, now time.Time, width int) string {
 	for _, warning := range e.Warnings {
 		text.WriteString("\n")
 		line("Warning: %s: %s, since %s", warning.Object, warning.Condition.Reason, age(now, warning.Condition.LastTransitionTime.Time))
-		text.WriteString(indentForeignText(warning.Condition.Message, width))
+		text.WriteString(indentForeignText(warning.Condition.Message, width) + nextStepsText(warning.Next))
 	}
 	return text.String()
+}
+
+func nextStepsText(steps []remedy.Suggestion) (text string) {
+	for _, step := range steps {
+		prompt := "  "
+		if step.Command {
+			prompt = "  $ "
+		}
+		text += terminal.EscapeLine(prompt+step.Text) + "\n"
+	}
+	return text
 }
 
 // chainText leaves out the messages for a change in progress, because they only list its later steps.

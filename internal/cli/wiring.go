@@ -5,13 +5,17 @@ package cli
 import (
 	"context"
 	"net"
+	"time"
 
 	"github.com/go-logr/logr"
+	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/management/standalone/backups"
 	"github.com/slipway-project/slipway/internal/management/webhook"
+	"github.com/slipway-project/slipway/internal/operations/findings"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 
@@ -61,6 +65,8 @@ type ControllerOptions struct {
 	CrashRecord string
 	// ImageStore is the folder with the images of slipway image load; empty to copy them between nodes only.
 	ImageStore string
+	// Backups is nil unless the process also runs the management cluster.
+	Backups *backups.Collector
 	// Claims and Place distinguish copies of a data directory; see containers.Options.
 	Claims []string
 	Place  string
@@ -98,4 +104,13 @@ type ControllerOptions struct {
 	// Ready is called once when all controllers run; may be nil.
 	Ready func()
 	Log   logr.Logger
+}
+
+// Collectors returns the metrics that repeat the answers of slipway why and slipway status.
+func (o ControllerOptions) Collectors(cached findings.Lister, owns func(namespace, cluster string) bool) []prometheus.Collector {
+	all := []prometheus.Collector{&findings.Collector{List: cached, Owns: owns, Now: time.Now}}
+	if o.Backups != nil {
+		all = append(all, o.Backups)
+	}
+	return all
 }

@@ -69,6 +69,8 @@ type Engine struct {
 	indexed       map[indexedKind]bool
 	// providerIndexes has a function for each providerIndex, which adds it to the cache once.
 	providerIndexes sync.Map
+	// watched has an empty object for each schema.GroupKind in the cache.
+	watched sync.Map
 	// withoutManager is true for the engine of a Stepper, whose lists come from another reader.
 	withoutManager bool
 	completers     completers
@@ -150,6 +152,7 @@ func (r *reconciler) start() error {
 			if err := r.engine.index(input.object); err != nil {
 				return fmt.Errorf("controller %s: %w", r.name, err)
 			}
+			r.engine.noteWatch(input.object)
 			events = source.Kind(r.engine.manager.GetCache(), input.object, r.eventHandler(input))
 		}
 		if err := running.Watch(events); err != nil {

@@ -173,6 +173,7 @@ func (r *reconciler) watchContract(role string, kind schema.GroupVersionKind) er
 				return err
 			}
 		}
+		r.engine.noteWatch(unstructuredOf(kind))
 		r.watchedRoles[watched] = true
 		return nil
 	}

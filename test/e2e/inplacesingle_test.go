@@ -55,7 +55,7 @@ func TestInPlaceSingle(t *testing.T) {
 		w.mustExec(t, node, hasKubelet(talkFrom))
 		m.waitForCluster(w.key, 1, 1)
 		eventually(t, reportTimeout, "the list of clusters shows the stop", func() string {
-			if got := m.slipway("get", "clusters"); !strings.Contains(got.stderr, "An update in place of demo has stopped") {
+			if got := m.slipway("get", "clusters"); !strings.Contains(got.stderr, "the update in place failed") {
 				return got.String()
 			}
 			return ""

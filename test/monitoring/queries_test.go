@@ -30,6 +30,13 @@ var expected = map[string]string{
 	"SlipwayClusterPaused":             `paused=1`,
 	"SlipwayEtcdSnapshotOverdue":       ``, // clusters in memory have no snapshots; alerts_test.yaml makes both fire
 	"SlipwayEtcdSnapshotsFailing":      ``,
+	"SlipwayClusterDegraded":           `(broken=1)?`, // after the grace period of its connection
+	"SlipwayClusterBlocked":            `broken=1`,
+	"SlipwayClusterStalled":            `(stuck,\S+=1)?`, // when its start has taken too long
+	"SlipwayClusterAtRisk":             `stuck,CertificatesExpiring=1`,
+	"SlipwayBackupFailing":             ``,
+	"SlipwayBackupOverdue":             ``,
+	"SlipwayBackupNotScheduled":        `=0`,
 	"SlipwayEtcdNearQuota":             ``,
 	"SlipwayEtcdAlarm":                 ``,
 	"SlipwayCertificateExpiring":       `ca,stuck=17\S+ etcd,stuck=17\S+ proxy,stuck=17\S+`,

@@ -68,6 +68,8 @@ type Collector struct {
 	Cache client.Reader
 	// Shards is nil if the process manages all clusters in the cache.
 	Shards Shards
+	// More are collected while this process is active.
+	More []prometheus.Collector
 }
 
 // NeedLeaderElection makes the manager call Start only in the leader, and after the cache is complete.
@@ -84,7 +86,10 @@ func (c Collector) Start(ctx context.Context) error {
 }
 
 // Describe implements prometheus.Collector.
-func (Collector) Describe(to chan<- *prometheus.Desc) {
+func (c Collector) Describe(to chan<- *prometheus.Desc) {
+	for _, more := range c.More {
+		more.Describe(to)
+	}
 	for _, each := range []*prometheus.Desc{clusterCount, clusterCondition, clusterReplicas, clusterWaits, machineCount, machineNotReady, machineUpdateFailed} {
 		to <- each
 	}
@@ -104,9 +109,13 @@ func (c Collector) Collect(to chan<- prometheus.Metric) {
 	}
 	c.collectClusters(to, clusters.Items)
 	c.collectMachines(to, machines.Items)
+	for _, more := range c.More {
+		more.Collect(to)
+	}
 }
 
-func (c Collector) owns(namespace, cluster string) bool {
+// Owns reports whether this process manages a cluster.
+func (c Collector) Owns(namespace, cluster string) bool {
 	return c.Shards == nil || c.Shards.OwnsCluster(client.ObjectKey{Namespace: namespace, Name: cluster})
 }
 
@@ -115,7 +124,7 @@ func (c Collector) collectClusters(to chan<- prometheus.Metric, clusters []clust
 	phases := map[string]int{string(clusterv1.ClusterPhaseProvisioned): 0}
 	for i := range clusters {
 		cluster := &clusters[i]
-		if !c.owns(cluster.Namespace, cluster.Name) {
+		if !c.Owns(cluster.Namespace, cluster.Name) {
 			continue
 		}
 		phases[cmp.Or(cluster.Status.Phase, string(clusterv1.ClusterPhaseUnknown))]++
@@ -153,7 +162,7 @@ func (c Collector) collectMachines(to chan<- prometheus.Metric, machines []clust
 	counts := map[[4]string]int{}
 	for i := range machines {
 		machine := &machines[i]
-		if !c.owns(machine.Namespace, machine.Spec.ClusterName) {
+		if !c.Owns(machine.Namespace, machine.Spec.ClusterName) {
 			continue
 		}
 		phase := cmp.Or(machine.Status.Phase, string(clusterv1.MachinePhaseUnknown))

@@ -69,6 +69,8 @@ type Options struct {
 	Disabled []string
 	// NoControllers reports in State that the caller runs no controllers. Later starts do not keep it.
 	NoControllers bool
+	// ControllerFlags are recorded in the settings, unless NoControllers is set.
+	ControllerFlags map[string]string
 	// Log receives events after the start, such as the exit of a child process.
 	Log logr.Logger
 	// Progress is called at the start and the end of each phase, never concurrently. Optional.

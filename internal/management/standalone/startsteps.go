@@ -66,6 +66,9 @@ func (m *ManagementCluster) choosePorts() error {
 			return err
 		}
 	}
+	if !m.options.NoControllers {
+		s.ControllerFlags = m.options.ControllerFlags
+	}
 	if m.options.Disabled != nil {
 		s.Disabled = m.options.Disabled
 	}

@@ -29,6 +29,8 @@ type Settings struct {
 	EncryptedResources []string `json:"encryptedResources,omitempty"`
 	// AuditPolicy is PolicyNone, OwnPolicy, or empty for the default.
 	AuditPolicy string `json:"auditPolicy,omitempty"`
+	// ControllerFlags are the values by name with which the controllers ran last. No start uses them; suggested commands do.
+	ControllerFlags map[string]string `json:"controllerFlags,omitempty"`
 }
 
 // RecordedVersion returns the Kubernetes version that wrote the data, such as v1.37.1; empty if there
