@@ -17,7 +17,6 @@ import (
 
 // soakExplanation is the output of slipway why, as a script reads it.
 type soakExplanation struct {
-	Done      bool
 	RootCause string
 	But       *soakExplanation
 	Findings  []struct{ Object, Message string }

@@ -101,7 +101,7 @@ func (s *soak) followAdvice(goal string, problem func() string) {
 			return ""
 		}
 		explanation := s.why()
-		if !explanation.Done {
+		if explanation.causes() != "" {
 			attended = time.Now()
 		} else if time.Since(attended) > reportTimeout {
 			s.t.Fatalf("%s, and why calls the cluster ready", found)
@@ -136,9 +136,6 @@ func (s *soak) expectRecovery() {
 		return ""
 	})
 	s.poll(2*reportTimeout, "why and the alerts report nothing", func() string {
-		if explanation := s.why(); !explanation.Done {
-			return cmp.Or(explanation.causes(), "not ready, without a cause")
-		}
-		return s.alerts()
+		return cmp.Or(s.why().causes(), s.alerts())
 	})
 }
