@@ -55,11 +55,12 @@ func lostWithHost(s state, pod *corev1.Pod) bool {
 }
 
 // waysOn returns the choices of a user whose drain waits. It offers to stop one Pod at a time, because several may be replicas of each other.
+// It never offers the last Pod of this program, without which nothing would continue.
 func waysOn(s state, blocked []blockedPod, overdue bool) (ways []string) {
 	if !s.drain.deadline.IsZero() {
 		return []string{timeoutHint(s, s.drain)}
 	}
-	if at := slices.IndexFunc(blocked, func(each blockedPod) bool { return each.cause.lasts(s) }); at >= 0 {
+	if at := slices.IndexFunc(blocked, func(each blockedPod) bool { return each.cause.lasts(s) && !runsControllers(each.pod) }); at >= 0 {
 		ways = append(ways, drains.Offer(clusterKey(s), types.NamespacedName{Namespace: blocked[at].pod.Namespace, Name: blocked[at].pod.Name}))
 	}
 	switch {

@@ -81,3 +81,14 @@ func TestBudgetOfPodOnLostHost(t *testing.T) {
 		}
 	}
 }
+
+func TestNoOfferToStopTheControllers(t *testing.T) {
+	for app, want := range map[string]bool{"db": true, "slipway-controllers": false} {
+		s := blockedSnapshot("remote")
+		s.Drain.Value.Pods[0].Labels = map[string]string{"app": app}
+		decided, _ := drainNode(newState(s))
+		if _, got := drains.Offered(decided.Outcome.Message); got != want {
+			t.Errorf("%s: got %s", app, decided.Outcome.Message)
+		}
+	}
+}

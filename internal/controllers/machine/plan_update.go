@@ -82,10 +82,12 @@ func liftCordon(s state) []plan.Action {
 	return []plan.Action{patch}
 }
 
+func runsControllers(pod *corev1.Pod) bool { return pod.Labels["app"] == "slipway-controllers" }
+
 // runsUpdate reports whether a Pod may be this program. In a cluster that manages itself it may have no other Node.
 // It leaves a host in maintenance, which does not return by itself.
 func runsUpdate(s state, pod *corev1.Pod) bool {
-	return !s.deleting && pod.Labels["app"] == "slipway-controllers" && (!s.care.Maintenance || s.care.Outage || s.care.Step != hostcare.Draining)
+	return !s.deleting && runsControllers(pod) && (!s.care.Maintenance || s.care.Outage || s.care.Step != hostcare.Draining)
 }
 
 // rolloutDifferences compares a Machine with its MachineDeployment, and adds its way if a MachineSet has chosen one.
