@@ -164,6 +164,13 @@ func TestNetnsOnlyLostRulesReturn(t *testing.T) {
 	s.holds("iptables-nft-save | grep 'KUBE-SVC-A -j RETURN'")
 	s.holds(`! nft list ruleset | grep -E 'KUBE-SEP-A|192.0.2.1|policy drop|10.244.1.[56]|CANARY'`)
 
+	t.Log("kube-proxy hangs")
+	s.settled()
+	proxy.Close()
+	s.inside("n1", func() (err error) { proxy, err = net.Listen("tcp", "127.0.0.1:10249"); return err })
+	s.sh("n1", "nft flush ruleset")
+	s.holds("iptables-nft-save | grep 'KUBE-SVC-A -j RETURN'")
+
 	t.Log("kube-proxy ends, and its rules are cleaned up")
 	s.settled()
 	proxy.Close()

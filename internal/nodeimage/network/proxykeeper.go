@@ -76,8 +76,14 @@ func (k *proxyKeeper) reconcile(ctx context.Context) error {
 	if len(repairs) > 0 {
 		// A kube-proxy that starts in another mode, or with --cleanup, deletes the old rules before it listens.
 		mode, err := proxyMode(ctx)
-		if err != nil && !errors.Is(err, unix.ECONNREFUSED) {
+		switch {
+		case err == nil, errors.Is(err, unix.ECONNREFUSED):
+		case !replaced:
 			return err
+		case len(repairs["nftables"]) > 0: // kube-proxy starves, and its cleanup would not have deleted a shared table
+			mode = "nftables"
+		default:
+			mode = "iptables"
 		}
 		if len(repairs[mode]) > 0 {
 			if err = transact(generation, repairs[mode]...); err == nil {
