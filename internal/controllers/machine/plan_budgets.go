@@ -27,6 +27,8 @@ type evictionBlock struct {
 	message string
 	// permanent is true if waiting alone does not help.
 	permanent bool
+	// brief is true if the wait has a limit of its own, so that it needs no advice.
+	brief bool
 }
 
 // budgetState tracks a budget while a plan is made: each eviction uses one disruption.

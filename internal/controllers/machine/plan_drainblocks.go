@@ -60,6 +60,7 @@ func waysOn(s state, blocked []blockedPod, overdue bool) (ways []string) {
 	if !s.drain.deadline.IsZero() {
 		return []string{timeoutHint(s, s.drain)}
 	}
+	blocked = slices.DeleteFunc(slices.Clone(blocked), func(each blockedPod) bool { return each.cause.brief })
 	if at := slices.IndexFunc(blocked, func(each blockedPod) bool { return each.cause.lasts(s) && !runsControllers(each.pod) }); at >= 0 {
 		ways = append(ways, drains.Offer(clusterKey(s), types.NamespacedName{Namespace: blocked[at].pod.Namespace, Name: blocked[at].pod.Name}))
 	}

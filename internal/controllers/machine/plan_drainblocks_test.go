@@ -92,3 +92,11 @@ func TestNoOfferToStopTheControllers(t *testing.T) {
 		}
 	}
 }
+
+func TestBriefWaitNeedsNoAdvice(t *testing.T) {
+	s := newState(blockedSnapshot("remote"))
+	s.drain.start = s.Now.Add(-time.Hour)
+	if ways := waysOn(s, []blockedPod{{&s.Drain.Value.Pods[0], evictionBlock{brief: true}}}, false); len(ways) > 0 {
+		t.Errorf("got %q", ways)
+	}
+}

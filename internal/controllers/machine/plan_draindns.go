@@ -38,6 +38,6 @@ func (p *classifiedPods) spareLastDNS(s state) {
 	}
 	if comes || leaves && others == 0 { // the successor of a deleted Pod may not exist yet
 		p.evict = slices.Delete(p.evict, at, at+1)
-		p.blocked = append(p.blocked, blockedPod{last, evictionBlock{message: "the last one that serves DNS; it waits up to a minute for another"}})
+		p.blocked = append(p.blocked, blockedPod{last, evictionBlock{brief: true, message: "the last one that serves DNS; it waits up to a minute for another"}})
 	}
 }
