@@ -1415,6 +1415,14 @@ spec:
       operations:
       - UPDATE
       resources:
+      - machines
+    - apiGroups:
+      - cluster.x-k8s.io
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
       - machinesets
     - apiGroups:
       - controlplane.cluster.x-k8s.io
@@ -1476,6 +1484,14 @@ spec:
     message: 'slipway: the annotation slipway.dev/host-care records an unfinished
       reboot or maintenance; use kubectl apply with a manifest that lacks it, or wait
       for the end. To change it on purpose, add --field-manager=slipway-repair'
+    reason: Forbidden
+  - expression: request.resource.resource != "machines" || oldObject.metadata.?annotations[?"slipway.dev/part-repair"].orValue("")
+      == object.metadata.?annotations[?"slipway.dev/part-repair"].orValue("") || [oldObject.metadata.?annotations[?"slipway.dev/part-repair"].orValue(""),
+      object.metadata.?annotations[?"slipway.dev/part-repair"].orValue("")].all(text,
+      text == "" || text.contains('"step":"Done"') || text.contains('"step":"Failed"'))
+    message: 'slipway: the annotation slipway.dev/part-repair records an unfinished
+      repair; use kubectl apply with a manifest that lacks it, or wait for the end.
+      To change it on purpose, add --field-manager=slipway-repair'
     reason: Forbidden
   - expression: request.resource.resource != "machinesets" || oldObject.metadata.?annotations[?"slipway.dev/in-place-rollout"].orValue("")
       == object.metadata.?annotations[?"slipway.dev/in-place-rollout"].orValue("")
