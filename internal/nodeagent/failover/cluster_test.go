@@ -30,7 +30,9 @@ type server struct {
 func newServer(t *testing.T) *server {
 	s := &server{}
 	s.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if answer, found := s.Load(r.URL.RequestURI()); found {
+		if (r.Header.Get("Content-Type") != "") != (r.Method == http.MethodPatch) {
+			w.WriteHeader(http.StatusUnsupportedMediaType)
+		} else if answer, found := s.Load(r.URL.RequestURI()); found {
 			fmt.Fprint(w, answer)
 		} else if patch, _ := io.ReadAll(r.Body); r.Method == http.MethodPatch {
 			s.Store("PATCH"+r.URL.Path, string(patch))

@@ -98,7 +98,9 @@ func (c Client) send(method, path, patch string, answer any) error {
 		return err
 	}
 	request.Header.Set("User-Agent", protocol.Name)
-	request.Header.Set("Content-Type", "application/strategic-merge-patch+json")
+	if patch != "" { // /version refuses the header also without a body
+		request.Header.Set("Content-Type", "application/strategic-merge-patch+json")
+	}
 	response, err := c.http.Do(request)
 	if err != nil {
 		return err
