@@ -19,8 +19,8 @@ func TestWithoutCoreLeavesClusterAPIAlone(t *testing.T) {
 	all -= len(chartControllers(nil, nil, cli.ControllerOptions{})) + len(patchControllers(nil, nil, cli.ControllerOptions{}))
 	all -= len(updateControllers(nil, nil, nil, cli.ControllerOptions{}))
 	all -= len(extensionControllers(cli.ControllerOptions{})) - len(extensionControllers(options))
-	if got, want := len(enabledControllers(nil, nil, nil, options)), all-len(coreControllers())-3; got != want {
-		t.Errorf("%d of %d controllers, want %d: all except those of the core, the default network, add-ons and kubelet certificates", got, all, want)
+	if got, want := len(enabledControllers(nil, nil, nil, options)), all-len(coreControllers())-4; got != want {
+		t.Errorf("%d of %d controllers, want %d: all except those of the core, the default network, add-ons, DNS and kubelet certificates", got, all, want)
 	}
 	if leaseName(options) == leaseName(cli.ControllerOptions{}) {
 		t.Error("the providers would wait for the lease of the core controllers")
