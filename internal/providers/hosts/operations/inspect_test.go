@@ -151,6 +151,13 @@ nf_conntrack) echo "install /sbin/modprobe --ignore-install $3" ;; *) echo "insm
 			f.Installed, f.NodeName, f.NamePinned, f.AddressLost, f.NoForwarding = true, "old", true, true, true
 		},
 	},
+	"node that forwards on each link": {
+		files: files{
+			"var/lib/slipway/host/done/install": "a", "!unit-containerd": "active\n",
+			"proc/sys/net/ipv4/ip_forward": "0\n", "proc/sys/net/ipv4/conf/lo/forwarding": "1\n",
+		},
+		want: func(f *hosts.Facts) { f.Installed, f.System.OtherAddresses = true, nil },
+	},
 	"Docker": {
 		files: files{"!bin/dockerd": "a", "!bin/containerd": "a", "var/lib/containerd/meta.db": "a"},
 		want: func(f *hosts.Facts) {

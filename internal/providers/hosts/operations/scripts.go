@@ -152,6 +152,7 @@ for marker in install stop handover; do [ ! -e "$dir/done/$marker" ] || echo "do
 lines kubelet-certificate sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' "$root/var/lib/kubelet/pki/kubelet-client-current.pem"
 ! grep -qr hostname-override "$root/var/lib/kubelet/kubeadm-flags.env" "$root/etc/default/kubelet" "$root/etc/systemd/system/kubelet.service.d" || echo pinned=
 show forwarding /proc/sys/net/ipv4/ip_forward
+show link-forwarding /proc/sys/net/ipv4/conf/lo/forwarding
 if grep -q '"endpoint"' "$dir/settings.json"; then
   echo endpoint=
   journalctl --quiet --unit=slipway-endpoint --lines=1 --output=cat | sed -n 's/.*the machine with the MAC address \([0-9a-f:]*\) uses .*/endpoint-user=\1/p'
