@@ -5,6 +5,7 @@ package heal
 import (
 	"os"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
@@ -32,6 +33,10 @@ func (h heal) damage() string {
 	switch {
 	case h.Has(parked):
 		return "its data was set aside by a rebuild that did not finish"
+	case h.lacksHeader(database):
+		return "its database is corrupt"
+	case slices.ContainsFunc(h.Tree.Glob(h.EtcdMember()+"/wal/*.wal"), h.lacksHeader):
+		return "its write-ahead log is corrupt"
 	case otherCause.MatchString(end):
 		return ""
 	case h.Size(database) == 0:
@@ -45,6 +50,18 @@ func (h heal) damage() string {
 		}
 	}
 	return ""
+}
+
+// lacksHeader needs no crash, for which a kubelet with a hanging API server takes minutes. And etcd takes such a log for an empty one.
+func (h heal) lacksHeader(path string) bool {
+	file, err := os.Open(h.Tree.At(path))
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	var header [32]byte
+	_, err = file.ReadAt(header[:], 0)
+	return err == nil && header == [32]byte{}
 }
 
 // lastCrash returns the newest log of etcd from its fatal error on. An older log would count against a member that is just starting.

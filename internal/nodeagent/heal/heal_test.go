@@ -50,6 +50,15 @@ func TestOnlyCrashesOverDataAreDamage(t *testing.T) {
 	}
 }
 
+func TestZeroedFilesAreDamageWithoutACrash(t *testing.T) {
+	for _, path := range []string{database, "/var/lib/etcd/member/wal/0.wal"} {
+		h := newMachine(t)
+		if h.Store(path, string(make([]byte, 16<<10))); h.damage() == "" {
+			t.Errorf("%s counts as intact", path)
+		}
+	}
+}
+
 func TestDelayedCommandsKeepTheNewData(t *testing.T) {
 	h := newMachine(t)
 	h.Fail(errors.Join(h.try("set-aside", "2"), h.try("join", "2", "a=x,b=y")))
