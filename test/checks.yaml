@@ -72,6 +72,17 @@ shards:
 - name: workloads
   prepare: make images from-images
   e2e: [TestWorkloads, TestHostsWorkloads, TestHostsLoadBalancer]
+- name: soak
+  prepare: make images
+  steps:
+  - name: known outages
+    run: make soak STEPS='power@first etcd-database@db rules@last certificate-name maintain@db stop-kubelet@last worker replace@db'
+    tests: [test/e2e TestSoak]
+- {name: soak-1, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=1, tests: [test/e2e TestSoak]}]}
+- {name: soak-2, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=2, tests: [test/e2e TestSoak]}]}
+- {name: soak-3, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=3, tests: [test/e2e TestSoak]}]}
+- {name: soak-4, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=4, tests: [test/e2e TestSoak]}]}
+- {name: soak-5, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=5, tests: [test/e2e TestSoak]}]}
 - name: charts
   prepare: make images && hack/prerequisites tests
   e2e: [TestCharts]

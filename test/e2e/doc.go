@@ -16,7 +16,8 @@
 //
 //	SLIPWAY_E2E_VERSION       Kubernetes version of the clusters (default: the newest)
 //	SLIPWAY_E2E_TALK_VERSION  version for the manifests of examples/talk (default: SLIPWAY_E2E_VERSION)
-//	SLIPWAY_E2E_SEED          seed of the kills (default: a new one, which the test logs)
+//	SLIPWAY_E2E_SEED          seed of the kills (default: a new one, which the test logs) and of the soak (default: 1)
+//	SLIPWAY_E2E_STEPS         steps of the soak, in place of a seed
 //	SLIPWAY_E2E_LONG          if set, run the tests of the shards too; some need the images of the version before
 //	SLIPWAY_E2E_HOMES         folder of the data directories, which make clean resets (default: .cache/homes)
 //	SLIPWAY_TEST_PROGRAM      the slipway under test (default: built from this checkout)

@@ -39,7 +39,6 @@ func TestHostsLife(t *testing.T) {
 	c.step("pods", func(t *testing.T) { c.w.testPods(t, 2) })
 	c.step("upgrade", c.testUpgrade)
 	c.step("pods after the upgrade", func(t *testing.T) { c.w.testPods(t, 2) })
-	c.step("stopped kubelet", c.testStoppedKubelet)
 	c.step("host name", func(t *testing.T) { c.expectNameKept(t, c.w) })
 	c.step("changed host", c.testChangedHost)
 	c.step("API server dies", c.testAPIServerDies)
@@ -70,14 +69,6 @@ func (c hostCluster) testUpgrade(t *testing.T) {
 	c.expectSpread(t)
 	c.w.expectVersions(t, true, talkTo, talkTo, talkTo)
 	c.w.expectVersions(t, false, talkTo, talkTo)
-}
-
-func (c hostCluster) testStoppedKubelet(t *testing.T) {
-	worker := c.hosts[c.w.nodes(t)[4].Name]
-	c.on(worker, "systemctl stop kubelet")
-	c.expectFinding(worker, "services of the node do not run", "systemctl start kubelet")
-	c.on(worker, "systemctl start kubelet")
-	c.mustSlipway("host", "check", c.object(worker).Name)
 }
 
 // holder waits until exactly one host has the virtual IP. A host that is off has none.

@@ -31,7 +31,7 @@ func TestTutorial(t *testing.T) {
 	newManagementCluster(t).follow("docs/start/tutorial.md", t.TempDir())
 }
 
-// TestProductionPath follows the page, and then tests its promise that the cluster outlasts a server.
+// TestProductionPath follows the page. TestSoak tests its promise that the cluster outlasts a server.
 func TestProductionPath(t *testing.T) {
 	skipUnlessLongEnabled(t)
 	folder, storage := t.TempDir(), t.TempDir()
@@ -56,19 +56,4 @@ func TestProductionPath(t *testing.T) {
 	w := pool.waitForCluster(keyOf("prod"), 3, 0)
 	w.expectVersions(t, true, talkTo, talkTo, talkTo)
 	w.expectVoters(t, 3)
-	for _, host := range hosts {
-		if strings.Contains(pool.on(host, "ip address"), " "+pool.network.VirtualIP()+"/") {
-			pool.must(host.PowerOff(t.Context()))
-			eventually(t, hostTimeout, "the API accepts a write without "+host.Name, func() string {
-				got := pool.run(nil, "", filepath.Join(binariesDir, "kubectl"), "--kubeconfig", filepath.Join(folder, "prod.kubeconfig"),
-					"--request-timeout=10s", "label", "--overwrite", "namespace", "default", "without="+host.Name)
-				if got.exitCode != 0 {
-					return got.String()
-				}
-				return ""
-			})
-			return
-		}
-	}
-	t.Error("no server has the virtual IP")
 }

@@ -68,17 +68,19 @@ func (s *soak) nodeProblem(node corev1.Node) string {
 	if !isReady(node) || node.Spec.Unschedulable {
 		return "the Node is not ready for Pods"
 	}
-	host, programs := s.hosts[node.Name], "kubelet containerd"
+	host, services, programs := s.hosts[node.Name], "kubelet containerd", "kube-proxy slipway-network metallb-speaker"
 	if problem := unless(s.client.get(host.Address+edgePort, "/cgi-bin/relay"), "1"); problem != "" {
 		return "the way from its hostPort to the Service: " + problem
 	}
 	if isControlPlaneNode(node) {
-		programs += " slipway-host etcd kube-scheduler kube-controller"
+		services += " slipway-endpoint slipway-failover"
+		programs += " etcd kube-scheduler kube-controller"
 		if problem := s.apiServerProblem(host.Address, "kubernetes"); problem != "" {
 			return problem
 		}
 	}
 	missing, err := host.Run(s.t.Context(), `for each in `+programs+`; do grep -qsx $each /proc/[0-9]*/comm || echo "$each does not run"; done
+for each in `+services+`; do systemctl is-active --quiet $each || echo "$each is stopped"; done
 ls /etc/cni/net.d/*.conflist >/dev/null`)
 	if err != nil {
 		return err.Error()

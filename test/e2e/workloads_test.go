@@ -77,10 +77,6 @@ func TestHostsWorkloads(t *testing.T) {
 		d.testReplacementWaits(t)
 	})
 	p.step("in place", d.testInPlace)
-	p.step("reboot", func(t *testing.T) {
-		p.reboot(p.hosts[d.runningPods(t, "postgres")[0].Spec.NodeName])
-		d.testPolicy(t)
-	})
 	p.deleteAndCompare("demo")
 }
 
