@@ -39,6 +39,9 @@ func (a Advisor) forAbsentAddon(name string, absence addons.Absence) (steps []Su
 		steps = a.adviseInWorkload("undo the last change of its template:", "-n %s rollout undo daemonset %s", namespace, name)
 	case absence == addons.OfNoPod:
 		steps = a.adviseInWorkload("select the Pods of CoreDNS again:", "-n kube-system set selector service kube-dns k8s-app=kube-dns")
+	case name == addons.Network && addons.Selected(cluster, addons.Policies): // the plain manifest would remove the rights for policies
+		steps = []Suggestion{advice("the controllers install it again; this shows whether the cluster refuses it:"),
+			run("slipway addons list %s%s", cluster.Name, operations.NamespaceFlag(cluster.Namespace))}
 	case name == addons.Network:
 		steps = a.adviseInWorkload("install the Pod network again:", "apply -f -")
 		steps[2] = run("kubectl get configmap %s%s -o %s | kubectl --kubeconfig %s apply -f -",
@@ -80,12 +83,10 @@ func (a Advisor) forCorefile() []Suggestion {
 	if len(reinstall) == 1 {
 		return steps
 	}
-	// The new Pods wait for the ConfigMap, and have no back-off.
-	return append(steps, reinstall[0], a.nextInWorkload("-n kube-system delete configmap coredns --ignore-not-found"), reinstall[1], a.replaceDNSPods())
-}
-
-func (a Advisor) replaceDNSPods() Suggestion {
-	return a.nextInWorkload("-n kube-system delete pod -l k8s-app=kube-dns --wait=false")
+	// One line, because the later commands alone would keep the Corefile. The new Pods wait for the ConfigMap, and have no back-off.
+	remove := a.nextInWorkload("-n kube-system delete configmap coredns --ignore-not-found")
+	restart := a.nextInWorkload("-n kube-system delete pod -l k8s-app=kube-dns --wait=false")
+	return append(steps, reinstall[0], run("%s && %s && %s", shell.Words(remove.Text), shell.Words(reinstall[1].Text), shell.Words(restart.Text)))
 }
 
 // A report comes from the workload cluster, so only plain names become parts of commands.

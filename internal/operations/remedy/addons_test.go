@@ -35,7 +35,7 @@ func TestOutagesOfAddonsHaveCures(t *testing.T) {
 			"slipway-network does not exist":                   `'jsonpath={.data.network\.yaml}' | kubectl --kubeconfig demo.kubeconfig apply -f -`,
 		},
 		addons.FailingReason: {
-			dns + "container coredns exits with code 1 (Error)":             "delete configmap coredns",
+			dns + "container coredns exits with code 1 (Error)":             "delete configmap coredns --ignore-not-found && kubectl annotate",
 			dns + `MountVolume.SetUp failed: configmap "coredns" not found`: addons.ReinstallAnnotation + "=coredns",
 		},
 		addons.NetworkFailingReason: {
