@@ -244,13 +244,8 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	updating := nodeupdate.Operator{Objects: restoring.Objects, Machines: restoring.Machines, Agent: restoring.Agent}
 	healer := &nodeupdate.Healer{Nodes: updating}
 	operators := map[string]engine.Operator{
-		healing.System:    healer,
-		inplace.System:    updating,
-		hostcare.System:   nodeupdate.Care(updating),
-		nodetasks.System:  nodeupdate.Tasks(updating),
-		restore.System:    restoring,
-		snapshots.System:  saving,
-		hosts.System:      machines,
+		healing.System: healer, inplace.System: updating, hostcare.System: nodeupdate.Care(updating), nodetasks.System: nodeupdate.Tasks(updating),
+		restore.System: restoring, snapshots.System: saving, hosts.System: machines,
 		memory.System:     memory.NewOperator(fleet, objects.Confirmed()),
 		operations.System: operations.NewOperator(docker, mgr.GetAPIReader(), dockermachine.StopAPIServer(restoring.Agent)),
 		etcd.System:       workload.NewEtcdOperator(connections),

@@ -4,6 +4,7 @@ package diagnosis
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,7 +24,7 @@ import (
 type faultRule func(analysis, *clusterv1.Machine) *Problem
 
 // faultRules have causes before their effects. The first two do not depend on the workload cluster's API.
-var faultRules = []faultRule{analysis.brokenPart, analysis.failedHost, analysis.silentNode, analysis.failedMember}
+var faultRules = []faultRule{analysis.brokenPart, analysis.failedHost, analysis.silentNode, analysis.failedMember, analysis.failedPod}
 
 // podConditions repeat the last report of a kubelet.
 var podConditions = []string{
@@ -37,16 +38,31 @@ func inService(machine *clusterv1.Machine) bool {
 	return machine.Status.NodeRef.IsDefined() && !machines.Deleting(machine) && !care.MayBeOff() && care.Step != hostcare.Failed && !update.Damaged
 }
 
-// hasFailed distinguishes a Machine that has stopped working from one that still starts. No field records that it has been Ready.
 func hasFailed(machine *clusterv1.Machine) bool {
+	ready := conditions.Find(machine.Status.Conditions, clusterv1.ReadyCondition)
+	return ready != nil && ready.Status != metav1.ConditionTrue && isSetback(machine, *ready)
+}
+
+// isSetback distinguishes a part that has stopped working from one that still starts. No field records that a Machine has been Ready.
+func isSetback(machine *clusterv1.Machine, c metav1.Condition) bool {
 	object := clustertree.OfMachine(*machine)
-	ready, node := conditions.Find(object.Conditions, clusterv1.ReadyCondition), withStatus(object, clusterv1.NodeReadyCondition, metav1.ConditionTrue)
-	if ready == nil || ready.Status == metav1.ConditionTrue || updateOf(object) != nil {
+	longAfter := func(conditionType string) bool {
+		reached := withStatus(object, conditionType, metav1.ConditionTrue)
+		return reached != nil && c.LastTransitionTime.Sub(reached.LastTransitionTime.Time) > time.Minute
+	}
+	if updateOf(object) != nil {
 		return false
 	}
 	return withStatus(object, clusterv1.HealthCheckSucceededCondition, metav1.ConditionFalse) != nil ||
-		ready.LastTransitionTime.Sub(machine.CreationTimestamp.Time) > 3*usualStart ||
-		node != nil && ready.LastTransitionTime.Sub(node.LastTransitionTime.Time) > time.Minute
+		c.LastTransitionTime.Sub(machine.CreationTimestamp.Time) > 3*usualStart ||
+		longAfter(clusterv1.NodeReadyCondition) || longAfter(controlplanev1.NodeKubeadmLabelsAndTaintsSetCondition)
+}
+
+// failedComponent returns a condition of a control plane's Machine. Ready includes none of these.
+func (a analysis) failedComponent(machine *clusterv1.Machine, types ...string) *metav1.Condition {
+	return findCondition(machine.Status.Conditions, func(c metav1.Condition) bool {
+		return c.Status == metav1.ConditionFalse && slices.Contains(types, c.Type) && a.lostConnection() == nil && silence(machine) == nil && isSetback(machine, c)
+	})
 }
 
 func silence(machine *clusterv1.Machine) *metav1.Condition {
@@ -65,7 +81,7 @@ func (a analysis) brokenPart(machine *clusterv1.Machine) *Problem {
 
 // failedHost needs a second sign, because a node works without SSH.
 func (a analysis) failedHost(machine *clusterv1.Machine) *Problem {
-	affected := silence(machine) != nil || hasFailed(machine) ||
+	affected := silence(machine) != nil || hasFailed(machine) || a.failedMember(machine) != nil ||
 		machines.IsControlPlane(machine) && a.lostConnection() != nil && !inplace.RecordOf(machine).Active()
 	if !affected || a.HostOf(machine.Name) == "" {
 		return nil
@@ -93,8 +109,8 @@ func (a analysis) silentNode(machine *clusterv1.Machine) *Problem {
 // failedMember precedes the API server, which fails with its member.
 func (a analysis) failedMember(machine *clusterv1.Machine) *Problem {
 	object := clustertree.OfMachine(*machine)
-	member := withStatus(object, controlplanev1.EtcdMemberHealthyCondition, metav1.ConditionFalse)
-	if member == nil || a.lostConnection() != nil || !hasFailed(machine) {
+	member := a.failedComponent(machine, controlplanev1.EtcdMemberHealthyCondition)
+	if member == nil {
 		return nil
 	}
 	p := &Problem{Object: object, Condition: *member}
@@ -102,6 +118,16 @@ func (a analysis) failedMember(machine *clusterv1.Machine) *Problem {
 	if pod := withStatus(object, controlplanev1.EtcdPodHealthyCondition, metav1.ConditionFalse); pod != nil && pod.Reason != controlplanev1.ProvisioningReason {
 		p.Condition.Message += "; " + pod.Message
 	}
+	return p
+}
+
+func (a analysis) failedPod(machine *clusterv1.Machine) *Problem {
+	pod := a.failedComponent(machine, podConditions...)
+	if pod == nil {
+		return nil
+	}
+	p := &Problem{Object: clustertree.OfMachine(*machine), Condition: *pod}
+	p.Condition.Message = strings.TrimSuffix(pod.Type, "PodHealthy") + " of " + a.place(machine) + ": " + pod.Message
 	return p
 }
 

@@ -140,7 +140,7 @@ func (a analysis) isOutage(c metav1.Condition) bool {
 	return false
 }
 
-// failures leaves out the Machine of the root cause.
+// failures leaves out the Machine of the root cause, except for its etcd member, which a failed health check does not name.
 func (a analysis) failures(root Problem) (list []Problem) {
 	cluster := clustertree.OfCluster(a.Cluster)
 	for _, c := range cluster.Conditions {
@@ -153,7 +153,9 @@ func (a analysis) failures(root Problem) (list []Problem) {
 		reported = machineOf(a.Tree, root.Object)
 	}
 	faults := a.faults(append(slices.Clip(faultRules), analysis.otherFailure)...)
-	return append(list, slices.DeleteFunc(faults, func(p Problem) bool { return machineOf(a.Tree, p.Object) == reported })...)
+	return append(list, slices.DeleteFunc(faults, func(p Problem) bool {
+		return machineOf(a.Tree, p.Object) == reported && p.Condition.Type != controlplanev1.EtcdMemberHealthyCondition
+	})...)
 }
 
 func (a analysis) otherFailure(machine *clusterv1.Machine) *Problem {
@@ -192,7 +194,9 @@ func (a analysis) risks() (list []Problem) {
 		if len(a.Machines) == 0 { // they were not read
 			add(object, hostsv1.HostHealthyCondition)
 		}
-		if a.isControlPlane(object) && isReady(object) { // a member without a Machine
+		if a.isControlPlane(object) && isReady(object) && len(a.faults(faultRules...)) == 0 {
+			// A member has no Machine, or a component has never started.
+			add(object, controlplanev1.ControlPlaneComponentsHealthyCondition)
 			add(object, controlplanev1.EtcdClusterHealthyCondition)
 		}
 	}

@@ -65,25 +65,27 @@ func (a analysis) deeperCauses(start clustertree.Object, root Problem) []Problem
 		}
 		return causes
 	}
-	// These two are effects too if a provider reports a problem.
-	explaining := func(rule faultRule) (list []Problem) {
-		for _, fault := range a.faults(rule) {
+	// These are effects too if a provider reports a problem.
+	explaining := func(rules ...faultRule) (list []Problem) {
+		for _, fault := range a.faults(rules...) {
 			fault.NeedsAction = a.holdsRepair(root, fault)
-			if fault.NeedsAction || comesFromWorkload(root) && (root.Kind != fault.Kind || root.GetName() == fault.GetName()) {
+			if fault.NeedsAction || root.Object.Object == nil || comesFromWorkload(root) && (root.Kind != fault.Kind || root.GetName() == fault.GetName()) {
 				list = append(list, fault)
 			}
 		}
 		return list
 	}
 	causes = append(causes, explaining(analysis.silentNode)...)
+	components := explaining(analysis.failedMember, analysis.failedPod)
 	if refused := withStatus(cluster, podadmission.Condition, metav1.ConditionFalse); refused != nil {
 		// The webhook itself needs the network.
 		cutOff := root.Condition.Reason == addons.NetworkFailingReason
-		if !cutOff && (start.Kind == cluster.Kind || root.Object.Object != nil) {
+		concernsStart := func(p Problem) bool { return a.path(start, p) != nil }
+		if !cutOff && (start.Kind == cluster.Kind || root.Object.Object != nil || slices.ContainsFunc(components, concernsStart)) {
 			causes = append(causes, Problem{Object: cluster, Condition: *refused, NeedsAction: true})
 		}
 	}
-	return append(causes, explaining(analysis.failedMember)...)
+	return append(causes, components...)
 }
 
 // holdsRepair reports whether a root cause only asks to give up the volumes of a failed Machine.
@@ -104,6 +106,7 @@ func (a analysis) lostConnection() *metav1.Condition {
 func comesFromWorkload(p Problem) bool {
 	return slices.Contains(podConditions, p.Condition.Type) || slices.Contains([]string{
 		clusterv1.NodeReadyCondition, clusterv1.NodeHealthyCondition, controlplanev1.EtcdMemberHealthyCondition, addons.ReadyCondition, podadmission.Condition,
+		controlplanev1.EtcdClusterHealthyCondition, controlplanev1.ControlPlaneComponentsHealthyCondition,
 	}, p.Condition.Type)
 }
 

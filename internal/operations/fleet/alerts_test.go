@@ -21,6 +21,8 @@ var alerting = map[diagnosis.Level][]string{
 		"Cluster/demo AddonsReady False AddonsFailing", "Cluster/demo AddonsReady False AddonsNotServing", "Cluster/demo AddonsReady False PodNetworkFailing",
 		"Cluster/demo PodsAdmitted False PodWebhookFails", "Cluster/demo RemoteConnectionProbe False ProbeFailed", "Cluster/demo EtcdQuorumLost True QuorumLost",
 		"Machine/a Ready False NotReady", "Machine/a NodeReady Unknown NodeReadyUnknown", "Machine/a PartsHealthy False EtcdMemberDamaged",
+		"Machine/a EtcdMemberHealthy False NotHealthy", "Machine/a EtcdPodHealthy False Failed", "Machine/a APIServerPodHealthy False DoesNotExist",
+		"Machine/a SchedulerPodHealthy False Failed", "Machine/a ControllerManagerPodHealthy False Provisioning",
 	},
 	diagnosis.Blocked: {
 		"Cluster/demo TopologyReconciled False ReconcileFailed", "Cluster/demo RotatingAuthorities True RotationBlocked",
@@ -39,17 +41,18 @@ var alerting = map[diagnosis.Level][]string{
 		"KubeadmControlPlane/demo EtcdSpaceLow True EtcdFull", "KubeadmControlPlane/demo CertificatesExpiring True CertificatesExpiring",
 		"KubeadmControlPlane/demo EtcdClusterHealthy False NotHealthy", "MachineHealthCheck/demo RemediationAllowed False TooManyUnhealthy",
 		"Cluster/demo EtcdSnapshotCurrent False SnapshotFailed", "Cluster/demo FieldsIgnored True FieldsIgnored",
+		"KubeadmControlPlane/demo ControlPlaneComponentsHealthy False NotHealthy",
 	},
 }
 
 // withoutAlert lists the other conditions by the reason why they need no alert of their own.
 var withoutAlert = map[string]string{
-	"Ready of the Machine includes them": "NodeHealthy HealthCheckSucceeded Updating BootstrapConfigReady InfrastructureReady EtcdMemberHealthy " +
-		"APIServerPodHealthy ControllerManagerPodHealthy SchedulerPodHealthy EtcdPodHealthy",
+	"Ready of the Machine includes them": "NodeHealthy HealthCheckSucceeded Updating BootstrapConfigReady InfrastructureReady",
 	"Ready or Available of their object includes them": "LoadBalancerAvailable ContainerProvisioned PreLoadedImagesReady BootstrapCompleted EndpointAvailable " +
 		"VMProvisioned NodeProvisioned EtcdProvisioned APIServerProvisioned HostClaimed DataSecretAvailable CertificatesAvailable Initialized " +
 		"ControlPlaneInitialized ControlPlaneAvailable WorkersAvailable HelmReleaseProxySpecsUpToDate HelmReleaseProxiesReady HelmReleaseReady ClusterAvailable",
-	"they repeat other conditions":                                                 "Reconciling ControlPlaneComponentsHealthy UpToDate ControlPlaneMachinesUpToDate WorkerMachinesUpToDate",
+	"they repeat other conditions": "Reconciling UpToDate " +
+		"ControlPlaneMachinesUpToDate WorkerMachinesUpToDate",
 	"they exist only on a Machine that has failed its health check":                "OwnerRemediated ExternallyRemediated Replaceable",
 	"SlipwayDeletionSlow and SlipwayMachineNotReady report it":                     "Deleting",
 	"HostHealthy reports a Host in use, and a spare may be off on purpose":         "Reachable",

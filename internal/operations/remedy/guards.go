@@ -101,7 +101,8 @@ func (a Advisor) guardRollout(step Suggestion) (steps []Suggestion, refusal stri
 		}
 	}
 	if a.Tree.Window.Closed && a.Tree.Cluster != nil {
-		steps = append(steps, advice("that waits for a maintenance window, unless you run:"), Suggestion{Text: windows.OverrideCommand(a.Tree.Cluster), Command: true})
+		steps = append(steps, advice("that waits for a maintenance window, unless you run:"),
+			Suggestion{Text: windows.OverrideCommand(a.Tree.Cluster), Command: true})
 	}
 	return steps, ""
 }

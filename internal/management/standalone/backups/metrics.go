@@ -9,7 +9,7 @@ import (
 )
 
 var (
-	scheduled = describe(prometheus.GaugeOpts{Name: "slipway_backup_scheduled", Help: "1 if the management cluster of slipway up has a schedule of backups, else 0."})
+	scheduled = describe(prometheus.GaugeOpts{Name: "slipway_backup_scheduled", Help: "1 if slipway up has a schedule of backups, else 0."})
 	failing   = describe(prometheus.GaugeOpts{Name: "slipway_backup_failing", Help: "1 if the last scheduled backup has failed, or the schedule is unreadable."})
 	due       = describe(prometheus.GaugeOpts{Name: "slipway_backup_due_timestamp_seconds", Help: "The time of the last scheduled backup, plus its interval."})
 )
