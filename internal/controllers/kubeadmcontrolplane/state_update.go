@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
 )
@@ -22,7 +23,7 @@ func (s *state) deriveUpdate(machine *machineState) {
 		return
 	}
 	strategy := strategyFor(s, machine)
-	outside := machine.update.Step == "" && (s.holdsNoData || machine.joinHeld || machine.awaitsData || machine.failedToJoin)
+	outside := machine.update.Step == "" && healing.RecordOf(machine).Step == "" && (s.holdsNoData || machine.joinHeld || machine.awaitsData || machine.failedToJoin)
 	if machine.needsCorrection = needsCorrection(s, machine); machine.needsCorrection {
 		strategy = inplace.Only
 	}

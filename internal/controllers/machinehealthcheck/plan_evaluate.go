@@ -222,8 +222,13 @@ func checkAPIServer(s Snapshot, t target) target {
 	if !failed || !builtIn || t.health == unhealthy || !conditions.HasStatus(t.machine.Status.Conditions, clusterv1.NodeReadyCondition, metav1.ConditionTrue) {
 		return t
 	}
+	// The time begins again when the host returns, and with each step of a rebuild.
+	since := latest(server.LastTransitionTime.Time, conditions.Find(t.machine.Status.Conditions, clusterv1.NodeReadyCondition).LastTransitionTime.Time)
+	if record := healing.RecordOf(t.machine); record.Rebuild {
+		since = latest(since, record.Since)
+	}
 	for _, watched := range s.HealthCheck.Spec.Checks.UnhealthyNodeConditions {
-		if since := server.LastTransitionTime.Time; watched.Type == corev1.NodeReady && watched.Status == corev1.ConditionUnknown {
+		if watched.Type == corev1.NodeReady && watched.Status == corev1.ConditionUnknown {
 			timeout := max(seconds(watched.TimeoutSeconds), minAPIServerTimeout)
 			return t.unhealthyAfter(s, since, timeout, clusterv1.UnhealthyMachineReason, "its API server is not ready since "+timestamp(since))
 		}

@@ -21,7 +21,7 @@ const (
 
 var firstMembers = regexp.MustCompile(`(?m)^( *- --)initial-cluster(-state)?=.*\n`)
 
-func (h heal) asidePrefix() string { return h.EtcdMember() + ".before-rebuild-" }
+func (h heal) asidePrefix() string { return h.EtcdMember() + node.BeforeRebuild }
 
 // setAside stops a member that the others have removed. It keeps one generation of old data, in the same file system.
 func (h heal) setAside(id int64) {
@@ -74,7 +74,10 @@ func (h heal) join(id int64, members string) {
 
 // obstacle explains why setAside and join would not work.
 func (h heal) obstacle() string {
+	mounts, _ := h.Tree.Mounts() // without them, the move reports it
 	switch others := h.Copies(node.Etcd); {
+	case mounts[h.Tree.Resolve(h.EtcdMember())] > 0:
+		return h.EtcdMember() + " is a mount point, so its data cannot be set aside"
 	case len(others) > 0:
 		return others[0] + " also defines the Pod of etcd; move it out of that folder"
 	case h.EtcdFlag("wal-dir") != "" || h.EtcdFlag("initial-cluster") == "":

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/slipway-project/slipway/internal/nodeagent/node"
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
@@ -117,8 +118,10 @@ func (h *Host) removeEtcdData() error {
 	if mounts[member] > 0 { // a volume keeps its data
 		return nil
 	}
-	if err := h.tree.RemoveAll(member, mounts); err != nil {
-		return err
+	for _, path := range append(h.tree.Glob(member+node.BeforeRebuild+"*"), member) {
+		if err := h.tree.RemoveAll(path, mounts); err != nil {
+			return err
+		}
 	}
 	return h.sync(filepath.Dir(member))
 }

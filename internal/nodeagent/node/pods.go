@@ -141,6 +141,9 @@ func (n *Node) EtcdFlag(name string) (value string) {
 	return value
 }
 
+// BeforeRebuild and an ID follow EtcdMember in the name of the data that a rebuild has set aside.
+const BeforeRebuild = ".before-rebuild-"
+
 // EtcdMember returns the folder with etcd's log and database.
 func (n *Node) EtcdMember() string {
 	return filepath.Join("/", cmp.Or(n.EtcdFlag("data-dir"), "/var/lib/etcd"), "member")
