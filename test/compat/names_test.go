@@ -21,6 +21,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/slipway-project/slipway/internal/engine/statemetrics"
+	"github.com/slipway-project/slipway/internal/management/standalone/backups"
+	"github.com/slipway-project/slipway/internal/operations/findings"
 )
 
 // nameFacts returns the names that users find in objects and around the program, and use in
@@ -131,6 +133,8 @@ func metricFacts() []fact {
 		defer close(described)
 		metrics.Registry.(prometheus.Collector).Describe(described)
 		statemetrics.Collector{}.Describe(described)
+		(&findings.Collector{}).Describe(described)
+		backups.Collector{}.Describe(described)
 	}()
 	form := regexp.MustCompile(`fqName: "(slipway_[^"]+)".*variableLabels: \{([^}]*)\}`)
 	var facts []fact

@@ -48,6 +48,7 @@ var soakFaults = map[string][]soakStep{
 	"add-ons": {
 		{name: "no-dns", do: inCluster("scale -n kube-system deployment/coredns --replicas=0"), cause: "DNS"},
 		{name: "no-dns-pods", do: inCluster("delete -n kube-system pods -l k8s-app=kube-dns"), cause: "DNS"},
+		{name: "dead-webhook", do: both((*soak).addDeadWebhook, inCluster("delete -n kube-system pods -l k8s-app=kube-dns")), cause: "dead.example.com"},
 		{name: "no-kube-proxy", do: inCluster("delete -n kube-system daemonset/kube-proxy"), cause: "kube-proxy"},
 		{name: "no-network", do: inCluster("delete -n kube-system daemonset/slipway-network"), cause: "network"},
 		{name: "no-load-balancer", do: inCluster("delete -n slipway-load-balancer daemonsets,deployments --all"), cause: "load.balancer|metallb"},
@@ -118,6 +119,13 @@ func zeroEtcd(files string) soakAction {
 	return withoutEtcd("for file in /var/lib/etcd/member/" + files + "; do dd if=/dev/zero of=$file bs=16k count=1 conv=notrunc,nocreat; done")
 }
 
+// addDeadWebhook is left by an application that was removed without it.
+func (s *soak) addDeadWebhook(*testhosts.Host) {
+	s.w.mustKubectl(s.t, `{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: dead}, webhooks: [{
+  name: dead.example.com, failurePolicy: Fail, sideEffects: None, admissionReviewVersions: [v1], clientConfig: {service: {namespace: default, name: gone}},
+  rules: [{operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods]}]}]}`, "apply", "-f", "-")
+}
+
 func (s *soak) powerOff(host *testhosts.Host)  { s.must(host.PowerOff(s.t.Context())) }
 func (s *soak) powerOn(host *testhosts.Host)   { s.must(host.PowerOn(s.t.Context())) }
 func (s *soak) killManagement(*testhosts.Host) { s.kill() }
@@ -134,6 +142,6 @@ func (s *soak) loseManagement(*testhosts.Host) {
 }
 
 func (s *soak) restoreManagement(*testhosts.Host) {
-	logf(s.t, "%s", s.mustShell("slipway restore last.age --key slipway.key 2>&1"))
+	expectParts(s.t, s.mustShell("slipway restore last.age --key slipway.key 2>&1"), strings.Join(s.upFlags, " "))
 	s.startManagement(nil)
 }
