@@ -19,6 +19,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/records"
 )
@@ -114,7 +115,7 @@ func leastUseful(pods []corev1.Pod) *corev1.Pod {
 		return &pods[at]
 	}
 	return new(slices.MaxFunc(pods, func(a, b corev1.Pod) int {
-		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(lifecycle.CompareCreated(&a, &b), cmp.Compare(a.Name, b.Name))
 	}))
 }
 

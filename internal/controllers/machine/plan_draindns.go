@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
 )
 
 // dnsStartLimit is how long the last serving Pod of DNS waits for a new one. A budget would wait without end on the only Node.
@@ -32,7 +33,7 @@ func (p *classifiedPods) spareLastDNS(s state) {
 			return
 		default:
 			others++
-			comes = comes || s.Now.Sub(pod.CreationTimestamp.Time).Abs() < dnsStartLimit &&
+			comes = comes || s.Now.Sub(lifecycle.Created(pod).Time).Abs() < dnsStartLimit &&
 				!slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Reason == corev1.PodReasonUnschedulable })
 		}
 	}
