@@ -10,10 +10,12 @@ import (
 
 	"golang.org/x/tools/txtar"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/healing"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 )
 
 func beforeRollout(t *testing.T) (s Snapshot) {
@@ -36,6 +38,10 @@ func TestMachineOfRemovedMemberStays(t *testing.T) {
 		got := decideMachines(newState(s))
 		if (got.Outcome.Reason == "RebuildingEtcdMember") == (step == "Failed") || strings.Contains(fmt.Sprint(got.Actions), "delete") {
 			t.Errorf("%s: %s, %v", step, got.Outcome, got.Actions)
+		}
+		metav1.SetMetaDataAnnotation(&s.ControlPlane.ObjectMeta, inplace.StrategyAnnotation, string(inplace.Only))
+		if m := newState(s).machine(machine.Name); !m.failedToJoin || !m.stays {
+			t.Errorf("%s, in place: without a member %t, stays %t", step, m.failedToJoin, m.stays)
 		}
 	}
 }

@@ -23,7 +23,8 @@ func (s *state) deriveUpdate(machine *machineState) {
 		return
 	}
 	strategy := strategyFor(s, machine)
-	outside := machine.update.Step == "" && healing.RecordOf(machine).Step == "" && (s.holdsNoData || machine.joinHeld || machine.awaitsData || machine.failedToJoin)
+	outside := machine.update.Step == "" && healing.RecordOf(machine).Step == "" &&
+		(s.holdsNoData || machine.joinHeld || machine.awaitsData || machine.failedToJoin)
 	if machine.needsCorrection = needsCorrection(s, machine); machine.needsCorrection {
 		strategy = inplace.Only
 	}

@@ -20,7 +20,8 @@ var (
 		log  *regexp.Regexp
 		text string
 	}{
-		{regexp.MustCompile(`tocommit\(\d+\) is out of range|conflict with committed entry|state.commit \d+ is out of range`), "it has lost writes that it had confirmed"},
+		{regexp.MustCompile(`tocommit\(\d+\) is out of range|conflict with committed entry|state.commit \d+ is out of range`),
+			"it has lost writes that it had confirmed"},
 		{regexp.MustCompile(`walpb: |wal: |failed to (open|read|repair) WAL|proto:.(cannot parse|illegal|wrong wire)`), "its write-ahead log is corrupt"},
 		{regexp.MustCompile(`failed to open database|go\.etcd\.io/bbolt|failed to unmarshal mvccpb|found data inconsistency`), "its database is corrupt"},
 		{regexp.MustCompile(`failed to recover v3 backend|does not match with snapshot|backend is missing`), "its database does not match its write-ahead log"},

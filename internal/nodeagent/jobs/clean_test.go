@@ -13,6 +13,7 @@ func TestCleanEmptiesTheDiskOfEtcd(t *testing.T) {
 		before := h.state()
 		h.must(h.Install())
 		h.write(map[string]string{"/etc/kubernetes/" + folder + "/etcd.yaml": "    - etcd\n    - --data-dir=" + disk + "\n", disk + "/member/snap/db": "secrets"})
+		h.write(map[string]string{disk + "/member.before-rebuild-1/snap/db": "secrets"})
 		h.must(h.Clean())
 		h.expectState(before, "with etcd in "+disk)
 	}
