@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/healing"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -45,7 +47,8 @@ func (s state) join(m Machine) []plan.Action {
 		return s.changeMembers(m, "disarm", s.agreed.Corrupt[0])
 	case listed.ID == 0 && !own.Parked:
 		return s.fail(m, "the new member was removed")
-	case listed.ID == 0 && len(etcd.View{Members: s.agreed.Members}.Learners()) > 0:
+	case listed.ID == 0 && len(etcd.View{Members: s.agreed.Members}.Learners()) > 0,
+		listed.ID == 0 && slices.ContainsFunc(s.Machines, mayBeJoining) && s.Now.Sub(record.Since) < joinHeadStart:
 		return s.wait(m, "another member joins first")
 	case listed.ID == 0:
 		return s.changeMembers(m, "add", own.PeerURL)
@@ -60,6 +63,13 @@ func (s state) join(m Machine) []plan.Action {
 	default:
 		return s.changeMembers(m, "promote", listed.ID)
 	}
+}
+
+// joinHeadStart is for a new control plane. etcd takes one learner at a time, and kubeadm gives up after two minutes, while a rebuild can wait.
+const joinHeadStart = 2 * time.Minute
+
+func mayBeJoining(m Machine) bool {
+	return machines.IsControlPlane(m.Machine) && m.Spec.Bootstrap.DataSecretName != nil && !hasJoined(m.Machine)
 }
 
 // changeMembers needs a healthy majority.

@@ -32,8 +32,8 @@ func (s state) wait(m Machine, cause string) []plan.Action {
 	if record.Detail == records.Short(cause) {
 		return nil
 	}
-	record.Detail = cause
-	return write(m, record)
+	record.Detail = records.Short(cause)
+	return []plan.Action{inplace.Swap(machineKind, m, healing.RecordAnnotation, records.Encode(record), inplace.DetailReason)}
 }
 
 // operate runs a command of the agent for m, and then takes m to a step unless that is empty.
