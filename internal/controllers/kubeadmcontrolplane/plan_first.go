@@ -68,12 +68,16 @@ func keepFirstMachine(s *state) *plan.Decision {
 		if !machine.Infrastructure.BootstrapEnded {
 			cause = "it may be initializing the cluster, which has to succeed or fail first"
 		}
-		if machine.deleting {
-			return new(keepHost(machine, cause).RecheckAt(recheck))
+		decided := keepHost(machine, cause)
+		if !machine.deleting {
+			decided = plan.Wait(clusterv1.WaitingForControlPlaneInitializedReason, fmt.Sprintf(
+				"Machine %s does not get the new spec yet: %s; to start again without its data, delete the Machine and then remove its annotation %s",
+				machine.Name, cause, preTerminateHook))
 		}
-		return new(plan.Wait(clusterv1.WaitingForControlPlaneInitializedReason, fmt.Sprintf(
-			"Machine %s does not get the new spec yet: %s; to start again without its data, delete the Machine and then remove its annotation %s",
-			machine.Name, cause, preTerminateHook)).RecheckAt(recheck))
+		if machine.Infrastructure.BootstrapEnded && s.Now.After(initDeadline(s, machine)) {
+			decided.Outcome.Kind = plan.Blocked
+		}
+		return new(decided.RecheckAt(recheck))
 	}
 	return nil
 }
