@@ -177,6 +177,15 @@ shards:
 - name: sim-windows
   steps:
   - {name: windows, run: make sim KIND=windows}
+- name: sim-reboots
+  steps:
+  - {name: reboots, run: make sim KIND=reboots}
+- name: sim-addons
+  steps:
+  - {name: addons, run: make sim KIND=addons}
+- name: sim-rebuilds
+  steps:
+  - {name: rebuilds, run: make sim KIND=rebuilds}
 # This has a step for each fuzz target of the tree.
 - name: fuzz
   fuzzTime: 20s

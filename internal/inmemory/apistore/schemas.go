@@ -204,8 +204,9 @@ func (s *schemas) recordUpdate(before, after *unstructured.Unstructured, manager
 	if err != nil {
 		return nil, err
 	}
-	// A request can remove entries. Other edits of them are ignored, because decoding them in each update is slow.
-	if stated := managedFields(after); subresource == "" && len(stated) > 0 && len(stated) < len(exists) {
+	// A request can remove entries, or replace the only one. Other edits of them are ignored, because decoding them in each update is slow.
+	stated := managedFields(after)
+	if subresource == "" && len(stated) > 0 && (len(stated) < len(exists) || len(stated) == 1 && len(exists) == 1 && !EqualJSON(stated[0], exists[0])) {
 		exists = stated
 	}
 	changed, err := s.fieldSets.split(after, exists)

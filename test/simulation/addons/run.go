@@ -4,6 +4,7 @@ package addons
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -46,6 +47,8 @@ var shipped = sync.OnceValue(func() map[string][]*unstructured.Unstructured {
 type run struct {
 	*core.WorkloadCluster
 	dns
+	// shown is the view of the last event.
+	shown addons.View
 	// hasVolume is true after the add-on for storage has made one, and scheduled while Kubernetes has a change to answer.
 	hasVolume, scheduled bool
 }
@@ -55,7 +58,7 @@ func runOf(sim *core.Simulation) *run { return core.StateOf[run](sim) }
 func play(sim *core.Simulation, seed uint64, start core.InitialCluster, steps []core.Step) {
 	r := &run{WorkloadCluster: sim.Workload}
 	sim.Attach(r)
-	sim.Hooks.Addons = r.view
+	sim.Hooks.Addons = func() addons.View { return r.shown }
 	sim.Hooks.Controllers = append(sim.Hooks.Controllers, func(list []simulate.Controller, next bool) []simulate.Controller {
 		return append(list, core.Adapt(next, clusteraddons.Controller()), core.Adapt(next, dnsspread.Controller()))
 	})
@@ -67,14 +70,12 @@ func play(sim *core.Simulation, seed uint64, start core.InitialCluster, steps []
 	reboots.Play(sim, seed, start, steps)
 }
 
-// onChange sends events only for the kinds that a connection watches.
 func (r *run) onChange(before, after *unstructured.Unstructured) {
 	r.OnChange(before, after)
 	switch object := cmp.Or(after, before); {
 	case object.GetKind() == core.NodeKind.Kind:
 		r.evictions = 0
 	case object.GetKind() == deploymentKind.Kind, object.GetKind() == "DaemonSet", isDNSPod(object):
-		r.announce()
 		if after == nil && isDNSPod(object) && r.APIAvailable() {
 			r.replacePod()
 		}
@@ -87,11 +88,13 @@ func (r *run) onChange(before, after *unstructured.Unstructured) {
 	}
 }
 
+// announce sends an event only if the view has changed, as a connection does.
 func (r *run) announce() {
-	if r.Reachable() {
-		r.Broadcast(engine.WorkloadEvent{Cluster: core.ClusterKey, Addons: true})
-	} else {
+	if !r.Reachable() {
 		r.Sim.After(5*time.Second, r.announce)
+	} else if view := r.view(); !reflect.DeepEqual(view, r.shown) {
+		r.shown = view
+		r.Broadcast(engine.WorkloadEvent{Cluster: core.ClusterKey, Addons: true})
 	}
 }
 
@@ -109,6 +112,7 @@ func (r *run) playKubernetes() {
 		}
 	}
 	r.scheduleDNS()
+	r.announce()
 }
 
 func replicasOf(object *unstructured.Unstructured) int64 {

@@ -327,6 +327,9 @@ func (c *WakeupChecker) requeues(change planChange, object *unstructured.Unstruc
 		return true
 	}
 	kind := object.GroupVersionKind().GroupKind()
+	if c.Steppers[change.stepper].Name() == "dnsspread" && (kind.Kind == podKind.Kind || kind.Kind == "ReplicaSet") {
+		return true // it follows the readiness of CoreDNS, whose events package addons sends; a missed one leaves the Pods on one Node there
+	}
 	_, excepted := unwatchedReads[[2]string{c.Steppers[change.stepper].Name(), kind.Kind}]
 	watched := change.cacheReads.contains(kind, object) || kind == NodeKind.GroupKind()
 	return (!watched || excepted) && change.before.RequeueAfter > 0

@@ -83,13 +83,13 @@ var (
 
 var scenarios = map[string]core.Scenario{
 	"maintenance of two control planes": {DrawSeed: 0x71c4e0a95b3d826f, Start: Large, Steps: []core.Step{
-		core.At(5, MaintainStep, time.Minute, 1), core.At(5, MaintainStep, time.Minute, 2), core.At(90, MaintainStep, 20*time.Second, 0),
+		core.At(5, MaintainStep, 20*time.Second, 0), core.At(5, MaintainStep, 20*time.Second, 1), core.At(50, MaintainStep, 10*time.Second, 2),
 	}},
 	"maintenance beside a stopped control plane": {DrawSeed: 0xe82b57d10c9f4a36, Start: Large, Steps: []core.Step{
 		core.At(0, stopStep, 150*time.Second, 1), core.At(125, MaintainStep, time.Minute, 2),
 	}},
 	"reboots meet a budget and a long maintenance": {DrawSeed: 0x2d96f3b8a4071ce5, Start: Small, Steps: []core.Step{
-		core.At(0, budgetStep, 20*time.Second, 0), core.At(5, MaintainStep, 6*time.Minute, 1), core.At(240, RebootStep, 0, 0),
+		core.At(0, budgetStep, 20*time.Second, 0), core.At(5, MaintainStep, 6*time.Minute, 2), core.At(240, RebootStep, 0, 0),
 	}},
 	"a patch command fails": {DrawSeed: 0xb05a1c7e68d2f943, Start: Small, Steps: []core.Step{
 		core.At(0, patchFailsStep, 0, 0), core.At(5, patchStep, 0, 0),
