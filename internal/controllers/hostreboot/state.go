@@ -120,13 +120,11 @@ func (s state) writeRun(run hostcare.Run, reason string) plan.Decision {
 	return plan.Act(hostcare.RebootingReason, "", inplace.Swap(kind, s.Cluster, hostcare.RequestAnnotation, records.Encode(run), reason))
 }
 
-// operate puts an operation before a decision. The cause of its last failure is recorded first.
+// operate puts an operation before a decision. After a failure, it records the cause first, and leaves the decision to the next plan.
 func (s state) operate(m member, operation plan.Operation, reason string, then plan.Decision) plan.Decision {
 	actions := []plan.Action{plan.Operate{System: hostcare.System, Operation: operation, Reason: reason}}
 	if s.LastFailure.Of(actions[0]) {
-		if noted := hostcare.Stay(m, s.LastFailure.Message).Actions; len(noted) > 0 {
-			return plan.Act(m.record.Reason(), "", append(noted, actions...)...)
-		}
+		return plan.Act(m.record.Reason(), "", append(hostcare.Stay(m, s.LastFailure.Message).Actions, actions...)...)
 	}
 	return plan.Act(m.record.Reason(), "", append(actions, then.Actions...)...)
 }

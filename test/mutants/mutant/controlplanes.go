@@ -12,7 +12,8 @@ var controlPlaneMutants = []Mutant{
 		New:         "false",
 	},
 	{
-		Name: "abandoned-cluster-recorded", Invariant: "the clusters converge", Scenario: "deletion of a first Machine that the cloud has not reported",
+		Name: "abandoned-cluster-recorded", Invariant: "an etcd member is removed before its host",
+		Scenario:    "deletion of a first Machine that the cloud has not reported",
 		Description: "the initialization on a host that is being deleted is recorded",
 		File:        "internal/controllers/kubeadmcontrolplane/observe_workload.go",
 		Old:         "!isAbandoned(*s)",

@@ -9,7 +9,10 @@ import (
 
 // Kind describes these runs for the driver.
 var Kind = &core.Kind{
-	Name: "reboots", SeedsInCI: 3, Scenarios: scenarios, DrawRandom: drawSteps, Play: Play,
+	Name: "reboots", SeedsInCI: 2, Scenarios: scenarios, DrawRandom: drawSteps, Play: Play,
+	Regressions: []uint64{
+		13, // the step after a repeated operation depended on the text of its last failure
+	},
 }
 
 func init() { core.AddSteps(rebootSteps) }

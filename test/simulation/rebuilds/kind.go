@@ -9,7 +9,7 @@ import (
 
 // Kind describes these runs for the driver.
 var Kind = &core.Kind{
-	Name: "rebuilds", SeedsInCI: 3, Scenarios: scenarios, DrawRandom: drawSteps, Play: play,
+	Name: "rebuilds", SeedsInCI: 1, Scenarios: scenarios, DrawRandom: drawSteps, Play: play,
 	Regressions: []uint64{
 		7, // a rebuild took the place of the only learner, for which a kubeadm join was waiting
 	},

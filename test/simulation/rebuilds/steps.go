@@ -101,7 +101,7 @@ var scenarios = map[string]core.Scenario{
 		core.At(0, "an instance of the control plane is stopped for a while", 35*time.Second, 0), core.At(5, forceStep, 0, 0), core.At(5, forceStep, 0, 1),
 	}},
 	"an upgrade begins during a rebuild": {DrawSeed: 0x5b3e7f91d60c28a4, Start: reboots.Large, Steps: []core.Step{
-		core.At(0, changeStep, 0, 0), core.At(5, forceStep, 0, 1),
+		core.At(0, changeStep, 0, 0), core.At(0, powerStep, 0, 0), core.At(5, forceStep, 0, 1),
 	}},
 }
 
