@@ -5,6 +5,7 @@ package defaultnetwork
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -28,13 +29,24 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	configMap := &corev1.ConfigMap{}
 	switch err := reader.APIReader().Get(ctx, engine.Key{Namespace: key.Namespace, Name: network.ConfigMapName}, configMap, engine.Watched()); {
 	case err == nil:
-		snapshot.ConfigMap = configMap
+		snapshot.ConfigMap, snapshot.Manifest = configMap, manifestFor(configMap.Data[manifestKey])
 	case !apierrors.IsNotFound(err):
 		return snapshot, fmt.Errorf("read ConfigMap %s: %w", network.ConfigMapName, err)
 	}
 	var err error
 	snapshot.Owner, err = findOwner(ctx, reader, configMap, cluster)
 	return snapshot, err
+}
+
+// firstManifest is that of earlier versions, byte for byte.
+var firstManifest = strings.NewReplacer(network.PoliciesImage, network.Image(), "the mounts below", "the two mounts below").Replace(network.WithoutPolicies())
+
+// manifestFor adds no mounts to an existing ConfigMap: a set with the strategy Reconcile would widen the rights of running agents.
+func manifestFor(existing string) string {
+	if strings.Contains(existing, "name: sysctl-net\n") {
+		return network.Manifest()
+	}
+	return firstManifest
 }
 
 // findOwner returns the active Cluster that owns the ConfigMap, preferably the reconciled one.
