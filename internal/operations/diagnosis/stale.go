@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
-// ControllersStoppedReason is the root cause of all objects while no controllers run.
+// ControllersStoppedReason is a finding of all objects while no controllers run.
 const ControllersStoppedReason = "ControllersStopped"
 
 // current replaces a root cause that is an outdated report, or the effect of a failure that owners do not wait for.
@@ -25,7 +25,12 @@ func (a analysis) current(start clustertree.Object, chain Chain) Chain {
 	switch {
 	case a.StartControllers != "":
 		stopped := conditions.False("ControllersRunning", ControllersStoppedReason, "no controllers run, so its status may be outdated, and nothing is repaired")
-		return Chain{Problems: []Problem{{Object: start, Condition: stopped, NeedsAction: true}}}
+		problem := Problem{Object: start, Condition: stopped, NeedsAction: true}
+		if root.Condition.Type == clusterv1.SetAsideCondition { // it outlasts a start of the controllers, and may be why they have stopped
+			chain.displaced = &problem
+			return chain
+		}
+		return Chain{Problems: []Problem{problem}}
 	case root.Condition.Type == clusterv1.EtcdQuorumLostCondition:
 		for _, fault := range a.faults(analysis.brokenPart, analysis.failedHost) {
 			chain.Problems[len(chain.Problems)-1].Condition.Message += "\n" + CauseText(fault)
