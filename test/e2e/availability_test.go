@@ -15,7 +15,6 @@ import (
 // TestSurvival takes one cluster through kills of the management process and of its machines, a recovery and an update in place.
 // It is the longest story, so it stands in the first file, and starts first.
 func TestSurvival(t *testing.T) {
-	t.Parallel()
 	k := newKillTest(t)
 	// A step that runs alone creates the cluster without kills.
 	cluster := lazily(func() *workloadCluster {
@@ -33,6 +32,7 @@ func TestSurvival(t *testing.T) {
 	k.stage("killed while scaling", func(*testing.T) { k.testScaling(cluster()) })
 	k.stopWatching() // it would take processor time from the other steps
 	k.stage("availability", func(t *testing.T) { cluster().testAvailability(t) })
+	t.Parallel() // only now, because three control planes need both cores of a small machine
 	k.step("settled", func(t *testing.T) { cluster().testSettled(t) })
 	k.step("safe defaults", func(t *testing.T) { cluster().testSafeDefaults(t) })
 	k.step("personal", func(t *testing.T) { cluster().testPersonal(t) })
