@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/podadmission"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -35,6 +36,8 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 		volume      = `Machine/a @slipway.dev/local-volumes {"volumes":[{"name":"v","claim":"shop/db"}]}`
 		edited      = "KubeadmControlPlane/demo MachinesUpToDate False TemplateChanged"
 		failed      = "Machine/a HealthCheckSucceeded False UnhealthyNode"
+		damaged     = "Machine/a PartsHealthy False EtcdMemberDamaged bad page"
+		gaveUp      = "Machine/a @" + healing.RecordAnnotation + ` {"id":1,"step":"Failed","started":true,"since":"2026-11-26T11:59:00Z"}`
 	)
 	held := unready("a", volume, failed, "Machine/a OwnerRemediated False VolumesAtRisk run: slipway volume discard a -n default")
 	with := func(list []string, more ...string) []string { return slices.Concat(list, more) }
@@ -51,7 +54,13 @@ func TestCauseIsCurrentAndAdviceIsAllowed(t *testing.T) {
 		"member of ready Node": {[]string{member}, "^the etcd member", "repair machine a cure", "lose-data"},
 		"scheduler":            {[]string{"Machine/a SchedulerPodHealthy False Failed exits"}, "^Scheduler of Node node-a", "repair machine a cure", ""},
 		"member with volume":   {with(held, member), "^the etcd member", "repair machine a cure.*discard", ""},
-		"damaged member":       {with(held, silent, lost, "Machine/a PartsHealthy False EtcdMemberDamaged bad page"), "^bad page", "cure", "lose-data"},
+		"damaged member":       {with(held, silent, lost, damaged), "^bad page", "cure", "lose-data"},
+		"rebuild refused":      {with(held, damaged+healing.Refused+"a mount point"), "^bad page", "logs.*discard", "cure"},
+		"no majority":          {with(held, damaged+healing.Refused+healing.NoMajority), "^bad page", "recover", "lose-data"},
+		"rebuild failed":       {with(held, damaged, gaveUp), "^bad page", "repair machine a cure.*discard", ""},
+		"restart failed":       {[]string{member, gaveUp}, "^the etcd member", "repair machine a --rebuild-etcd cure", "lose-data"},
+		"earlier failure":      {[]string{member, strings.Replace(gaveUp, "T11", "T10", 1)}, "^the etcd member", "repair machine a cure", "rebuild"},
+		"unready scheduler":    {[]string{"Machine/a SchedulerPodHealthy False Provisioning"}, "^Scheduler", "repair machine a cure", ""},
 		"host off, DNS down":   {unready("a", silent, off, noDNS), "^Host server-a.*DNS is down", "^..slipway host check server-a look", ""},
 		"host with volume":     {with(held, silent, off), "^Host server-a", "^..slipway host check .*discard a .* lose-data.*delete machine", ""},
 		"no quorum to delete":  {with(held, unready("b", silent, off)...), "^Host server-a", "host check", "lose-data"},

@@ -50,8 +50,7 @@ func (a Advisor) forAddons(cause diagnosis.Problem) []Suggestion {
 			run("slipway addons list %s%s", a.Tree.Cluster.Name, operations.NamespaceFlag(a.Tree.Cluster.Namespace)),
 		}
 	case trouble.Pod == "" && cause.NeedsAction:
-		return inWorkload("correct or remove the webhook, policy or quota that refuses the Pods:",
-			"-n %s get events --field-selector reason=FailedCreate", owner.Namespace)
+		return a.forRefusedPods(owner)
 	case trouble.Pod == "":
 		return inWorkload("Pods need some seconds to start; to see them:", "-n %s get pods -o wide", owner.Namespace)
 	}

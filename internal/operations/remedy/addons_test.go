@@ -35,6 +35,8 @@ func TestOutagesOfAddonsHaveCures(t *testing.T) {
 			"slipway-network does not exist":                   `'jsonpath={.data.network\.yaml}' | kubectl --kubeconfig demo.kubeconfig apply -f -`,
 		},
 		addons.FailingReason: {
+			"DNS is down; coredns has 0 of 2 Pods ready: exceeded quota":    "rollout restart deployment coredns",
+			"kube-proxy has 2 of 3 Pods ready":                              "rollout restart daemonset kube-proxy",
 			dns + "container coredns exits with code 1 (Error)":             "delete configmap coredns --ignore-not-found && kubectl annotate",
 			dns + `MountVolume.SetUp failed: configmap "coredns" not found`: addons.ReinstallAnnotation + "=coredns",
 		},

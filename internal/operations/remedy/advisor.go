@@ -140,7 +140,7 @@ func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {
 		return steps
 	}
 	if steps := a.forRefusedRepair(cause); steps != nil {
-		return steps
+		return append(a.tryRepair(cause), steps...)
 	}
 	if steps := a.forUpdate(cause); steps != nil {
 		return steps

@@ -10,7 +10,6 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/protection"
@@ -120,7 +119,7 @@ func (a Advisor) machinesOf(kind, name string) []clusterv1.Machine {
 // withLastResort puts the consent for which a repair waits after all ways to keep the data.
 func (a Advisor) withLastResort(cause diagnosis.Problem, steps []Suggestion) []Suggestion {
 	machine := diagnosis.FailedMachine(a.Tree, cause)
-	if machine == nil || !volumes.Held(machine) || !machines.AwaitsRemediation(machine) || cause.Condition.Type == healing.Condition {
+	if machine == nil || !volumes.Held(machine) || !machines.AwaitsRemediation(machine) || partMayRecover(cause) {
 		return steps
 	}
 	if deletion := deleteMachine(machine.Namespace, machine.Name); !slices.Contains(steps, deletion) && !slices.Contains(steps, discard(machine)) {

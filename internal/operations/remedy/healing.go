@@ -45,7 +45,8 @@ func (a Advisor) tryRepair(cause diagnosis.Problem) []Suggestion {
 	owner := metav1.GetControllerOf(cause)
 	stopped := cause.Kind == hostsv1.HostMachineKind && owner != nil && strings.Contains(condition.Message, hosts.ServicesStopped)
 	silent := condition.Status == metav1.ConditionUnknown && (condition.Type == clusterv1.NodeReadyCondition || condition.Type == clusterv1.NodeHealthyCondition)
-	crashed := componentPods[condition.Type] != "" && (condition.Reason == controlplanev1.FailedReason || condition.Reason == controlplanev1.NotHealthyReason)
+	crashed := componentPods[condition.Type] != "" && (condition.Reason == controlplanev1.FailedReason || condition.Reason == controlplanev1.NotHealthyReason ||
+		condition.Reason == controlplanev1.ProvisioningReason && diagnosis.FailedMachine(a.Tree, cause) != nil)
 	if stopped {
 		name = owner.Name
 	} else if nodeName(cause.Object) == "" || !silent && !crashed {
@@ -58,7 +59,24 @@ func (a Advisor) tryRepair(cause diagnosis.Problem) []Suggestion {
 	if a.Tree.HostOf(name) == "" && !machineimage.UsesContainers(infra) || !stopped && diagnosis.NotReady(infra) != nil {
 		return nil
 	}
-	return []Suggestion{advice("inspect the machine, and repair or restart its services; its volumes stay:"), repairMachine(cause.GetNamespace(), name)}
+	command, last := repairMachine(cause.GetNamespace(), name), healing.RecordOf(cause)
+	if condition.Type == controlplanev1.EtcdMemberHealthyCondition && last.Started && !last.Rebuild && failedDuring(last, condition) {
+		command.Text += " --rebuild-etcd"
+		return []Suggestion{advice("a restart has not helped; rebuild the member from the others, which sets its data aside:"), command}
+	}
+	return []Suggestion{advice("inspect the machine, and repair or restart its services; its volumes stay:"), command}
+}
+
+// failedDuring is false for the repair of an earlier fault.
+func failedDuring(repair healing.Record, fault metav1.Condition) bool {
+	return repair.Step == healing.Failed && repair.Since.After(fault.LastTransitionTime.Time)
+}
+
+// partMayRecover is false if the repair has failed, or is refused. A full disk and a lost majority are no reasons to give a machine up.
+func partMayRecover(cause diagnosis.Problem) bool {
+	c := cause.Condition
+	return c.Type == healing.Condition && (c.Reason == healing.DiskFullReason || strings.Contains(c.Message, healing.NoMajority) ||
+		!strings.Contains(c.Message, healing.Refused) && !failedDuring(healing.RecordOf(cause), c))
 }
 
 func repairMachine(namespace, name string) Suggestion {
