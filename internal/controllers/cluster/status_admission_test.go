@@ -7,9 +7,11 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/podadmission"
 )
 
@@ -33,6 +35,12 @@ func TestAdmissionIsProbedOnlyOnSuspicion(t *testing.T) {
 	expect("after a restart", true, 1)
 	s.Webhook = &podadmission.Webhook{}
 	expect("admitted again", false, 0)
-	machine.Status.Conditions[0].Status = metav1.ConditionFalse
+	machine.Annotations = map[string]string{inplace.RecordAnnotation: `{"id":"a","change":"b","step":"Verifying"}`}
+	expect("during an update in place", true, 0)
+	machine.Annotations = nil
+	missing := conditions.False(controlplanev1.SchedulerPodHealthyCondition, controlplanev1.DoesNotExistReason, "")
+	machine.Status.Conditions = append(machine.Status.Conditions, missing)
 	expect("a mirror Pod is missing", true, 0)
+	machine.Status.Conditions = nil
+	expect("a Machine is not ready", true, 0)
 }
