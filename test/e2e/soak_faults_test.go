@@ -103,7 +103,7 @@ func kill(program string) string {
 }
 
 func killed(program string) soakStep {
-	return soakStep{name: "kill-" + program + "@", do: script(kill(program)), cause: "HOST"}
+	return soakStep{name: "kill-" + program + "@", do: script(kill(program)), cause: "HOST", harmless: true}
 }
 
 func stopped(service string) soakStep {

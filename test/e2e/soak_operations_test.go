@@ -18,14 +18,14 @@ import (
 // soakOperations are an administrator's everyday work.
 var soakOperations = []soakStep{
 	{name: "worker", do: both((*soak).toggleWorker, inCluster("delete pod db-0")), changesMachines: true},
-	{name: "chart", do: (*soak).applyChart},
-	{name: "snapshot", do: typed("slipway snapshot create prod; slipway snapshot verify prod --key slipway.key")},
-	{name: "check", do: typed("slipway check cluster prod")},
-	{name: "maintain@", do: (*soak).maintainHost},
+	{name: "chart", do: (*soak).applyChart, harmless: true},
+	{name: "snapshot", do: typed("slipway snapshot create prod; slipway snapshot verify prod --key slipway.key"), harmless: true},
+	{name: "check", do: typed("slipway check cluster prod"), harmless: true},
+	{name: "maintain@", do: (*soak).maintainHost, harmlessElsewhere: true},
 	{name: "reboot", do: (*soak).rebootAll},
 	{name: "upgrade", do: (*soak).upgrade},
-	{name: "certificate-name", do: (*soak).addCertificateName},
-	{name: "replace@", do: (*soak).replaceHost, changesMachines: true},
+	{name: "certificate-name", do: (*soak).addCertificateName, harmless: true},
+	{name: "replace@", do: (*soak).replaceHost, harmlessElsewhere: true, changesMachines: true},
 }
 
 func typed(line string) soakAction { return func(s *soak, _ *testhosts.Host) { s.mustShell(line) } }

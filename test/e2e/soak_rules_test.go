@@ -18,6 +18,8 @@ const (
 	beforeEviction = 3 * time.Minute
 	// nodeGrace covers the 50 seconds after which a silent node's Pods leave their Services. A fault can look harmless until then.
 	nodeGrace = 70 * time.Second
+	// maxOutage is for the steps during which the application must serve.
+	maxOutage = time.Minute
 )
 
 // take runs a step, and checks the rules that hold for all.
@@ -36,6 +38,7 @@ func (s *soak) take(name string) {
 		logf(s.t, "the host is %s, with Machine %s", host.Name, machine)
 	}
 	step.harmless = step.harmless || step.harmlessElsewhere && role != "db"
+	began := time.Now()
 	step.do(s, host)
 	if step.cause != "" {
 		s.observe(step, host, machine)
@@ -44,6 +47,9 @@ func (s *soak) take(name string) {
 		step.end(s, host)
 	}
 	s.expectRecovery()
+	if outage, _ := s.client.figures(began); step.harmless && outage >= maxOutage {
+		s.t.Errorf("no write has succeeded for %s", outage.Round(time.Second))
+	}
 	if !step.changesMachines {
 		expectSame(s.t)
 	}

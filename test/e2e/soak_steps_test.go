@@ -25,7 +25,7 @@ type soakStep struct {
 	cause string
 	// end is the work of hands, such as switching a server on. Other faults heal, or the commands of slipway why cure them.
 	end soakAction
-	// The application must serve while this fault lasts: on any host, or on the hosts without the database.
+	// The application must serve during this step: on any host, or on the hosts without the database.
 	harmless, harmlessElsewhere bool
 	changesMachines             bool
 }
