@@ -54,7 +54,7 @@ func TestWaitsAndWhyRespectAddons(t *testing.T) {
 			case diagnosis.AllDone(creation.Steps(tree)) != c.done || upgradeEnds(t, tree) != c.done || stops != failing:
 				t.Errorf("%s: steps %+v, stops %t, upgraded %t", c.condition.Reason, creation.Steps(tree), stops, upgradeEnds(t, tree))
 			case (addonsHint(*tree.Cluster) == "") != got.Ready:
-				t.Errorf("%s: the list of clusters has the hint %q", c.condition.Reason, addonsHint(*tree.Cluster))
+				t.Errorf("%s: the list of add-ons has the hint %q", c.condition.Reason, addonsHint(*tree.Cluster))
 			case got.Ready != (c.advice == "") || got.NeedsAction != failing || !strings.Contains(fmt.Sprint(got.Next), c.advice):
 				t.Errorf("%s: %+v", c.condition.Reason, got)
 			}
