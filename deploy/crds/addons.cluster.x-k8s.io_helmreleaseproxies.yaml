@@ -243,6 +243,10 @@ spec:
                         description: includeCRDs has no effect; see skipCRDs.
                         type: boolean
                     type: object
+                  legacyWait:
+                    description: 'legacyWait waits as Helm 3 does: it ignores custom
+                      resources, and allows the maxUnavailable of a DaemonSet.'
+                    type: boolean
                   options:
                     description: options adds the notes of subcharts to the notes
                       of the release.
@@ -276,6 +280,11 @@ spec:
                       cleanupOnFail:
                         description: cleanupOnFail deletes the objects that a failed
                           upgrade has added.
+                        type: boolean
+                      crds:
+                        description: crds also applies the folder crds before each
+                          new revision. Helm itself creates these CRDs once, and never
+                          changes them.
                         type: boolean
                       force:
                         description: force replaces objects instead of patching them.

@@ -14,6 +14,10 @@ type HelmOptions struct {
 	// +optional
 	Wait bool `json:"wait,omitempty"`
 
+	// legacyWait waits as Helm 3 does: it ignores custom resources, and allows the maxUnavailable of a DaemonSet.
+	// +optional
+	LegacyWait bool `json:"legacyWait,omitempty"`
+
 	// waitForJobs extends wait to the completion of Jobs.
 	// +optional
 	WaitForJobs bool `json:"waitForJobs,omitempty"`
@@ -110,6 +114,10 @@ type HelmUpgradeOptions struct {
 	// cleanupOnFail deletes the objects that a failed upgrade has added.
 	// +optional
 	CleanupOnFail bool `json:"cleanupOnFail,omitempty"`
+
+	// crds also applies the folder crds before each new revision. Helm itself creates these CRDs once, and never changes them.
+	// +optional
+	CRDs bool `json:"crds,omitempty"`
 }
 
 // HelmUninstallOptions correspond to flags of helm uninstall.
