@@ -51,6 +51,9 @@ func updateClusterConfiguration(s *state) *plan.Decision {
 		return problem
 	}
 	spec := s.ControlPlane.Spec
+	if s.keepsVersion && uploaded.KubernetesVersion() == spec.Version {
+		return nil
+	}
 	text, err := uploaded.WithSettings(spec.Version, defaultsOf(s.Snapshot).Components(spec.KubeadmConfigSpec.ClusterConfiguration))
 	if err != nil {
 		return blockOnAddon("InvalidSpec", err.Error(), s.Snapshot)

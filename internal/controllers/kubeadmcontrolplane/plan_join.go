@@ -29,7 +29,7 @@ func releaseNextJoin(s *state) *plan.Decision {
 	if problems := joinBlockers(s); len(problems) > 0 {
 		return waitFor(s, "Machines join one by one, and Machine %s is next but has to wait: %s", machine.Name, firstReasons(problems))
 	}
-	if decision := updateClusterConfiguration(s); decision != nil {
+	if decision := updateClusterConfiguration(s.asRunning()); decision != nil {
 		return decision
 	}
 	return new(plan.Act(progressReason(s), fmt.Sprintf("Machine %s joins", machine.Name),

@@ -37,6 +37,7 @@ func adoptMachines(s *state) *plan.Decision {
 
 // completeMachines creates the objects that Machines refer to. They are missing after each creation of a Machine.
 func completeMachines(s *state) *plan.Decision {
+	s = s.asRunning()
 	incomplete := slices.ContainsFunc(s.active, func(machine *machineState) bool { return isIncomplete(machine.Machine, machine.MachineObjects) })
 	switch {
 	case incomplete && !s.initialized && !s.holdsNoData:
@@ -128,7 +129,7 @@ func deleteOutdatedBeforeJoin(s *state) *plan.Decision {
 	outside := slices.DeleteFunc(slices.Clone(s.outdated), func(machine *machineState) bool {
 		return !machine.joinHeld && !machine.awaitsData && !machine.failedToJoin || healing.RecordOf(machine).Step != "" // it had joined
 	})
-	if len(outside) == 0 {
+	if len(outside) == 0 || s.asRunning().keepsVersion { // their successors would be outdated too
 		return nil
 	}
 	return new(plan.Act(clusterv1.RollingOutReason, "", deleteOutdated(outside, "it has not joined, and the spec has changed: ")...))
@@ -190,6 +191,8 @@ func scaleUp(s *state) *plan.Decision {
 		if hold := holdForWindow(s); hold != nil {
 			return hold
 		}
+	} else {
+		s = s.asRunning()
 	}
 	if decision := updateClusterConfiguration(s); decision != nil {
 		return decision

@@ -35,6 +35,9 @@ func refuseInvalidJoins(s *state, decision plan.Decision) plan.Decision {
 	if !s.initialized || !creates {
 		return decision
 	}
+	if len(s.active) < s.replicas {
+		s = s.asRunning()
+	}
 	if problem := settingsProblem(s, bootstrap.JoinControlPlane); problem != nil {
 		return plan.Block("InvalidSpec", problem.Error())
 	}

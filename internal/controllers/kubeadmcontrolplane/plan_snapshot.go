@@ -19,6 +19,9 @@ func waitForSnapshot(s *state) *plan.Decision {
 	if !snapshots.HasPolicy(s.Cluster) || precedence.Decide(nextOperation(s), precedence.UpgradeSnapshot) != precedence.Waits {
 		return nil
 	}
+	if s.asRunning().keepsVersion && (len(s.active) < s.replicas || len(machinesYetToJoin(s)) > 0) {
+		return nil
+	}
 	var versions []string
 	for _, machine := range s.all {
 		versions = append(versions, inplace.DataVersion(machine.Machine))

@@ -58,6 +58,8 @@ type state struct {
 	// remediating is true while a failed Machine is being replaced or waits for that. Rollouts and scaling down wait
 	// meanwhile. It does not cover Machines that cannot be replaced at all: they need a change of the spec.
 	remediating bool
+	// keepsVersion is true if asRunning has replaced the spec.
+	keepsVersion bool
 }
 
 // machineState is a Machine with the facts that follow from the Snapshot.

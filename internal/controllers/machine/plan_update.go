@@ -3,6 +3,8 @@
 package machine
 
 import (
+	"strings"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -54,17 +56,30 @@ func drainForUpdate(s state) plan.Decision {
 	return decided
 }
 
+// The autoscaler would delete a drained Node as unneeded. heldAnnotation distinguishes our copy of its annotation from a user's.
+const scaleDownDisabled, heldAnnotation = "cluster-autoscaler.kubernetes.io/scale-down-disabled", "slipway.dev/scale-down-held"
+
+func annotationPath(key string) string {
+	return "/metadata/annotations/" + strings.ReplaceAll(key, "/", "~1")
+}
+
 // cordonForUpdate tests the resource version, so that it never claims the cordon of a user.
 func cordonForUpdate(s state, node *corev1.Node) plan.Patch {
 	id, reason := s.update.ID, "its Machine is updated in place"
 	if s.care.Step == hostcare.Draining {
 		id, reason = s.care.Reason(), "its host is taken out of service"
 	}
-	return plan.Patch{Ref: nodeRef(s, node), Reason: reason, Operations: []plan.PatchOperation{
+	patch := plan.Patch{Ref: nodeRef(s, node), Reason: reason, Operations: []plan.PatchOperation{
 		{Op: "test", Path: "/metadata/resourceVersion", Value: node.ResourceVersion},
 		inplace.SetAnnotation(node, inplace.CordonAnnotation, id),
 		{Op: "add", Path: "/spec/unschedulable", Value: true},
 	}}
+	if _, set := node.Annotations[scaleDownDisabled]; !set {
+		for _, key := range []string{scaleDownDisabled, heldAnnotation} {
+			patch.Operations = append(patch.Operations, plan.PatchOperation{Op: "add", Path: annotationPath(key), Value: "true"})
+		}
+	}
+	return patch
 }
 
 func hasUpdateCordon(node *corev1.Node) bool {
@@ -79,6 +94,11 @@ func liftCordon(s state) []plan.Action {
 	patch := plan.RemoveAnnotation(nodeKind, s.Node.Value, inplace.CordonAnnotation, "the update of its Machine has ended")
 	patch.Ref = nodeRef(s, s.Node.Value)
 	patch.Operations = append(patch.Operations, plan.PatchOperation{Op: "add", Path: "/spec/unschedulable", Value: false})
+	for _, key := range []string{scaleDownDisabled, heldAnnotation} {
+		if all := s.Node.Value.Annotations; all[heldAnnotation] != "" && all[key] != "" {
+			patch.Operations = append(patch.Operations, plan.PatchOperation{Op: "remove", Path: annotationPath(key)})
+		}
+	}
 	return []plan.Action{patch}
 }
 

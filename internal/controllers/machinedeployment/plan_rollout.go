@@ -130,7 +130,7 @@ func isEmpty(state machines.MachineSetState) bool {
 func scaleSet(s state, set *machineSet, replicas int, disableCreation bool) plan.Action {
 	intent := plan.IntentFor(setKind, set.MachineSet)
 	revision := revisionOf(set.MachineSet)
-	if set == s.newSet || s.sideBySide {
+	if set == s.newSet || s.sharesRevision() {
 		revision = newSetRevision(s)
 	}
 	annotations := setAnnotations(s, revision)

@@ -148,7 +148,7 @@ func setAnnotations(s state, revision int) map[string]string {
 
 // newSetRevision is higher than the revisions of all other MachineSets, also after a rollback to an older one.
 func newSetRevision(s state) int {
-	if s.sideBySide { // all get the same, because the Nodes of earlier revisions are tainted
+	if s.sharesRevision() {
 		return max(highestRevision(s.Sets), 1)
 	}
 	others := slices.DeleteFunc(slices.Clone(s.Sets), func(set *clusterv1.MachineSet) bool { return set == s.newSet.MachineSet })
@@ -174,3 +174,7 @@ func revisionOf(set *clusterv1.MachineSet) int {
 	}
 	return min(max(revision, 0), math.MaxInt32)
 }
+
+// sharesRevision is true while old Machines stay for long. The Nodes of earlier revisions are tainted, and the autoscaler removes no
+// Node of a group that has some.
+func (s state) sharesRevision() bool { return s.sideBySide || s.Gate.Closed }

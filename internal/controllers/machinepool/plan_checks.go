@@ -71,12 +71,17 @@ func preflight(s state) *plan.Decision {
 	} else if s.ControlPlane.Err != "" {
 		return nil // the Cluster reports it
 	}
+	var running []string
 	for _, machine := range s.Machines {
 		if machines.IsControlPlane(machine) {
 			checks.MachineVersions = append(checks.MachineVersions, machine.Spec.Version)
+		} else if metav1.IsControlledBy(machine, s.Pool) {
+			running = append(running, machine.Spec.Version)
 		}
 	}
-	checks.WindowClosed = s.Gate.Closed
+	if checks.WindowClosed = s.Gate.Closed; s.Gate.Closed {
+		checks.Version = machines.PoolVersion(running, checks.Version, checks.MachineVersions)
+	}
 	return checks.Run(s.Cluster)
 }
 

@@ -68,8 +68,12 @@ func scalingUpCondition(s state, outcome plan.Outcome) metav1.Condition {
 		return conditions.True(clusterv1.ScalingUpCondition, clusterv1.ScalingUpReason,
 			fmt.Sprintf("Scaling from %d to %d replicas is blocked: %s", have, s.replicas, blocked.Outcome.Message))
 	}
+	lost := ""
+	if s.Gate.Closed && missingTemplate(s.Snapshot) != "" {
+		lost = machines.NoTemplate
+	}
 	if have >= s.replicas || s.MachineSet.DeletionTimestamp != nil {
-		return conditions.False(clusterv1.ScalingUpCondition, clusterv1.NotScalingUpReason, "")
+		return conditions.False(clusterv1.ScalingUpCondition, clusterv1.NotScalingUpReason, lost)
 	}
 	message := fmt.Sprintf("Scaling up from %d to %s", have, plan.Pluralize(s.replicas, "replica", "replicas"))
 	switch {
@@ -81,6 +85,9 @@ func scalingUpCondition(s state, outcome plan.Outcome) metav1.Condition {
 		message += " is blocked: " + outcome.Message
 	case outcome.Kind == plan.Waiting:
 		message += ": " + outcome.Message
+	}
+	if lost != "" {
+		message += " (" + lost + ")"
 	}
 	if check := machines.FailedCheck(outcome); check != "" {
 		message += fmt.Sprintf(" (the %q preflight check failed)", check)

@@ -33,7 +33,12 @@ func AutoscalerReplicas(object metav1.Object, have int32, before *int32) (count 
 	if errLow != nil || errHigh != nil || low < 0 || high < low || low > clusterv1.MaxReplicas {
 		return have, false
 	}
-	if have != defaultReplicas || clientOwnsReplicas(object) {
+	// These clients own the default too, and record no manifest. A number below the minimum is hardly their choice.
+	var unsure []string
+	if low > defaultReplicas {
+		unsure = []string{"helm", "kubectl-create", "kubectl-replace"}
+	}
+	if have != defaultReplicas || clientOwnsReplicas(object, unsure...) {
 		return have, false
 	}
 	if before == nil {
@@ -54,9 +59,9 @@ func ReplicasUnowned(object metav1.Object) bool {
 	return object.GetAnnotations()[clusterv1.AutoscalerMinSizeAnnotation] != "" && !clientOwnsReplicas(object)
 }
 
-// clientOwnsReplicas reports whether a client has set spec.replicas. Client-side kubectl apply also owns defaults of the
+// clientOwnsReplicas reports whether a client has set spec.replicas. A client-side apply, under any name, also owns defaults of the
 // server, so its annotation with the applied object decides. Without managed fields the answer is yes.
-func clientOwnsReplicas(object metav1.Object) bool {
+func clientOwnsReplicas(object metav1.Object, ignored ...string) bool {
 	const clientSide, lastApplied = "kubectl-client-side-apply", "kubectl.kubernetes.io/last-applied-configuration"
 	if len(object.GetManagedFields()) == 0 {
 		return true
@@ -65,8 +70,14 @@ func clientOwnsReplicas(object metav1.Object) bool {
 		if entry.FieldsV1 == nil || !hasField(entry.FieldsV1.GetRawBytes(), "f:spec", "f:replicas") {
 			return false
 		}
-		applied := object.GetAnnotations()[lastApplied]
-		return entry.Manager != clientSide || applied == "" || hasField([]byte(applied), "spec", "replicas")
+		if entry.Operation == metav1.ManagedFieldsOperationApply || entry.Subresource != "" {
+			return true
+		}
+		applies := entry.Manager == clientSide || hasField(entry.FieldsV1.GetRawBytes(), "f:metadata", "f:annotations", "f:"+lastApplied)
+		if applied := object.GetAnnotations()[lastApplied]; applies && applied != "" {
+			return hasField([]byte(applied), "spec", "replicas")
+		}
+		return !slices.Contains(ignored, entry.Manager)
 	})
 }
 

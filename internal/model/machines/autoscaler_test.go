@@ -13,6 +13,7 @@ import (
 func TestAutoscalerReplicas(t *testing.T) {
 	before := func(count int32) *int32 { return &count }
 	const owned, unowned = `{"f:spec":{"f:replicas":{}}}`, `{"f:spec":{"f:clusterName":{}}}`
+	const applier = `{"f:metadata":{"f:annotations":{"f:kubectl.kubernetes.io/last-applied-configuration":{}}},"f:spec":{"f:replicas":{}}}`
 	for _, test := range []struct {
 		name            string
 		low, high       string
@@ -38,6 +39,11 @@ func TestAutoscalerReplicas(t *testing.T) {
 		{"a client owns it", "3", "5", "kubectl", owned, "", 1, nil, 3, false},
 		{"kubectl apply owns the default", "3", "5", "kubectl-client-side-apply", owned, `{"spec":{"clusterName":"demo"}}`, 1, nil, 3, true},
 		{"kubectl apply sets it", "3", "5", "kubectl-client-side-apply", owned, `{"spec":{"replicas":1}}`, 1, nil, 3, false},
+		{"Argo CD stops setting it", "3", "10", "argocd-controller", applier, `{"spec":{}}`, 1, before(5), 5, true},
+		{"Argo CD sets it", "3", "10", "argocd-controller", applier, `{"spec":{"replicas":1}}`, 1, before(5), 1, false},
+		{"a patch after an apply", "3", "10", "kubectl-patch", owned, `{"spec":{}}`, 1, before(5), 1, false},
+		{"Helm stops setting it", "3", "10", "helm", owned, "", 1, before(5), 5, true},
+		{"kubectl creates it", "3", "10", "kubectl-create", owned, "", 1, nil, 3, true},
 		{"no managed fields", "3", "5", "", "", "", 1, nil, 3, false},
 		{"minimum only", "3", "", "kubectl", unowned, "", 1, nil, 1, false},
 		{"minimum above the maximum", "5", "3", "kubectl", unowned, "", 1, nil, 1, false},

@@ -10,6 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/versions"
 	"github.com/slipway-project/slipway/internal/model/windows"
@@ -30,10 +31,37 @@ func ControlPlaneVersion(machine *clusterv1.Machine) string {
 	return machine.Spec.Version
 }
 
-// KeepsTemplate reports whether new Machines of a MachineSet can join the control plane, and ones with the version of its
-// MachineDeployment cannot yet. Between windows, that MachineSet then scales and repairs with its own template.
+// NoTemplate is in the condition ScalingUp of a MachineSet that cannot create Machines between windows.
+const NoTemplate = "its templates cannot be read"
+
+// KeepsTemplate reports whether a MachineSet scales and repairs with its own template between windows, so that neither starts an upgrade.
 func KeepsTemplate(set *clusterv1.MachineSet, deployment *clusterv1.MachineDeployment, controlPlane []string) bool {
-	return isAhead(deployment.Spec.Template.Spec.Version, controlPlane) && !isAhead(set.Spec.Template.Spec.Version, controlPlane)
+	own, wanted := set.Spec.Template.Spec.Version, deployment.Spec.Template.Spec.Version
+	if isAhead(wanted, controlPlane) {
+		return !isAhead(own, controlPlane)
+	}
+	begun := set.Annotations[clusterv1.DisableMachineCreateAnnotation] == "true" || set.Annotations[inplace.RolloutAnnotation] != ""
+	return !begun && KeepsVersion(own, wanted, controlPlane) &&
+		!slices.ContainsFunc(set.Status.Conditions, func(c metav1.Condition) bool { return strings.Contains(c.Message, NoTemplate) })
+}
+
+// KeepsVersion reports whether workers wait for an upgrade, and new ones with their version can still join the control plane.
+func KeepsVersion(running, wanted string, controlPlane []string) bool {
+	return versions.IsOlder(running, wanted) && Preflight{Version: running, Kubeadm: true, MachineVersions: controlPlane}.joinsBetweenWindows()
+}
+
+// PoolVersion returns the version of the new machines of a pool between windows, from the versions of its existing ones.
+func PoolVersion(running []string, wanted string, controlPlane []string) string {
+	newest := ""
+	for _, version := range running {
+		if newest == "" || versions.IsOlder(newest, version) {
+			newest = version
+		}
+	}
+	if KeepsVersion(newest, wanted, controlPlane) {
+		return newest
+	}
+	return wanted
 }
 
 // isAhead reports whether workers of a version can join only after an upgrade of the control-plane Machines.
@@ -55,14 +83,17 @@ func (r *rollout) hold() {
 }
 
 // joinsBetweenWindows reports whether a worker can join although an upgrade is pending. That may last for days, and must not stop repairs
-// and scaling, so only the control-plane Machines that exist count.
-func (p Preflight) joinsBetweenWindows() bool {
+// and scaling, so only the control-plane Machines that exist count. If they have two minor versions, the earlier one joins.
+func (p Preflight) joinsBetweenWindows() (joins bool) {
 	wanted, _ := p.templateVersion()
-	return wanted != nil && len(p.MachineVersions) > 0 && !slices.ContainsFunc(p.MachineVersions, func(text string) bool {
+	for _, text := range p.MachineVersions {
 		running, err := versions.Parse(text)
-		return err != nil || versions.KubeletTooNew(wanted, running) || versions.KubeletTooOld(wanted, running) ||
-			p.Kubeadm && !versions.KubeadmCanJoin(wanted, running)
-	})
+		if wanted == nil || err != nil || versions.KubeletTooNew(wanted, running) || versions.KubeletTooOld(wanted, running) {
+			return false
+		}
+		joins = joins || !p.Kubeadm || versions.KubeadmCanJoin(wanted, running)
+	}
+	return joins
 }
 
 // awaitsUpgrade is at the start of its message, because the conditions of owners shorten the end.

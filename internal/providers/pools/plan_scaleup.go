@@ -66,16 +66,11 @@ func bootstrapDataReady(s state) bool {
 func preflight(s state) *plan.Decision {
 	template := &s.MachinePool.Spec.Template.Spec
 	checks := machines.Preflight{
-		Workers: s.MachinePool, TemplateOwner: "MachinePool " + s.MachinePool.Name, Version: template.Version, Kubeadm: template.Bootstrap.ConfigRef.Kind == "KubeadmConfig",
-		WindowClosed: s.Gate.Closed,
+		Workers: s.MachinePool, TemplateOwner: "MachinePool " + s.MachinePool.Name, Version: newHostVersion(s), MachineVersions: controlPlaneVersions(s),
+		Kubeadm: template.Bootstrap.ConfigRef.Kind == "KubeadmConfig", WindowClosed: s.Gate.Closed,
 	}
 	if !s.ControlPlane.OK() && !checks.Skips(clusterv1.MachineSetPreflightCheckAll) {
 		return new(plan.Wait("ControlPlaneNotKnown", "the control plane cannot be read: "+s.ControlPlane.Err).RecheckAt(s.Now.Add(unreadableRecheck)))
-	}
-	for _, machine := range s.Machines {
-		if machines.IsControlPlane(machine) && machine.Labels[clusterv1.MachinePoolNameLabel]+machine.Labels[clusterv1.MachineSetNameLabel] == "" {
-			checks.MachineVersions = append(checks.MachineVersions, machine.Spec.Version)
-		}
 	}
 	if s.ControlPlane.Value != nil {
 		checks.ControlPlane = s.ControlPlane.Value
@@ -85,7 +80,7 @@ func preflight(s state) *plan.Decision {
 
 func newHost(s state, name, failureDomain string) *unstructured.Unstructured {
 	annotations := map[string]string{
-		clusterv1.PoolMachineVersionAnnotation: s.MachinePool.Spec.Template.Spec.Version,
+		clusterv1.PoolMachineVersionAnnotation: newHostVersion(s),
 		hosts.BootstrapSecretAnnotation:        s.bootstrapSecret(),
 		hosts.FailureDomainAnnotation:          failureDomain,
 	}
@@ -95,6 +90,9 @@ func newHost(s state, name, failureDomain string) *unstructured.Unstructured {
 		Labels:          machines.PoolLabels(s.MachinePool),
 		OwnerReferences: []metav1.OwnerReference{*plan.OwnerReference(s.kind, s.Pool, false)},
 	}}
+	if model := runningHost(s); model != nil {
+		host.Spec.Backend = model.Spec.Backend // with the image of that version
+	}
 	// plan.Intent removes empty maps, but they are significant here: they select the backend, and hosts are compared with the pool.
 	var object plan.Object = host
 	if s.Kinds == conversion.Docker {

@@ -3,8 +3,10 @@
 package pools
 
 import (
+	"slices"
 	"time"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -14,7 +16,7 @@ func waitsForWindow(s state) bool { return s.Gate.Closed && len(s.outdated) > 0 
 
 // unjoinedHosts make a correction take effect between windows: outdated hosts that have not joined run no Pods.
 func unjoinedHosts(s state) []*host {
-	if !waitsForWindow(s) || preflight(s) != nil {
+	if !waitsForWindow(s) || runningHost(s) != nil || preflight(s) != nil {
 		return nil
 	}
 	return firstBatch(where(s.outdated, func(h *host) bool {
@@ -37,4 +39,36 @@ func gateRecheck(s state) time.Time {
 		next = plan.Earliest(next, due)
 	}
 	return next
+}
+
+// runningHost returns the host whose version and spec new ones get while an upgrade waits for its window; nil at other times.
+func runningHost(s state) *host {
+	if !s.Gate.Closed {
+		return nil
+	}
+	var running []string
+	for _, h := range s.all {
+		running = append(running, h.Annotations[clusterv1.PoolMachineVersionAnnotation])
+	}
+	wanted := s.MachinePool.Spec.Template.Spec.Version
+	if kept := machines.PoolVersion(running, wanted, controlPlaneVersions(s)); kept != wanted {
+		return s.all[slices.Index(running, kept)]
+	}
+	return nil
+}
+
+func newHostVersion(s state) string {
+	if model := runningHost(s); model != nil {
+		return model.Annotations[clusterv1.PoolMachineVersionAnnotation]
+	}
+	return s.MachinePool.Spec.Template.Spec.Version
+}
+
+func controlPlaneVersions(s state) (list []string) {
+	for _, machine := range s.Machines {
+		if machines.IsControlPlane(machine) && machine.Labels[clusterv1.MachinePoolNameLabel]+machine.Labels[clusterv1.MachineSetNameLabel] == "" {
+			list = append(list, machine.Spec.Version)
+		}
+	}
+	return list
 }

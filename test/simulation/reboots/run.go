@@ -113,10 +113,11 @@ func (r *run) unmetGoals(cluster *unstructured.Unstructured) (problems []string)
 	for _, h := range r.all() {
 		node := r.sim.Workload.Node(h.Instance)
 		for problem, exists := range map[string]bool{
-			"has a record":           r.recordOf(h).Step != "",
-			"is not in the endpoint": h.withdrawn,
-			"has not rebooted":       h.RestartedAt.Before(h.dueSince) && !request.Canceled,
-			"has the wrong cordon":   node != nil && (core.IsCordoned(node) != h.cordoned || node.GetAnnotations()[inplace.CordonAnnotation] != ""),
+			"has a record":                r.recordOf(h).Step != "",
+			"is not in the endpoint":      h.withdrawn,
+			"has not rebooted":            h.RestartedAt.Before(h.dueSince) && !request.Canceled,
+			"is kept from the autoscaler": node != nil && node.GetAnnotations()["cluster-autoscaler.kubernetes.io/scale-down-disabled"] != "",
+			"has the wrong cordon":        node != nil && (core.IsCordoned(node) != h.cordoned || node.GetAnnotations()[inplace.CordonAnnotation] != ""),
 		} {
 			if exists {
 				problems = append(problems, h.Name+" "+problem)

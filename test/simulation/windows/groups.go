@@ -54,12 +54,19 @@ func (g group) recentReplicas(sim *core.Simulation) (numbers []int) {
 	return numbers
 }
 
-// canJoin is false for workers while kubeadm accepts none of their templates: the control plane has two minor versions, or a later one.
+// canJoin is false for workers while kubeadm accepts none of their templates: the whole control plane has a later minor version.
 func (g group) canJoin(sim *core.Simulation) bool {
 	planes := controlPlane.members(sim)
 	isNew := func(machine *clusterv1.Machine) bool { return machine.Spec.Version == core.NewVersion }
-	if g == controlPlane || !slices.ContainsFunc(planes, isNew) {
-		return true
+	return g == controlPlane || len(slices.DeleteFunc(planes, isNew)) > 0 || core.Mentions(sim.Find(g.kind, g.name).Object["spec"], core.NewVersion)
+}
+
+// isFirstOfVersion reports whether a Machine has a version that none of its group has, although theirs would join the control plane.
+func (g group) isFirstOfVersion(sim *core.Simulation, machine *clusterv1.Machine) bool {
+	has := func(version string) func(*clusterv1.Machine) bool {
+		return func(other *clusterv1.Machine) bool { return other.Spec.Version == version }
 	}
-	return len(slices.DeleteFunc(planes, isNew)) == 0 && core.Mentions(sim.Find(g.kind, g.name).Object["spec"], core.NewVersion)
+	others := slices.DeleteFunc(g.members(sim), func(other *clusterv1.Machine) bool { return other.Name == machine.Name })
+	return len(others) > 0 && !slices.ContainsFunc(others, has(machine.Spec.Version)) &&
+		slices.ContainsFunc(controlPlane.members(sim), has(others[0].Spec.Version))
 }

@@ -68,6 +68,8 @@ func (r *run) replacement(machine *clusterv1.Machine) string {
 	switch replicas := g.recentReplicas(r.sim); {
 	case machine.DeletionTimestamp == nil && active > slices.Max(replicas):
 		return "creates the successor"
+	case machine.DeletionTimestamp == nil && g.isFirstOfVersion(r.sim, machine):
+		return "brings a new version with"
 	case machine.DeletionTimestamp != nil && active+repaired < slices.Min(replicas) && machine.Status.NodeRef.IsDefined() && !isUnhealthy(machine):
 		return "deletes, without a successor,"
 	}
