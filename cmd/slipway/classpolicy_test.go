@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 	"github.com/slipway-project/slipway/test/eventually"
 )
 
@@ -261,7 +262,7 @@ func (c *classPolicyTest) checkEarlierStates() {
 	c.store(c.cluster, "{metadata: {annotations: {"+topology.RevisionAnnotation+": small-1}}}")
 
 	c.editTopology(invalid, refused)
-	c.store(c.class, "{metadata: {annotations: {"+topology.MaxChangingAnnotation+`: "1", `+topology.RecordedRevisionsAnnotation+`: "small-1,small-2"}}}`)
+	c.store(c.class, "{metadata: {annotations: {"+waves.MaxChangingAnnotation+`: "1", `+topology.RecordedRevisionsAnnotation+`: "small-1,small-2"}}}`)
 	c.must(c.user.Status().Patch(c.Context(), c.class, c.merge(
 		`{status: {conditions: [{type: RollingOut, status: "False", reason: NotRollingOut, message: "", observedGeneration: 1, lastTransitionTime: "2026-01-01T00:00:00Z"}]}}`)))
 	c.editTopology(invalid, "")

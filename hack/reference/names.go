@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slipway-project/slipway/internal/model/keys"
 )
 
 // qualified matches a name below slipway.dev, or a prefix with a subdomain, also inside a message. It does not match URLs.
@@ -27,12 +29,48 @@ func namesPage(s *source) (string, error) {
 	for _, section := range sections {
 		if in := slices.DeleteFunc(slices.Clone(names), func(name constant) bool { return sectionOf(name) != section.title }); len(in) > 0 {
 			p.block("## %s", section.title)
-			s.writeConstants(&p, in)
+			if table := tables[section.title]; table != nil {
+				err = errors.Join(err, s.writeKeys(&p, table, in))
+			} else {
+				s.writeConstants(&p, in)
+			}
 		}
 	}
 	err = errors.Join(err, s.writeConditions(&p))
 	s.writeReasons(&p)
 	return p.String(), err
+}
+
+var tables = map[string][]keys.Key{"Annotations": keys.Annotations, "Labels": keys.Labels}
+
+var roles = map[keys.Role]string{
+	keys.Setting: "**Settings** belong in manifests. One that Slipway does not understand [removes nothing](../concepts/losses.md#mistyped-settings).",
+	keys.Request: "**Requests** ask for something once, so keep them out of manifests.",
+	keys.Record:  "**Records** are written by Slipway.",
+}
+
+// writeKeys joins the rows of a table with the comments of their constants, and fails for one without the other.
+func (s *source) writeKeys(p *page, table []keys.Key, names []constant) (err error) {
+	comments := map[string]string{}
+	for _, c := range names {
+		if !slices.ContainsFunc(table, func(key keys.Key) bool { return key.Name == c.value }) {
+			err = errors.Join(err, fmt.Errorf("%s needs a row in internal/model/keys/table.go", c.value))
+		}
+		if text := s.withValues(strings.TrimPrefix(prose(c.comment), c.identifier)); len(text) > len(comments[c.value]) {
+			comments[c.value] = text
+		}
+	}
+	for i, key := range table {
+		if i == 0 || key.Role != table[i-1].Role {
+			p.block("%s", roles[key.Role])
+			p.table("Name and meaning", "Object", "Value")
+		}
+		if comments[key.Name] == "" {
+			err = errors.Join(err, fmt.Errorf("no code describes %s of internal/model/keys/table.go", key.Name))
+		}
+		p.row(code(key.Name)+comments[key.Name], key.On, key.Type.Text)
+	}
+	return err
 }
 
 func sectionOf(name constant) string {

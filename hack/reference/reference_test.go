@@ -26,8 +26,8 @@ func TestDescriptions(t *testing.T) {
 		page               func(*source) (string, error)
 		code, line, failed string
 	}{
-		{page: namesPage, code: "// aLabel holds <b>.\nconst aLabel = `slipway.dev/a`", line: "## Labels\n\n- `slipway.dev/a` holds \\<b>.\n"},
-		{page: namesPage, code: "// slipway.dev/a is an annotation.\nvar m = `set slipway.dev/a.`", line: "## Annotations\n\n- `slipway.dev/a` is an"},
+		{page: namesPage, code: "// aLabel holds <b>.\nconst aLabel = `slipway.dev/uid`", line: "| `slipway.dev/uid` holds \\<b>. |", failed: "no code describes"},
+		{page: namesPage, code: "// slipway.dev/a is an annotation.\nvar m = `set slipway.dev/a.`", failed: "slipway.dev/a needs a row"},
 		{page: namesPage, code: "var url = `https://slipway.dev/a`"},
 		{page: namesPage, code: "// Labels of a.\nconst (\naLabel = `slipway.dev/a`\n)", failed: "a.go:4:1: slipway.dev/a needs a comment"},
 		{page: namesPage, code: "var m = `set slipway.dev/a=1`", failed: "slipway.dev/a needs a comment"},

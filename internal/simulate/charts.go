@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/helm"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/records"
-	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 // ChartTools forecast Helm charts. Without them a forecast leaves charts out.
@@ -124,7 +124,7 @@ func (r *chartRun) forecast(ctx context.Context, chart *helmv1.HelmChartProxy) (
 		})
 	}
 	r.describe(ctx, chart, steps)
-	inWaves := chart.Annotations[topology.MaxChangingAnnotation]+chart.Annotations[topology.FirstAnnotation] != ""
+	inWaves := chart.Annotations[waves.MaxChangingAnnotation]+chart.Annotations[waves.FirstAnnotation] != ""
 	result.add(steps, inWaves && result.Written)
 	r.warnOfRemovals(chart, steps)
 	r.warnOfMistakes(chart, steps)
@@ -149,8 +149,8 @@ func (r *chartRun) prepare(ctx context.Context, chart *helmv1.HelmChartProxy, wr
 	stored := r.Store.Find(charts.ChartKind.GroupKind(), client.ObjectKeyFromObject(chart)).DeepCopy()
 	metadata := metav1.ObjectMeta{Annotations: stored.GetAnnotations()}
 	if _, known := charts.ResolvedOf(chart); !written {
-		delete(metadata.Annotations, topology.MaxChangingAnnotation)
-		delete(metadata.Annotations, topology.FirstAnnotation)
+		delete(metadata.Annotations, waves.MaxChangingAnnotation)
+		delete(metadata.Annotations, waves.FirstAnnotation)
 	} else if !known { // the rendering reports the errors
 		if source, err := charts.NewSource(chart.Namespace, chart.Spec.ReleaseSettings, r.content.getter(ctx)); err == nil {
 			if answer, err := r.question.Charts.Helm.Resolve(ctx, source); err == nil {

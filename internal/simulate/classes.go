@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 // ClusterEffect is the effect of a changed ClusterClass on one of its Clusters.
@@ -231,8 +232,8 @@ func (s *Simulator) removeWaves(classes []types.NamespacedName) {
 		if class := s.Store.Find(kind, key); class != nil {
 			changed := class.DeepCopy()
 			annotations := changed.GetAnnotations()
-			delete(annotations, topology.MaxChangingAnnotation)
-			delete(annotations, topology.FirstAnnotation)
+			delete(annotations, waves.MaxChangingAnnotation)
+			delete(annotations, waves.FirstAnnotation)
 			changed.SetAnnotations(annotations)
 			s.Store.Load(changed)
 		}

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 type forecaster func(context.Context, ForecastOptions) (Forecast, error)
@@ -135,7 +136,7 @@ func memoryFleet(t testing.TB, count int) *Simulator {
 		s := newSimulatorWith(t, options)
 		for _, object := range readManifests(t, "../../examples/class/memory.yaml") {
 			if object.SetNamespace("default"); object.GetKind() == "ClusterClass" {
-				topology.Annotate(object, topology.MaxChangingAnnotation, "10")
+				topology.Annotate(object, waves.MaxChangingAnnotation, "10")
 			}
 			if err := s.Apply(object, "kubectl", false); err != nil {
 				t.Fatal(err)

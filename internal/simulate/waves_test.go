@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/clusterclass"
 	"github.com/slipway-project/slipway/internal/controllers/clustertopology"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 // clustersWithImage returns the clusters whose control plane has an image of the given repository.
@@ -55,7 +56,7 @@ func fleetOfClass(t *testing.T) *Simulator {
 	s.run(t)
 	s.changeClass(t, func(class map[string]any) {
 		annotations := class["metadata"].(map[string]any)["annotations"].(map[string]any)
-		annotations[topology.MaxChangingAnnotation], annotations[topology.FirstAnnotation] = "2", "stage=canary"
+		annotations[waves.MaxChangingAnnotation], annotations[waves.FirstAnnotation] = "2", "stage=canary"
 	})
 	s.run(t)
 	return s

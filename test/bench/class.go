@@ -17,7 +17,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/manifest"
-	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
 
@@ -113,7 +113,7 @@ func applyClass(ctx context.Context, management client.Client) (class *unstructu
 		object := one.Unstructured
 		object.SetNamespace(classNamespace)
 		if object.GetKind() == clusterv1.ClusterClassKind {
-			object.SetAnnotations(map[string]string{topology.MaxChangingAnnotation: fmt.Sprint(waveSize), topology.FirstAnnotation: "stage=canary"})
+			object.SetAnnotations(map[string]string{waves.MaxChangingAnnotation: fmt.Sprint(waveSize), waves.FirstAnnotation: "stage=canary"})
 			class, object = object, withMaxPods(object, 1000)
 		}
 		err = errors.Join(err, applyObject(ctx, management, object))

@@ -40,7 +40,7 @@ var imports = map[string][]string{
 		"api/...", "model/...", "deploy/...", "engine/...", "controllers/...", "providers/...", "simulate", "management/...", "cli", "etcddata/...",
 		"nodeagent/commands", "nodeagent/protocol", "nodeimage", "nodeimage/bundles", "charts/...",
 	},
-	"hack": {"deploy/...", "nodeimage/...", "cli", "system/files"},
+	"hack": {"deploy/...", "nodeimage/...", "cli", "system/files", "model/keys"},
 	"test": {"..."},
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 const (
@@ -49,7 +50,7 @@ func Plan(s Snapshot) plan.Plan[clusterv1.ClusterClassStatus] {
 	decided.Recheck = plan.Earliest(decided.Recheck, s.Variables.RecheckAt)
 	mistakes := plan.JoinFirst(topology.Mistakes(s.Class), mostMistakes, "; ")
 	result := plan.New(decided, status(s, schemaErrs, mistakes, progress))
-	if mistakes != "" {
+	if result.Warning = progress.Warning; mistakes != "" {
 		result.Warning = plan.Warning{Reason: clusterv1.HasMistakesReason, Message: mistakes}
 	}
 	return result
@@ -82,7 +83,10 @@ func decide(s Snapshot, schemaErrs error, progress progress) plan.Decision {
 	if decided, done := planRevisions(s, progress); !done {
 		return decided
 	}
-	if len(progress.waiting) > 0 {
+	if progress.Lost != "" {
+		return plan.Block(waves.StoppedReason, progress.Lost)
+	}
+	if progress.Left > 0 {
 		return plan.Wait(clusterv1.RollingOutReason, changeMessage(s, progress))
 	}
 	return plan.Converge("Valid")
@@ -91,19 +95,22 @@ func decide(s Snapshot, schemaErrs error, progress progress) plan.Decision {
 // changeMessage describes how far a change of the class is, and why the next Clusters wait.
 func changeMessage(s Snapshot, p progress) string {
 	const most = 5
-	changed := len(s.Clusters) - len(p.waiting) - p.paused
-	text := fmt.Sprintf("%d of %d Clusters have the current revision", changed, len(s.Clusters))
-	if len(p.moving) > 0 {
-		text += "; waiting for the move of " + plan.JoinFirst(p.moving, most, ", ")
+	text := fmt.Sprintf("%d of %d Clusters have the current revision", p.changed, len(s.Clusters))
+	for _, cluster := range p.Holding[:min(most, len(p.Holding))] {
+		if cluster.Moving {
+			text += "; waiting for the move of " + cluster.key()
+		} else if text += "; Cluster " + cluster.key() + " is not complete"; problemOf(cluster) != "" {
+			text += ": " + problemOf(cluster)
+		}
 	}
-	for i, cluster := range p.changing {
-		if i == most {
-			return text + fmt.Sprintf("; and %d more", len(p.changing)-most)
-		}
-		text += fmt.Sprintf("; Cluster %s/%s is not complete", cluster.Namespace, cluster.Name)
-		if problem := problemOf(cluster); problem != "" {
-			text += ": " + problem
-		}
+	if more := len(p.Holding) - most; more > 0 {
+		text += fmt.Sprintf("; and %d more", more)
+	}
+	if p.Lost != "" {
+		return text + "; " + p.Lost
+	}
+	if p.Continue != "" && slices.ContainsFunc(p.Holding, func(cluster Cluster) bool { return cluster.Paused && !cluster.Moving }) {
+		return text + "; resume the paused Cluster, correct the change, or continue without it: " + p.Continue
 	}
 	return text
 }
@@ -172,7 +179,7 @@ func rollingOutCondition(s Snapshot, p progress) metav1.Condition {
 	switch {
 	case p.err != nil:
 		return conditions.Unknown(clusterv1.RollingOutCondition, clusterv1.InternalErrorReason, p.err.Error())
-	case len(p.waiting) > 0 || len(p.changing) > 0:
+	case p.Left+len(p.Holding) > 0:
 		return conditions.True(clusterv1.RollingOutCondition, clusterv1.RollingOutReason, changeMessage(s, p))
 	default:
 		return conditions.False(clusterv1.RollingOutCondition, clusterv1.NotRollingOutReason, "")

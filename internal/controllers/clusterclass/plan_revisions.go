@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 const (
@@ -26,65 +27,57 @@ const (
 
 // progress is the state of a change of the class.
 type progress struct {
-	// revision is the current content of the class.
+	waves.Step[Cluster]
+	// revision is the current content of the class, and changed the number of Clusters with it.
 	revision string
-	limited  bool
-	// changing have the current revision but are not complete, or not available.
-	changing []Cluster
-	// waiting have another revision.
-	waiting []Cluster
-	// paused is the number of paused Clusters with another revision.
-	paused int
-	// moving are the names of the Clusters that a move has paused. It pauses and resumes them one by one, so the next wave waits:
-	// it would otherwise pass a Cluster that changes first, or whose change has failed.
-	moving []string
-	// next are the waiting Clusters that change now.
-	next []Cluster
-	err  error
+	changed  int
+	err      error
 }
 
 // newProgress decides which Clusters get the current revision.
-func newProgress(s Snapshot) progress {
-	var p progress
+func newProgress(s Snapshot) (p progress) {
 	if p.revision, p.err = (topology.Revision{Class: s.Class, Templates: s.Templates}).Name(); p.err != nil {
 		return p
 	}
-	waves, limited, err := topology.WavesOf(s.Class, len(s.Clusters))
-	p.limited, p.err = limited, err
+	rollout := waves.Rollout[Cluster]{Kind: kind, Owner: s.Class, Changes: []string{p.revision}, Limits: waves.LimitsOf(s.Class, len(s.Clusters))}
 	created, recorded := s.Revisions[p.revision].Created, knownRevisions(s)
-	unfinished := 0
+	var fresh []Cluster
+	p.changed = len(s.Clusters)
 	for _, cluster := range s.Clusters {
+		m := waves.Member[Cluster]{Value: cluster, Name: cluster.key(), Labels: cluster.Labels, Change: p.revision, Unhealthy: !isAvailable(cluster)}
 		assigned, done := cluster.Annotations[topology.RevisionAnnotation], cluster.Annotations[topology.DoneRevisionAnnotation]
 		switch {
 		case cluster.DeletionTimestamp != nil:
-		case cluster.Paused: // it must not stop the others, and follows when it is resumed
-			if assigned != p.revision {
-				p.paused++
+			continue
+		case cluster.Paused && cluster.Moving: // a move pauses and resumes the Clusters one by one
+			m.Stage = waves.Unknown
+		case cluster.Paused && assigned != p.revision:
+			m.Stage = waves.Later
+		case assigned != p.revision && !slices.Contains(recorded, assigned): // new, or from another class
+			if fresh = append(fresh, cluster); waves.Recorded(s.Class, m.Name) {
+				m.Stage = waves.Unknown
 			}
-			if cluster.Moving {
-				p.moving = append(p.moving, cluster.Namespace+"/"+cluster.Name)
-			}
-		case assigned == "", assigned != p.revision && !slices.Contains(recorded, assigned): // new, or from another class
-			p.next = append(p.next, cluster)
-		case assigned != p.revision && done != "" && done != assigned: // it changes already, so it counts in the limit
-			p.next = append(p.next, cluster)
-			unfinished++
+		case assigned != p.revision && done != "" && done != assigned:
+			m.Stage = waves.Broken
 		case assigned != p.revision:
-			p.waiting = append(p.waiting, cluster)
-		case done == "" && !lifecycle.Created(&cluster).Time.Before(created.Time): // it has had the current revision from the start
-		case done != p.revision || !isAvailable(cluster):
-			p.changing = append(p.changing, cluster)
+			m.Stage = waves.Waiting
+		case done == "" && !lifecycle.Created(&cluster).Time.Before(created.Time) && !waves.Recorded(s.Class, m.Name): // it was created with this revision
+		case done != p.revision || m.Unhealthy:
+			m.Stage = waves.Changing
+		}
+		if rollout.Members = append(rollout.Members, m); assigned != p.revision && m.Stage != waves.Done {
+			p.changed--
 		}
 	}
-	switch {
-	case p.err != nil:
-	case !limited:
-		p.next = append(p.next, p.waiting...)
-	case len(p.changing)+unfinished+len(p.moving) == 0:
-		p.next = append(p.next, topology.NextWave(p.waiting, waves, func(c Cluster) map[string]string { return c.Labels }, isAvailable)...)
+	rollout.Limits.Size = min(rollout.Limits.Size, maxAssignments)
+	p.Step, p.err = rollout.Step(), rollout.Limits.Err
+	if p.Next = append(fresh, p.Next...); p.Left == 0 {
+		p.Holding = slices.DeleteFunc(p.Holding, func(cluster Cluster) bool { return cluster.Paused })
 	}
 	return p
 }
+
+func (c Cluster) key() string { return c.Namespace + "/" + c.Name }
 
 func isAvailable(cluster Cluster) bool {
 	failed := cluster.Reconciled != nil && cluster.Reconciled.Status == metav1.ConditionFalse && cluster.Reconciled.Reason == clusterv1.ReconcileFailedReason
@@ -112,8 +105,8 @@ func planRevisions(s Snapshot, p progress) (decided plan.Decision, done bool) {
 			Type:       revisionSecretType, Data: map[string][]byte{topology.RevisionKey: content},
 		}), Reason: "Clusters follow this revision of the class until they get another one"}), false
 	}
-	if len(p.next) > 0 {
-		return plan.Act("ChangingClusters", "", assign(p.next[:min(maxAssignments, len(p.next))], p.revision, s.Class.Name)...), false
+	if actions := slices.Concat(p.Record, assign(p.Next[:min(maxAssignments, len(p.Next))], p.revision, s.Class.Name)); len(actions) > 0 {
+		return plan.Act("ChangingClusters", "", actions...), false
 	}
 	return deleteUnused(s, p, recorded)
 }

@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 	"github.com/slipway-project/slipway/test/plantest"
 )
 
@@ -26,7 +27,7 @@ func TestPlan(t *testing.T) {
 // TestNextClusters checks which clusters get the current revision while at most two may change at the same time.
 func TestNextClusters(t *testing.T) {
 	class := &clusterv1.ClusterClass{ObjectMeta: metav1.ObjectMeta{Name: "one", Annotations: map[string]string{
-		topology.MaxChangingAnnotation: "2", topology.RecordedRevisionsAnnotation: "one-1,one-2",
+		waves.MaxChangingAnnotation: "2", topology.RecordedRevisionsAnnotation: "one-1,one-2",
 	}}}
 	current, err := topology.Revision{Class: class}.Name()
 	if err != nil {
@@ -47,7 +48,7 @@ func TestNextClusters(t *testing.T) {
 	}{
 		{"all have the previous revision", []Cluster{cluster("a", "one-2", "one-2"), cluster("b", "one-2", "one-2"), cluster("c", "one-2", "one-2")}, []string{"a", "b"}},
 		{"one changes to the current revision", []Cluster{cluster("a", "one-2", "one-2"), cluster("b", current, "one-2")}, nil},
-		{"a paused one does not change further", []Cluster{cluster("a", "one-2", "one-2"), paused}, []string{"a"}},
+		{"a pause does not hide an incomplete change", []Cluster{cluster("a", "one-2", "one-2"), paused}, nil},
 		{"the next wave waits for a move", []Cluster{cluster("a", "one-2", "one-2"), moving}, nil},
 		{"a paused one keeps a revision whose Secret is not copied yet", []Cluster{arriving}, nil},
 		{"some still change to the previous revision", []Cluster{cluster("a", "one-1", "one-1"), cluster("b", "one-2", "one-1"), cluster("c", "one-2", "one-1")}, []string{"b", "c"}},

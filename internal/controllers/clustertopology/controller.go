@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 // Roles of provider kinds.
@@ -103,9 +104,7 @@ func watchedMetadataFields(object client.Object) string {
 }
 
 func watchedClassFields(class client.Object) string {
-	_, limited := class.GetAnnotations()[topology.MaxChangingAnnotation]
-	_, ordered := class.GetAnnotations()[topology.FirstAnnotation]
-	return fmt.Sprint(class.GetGeneration(), limited || ordered)
+	return fmt.Sprint(class.GetGeneration(), waves.Limited(class))
 }
 
 // watchedWorkersFields leaves out the numbers of machines, which change with each Machine.

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 func (o *observer) observeTemplates() error {
@@ -58,7 +59,7 @@ func templateOf(templates []Template, ref clusterv1.ClusterClassTemplateReferenc
 func (o *observer) observeRevision() error {
 	s := o.snapshot
 	assigned, done := s.Cluster.Annotations[topology.RevisionAnnotation], s.Cluster.Annotations[topology.DoneRevisionAnnotation]
-	_, limited, _ := topology.WavesOf(s.Class, 1) // the class reports an invalid limit, and no Cluster changes until it is corrected
+	limited := waves.Limited(s.Class) // the class reports an invalid limit, and no Cluster changes until it is corrected
 	current := topology.Revision{Class: s.Class}
 	for _, template := range s.Templates {
 		if template.Object != nil {

@@ -29,9 +29,10 @@ const (
 
 // Plan decides the next step for the releases of a chart.
 func Plan(s Snapshot) plan.Plan[helmv1.HelmChartProxyStatus] {
-	decided, active := decide(s)
+	var warning plan.Warning
+	decided, active := decide(s, &warning)
 	planned := plan.New(decided, status(s, decided.Outcome))
-	if len(decided.Actions) > 0 {
+	if planned.Warning = warning; len(decided.Actions) > 0 {
 		return planned
 	}
 	if decided.Outcome.Kind != plan.Converged {
@@ -46,7 +47,7 @@ func Plan(s Snapshot) plan.Plan[helmv1.HelmChartProxyStatus] {
 }
 
 // decide also reports whether the chart may ask its repository.
-func decide(s Snapshot) (_ plan.Decision, active bool) {
+func decide(s Snapshot, warning *plan.Warning) (_ plan.Decision, active bool) {
 	paused, why := lifecycle.Paused(nil, s.Chart)
 	_, invalid := metav1.LabelSelectorAsSelector(&s.Chart.Spec.ClusterSelector)
 	switch actions := adoptAndDelete(s); {
@@ -68,7 +69,7 @@ func decide(s Snapshot) (_ plan.Decision, active bool) {
 	if decided, known := planVersion(s); !known {
 		return decided, true
 	}
-	decided := planWaves(s)
+	decided := planWaves(s, warning)
 	leaving := slices.DeleteFunc(slices.Clone(s.Targets), func(t Target) bool { return t.Selected })
 	if decided.Outcome.Kind == plan.Converged && len(leaving) > 0 {
 		decided = plan.Wait(helmv1.HelmReleaseProxySpecsUpdatingReason, removalMessage(leaving))

@@ -11,105 +11,95 @@ import (
 	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 // progress sorts the selected Clusters by their part in a change.
 type progress struct {
-	// current need no change of their release. changing have got it in a wave, and are not healthy.
-	current, changing []Target
+	waves.Step[Target]
+	// current need no change of their release.
+	current []Target
 	// fresh get their first release without a wave: they are new, or may need it to become available.
 	fresh []Target
-	// broken are not healthy after the wave of an earlier spec. They get the current one first.
-	broken []Target
-	// waiting need a wave.
-	waiting []Target
-	// unknown are being moved or have lost their status. A wave could pass one that changes first, or whose change has failed.
-	unknown []Target
-	// invalid have no values, and also stop the waves.
-	invalid []Target
-	// later are paused or not initialized. They do not stop the others.
-	later []Target
+	// unknown are being moved or have lost their status, invalid have no values, and later are paused or not initialized.
+	unknown, invalid, later []Target
 }
 
-func newProgress(s Snapshot) (p progress) {
+func newProgress(s Snapshot, limits waves.Limits) (p progress) {
+	resolved, _ := charts.ResolvedOf(s.Chart)
+	spec := s.Chart.Spec
+	change := charts.Hash(spec.RepoURL, spec.ChartName, resolved.Version, spec.ValuesTemplate, s.ContentDigest, spec.ReleaseNamespace, spec.ReleaseName)[:8]
+	rollout := waves.Rollout[Target]{Kind: charts.ChartKind, Owner: s.Chart, Changes: []string{change}, Limits: limits}
 	for _, t := range s.Targets {
-		if !t.Selected {
-			continue
-		}
-		upToDate := t.initialized() && t.Problem == "" && !changesCluster(s, t)
-		switch {
-		case lifecycle.Moving(t.Cluster):
-			p.unknown = append(p.unknown, t)
-		case t.paused() && t.inWave() && !t.healthy() && (upToDate || !t.initialized()): // a pause to examine a failure must not spread it
-			p.changing = append(p.changing, t)
-		case t.paused() && upToDate:
-		case t.paused():
-			p.later = append(p.later, t)
-		case t.Arriving && !t.available() && !upToDate, !t.initialized() && (t.installed() || t.inWave()), t.Release != nil && t.Release.DeletionTimestamp != nil:
-			p.unknown = append(p.unknown, t)
-		case !t.initialized():
-			p.later = append(p.later, t)
-		case t.Problem != "" && !(t.installed() && charts.Once(t.Release)):
-			p.invalid = append(p.invalid, t)
-		case upToDate, t.Problem != "":
-			if p.current = append(p.current, t); t.inWave() && !t.healthy() {
-				p.changing = append(p.changing, t)
-			}
-		case t.inWave() && !t.healthy():
-			p.broken = append(p.broken, t)
-		case !t.installed() && (!t.available() || lifecycle.CompareCreated(t.Cluster, s.Chart) > 0):
-			p.fresh = append(p.fresh, t)
-		default:
-			p.waiting = append(p.waiting, t)
+		if t.Selected {
+			// A user may have deleted the object of a failed release to try again. That attempt must not take installed releases along.
+			rollout.Members = append(rollout.Members, waves.Member[Target]{
+				Value: t, Name: t.name(), Labels: t.Cluster.Labels, Stage: p.add(s, t), Change: change, Unhealthy: !t.healthy(), Begun: t.Release == nil,
+			})
 		}
 	}
+	p.Step = rollout.Step()
 	return p
 }
 
-// next returns the Clusters that change now, besides the fresh ones.
-func (p progress) next(waves topology.Waves, limited bool) []Target {
-	candidates := p.waiting
+// add returns the stage of a Cluster. A person passes one over by removing the annotation in-wave.
+func (p *progress) add(s Snapshot, t Target) waves.Stage {
+	upToDate, failing := t.initialized() && t.Problem == "" && !changesCluster(s, t), t.inWave() && !t.healthy()
 	switch {
-	case !limited:
-		return slices.Concat(p.broken, p.waiting)
-	case len(p.broken) > 0:
-		candidates, waves.Size = p.broken, max(0, waves.Size-len(p.changing))
-	case len(p.changing)+len(p.unknown)+len(p.invalid)+len(p.fresh) > 0:
-		return nil
+	case lifecycle.Moving(t.Cluster):
+		p.unknown = append(p.unknown, t)
+	case t.paused() && failing && (upToDate || !t.initialized()):
+		return waves.Changing
+	case t.paused() && upToDate:
+		return waves.Done
+	case t.paused():
+		p.later = append(p.later, t)
+		return waves.Later
+	case t.Arriving && !t.available() && !upToDate, !t.initialized() && (t.installed() || t.inWave()), t.Release != nil && t.Release.DeletionTimestamp != nil:
+		p.unknown = append(p.unknown, t)
+	case !t.initialized():
+		p.later = append(p.later, t)
+		return waves.Later
+	case t.Problem != "" && !(t.installed() && charts.Once(t.Release)):
+		p.invalid = append(p.invalid, t)
+	case upToDate, t.Problem != "":
+		if p.current = append(p.current, t); failing {
+			return waves.Changing
+		}
+		return waves.Done
+	case failing:
+		return waves.Broken
+	case !t.installed() && (!t.available() || lifecycle.CompareCreated(t.Cluster, s.Chart) > 0):
+		p.fresh = append(p.fresh, t)
+	default:
+		return waves.Waiting
 	}
-	wave := topology.NextWave(candidates, waves, func(t Target) map[string]string { return t.Cluster.Labels }, Target.healthy)
-	// A user may have deleted the object of a failed release to try again. That attempt must not take installed releases along.
-	if missing := slices.DeleteFunc(slices.Clone(wave), func(t Target) bool { return t.Release != nil }); len(missing) > 0 {
-		return missing
-	}
-	return wave
+	return waves.Unknown
 }
 
-func planWaves(s Snapshot) plan.Decision {
-	p := newProgress(s)
-	size, first := s.Chart.Annotations[topology.MaxChangingAnnotation], s.Chart.Annotations[topology.FirstAnnotation]
-	waves, invalid := topology.ParseWaves(size, first, len(matching(s)))
-	limited := size != "" || first != ""
-	var actions []plan.Action
+func planWaves(s Snapshot, warning *plan.Warning) plan.Decision {
+	limits := waves.LimitsOf(s.Chart, len(matching(s)))
+	p := newProgress(s, limits)
+	*warning = p.Warning
+	actions := p.Record
 	for _, t := range p.fresh {
-		actions = append(actions, write(s, t, limited && t.available())...)
+		actions = append(actions, write(s, t, limits.Limited && (t.available() || waves.Recorded(s.Chart, t.name())))...)
 	}
-	if invalid == nil {
-		for _, t := range p.next(waves, limited) {
-			actions = append(actions, write(s, t, limited)...)
-		}
+	for _, t := range p.Next {
+		actions = append(actions, write(s, t, limits.Limited)...)
 	}
 	// A Cluster that fails some time after its wave still stops the others, until the last one has the change.
-	finished := len(p.broken)+len(p.waiting)+len(p.unknown)+len(p.invalid) == 0
+	finished := p.Left+len(p.unknown)+len(p.invalid) == 0
 	for _, t := range p.current {
-		actions = append(actions, write(s, t, limited && t.inWave() && !(finished && t.healthy()))...)
+		actions = append(actions, write(s, t, limits.Limited && t.inWave() && !(finished && t.healthy()))...)
 	}
 	switch {
 	case len(actions) > 0:
 		return act(helmv1.HelmReleaseProxySpecsUpdatingReason, actions)
-	case invalid != nil:
-		return plan.Block(helmv1.InvalidWavesReason, fmt.Sprintf("annotation %s or %s: %v", topology.MaxChangingAnnotation, topology.FirstAnnotation, invalid))
+	case limits.Err != nil:
+		return plan.Block(helmv1.InvalidWavesReason, limits.Err.Error())
+	case p.Lost != "":
+		return plan.Block(waves.StoppedReason, p.Lost)
 	}
 	return p.explain()
 }
@@ -117,9 +107,12 @@ func planWaves(s Snapshot) plan.Decision {
 // explain returns the decision when there is nothing to write.
 func (p progress) explain() plan.Decision {
 	const updating = helmv1.HelmReleaseProxySpecsUpdatingReason
-	left := len(p.waiting) + len(p.broken)
+	left := p.Left
 	waiting := plan.Pluralize(left, "Cluster waits", "Clusters wait")
-	for _, t := range p.changing {
+	for _, t := range p.Holding {
+		if !t.inWave() || slices.Contains(p.unknown, t) || slices.Contains(p.invalid, t) {
+			continue
+		}
 		if cause := stopCause(t); cause != "" && left > 0 {
 			return plan.Block(helmv1.WaveStoppedReason, fmt.Sprintf("%s, because %s; correct the chart or the cluster, or continue without it: %s", waiting, cause,
 				charts.SkipCommand(t.Release)))
@@ -132,7 +125,7 @@ func (p progress) explain() plan.Decision {
 	case len(p.unknown) > 0:
 		return plan.Wait(updating, "waiting for the current state of Cluster "+names(p.unknown))
 	case left > 0:
-		return plan.Wait(updating, fmt.Sprintf("%s for the release on %s", waiting, names(p.changing)))
+		return plan.Wait(updating, fmt.Sprintf("%s for the release on %s", waiting, names(p.Holding)))
 	case len(p.later) > 0:
 		return plan.Wait(updating, "waiting for Clusters that are paused or have no control plane yet: "+names(p.later))
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/etcdcare"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/precedence"
 )
@@ -59,8 +60,7 @@ func settledForCare(s *state) bool {
 }
 
 func skipsEtcdCare(s *state) bool {
-	_, skips := s.ControlPlane.Annotations[controlplanev1.SkipEtcdCareAnnotation]
-	return skips
+	return keys.Switch(s.ControlPlane, controlplanev1.SkipEtcdCareAnnotation, true)
 }
 
 func careState(s *state) etcdcare.State {

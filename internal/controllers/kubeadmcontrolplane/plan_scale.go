@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/healing"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -174,7 +175,7 @@ func scaleUp(s *state) *plan.Decision {
 	case s.unreachable != "" && !s.remediating:
 		return waitFor(s, "no Machine is created while %s", s.unreachable)
 	}
-	if s.ControlPlane.Annotations[CreateOneByOneAnnotation] == "true" {
+	if keys.Switch(s.ControlPlane, CreateOneByOneAnnotation, true) {
 		// A remediation ends with the creation of the successor, and the next one may be needed for these Machines.
 		if ahead := machinesYetToJoin(s); len(ahead) > 0 && remediationInProgress(s.ControlPlane) == nil {
 			return waitFor(s, "the next Machine is created when %s has joined, because of the annotation %s", joinNames(ahead), CreateOneByOneAnnotation)

@@ -56,8 +56,11 @@ func drainForUpdate(s state) plan.Decision {
 	return decided
 }
 
-// The autoscaler would delete a drained Node as unneeded. heldAnnotation distinguishes our copy of its annotation from a user's.
-const scaleDownDisabled, heldAnnotation = "cluster-autoscaler.kubernetes.io/scale-down-disabled", "slipway.dev/scale-down-held"
+const (
+	scaleDownDisabled = "cluster-autoscaler.kubernetes.io/scale-down-disabled"
+	// heldAnnotation marks a Node on which Slipway has set scale-down-disabled, because the autoscaler would delete a drained Node as unneeded.
+	heldAnnotation = "slipway.dev/scale-down-held"
+)
 
 func annotationPath(key string) string {
 	return "/metadata/annotations/" + strings.ReplaceAll(key, "/", "~1")

@@ -52,7 +52,7 @@ func Controller(supplies Supplies) engine.Controller[Snapshot, maintenancev1.Mai
 	return engine.Controller[Snapshot, maintenancev1.MaintenancePolicyStatus]{
 		Name: windows.Controller, Kind: windows.PolicyKind, Inputs: inputs,
 		Outputs: []engine.Output{
-			engine.Writes(windows.PolicyKind, "patch status"),
+			engine.Writes(windows.PolicyKind, "patch", "patch status"),
 			engine.Writes(clusterKind, "patch"), engine.Writes(deploymentKind, "patch"), engine.Writes(poolKind, "patch"),
 			engine.WritesContract(roleControlPlane, "patch"), engine.WritesContract(roleTemplate, "create"),
 		},

@@ -42,7 +42,7 @@ func observe(ctx context.Context, reader engine.Reader, supplies Supplies, key e
 	}
 	s.Policy = s.Policies[own].DeepCopy()
 	o := observer{reader, supplies, key.Namespace, map[contract.Ref]*unstructured.Unstructured{}, map[[2]string]error{}}
-	if err := o.readClusters(ctx, &s); err != nil || slices.ContainsFunc(s.Clusters, stops) {
+	if err := o.readClusters(ctx, &s); err != nil || len(rolloutOf(s, limitsOf(s)).Step().Holding) > 0 {
 		return s, err
 	}
 	for i := range s.Clusters {
@@ -74,6 +74,7 @@ func (o observer) readClusters(ctx context.Context, s *Snapshot) error {
 		}
 		c := Cluster{Cluster: cluster, ControlPlane: controlPlane, Version: cmp.Or(cluster.Spec.Topology.Version, controlPlane.DesiredVersion())}
 		if c.Target = targetOf(s.Policy.Spec.PatchVersions.Versions, c.Version); c.Target == "" {
+			s.Others = append(s.Others, cluster)
 			continue
 		}
 		if c.Workers, err = o.readWorkers(ctx, cluster.Name); err != nil {

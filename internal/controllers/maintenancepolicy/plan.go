@@ -17,8 +17,8 @@ import (
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/versions"
+	"github.com/slipway-project/slipway/internal/model/waves"
 	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
@@ -31,8 +31,8 @@ const (
 
 // Plan decides which Clusters get their patch version now.
 func Plan(s Snapshot) plan.Plan[maintenancev1.MaintenancePolicyStatus] {
-	waves, err := wavesOf(s)
-	invalid, gate := cmp.Or(windows.Validate(s.Policy), err), windows.OfPolicy(s.Policy, s.Now)
+	limits := limitsOf(s)
+	invalid, gate := cmp.Or(windows.Validate(s.Policy), limits.Err), windows.OfPolicy(s.Policy, s.Now)
 	var p progress
 	var decided plan.Decision
 	switch paused, why := lifecycle.Paused(nil, s.Policy); {
@@ -41,45 +41,42 @@ func Plan(s Snapshot) plan.Plan[maintenancev1.MaintenancePolicyStatus] {
 	case paused && hasPatches(s.Policy):
 		decided = plan.Wait(clusterv1.PausedReason, why)
 	default:
-		p = newProgress(s, waves)
+		p = newProgress(s, limits)
 		decided = p.decide(s.Policy.Name)
 	}
 	result := plan.New(decided.RecheckAt(plan.Earliest(p.recheck, gate.Recheck)), newStatus(s, gate, invalid, decided.Outcome, p.pending))
-	if len(p.obstacles) > 0 {
+	if result.Warning = p.Warning; len(p.obstacles) > 0 {
 		result.Warning = plan.Warning{Reason: p.obstacles[0].Reason, Message: sentence(p.obstacles[0])}
 	}
 	return result
 }
 
-func wavesOf(s Snapshot) (topology.Waves, error) {
+func limitsOf(s Snapshot) waves.Limits {
 	spec := ptr.Deref(s.Policy.Spec.PatchVersions, maintenancev1.PatchVersions{})
 	for _, version := range spec.Versions {
 		if _, err := versions.Parse(version); err != nil {
-			return topology.Waves{}, fmt.Errorf("spec.patchVersions.versions: %w", err)
+			return waves.Limits{Err: fmt.Errorf("spec.patchVersions.versions: %w", err)}
 		}
 	}
-	waves, err := topology.ParseWaves(cmp.Or(spec.MaxChangingClusters, new(intstr.FromInt32(1))).String(), spec.ChangeFirst, int(s.Selected))
-	if err != nil {
-		return waves, fmt.Errorf("spec.patchVersions: %w", err)
+	limits := waves.ParseLimits(cmp.Or(spec.MaxChangingClusters, new(intstr.FromInt32(1))).String(), spec.ChangeFirst, int(s.Selected))
+	if limits.Size = min(limits.Size, maxWave); limits.Err != nil {
+		limits.Err = fmt.Errorf("spec.patchVersions: %w", limits.Err)
 	}
-	return waves, nil
+	return limits
 }
 
 // progress is the state of the waves.
 type progress struct {
-	next []Cluster
+	waves.Step[Cluster]
 	// pending has the causes first, then the Clusters that wait for them.
 	pending, obstacles []maintenancev1.PendingPatch
 	recheck            time.Time
 }
 
-func newProgress(s Snapshot, waves topology.Waves) (p progress) {
+func newProgress(s Snapshot, limits waves.Limits) (p progress) {
 	var stopping, held, later []maintenancev1.PendingPatch
 	lacking := slices.DeleteFunc(slices.Clone(s.Clusters), func(c Cluster) bool { return len(c.Edits) == 0 || c.paused() })
-	first := topology.FirstOf(lacking, waves, Cluster.GetLabels)
-	if !slices.ContainsFunc(s.Clusters, stops) {
-		p.next = nextWave(s, first, waves)
-	}
+	p.Step = rolloutOf(s, limits).Step()
 	for _, c := range s.Clusters {
 		add := func(list *[]maintenancev1.PendingPatch, reason, message string) {
 			*list = append(*list, maintenancev1.PendingPatch{Cluster: c.Name, Version: c.Target, Reason: reason, Message: message})
@@ -92,14 +89,16 @@ func newProgress(s Snapshot, waves topology.Waves) (p progress) {
 		case reason == upgradingReason, reason != "" && len(lacking) > 0:
 			add(&stopping, reason, fmt.Sprintf("%s, and the next wave waits for it; see: slipway why cluster/%s -n %s", message, c.Name, c.Namespace))
 		case len(c.Edits) == 0:
-		case slices.ContainsFunc(p.next, same):
+		case slices.ContainsFunc(p.Next, same):
 			add(&stopping, upgradingReason, "it gets "+c.Target)
 		case c.paused():
 			add(&later, clusterv1.PausedReason, "it is paused")
+		case p.Lost != "":
+			add(&stopping, waves.StoppedReason, p.Lost)
 		case c.Obstacle != nil:
 			add(&p.obstacles, c.Obstacle.Reason, c.Obstacle.Message)
 			p.recheck = plan.Earliest(p.recheck, s.Now.Add(obstacleRecheck))
-		case gate.Closed && slices.ContainsFunc(first, same):
+		case gate.Closed && slices.ContainsFunc(p.First, same):
 			add(&held, gate.Hold().Outcome.Reason, gate.Message)
 		case !isSettled(c.Cluster):
 			add(&held, busyReason, "another change of it is not complete")
@@ -119,13 +118,29 @@ func (s Snapshot) gateOf(c Cluster) windows.Gate {
 	return windows.Scheduled(s.Policies, c.Cluster, s.Now)
 }
 
-// nextWave completes the workers of the last wave before it begins with other control planes.
-func nextWave(s Snapshot, first []Cluster, waves topology.Waves) []Cluster {
-	wave := slices.DeleteFunc(slices.Clone(first), func(c Cluster) bool { return c.Obstacle != nil || !isSettled(c.Cluster) || s.gateOf(c).Closed })
-	if slices.ContainsFunc(wave, Cluster.begun) {
-		wave = slices.DeleteFunc(wave, func(c Cluster) bool { return !c.begun() })
+func rolloutOf(s Snapshot, limits waves.Limits) waves.Rollout[Cluster] {
+	rollout := waves.Rollout[Cluster]{Kind: windows.PolicyKind, Owner: s.Policy, Limits: limits}
+	if hasPatches(s.Policy) {
+		rollout.Changes = s.Policy.Spec.PatchVersions.Versions
 	}
-	return wave[:min(len(wave), waves.Size, maxWave)]
+	for _, c := range s.Clusters {
+		m := waves.Member[Cluster]{
+			Value: c, Name: c.Name, Labels: c.Labels, Change: c.Target, Begun: c.begun(), Delayed: c.Obstacle != nil || !isSettled(c.Cluster) || s.gateOf(c).Closed,
+		}
+		switch reason, _ := c.stop(); {
+		case reason != "" && !c.paused() && (c.begun() || reason == revertedReason):
+			m.Stage = waves.Changing
+		case reason != "":
+			m.Stage = waves.Unknown
+		case len(c.Edits) > 0 && !c.paused(): // with a pause, a person passes a Cluster over
+			m.Stage = waves.Waiting
+		}
+		rollout.Members = append(rollout.Members, m)
+	}
+	for _, c := range s.Others { // a canary may have another minor version
+		rollout.Members = append(rollout.Members, waves.Member[Cluster]{Name: c.Name, Labels: c.Labels})
+	}
+	return rollout
 }
 
 func sentence(patch maintenancev1.PendingPatch) string {
@@ -133,15 +148,19 @@ func sentence(patch maintenancev1.PendingPatch) string {
 }
 
 func (p progress) decide(policy string) plan.Decision {
-	if len(p.pending) == 0 {
+	switch {
+	case len(p.pending)+len(p.Record) == 0:
 		return plan.Converge("UpToDate")
+	case len(p.pending) == 0:
+		return plan.Act(upgradingReason, "", p.Record...)
+	case len(p.Next) == 0:
+		decided := plan.Wait(p.pending[0].Reason, sentence(p.pending[0]))
+		decided.Actions = p.Record
+		return decided
 	}
-	if len(p.next) == 0 {
-		return plan.Wait(p.pending[0].Reason, sentence(p.pending[0]))
-	}
-	var actions []plan.Action
+	actions := p.Record
 	created := map[*unstructured.Unstructured]bool{}
-	for _, c := range p.next {
+	for _, c := range p.Next {
 		edits := c.Edits
 		if !c.begun() {
 			edits = edits[:1] // the workers follow when the control plane is upgraded and healthy

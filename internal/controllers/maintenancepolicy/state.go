@@ -34,7 +34,9 @@ type Snapshot struct {
 	Policies []maintenancev1.MaintenancePolicy
 	Selected int32
 	// Clusters are the selected ones for whose minor version the policy has the patch versions, sorted by name.
-	Clusters    []Cluster
+	Clusters []Cluster
+	// Others are the selected ones with other minor versions.
+	Others      []*clusterv1.Cluster
 	LastFailure *plan.Failure
 }
 
@@ -183,11 +185,6 @@ func (c Cluster) stop() (reason, message string) {
 		return unhealthyReason, "not all of its machines and add-ons are up to date and available"
 	}
 	return "", ""
-}
-
-func stops(c Cluster) bool {
-	reason, _ := c.stop()
-	return reason != ""
 }
 
 // controlPlaneVersions are from the same status as the Cluster's conditions, so these cannot be from before the upgrade.

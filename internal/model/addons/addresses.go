@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/slipway-project/slipway/internal/model/keys"
 )
 
 const (
@@ -21,8 +23,12 @@ const (
 	maxRanges = 64
 )
 
-// Addresses returns the addresses for a cluster's Services. The user's take precedence.
+// Addresses returns the addresses for a cluster's Services. The user's take precedence. With a misspelled key, the last ones stay.
 func Addresses(cluster metav1.Object) string {
+	if _, found, err := keys.Read(cluster, AddressesAnnotation); err != nil && !found {
+		_, last, _ := strings.Cut(storedReport(cluster).Request, " ")
+		return last
+	}
 	return cmp.Or(cluster.GetAnnotations()[AddressesAnnotation], cluster.GetAnnotations()[ProvidedAddressesAnnotation])
 }
 

@@ -59,8 +59,7 @@ func ReportOf(cluster metav1.Object) Report {
 	if !Managed(cluster) {
 		return Report{}
 	}
-	var stored Report
-	_ = json.Unmarshal([]byte(cluster.GetAnnotations()[ReportAnnotation]), &stored) // the controller replaces a damaged one
+	stored := storedReport(cluster)
 	report := Report{Request: stored.Request, Addons: map[string]Entry{}}
 	for _, name := range All {
 		switch entry, found := stored.Addons[name]; {
@@ -73,6 +72,11 @@ func ReportOf(cluster metav1.Object) Report {
 		}
 	}
 	return report
+}
+
+func storedReport(cluster metav1.Object) (stored Report) {
+	_ = json.Unmarshal([]byte(cluster.GetAnnotations()[ReportAnnotation]), &stored) // the controller replaces a damaged one
+	return stored
 }
 
 // Encode returns the annotation; empty if there is nothing to report.

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/slipway-project/slipway/internal/model/keys"
 )
 
 const (
@@ -45,13 +47,31 @@ func Selection(cluster metav1.Object) (names []string) {
 	return names
 }
 
-// Selected reports whether a Cluster asks for an add-on.
-func Selected(cluster metav1.Object, name string) bool {
+// AnnotationOf returns the setting that selects an add-on.
+func AnnotationOf(name string) string {
 	if name == Policies {
-		return cluster.GetAnnotations()[PoliciesAnnotation] == "true"
+		return PoliciesAnnotation
 	}
-	for selected := range strings.SplitSeq(cluster.GetAnnotations()[SelectionAnnotation], ",") {
-		if strings.TrimSpace(selected) == name {
+	return SelectionAnnotation
+}
+
+// Selected reports whether a Cluster asks for an add-on. While that setting is not understood, the last selection continues.
+func Selected(cluster metav1.Object, name string) bool {
+	value, _, err := keys.Read(cluster, AnnotationOf(name))
+	if err != nil {
+		if last, _, _ := strings.Cut(storedReport(cluster).Request, " "); lists(last, name) {
+			return true
+		}
+	}
+	if name == Policies {
+		return keys.Switch(cluster, PoliciesAnnotation, false)
+	}
+	return lists(value, name)
+}
+
+func lists(text, name string) bool {
+	for listed := range strings.SplitSeq(text, ",") {
+		if strings.TrimSpace(listed) == name {
 			return true
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/keys"
 )
 
 // The kinds of charts.
@@ -77,8 +78,7 @@ func Once(release *helmv1.HelmReleaseProxy) bool {
 
 // Keeps reports whether a release is never uninstalled. The chart may be nil.
 func Keeps(release *helmv1.HelmReleaseProxy, chart *helmv1.HelmChartProxy) bool {
-	return Once(release) || release.Annotations[helmv1.KeepReleaseAnnotation] == "true" ||
-		chart != nil && chart.Annotations[helmv1.KeepReleaseAnnotation] == "true"
+	return Once(release) || keys.Switch(release, helmv1.KeepReleaseAnnotation, true) || chart != nil && keys.Switch(chart, helmv1.KeepReleaseAnnotation, true)
 }
 
 // Mark identifies the chart and the values of a release. Helm stores it in the revision, so the workload cluster shows whether work

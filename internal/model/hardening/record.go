@@ -13,6 +13,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/keys"
 )
 
 const (
@@ -64,9 +65,9 @@ func ReportedMode(controlPlane map[string]any) Mode {
 	return Off
 }
 
-// Requested reports whether a control plane asks for the defaults.
+// Requested reports whether a control plane asks for the defaults. A mistyped request counts, because they cannot be added later.
 func Requested(controlPlane metav1.Object) bool {
-	return controlPlane.GetAnnotations()[Annotation] == "true"
+	return keys.Switch(controlPlane, Annotation, true)
 }
 
 // entryFormat uses secretbox, whose keys have no limit of writes. identity reads snapshots and external databases from before the key.

@@ -15,6 +15,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/keys"
 )
 
 // kubeadm refuses smaller control planes.
@@ -49,7 +50,7 @@ func NeedOf(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, 
 	need := Need{HostMachineSettings: settings, ClusterSelector: infrastructure.HostSelector, FailureDomain: domain, ControlPlane: controlPlane}
 	need.cluster, need.identity, need.defaultNetwork = cluster.Name, identityOf(cluster), cluster.Labels[NetworkLabel] == DefaultNetwork
 	// The manifest with policies names a series of agents that all have the tunnel. They stay when policies are disabled.
-	need.oneNetwork = need.defaultNetwork && cluster.Annotations[addons.PoliciesAnnotation] == "" && cluster.Annotations[SubnetsAnnotation] != "true"
+	need.oneNetwork = need.defaultNetwork && cluster.Annotations[addons.PoliciesAnnotation] == "" && !keys.Switch(cluster, SubnetsAnnotation, false)
 	need.endpoint, _ = netip.ParseAddr(Endpoint(cluster, infrastructure).Host) // a load balancer may have a name
 	if infrastructure.EndpointType == hostsv1.EndpointHost {
 		need.EndpointHost = Endpoint(cluster, infrastructure).Host

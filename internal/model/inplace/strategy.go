@@ -3,10 +3,13 @@
 package inplace
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/slipway-project/slipway/internal/model/keys"
 )
 
 // StrategyAnnotation on a KubeadmControlPlane or MachineDeployment holds its Strategy.
@@ -24,20 +27,17 @@ const (
 
 // StrategyOf returns Only with the error for an unknown value or key: a misspelling must not cost the data on a machine.
 func StrategyOf(owner metav1.Object) (Strategy, error) {
-	switch strategy := Strategy(owner.GetAnnotations()[StrategyAnnotation]); strategy {
-	case "":
-		if key := misspelledKey(owner.GetAnnotations()); key != "" {
-			return Only, fmt.Errorf("the annotation %q is unknown; rename it to %s", key, StrategyAnnotation)
-		}
-		return Replace, nil
-	case Replace, IfPossible, Only:
-		return strategy, nil
-	default:
-		return Only, fmt.Errorf("the annotation %s is %.40q; set it to %s, %s or %s", StrategyAnnotation, strategy, Replace, IfPossible, Only)
+	value, _, err := keys.Read(owner, StrategyAnnotation)
+	if err != nil {
+		return Only, err
 	}
+	if key := misspelledKey(owner.GetAnnotations()); key != "" && value == "" {
+		return Only, fmt.Errorf("the annotation %q is unknown; did you mean %s?", key, StrategyAnnotation)
+	}
+	return cmp.Or(Strategy(value), Replace), nil
 }
 
-// misspelledKey returns the first annotation that asks for updates in place under a similar name.
+// misspelledKey finds a key by its value, also if it is too far from ours for the table.
 func misspelledKey(annotations map[string]string) (first string) {
 	for key, value := range annotations {
 		similar := strings.HasPrefix(key, "slipway") || strings.HasSuffix(key, "update-strategy")

@@ -19,6 +19,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/machines"
 )
 
@@ -32,7 +33,7 @@ const nodesGroup, nodePrefix = "system:nodes", "system:node:"
 
 // Enabled reports whether a Cluster asks for approvals.
 func Enabled(cluster metav1.Object) bool {
-	return addons.Selected(cluster, addons.Metrics) || cluster.GetAnnotations()[ApprovalAnnotation] == "true"
+	return addons.Selected(cluster, addons.Metrics) || keys.Switch(cluster, ApprovalAnnotation, false)
 }
 
 // Pending reports whether a request is neither approved, denied nor failed.

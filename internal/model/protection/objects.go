@@ -24,7 +24,7 @@ func Objects() []client.Object {
 func objectPolicy() []client.Object {
 	// The request for a collection has no name, so the message uses the name of the object.
 	holder := fmt.Sprintf(`(request.kind.kind == "Cluster" ? "cluster " + oldObject.metadata.name : `+
-		`oldObject.metadata.annotations[%q] == %q ? "cluster " + oldObject.metadata.labels[%q] : `+
+		`oldObject.metadata.annotations[?%q].orValue("") == %q ? "cluster " + oldObject.metadata.labels[%q] : `+
 		`request.resource.resource + "." + request.resource.group + " " + oldObject.metadata.name)`,
 		clusterv1.DeletionProtectionAnnotation, Inherited, clusterv1.ClusterNameLabel)
 	policy := newPolicy(name, admissionv1.Fail, deletionsOf("*", "*"), refuseProtected("oldObject", `request.kind.kind + " " + oldObject.metadata.name`, holder))
@@ -77,7 +77,7 @@ func refuseProtected(variable, subject, holder string) []admissionv1.Validation 
 		Expression: unprotected(variable), Reason: new(metav1.StatusReasonForbidden),
 		Message: "slipway: protected from deletion; remove the annotation " + clusterv1.DeletionProtectionAnnotation + " from the Cluster",
 		MessageExpression: fmt.Sprintf(`"slipway: " + %s + " is protected from deletion; to lift that, run: kubectl annotate " + %s + " -n " + `+
-			`%s.metadata.namespace + " %s-"`, subject, holder, variable, clusterv1.DeletionProtectionAnnotation),
+			`%s.metadata.namespace + " " + %s[0] + "-"`, subject, holder, variable, keysIn(variable)),
 	}}
 }
 

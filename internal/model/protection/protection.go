@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/keys"
 )
 
 // Inherited is the value of a copied annotation. It distinguishes copies, which are removed with the Cluster's annotation, from
@@ -16,13 +17,28 @@ const Inherited = "inherited"
 
 // Protected reports whether the API refuses to delete an object. A deletion that has begun cannot be stopped.
 func Protected(object metav1.Object) bool {
-	value, annotated := object.GetAnnotations()[clusterv1.DeletionProtectionAnnotation]
 	_, moved := object.GetAnnotations()[clusterv1.DeleteForMoveAnnotation]
-	return annotated && value != "false" && !moved && object.GetDeletionTimestamp() == nil
+	return Key(object) != "" && !moved && object.GetDeletionTimestamp() == nil
+}
+
+// Key returns the annotation that asks for protection, which may be misspelled; empty if there is none.
+func Key(object metav1.Object) string {
+	for _, key := range append(keys.Misspellings(object, clusterv1.DeletionProtectionAnnotation), clusterv1.DeletionProtectionAnnotation) {
+		if value, found := object.GetAnnotations()[key]; found && value != "false" {
+			return key
+		}
+	}
+	return ""
+}
+
+// keysIn lists the candidates of Key in CEL, for the object in a variable.
+func keysIn(variable string) string {
+	return fmt.Sprintf(`%[1]s.metadata.?annotations.orValue({}).filter(k, k.matches(%[2]q) && %[1]s.metadata.annotations[k] != "false")`,
+		variable, keys.Annotation(clusterv1.DeletionProtectionAnnotation).SimilarPattern())
 }
 
 // unprotected is the opposite of Protected in CEL, for the object in a variable.
 func unprotected(variable string) string {
-	return fmt.Sprintf(`%[1]s.metadata.?annotations[?%[2]q].orValue("false") == "false" || %[3]q in %[1]s.metadata.annotations || `+
-		`has(%[1]s.metadata.deletionTimestamp)`, variable, clusterv1.DeletionProtectionAnnotation, clusterv1.DeleteForMoveAnnotation)
+	return fmt.Sprintf(`size(%[2]s) == 0 || %[3]q in %[1]s.metadata.annotations || has(%[1]s.metadata.deletionTimestamp)`,
+		variable, keysIn(variable), clusterv1.DeleteForMoveAnnotation)
 }

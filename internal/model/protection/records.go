@@ -19,7 +19,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
-const byOthers = `!request.?options.?fieldManager.orValue("").startsWith("slipway-")`
+// ByOthers is true in CEL for a request that neither a controller nor a command of Slipway has sent.
+const ByOthers = `!request.?options.?fieldManager.orValue("").startsWith("slipway-")`
 
 // RecordObjects returns the policy that keeps other clients from changing the records of unfinished operations. It is against accidents, so
 // it recognizes Slipway by the field manager: commands run with the rights of their users. Moves guard their Clusters themselves.
@@ -28,7 +29,7 @@ func RecordObjects() []client.Object {
 	core := clusterv1.GroupVersion.Group
 	policy := newPolicy("slipway-records", admissionv1.Ignore, &admissionv1.MatchResources{}, nil)
 	policy.Spec.MatchConditions = []admissionv1.MatchCondition{
-		{Name: "others", Expression: byOthers},
+		{Name: "others", Expression: ByOthers},
 		{Name: "not-deleted", Expression: `!has(oldObject.metadata.deletionTimestamp)`},
 	}
 	// CEL cannot parse JSON. The expression idle recognizes the text of a record on which no operation depends.

@@ -38,7 +38,7 @@ func ReplicasObjects() []client.Object {
 		MatchExpressions: []metav1.LabelSelectorRequirement{{Key: clusterv1.ClusterTopologyOwnedLabel, Operator: metav1.LabelSelectorOpExists}},
 	}
 	edit.Spec.MatchConditions = []admissionv1.MatchCondition{{
-		Name: "scaled-by-others", Expression: byOthers + ` && oldObject.?spec.?replicas.orValue(0) != ` + newReplicas,
+		Name: "scaled-by-others", Expression: ByOthers + ` && oldObject.?spec.?replicas.orValue(0) != ` + newReplicas,
 	}}
 	return []client.Object{scale, binding, edit, editBinding}
 }

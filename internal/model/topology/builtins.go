@@ -7,23 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
-
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
-	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
-	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/model/delivery"
-	"github.com/slipway-project/slipway/internal/model/hooks"
-	"github.com/slipway-project/slipway/internal/model/hostcare"
-	"github.com/slipway-project/slipway/internal/model/hosts"
-	"github.com/slipway-project/slipway/internal/model/kubeletserving"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
-	"github.com/slipway-project/slipway/internal/model/registries"
 	"github.com/slipway-project/slipway/internal/model/versions"
-	"github.com/slipway-project/slipway/internal/model/windows"
-	"github.com/slipway-project/slipway/internal/model/workerless"
 )
 
 // withBuiltins returns the variables with values that describe the cluster and the part of it that a template is for.
@@ -38,24 +24,9 @@ func withBuiltins(values map[string]any, cluster map[string]any, part string, pa
 }
 
 // clusterBuiltins describes a Cluster with the labels that it will get.
-func clusterBuiltins(cluster *clusterv1.Cluster, labels map[string]string) map[string]any {
+func clusterBuiltins(cluster *clusterv1.Cluster, labels, annotations map[string]string) map[string]any {
 	topology := cluster.Spec.Topology
 	namespace := classNamespace(cluster)
-	// These change with each revision, rotation, snapshot, move or apply, so a patch that copies all annotations would replace machines each time.
-	annotations := maps.Clone(cluster.Annotations)
-	for _, name := range append([]string{
-		RevisionAnnotation, DoneRevisionAnnotation, VariablesAnnotation, clusterv1.AuthorityRotationAnnotation, clusterv1.RotateAuthoritiesAnnotation,
-		clusterv1.V1Beta1FieldsAnnotation, clusterv1.DeletionProtectionAnnotation, corev1.LastAppliedConfigAnnotation,
-		runtimev1.PendingHooksAnnotation, runtimev1.AllowedUpgradeAnnotation, runtimev1.AllowedStepAnnotation, hooks.QueueUpgradesAnnotation,
-		clusterv1.EtcdRestoreRequestAnnotation, etcdv1.SnapshotsAnnotation, workerless.Annotation, maintenancev1.OpenUntilAnnotation,
-		hostcare.RequestAnnotation, windows.PatchedAnnotation,
-		// These settings reach running machines, and the controllers write two of them.
-		addons.SelectionAnnotation, addons.PoliciesAnnotation, addons.AddressesAnnotation, addons.SubnetAnnotation, addons.OwnNetworkAnnotation,
-		addons.ReportAnnotation, addons.ProvidedAddressesAnnotation, hosts.SubnetsAnnotation, kubeletserving.ApprovalAnnotation,
-		delivery.ImagesAnnotation, registries.Annotation, registries.ChangedAnnotation,
-	}, moveAnnotations...) {
-		delete(annotations, name)
-	}
 	values := map[string]any{
 		"name": cluster.Name, "namespace": cluster.Namespace, "uid": string(lifecycle.FirstUID(cluster)),
 		"metadata": metadataBuiltins(mergeMetadata(clusterv1.ObjectMeta{Labels: cluster.Labels, Annotations: annotations}, clusterv1.ObjectMeta{Labels: labels})),

@@ -3,6 +3,7 @@
 package topology
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -97,6 +98,10 @@ func computeByRules(input Input, earlierRules bool) (Objects, error) {
 	if err == nil && b.lacksPatches() {
 		return Objects{}, fmt.Errorf("the external patches of ClusterClass %s are not known; this is a defect in Slipway", input.Class.Name)
 	}
+	if err == nil {
+		text, _ := json.Marshal(frozenAnnotations(input)) // it has only strings
+		Annotate(objects.ControlPlane, FrozenAnnotation, string(text))
+	}
 	return objects, err
 }
 
@@ -155,7 +160,7 @@ func newBuilder(input Input, earlierRules bool) (b *builder, err error) {
 	for _, text := range input.Patched.Secrets {
 		b.secrets.texts[text] = true
 	}
-	b.builtins = clusterBuiltins(input.Cluster, b.clusterLabels())
+	b.builtins = clusterBuiltins(input.Cluster, b.clusterLabels(), visibleAnnotations(input))
 	topology := &input.Cluster.Spec.Topology
 	b.checkListed(topology.Version)
 	b.variables, err = b.resolver.resolve(variableList{path: "/spec/topology/variables", given: topology.Variables}, nil)

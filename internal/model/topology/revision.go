@@ -18,6 +18,18 @@ import (
 	"github.com/slipway-project/slipway/internal/model/contract"
 )
 
+// Annotations of the controllers.
+const (
+	// KindsInUseAnnotation on a ClusterClass lists the kinds of its Clusters' infrastructure and control planes, as Kind.group.
+	KindsInUseAnnotation = "slipway.dev/kinds-in-use"
+	// RecordedRevisionsAnnotation on a ClusterClass lists its stored revisions, the current one last.
+	RecordedRevisionsAnnotation = "slipway.dev/revisions"
+	// RevisionAnnotation on a Cluster is the revision of its class that it should have.
+	RevisionAnnotation = "slipway.dev/class-revision"
+	// DoneRevisionAnnotation on a Cluster is the revision that all of its machines had last.
+	DoneRevisionAnnotation = "slipway.dev/class-revision-done"
+)
+
 // maxRevisionBytes limits the content of a revision, which is stored in a compressed form.
 const maxRevisionBytes = 20 << 20
 

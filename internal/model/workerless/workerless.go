@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
@@ -38,7 +39,9 @@ const (
 // WishOf returns the Wish of a Cluster.
 func WishOf(cluster *clusterv1.Cluster) Wish {
 	switch workers := cluster.Status.Workers; {
-	case cluster.Annotations[Annotation] != "true":
+	case keys.Unclear(cluster, Annotation):
+		return Unchanged
+	case !keys.Switch(cluster, Annotation, false):
 		return Refuse
 	case workers == nil || workers.DesiredReplicas == nil || cluster.DeletionTimestamp != nil:
 		return Unchanged
@@ -53,10 +56,10 @@ func WishOf(cluster *clusterv1.Cluster) Wish {
 // WishFor returns the Wish for one control plane. The Pod of a local volume cannot move, so only the value "false" closes its Node.
 func WishFor(cluster *clusterv1.Cluster, machine *clusterv1.Machine) Wish {
 	inUse := slices.ContainsFunc(volumes.RecordOf(machine).Volumes, func(volume volumes.Volume) bool { return !volume.Released })
-	switch value := cluster.Annotations[Annotation]; {
-	case !inUse || value == "false":
+	switch _, set := cluster.Annotations[Annotation]; {
+	case !inUse || set && !keys.Switch(cluster, Annotation, true):
 		return WishOf(cluster)
-	case value == "true":
+	case keys.Switch(cluster, Annotation, false):
 		return Accept
 	}
 	return Unchanged

@@ -22,6 +22,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
@@ -64,7 +65,7 @@ func versionOf(object metav1.Object) version {
 func (b *basis) versionOf(object *unstructured.Unstructured) version {
 	v, annotations := versionOf(object), object.GetAnnotations()
 	if b.ofClasses {
-		v.waves = fmt.Sprintln(annotations[topology.MaxChangingAnnotation], annotations[topology.FirstAnnotation], object.GetLabels())
+		v.waves = fmt.Sprintln(annotations[waves.MaxChangingAnnotation], annotations[waves.FirstAnnotation], object.GetLabels())
 	} else {
 		v.waves = annotations[topology.RevisionAnnotation]
 	}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/workerless"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -92,11 +93,8 @@ func KeepPodMetadata(object, live *unstructured.Unstructured) {
 		return
 	}
 	object.SetAnnotations(nil) // the manifest has no others
-	for _, key := range []string{
-		workerless.Annotation, addons.SelectionAnnotation, addons.AddressesAnnotation, addons.SubnetAnnotation,
-		addons.PoliciesAnnotation, addons.OwnNetworkAnnotation,
-	} {
-		if value, found := live.GetAnnotations()[key]; found {
+	for key, value := range live.GetAnnotations() {
+		if keys.Annotation(key).AtCreation {
 			_ = unstructured.SetNestedField(object.Object, value, "metadata", "annotations", key) // it has metadata
 		}
 	}
@@ -111,7 +109,7 @@ func KeepPodMetadata(object, live *unstructured.Unstructured) {
 
 // HasOwnNetwork reports whether a Cluster was created with --network none.
 func HasOwnNetwork(cluster metav1.Object) bool {
-	return cluster.GetAnnotations()[addons.OwnNetworkAnnotation] == "true"
+	return keys.Switch(cluster, addons.OwnNetworkAnnotation, true)
 }
 
 // joinStep is the last step without a Pod network, because the user installs one after the command.
@@ -123,7 +121,7 @@ func joinStep(tree clustertree.Tree, desired int) diagnosis.Step {
 // PodNotes explain where the Pods of a cluster run, and name a missing Pod network and flags without effect.
 func PodNotes(spec Spec, cluster metav1.Object) []string {
 	var notes []string
-	if spec.Workers == 0 && cluster.GetAnnotations()[workerless.Annotation] == "true" {
+	if spec.Workers == 0 && keys.Switch(cluster, workerless.Annotation, false) {
 		notes = append(notes, "Pods run on the control plane until the cluster has workers.")
 	}
 	switch {

@@ -11,7 +11,10 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/etcdcare"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
@@ -22,7 +25,7 @@ func Warnings(tree clustertree.Tree, object clustertree.Object) []Problem {
 	if ignored := withStatus(object, clusterv1.FieldsIgnoredCondition, metav1.ConditionTrue); ignored != nil {
 		warnings = append(warnings, Problem{Object: object, Condition: *ignored, NeedsAction: true})
 	}
-	return slices.Concat(warnings, missingSnapshots(object), invalidStrategies(tree, object), failedDeliveries(tree, object))
+	return slices.Concat(warnings, missingSnapshots(object), invalidStrategies(tree, object), mistypedSettings(tree, object), failedDeliveries(tree, object))
 }
 
 // controlPlaneWarnings are reported by the control plane, and concern its Machines and the Cluster too.
@@ -40,6 +43,28 @@ func controlPlaneWarnings(tree clustertree.Tree, object clustertree.Object) []Pr
 	for _, name := range []string{controlplanev1.EtcdSpaceLowCondition, clusterv1.CertificatesExpiringCondition} {
 		if found := withStatus(controlPlane, name, metav1.ConditionTrue); found != nil {
 			warnings = append(warnings, Problem{Object: controlPlane, Condition: *found, NeedsAction: true})
+		}
+	}
+	return warnings
+}
+
+// mistypedSettings covers the parts of a Cluster too. invalidStrategies reports its annotation with the effect.
+func mistypedSettings(tree clustertree.Tree, object clustertree.Object) (warnings []Problem) {
+	all := []clustertree.Object{object}
+	if object.Kind == clusterv1.ClusterKind {
+		all = slices.Concat(tree.Objects(), each(tree.Charts, clustertree.Of))
+	}
+	for _, one := range all {
+		if !slices.Contains(keys.Kinds, one.Kind) {
+			continue
+		}
+		mistakes := keys.Mistakes(one.Kind, one)
+		if _, err := inplace.StrategyOf(one); err != nil && keys.Annotation(inplace.StrategyAnnotation).IsOn(one.Kind) {
+			mistakes = slices.DeleteFunc(mistakes, func(text string) bool { return text == err.Error() })
+		}
+		if len(mistakes) > 0 {
+			condition := conditions.False("SettingsUnderstood", "MistypedSetting", plan.JoinFirst(mistakes, 3, "; "))
+			warnings = append(warnings, Problem{Object: one, Condition: condition, NeedsAction: true})
 		}
 	}
 	return warnings

@@ -10,6 +10,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 )
@@ -46,7 +47,7 @@ func (f *Fleet) Classes() map[string]Class {
 func describeClass(class *clusterv1.ClusterClass, clusters map[string]Summary) Class {
 	c := Class{
 		Namespace: class.Namespace, Name: class.Name, State: diagnosis.ClassState(class), Tone: Good, Fields: creation.Fields(class, nil),
-		WaveSize: class.Annotations[topology.MaxChangingAnnotation], First: class.Annotations[topology.FirstAnnotation],
+		WaveSize: class.Annotations[waves.MaxChangingAnnotation], First: class.Annotations[waves.FirstAnnotation],
 	}
 	c.Workers, c.Pools = topology.WorkerClasses(class)
 	rollingOut := isTrue(class.Status.Conditions, clusterv1.RollingOutCondition)

@@ -14,34 +14,18 @@ import (
 
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
-	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
-	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
-	"github.com/slipway-project/slipway/internal/model/addons"
-	"github.com/slipway-project/slipway/internal/model/delivery"
-	"github.com/slipway-project/slipway/internal/model/hostcare"
-	"github.com/slipway-project/slipway/internal/model/inplace"
-	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/protection"
-	"github.com/slipway-project/slipway/internal/model/registries"
-	"github.com/slipway-project/slipway/internal/model/topology"
-	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
-// stateAnnotations are records of controllers, and requests of commands. A file with an old value would reset the record or repeat
-// the request. Unknown annotations stay in a manifest, because an apply can remove a setting that it lacks.
-var stateAnnotations = []string{
-	corev1.LastAppliedConfigAnnotation, "cluster.x-k8s.io/conversion-data", clusterv1.V1Beta1FieldsAnnotation,
-	clusterv1.RevisionAnnotation, machines.NextOrdinalAnnotation, inplace.RolloutAnnotation,
-	clusterv1.OriginAnnotation, clusterv1.ManagementIDAnnotation, topology.MovesAnnotation, windows.PatchedAnnotation,
-	clusterv1.RotateAuthoritiesAnnotation, clusterv1.AuthorityRotationAnnotation, hostcare.RequestAnnotation, maintenancev1.OpenUntilAnnotation,
-	clusterv1.EtcdRestoreRequestAnnotation, clusterv1.EtcdRestoreAnnotation, etcdv1.SnapshotRequestAnnotation, etcdv1.SnapshotsAnnotation,
-	controlplanev1.EtcdCareAnnotation, controlplanev1.InitializedAnnotation, controlplanev1.RemediationInProgressAnnotation,
-	topology.RevisionAnnotation, topology.DoneRevisionAnnotation, topology.VariablesAnnotation,
-	runtimev1.PendingHooksAnnotation, runtimev1.OkToDeleteAnnotation, runtimev1.AllowedUpgradeAnnotation, runtimev1.AllowedStepAnnotation,
-	addons.ReportAnnotation, addons.ProvidedAddressesAnnotation, delivery.ImagesAnnotation, registries.ChangedAnnotation,
+// foreignRecords are the records of kubectl and of Cluster API's format. Unknown annotations stay in a manifest, because an apply can
+// remove a setting that it lacks.
+var foreignRecords = []string{
+	corev1.LastAppliedConfigAnnotation, "cluster.x-k8s.io/conversion-data", clusterv1.RevisionAnnotation,
+	controlplanev1.RemediationInProgressAnnotation, runtimev1.PendingHooksAnnotation, runtimev1.OkToDeleteAnnotation,
 }
 
 // Manifest returns the objects of a cluster that users edit, without the objects that a class or a controller creates. Applying it changes nothing.
@@ -114,7 +98,7 @@ func DropState(object *unstructured.Unstructured) {
 	unstructured.RemoveNestedField(object.Object, "spec", "providerIDList") // the present hosts of a pool
 	annotations := object.GetAnnotations()
 	maps.DeleteFunc(annotations, func(key, value string) bool {
-		return slices.Contains(stateAnnotations, key) || key == clusterv1.DeletionProtectionAnnotation && value == protection.Inherited
+		return keys.IsState(key) || slices.Contains(foreignRecords, key) || key == clusterv1.DeletionProtectionAnnotation && value == protection.Inherited
 	})
 	if len(annotations) == 0 {
 		annotations = nil

@@ -5,12 +5,12 @@ package move
 import (
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/charts"
-	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 // otherChartSetting returns an annotation by which two charts with equal specs treat a release differently; empty if there is none.
 func otherChartSetting(a, b *object) string {
-	for _, name := range []string{helmv1.KeepReleaseAnnotation, helmv1.ResolvedAnnotation, topology.MaxChangingAnnotation, topology.FirstAnnotation} {
+	for _, name := range []string{helmv1.KeepReleaseAnnotation, helmv1.ResolvedAnnotation, waves.MaxChangingAnnotation, waves.FirstAnnotation} {
 		if is(a, charts.ChartKind) && a.GetAnnotations()[name] != b.GetAnnotations()[name] {
 			return name
 		}

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 const fleetSize = clustersInBatch + 2
@@ -180,7 +181,7 @@ func TestFleetSharesClass(t *testing.T) {
 	for revisions, paused := range map[string]int{"new": clustersInBatch, "old,new": fleetSize} {
 		source, target, options := newFleet(t)
 		class := named(classKind, "default", "small")
-		class.SetAnnotations(map[string]string{topology.MaxChangingAnnotation: "1", topology.RecordedRevisionsAnnotation: revisions})
+		class.SetAnnotations(map[string]string{waves.MaxChangingAnnotation: "1", topology.RecordedRevisionsAnnotation: revisions})
 		err := source.Create(t.Context(), class)
 		patch := mergePatch{"spec": map[string]any{"topology": map[string]any{"classRef": map[string]any{"name": "small"}}}}
 		for _, u := range source.graph().units {

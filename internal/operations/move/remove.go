@@ -13,6 +13,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/protection"
 	"github.com/slipway-project/slipway/internal/operations"
 )
 
@@ -49,7 +50,7 @@ func remove(ctx context.Context, c client.Client, o *object) error {
 
 // prepareRemoval pauses an object and removes its finalizers. Webhooks of providers may allow the deletion only with the annotation.
 func prepareRemoval(ctx context.Context, c client.Client, o *object) (*object, error) {
-	plain := !hasAnnotation(o, clusterv1.DeletionProtectionAnnotation) && (isData(o) || is(o, kubeadmConfigKind))
+	plain := protection.Key(o) == "" && (isData(o) || is(o, kubeadmConfigKind))
 	if len(o.GetFinalizers()) == 0 && (plain || hasAnnotation(o, clusterv1.DeleteForMoveAnnotation) && hasAnnotation(o, clusterv1.PausedAnnotation)) {
 		return o, nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
@@ -42,7 +43,7 @@ func (m *mover) keepWavesTogether(jobs []*job) {
 }
 
 func changesInWaves(o *object) bool {
-	return (hasSeveralRevisions(o) || isChangingChart(o)) && (hasAnnotation(o, topology.MaxChangingAnnotation) || hasAnnotation(o, topology.FirstAnnotation))
+	return (hasSeveralRevisions(o) || isChangingChart(o)) && waves.Limited(o)
 }
 
 func hasSeveralRevisions(o *object) bool {

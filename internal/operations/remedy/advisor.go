@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/podadmission"
+	"github.com/slipway-project/slipway/internal/model/waves"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
@@ -114,6 +115,9 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {
 	if cause.Condition.Type == clusterv1.SetAsideCondition {
 		return []Suggestion{advice("a crash is a defect in Slipway: please report it, with the object and the end of the log before the crash"), a.edit(cause.Object)}
+	}
+	if strings.Contains(cause.Condition.Message, waves.ContinueAnnotation) {
+		return []Suggestion{advice("if the change is sound, run the command in the root cause; otherwise correct it:"), a.edit(cause.Object)}
 	}
 	if steps := a.forLostRestore(cause); steps != nil {
 		return steps

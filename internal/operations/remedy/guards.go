@@ -71,7 +71,7 @@ func (a Advisor) guardDeletion(machine *clusterv1.Machine, deletion Suggestion) 
 	}
 	if protection.Protected(machine) {
 		steps = append(steps, advice("it is protected from deletion:"), run("kubectl annotate machine.%s %s%s %s-",
-			clusterv1.GroupVersion.Group, machine.Name, operations.NamespaceFlag(machine.Namespace), clusterv1.DeletionProtectionAnnotation))
+			clusterv1.GroupVersion.Group, machine.Name, operations.NamespaceFlag(machine.Namespace), protection.Key(machine)))
 	}
 	if volumes.Held(machine) {
 		steps = append(steps, advice("this loses the data of "+volumes.Names(volumes.AtRisk(machine))+":"), discard(machine))

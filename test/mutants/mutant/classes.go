@@ -29,8 +29,8 @@ var classMutants = []Mutant{
 		Name: "class-waves-overlap", Invariant: "a wave never exceeds its size", Step: "changes the control planes of the class", Scenario: "waves with restarts, taken back",
 		Description: "a wave starts before the last cluster of the previous one is complete",
 		File:        "internal/controllers/clusterclass/plan_revisions.go",
-		Old:         "case len(p.changing)+unfinished+len(p.moving) == 0:",
-		New:         "case len(p.changing)+unfinished+len(p.moving) <= 1:",
+		Old:         "case done != p.revision || m.Unhealthy:",
+		New:         "case m.Unhealthy:",
 	},
 	{
 		Name: "class-keeps-templates", Invariant: "a class leaves no orphans", Step: "dies between two templates", Scenario: "a crash between two templates",

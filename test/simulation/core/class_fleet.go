@@ -16,7 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 // A fleet adds Clusters of the same class to a run. Only the controllers of classes see them. The environment acts as the
@@ -33,7 +33,7 @@ func isReconciled(controller, namespace string) bool {
 }
 
 func (sim *Simulation) applyFleet() {
-	sim.SetField(ClassKind, ClassName, strconv.Itoa(waveSize), "metadata", "annotations", topology.MaxChangingAnnotation)
+	sim.SetField(ClassKind, ClassName, strconv.Itoa(waveSize), "metadata", "annotations", waves.MaxChangingAnnotation)
 	for i := range fleetSize {
 		sim.Recreate(plan.Intent(ClusterKind, &clusterv1.Cluster{
 			ObjectMeta: metav1.ObjectMeta{Namespace: FleetNamespace, Name: fmt.Sprint("hosted-", i)},

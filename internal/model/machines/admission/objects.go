@@ -18,7 +18,7 @@ import (
 
 // Objects returns the policies with their bindings.
 func Objects() []client.Object {
-	return slices.Concat(annotationPolicy(), taintPolicy(), addressPolicy())
+	return slices.Concat(annotationPolicy(), settingPolicy(), taintPolicy(), addressPolicy())
 }
 
 func annotationPolicy() []client.Object {

@@ -12,6 +12,7 @@ import (
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 // isActive excludes objects that are being deleted, and paused ones, which tools move and users repair in any order.
@@ -75,7 +76,7 @@ const followsClass = `has(object.spec.topology) && object.spec.topology.classRef
 	(oldObject == null ? !has(object.spec.controlPlaneRef) && ` + assignedRevision + ` == "" :
 		!has(oldObject.spec.topology) || oldObject.spec.topology != object.spec.topology && (
 			oldObject.spec.topology.classRef.name != params.metadata.name ||
-			!params.metadata.?annotations.orValue({}).exists(a, a in ["` + topology.MaxChangingAnnotation + `", "` + topology.FirstAnnotation + `"]) ||
+			!params.metadata.?annotations.orValue({}).exists(a, a in ["` + waves.MaxChangingAnnotation + `", "` + waves.FirstAnnotation + `"]) ||
 			params.metadata.annotations[?"` + topology.RecordedRevisionsAnnotation + `"].orValue("") == ` + assignedRevision + ` &&
 			params.?status.?conditions.orValue([]).exists(c, c.type == "` + clusterv1.RollingOutCondition + `" && c.status == "False" && c.observedGeneration == params.metadata.generation)))`
 
