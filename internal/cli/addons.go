@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/changes"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 	"github.com/slipway-project/slipway/internal/operations/equipment"
@@ -22,10 +24,11 @@ import (
 )
 
 type addonsFlags struct {
-	target  targetFlags
-	from    buildFlags
-	change  equipment.Change
-	timeout time.Duration
+	target      targetFlags
+	from        buildFlags
+	change      equipment.Change
+	timeout     time.Duration
+	dryRun, yes bool
 }
 
 const addressesHelp = "for hosts: free addresses for Services of type LoadBalancer, such as 10.0.0.200-10.0.0.220"
@@ -77,7 +80,9 @@ func (t *tool) changeAddonsCommand(enable bool, command *cobra.Command) *cobra.C
 	}
 	flags.target.addFlags(command)
 	command.Flags().DurationVar(&flags.timeout, "timeout", defaultWaitTimeout, "time to wait for the images on the nodes, and for the add-ons")
+	command.Flags().BoolVar(&flags.dryRun, "dry-run", false, "check the change and print its losses, without making it")
 	if enable {
+		command.Flags().BoolVarP(&flags.yes, "yes", "y", false, "do not ask on a terminal before a Service loses its address")
 		flags.from.addFlags(command)
 		command.Flags().StringVar(&flags.change.Addresses, "load-balancer-addresses", "", addressesHelp)
 	}
@@ -131,7 +136,10 @@ func (t *tool) changeAddons(ctx context.Context, flags addonsFlags, name string)
 	if cluster, err = flags.change.Write(ctx, client.NewDryRunClient(m.client), tree); err != nil {
 		return err
 	}
-	if t.noteSubnet(flags.change.Addresses, cluster.Annotations[addons.SubnetAnnotation]); flags.change.Enable && !equipment.HasImages(tree.Cluster) {
+	if err := t.reviewAddonLosses(ctx, flags, t.newPlanner(m, planFlags{}).SettingLosses(ctx, tree.Cluster, cluster)); err != nil || flags.dryRun {
+		return err
+	}
+	if t.noteSubnet(flags.change.Addresses, cluster.Annotations[addons.SubnetAnnotation]); flags.change.NeedsImages(tree.Cluster, cluster) {
 		if err := platform.RequireLinux("building the images of the add-ons", whereImagesAre); err != nil {
 			return err
 		}
@@ -154,6 +162,21 @@ func (t *tool) changeAddons(ctx context.Context, flags addonsFlags, name string)
 		return errors.Join(err, equipment.Unfinished(cluster))
 	}
 	return errors.Join(t.printAddons(cluster), flags.change.Verify(cluster))
+}
+
+// reviewAddonLosses asks only about a loss that the command does not name itself. Scripts continue without an answer.
+func (t *tool) reviewAddonLosses(ctx context.Context, flags addonsFlags, lost []string) error {
+	for _, loss := range lost {
+		fmt.Fprintln(t.err, loss)
+	}
+	if flags.dryRun {
+		fmt.Fprintln(t.err, "This is a dry run; nothing was changed.")
+	} else if user := t.newPrompt(ctx); user != nil && len(lost) > 0 && flags.change.Enable && !flags.yes {
+		if approved, err := user.confirm("Continue?"); !approved {
+			return cmp.Or(err, changes.ErrDeclined)
+		}
+	}
+	return nil
 }
 
 func (t *tool) noteSubnet(addresses, subnet string) {

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -60,9 +61,14 @@ func init() { metrics.Registry.MustRegister(actionsHeld) }
 // limitTargets is the key of rejected actions in the backoff: each plan may have other targets.
 const limitTargets = "rejected by the governor"
 
-// admit asks the governor. The next plan gets a rejection like a failure, to show it in the status.
+// admit asks the rule for losses and the governor. The next plan gets a rejection like a failure, to show it in the status.
 // A wait other than 0 means that the actions must not be carried out now.
 func (r *reconciler) admit(ctx context.Context, key Key, state *objectState, decided *decision) (done func(applied int), wait time.Duration, err error) {
+	for i, action := range decided.actions {
+		if refusal := losses.Refusal(plan.LossOf(action)); refusal != "" {
+			return nil, r.recordRejection(key, state, decided, &LimitError{Reason: losses.RefusedReason, Message: refusal, ActionIndex: i}), nil
+		}
+	}
 	governor := r.engine.options.Governor
 	if governor == nil {
 		return func(int) {}, 0, nil

@@ -11,7 +11,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // fakeGovernor returns the answer of the test, and records the numbers of applied actions.
@@ -135,5 +137,17 @@ func TestRejectedActionIsInSnapshot(t *testing.T) {
 	env.reconciler.recordRejection(subjectKey, state, &decision{object: testMachine(), actions: []plan.Action{innocent, tooMuch}}, &LimitError{Reason: "TooMuch", Message: "wait", ActionIndex: 1})
 	if state.failure == nil || state.failure.Action != tooMuch.String() {
 		t.Errorf("the failure is %+v, want the rejected action", state.failure)
+	}
+}
+
+func TestRefusedLossIsNotCarriedOut(t *testing.T) {
+	env, machine := newTestEnv(t, Options{}, writesConfigMaps(), createConfigMap, testMachine()), testMachine()
+	machine.Annotations = map[string]string{volumes.RecordAnnotation: volumes.Encode("a", []volumes.Volume{{Name: "data"}})}
+	decided := &decision{object: machine, actions: []plan.Action{plan.Delete{Takes: losses.OfMachine(&clusterv1.Cluster{}, machine)}}}
+	for _, consent := range []string{"other", "data"} {
+		machine.Annotations[volumes.ConsentAnnotation] = consent
+		if done, _, err := env.reconciler.admit(t.Context(), subjectKey, env.reconciler.state(subjectKey), decided); (done != nil) != (consent == "data") {
+			t.Errorf("with consent for %s, admitted: %t, %v", consent, done != nil, err)
+		}
 	}
 }

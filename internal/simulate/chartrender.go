@@ -16,10 +16,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
+	"github.com/slipway-project/slipway/internal/inmemory/apistore"
 	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/credentials"
 	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/manifest"
+	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
 // maxRendered limits the Clusters of a chart without Details, because each takes a process of Helm.
@@ -33,6 +36,11 @@ type ReleaseEffect struct {
 	// Changes and Removed compare the rendered objects with the last deployed revision. The folder crds is not included.
 	Changes []Change `json:"changes,omitempty"`
 	Removed []string `json:"removed,omitempty"`
+	// KeptClaims outlast their removal from the release, and LostClaims do not.
+	KeptClaims []string `json:"keptClaims,omitempty"`
+	LostClaims []string `json:"lostClaims,omitempty"`
+	// Notes are about claims and the folder crds.
+	Notes []string `json:"notes,omitempty"`
 	// Unknown explains why nothing was compared. Problem is an error that the controllers would have too.
 	Unknown string `json:"unknown,omitempty"`
 	Problem string `json:"problem,omitempty"`
@@ -44,10 +52,11 @@ func (r *chartRun) describe(ctx context.Context, chart *helmv1.HelmChartProxy, s
 	renders.SetLimit(parallelRenders)
 	started := 0
 	for _, step := range steps {
-		if step.effect.Summary = step.summary(chart, helm.Rendered{}); step.after == nil {
-			continue
+		step.effect.Summary, step.uninstalls = step.summary(chart, helm.Rendered{}), step.removes() && losses.Allowed(losses.OfRelease(step.before, chart))
+		if step.after != nil {
+			step.effect.Problem = cmp.Or(r.missingDependency(step), r.conflict(chart, step))
 		}
-		if step.effect.Problem = r.missingDependency(step); step.effect.Problem != "" {
+		if step.effect.Problem != "" || step.after == nil && (!step.uninstalls || r.findCluster(step.cluster()) == nil) {
 			continue
 		}
 		if started++; started > maxRendered && !r.question.Details {
@@ -62,7 +71,12 @@ func (r *chartRun) describe(ctx context.Context, chart *helmv1.HelmChartProxy, s
 			step.effect.Problem = err.Error()
 		default:
 			renders.Go(func() error {
-				step.render(ctx, r.question.Charts.Helm, chart, request)
+				if step.after != nil {
+					step.render(ctx, r.question.Charts.Helm, chart, request)
+				}
+				if step.uninstalls && step.effect.Problem == "" {
+					step.predictRemoval(ctx, r.question.Charts.Helm, request)
+				}
 				return nil
 			})
 		}
@@ -80,12 +94,31 @@ func (r *chartRun) missingDependency(step *releaseStep) string {
 	return ""
 }
 
+// conflict finds another chart with the place that a release gets.
+func (r *chartRun) conflict(chart *helmv1.HelmChartProxy, step *releaseStep) string {
+	if step.before != nil && !step.removes() {
+		return ""
+	}
+	place := charts.PlaceOf(step.after)
+	for _, other := range apistore.TypedObjects[helmv1.HelmChartProxy](r.Store, charts.ChartKind) {
+		if other.Name != chart.Name && other.DeletionTimestamp == nil && charts.PlaceFor(other.Spec.ReleaseSettings, other.Name) == place &&
+			charts.Selects(other, r.findCluster(step.cluster())) {
+			return fmt.Sprintf("HelmChartProxy %s has the release %s too; choose another releaseName", other.Name, place)
+		}
+	}
+	return ""
+}
+
 // newRequest has no kubeconfig for a Cluster that does not exist yet.
-func (r *chartRun) newRequest(ctx context.Context, step *releaseStep) (helm.Request, error) {
+func (r *chartRun) newRequest(ctx context.Context, step *releaseStep) (request helm.Request, err error) {
 	cluster, secret := r.findCluster(step.cluster()), &corev1.Secret{}
-	request, _, err := charts.NewRequest(step.after, r.content.getter(ctx))
-	if err != nil {
-		return request, err
+	if step.after != nil {
+		if request, _, err = charts.NewRequest(step.after, r.content.getter(ctx)); err != nil {
+			return request, err
+		}
+	}
+	if step.uninstalls {
+		request.Predecessor = client.ObjectKey(charts.PlaceOf(step.before))
 	}
 	if controlPlane := r.providerObject(cluster.Spec.ControlPlaneRef, cluster.Namespace); controlPlane != nil {
 		request.KubernetesVersion = controlPlane.DesiredVersion()
@@ -100,8 +133,16 @@ func (s *releaseStep) render(ctx context.Context, program helm.Client, chart *he
 	case err == nil:
 		s.effect.Summary = s.summary(chart, rendered)
 		s.effect.compare(rendered, request.Target.Namespace)
+		s.effect.addClaims(rendered)
+		if names := plan.JoinFirst(rendered.ChangedCRDs, 5, ", "); names != "" && request.Options.Upgrade.CRDs {
+			s.effect.Notes = append(s.effect.Notes, "These CRDs are upgraded: "+names+".")
+		} else if names != "" {
+			s.effect.Notes = append(s.effect.Notes, "These CRDs differ from the chart's, and stay unless you set options.upgrade.crds: "+names+".")
+		}
 	case ctx.Err() != nil:
 		s.effect.Unknown = "the time limit was reached"
+	case helm.WithReason("", err).Reason == helm.ReasonChartNotFound:
+		s.effect.Problem = err.Error()
 	case helm.WithReason("", err).Reason == helm.ReasonChartUnavailable:
 		s.effect.Unknown = "the chart cannot be fetched from here: " + err.Error()
 	case helm.WithReason("", err).Reason == helm.ReasonClusterUnreachable:
@@ -110,6 +151,25 @@ func (s *releaseStep) render(ctx context.Context, program helm.Client, chart *he
 		s.effect.Unknown = "the chart does not render before its Cluster and its dependencies exist: " + err.Error()
 	default:
 		s.effect.Problem = err.Error()
+	}
+}
+
+func (s *releaseStep) predictRemoval(ctx context.Context, program helm.Client, request helm.Request) {
+	target := helm.Target{Kubeconfig: request.Kubeconfig, Namespace: request.Predecessor.Namespace, Name: request.Predecessor.Name}
+	rendered, err := program.Render(ctx, helm.Request{Target: target, Source: helm.Source{Namespace: s.before.Namespace}, Removal: true})
+	if s.effect.addClaims(rendered); err != nil {
+		s.effect.Notes = append(s.effect.Notes, "The claims of the release cannot be read from here: "+oneLine(err.Error()))
+	}
+}
+
+func (e *ReleaseEffect) addClaims(rendered helm.Rendered) {
+	e.KeptClaims, e.LostClaims = append(e.KeptClaims, rendered.KeptClaims...), append(e.LostClaims, rendered.LostClaims...)
+	for _, claim := range rendered.KeptClaims {
+		_, name, _ := strings.Cut(claim, "/")
+		e.Removed = slices.DeleteFunc(e.Removed, func(object string) bool {
+			return object == "PersistentVolumeClaim "+name || object == "PersistentVolumeClaim "+claim
+		})
+		e.Notes = append(e.Notes, "The claim "+claim+" stays with its data until you delete it.")
 	}
 }
 

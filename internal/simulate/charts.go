@@ -7,10 +7,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -22,6 +24,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/helm"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/model/waves"
@@ -55,8 +58,8 @@ type chartRun struct {
 	question ForecastOptions
 	content  *contentReader
 	// touched are the Clusters with changed objects.
-	touched  sets.Set[types.NamespacedName]
-	warnings []string
+	touched          sets.Set[types.NamespacedName]
+	warnings, losses []string
 }
 
 // forecastCharts adds the charts to a forecast. ofClasses are Clusters that change although none of their objects is applied.
@@ -93,6 +96,7 @@ func (s *Simulator) forecastCharts(ctx context.Context, options ForecastOptions,
 			return err
 		}
 	}
+	into.Losses = append(into.Losses, run.losses...)
 	into.Warnings, into.Notes = append(into.Warnings, run.warnings...), append(into.Notes, run.content.Notes...)
 	return ctx.Err()
 }
@@ -124,8 +128,7 @@ func (r *chartRun) forecast(ctx context.Context, chart *helmv1.HelmChartProxy) (
 		})
 	}
 	r.describe(ctx, chart, steps)
-	inWaves := chart.Annotations[waves.MaxChangingAnnotation]+chart.Annotations[waves.FirstAnnotation] != ""
-	result.add(steps, inWaves && result.Written)
+	result.add(steps, waves.Limited(chart) && result.Written)
 	r.warnOfRemovals(chart, steps)
 	r.warnOfMistakes(chart, steps)
 	return result, err
@@ -162,6 +165,8 @@ func (r *chartRun) prepare(ctx context.Context, chart *helmv1.HelmChartProxy, wr
 	r.Store.Accept(stored)
 }
 
+var yamlComment = regexp.MustCompile(`(?m)(^|\s)#.*$`)
+
 // warnOfMistakes finds the typing errors that nothing rejects: in a selector, and in the fields that a template reads.
 func (r *chartRun) warnOfMistakes(chart *helmv1.HelmChartProxy, steps []*releaseStep) {
 	key := client.ObjectKeyFromObject(chart)
@@ -169,9 +174,13 @@ func (r *chartRun) warnOfMistakes(chart *helmv1.HelmChartProxy, steps []*release
 	applied := slices.ContainsFunc(r.question.DryRuns, func(run DryRunResult) bool {
 		return run.After.GetKind() == helmv1.HelmChartProxyKind && client.ObjectKeyFromObject(run.After) == key
 	})
-	selects := false
+	selects, canary, first := false, false, waves.LimitsOf(chart, 1).First
 	for _, cluster := range r.Store.All(clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind).GroupKind()) {
 		selects = selects || charts.Selects(chart, cluster)
+		canary = canary || first != nil && charts.Selects(chart, cluster) && first.Matches(labels.Set(cluster.GetLabels()))
+	}
+	if limits := waves.LimitsOf(chart, 1); applied && selects && !canary && limits.First != nil {
+		r.warnings = append(r.warnings, fmt.Sprintf("HelmChartProxy %s: %s", key, waves.NoCanary(limits)))
 	}
 	if applied && !selects {
 		r.warnings = append(r.warnings, fmt.Sprintf("HelmChartProxy %s selects no Cluster. For their labels, run: kubectl get clusters -n %s --show-labels",
@@ -179,7 +188,7 @@ func (r *chartRun) warnOfMistakes(chart *helmv1.HelmChartProxy, steps []*release
 	}
 	var incomplete []string
 	for _, step := range steps {
-		if step.after != nil && strings.Contains(step.after.Spec.Values, missingValue) {
+		if step.after != nil && strings.Contains(yamlComment.ReplaceAllString(step.after.Spec.Values, ""), missingValue) {
 			incomplete = append(incomplete, step.cluster().Name)
 		}
 	}
@@ -192,8 +201,11 @@ func (r *chartRun) warnOfMistakes(chart *helmv1.HelmChartProxy, steps []*release
 func (r *chartRun) warnOfRemovals(chart *helmv1.HelmChartProxy, steps []*releaseStep) {
 	var removed, relabeled []string
 	for _, step := range steps {
-		if step.removes() && !charts.Keeps(step.before, chart) {
+		if step.removes() && losses.Allowed(losses.OfRelease(step.before, chart)) && step.effect.Problem == "" {
 			removed = append(removed, step.cluster().Name)
+		}
+		if lost := step.effect.LostClaims; len(lost) > 0 {
+			r.losses = append(r.losses, fmt.Sprintf("Cluster %s loses the claims %s.", step.cluster(), plan.JoinFirst(lost, 10, ", ")))
 		}
 	}
 	for _, run := range r.question.DryRuns {
@@ -208,11 +220,13 @@ func (r *chartRun) warnOfRemovals(chart *helmv1.HelmChartProxy, steps []*release
 			}
 		}
 	}
-	warn := func(clusters []string, format string) {
+	add := func(list *[]string, clusters []string, format string) {
 		if len(clusters) > 0 {
-			r.warnings = append(r.warnings, fmt.Sprintf(format, client.ObjectKeyFromObject(chart), plan.JoinFirst(clusters, 5, ", ")))
+			*list = append(*list, fmt.Sprintf(format, client.ObjectKeyFromObject(chart), plan.JoinFirst(clusters, 5, ", ")))
 		}
 	}
-	warn(removed, "HelmChartProxy %s uninstalls a release from %s. To keep it, first give the chart the annotation "+helmv1.KeepReleaseAnnotation+"=true.")
-	warn(relabeled, "Between two writes, HelmChartProxy %s does not select %s, which can uninstall the release. Change the old label in a later step.")
+	add(&r.losses, removed,
+		"HelmChartProxy %s uninstalls a release from %s. To keep it, first give the chart the annotation "+helmv1.KeepReleaseAnnotation+"=true.")
+	add(&r.warnings, relabeled,
+		"Between two writes, HelmChartProxy %s does not select %s, which can uninstall the release. Change the old label in a later step.")
 }

@@ -32,6 +32,9 @@ func (fakeHelm) Render(_ context.Context, request helm.Request) (helm.Rendered, 
 {apiVersion: v1, kind: Service, metadata: {name: db-%.1[1]s}}
 ---
 {apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {password: %[2]q}}`
+	if request.Removal {
+		return helm.Rendered{KeptClaims: []string{"default/local"}, LostClaims: []string{"default/cloud"}}, nil
+	}
 	version := request.Source.Version
 	if !strings.Contains(version, ".") {
 		return helm.Rendered{}, &helm.Error{Reason: version, Message: "the error of Helm"}
@@ -111,7 +114,7 @@ func TestForecastOfCharts(t *testing.T) {
 			t.Fatalf("%s: %v\n%s", title, err, forecast.Text())
 		}
 		forecast.Notes = slices.DeleteFunc(forecast.Notes, func(note string) bool { return !strings.Contains(note, "Helm") })
-		fmt.Fprintf(out, "== %s\n%s%s", title, chartsText(forecast.Charts), forecast.notesText())
+		fmt.Fprintf(out, "== %s\n%s%s%s", title, forecast.lossesText(), chartsText(forecast.Charts), forecast.notesText())
 		ofClasses, err := ForecastTopologies(t.Context(), options, []client.ObjectKey{{Namespace: "default", Name: "class"}}, nil)
 		if got := ofClasses.Whole().Text(); err != nil || !strings.Contains(got, chartsText(forecast.Charts)) {
 			t.Errorf("%s, together with a class: %v\n%s", title, err, got)
@@ -127,8 +130,12 @@ func TestForecastOfCharts(t *testing.T) {
 	show("another label", "", labeledCluster("a", "db: small, team: a"))
 	show("label and selector", "", labeledCluster("a", "store: small"), chart("key: db", "key: store", "labels.db", "labels.store"))
 	show("renamed and kept", "", chart("chartName", "releaseName: other, chartName", "annotations: {", "annotations: {slipway.dev/keep-release: 'true', "))
+	show("one release twice", "", chart("name: db, annotations", "name: second, annotations", "chartName", "releaseName: db, chartName"))
+	show("a missing field in a comment", "", chart(`labels.db }}"`, `labels.db }} # {{ .Cluster.none }}"`))
+	show("a misspelled key", "", chart("1.0.0", "2.0.0", "changing-clusters", "changing-cluster"))
+	show("no canary", "", chart("1.0.0", "2.0.0", "first: canary", "first: canry", `"1"`, `"9"`))
 	show("a missing dependency", "", chart("1.0.0", "2.0.0, dependsOn: [network]"))
-	for _, reason := range []string{helm.ReasonChartUnavailable, helm.ReasonClusterUnreachable, helm.ReasonChartInvalid} {
+	for _, reason := range []string{helm.ReasonChartUnavailable, helm.ReasonClusterUnreachable, helm.ReasonChartInvalid, helm.ReasonChartNotFound} {
 		show(reason, "", chart("1.0.0", reason))
 	}
 	for _, kind := range []string{secretKind.Kind, helmv1.HelmReleaseProxyKind} {

@@ -48,6 +48,9 @@ func chartsText(forecasts []ChartForecast) string {
 			for line := range strings.Lines(effect.text()) {
 				out.WriteString("  " + line)
 			}
+			for _, note := range effect.Notes {
+				out.WriteString("    " + note + "\n")
+			}
 		}
 		switch {
 		case f.Stopped != "" && len(f.Waves) == 0:

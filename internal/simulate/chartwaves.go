@@ -26,6 +26,8 @@ type releaseStep struct {
 	before, after *helmv1.HelmReleaseProxy
 	wave          int
 	effect        ReleaseEffect
+	// uninstalls is false if the release before stays.
+	uninstalls bool
 }
 
 func (s *releaseStep) cluster() types.NamespacedName {
@@ -45,11 +47,7 @@ func (s *Simulator) playWaves(ctx context.Context, stepper *engine.Stepper, char
 	for _, release := range s.releasesOf(chart) {
 		original[release.Name] = release
 	}
-	for wave := 0; ; wave++ {
-		outcome, err := s.reconcileUntilIdle(ctx, stepper, chart)
-		if err != nil {
-			return steps, outcome, err
-		}
+	outcome, err := s.runWaves(ctx, stepper, chart, func(wave int) bool {
 		changes := s.changeCount()
 		for _, release := range s.releasesOf(chart) {
 			step := &releaseStep{before: original[release.Name], after: release, wave: wave}
@@ -67,10 +65,9 @@ func (s *Simulator) playWaves(ctx context.Context, stepper *engine.Stepper, char
 				}
 			}
 		}
-		if s.changeCount() == changes {
-			return steps, outcome, nil
-		}
-	}
+		return s.changeCount() != changes
+	})
+	return steps, outcome, err
 }
 
 func (s *Simulator) releasesOf(chart types.NamespacedName) []*helmv1.HelmReleaseProxy {

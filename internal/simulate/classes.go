@@ -66,8 +66,8 @@ type ClassForecast struct {
 	Held []string `json:"-"`
 	// details adds the names of Machines to the text.
 	details bool
-	// ofCharts has only the effects on Helm charts.
-	ofCharts Forecast
+	// rest has the losses, and the effects on settings and Helm charts.
+	rest Forecast
 }
 
 // topologyController is the name of the controller that applies classes.
@@ -186,14 +186,18 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	forecast.Notes = simulator.extensionNotes(options.DryRuns)
 	for i := range forecast.Rollouts {
 		forecast.Rollouts[i].stopAtRefusal(forecast.Effects)
+		if warning := forecast.Rollouts[i].warning; warning != "" {
+			forecast.Warnings = append(forecast.Warnings, warning)
+		}
 	}
-	err = simulator.forecastCharts(ctx, options, clusters, &forecast.ofCharts)
+	forecast.rest.addSettings(ctx, options)
+	err = simulator.forecastCharts(ctx, options, clusters, &forecast.rest)
 	return forecast, err
 }
 
 // Whole returns the forecast that contains this one.
 func (f *ClassForecast) Whole() Forecast {
-	whole := f.ofCharts
+	whole := f.rest
 	whole.Changes, whole.Classes = f.Changes, f
 	whole.Notes, whole.Warnings = slices.Concat(f.Notes, whole.Notes), slices.Concat(f.Warnings, whole.Warnings)
 	return whole

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -17,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 // classController is the name of the controller that decides which Clusters change next.
@@ -31,6 +33,7 @@ type ClassRollout struct {
 	// counted from 1.
 	Stopped   string `json:"stopped,omitempty"`
 	StoppedIn int    `json:"stoppedInWave,omitempty"`
+	warning   string
 }
 
 // forecastRollout lets the controller of a class choose its waves, and assumes that each completes. It returns nil for a class
@@ -41,7 +44,7 @@ func (s *Simulator) forecastRollout(ctx context.Context, key types.NamespacedNam
 	if stored == nil || !fromUnstructured(stored, class) {
 		return nil, nil
 	}
-	if _, limited, _ := topology.WavesOf(class, 1); !limited { // the controller reports invalid limits
+	if !waves.Limited(class) { // the controller reports invalid limits
 		return nil, nil
 	}
 	index := slices.IndexFunc(s.steppers, func(stepper *engine.Stepper) bool { return stepper.Name() == classController })
@@ -49,35 +52,23 @@ func (s *Simulator) forecastRollout(ctx context.Context, key types.NamespacedNam
 		return nil, fmt.Errorf("this build has no controller %s", classController)
 	}
 	rollout := &ClassRollout{Class: key.String(), Waves: [][]string{}}
-	for range len(s.clusterObjects()) + 1 {
-		outcome, err := s.reconcileUntilIdle(ctx, s.steppers[index], key)
-		if err != nil {
-			return nil, err
-		}
+	outcome, err := s.runWaves(ctx, s.steppers[index], key, func(int) bool {
 		wave := s.completeWave(key)
-		if len(wave) == 0 {
-			if outcome.Kind != plan.Converged {
-				rollout.Stopped, rollout.StoppedIn = outcome.Message, len(rollout.Waves)
-			}
-			break
+		if len(wave) > 0 {
+			rollout.Waves = append(rollout.Waves, wave)
 		}
-		rollout.Waves = append(rollout.Waves, wave)
+		return len(wave) > 0
+	})
+	if outcome.Kind != plan.Converged {
+		rollout.Stopped, rollout.StoppedIn = outcome.Message, len(rollout.Waves)
 	}
-	return rollout, nil
-}
-
-// reconcileUntilIdle reconciles one object until its plan has no actions.
-func (s *Simulator) reconcileUntilIdle(ctx context.Context, stepper *engine.Stepper, key types.NamespacedName) (plan.Outcome, error) {
-	for range maxRounds {
-		if err := ctx.Err(); err != nil {
-			return plan.Outcome{}, err
-		}
-		s.reads, s.now = s.reads[:0], s.now.Add(defaultRoundDuration)
-		if result, err := stepper.Reconcile(ctx, key); err != nil || len(result.Planned) == 0 {
-			return result.Outcome, err
-		}
+	if limits := waves.LimitsOf(class, 1); len(rollout.Waves) > 0 && limits.First != nil &&
+		!slices.ContainsFunc(s.clusterObjects(), func(c *clusterv1.Cluster) bool {
+			return topology.ClassOf(c) == key && limits.First.Matches(labels.Set(c.Labels))
+		}) {
+		rollout.warning = "ClusterClass " + rollout.Class + ": " + waves.NoCanary(limits)
 	}
-	return plan.Outcome{}, fmt.Errorf("%s %s does not settle", stepper.Kind().Kind, key)
+	return rollout, err
 }
 
 // completeWave returns the changing Clusters of a class, and records that their machines have the new revision.

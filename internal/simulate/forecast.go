@@ -50,6 +50,8 @@ type ForecastOptions struct {
 
 // Forecast describes the effects of an apply.
 type Forecast struct {
+	// Losses name the data, releases, add-ons and addresses that the change takes away.
+	Losses []string `json:"losses,omitempty"`
 	// Changes are the changes by the apply itself, in the order of the applied objects.
 	Changes []Change `json:"changes"`
 	Report
@@ -60,7 +62,7 @@ type Forecast struct {
 	Charts []ChartForecast `json:"charts,omitempty"`
 	// Mistakes are defects in the applied classes themselves.
 	Mistakes []string `json:"mistakes,omitempty"`
-	// Warnings name lost volumes, and the hazards of upgrades, which the caller finds in the workload clusters.
+	// Warnings name mistyped settings, and the hazards of upgrades, which the caller finds in the workload clusters.
 	Warnings []string `json:"warnings,omitempty"`
 	// Notes are sentences about unread objects and about assumptions.
 	Notes []string `json:"notes,omitempty"`
@@ -141,7 +143,8 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	}
 	forecast.Report, forecast.Notes, forecast.Hosts = simulator.Report(options.Details), append(result.Notes, simulator.Notes...), simulator.hosts
 	forecast.Notes = append(forecast.Notes, simulator.extensionNotes(options.DryRuns)...)
-	forecast.Warnings = simulator.volumeWarnings(before)
+	forecast.Losses = simulator.volumeLosses(before)
+	forecast.addSettings(ctx, options)
 	forecast.Warnings = append(forecast.Warnings, firstWindowWarnings(simulator.windowWarnings)...)
 	forecast.Summaries = append(forecast.Summaries, simulator.policySummaries(options.DryRuns)...)
 	if reason != "" {
@@ -183,10 +186,10 @@ func (s *Simulator) runWithTimeout(ctx context.Context, began time.Time, limit t
 // Text formats the forecast for people.
 func (f Forecast) Text() string {
 	if f.Classes != nil {
-		return f.Classes.Text() + chartsText(f.Charts) + f.notesText()
+		return f.lossesText() + f.Classes.Text() + chartsText(f.Charts) + f.notesText()
 	}
 	var out strings.Builder
-	out.WriteString(changesText(f.Changes) + mistakesText(f.Mistakes))
+	out.WriteString(f.lossesText() + changesText(f.Changes) + mistakesText(f.Mistakes))
 	out.WriteString("\nThen:\n")
 	out.WriteString(f.Report.Text() + chartsText(f.Charts))
 	if f.IncompleteReason != "" {

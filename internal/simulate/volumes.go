@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
-// volumeWarnings names the local volumes of Machines that have been deleted. Held Machines are among the pending objects.
-func (s *Simulator) volumeWarnings(before []*clusterv1.Machine) (warnings []string) {
+// volumeLosses names the local volumes of Machines that have been deleted. Held Machines are among the pending objects.
+func (s *Simulator) volumeLosses(before []*clusterv1.Machine) (warnings []string) {
 	for _, machine := range before {
 		now := s.Store.Find(clusterv1.GroupVersion.WithKind(clusterv1.MachineKind).GroupKind(), client.ObjectKeyFromObject(machine))
 		if now == nil || now.GetDeletionTimestamp() != nil {
@@ -38,5 +38,5 @@ func (s *Simulator) addVolumes(forecast *ClassForecast) {
 			held, forecast.Held = append(held, "Cluster "+effect.Cluster+" would wait: "+message), append(forecast.Held, effect.Cluster)
 		}
 	}
-	forecast.Warnings = volumes.FirstWarnings(append(held, lost...))
+	forecast.Warnings, forecast.rest.Losses = volumes.FirstWarnings(held), volumes.FirstWarnings(lost)
 }

@@ -172,7 +172,8 @@ func inKubeSystem(name string) metav1.ObjectMeta {
 func (c *workloadCluster) create(objects ...client.Object) error {
 	for _, object := range objects {
 		status := statusOf(object)
-		if err := c.store.Create(context.Background(), object, client.FieldOwner("kubeadm")); err != nil {
+		// The copy of a workload cluster is younger than that of its Machines, so it may have the Node already.
+		if err := c.store.Create(context.Background(), object, client.FieldOwner("kubeadm")); client.IgnoreAlreadyExists(err) != nil {
 			return fmt.Errorf("simulate cluster %s: %w", c.key, err)
 		}
 		if status != nil {

@@ -5,9 +5,16 @@ import { plural, withKeys } from "./text";
 import type { Action, Change, ChartForecast, ClassForecast, Plan, Way } from "./types";
 
 export function ForecastCards({ plan }: { plan: Plan }) {
-  const { changes, charts, classes, mistakes, notes, unrest, warnings, ways } = plan.forecast;
+  const { changes, charts, classes, losses, mistakes, notes, unrest, warnings, ways } = plan.forecast;
   return (
     <>
+      {losses && (
+        <Card title="Losses">
+          <Limited list={losses} first={10}>
+            {(shown) => <Notes list={shown} className="notice bad" />}
+          </Limited>
+        </Card>
+      )}
       <Notes list={classes?.mistakes ?? mistakes} className="notice bad" />
       {unrest && <p className="notice warn">The forecast is incomplete: {unrest}.</p>}
       {warnings && (

@@ -6,7 +6,6 @@ import (
 	"cmp"
 
 	"helm.sh/helm/v4/pkg/action"
-	"helm.sh/helm/v4/pkg/kube"
 	"k8s.io/utils/ptr"
 
 	"github.com/slipway-project/slipway/internal/charts/runner"
@@ -46,6 +45,9 @@ func (o *operation) apply() error {
 	if o.unchanged() {
 		return o.takeOver()
 	}
+	if err := o.prepareCRDs(); err != nil {
+		return err
+	}
 	deployed, failed := o.current()
 	for _, revision := range failed {
 		o.objects.attempts = append(o.objects.attempts, revision.Manifest)
@@ -68,7 +70,7 @@ func (o *operation) install() *action.Install {
 	a, options := action.NewInstall(o.config), o.Options
 	a.ReleaseName, a.Namespace, a.Labels = o.Name, o.Namespace, map[string]string{digestLabel: o.shortDigest()}
 	a.Replace, a.ServerSideApply, a.CreateNamespace = true, false, ptr.Deref(options.Install.CreateNamespace, true)
-	a.Timeout, a.WaitStrategy, a.WaitForJobs = o.Timeout(), waitStrategy(options.Wait || options.Atomic), options.WaitForJobs
+	a.Timeout, a.WaitStrategy, a.WaitForJobs = o.Timeout(), o.waitStrategy(options.Wait || options.Atomic), options.WaitForJobs
 	a.DisableHooks, a.DisableOpenAPIValidation = options.DisableHooks, options.DisableOpenAPIValidation
 	a.SubNotes, a.TakeOwnership = options.SubNotes, options.TakeOwnership
 	// Helm's IncludeCRDs puts them into the first manifest only, so that the first upgrade would delete them.
@@ -80,7 +82,7 @@ func (o *operation) upgrade() *action.Upgrade {
 	a, options := action.NewUpgrade(o.config), o.Options
 	a.Namespace, a.Labels = o.Namespace, map[string]string{digestLabel: o.shortDigest()}
 	a.ServerSideApply, a.ForceReplace, a.MaxHistory = "false", options.Upgrade.Force, o.maxHistory()
-	a.Timeout, a.WaitStrategy, a.WaitForJobs = o.Timeout(), waitStrategy(options.Wait || options.Atomic), options.WaitForJobs
+	a.Timeout, a.WaitStrategy, a.WaitForJobs = o.Timeout(), o.waitStrategy(options.Wait || options.Atomic), options.WaitForJobs
 	a.DisableHooks, a.DisableOpenAPIValidation = options.DisableHooks, options.DisableOpenAPIValidation
 	a.SubNotes, a.TakeOwnership = options.SubNotes, options.TakeOwnership
 	a.RollbackOnFailure, a.CleanupOnFail = options.Atomic, options.Upgrade.CleanupOnFail
@@ -97,11 +99,4 @@ func (o *operation) reusesValues() bool {
 // maxHistory is never unlimited, because each repeated failure adds a revision.
 func (o *operation) maxHistory() int {
 	return cmp.Or(max(int(ptr.Deref(o.Options.Upgrade.MaxHistory, 0)), 0), 10)
-}
-
-func waitStrategy(wait bool) kube.WaitStrategy {
-	if wait {
-		return kube.StatusWatcherStrategy
-	}
-	return kube.HookOnlyStrategy
 }

@@ -42,10 +42,11 @@ func (o *operation) connect() error {
 		return err
 	}
 	kinds := memory.NewMemCacheClient(o.clients.Discovery())
-	access := cluster{config, o.Namespace, kinds, restmapper.NewDeferredDiscoveryRESTMapper(kinds)}
+	mapper := restmapper.NewDeferredDiscoveryRESTMapper(kinds)
+	access := cluster{config, o.Namespace, kinds, mapper}
 	// With the same name as the command, a person's helm meets no conflicts.
 	kube.ManagedFieldsManager = "helm"
-	o.objects = &objects{Client: kube.New(access)}
+	o.objects = &objects{Client: kube.New(access), mapper: mapper, spare: o.spare}
 	o.config = action.NewConfiguration()
 	o.config.RESTClientGetter, o.config.KubeClient = access, o.objects
 	o.config.HookOutputFunc = func(_, _, _ string) io.Writer { return io.Discard }

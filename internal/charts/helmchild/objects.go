@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/kube"
@@ -27,6 +28,13 @@ type objects struct {
 	skipUnknown bool
 	// attempts are the manifests of the failed revisions since the last successful one.
 	attempts []string
+	mapper   meta.ResettableRESTMapper
+	spare    func(deleted kube.ResourceList) (kube.ResourceList, error)
+	// hides selects objects that Helm must not see; may be nil.
+	hides func(*resource.Info) bool
+	// outdated are the CRDs that differed from the chart's, and patience is the time that the API server gets to load upgraded ones.
+	outdated kube.ResourceList
+	patience time.Duration
 }
 
 func (c *objects) Build(reader io.Reader, validate bool) (kube.ResourceList, error) {
@@ -37,7 +45,8 @@ func (c *objects) Build(reader io.Reader, validate bool) (kube.ResourceList, err
 	if err != nil {
 		return nil, err
 	}
-	return c.buildKnown(string(manifest))
+	built, err := c.buildKnown(string(manifest))
+	return built.Filter(func(one *resource.Info) bool { return c.hides == nil || !c.hides(one) }), err
 }
 
 func (c *objects) buildKnown(manifest string) (kube.ResourceList, error) {
@@ -77,7 +86,14 @@ func (c *objects) existsAsHook(manifest string) (bool, error) {
 // Update also undoes the fields of failed attempts. Helm compares only with the last successful revision, so the return
 // to a good version would keep a field that the broken one has added, and all its changes of custom resources.
 func (c *objects) Update(originals, targets kube.ResourceList, options ...kube.ClientUpdateOption) (*kube.Result, error) {
-	originals = slices.Clone(originals)
+	if err := c.checkFields(targets); err != nil {
+		return &kube.Result{}, err
+	}
+	spared, err := c.spare(originals.Difference(targets))
+	if err != nil {
+		return &kube.Result{}, err
+	}
+	originals = originals.Difference(spared)
 	for _, manifest := range slices.Compact(slices.Clone(c.attempts)) {
 		attempted, err := c.buildKnown(manifest)
 		if err != nil {

@@ -31,6 +31,11 @@ func (o *operation) uninstall() error {
 	if err != nil {
 		return err
 	}
+	spared, err := o.spare(all)
+	if err = cmp.Or(err, o.handOver(spared)); err != nil {
+		return fmt.Errorf("keep the claims of local volumes: %w", err)
+	}
+	all, o.objects.hides = all.Difference(spared), spared.Contains
 	deleter := &deletions{objects: o.objects}
 	var skipped error
 	o.config.KubeClient = deleter
@@ -39,7 +44,7 @@ func (o *operation) uninstall() error {
 		return skipped
 	})}
 	a := action.NewUninstall(o.config)
-	a.Timeout, a.WaitStrategy, a.DisableHooks = o.Timeout(), waitStrategy(o.Options.Wait), o.Options.DisableHooks
+	a.Timeout, a.WaitStrategy, a.DisableHooks = o.Timeout(), o.waitStrategy(o.Options.Wait), o.Options.DisableHooks
 	if options := o.Options.Uninstall; options != nil {
 		a.KeepHistory, a.Description = options.KeepHistory, options.Description
 	}
@@ -63,7 +68,7 @@ func (o *operation) checkSkipped(skipped kube.ResourceList) error {
 			return fmt.Errorf("%s was not deleted: %w", name, err)
 		}
 		if live, ok := one.Object.(metav1.Object); ok && live.GetLabels()["app.kubernetes.io/managed-by"] == "Helm" &&
-			live.GetAnnotations()["meta.helm.sh/release-name"] == o.Name && live.GetAnnotations()["meta.helm.sh/release-namespace"] == o.Namespace {
+			live.GetAnnotations()[releaseNameAnnotation] == o.Name && live.GetAnnotations()[releaseNamespaceAnnotation] == o.Namespace {
 			return fmt.Errorf("%s was not deleted, because Helm could not read it", name)
 		}
 	}

@@ -3,6 +3,7 @@
 package helmchild
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -24,6 +25,12 @@ func (o *operation) render() (result helm.Rendered, err error) {
 	} else if err := o.connectReadOnly(); err != nil {
 		return result, err
 	}
+	if o.Removal {
+		if len(o.history) > 0 {
+			err = o.predictClaims(o.history[0].Manifest, "", &result)
+		}
+		return result, err
+	}
 	if err := o.load(); err != nil {
 		return result, err
 	}
@@ -41,7 +48,33 @@ func (o *operation) render() (result helm.Rendered, err error) {
 		return result, err
 	}
 	result.Desired, err = o.hidden.inManifest(o.withHooks(desired.(*releasev1.Release), deployed == nil))
+	if err == nil && o.objects != nil {
+		err = o.predictEffects(deployed, desired.(*releasev1.Release).Manifest, &result)
+	}
 	return result, err
+}
+
+// predictEffects adds the results that need the cluster.
+func (o *operation) predictEffects(deployed *releasev1.Release, manifest string, result *helm.Rendered) (err error) {
+	if deployed == nil && o.Predecessor.Name == "" {
+		return nil
+	}
+	if o.objects.outdated, err = o.changedCRDs(); err != nil {
+		return err
+	}
+	for _, one := range o.objects.outdated {
+		result.ChangedCRDs = append(result.ChangedCRDs, one.Name)
+	}
+	if len(result.ChangedCRDs) > 0 && !o.Options.Upgrade.CRDs {
+		built, err := o.objects.buildKnown(manifest)
+		if err = cmp.Or(err, o.objects.checkFields(built)); err != nil {
+			return err
+		}
+	}
+	if deployed == nil {
+		return o.checkSuccessor(manifest)
+	}
+	return o.predictClaims(deployed.Manifest, manifest, result)
 }
 
 // withHooks puts the hooks of an installation or an upgrade before the manifest. Hooks with generateName cannot be compared.
@@ -63,7 +96,9 @@ func (o *operation) connectReadOnly() error {
 	if err := o.readHistory(); err != nil {
 		return err
 	}
-	o.objects.skipUnknown = true
+	if o.objects.skipUnknown = true; o.Predecessor.Name != "" {
+		o.objects.hides = o.leavesWithPredecessor
+	}
 	o.config.Releases = storage.Init(driver.NewMemory())
 	for _, revision := range o.history {
 		if runner.Unfinished(revision.Info.Status.String()) {

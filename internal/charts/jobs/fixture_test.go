@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -54,7 +55,8 @@ type fleet struct {
 	// newest and digest are the answer of the repository.
 	newest, digest string
 
-	mu sync.Mutex
+	questions atomic.Int32
+	mu        sync.Mutex
 	// releases and requests are by CLUSTER/RELEASE.
 	releases map[string]helm.Release
 	requests map[string]helm.Request
@@ -178,6 +180,7 @@ func (f *fleet) shows(kind, want string) {
 func (f *fleet) Probe(engine.Key) engine.Probe { return engine.Probe{Connected: !f.silent} }
 
 func (f *fleet) Resolve(_ context.Context, source helm.Source) (helm.Chart, error) {
+	f.questions.Add(1)
 	return helm.Chart{Version: cmp.Or(source.Version, f.newest), Digest: f.digest}, nil
 }
 
@@ -203,6 +206,13 @@ func (f *fleet) Apply(ctx context.Context, request helm.Request) (_ helm.Release
 	f.releases[name], f.requests[name], f.calls = next, request, append(f.calls, strings.TrimSpace(name+" "+request.Source.Version))
 	f.mu.Unlock()
 	return next, err
+}
+
+func (f *fleet) Render(_ context.Context, request helm.Request) (_ helm.Rendered, err error) {
+	if strings.Contains(request.Values, "broken") {
+		err = errors.New("the values do not render")
+	}
+	return helm.Rendered{}, err
 }
 
 func (f *fleet) Uninstall(_ context.Context, request helm.Request) error {

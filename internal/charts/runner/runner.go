@@ -75,8 +75,11 @@ func (r *Runner) Uninstall(ctx context.Context, request helm.Request) error {
 }
 
 // Render implements helm.Client.
-func (r *Runner) Render(ctx context.Context, request helm.Request) (helm.Rendered, error) {
-	found, err := r.fetcher.Fetch(ctx, request.Source)
+func (r *Runner) Render(ctx context.Context, request helm.Request) (_ helm.Rendered, err error) {
+	var found sources.Package
+	if !request.Removal {
+		found, err = r.fetcher.Fetch(ctx, request.Source)
+	}
 	if err == nil && len(request.Kubeconfig) > 0 {
 		_, err = r.State(ctx, request.Target)
 	}

@@ -128,7 +128,8 @@ func (r indexed) download(ctx context.Context, entry Entry) ([]byte, error) {
 		address.RawQuery = cmp.Or(address.RawQuery, r.address.RawQuery) // object stores take their token there
 	}
 	// Some servers declare an archive as an encoded tar file, which Go would unpack without this header.
-	return r.get(ctx, address, maxArchive, http.Header{"Accept-Encoding": {"identity"}})
+	// GitHub's API answers with JSON unless the request names a binary type.
+	return r.get(ctx, address, maxArchive, http.Header{"Accept-Encoding": {"identity"}, "Accept": {"application/gzip,application/octet-stream"}})
 }
 
 // downloadFromRegistry serves repositories that keep their index after moving the charts to a registry.

@@ -29,6 +29,8 @@ var chartLayers = []string{"application/vnd.cncf.helm.chart.content.v1.tar+gzip"
 type registry struct {
 	*remote.Repository
 	source helm.Source
+	// known has the entries of the tags that ranges have selected; may be nil.
+	known *cache[Entry]
 }
 
 func newRegistry(c *connection) (registry, error) {
@@ -42,7 +44,7 @@ func newRegistry(c *connection) (registry, error) {
 		Client:     &http.Client{Transport: c.transport, CheckRedirect: checkRedirect},
 		Credential: auth.StaticCredential(c.address.Host, c.credential), Cache: auth.NewCache(),
 	}
-	return registry{chart, c.source}, nil
+	return registry{Repository: chart, source: c.source}, nil
 }
 
 func (r registry) find(ctx context.Context) (Entry, error) {
@@ -54,6 +56,20 @@ func (r registry) find(ctx context.Context) (Entry, error) {
 	if err != nil {
 		return Entry{}, err
 	}
+	if r.known == nil || r.Reference.Reference != "" || tag == strings.ReplaceAll(r.source.Version, "_", "+") {
+		return r.entryOf(ctx, tag)
+	}
+	// Docker Hub counts each manifest against a quota, and a range is asked again and again.
+	entry, found := r.known.get(cacheKey(r.source, tag))
+	if !found {
+		if entry, err = r.entryOf(ctx, tag); err == nil {
+			r.known.put(cacheKey(r.source, tag), entry, 1)
+		}
+	}
+	return entry, err
+}
+
+func (r registry) entryOf(ctx context.Context, tag string) (Entry, error) {
 	// Tags cannot contain a plus sign.
 	_, body, err := r.FetchReference(ctx, strings.ReplaceAll(tag, "+", "_"))
 	if err != nil {

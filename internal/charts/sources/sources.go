@@ -84,7 +84,7 @@ func (f *Fetcher) Fetch(ctx context.Context, source helm.Source) (Package, error
 		return Package{}, ctx.Err()
 	case result := <-flight:
 		if result.Err != nil {
-			return Package{}, &helm.Error{Reason: helm.ReasonChartUnavailable, Message: fmt.Sprintf("get chart %s: %s", source.Name, publicText(result.Err))}
+			return Package{}, &helm.Error{Reason: reasonOf(result.Err), Message: fmt.Sprintf("get chart %s: %s", source.Name, publicText(result.Err))}
 		}
 		return result.Val.(Package), nil
 	}
@@ -130,9 +130,12 @@ func (f *Fetcher) fromRemote(ctx context.Context, source helm.Source) (Package, 
 	defer server.transport.CloseIdleConnections()
 	var from repository = indexed{server, f}
 	if server.address.Scheme == "oci" {
-		if from, err = newRegistry(server); err != nil {
+		charts, err := newRegistry(server)
+		if err != nil {
 			return Package{}, err
 		}
+		charts.known = &f.entries
+		from = charts
 	}
 	entry, err := from.find(ctx)
 	if err != nil {

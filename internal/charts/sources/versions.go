@@ -6,12 +6,30 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 
 	"github.com/Masterminds/semver/v3"
+	"oras.land/oras-go/v2/errdef"
+	"oras.land/oras-go/v2/registry/remote/errcode"
+
+	"github.com/slipway-project/slipway/internal/model/helm"
 )
 
-var errNoChart = errors.New("the repository has no chart of this name")
+var errNoChart = notFound("the repository has no chart of this name")
+
+func notFound(format string, values ...any) error {
+	return &helm.Error{Reason: helm.ReasonChartNotFound, Message: fmt.Sprintf(format, values...)}
+}
+
+// reasonOf separates an answer that no other route or login would change.
+func reasonOf(err error) string {
+	response, answered := errors.AsType[*errcode.ErrorResponse](err)
+	if helm.WithReason("", err).Reason == helm.ReasonChartNotFound || errors.Is(err, errdef.ErrNotFound) || answered && response.StatusCode == http.StatusNotFound {
+		return helm.ReasonChartNotFound
+	}
+	return helm.ReasonChartUnavailable
+}
 
 // selectVersion returns the position of the wanted version, or else of the newest in that range.
 func selectVersion(versions []string, wanted string) (int, error) {
@@ -20,7 +38,7 @@ func selectVersion(versions []string, wanted string) (int, error) {
 	}
 	constraint, err := semver.NewConstraint(cmp.Or(wanted, "*"))
 	if err != nil {
-		return 0, fmt.Errorf("%q is neither a version such as 1.2.3 nor a range such as ~1.2", wanted)
+		return 0, notFound("%q is neither a version such as 1.2.3 nor a range such as ~1.2", wanted)
 	}
 	var best, newest *semver.Version
 	position := 0
@@ -40,7 +58,7 @@ func selectVersion(versions []string, wanted string) (int, error) {
 	case newest == nil:
 		return 0, errNoChart
 	case best == nil:
-		return 0, fmt.Errorf("no version matches %q; the newest is %s", cmp.Or(wanted, "*"), newest.Original())
+		return 0, notFound("no version matches %q; the newest is %s", cmp.Or(wanted, "*"), newest.Original())
 	}
 	return position, nil
 }

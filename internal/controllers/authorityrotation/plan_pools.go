@@ -12,6 +12,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/authorities"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -37,7 +38,9 @@ func deletePoolMachines(s Snapshot) (actions []plan.Action, tasks map[types.UID]
 		own := authorities.MachinesOfPool(s.Machines, &s.Pools[i])
 		switch problem, machine := poolProblem(s, &s.Pools[i]), nextPoolMachine(&s.Pools[i], own); {
 		case problem == nil && machine != nil && !s.Gate.Closed:
-			actions = append(actions, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: machines.OutdatedAuthoritiesMessage})
+			actions = append(actions, plan.Delete{
+				Ref: plan.RefTo(machineKind, machine), Takes: losses.OfMachine(s.Cluster, machine), Reason: machines.OutdatedAuthoritiesMessage,
+			})
 		case problem != nil && problem.Outcome.Kind == plan.Blocked:
 			for j := range own {
 				tasks[own[j].UID] = problem.Outcome.Message

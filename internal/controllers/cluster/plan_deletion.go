@@ -12,6 +12,7 @@ import (
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -63,17 +64,17 @@ func deleteWorkers(s state) (decided plan.Decision, done bool) {
 	var deletes []plan.Action
 	for _, deployment := range s.Deployments {
 		if deployment.DeletionTimestamp == nil {
-			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(deploymentKind, deployment), Reason: clusterDeleted})
+			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(deploymentKind, deployment), Takes: plan.Elsewhere, Reason: clusterDeleted})
 		}
 	}
 	for _, set := range s.Sets {
 		if set.DeletionTimestamp == nil && metav1.GetControllerOf(set) == nil {
-			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(setKind, set), Reason: clusterDeleted})
+			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(setKind, set), Takes: plan.Elsewhere, Reason: clusterDeleted})
 		}
 	}
 	for _, pool := range s.Pools {
 		if pool.DeletionTimestamp == nil {
-			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(poolKind, pool), Reason: clusterDeleted})
+			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(poolKind, pool), Takes: plan.Elsewhere, Reason: clusterDeleted})
 		}
 	}
 	pools := ""
@@ -108,7 +109,7 @@ func deleteMachines(all []*clusterv1.Machine) []plan.Action {
 	var deletes []plan.Action
 	for _, machine := range all {
 		if !machines.Deleting(machine) && metav1.GetControllerOf(machine) == nil {
-			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: clusterDeleted})
+			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(machineKind, machine), Takes: plan.Elsewhere, Reason: clusterDeleted})
 		}
 	}
 	return deletes
@@ -136,5 +137,7 @@ func deleteReferenced(s state, referenced ReferencedObject, reason, why string) 
 	if object.GetDeletionTimestamp() != nil {
 		return plan.Wait(reason, "waiting for the deletion of "+description), false
 	}
-	return plan.Act(reason, "deleting "+description, plan.Delete{Ref: plan.RefTo(object.GroupVersionKind(), object), Reason: "the Cluster is being deleted and " + why, NoEvent: true}), false
+	return plan.Act(reason, "deleting "+description, plan.Delete{
+		Ref: plan.RefTo(object.GroupVersionKind(), object), Takes: losses.OfCluster(s.Cluster), Reason: "the Cluster is being deleted and " + why, NoEvent: true,
+	}), false
 }

@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -110,6 +111,8 @@ func planAddon(s Snapshot, name string) step {
 	found, isDue := s.Addons[name]
 	a := addon{Found: found, name: name, cluster: types.NamespacedName{Namespace: s.Cluster.Namespace, Name: s.Cluster.Name}, version: oldestVersion(s.Nodes)}
 	switch selected := addons.Selected(s.Cluster, name); {
+	case !selected && !losses.Allowed(losses.OfAddon(s.Cluster, name)):
+		return step{}
 	case !selected && found.HasVolumes && found.runs():
 		next := waitIn(addons.Retained, "it serves existing volumes, and is not the default for new ones", time.Minute)
 		next.actions, next.healing = a.install(parsed()[name]).actions, a.heal()
@@ -117,14 +120,14 @@ func planAddon(s Snapshot, name string) step {
 	case found.RivalPort != 0:
 		return step{actions: []plan.Action{a.handOver()}}
 	case !selected:
-		return step{actions: a.remove("the Cluster does not select " + name)}
+		return step{actions: a.remove("the Cluster does not select "+name, losses.OfAddon(s.Cluster, name))}
 	case !isDue, name == addons.Policies && found.Rival != "" && !nodesHaveStarted(s): // a ClusterResourceSet may still bring the network
 		return waitIn(addons.Queued, "", waitRecheck)
 	case found.Rival != "" && name != addons.Storage:
 		if name == addons.Metrics { // the user's server may verify the kubelets' certificates, which the DaemonSet renews
 			a.Objects = slices.DeleteFunc(slices.Clone(a.Objects), func(object metav1.PartialObjectMetadata) bool { return object.Kind == "DaemonSet" })
 		}
-		return step{entry: addons.Entry{State: addons.Aside, Detail: found.Rival}, actions: a.remove(found.Rival), recheck: time.Minute}
+		return step{entry: addons.Entry{State: addons.Aside, Detail: found.Rival}, actions: a.remove(found.Rival, plan.Nothing), recheck: time.Minute}
 	case found.ImagesUnknown:
 		return waitIn(addons.Queued, "", startRecheck)
 	case found.MissingImage != "":

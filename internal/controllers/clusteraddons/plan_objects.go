@@ -43,7 +43,7 @@ func (a addon) install(objects []*unstructured.Unstructured) step {
 			next.actions = append(next.actions, a.write(a.complete(object), nil)...)
 		}
 	}
-	next.actions = append(next.actions, a.deleteAll(obsolete, "it is not part of "+a.name+" any more")...)
+	next.actions = append(next.actions, a.deleteAll(obsolete, "it is not part of "+a.name+" any more", plan.Nothing)...)
 	return next
 }
 
@@ -91,9 +91,9 @@ func (a addon) handOver() plan.Action {
 	}}
 }
 
-func (a addon) remove(reason string) (actions []plan.Action) {
+func (a addon) remove(reason string, loss plan.Loss) (actions []plan.Action) {
 	if a.name != addons.Policies {
-		return a.deleteAll(a.Objects, reason)
+		return a.deleteAll(a.Objects, reason, loss)
 	}
 	// The network stays, and its agent has to delete the rules. These applies also remove the label.
 	for _, object := range slices.Backward(parsed()[addons.Network]) {
@@ -109,12 +109,12 @@ func (a addon) remove(reason string) (actions []plan.Action) {
 }
 
 // deleteAll spares namespaces and CRDs, which would take users' objects with them.
-func (a addon) deleteAll(objects []metav1.PartialObjectMetadata, reason string) (actions []plan.Action) {
+func (a addon) deleteAll(objects []metav1.PartialObjectMetadata, reason string, loss plan.Loss) (actions []plan.Action) {
 	for _, live := range slices.Backward(objects) {
 		if live.Kind == "Namespace" || live.Kind == addons.CRDKind.Kind || live.DeletionTimestamp != nil {
 			continue
 		}
-		action := plan.Delete{Ref: plan.RefTo(live.GroupVersionKind(), &live), Reason: reason, NoEvent: !runsPods(live.Kind)}
+		action := plan.Delete{Ref: plan.RefTo(live.GroupVersionKind(), &live), Takes: loss, Reason: reason, NoEvent: !runsPods(live.Kind)}
 		if action.Ref.Cluster = a.cluster; addons.Shared(live.Kind) {
 			action.ResourceVersion = live.ResourceVersion
 		}

@@ -127,3 +127,21 @@ func TestWritesFollowARestore(t *testing.T) {
 		}
 	}
 }
+
+func TestMistypedSettingRemovesNothing(t *testing.T) {
+	for _, annotation := range []string{"addons=storage,loadbalancer", "addons=Storage", "network-policies=True", "network-policies=ture"} {
+		for _, keepsReport := range []bool{true, false} {
+			s := twoNodes()
+			carryOut(s)
+			key, value, _ := strings.Cut(annotation, "=")
+			if s.Cluster.Annotations["slipway.dev/"+key] = value; !keepsReport {
+				delete(s.Cluster.Annotations, addons.ReportAnnotation)
+			}
+			for _, action := range Plan(*s).Actions {
+				if action.Target().Cluster.Name != "" {
+					t.Errorf("%s: %s", annotation, action)
+				}
+			}
+		}
+	}
+}

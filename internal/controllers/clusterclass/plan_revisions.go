@@ -160,7 +160,7 @@ func deleteUnused(s Snapshot, p progress, recorded []string) (plan.Decision, boo
 			kept = append(kept, name)
 		case exists:
 			ref := plan.Ref{GroupVersionKind: secretKind, Namespace: s.Class.Namespace, Name: name, UID: stored.UID}
-			return plan.Act("DeletingRevision", "", plan.Delete{Ref: ref, Reason: "no Cluster has this revision of the class"}), false
+			return plan.Act("DeletingRevision", "", plan.Delete{Ref: ref, Takes: plan.Nothing, Reason: "no Cluster has this revision of the class"}), false
 		}
 	}
 	if len(kept) < len(recorded) {

@@ -55,7 +55,7 @@ func TestNextClusters(t *testing.T) {
 		{"one comes from another class", []Cluster{cluster("a", "other-1", "other-1"), cluster("b", current, "one-2")}, []string{"a"}},
 	} {
 		var next []string
-		for _, chosen := range newProgress(Snapshot{Class: class, Clusters: test.clusters}).next {
+		for _, chosen := range newProgress(Snapshot{Class: class, Clusters: test.clusters}).Next {
 			next = append(next, chosen.Name)
 		}
 		if !slices.Equal(next, test.next) {

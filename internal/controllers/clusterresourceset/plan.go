@@ -52,7 +52,9 @@ func decideBinding(s bindingState) plan.Decision {
 	if s.Cluster.DeletionTimestamp != nil {
 		// The sets own the binding, so the garbage collector would not delete it.
 		if s.Binding != nil && s.Binding.DeletionTimestamp == nil {
-			return plan.Act(clusterv1.DeletingReason, "", plan.Delete{Ref: plan.RefTo(bindingKind, s.Binding), Reason: "its Cluster is being deleted", NoEvent: true})
+			return plan.Act(clusterv1.DeletingReason, "", plan.Delete{
+				Ref: plan.RefTo(bindingKind, s.Binding), Takes: plan.Nothing, Reason: "its Cluster is being deleted", NoEvent: true,
+			})
 		}
 		return plan.Converge(clusterv1.DeletingReason)
 	}

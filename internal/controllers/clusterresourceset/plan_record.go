@@ -199,7 +199,7 @@ func writeBinding(s bindingState, l bindingRecord, reason string) []plan.Action 
 		return []plan.Action{plan.Create{Object: plan.Intent(bindingKind, binding), Reason: reason}}
 	}
 	if len(entries) == 0 {
-		return []plan.Action{plan.Delete{Ref: plan.RefTo(bindingKind, s.Binding), Reason: "it has no entries any more", NoEvent: true}}
+		return []plan.Action{plan.Delete{Ref: plan.RefTo(bindingKind, s.Binding), Takes: plan.Nothing, Reason: "it has no entries any more", NoEvent: true}}
 	}
 	var changes []plan.PatchOperation
 	if wanted := ownerReferences(s, entries); !equality.Semantic.DeepEqual(wanted, s.Binding.OwnerReferences) {

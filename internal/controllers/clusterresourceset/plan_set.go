@@ -63,7 +63,7 @@ func deleteStaleBindings(s SetSnapshot) []plan.Action {
 	var deletes []plan.Action
 	for _, binding := range s.Bindings {
 		if bindingHasSet(binding, s.Set.Name) && binding.DeletionTimestamp == nil && !slices.Contains(s.AllClusters, binding.Name) {
-			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(bindingKind, binding), Reason: "its Cluster is deleted", NoEvent: true})
+			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(bindingKind, binding), Takes: plan.Nothing, Reason: "its Cluster is deleted", NoEvent: true})
 		}
 	}
 	return deletes

@@ -365,7 +365,9 @@ func (c *changes) applyHealthChecks(wanted []*unstructured.Unstructured) {
 	}
 	for _, check := range c.HealthChecks {
 		if !names[check.Name] && check.DeletionTimestamp == nil {
-			c.actions = append(c.actions, plan.Delete{Ref: plan.RefTo(healthCheckKind, check), Reason: "the topology has no such health check any more"})
+			c.actions = append(c.actions, plan.Delete{
+				Ref: plan.RefTo(healthCheckKind, check), Takes: plan.Nothing, Reason: "the topology has no such health check any more",
+			})
 		}
 	}
 }

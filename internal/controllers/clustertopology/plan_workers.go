@@ -92,7 +92,9 @@ func (c *changes) deleteWorkers(wanted []topology.Workers) {
 		group := groupOf(workers)
 		inTopology := slices.ContainsFunc(wanted, func(w topology.Workers) bool { return w.Group == group })
 		if !inTopology && workers.Object().GetDeletionTimestamp() == nil && !c.upgrade.KeepsRemoved(workers) {
-			c.actions = append(c.actions, plan.Delete{Ref: plan.RefTo(clusterv1.GroupVersion.WithKind(group.Kind), workers.Object()), Reason: "it is no longer in the topology"})
+			c.actions = append(c.actions, plan.Delete{
+				Ref: plan.RefTo(clusterv1.GroupVersion.WithKind(group.Kind), workers.Object()), Takes: plan.Elsewhere, Reason: "it is no longer in the topology",
+			})
 		}
 	}
 }
@@ -104,7 +106,9 @@ func (c *changes) deleteReplaced() {
 	}
 	for _, template := range c.Replaced {
 		if template.GetDeletionTimestamp() == nil && !c.isNeeded(template) {
-			c.actions = append(c.actions, plan.Delete{Ref: plan.RefTo(template.GroupVersionKind(), template), Reason: "no machine needs it any more"})
+			c.actions = append(c.actions, plan.Delete{
+				Ref: plan.RefTo(template.GroupVersionKind(), template), Takes: plan.Nothing, Reason: "no machine needs it any more",
+			})
 		}
 	}
 }

@@ -48,10 +48,10 @@ func removeOldNodes(s state) plan.Decision {
 func deleteStale(s state) []plan.Action {
 	var actions []plan.Action
 	for _, node := range staleNodes(s, s.Workload.Value) {
-		actions = append(actions, plan.Delete{Ref: s.inWorkload(nodeKind, &node), Reason: "its machine is gone"})
+		actions = append(actions, plan.Delete{Ref: s.inWorkload(nodeKind, &node), Takes: plan.Nothing, Reason: "its machine is gone"})
 	}
 	for _, pod := range s.Workload.Value.StalePods {
-		actions = append(actions, plan.Delete{Ref: pod, Immediately: true, Reason: "its machine is gone", NoEvent: true})
+		actions = append(actions, plan.Delete{Ref: pod, Immediately: true, Takes: plan.Nothing, Reason: "its machine is gone", NoEvent: true})
 	}
 	return actions
 }

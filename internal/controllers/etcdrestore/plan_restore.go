@@ -213,7 +213,7 @@ func remove(s state, list []*clusterv1.Machine, reason string) *plan.Decision {
 		}
 		// The deletion comes first, because the owners of the hooks would add them again.
 		if !machines.Deleting(machine) {
-			actions = append(actions, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: reason})
+			actions = append(actions, plan.Delete{Ref: plan.RefTo(machineKind, machine), Takes: plan.Elsewhere, Reason: reason})
 		} else if len(changes) > 0 {
 			actions = append(actions, annotate(machineKind, machine, "it can neither be drained nor leave etcd", changes))
 		}

@@ -109,7 +109,7 @@ func planVersion(s Snapshot) (_ plan.Decision, known bool) {
 	resolved, known := charts.ResolvedOf(s.Chart)
 	switch asked := s.Job.Of(resolution(s)); {
 	case asked && s.Job.Chart.Version != "" && s.Job.Err == nil && (!known || charts.NewResolved(s.Chart, s.Job.Chart) != resolved) &&
-		s.Now.Sub(s.Job.Ended) < versionRecheck: // another process may have recorded a later answer
+		!isWithdrawn(s) && s.Now.Sub(s.Job.Ended) < versionRecheck: // another process may have recorded a later answer
 		intent := plan.IntentFor(charts.ChartKind, s.Chart)
 		intent.SetAnnotations(map[string]string{helmv1.ResolvedAnnotation: records.Encode(charts.NewResolved(s.Chart, s.Job.Chart))})
 		record := plan.Apply{Object: intent, Aspect: "version", Reason: "the repository has version " + s.Job.Chart.Version}
@@ -122,12 +122,28 @@ func planVersion(s Snapshot) (_ plan.Decision, known bool) {
 	return plan.Wait(helmv1.ChartVersionUnknownReason, "asking the repository for the version"), false
 }
 
+// isWithdrawn reports whether the same range now gives an earlier version.
+func isWithdrawn(s Snapshot) bool {
+	resolved, known := charts.ResolvedOf(s.Chart)
+	return known && charts.IsOlder(s.Job.Chart.Version, resolved.Version)
+}
+
 // askRepository adds the question to a plan without actions. It leaves the status alone, so that the same answer causes no write.
 func askRepository(s Snapshot, planned *plan.Plan[helmv1.HelmChartProxyStatus]) {
+	resolved, known := charts.ResolvedOf(s.Chart)
+	// Registries have quotas. An exact version needs another answer only if its archive has been replaced, which fails the next release.
+	if known && resolved.IsExact(s.Chart) && !slices.ContainsFunc(s.Targets, func(t Target) bool { return t.Release != nil && charts.Failed(t.Release) }) {
+		return
+	}
 	run, due := resolution(s), s.Now
 	if s.Job.Of(run) {
 		if run.Attempt, due = s.Job.Attempts, s.Job.Ended.Add(versionRecheck); s.Job.Failed() {
-			due, planned.Warning = s.Job.RetryAt(), plan.Warning{Reason: helmv1.ChartVersionUnknownReason, Message: s.Job.Err.Message, Key: "version"}
+			if planned.Warning = (plan.Warning{Reason: helmv1.ChartVersionUnknownReason, Message: s.Job.Err.Message, Key: "version"}); !known {
+				due = s.Job.RetryAt()
+			}
+		} else if isWithdrawn(s) {
+			planned.Warning = plan.Warning{Reason: helmv1.ChartVersionUnknownReason, Key: "version", Message: fmt.Sprintf(
+				"the repository no longer has version %s, which the Clusters keep; to downgrade them, set version to %s", resolved.Version, s.Job.Chart.Version)}
 		}
 	}
 	switch {

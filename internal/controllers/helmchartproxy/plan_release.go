@@ -32,6 +32,12 @@ func desiredSpec(s Snapshot, t Target) helmv1.HelmReleaseProxySpec {
 	if !known && t.Release != nil && t.Release.Spec.Version == spec.Version && t.Release.Spec.ChartName == spec.ChartName { // in a forecast
 		spec.ChartDigest = t.Release.Spec.ChartDigest
 	}
+	if t.Release != nil && t.Release.Spec.ChartDigest != "" && !charts.Failed(t.Release) { // a version that is packed again is no upgrade
+		kept := spec
+		if kept.ChartDigest = t.Release.Spec.ChartDigest; charts.Mark(kept) == charts.Mark(t.Release.Spec) {
+			spec = kept
+		}
+	}
 	if last := cmp.Or(t.Release, t.Predecessor); last != nil { // the add-on provider may have generated its name
 		spec.ClusterRef, spec.ReleaseName = last.Spec.ClusterRef, cmp.Or(spec.ReleaseName, last.Spec.ReleaseName)
 	}
@@ -106,7 +112,9 @@ func adoptAndDelete(s Snapshot) (actions []plan.Action) {
 		case t.Release == nil, t.Release.DeletionTimestamp != nil, t.paused():
 		case t.Cluster == nil && t.Arriving:
 		case !t.Selected:
-			actions = append(actions, plan.Delete{Ref: plan.RefTo(charts.ReleaseKind, t.Release), Reason: "the chart no longer applies to Cluster " + t.name()})
+			actions = append(actions, plan.Delete{
+				Ref: plan.RefTo(charts.ReleaseKind, t.Release), Takes: plan.Elsewhere, Reason: "the chart no longer applies to Cluster " + t.name(),
+			})
 		case metav1.GetControllerOf(t.Release) == nil:
 			intent := plan.IntentFor(charts.ReleaseKind, t.Release)
 			intent.SetOwnerReferences([]metav1.OwnerReference{*plan.OwnerReference(charts.ChartKind, s.Chart, true)})

@@ -6,14 +6,17 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/charts"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/precedence"
 	"github.com/slipway-project/slipway/internal/model/records"
@@ -50,7 +53,9 @@ func decide(s Snapshot) plan.Decision {
 	case s.clusterGone() && deleting:
 		return finish(s, "the release ends with its Cluster")
 	case s.clusterGone():
-		return plan.Act(clusterv1.DeletingReason, "", plan.Delete{Ref: plan.RefTo(charts.ReleaseKind, release), Reason: "its Cluster is being deleted"})
+		return plan.Act(clusterv1.DeletingReason, "", plan.Delete{
+			Ref: plan.RefTo(charts.ReleaseKind, release), Takes: plan.Elsewhere, Reason: "its Cluster is being deleted",
+		})
 	case invalid != nil:
 		return plan.Block(helmv1.HelmReleaseGetFailedReason, fmt.Sprintf("the annotation %s %v; to continue with the name in the spec, run: %s",
 			helmv1.ReleaseAnnotation, invalid, records.Repair("helmreleaseproxy", release, helmv1.ReleaseAnnotation+"-")))
@@ -68,7 +73,7 @@ func decide(s Snapshot) plan.Decision {
 
 // planRunning lets Helm finish after a pause or another spec, because an interrupted hook can damage an application.
 func planRunning(s Snapshot) plan.Decision {
-	abandoned := s.Release.DeletionTimestamp != nil && s.Job.Verb == charts.Uninstall && charts.Keeps(s.Release, s.Charts[charts.ChartOf(s.Release)])
+	abandoned := s.Release.DeletionTimestamp != nil && s.Job.Verb == charts.Uninstall && !losses.Allowed(s.loss())
 	switch {
 	case s.clusterGone(), abandoned, dataIsReplaced(s.Cluster), precedence.Running(s.Cluster).Has(precedence.Move):
 		return plan.Act(helmv1.HelmReleasePendingReason, "",
@@ -119,6 +124,7 @@ func planRelease(s Snapshot, record charts.Record) plan.Decision {
 		record.Place = place
 		return settleBeforeLeaving(s, writeRecord(s, record, charts.Installed(release), "the spec names another release"))
 	}
+	s.Request.Successor = types.NamespacedName(place)
 	return start(s, charts.Uninstall, fmt.Sprintf("release %s replaces %s", place, record.Place))
 }
 
@@ -161,14 +167,18 @@ func start(s Snapshot, verb charts.Verb, reason string) plan.Decision {
 		}
 	}
 	run.Request.Options.Wait = run.Request.Options.Wait || othersWait(s, verb)
-	decided.Actions = []plan.Action{plan.Operate{System: charts.System, Operation: run, Reason: reason}}
+	action := plan.Operate{System: charts.System, Operation: run, Reason: reason}
+	if verb == charts.Uninstall {
+		action.Takes = s.loss()
+	}
+	decided.Actions = []plan.Action{action}
 	return decided
 }
 
 func working(verb charts.Verb) string { return fmt.Sprintf("waiting for Helm to %s the release", verb) }
 
 func failure(s Snapshot) plan.Decision {
-	if s.Job.Verb == charts.Uninstall {
+	if s.Job.Verb == charts.Uninstall && !strings.HasPrefix(s.Job.Err.Message, charts.SuccessorFails) {
 		return plan.Block(helmv1.HelmReleaseDeletionFailedReason, s.Job.Err.Message+keepAdvice(s))
 	}
 	return plan.Block(helmv1.HelmInstallOrUpgradeFailedReason, s.Job.Err.Message)

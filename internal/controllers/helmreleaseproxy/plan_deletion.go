@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/helm"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
 
@@ -57,8 +58,8 @@ func awaitsSuccessor(s Snapshot) bool {
 // HelmReleaseProxy, a label that has returned, and a HelmChartProxy under a new name.
 func reasonToKeep(s Snapshot, place charts.Place) string {
 	switch own, owner := s.Charts[charts.ChartOf(s.Release)], metav1.GetControllerOf(s.Release); {
-	case charts.Keeps(s.Release, own):
-		return "the release stays in the cluster"
+	case !losses.Allowed(s.loss()):
+		return losses.Refusal(s.loss())
 	case owner != nil && owner.Kind == helmv1.HelmChartProxyKind && s.Charts[owner.Name] == nil:
 		// A deleted chart waits for its releases. So this is the garbage collector, after a partial restore or a removed finalizer.
 		return "its HelmChartProxy has disappeared without removing the release"

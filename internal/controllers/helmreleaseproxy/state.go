@@ -16,6 +16,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/helm"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/losses"
+	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
 )
 
@@ -80,4 +82,8 @@ func (s Snapshot) absent() bool {
 
 func (s Snapshot) pending() bool {
 	return s.State != nil && strings.HasPrefix(s.State.Status, "pending-")
+}
+
+func (s Snapshot) loss() plan.Loss {
+	return losses.OfRelease(s.Release, s.Charts[charts.ChartOf(s.Release)])
 }

@@ -84,7 +84,7 @@ func endRun(s state) plan.Decision {
 	const reason = "its hosts have rebooted"
 	var actions []plan.Action
 	if s.run.Secret == s.run.OwnSecret() && s.Patch.OK() {
-		actions = append(actions, plan.Delete{Ref: s.Patch.Value, Reason: reason, NoEvent: true})
+		actions = append(actions, plan.Delete{Ref: s.Patch.Value, Takes: plan.Nothing, Reason: reason, NoEvent: true})
 	}
 	run := s.run
 	run.Ended, run.Waiting = s.Now.UTC().Truncate(time.Second), ""

@@ -47,7 +47,7 @@ func releaseLock(s Snapshot) *plan.Decision {
 }
 
 func deleteLock(s Snapshot, reason string) plan.Action {
-	return plan.Delete{Reason: reason, Ref: plan.Ref{
+	return plan.Delete{Takes: plan.Nothing, Reason: reason, Ref: plan.Ref{
 		GroupVersionKind: configMapKind, Namespace: s.Cluster.Namespace, Name: lockName(s.Cluster), UID: s.Lock.UID,
 	}}
 }

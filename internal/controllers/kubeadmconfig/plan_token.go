@@ -246,7 +246,7 @@ func removeToken(s Snapshot, otherwise plan.Decision) plan.Decision {
 	}
 	ref := plan.RefTo(secretKind, s.Token.Value)
 	ref.Cluster = clusterKey(s)
-	return plan.Act("RemovingBootstrapToken", "", plan.Delete{Ref: ref, Reason: ownerName(s) + " does not need it any more"})
+	return plan.Act("RemovingBootstrapToken", "", plan.Delete{Ref: ref, Takes: plan.Nothing, Reason: ownerName(s) + " does not need it any more"})
 }
 
 // signClusterInfo adds the signature that kube-controller-manager would add. If the kubeconfig in the ConfigMap has changed

@@ -18,6 +18,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -173,7 +174,7 @@ func reconcileDeletion(s *state) plan.Decision {
 	const reason = "its KubeadmControlPlane is being deleted"
 	actions := removeHooks(s, reason)
 	for _, machine := range s.active {
-		actions = append(actions, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: reason})
+		actions = append(actions, plan.Delete{Ref: plan.RefTo(machineKind, machine), Takes: losses.OfMachine(s.Cluster, machine.Machine), Reason: reason})
 	}
 	if len(actions) > 0 {
 		return plan.Act(clusterv1.DeletingReason, "", actions...)

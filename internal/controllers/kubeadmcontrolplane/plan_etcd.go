@@ -81,7 +81,7 @@ func reachableEtcdNodes(view etcd.View) []string {
 
 func removeMember(s *state, ref plan.Ref, member etcd.Member, reason string) plan.Action {
 	others := slices.DeleteFunc(reachableEtcdNodes(s.Etcd.Value), func(node string) bool { return node == s.Etcd.Value.NodeOf(member) })
-	return plan.Operate{System: etcd.System, Reason: reason, Operation: etcd.RemoveMember{
+	return plan.Operate{System: etcd.System, Takes: plan.Nothing, Reason: reason, Operation: etcd.RemoveMember{
 		Ref: ref, Cluster: clusterKey(s.Snapshot), Nodes: others, Member: member,
 	}}
 }

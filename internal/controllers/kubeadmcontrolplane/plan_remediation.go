@@ -13,6 +13,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
@@ -227,7 +228,10 @@ func remediate(s *state) *plan.Decision {
 }
 
 func replaceFailed(s *state, machine *machineState) plan.Decision {
-	remove := plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: "its health check failed: " + healthCheckMessage(machine)}
+	remove := plan.Delete{
+		Ref: plan.RefTo(machineKind, machine), Takes: losses.OfMachine(s.Cluster, machine.Machine),
+		Reason: "its health check failed: " + healthCheckMessage(machine),
+	}
 	if remediationInProgress(s.ControlPlane) != nil {
 		return plan.Act(clusterv1.RemediatingReason, "", remove)
 	}

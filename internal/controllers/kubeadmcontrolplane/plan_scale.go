@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/healing"
 	"github.com/slipway-project/slipway/internal/model/keys"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -139,7 +140,7 @@ func deleteOutdatedBeforeJoin(s *state) *plan.Decision {
 func deleteOutdated(list []*machineState, reason string) []plan.Action {
 	var actions []plan.Action
 	for _, machine := range sortedByAge(list) {
-		actions = append(actions, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: reason + strings.Join(machine.outdated, ", ")})
+		actions = append(actions, plan.Delete{Ref: plan.RefTo(machineKind, machine), Takes: plan.Elsewhere, Reason: reason + strings.Join(machine.outdated, ", ")})
 	}
 	return actions
 }
@@ -294,7 +295,7 @@ func scaleDown(s *state) *plan.Decision {
 		reason += ": " + strings.Join(machine.outdated, ", ")
 	}
 	return new(plan.Act(progressReason(s), fmt.Sprintf("from %d to %s", len(s.active), plan.Pluralize(len(s.active)-1, "Machine", "Machines")),
-		plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: reason}))
+		plan.Delete{Ref: plan.RefTo(machineKind, machine), Takes: losses.OfMachine(s.Cluster, machine.Machine), Reason: reason}))
 }
 
 // machineToDelete returns the candidate with the highest deletion priority; among equals the oldest one in the failure domain

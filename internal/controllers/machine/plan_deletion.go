@@ -12,6 +12,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -103,15 +104,17 @@ func waitForHooks(s state, prefix, reason string) (decided plan.Decision, done b
 }
 
 func deleteInfrastructure(s state) (plan.Decision, bool) {
-	return deleteObject(s, s.Infrastructure, s.Machine.Spec.InfrastructureRef, clusterv1.WaitingForInfrastructureDeletionReason)
+	return deleteObject(s, s.Infrastructure, s.Machine.Spec.InfrastructureRef, clusterv1.WaitingForInfrastructureDeletionReason, losses.OfMachine(s.Cluster, s.Machine))
 }
 
 func deleteBootstrapConfig(s state) (plan.Decision, bool) {
-	return deleteObject(s, s.Bootstrap, s.Machine.Spec.Bootstrap.ConfigRef, clusterv1.WaitingForBootstrapDeletionReason)
+	return deleteObject(s, s.Bootstrap, s.Machine.Spec.Bootstrap.ConfigRef, clusterv1.WaitingForBootstrapDeletionReason, plan.Nothing)
 }
 
 // deleteObject is done when the object is gone or belongs to another Machine.
-func deleteObject(s state, referenced ReferencedObject, field clusterv1.ContractVersionedObjectReference, reason string) (decided plan.Decision, done bool) {
+func deleteObject(
+	s state, referenced ReferencedObject, field clusterv1.ContractVersionedObjectReference, reason string, loss plan.Loss,
+) (decided plan.Decision, done bool) {
 	object := ownObject(s.Machine, referenced.Object)
 	message := fmt.Sprintf("waiting for the deletion of %s", objectName(s, field))
 	switch {
@@ -123,7 +126,7 @@ func deleteObject(s state, referenced ReferencedObject, field clusterv1.Contract
 	case object.GetDeletionTimestamp() != nil:
 		return plan.Wait(reason, message), false
 	default:
-		return plan.Act(reason, message, plan.Delete{Ref: plan.RefTo(object.GroupVersionKind(), object), Reason: machineDeleted, NoEvent: true}), false
+		return plan.Act(reason, message, plan.Delete{Ref: plan.RefTo(object.GroupVersionKind(), object), Takes: loss, Reason: machineDeleted, NoEvent: true}), false
 	}
 }
 
@@ -152,7 +155,7 @@ func deleteNode(s state) (decided plan.Decision, done bool) {
 		deadline = node.DeletionTimestamp.Add(timeout)
 		decided = plan.Wait(clusterv1.DeletingNodeReason, fmt.Sprintf("waiting for the deletion of Node %s", node.Name))
 	default:
-		action := plan.Delete{Ref: nodeRef(s, node), Reason: "its host is deleted", NoEvent: true}
+		action := plan.Delete{Ref: nodeRef(s, node), Takes: plan.Nothing, Reason: "its host is deleted", NoEvent: true}
 		triedEnough := s.LastFailure.Of(action) && s.LastFailure.Count >= minNodeDeletionAttempts
 		actions := append([]plan.Action{action}, deleteDaemonPods(s)...)
 		return plan.Act(clusterv1.DeletingNodeReason, fmt.Sprintf("waiting for the deletion of Node %s", node.Name), actions...), triedEnough && expired(deadline)
@@ -170,7 +173,7 @@ func deleteDaemonPods(s state) []plan.Action {
 	for i := range s.DaemonPods {
 		ref := plan.RefTo(podKind, &s.DaemonPods[i])
 		ref.Cluster = clusterKey(s)
-		actions = append(actions, plan.Delete{Ref: ref, Immediately: true, Reason: "its host is deleted", NoEvent: true})
+		actions = append(actions, plan.Delete{Ref: ref, Immediately: true, Takes: plan.Nothing, Reason: "its host is deleted", NoEvent: true})
 	}
 	return actions
 }

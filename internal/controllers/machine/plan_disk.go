@@ -93,7 +93,9 @@ func deleteRemains(s state) (decided plan.Decision, done bool) {
 	var actions []plan.Action
 	for _, ref := range s.Disk.Remains {
 		ref.Cluster = clusterKey(s)
-		actions = append(actions, plan.Delete{Ref: ref, Immediately: ref.Kind == podKind.Kind, Reason: "the volume was discarded with Machine " + s.Machine.Name})
+		actions = append(actions, plan.Delete{
+			Ref: ref, Immediately: ref.Kind == podKind.Kind, Takes: plan.Elsewhere, Reason: "the volume was discarded with Machine " + s.Machine.Name,
+		})
 	}
 	refused := slices.ContainsFunc(actions, s.LastFailure.Of) && s.LastFailure.Count >= maxRemainsAttempts
 	return plan.Act(clusterv1.DeletingNodeReason, message, actions...), len(actions) == 0 || refused

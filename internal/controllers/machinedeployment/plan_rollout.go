@@ -111,7 +111,10 @@ func scaleSets(s state, step machines.RolloutStep) []plan.Action {
 			disableCreation = set.Annotations[clusterv1.DisableMachineCreateAnnotation] == "true"
 		}
 		if old && step.Replicas[i] == 0 && isEmpty(set.state) {
-			actions = append(actions, plan.Delete{Ref: plan.RefTo(setKind, set.MachineSet), ResourceVersion: set.GetResourceVersion(), Reason: "its template is outdated, and all its Machines are gone"})
+			actions = append(actions, plan.Delete{
+				Ref: plan.RefTo(setKind, set.MachineSet), ResourceVersion: set.GetResourceVersion(), Takes: plan.Nothing,
+				Reason: "its template is outdated, and all its Machines are gone",
+			})
 			continue
 		}
 		if scale := scaleSet(s, set, step.Replicas[i], disableCreation); scale != nil {

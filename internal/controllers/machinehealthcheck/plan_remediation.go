@@ -129,7 +129,10 @@ func deleteRequest(s Snapshot, machine *clusterv1.Machine) []plan.Action {
 	if existing == nil || existing.GetDeletionTimestamp() != nil || !ownedBy(existing, machine) {
 		return nil
 	}
-	return []plan.Action{plan.Delete{Ref: plan.RefTo(existing.GroupVersionKind(), existing), Reason: "Machine " + machine.Name + " needs no remediation any more", NoEvent: true}}
+	return []plan.Action{plan.Delete{
+		Ref: plan.RefTo(existing.GroupVersionKind(), existing), Takes: plan.Nothing,
+		Reason: "Machine " + machine.Name + " needs no remediation any more", NoEvent: true},
+	}
 }
 
 func ownedBy(object *contract.Object, machine *clusterv1.Machine) bool {

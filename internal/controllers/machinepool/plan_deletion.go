@@ -51,7 +51,9 @@ func deleteObject(s state, referenced ReferencedObject) *plan.Decision {
 	if object.GetDeletionTimestamp() != nil {
 		return new(plan.Wait(clusterv1.DeletingReason, message))
 	}
-	return new(plan.Act(clusterv1.DeletingReason, message, plan.Delete{Ref: plan.RefTo(object.GroupVersionKind(), object), Reason: "its MachinePool is being deleted"}))
+	return new(plan.Act(clusterv1.DeletingReason, message, plan.Delete{
+		Ref: plan.RefTo(object.GroupVersionKind(), object), Takes: plan.Elsewhere, Reason: "its MachinePool is being deleted",
+	}))
 }
 
 // deleteNodes returns nil if no Nodes are left, or if they cannot be deleted within the timeout. The Nodes of an orphaned

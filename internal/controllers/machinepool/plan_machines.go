@@ -12,6 +12,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/contract"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -98,7 +99,7 @@ func retiredMachineDeletes(s state) []plan.Action {
 		object := s.infraMachines[machine.Spec.InfrastructureRef]
 		retired := object == nil && !s.listsHost(machine.Spec.ProviderID) || object != nil && object.GetDeletionTimestamp() != nil
 		if retired && !machines.Deleting(machine) {
-			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: "its infrastructure machine was deleted"})
+			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(machineKind, machine), Takes: plan.Elsewhere, Reason: "its infrastructure machine was deleted"})
 		}
 	}
 	return deletes
@@ -124,7 +125,9 @@ func remediations(s state) []plan.Action {
 			continue
 		}
 		if machines.AwaitsRemediation(machine) && problem == nil {
-			actions = append(actions, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: "it is unhealthy and will be replaced"})
+			actions = append(actions, plan.Delete{
+				Ref: plan.RefTo(machineKind, machine), Takes: losses.OfMachine(s.Cluster, machine), Reason: "it is unhealthy and will be replaced",
+			})
 		}
 	}
 	return actions

@@ -80,7 +80,7 @@ func withoutTaint(taints []corev1.Taint, unwanted corev1.Taint) []corev1.Taint {
 }
 
 func deleteNode(s state, node *corev1.Node) plan.Action {
-	return plan.Delete{Ref: nodeRef(s, node), Reason: "its host has left the pool"}
+	return plan.Delete{Ref: nodeRef(s, node), Takes: plan.Nothing, Reason: "its host has left the pool"}
 }
 
 func nodeRef(s state, node *corev1.Node) plan.Ref {

@@ -14,6 +14,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/owners"
 	"github.com/slipway-project/slipway/internal/model/plan"
@@ -194,7 +195,9 @@ func surplusDeletes(s state) []plan.Action {
 			continue
 		}
 		if !volumes.Held(machine) {
-			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: "there are more Machines than spec.replicas"})
+			deletes = append(deletes, plan.Delete{
+				Ref: plan.RefTo(machineKind, machine), Takes: losses.OfMachine(s.Cluster, machine), Reason: "there are more Machines than spec.replicas",
+			})
 		}
 	}
 	return deletes

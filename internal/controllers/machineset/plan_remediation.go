@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
@@ -74,7 +75,9 @@ func remediate(s state) []plan.Action {
 	}
 	var deletes []plan.Action
 	for _, machine := range s.remediation.replace {
-		deletes = append(deletes, plan.Delete{Ref: plan.RefTo(machineKind, machine), Reason: "it is unhealthy and will be replaced"})
+		deletes = append(deletes, plan.Delete{
+			Ref: plan.RefTo(machineKind, machine), Takes: losses.OfMachine(s.Cluster, machine), Reason: "it is unhealthy and will be replaced",
+		})
 	}
 	if len(deletes) > 0 {
 		actions = append(actions, recordOrdinal(s, deletes)...)

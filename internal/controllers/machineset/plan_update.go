@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
@@ -257,7 +258,9 @@ func updateNext(s state, routes []route.Route) plan.Decision {
 			if _, waits := repair.Waits(machine); waits && inplace.RecordOf(machine).Damaged {
 				return route.Report(machine)
 			}
-			deletion := []plan.Action{plan.Delete{Ref: plan.RefTo(machineKind, machine), ResourceVersion: machine.ResourceVersion, Reason: reason}}
+			deletion := []plan.Action{plan.Delete{
+				Ref: plan.RefTo(machineKind, machine), ResourceVersion: machine.ResourceVersion, Takes: losses.OfMachine(s.Cluster, machine), Reason: reason},
+			}
 			return plan.Act(clusterv1.InPlaceUpdatingReason, "", append(recordOrdinal(s, deletion), deletion...)...)
 		}
 	}

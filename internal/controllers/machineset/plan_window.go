@@ -43,7 +43,8 @@ func unjoinedDeletes(s state) (deletes []plan.Action) {
 	for _, machine := range s.active {
 		if !machines.HasJoined(machine) {
 			deletes = append(deletes, plan.Delete{
-				Ref: plan.RefTo(machineKind, machine), ResourceVersion: machine.ResourceVersion, Reason: "it has not joined, and the template has changed",
+				Takes: plan.Elsewhere,
+				Ref:   plan.RefTo(machineKind, machine), ResourceVersion: machine.ResourceVersion, Reason: "it has not joined, and the template has changed",
 			})
 		}
 	}

@@ -122,7 +122,7 @@ func cleanUp(s state) plan.Decision {
 		actions = append(actions, remove)
 	}
 	if s.Secret.Name != "" {
-		actions = append(actions, plan.Delete{Ref: s.Secret, Reason: "the update has ended", NoEvent: true})
+		actions = append(actions, plan.Delete{Ref: s.Secret, Takes: plan.Nothing, Reason: "the update has ended", NoEvent: true})
 	}
 	var record inplace.Record
 	switch {

@@ -28,6 +28,9 @@ const (
 	Cancel    Verb = "stop the work on"
 )
 
+// SuccessorFails begins the error of an Uninstall that has not started.
+const SuccessorFails = "the earlier release stays, because its successor would fail: "
+
 // Run starts a job for an object, unless it has a running one.
 type Run struct {
 	Object plan.Ref
@@ -84,7 +87,7 @@ func (j *Job) RetryAt() time.Time {
 	longest := 30 * time.Minute
 	if !j.Failed() {
 		longest = first
-	} else if j.Err.Reason == helm.ReasonChartUnavailable {
+	} else if j.Err.Reason == helm.ReasonChartUnavailable || j.Err.Reason == helm.ReasonChartNotFound {
 		longest = 2 * time.Minute
 	}
 	return j.Ended.Add(min(first<<min(j.Failures, 10), longest))

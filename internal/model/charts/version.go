@@ -5,6 +5,8 @@ package charts
 import (
 	"strings"
 
+	"github.com/Masterminds/semver/v3"
+
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/helm"
 	"github.com/slipway-project/slipway/internal/model/records"
@@ -38,6 +40,18 @@ func ResolvedOf(chart *helmv1.HelmChartProxy) (_ Resolved, known bool) {
 	return asked, false
 }
 
+// IsExact reports whether the spec of a chart names this version, and no range.
+func (r Resolved) IsExact(chart *helmv1.HelmChartProxy) bool {
+	return strings.TrimPrefix(r.Version, "v") == strings.TrimPrefix(chart.Spec.Version, "v")
+}
+
+// IsOlder compares two versions of a chart; false if one is invalid.
+func IsOlder(a, b string) bool {
+	left, errLeft := semver.NewVersion(a)
+	right, errRight := semver.NewVersion(b)
+	return errLeft == nil && errRight == nil && left.LessThan(right)
+}
+
 // TemplateOf returns the value of TemplateAnnotation; empty for plain values, which can be compared directly.
 func TemplateOf(chart *helmv1.HelmChartProxy) string {
 	if !strings.Contains(chart.Spec.ValuesTemplate, "{{") {
@@ -53,7 +67,7 @@ func Outdated(release *helmv1.HelmReleaseProxy, chart *helmv1.HelmChartProxy, ge
 	}
 	wanted, template := release.Spec, TemplateOf(chart)
 	resolved, _ := ResolvedOf(chart)
-	wanted.RepoURL, wanted.ChartName, wanted.Version, wanted.ChartDigest = chart.Spec.RepoURL, chart.Spec.ChartName, resolved.Version, resolved.Digest
+	wanted.RepoURL, wanted.ChartName, wanted.Version = chart.Spec.RepoURL, chart.Spec.ChartName, resolved.Version
 	if template == "" {
 		wanted.Values = chart.Spec.ValuesTemplate
 	}

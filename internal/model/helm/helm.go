@@ -9,6 +9,8 @@ import (
 	"errors"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 )
 
@@ -79,6 +81,10 @@ type Request struct {
 	Mark string
 	// KubernetesVersion is for Render without a kubeconfig.
 	KubernetesVersion string
+	// Predecessor makes Render check an installation that follows the removal of that release. Successor takes over the claims that Uninstall keeps.
+	Predecessor, Successor types.NamespacedName
+	// Removal makes Render predict Uninstall. It then needs no chart, and returns only claims.
+	Removal bool
 }
 
 // Statuses of a release that callers distinguish.
@@ -107,12 +113,18 @@ type Rendered struct {
 	Deployed, Desired string
 	// Unchanged reports that Apply would make no revision.
 	Unchanged bool
+	// KeptClaims stay although the release drops them. LostClaims, of other provisioners, are deleted. Both are NAMESPACE/NAME.
+	KeptClaims, LostClaims []string
+	// ChangedCRDs are in the folder crds, and differ from the cluster's.
+	ChangedCRDs []string
 }
 
 // Reasons of an Error.
 const (
 	// ReasonChartUnavailable means that the repository does not deliver the chart.
 	ReasonChartUnavailable = "ChartUnavailable"
+	// ReasonChartNotFound means that the repository has answered without the chart or the version.
+	ReasonChartNotFound = "ChartNotFound"
 	// ReasonChartInvalid means that the archive or the values cannot be used.
 	ReasonChartInvalid = "ChartInvalid"
 	// ReasonChartOverLimit means that the chart needs too much memory or time.

@@ -39,7 +39,7 @@ func DeleteNodes(cluster *clusterv1.Cluster, nodes []corev1.Node) []plan.Action 
 	for _, node := range slices.SortedFunc(slices.Values(nodes), func(a, b corev1.Node) int { return strings.Compare(a.Name, b.Name) }) {
 		ref := plan.RefTo(NodeKind, &node)
 		ref.Cluster = types.NamespacedName{Namespace: cluster.Namespace, Name: cluster.Name}
-		actions = append(actions, plan.Delete{Ref: ref, Reason: "an earlier machine on Host " + HostOfNode(&node) + " has left it"})
+		actions = append(actions, plan.Delete{Ref: ref, Takes: plan.Nothing, Reason: "an earlier machine on Host " + HostOfNode(&node) + " has left it"})
 	}
 	return actions
 }

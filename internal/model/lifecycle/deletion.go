@@ -65,7 +65,9 @@ func DeleteDependents[T metav1.Object](kind schema.GroupVersionKind, owner metav
 	var deletes []plan.Action
 	for _, dependent := range dependents {
 		if dependent.GetDeletionTimestamp() == nil {
-			deletes = append(deletes, plan.Delete{Ref: plan.RefTo(dependentKind, dependent), Reason: fmt.Sprintf("its %s is being deleted", kind.Kind)})
+			deletes = append(deletes, plan.Delete{
+				Ref: plan.RefTo(dependentKind, dependent), Takes: plan.Elsewhere, Reason: fmt.Sprintf("its %s is being deleted", kind.Kind),
+			})
 		}
 	}
 	if len(deletes) > 0 {

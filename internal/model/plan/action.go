@@ -87,6 +87,7 @@ type Apply struct {
 type Patch struct {
 	Ref        Ref
 	Operations []PatchOperation
+	Takes      Loss `json:"-"`
 	Reason     string
 }
 
@@ -101,7 +102,8 @@ type PatchOperation struct {
 
 // Delete deletes the object with the UID in Ref, and no other object of the same name.
 type Delete struct {
-	Ref Ref
+	Ref   Ref
+	Takes Loss `json:"-"`
 	// ResourceVersion is a precondition; may be empty. It is for unused objects, which may be in use again
 	// when a delayed request arrives.
 	ResourceVersion string
@@ -126,6 +128,7 @@ type Evict struct {
 type Operate struct {
 	System    string
 	Operation Operation
+	Takes     Loss `json:"-"`
 	Reason    string
 	// NoEvent omits the action from the events of the reconciled object.
 	NoEvent bool

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -129,12 +128,4 @@ func Spare(decided plan.Decision, cluster *clusterv1.Cluster, list []*clusterv1.
 		return *Hold(CopyData, list...)
 	}
 	return decided
-}
-
-// HoldHost is the check of a provider whose object was deleted past its Machine, as in a foreground deletion. The arguments may be nil.
-func HoldHost(cluster *clusterv1.Cluster, machine *clusterv1.Machine, now time.Time) *plan.Decision {
-	if !Applies(cluster) || machine == nil || !Held(machine) {
-		return nil
-	}
-	return new(Hold(CopyData, machine).RecheckAt(now.Add(10 * time.Second)))
 }

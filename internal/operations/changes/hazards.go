@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/versions"
@@ -81,4 +82,15 @@ func clusterOf(object *unstructured.Unstructured) string {
 	}
 	name, _, _ := unstructured.NestedString(object.Object, "spec", "clusterName")
 	return cmp.Or(name, object.GetLabels()[clusterv1.ClusterNameLabel])
+}
+
+// SettingLosses describes the losses by new annotations of a Cluster.
+func (p Planner) SettingLosses(ctx context.Context, before, after client.Object) []string {
+	ctx, done := context.WithCancel(ctx)
+	defer done()
+	return simulate.SettingLosses(ctx, func() engine.Workloads {
+		p.only = client.ObjectKeyFromObject(after)
+		workloads, _ := p.ConnectWorkloads(ctx, map[string]bool{p.only.Namespace: true}) // the result says that the Services were not read
+		return workloads
+	}, before, after)
 }

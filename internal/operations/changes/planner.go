@@ -19,6 +19,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/extensions"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -84,6 +85,11 @@ func (p Planner) Validate(ctx context.Context, writes []Write) (*Proposal, error
 		if err != nil {
 			return nil, err
 		}
+		// A change may be needed to end the deletion. Without one, the user expects the object to stay.
+		if w.before != nil && w.before.GetDeletionTimestamp() != nil && !simulate.Diff(result.Before, result.After).Any() {
+			return nil, fmt.Errorf("%s is being deleted, which no apply stops; wait until it is gone and apply it again, or leave it out", w)
+		}
+		warnings = slices.DeleteFunc(warnings, func(text string) bool { return strings.Contains(text, keys.Policy) }) // the forecast has them all
 		if isNamespace(*w) && w.before == nil {
 			newNamespaces[w.Object.GetName()] = true
 		}

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/protection"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -40,8 +41,8 @@ func Delete(ctx context.Context, c client.Writer, cluster *clusterv1.Cluster) er
 
 func request(ctx context.Context, c client.Writer, cluster *clusterv1.Cluster, options ...client.DeleteOption) error {
 	key := client.ObjectKeyFromObject(cluster)
-	if protection.Protected(cluster) {
-		lift := shell.Command("kubectl annotate cluster %s%s %s-", key.Name, operations.NamespaceFlag(key.Namespace), clusterv1.DeletionProtectionAnnotation)
+	if !losses.Allowed(losses.OfCluster(cluster)) {
+		lift := shell.Command("kubectl annotate cluster %s%s %s-", key.Name, operations.NamespaceFlag(key.Namespace), protection.Key(cluster))
 		return &ProtectedError{key, lift}
 	}
 	options = append(options, client.Preconditions{UID: &cluster.UID}, client.PropagationPolicy(metav1.DeletePropagationBackground))

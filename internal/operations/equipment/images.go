@@ -33,3 +33,10 @@ func AnyLacksImages(ctx context.Context, engine containers.Options, names []stri
 		return err == nil && (image.Exists || !ours) && image.Labels[nodeimage.AddonsLabel] == ""
 	})
 }
+
+// NeedsImages is false for new addresses alone, which must not depend on each host being on.
+func (c Change) NeedsImages(before, after *clusterv1.Cluster) bool {
+	onlyAddresses := addons.Addresses(before) != addons.Addresses(after) && slices.Equal(addons.Selection(before), addons.Selection(after)) &&
+		addons.ReportOf(before).Addons[addons.LoadBalancer].State == addons.Installed
+	return c.Enable && !onlyAddresses && !HasImages(before)
+}

@@ -97,7 +97,7 @@ func (p Plan) needsHosts(tree clustertree.Tree) bool {
 }
 
 func (p *Plan) checkForecast(tree clustertree.Tree, forecast simulate.Forecast, force bool) error {
-	p.Warnings = append(p.Warnings, forecast.Warnings...)
+	p.Warnings = slices.Concat(forecast.Losses, p.Warnings, forecast.Warnings)
 	seen := map[string]bool{}
 	for _, pending := range forecast.Pending {
 		if pending.Reason == hostsv1.NoHostFitsReason && p.needsHosts(tree) && !force {

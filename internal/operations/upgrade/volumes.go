@@ -46,7 +46,7 @@ func (u Upgrader) VolumeWarnings(ctx context.Context, r Request) []string {
 			check(&pool, poolObstacle, tree.MachinesOfSet(&pool))
 		}
 	}
-	return volumes.FirstWarnings(slices.Concat(held, lost))
+	return volumes.FirstWarnings(slices.Concat(lost, held))
 }
 
 // isHeldAt reports whether local volumes keep a Machine at a version, to which the upgrade may then be taken back.

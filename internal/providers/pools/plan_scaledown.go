@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -104,11 +105,11 @@ func deleteHosts(s state, list []*host, reason string) []plan.Action {
 	actions := make([]plan.Action, len(list))
 	for i, h := range list {
 		if h.machine != nil {
-			actions[i] = plan.Delete{Ref: plan.RefTo(machineKind, h.machine), Reason: reason}
+			actions[i] = plan.Delete{Ref: plan.RefTo(machineKind, h.machine), Takes: losses.OfMachine(s.Cluster, h.machine), Reason: reason}
 			continue
 		}
 		// The precondition fails if a Machine has adopted the host in the meantime.
-		actions[i] = plan.Delete{Ref: plan.RefTo(s.hostKind, h), ResourceVersion: h.ResourceVersion, Reason: reason}
+		actions[i] = plan.Delete{Ref: plan.RefTo(s.hostKind, h), ResourceVersion: h.ResourceVersion, Takes: plan.Elsewhere, Reason: reason}
 	}
 	return actions
 }

@@ -5,7 +5,7 @@ package mutant
 // volumeMutants are defects of the guard of local volumes.
 var volumeMutants = []Mutant{
 	{
-		Name: "volume-without-last-check", Invariant: "no volume is lost unasked",
+		Name: "volume-without-last-check", Invariant: "no plan has a refused loss",
 		Scenario:    "a volume follows the consent and the deletion",
 		Description: "a deleted Machine does not wait for consent",
 		File:        "internal/controllers/machine/plan_deletion.go",
@@ -21,7 +21,7 @@ var volumeMutants = []Mutant{
 		New:         "strings.TrimSpace(name) != \"\"",
 	},
 	{
-		Name: "volume-surplus-worker", Invariant: "owners wait for consent",
+		Name: "volume-surplus-worker", Invariant: "no plan has a refused loss",
 		Scenario:    "a half-done rollout ends in place",
 		Description: "a MachineSet deletes a surplus Machine with a volume",
 		File:        "internal/controllers/machineset/plan.go",
@@ -29,7 +29,7 @@ var volumeMutants = []Mutant{
 		New:         "if true {",
 	},
 	{
-		Name: "volume-surplus-control-plane", Invariant: "owners wait for consent",
+		Name: "volume-surplus-control-plane", Invariant: "no plan has a refused loss",
 		Scenario:    "a volume appears during a rollout of the control plane",
 		Description: "a control plane deletes a Machine with a volume",
 		File:        "internal/controllers/kubeadmcontrolplane/plan_scale.go",
@@ -37,7 +37,7 @@ var volumeMutants = []Mutant{
 		New:         "holdForVolumes(s, machine); false",
 	},
 	{
-		Name: "volume-repair", Invariant: "owners wait for consent",
+		Name: "volume-repair", Invariant: "no plan has a refused loss",
 		Scenario:    "a worker with a volume dies",
 		Description: "a repair deletes a Machine with a volume",
 		File:        "internal/controllers/machineset/plan_remediation.go",
@@ -45,7 +45,7 @@ var volumeMutants = []Mutant{
 		New:         "case false:",
 	},
 	{
-		Name: "volume-failed-update", Invariant: "owners wait for consent",
+		Name: "volume-failed-update", Invariant: "no plan has a refused loss",
 		Scenario:    "an update of a worker with a volume fails",
 		Description: "a failed update in place falls back to a replacement without consent",
 		File:        "internal/controllers/machineset/plan_update.go",

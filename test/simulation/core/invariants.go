@@ -17,6 +17,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/governor"
+	"github.com/slipway-project/slipway/internal/model/losses"
 )
 
 // Violation reports an invariant that did not hold.
@@ -57,6 +58,7 @@ const (
 	invariantEviction                 = "Pods are evicted before their host is deleted"
 	invariantDeleteAnnotation         = "Machines with the delete annotation are deleted first"
 	invariantBoundedWork              = "the number of reconciles is bounded"
+	invariantNoRefusedLoss            = "no plan has a refused loss"
 	invariantGovernorIdle             = "the governor stops no legitimate change"
 	invariantObservedGeneration       = "observedGeneration was really observed"
 	InvariantConvergence              = "the clusters converge"
@@ -105,6 +107,9 @@ func (inv *Invariants) checkReconcile(result engine.ReconcileResult) {
 	}
 	if result.Failure != nil && strings.HasSuffix(result.Failure.Reason, governor.HeldReason) {
 		sim.ReportViolation(invariantGovernorIdle, "%s: %s", sim.Actor, result.Failure.Message)
+	}
+	if result.Failure != nil && result.Failure.Reason == losses.RefusedReason {
+		sim.ReportViolation(invariantNoRefusedLoss, "%s: %s", sim.Actor, result.Failure.Message)
 	}
 	inv.CheckNoSecret(result.Outcome.Message, "an outcome")
 	for _, action := range result.Applied {

@@ -92,11 +92,11 @@ func planDeletion(s state) plan.Decision {
 	if s.ownsBalancer {
 		return plan.Act(clusterv1.DeletingReason, "", operate(
 			operations.DeleteLoadBalancer{ManagementID: s.id, Ref: s.target, Cluster: s.balancer.Cluster, OwnerUID: s.balancer.OwnerUID},
-			fmt.Sprintf("its %s is being deleted", s.kind.Kind)))
+			fmt.Sprintf("its %s is being deleted", s.kind.Kind)).Taking(plan.Elsewhere))
 	}
 	// Delete the network before the finalizer is removed: if this was the last cluster, nothing would do so later.
 	// Clusters that are being created are not affected, because they create the network when they need it.
-	network := operate(operations.DeleteUnusedNetwork{ManagementID: s.id, Ref: s.target}, "the last cluster that used it is deleted")
+	network := operate(operations.DeleteUnusedNetwork{ManagementID: s.id, Ref: s.target}, "the last cluster that used it is deleted").Taking(plan.Nothing)
 	finish.Actions = append([]plan.Action{network}, finish.Actions...)
 	return finish
 }

@@ -12,8 +12,8 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
 )
@@ -102,11 +102,12 @@ func planDeletion(s state) plan.Decision {
 		ownerUID, left = s.container.VolumeOwnerUID, s.container.VolumeExists && s.container.VolumeBelongsTo(s.uid, s.referenced)
 	}
 	if left {
-		if hold := volumes.HoldHost(s.Cluster, s.Machine, s.Now); hold != nil {
+		loss := losses.OfMachine(s.Cluster, s.Machine)
+		if hold := losses.HoldHost(loss, s.Now); hold != nil {
 			return *hold
 		}
 		return plan.Act(clusterv1.DeletingReason, "", operate(operations.DeleteMachine{ManagementID: s.id, Ref: s.target, Machine: s.key, OwnerUID: ownerUID},
-			fmt.Sprintf("its %s is being deleted", s.kind.Kind)))
+			fmt.Sprintf("its %s is being deleted", s.kind.Kind)).Taking(loss))
 	}
 	return finish
 }

@@ -106,7 +106,8 @@ func planRelease(s Snapshot) plan.Decision {
 	if failure := s.LastFailure; failure.OfOperation(operations.Clean{}) && failure.Count >= cleanAttempts {
 		return quarantine("the clean-up failed: "+failure.Message, "it cannot be cleaned")
 	}
-	return plan.Act(string(hostsv1.HostCleaning), "the host is being cleaned", operations.Do(operations.Clean{On: on(s)}, "its claim is released"))
+	return plan.Act(string(hostsv1.HostCleaning), "the host is being cleaned",
+		operations.Do(operations.Clean{On: on(s)}, "its claim is released").Taking(plan.Elsewhere))
 }
 
 func on(s Snapshot) operations.On {

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/plan"
-	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // recheckInterval applies to inputs without events: hosts, bundles, and the Nodes of other Machines.
@@ -88,10 +88,12 @@ func planDeletion(s Snapshot) plan.Decision {
 	case !hosts.Holds(s.HostMachine, s.Host):
 		return finish("no Host has its claim")
 	case s.Host.Spec.Claim.Phase == hostsv1.ClaimActive:
-		if hold := volumes.HoldHost(s.Cluster, s.Machine, s.Now); hold != nil {
+		loss := losses.OfMachine(s.Cluster, s.Machine)
+		if hold := losses.HoldHost(loss, s.Now); hold != nil {
 			return *hold
 		}
 		release := hosts.SetPhase(s.Host, hostsv1.ClaimReleasing, "", "its HostMachine is being deleted")
+		release.Takes = loss
 		if isPlaced(s) && s.Machine != nil && s.Cluster != nil && s.Cluster.DeletionTimestamp == nil {
 			release.Operations = append(release.Operations, need(s).RememberCluster(s.Host)...)
 		}
