@@ -183,6 +183,9 @@ shards:
 - name: sim-addons
   steps:
   - {name: addons, run: make sim KIND=addons}
+- name: sim-charts
+  steps:
+  - {name: charts, run: make sim KIND=charts}
 - name: sim-rebuilds
   steps:
   - {name: rebuilds, run: make sim KIND=rebuilds}

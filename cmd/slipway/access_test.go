@@ -98,7 +98,9 @@ func TestTeammates(t *testing.T) {
 	viewer.forgetCertificates()
 	viewer.expectKubectl("get --raw /api", "the management cluster does not answer")
 	admin.expect(0, "up --detach --no-controllers --listen-address 127.0.0.3")
-	admin.expectKubectl("get clusterrole slipway-users-view -o yaml", "view-workload")
+	if role, _ := admin.kubectl("", "get clusterrole slipway-users-view -o yaml"); !strings.Contains(role, "list") || strings.Contains(role, "view-workload") {
+		t.Errorf("earlier viewers must read the new kinds, and no workload cluster:\n%s", role)
+	}
 	admin.grant("alice --edit team").expect(0, "get clusters")
 	moved := fmt.Sprintf("get clusters --server https://127.0.0.3:%d", server.APIServerPort)
 	bob.mustKubectl("", moved)

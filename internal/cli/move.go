@@ -135,18 +135,19 @@ func (t *tool) moveOptions(ctx context.Context, m *managementCluster, flags move
 		return options, err
 	}
 	if flags.fromFile != "" {
-		options.Target = own
+		options.Target = moveprobe.ForEarlierRoles(own)
 		return options, nil
 	}
 	if namespace := options.Selection.Namespace; namespace != "" && apierrors.IsNotFound(own.Get(ctx, client.ObjectKey{Name: namespace}, &corev1.Namespace{})) {
 		return options, fmt.Errorf("the source has no namespace %q; list its clusters with: slipway get clusters -A", namespace)
 	}
-	options.Source = own
+	options.Source = moveprobe.ForEarlierRoles(own)
 	if flags.toFile != "" {
 		options.TargetName, err = filepath.Abs(flags.toFile)
 	}
 	if flags.to != "" {
 		options.Target, options.TargetName, err = connectMoveTarget(ctx, flags.to, flags.toContext)
+		options.Target = moveprobe.ForEarlierRoles(options.Target)
 		if err != nil && flags.rollback {
 			err = withHint(err, "To roll back without the target: %s", flags.without("to").without("to-context").commandLine())
 		}

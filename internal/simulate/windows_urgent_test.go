@@ -3,13 +3,18 @@
 package simulate
 
 import (
+	"k8s.io/apimachinery/pkg/util/version"
+	"slices"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
@@ -54,5 +59,54 @@ func TestLaterGroupScalesBetweenWindows(t *testing.T) {
 	edit(func(_, _, second map[string]any) { second["replicas"] = int64(2) })
 	if created := s.hosts[before:]; len(created) != 1 || created[0].Version != next {
 		t.Errorf("got %v, want one machine with %s; pending: %v", created, next, s.Report(false).Pending)
+	}
+}
+
+func TestRepairsKeepTheVersionInAFreeze(t *testing.T) {
+	for _, step := range []func(*version.Version) *version.Version{
+		func(v *version.Version) *version.Version { return v.AddMinor(1).WithPatch(0) },
+		func(v *version.Version) *version.Version { return v.WithPatch(v.Patch() + 1) },
+	} {
+		s := demoSimulator(t)
+		count, running := len(s.machineObjects()), s.machineObjects()[0].Spec.Version
+		next := "v" + step(version.MustParse(running)).String()
+		expect := func(want string) {
+			t.Helper()
+			s.run(t)
+			all := s.machineObjects()
+			if len(all) != count || slices.ContainsFunc(all, func(m *clusterv1.Machine) bool { return m.Spec.Version != want || !m.Status.NodeRef.IsDefined() }) {
+				t.Fatalf("want %d Nodes with %s:\n%s", count, want, s.Report(false).Text())
+			}
+		}
+		s.forceApply(t, policyWith(alwaysFrozen))
+		s.edit(t, "KubeadmControlPlane", "default", s.clusterObjects()[0].Spec.ControlPlaneRef.Name, func(spec map[string]any) { spec["version"] = next })
+		s.edit(t, "MachineDeployment", "default", "demo-workers", func(spec map[string]any) { _ = unstructured.SetNestedField(spec, next, "template", "spec", "version") })
+		for _, controlPlane := range []bool{true, false} {
+			expect(running)
+			all := s.machineObjects()
+			lost := all[slices.IndexFunc(all, func(m *clusterv1.Machine) bool { return machines.IsControlPlane(m) == controlPlane })]
+			if err := s.Store.Delete(t.Context(), lost.DeepCopy()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		expect(running)
+		s.forceApply(t, policyWith("timeZone: UTC"))
+		expect(next)
+	}
+}
+
+// The autoscaler removes no Node of a group in which a MachineSet of another revision has replicas.
+func TestHeldRolloutHasOneRevision(t *testing.T) {
+	s := demoSimulator(t)
+	s.forceApply(t, policyWith(alwaysFrozen))
+	s.edit(t, "MachineDeployment", "default", "demo-workers", func(spec map[string]any) {
+		_ = unstructured.SetNestedField(spec, "other", "template", "spec", "failureDomain")
+	})
+	s.run(t)
+	all, want := s.Store.All(s.firstOf("MachineSet").GroupVersionKind().GroupKind()), s.firstOf("MachineDeployment").GetAnnotations()[clusterv1.RevisionAnnotation]
+	for _, set := range all {
+		if got := set.GetAnnotations()[clusterv1.RevisionAnnotation]; got != want || len(all) != 2 {
+			t.Errorf("one of %d MachineSets has the revision %s, want %s", len(all), got, want)
+		}
 	}
 }

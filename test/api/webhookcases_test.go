@@ -213,6 +213,12 @@ var otherRules = []webhookRule{
 	inCRD("the prefix fits the address", rejected("IPAddress", "an IPv4 address has 32 bits", "spec.prefix=33")),
 	inCRD("the prefix fits the address", accepted("IPAddress", "spec.address='fd00::5'", "spec.prefix=128")),
 	inCRD("the prefix fits the address", rejected("IPAddress", "less than or equal to 128", "spec.address='fd00::5'", "spec.prefix=129")),
+	setting("annotations={slipway.dev/delete-protection: 'false'}").warns("did you mean slipway.dev/deletion-protection?"),
+	setting("annotations={slipway.dev/nothing-like-it: a}").warns("nothing-like-it is unknown"),
+	setting("annotations={slipway.dev/addons: 'storage,loadbalancer'}").warns("some of storage,load-balancer,metrics"),
+	setting("annotations={slipway.dev/safe-defaults: 'true'}").warns("it is for: KubeadmControlPlane"),
+	setting("labels={slipway.dev/network-policies: 'true'}").warns("make it an annotation"),
+	setting("annotations={slipway.dev/network-policies: 'True', slipway.dev/moves: '1', example.com/addons: a}"),
 	inCRD("the pool is that of the claim", accepted("IPAddress", "spec.claimRef.name=stored", "spec.poolRef.name=other")).warns("spec.poolRef is another pool"),
 	inCRD("the pool is that of the claim", accepted("IPAddress", "spec.claimRef.name=stored")),
 	inCRD("the claim may be missing", accepted("IPAddress", "spec.poolRef.name=other")),
@@ -235,4 +241,8 @@ var otherRules = []webhookRule{
 	inCRD("the template is immutable", rejected("DockerClusterTemplate", "make another template", "spec.template.spec.failureDomains=[{name: fd2}]").onUpdate()),
 	inCRD("the template is immutable", rejected("DevMachineTemplate", "make another template", "spec.template.spec.backend.docker.customImage=other").onUpdate()),
 	inCRD("the template is immutable", rejected("DevClusterTemplate", "make another template", "spec.template.spec.backend.docker.failureDomains=[{name: a}]").onUpdate()),
+}
+
+func setting(metadata string) webhookRule {
+	return inCRD("Slipway's settings are understood", accepted("Cluster", "metadata."+metadata))
 }

@@ -130,6 +130,9 @@ func (r *Repository) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 		http.NotFound(w, request)
 		return
 	}
+	if strings.HasSuffix(request.URL.Path, ".tgz") && !strings.Contains(request.Header.Get("Accept"), "application/octet-stream") {
+		found.content = []byte(`{"name": "an asset"}`) // as GitHub's API answers
+	}
 	w.Header().Set("Content-Type", found.mediaType)
 	w.Header().Set("Docker-Content-Digest", found.digest())
 	http.ServeContent(w, request, "", time.Time{}, bytes.NewReader(found.content))

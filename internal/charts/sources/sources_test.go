@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -37,6 +38,10 @@ func expect(t *testing.T, f *Fetcher, source helm.Source, want string) Package {
 	_, noVersion := semver.StrictNewVersion(want)
 	if err == nil && found.Version != want || err != nil && (noVersion == nil || !strings.Contains(err.Error(), want)) {
 		t.Errorf("%s, version %q: got %q, %v; want %s", source.RepoURL, source.Version, found.Version, err, want)
+	}
+	if regexp.MustCompile("no version matches|no chart of this name|neither a version|: not found").MatchString(fmt.Sprint(err)) && len(source.Archive) == 0 &&
+		helm.WithReason("", err).Reason != helm.ReasonChartNotFound {
+		t.Errorf("a plan would pass despite: %v", err)
 	}
 	if err != nil && strings.Contains(err.Error(), "s3cret") {
 		t.Errorf("the error has a secret: %v", err)

@@ -77,7 +77,7 @@ func (r Rollout[T]) continueCommand(entries []string) string {
 }
 
 func (r Rollout[T]) record(open []string) []plan.Action {
-	text := strings.Join(slices.Sorted(slices.Values(open[:min(len(open), maxRecorded)])), ",")
+	text := strings.Join(slices.Compact(slices.Sorted(slices.Values(open[:min(len(open), maxRecorded)]))), ",")
 	switch text {
 	case r.Owner.GetAnnotations()[RecordAnnotation]:
 		return nil

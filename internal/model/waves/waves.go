@@ -92,14 +92,15 @@ func (r Rollout[T]) Step() (step Step[T]) {
 	case !r.Limits.Limited:
 		next = slices.Concat(in[Broken], in[Waiting])
 	case len(in[Broken]) > 0:
-		next = take(prefer(in[Broken], r.isCanary), size-len(in[Changing]))
+		next = r.take(prefer(in[Broken], r.isCanary), size-len(in[Changing]))
 	case len(step.Holding)+len(lost) == 0:
-		next = take(first, size)
+		next = r.take(first, size)
 	}
 	step.Next, step.First, step.Continue = values(next), values(first), r.continueCommand(entriesOf(in[Changing]))
 	var open []string
 	if r.Limits.Limited && step.Left+len(in[Later])+len(in[Unknown]) > len(next) {
-		open = slices.Concat(lost, entriesOf(in[Changing]), entriesOf(next), r.stillRecorded(in[Unknown]))
+		open = slices.Concat(lost, entriesOf(in[Changing]), entriesOf(next), r.stillRecorded(in[Unknown]),
+			r.stillRecorded(where(in[Waiting], func(m Member[T]) bool { return m.Unhealthy })))
 		if len(lost) > 0 && step.Left > 0 {
 			step.Lost = r.lostMessage(lost)
 		}
@@ -120,8 +121,9 @@ func (r Rollout[T]) isCanary(m Member[T]) bool {
 	return r.Limits.First == nil || r.Limits.First.Matches(labels.Set(m.Labels))
 }
 
-func take[T any](candidates []Member[T], size int) []Member[T] {
+func (r Rollout[T]) take(candidates []Member[T], size int) []Member[T] {
 	ready := prefer(where(candidates, func(m Member[T]) bool { return !m.Delayed }), func(m Member[T]) bool { return m.Begun })
+	ready = prefer(ready, func(m Member[T]) bool { return m.Begun && m.Unhealthy && Recorded(r.Owner, m.Name) })
 	ordered := append(where(ready, func(m Member[T]) bool { return m.Unhealthy }), where(ready, func(m Member[T]) bool { return !m.Unhealthy })...)
 	return ordered[:max(0, min(size, len(ordered)))]
 }

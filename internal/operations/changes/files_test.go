@@ -179,3 +179,14 @@ func TestWorkerDowngrade(t *testing.T) {
 		}
 	}
 }
+
+func TestApplyOfADeletedClusterIsRefused(t *testing.T) {
+	f := newFixture(t)
+	held := edited(demoCluster, "labels:", "finalizers: [example.com/test], labels:")
+	f.apply(held, "finalizers")
+	if err := f.Client.Delete(t.Context(), &clusterv1.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: f.Namespace, Name: "demo"}}); err != nil {
+		t.Fatal(err)
+	}
+	f.apply(held, "is being deleted, which no apply stops")
+	f.apply(edited(held, "team: a", "team: b"), "Losses:", "Blocked Deleting")
+}

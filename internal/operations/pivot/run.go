@@ -63,7 +63,8 @@ func Run(ctx context.Context, o Options) (report move.Report, err error) {
 
 func (o Options) moveOptions() move.Options {
 	return move.Options{
-		Source: o.Source, Target: o.Target, Probe: moveprobe.Check, Progress: o.Detail, Patience: o.Patience, AcceptChanges: o.AcceptChanges, HostsFollow: true,
+		Source: moveprobe.ForEarlierRoles(o.Source), Target: o.Target,
+		Probe: moveprobe.Check, Progress: o.Detail, Patience: o.Patience, AcceptChanges: o.AcceptChanges, HostsFollow: true,
 		TargetName: o.TargetName,
 	}
 }

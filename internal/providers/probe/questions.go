@@ -7,7 +7,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/slipway-project/slipway/internal/model/charts"
+	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/providers/probe/needs"
 )
 
@@ -20,9 +23,14 @@ const (
 	AnsweredKey = "answered"
 	// SafeDefaultsKey is added with it, except by versions that do not give new machines the safe defaults.
 	SafeDefaultsKey = "safe-defaults"
+	// UnusedKindsKey lists the NewerKinds without objects. A process that can list all namespaces adds it to an empty list of questions.
+	UnusedKindsKey = "unused-kinds"
 	// MaxQuestions limits the connections that one ConfigMap causes. Further questions get no answer.
 	MaxQuestions = 100
 )
+
+// NewerKinds are missing in the roles that users have written for moves with earlier versions.
+var NewerKinds = []schema.GroupVersionKind{charts.ChartKind, charts.ReleaseKind, windows.PolicyKind}
 
 // Provider is a built-in provider, with its name in the flag --disable.
 type Provider string

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -138,6 +140,17 @@ func (r *Responder) checkAll(ctx context.Context, asked *corev1.ConfigMap) []pla
 		})
 	}
 	checks.Wait()
+	var unused []string
+	for _, kind := range NewerKinds {
+		list := &unstructured.UnstructuredList{}
+		list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
+		if len(questions) == 0 && r.Client.List(ctx, list, client.Limit(1)) == nil && len(list.Items) == 0 {
+			unused = append(unused, kind.Kind)
+		}
+	}
+	if len(unused) > 0 {
+		patch = append(patch, plan.PatchOperation{Op: "add", Path: "/data/" + UnusedKindsKey, Value: strings.Join(unused, ",")})
+	}
 	return append(patch, plan.PatchOperation{Op: "add", Path: "/data/" + SafeDefaultsKey, Value: "true"},
 		plan.PatchOperation{Op: "add", Path: "/data/" + AnsweredKey, Value: "true"})
 }

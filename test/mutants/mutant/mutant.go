@@ -56,6 +56,7 @@ func All() []Mutant {
 		ofKind("hosts", hostMutants), ofKind("extensions", extensionMutants), ofKind("moves", moveMutants),
 		ofKind("restores", restoreMutants), ofKind("updates", updateMutants), ofKind("mixed", mixedMutants), ofKind("volumes", volumeMutants),
 		ofKind("windows", windowMutants), ofKind("reboots", rebootMutants), ofKind("addons", addonMutants), ofKind("rebuilds", rebuildMutants),
+		ofKind("charts", chartMutants),
 	)
 }
 

@@ -29,7 +29,7 @@ const (
 
 // isReconciled reports whether a controller is responsible for a namespace.
 func isReconciled(controller, namespace string) bool {
-	return namespace != FleetNamespace || controller == "topology"
+	return namespace != FleetNamespace || controller == "topology" || strings.HasPrefix(controller, "helm")
 }
 
 func (sim *Simulation) applyFleet() {

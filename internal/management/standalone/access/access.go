@@ -115,7 +115,7 @@ func (m Manager) Grant(ctx context.Context, request Request, deliver func(user U
 			return err
 		}
 	}
-	if err := install.Objects(ctx, m.Config, sharedObjects()); err != nil {
+	if err := installRoles(ctx, m.Config, true); err != nil {
 		return err
 	}
 	// The account comes first, so that only one of two requests for a name continues.
@@ -138,18 +138,25 @@ func (m Manager) Grant(ctx context.Context, request Request, deliver func(user U
 	return nil
 }
 
-// UpdateRoles gives the users of an earlier version the rights of this one. Without users it writes nothing.
+// UpdateRoles extends the roles of an earlier version to the kinds of this one. Without users it writes nothing.
 func UpdateRoles(ctx context.Context, config *rest.Config) error {
+	return installRoles(ctx, config, false)
+}
+
+func installRoles(ctx context.Context, config *rest.Config, create bool) error {
 	api, err := kubernetes.NewForConfig(config)
 	if err != nil {
 		return err
 	}
-	if _, err := api.RbacV1().ClusterRoles().Get(ctx, viewRole, metav1.GetOptions{}); apierrors.IsNotFound(err) {
-		return nil
-	} else if err != nil {
-		return fmt.Errorf("read ClusterRole %s: %w", viewRole, err)
+	switch earlier, err := api.RbacV1().ClusterRoles().Get(ctx, earlierViewRole, metav1.GetOptions{}); {
+	case err == nil:
+		return install.Objects(ctx, config, sharedObjects(earlier.Rules))
+	case !apierrors.IsNotFound(err):
+		return fmt.Errorf("read ClusterRole %s: %w", earlierViewRole, err)
+	case create:
+		return install.Objects(ctx, config, sharedObjects([]rbacv1.PolicyRule{personal.Viewer.Rule()}))
 	}
-	return install.Objects(ctx, config, sharedObjects())
+	return nil
 }
 
 // checkNamespace refuses the namespaces of providers, whose Secrets configure programs on the host.
@@ -240,7 +247,7 @@ func (m Manager) List(ctx context.Context) ([]User, error) {
 			user.Edit = append(user.Edit, binding.Namespace)
 		case user != nil && binding.RoleRef.Name == adminRole:
 			user.Admin = append(user.Admin, binding.Namespace)
-		case user != nil && binding.RoleRef.Name == viewRole:
+		case user != nil && (binding.RoleRef.Name == viewRole || binding.RoleRef.Name == earlierViewRole):
 			user.View = append(user.View, binding.Namespace)
 		}
 	}

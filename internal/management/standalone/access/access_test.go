@@ -3,11 +3,16 @@
 package access
 
 import (
+	"fmt"
 	"net"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+
+	"github.com/slipway-project/slipway/internal/model/personal"
 )
 
 func TestRequestCheck(t *testing.T) {
@@ -69,4 +74,16 @@ func FuzzServerURL(f *testing.F) {
 			t.Errorf("%q became %q: %v", given, text, err)
 		}
 	})
+}
+
+func TestUpdateNeitherGrantsNorRevokesWorkloadAccess(t *testing.T) {
+	for had, earlier := range map[bool][]rbacv1.PolicyRule{false: {{Verbs: []string{"get"}}}, true: {personal.Viewer.Rule()}} {
+		has := map[string]bool{}
+		for _, object := range sharedObjects(earlier) {
+			has[object.GetName()] = strings.Contains(fmt.Sprint(object), personal.Viewer.Verb())
+		}
+		if has[earlierViewRole] != had || !has[viewRole] {
+			t.Errorf("access before: %t; after: %v", had, has)
+		}
+	}
 }

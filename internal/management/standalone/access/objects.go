@@ -3,6 +3,8 @@
 package access
 
 import (
+	"slices"
+
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -16,7 +18,9 @@ import (
 
 const (
 	editRole = "slipway-users-edit"
-	viewRole = "slipway-users-view"
+	viewRole = "slipway-users-viewer"
+	// earlierViewRole is that of earlier versions. Its users may be from before personal kubeconfigs, and must not gain them by an update.
+	earlierViewRole = "slipway-users-view"
 	// adminRole is viewRole for administrators of the workload clusters.
 	adminRole = "slipway-users-admin"
 	// kindsRole has the only rights outside namespaces: slipway plan reads the CRDs, and personal certificates need requests.
@@ -33,14 +37,18 @@ var clusterGroups = []string{
 
 // sharedObjects returns the objects that all users need. Kubernetes' roles edit and view do not fit: the first may
 // create tokens and Deployments, which slipway up runs as programs of providers.
-func sharedObjects() []client.Object {
+func sharedObjects(earlier []rbacv1.PolicyRule) []client.Object {
 	read, write := []string{"get", "list", "watch"}, []string{"create", "update", "patch", "delete", "deletecollection"}
 	view := []rbacv1.PolicyRule{
 		{APIGroups: clusterGroups, Resources: []string{rbacv1.ResourceAll}, Verbs: read},
 		{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: read},
 		{APIGroups: []string{"", "events.k8s.io"}, Resources: []string{"events"}, Verbs: read},
 		{APIGroups: []string{""}, Resources: []string{"namespaces"}, Verbs: []string{"get"}},
-		personal.Viewer.Rule(),
+	}
+	earlierView := slices.Clip(view)
+	view = append(earlierView, personal.Viewer.Rule())
+	if slices.ContainsFunc(earlier, func(rule rbacv1.PolicyRule) bool { return slices.Contains(rule.Verbs, personal.Viewer.Verb()) }) {
+		earlierView = view
 	}
 	admin := append([]rbacv1.PolicyRule{personal.Admin.Rule()}, view...)
 	edit := append([]rbacv1.PolicyRule{
@@ -55,6 +63,7 @@ func sharedObjects() []client.Object {
 	objects := append(classPolicy(),
 		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: Namespace}},
 		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: viewRole}, Rules: view},
+		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: earlierViewRole}, Rules: earlierView},
 		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: adminRole}, Rules: admin},
 		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: editRole}, Rules: edit},
 		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: kindsRole}, Rules: kinds},

@@ -105,6 +105,8 @@ func Check(ctx context.Context, c client.Client, spec creation.Spec, objects []*
 			creation.KeepDefaults(object, live)
 			keepCertificateRenewal(object, live)
 			creation.KeepPodMetadata(object, live)
+		} else if err := checkEncryption(ctx, c, object); err != nil {
+			return err
 		} else {
 			object.SetResourceVersion(operations.OnlyIfNew)
 		}

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -29,7 +31,7 @@ func TestOnServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	config := servers.StartManagement(t, servers.CRDs(t, "Cluster", "DockerCluster", "DockerMachineTemplate", "DevCluster", "DevMachineTemplate",
-		"KubeadmControlPlane", "KubeadmConfigTemplate", "MachineDeployment", "MachineHealthCheck", "ClusterResourceSet")...).AdminConfig()
+		"KubeadmControlPlane", "KubeadmConfigTemplate", "MachineDeployment", "MachineHealthCheck", "ClusterResourceSet", "MaintenancePolicy")...).AdminConfig()
 	config.QPS = -1
 	c, err := client.New(config, client.Options{Scheme: scheme})
 	if err != nil {
@@ -37,8 +39,18 @@ func TestOnServer(t *testing.T) {
 	}
 	t.Run("labels", func(t *testing.T) { testLabels(t, c) }) // first, while the namespace has no Pod network
 	t.Run("repairs", func(t *testing.T) { testRepairsAreKept(t, c) })
+	t.Run("earlier controllers", func(t *testing.T) {
+		spec := newClusterSpec(t, func(r *creation.Request) { r.Name = "encrypted" })
+		if _, err := CheckedManifests(t.Context(), withoutNewerKinds{c}, &spec); !strings.Contains(fmt.Sprint(err), "too old to encrypt") {
+			t.Errorf("got %v", err)
+		}
+	})
 	t.Run("twins", func(t *testing.T) { testTwins(t, c) })
 }
+
+type withoutNewerKinds struct{ client.Client }
+
+func (withoutNewerKinds) RESTMapper() meta.RESTMapper { return meta.NewDefaultRESTMapper(nil) }
 
 func newClusterSpec(t *testing.T, change func(*creation.Request)) creation.Spec {
 	t.Helper()

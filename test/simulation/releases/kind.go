@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package releases has the simulation runs in which a Helm chart reaches a fleet in waves.
+package releases
+
+import "github.com/slipway-project/slipway/test/simulation/core"
+
+// Kind describes these runs for the driver.
+var Kind = &core.Kind{Name: "charts", SeedsInCI: 8, DrawRandom: drawSteps, Play: play}
+
+func init() { core.AddSteps(chartSteps) }
+
+// The invariants that these runs add.
+const (
+	invariantFailureStays = "a broken chart reaches one Cluster"
+	invariantReleaseStays = "a selected Cluster keeps its release"
+)
