@@ -670,6 +670,7 @@ rules:
   verbs:
   - get
   - list
+  - patch
   - watch
 - apiGroups:
   - maintenance.slipway.dev
@@ -1266,17 +1267,19 @@ spec:
       resources:
       - '*'
   validations:
-  - expression: oldObject.metadata.?annotations[?"slipway.dev/deletion-protection"].orValue("false")
-      == "false" || "clusterctl.cluster.x-k8s.io/delete-for-move" in oldObject.metadata.annotations
-      || has(oldObject.metadata.deletionTimestamp)
+  - expression: size(oldObject.metadata.?annotations.orValue({}).filter(k, k.matches("(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(deletion-.{7,13}|.{7,13}rotection)$")
+      && oldObject.metadata.annotations[k] != "false")) == 0 || "clusterctl.cluster.x-k8s.io/delete-for-move"
+      in oldObject.metadata.annotations || has(oldObject.metadata.deletionTimestamp)
     message: 'slipway: protected from deletion; remove the annotation slipway.dev/deletion-protection
       from the Cluster'
     messageExpression: '"slipway: " + request.kind.kind + " " + oldObject.metadata.name
       + " is protected from deletion; to lift that, run: kubectl annotate " + (request.kind.kind
-      == "Cluster" ? "cluster " + oldObject.metadata.name : oldObject.metadata.annotations["slipway.dev/deletion-protection"]
+      == "Cluster" ? "cluster " + oldObject.metadata.name : oldObject.metadata.annotations[?"slipway.dev/deletion-protection"].orValue("")
       == "inherited" ? "cluster " + oldObject.metadata.labels["cluster.x-k8s.io/cluster-name"]
       : request.resource.resource + "." + request.resource.group + " " + oldObject.metadata.name)
-      + " -n " + oldObject.metadata.namespace + " slipway.dev/deletion-protection-"'
+      + " -n " + oldObject.metadata.namespace + " " + oldObject.metadata.?annotations.orValue({}).filter(k,
+      k.matches("(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(deletion-.{7,13}|.{7,13}rotection)$")
+      && oldObject.metadata.annotations[k] != "false")[0] + "-"'
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -1332,15 +1335,16 @@ spec:
     apiVersion: cluster.x-k8s.io/v1beta2
     kind: Cluster
   validations:
-  - expression: params.metadata.?annotations[?"slipway.dev/deletion-protection"].orValue("false")
-      == "false" || "clusterctl.cluster.x-k8s.io/delete-for-move" in params.metadata.annotations
-      || has(params.metadata.deletionTimestamp)
+  - expression: size(params.metadata.?annotations.orValue({}).filter(k, k.matches("(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(deletion-.{7,13}|.{7,13}rotection)$")
+      && params.metadata.annotations[k] != "false")) == 0 || "clusterctl.cluster.x-k8s.io/delete-for-move"
+      in params.metadata.annotations || has(params.metadata.deletionTimestamp)
     message: 'slipway: protected from deletion; remove the annotation slipway.dev/deletion-protection
       from the Cluster'
     messageExpression: '"slipway: " + "Cluster " + params.metadata.name + " in this
       namespace" + " is protected from deletion; to lift that, run: kubectl annotate
       " + "cluster " + params.metadata.name + " -n " + params.metadata.namespace +
-      " slipway.dev/deletion-protection-"'
+      " " + params.metadata.?annotations.orValue({}).filter(k, k.matches("(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(deletion-.{7,13}|.{7,13}rotection)$")
+      && params.metadata.annotations[k] != "false")[0] + "-"'
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -2382,6 +2386,148 @@ metadata:
   name: slipway-annotation-warnings
 spec:
   policyName: slipway-annotation-warnings
+  validationActions:
+  - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: slipway-setting-warnings
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: '!request.?options.?fieldManager.orValue("").startsWith("slipway-")'
+    name: others
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - cluster.x-k8s.io
+      - controlplane.cluster.x-k8s.io
+      - addons.cluster.x-k8s.io
+      - maintenance.slipway.dev
+      - infrastructure.slipway.dev
+      apiVersions:
+      - '*'
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - clusters
+      - clusterclasses
+      - kubeadmcontrolplanes
+      - machinedeployments
+      - machinepools
+      - machinehealthchecks
+      - helmchartproxies
+      - helmreleaseproxies
+      - maintenancepolicies
+      - hosts
+  validations:
+  - expression: '!variables.unknown.exists(k, size(variables.table.filter(name, k.matches(variables.table[name].similar)))
+      > 0)'
+    messageExpression: variables.unknown.map(k, size(variables.table.filter(name,
+      k.matches(variables.table[name].similar))) > 0, "the annotation " + k + " is
+      unknown; did you mean " + variables.table.filter(name, k.matches(variables.table[name].similar)).join("
+      or ") + "?")[0]
+  - expression: '!variables.unknown.exists(k, k.matches("^([a-z]+\\.)?slipway\\.dev/")
+      && size(variables.table.filter(name, k.matches(variables.table[name].similar)))
+      == 0)'
+    messageExpression: variables.unknown.map(k, k.matches("^([a-z]+\\.)?slipway\\.dev/")
+      && size(variables.table.filter(name, k.matches(variables.table[name].similar)))
+      == 0, "the annotation " + k + " is unknown")[0]
+  - expression: '!variables.known.exists(k, !object.metadata.annotations[k].matches(variables.table[k].pattern))'
+    messageExpression: variables.known.map(k, !object.metadata.annotations[k].matches(variables.table[k].pattern),
+      "the value of the annotation " + k + " is not understood; set it to " + variables.table[k].type)[0]
+  - expression: '!variables.known.exists(k, !(request.kind.kind in variables.table[k].on.split(",
+      ")))'
+    messageExpression: 'variables.known.map(k, !(request.kind.kind in variables.table[k].on.split(",
+      ")), "the annotation " + k + " has no effect here; it is for: " + variables.table[k].on)[0]'
+  - expression: '!object.metadata.?labels.orValue({}).exists(k, k in variables.table
+      && variables.table[k].role == "setting")'
+    messageExpression: object.metadata.?labels.orValue({}).map(k, k in variables.table
+      && variables.table[k].role == "setting", k + " is set as a label; make it an
+      annotation")[0]
+  variables:
+  - expression: |-
+      {"slipway.dev/addons": {"role": "setting", "on": "Cluster", "pattern": "^(none|\\s*(storage|load-balancer|metrics)?\\s*(,\\s*(storage|load-balancer|metrics)?\\s*)*)$", "type": "none, or some of storage,load-balancer,metrics", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(ad.{3,5}|.{3,5}ns)$"},
+      "slipway.dev/network-policies": {"role": "setting", "on": "Cluster", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(network.{6,12}|.{6,12}olicies)$"},
+      "slipway.dev/own-network": {"role": "setting", "on": "Cluster", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(own-n.{4,8}|.{4,8}twork)$"},
+      "slipway.dev/run-pods-without-workers": {"role": "setting", "on": "Cluster", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(run-pods-wi.{9,17}|.{9,17}out-workers)$"},
+      "slipway.dev/load-balancer-addresses": {"role": "setting", "on": "Cluster", "pattern": "^(|\\s*[0-9]{1,3}(\\.[0-9]{1,3}){3}(/[0-9]+|\\s*-\\s*[0-9]{1,3}(\\.[0-9]{1,3}){3})?\\s*(,\\s*[0-9]{1,3}(\\.[0-9]{1,3}){3}(/[0-9]+|\\s*-\\s*[0-9]{1,3}(\\.[0-9]{1,3}){3})?\\s*)*)$", "type": "addresses such as 10.0.0.200-10.0.0.220", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(load-balanc.{9,15}|.{9,15}r-addresses)$"},
+      "slipway.dev/load-balancer-subnet": {"role": "setting", "on": "Cluster", "pattern": "^(|[0-9]{1,3}(\\.[0-9]{1,3}){3}/[0-9]{1,2})$", "type": "a subnet such as 10.0.0.0/24", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(load-bala.{8,14}|.{8,14}er-subnet)$"},
+      "slipway.dev/approve-kubelet-certificates": {"role": "setting", "on": "Cluster", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(approve-kubel.{11,19}|.{11,19}-certificates)$"},
+      "slipway.dev/several-subnets": {"role": "setting", "on": "Cluster", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(several.{6,10}|.{6,10}subnets)$"},
+      "slipway.dev/registries": {"role": "setting", "on": "Cluster", "pattern": "^([-.a-z0-9]*)$", "type": "the name of an object", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(regi.{4,8}|.{4,8}ries)$"},
+      "slipway.dev/queue-upgrades": {"role": "setting", "on": "Cluster", "pattern": "^(true|false)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(queue-.{6,10}|.{6,10}grades)$"},
+      "slipway.dev/runaway-limit": {"role": "setting", "on": "Cluster", "pattern": "^([0-9]*\\.?[0-9]*)$", "type": "a number such as 2", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(runawa.{5,9}|.{5,9}-limit)$"},
+      "etcd.slipway.dev/upgrade-without-snapshot": {"role": "setting", "on": "Cluster", "pattern": "^(v[0-9]+\\.[0-9]+\\..+)$", "type": "a version such as v1.37.3", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(upgrade-wit.{9,17}|.{9,17}ut-snapshot)$"},
+      "slipway.dev/deletion-protection": {"role": "setting", "on": "Cluster, ClusterClass, KubeadmControlPlane, MachineDeployment, MachinePool, MachineHealthCheck, HelmChartProxy, HelmReleaseProxy, MaintenancePolicy, Host", "pattern": "^((?i:true|yes|on)|false|inherited|)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(deletion-.{7,13}|.{7,13}rotection)$"},
+      "slipway.dev/strict": {"role": "setting", "on": "ClusterClass", "pattern": "^(true|false)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(st.{3,5}|.{3,5}ct)$"},
+      "slipway.dev/public-variables": {"role": "setting", "on": "ClusterClass", "pattern": "", "type": "a list with commas", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(public-.{6,12}|.{6,12}riables)$"},
+      "slipway.dev/max-changing-clusters": {"role": "setting", "on": "ClusterClass, HelmChartProxy", "pattern": "^(\\s*\\+?0*[1-9][0-9]{0,15}%?\\s*)$", "type": "a number such as 10, or a percentage such as 5%", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(max-changi.{8,14}|.{8,14}g-clusters)$"},
+      "slipway.dev/change-first": {"role": "setting", "on": "ClusterClass, HelmChartProxy", "pattern": "", "type": "a label selector", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(chang.{5,9}|.{5,9}first)$"},
+      "slipway.dev/keep-release": {"role": "setting", "on": "HelmChartProxy, HelmReleaseProxy", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(keep-.{5,9}|.{5,9}lease)$"},
+      "slipway.dev/safe-defaults": {"role": "setting", "on": "KubeadmControlPlane", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(safe-d.{5,9}|.{5,9}faults)$"},
+      "slipway.dev/create-one-by-one": {"role": "setting", "on": "KubeadmControlPlane", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(create-o.{6,12}|.{6,12}e-by-one)$"},
+      "slipway.dev/skip-etcd-care": {"role": "setting", "on": "KubeadmControlPlane", "pattern": "^((?i)\\s*(true|yes|on|false|no|off|)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(skip-e.{6,10}|.{6,10}d-care)$"},
+      "slipway.dev/update-strategy": {"role": "setting", "on": "KubeadmControlPlane, MachineDeployment", "pattern": "^(|Replace|InPlaceIfPossible|InPlaceOnly)$", "type": "Replace, InPlaceIfPossible or InPlaceOnly", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(update-.{6,10}|.{6,10}trategy)$"},
+      "slipway.dev/default-health-check": {"role": "setting", "on": "MachineHealthCheck", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(default-h.{8,14}|.{8,14}lth-check)$"},
+      "slipway.dev/share-with-namespaces": {"role": "setting", "on": "Secret", "pattern": "", "type": "a list with commas", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(share-with.{8,14}|.{8,14}namespaces)$"},
+      "slipway.dev/retry": {"role": "request", "on": "Cluster, ClusterClass, KubeadmControlPlane, MachineDeployment, MachinePool, MachineHealthCheck, HelmChartProxy, HelmReleaseProxy, MaintenancePolicy, Host", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(re.{2,4}|.{2,4}ry)$"},
+      "etcd.slipway.dev/snapshot-request": {"role": "request", "on": "Cluster", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(snapsho.{6,12}|.{6,12}request)$"},
+      "maintenance.slipway.dev/open-until": {"role": "request", "on": "Cluster", "pattern": "^(|[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]{8,}(Z|[-+][0-9:]{5}))$", "type": "a time such as 2027-01-31T18:00:00Z", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(open.{4,8}|.{4,8}ntil)$"},
+      "slipway.dev/etcd-restore-request": {"role": "request", "on": "Cluster", "pattern": "", "type": "JSON", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(etcd-rest.{8,14}|.{8,14}e-request)$"},
+      "slipway.dev/reboot": {"role": "request", "on": "Cluster", "pattern": "", "type": "JSON", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(re.{3,5}|.{3,5}ot)$"},
+      "slipway.dev/registries-changed": {"role": "request", "on": "Cluster", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(registri.{7,13}|.{7,13}-changed)$"},
+      "slipway.dev/rotate-authorities": {"role": "request", "on": "Cluster", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(rotate-a.{7,13}|.{7,13}horities)$"},
+      "slipway.dev/continue-without": {"role": "request", "on": "ClusterClass, HelmChartProxy, MaintenancePolicy", "pattern": "", "type": "a list with commas", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(continu.{6,12}|.{6,12}without)$"},
+      "slipway.dev/check": {"role": "request", "on": "Host", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(ch.{2,4}|.{2,4}ck)$"},
+      "slipway.dev/maintenance": {"role": "request", "on": "Host", "pattern": "^(|true|allow-outage)$", "type": "true or allow-outage", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(maint.{4,8}|.{4,8}nance)$"},
+      "slipway.dev/discard-volumes": {"role": "request", "on": "Machine", "pattern": "", "type": "a list with commas", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(discard.{6,10}|.{6,10}volumes)$"},
+      "slipway.dev/reinstall-addon": {"role": "request", "on": "Machine", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(reinsta.{6,10}|.{6,10}l-addon)$"},
+      "slipway.dev/retry-update": {"role": "request", "on": "Machine", "pattern": "", "type": "text", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(retry.{5,9}|.{5,9}pdate)$"}}
+    name: table
+  - expression: object.metadata.?annotations.orValue({}).filter(k, !k.contains("k8s.io/")
+      && !k.contains("kubernetes.io/") && (oldObject == null || oldObject.metadata.?annotations[?k]
+      != object.metadata.?annotations[?k]))
+    name: changed
+  - expression: variables.changed.filter(k, k in variables.table)
+    name: known
+  - expression: variables.changed.filter(k, !(k in variables.table) && !(k in ["slipway.dev/move",
+      "slipway.dev/origin", "slipway.dev/v1beta1-fields", "slipway.dev/addons-report",
+      "slipway.dev/allowed-step", "slipway.dev/allowed-upgrade", "slipway.dev/authority-rotation",
+      "slipway.dev/class-revision", "slipway.dev/class-revision-done", "slipway.dev/etcd-restore",
+      "etcd.slipway.dev/snapshots", "slipway.dev/images", "slipway.dev/moves", "slipway.dev/provided-addresses",
+      "slipway.dev/variables", "maintenance.slipway.dev/patched-to", "slipway.dev/kinds-in-use",
+      "slipway.dev/revisions", "slipway.dev/open-wave", "slipway.dev/not-applied",
+      "slipway.dev/resolved-chart", "slipway.dev/helm-release", "slipway.dev/in-wave",
+      "slipway.dev/values-template", "slipway.dev/last-cluster", "slipway.dev/hold-join",
+      "slipway.dev/etcd-care", "slipway.dev/initialized", "slipway.dev/patch-rules",
+      "slipway.dev/patch-annotations", "slipway.dev/certificates-renewed", "slipway.dev/delivered",
+      "slipway.dev/failover-agent", "slipway.dev/host-care", "slipway.dev/in-place-update",
+      "slipway.dev/local-volumes", "slipway.dev/part-repair", "slipway.dev/rebooted",
+      "slipway.dev/repair-attempt", "slipway.dev/staged-programs", "slipway.dev/update-ended",
+      "slipway.dev/restored-etcd", "slipway.dev/outdated-authorities", "slipway.dev/topology-replicas",
+      "slipway.dev/in-place-rollout", "maintenance.slipway.dev/aged", "slipway.dev/rollout-after",
+      "slipway.dev/replicas-without-owner", "slipway.dev/next-machine", "slipway.dev/management-id",
+      "slipway.dev/addon-images", "slipway.dev/bootstrap-secret", "slipway.dev/failure-domain",
+      "slipway.dev/kubernetes-version", "slipway.dev/outdated", "slipway.dev/updated-to-image",
+      "slipway.dev/changed-at", "slipway.dev/replaces", "slipway.dev/spec-hash", "slipway.dev/template-revision",
+      "slipway.dev/bootstrap-token", "slipway.dev/ignored-fields", "slipway.dev/release-inputs",
+      "slipway.dev/kept-for-data", "slipway.dev/expires", "slipway.dev/built-in",
+      "slipway.dev/certificates-expire", "slipway.dev/kinds", "slipway.dev/unfinished",
+      "slipway.dev/loopback-port", "slipway.dev/overrides", "slipway.dev/provider-state",
+      "slipway.dev/settings", "slipway.dev/nodes-version", "slipway.dev/program",
+      "slipway.dev/cordoned-for-update", "slipway.dev/scale-down-held", "slipway.dev/addon-revision",
+      "slipway.dev/spread-attempts"]))
+    name: unknown
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: slipway-setting-warnings
+spec:
+  policyName: slipway-setting-warnings
   validationActions:
   - Warn
 ---

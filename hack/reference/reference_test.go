@@ -80,7 +80,7 @@ func TestLinks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	targets := map[string]int{"../../api": 1}
+	targets := map[string]int{"../../api": 1, "../concepts/losses.md#mistyped-settings": 1}
 	for name, text := range all {
 		targets[name]++
 		for _, heading := range regexp.MustCompile(`(?m)^## (.*)`).FindAllStringSubmatch(text, -1) {

@@ -229,7 +229,7 @@ func describePatch(action *Action, target plan.Ref, applied plan.Patch) {
 	for _, operation := range applied.Operations {
 		switch {
 		case operation.Op == "test":
-		case strings.HasPrefix(action.Subject, windows.PolicyKind.Kind+" "):
+		case strings.HasPrefix(action.Subject, windows.PolicyKind.Kind+" ") && target.Kind != windows.PolicyKind.Kind:
 			action.Verb, action.Detail = "upgrade", false
 		case operation.Path == "/spec/replicas" && controlsMachines(target.Kind):
 			if number := asInt64(operation.Value); number != nil {

@@ -61,6 +61,9 @@ func (r *chartRun) describe(ctx context.Context, chart *helmv1.HelmChartProxy, s
 		}
 		if started++; started > maxRendered && !r.question.Details {
 			step.effect.Unknown = fmt.Sprintf("only %d Clusters are compared without --details", maxRendered)
+			if text := "HelmChartProxy " + chart.Name + " may delete claims in further Clusters; see --details."; step.uninstalls && !slices.Contains(r.losses, text) {
+				r.losses = append(r.losses, text)
+			}
 			continue
 		}
 		r.content.failed = false

@@ -186,7 +186,7 @@ func ForecastTopologies(ctx context.Context, options ForecastOptions, classes, c
 	forecast.Notes = simulator.extensionNotes(options.DryRuns)
 	for i := range forecast.Rollouts {
 		forecast.Rollouts[i].stopAtRefusal(forecast.Effects)
-		if warning := forecast.Rollouts[i].warning; warning != "" {
+		if warning := forecast.Rollouts[i].Warning; warning != "" {
 			forecast.Warnings = append(forecast.Warnings, warning)
 		}
 	}

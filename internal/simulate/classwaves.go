@@ -33,7 +33,8 @@ type ClassRollout struct {
 	// counted from 1.
 	Stopped   string `json:"stopped,omitempty"`
 	StoppedIn int    `json:"stoppedInWave,omitempty"`
-	warning   string
+	// Warning belongs into the Forecast.
+	Warning string `json:"-"`
 }
 
 // forecastRollout lets the controller of a class choose its waves, and assumes that each completes. It returns nil for a class
@@ -66,7 +67,7 @@ func (s *Simulator) forecastRollout(ctx context.Context, key types.NamespacedNam
 		!slices.ContainsFunc(s.clusterObjects(), func(c *clusterv1.Cluster) bool {
 			return topology.ClassOf(c) == key && limits.First.Matches(labels.Set(c.Labels))
 		}) {
-		rollout.warning = "ClusterClass " + rollout.Class + ": " + waves.NoCanary(limits)
+		rollout.Warning = "ClusterClass " + rollout.Class + ": " + waves.NoCanary(limits)
 	}
 	return rollout, err
 }

@@ -116,7 +116,8 @@ func TestOneSlip(t *testing.T) {
 		t.Run("without replicas by "+manager, func(t *testing.T) {
 			f := newSlipFleet(t, running)
 			before, patch := f.belongings(), `{"spec":{"replicas":null},"metadata":{"annotations":{"`+corev1.LastAppliedConfigAnnotation+`":"{}"}}}`
-			err := f.Store.Patch(t.Context(), f.firstOf("MachineDeployment").DeepCopy(), client.RawPatch(types.MergePatchType, []byte(patch)), client.FieldOwner(manager))
+			err := f.Store.Patch(t.Context(), f.firstOf("MachineDeployment").DeepCopy(), client.RawPatch(types.MergePatchType, []byte(patch)),
+				client.FieldOwner(manager))
 			if f.run(t); err != nil || !f.belongings().Equal(before) {
 				t.Errorf("gone: %v, %v", before.Difference(f.belongings()), err)
 			}

@@ -155,7 +155,7 @@ func TestVolumesStopUpgradeOfPool(t *testing.T) {
 }
 
 func TestVolumesInForecast(t *testing.T) {
-	for foreign, want := range map[bool][]string{false: {"Blocked VolumesAtRisk", atRisk, "No machine is"}, true: {"Warnings:", "shop/data", "!Not ready"}} {
+	for foreign, want := range map[bool][]string{false: {"Blocked VolumesAtRisk", atRisk, "No machine is"}, true: {"Losses:", "shop/data", "!Not ready"}} {
 		s := demoSimulator(t)
 		s.addVolume(t, clusterv1.MachineControlPlaneLabel, foreign)
 		expectText(t, runForecast(t, s, nil, controlPlaneWith(inplace.Replace, "version: v1.37.4")).Text(), want...)
@@ -174,7 +174,7 @@ func TestVolumesInForecastOfClass(t *testing.T) {
 			dryRuns = append(dryRuns, DryRunResult{Before: before, After: after})
 		}
 	}
-	expectText(t, s.classPreview(t, dryRuns...), "Warnings:", atRisk, "names of the variables")
+	expectText(t, s.classPreview(t, dryRuns...), "Losses:", atRisk, "names of the variables")
 }
 
 func TestVolumesHoldRepairOfPoolDuringMoves(t *testing.T) {

@@ -3,17 +3,18 @@
 package simulate
 
 import (
-	"k8s.io/apimachinery/pkg/util/version"
 	"slices"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/version"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/authorities"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
@@ -79,8 +80,10 @@ func TestRepairsKeepTheVersionInAFreeze(t *testing.T) {
 			}
 		}
 		s.forceApply(t, policyWith(alwaysFrozen))
-		s.edit(t, "KubeadmControlPlane", "default", s.clusterObjects()[0].Spec.ControlPlaneRef.Name, func(spec map[string]any) { spec["version"] = next })
-		s.edit(t, "MachineDeployment", "default", "demo-workers", func(spec map[string]any) { _ = unstructured.SetNestedField(spec, next, "template", "spec", "version") })
+		s.forceApply(t, controlPlaneWith(inplace.Replace, "version: "+next))
+		s.edit(t, "MachineDeployment", "default", "demo-workers", func(spec map[string]any) {
+			_ = unstructured.SetNestedField(spec, next, "template", "spec", "version")
+		})
 		for _, controlPlane := range []bool{true, false} {
 			expect(running)
 			all := s.machineObjects()

@@ -160,7 +160,7 @@ func (c *chartsTest) follow(advice, pattern string, count int) {
 }
 
 func (c *chartsTest) testInstallation(t *testing.T) {
-	expectParts(t, c.apply(c.managementCluster, "9.9.9", "--dry-run"), "cannot be fetched")
+	expectParts(t, c.apply(c.managementCluster, "9.9.9", "--dry-run"), "get chart sample")
 	expectParts(t, c.apply(c.managementCluster, "1.0.0", "--wait=2m"), "canary, beta: install sample/sample at 1.0.0", "1. canary\n  2. beta")
 	expectParts(t, c.list(c.beta), "deployed")
 	t.Log(c.expectDeployed(c.managementCluster, "1.0.0"))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/slipway-project/slipway/test/simulation/addons"
+	"github.com/slipway-project/slipway/test/simulation/charts"
 	"github.com/slipway-project/slipway/test/simulation/core"
 	"github.com/slipway-project/slipway/test/simulation/extensions"
 	"github.com/slipway-project/slipway/test/simulation/hosts"
@@ -13,7 +14,6 @@ import (
 	"github.com/slipway-project/slipway/test/simulation/moves"
 	"github.com/slipway-project/slipway/test/simulation/reboots"
 	"github.com/slipway-project/slipway/test/simulation/rebuilds"
-	"github.com/slipway-project/slipway/test/simulation/releases"
 	"github.com/slipway-project/slipway/test/simulation/restores"
 	"github.com/slipway-project/slipway/test/simulation/updates"
 	"github.com/slipway-project/slipway/test/simulation/volumes"
@@ -23,7 +23,7 @@ import (
 // Kinds are all kinds of runs. The first is the default.
 var Kinds = []*core.Kind{
 	mainKind, hosts.Kind, extensions.Kind, moves.Kind, restores.Kind, updates.Kind, mixed.Kind, volumes.Kind, windows.Kind,
-	reboots.Kind, addons.Kind, rebuilds.Kind, releases.Kind,
+	reboots.Kind, addons.Kind, rebuilds.Kind, charts.Kind,
 }
 
 // KindNamed returns one of Kinds.

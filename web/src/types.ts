@@ -139,6 +139,7 @@ export interface FieldChange {
 }
 
 export interface Forecast {
+  losses?: string[];
   changes: Change[] | null;
   actions: Action[] | null;
   ways?: Way[];
@@ -264,6 +265,9 @@ export interface ReleaseEffect {
   summary: string;
   changes?: Change[];
   removed?: string[];
+  keptClaims?: string[];
+  lostClaims?: string[];
+  notes?: string[];
   unknown?: string;
   problem?: string;
 }

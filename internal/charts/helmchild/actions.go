@@ -4,6 +4,7 @@ package helmchild
 
 import (
 	"cmp"
+	"sync"
 
 	"helm.sh/helm/v4/pkg/action"
 	"k8s.io/utils/ptr"
@@ -45,9 +46,7 @@ func (o *operation) apply() error {
 	if o.unchanged() {
 		return o.takeOver()
 	}
-	if err := o.prepareCRDs(); err != nil {
-		return err
-	}
+	o.objects.rendered = sync.OnceValue(o.prepareCRDs) // a chart that does not render must change no CRD
 	deployed, failed := o.current()
 	for _, revision := range failed {
 		o.objects.attempts = append(o.objects.attempts, revision.Manifest)

@@ -4,8 +4,10 @@ package helmchild
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,16 +18,17 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/cli-runtime/pkg/resource"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// changedCRDs returns the CRDs of the folder crds that the cluster lacks, or has with other versions or schemas. Disabled subcharts do not count.
+// changedCRDs returns the CRDs of the folder crds that the cluster has with other versions or schemas, or lacks before an upgrade.
+// Disabled subcharts do not count.
 func (o *operation) changedCRDs() (changed kube.ResourceList, _ error) {
 	if len(o.chart.CRDObjects()) == 0 || o.Options.SkipCRDs && !o.Options.Install.IncludeCRDs {
 		return nil, nil
@@ -47,7 +50,7 @@ func (o *operation) changedCRDs() (changed kube.ResourceList, _ error) {
 			if client.IgnoreNotFound(err) != nil {
 				return nil, err
 			}
-			if err != nil || !equality.Semantic.DeepEqual(versionsOf(live), versionsOf(one.Object)) {
+			if err != nil && len(o.history) > 0 || err == nil && !equality.Semantic.DeepEqual(versionsOf(live), versionsOf(one.Object)) {
 				changed = append(changed, one)
 			}
 		}
@@ -93,12 +96,13 @@ func (o *operation) prepareCRDs() error {
 func (c *objects) checkFields(targets kube.ResourceList) error {
 	for _, one := range targets {
 		crd := one.Mapping.Resource.GroupResource().String()
-		if !slices.ContainsFunc(c.outdated, func(other *resource.Info) bool { return other.Name == crd }) {
+		at := slices.IndexFunc(c.outdated, func(other *resource.Info) bool { return other.Name == crd })
+		if at < 0 {
 			continue
 		}
 		for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
 			_, err := helperFor(one).DryRun(true).WithFieldValidation(metav1.FieldValidationStrict).Create(one.Namespace, false, one.Object)
-			if !apierrors.IsBadRequest(err) || !strings.Contains(err.Error(), "unknown field") {
+			if !apierrors.IsBadRequest(err) || !definesUnknownField(c.outdated[at], err) {
 				break
 			}
 			if time.Since(began) >= c.patience {
@@ -107,6 +111,16 @@ func (c *objects) checkFields(targets kube.ResourceList) error {
 		}
 	}
 	return nil
+}
+
+var unknownField = regexp.MustCompile(`unknown field "(?:[^"]*\.)?([^".]+)"`)
+
+// definesUnknownField is false for a stray field, which the chart's CRD would drop too.
+func definesUnknownField(crd *resource.Info, refusal error) bool {
+	schemas, _ := json.Marshal(crd.Object) // it was decoded from JSON
+	return slices.ContainsFunc(unknownField.FindAllStringSubmatch(refusal.Error(), -1), func(match []string) bool {
+		return bytes.Contains(schemas, []byte(`"`+match[1]+`":{`))
+	})
 }
 
 // checkSuccessor validates the objects of an installation whose predecessor still exists. The new namespace may not, so they are tried in
@@ -133,16 +147,18 @@ func (o *operation) checkSuccessor(manifest string) error {
 	if problems := validation.IsDNS1123Label(o.Namespace); len(problems) > 0 {
 		return fmt.Errorf("the namespace is invalid: %s", problems[0])
 	}
-	return nil
+	if !ptr.Deref(o.Options.Install.CreateNamespace, true) {
+		_, err = o.clients.CoreV1().Namespaces().Get(context.Background(), o.Namespace, metav1.GetOptions{})
+	}
+	return err
 }
 
-// leavesWithPredecessor reports whether an existing object belongs to the release that is removed first, so that it is no conflict.
-func (o *operation) leavesWithPredecessor(one *resource.Info) bool {
-	object, err := helperFor(one).Get(one.Namespace, one.Name)
-	if err != nil {
-		return false
+// isNoConflict reports whether an existing object is adopted, or belongs to the release that is removed first.
+func (o *operation) isNoConflict(one *resource.Info) bool {
+	if o.Predecessor.Name == "" {
+		return wasSpared(one)
 	}
-	marks, _ := meta.NewAccessor().Annotations(object) // stored objects have metadata
-	return marks[releaseNameAnnotation] == o.Predecessor.Name && marks[releaseNamespaceAnnotation] == o.Predecessor.Namespace &&
+	marks := liveAnnotations(one)
+	return marks[keptAnnotation] != "" || marks[releaseNameAnnotation] == o.Predecessor.Name && marks[releaseNamespaceAnnotation] == o.Predecessor.Namespace &&
 		marks[kube.ResourcePolicyAnno] != kube.KeepPolicy
 }

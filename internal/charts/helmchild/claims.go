@@ -8,8 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"helm.sh/helm/v4/pkg/kube"
+	releasev1 "helm.sh/helm/v4/pkg/release/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,6 +26,9 @@ import (
 )
 
 const releaseNameAnnotation, releaseNamespaceAnnotation = "meta.helm.sh/release-name", "meta.helm.sh/release-namespace"
+
+// keptAnnotation marks a claim or its namespace that a release has left for its data. The next release with that object adopts it.
+const keptAnnotation = "slipway.dev/kept-for-data"
 
 // claimsOf returns the bound claims that the deletion of objects would take along, divided by the rule for losses.
 func (o *operation) claimsOf(deleted kube.ResourceList) (kept, lost []corev1.PersistentVolumeClaim, _ error) {
@@ -83,17 +88,15 @@ func withoutKept(list kube.ResourceList) kube.ResourceList {
 	})
 }
 
-// spare returns the objects that must stay for guarded claims, and separates these claims from owners that are deleted. The objects keep
-// Helm's marks, so the release adopts them when it returns.
+// spare returns the objects that must stay for guarded claims, and separates these claims from owners that are deleted.
 func (o *operation) spare(deleted kube.ResourceList) (spared kube.ResourceList, _ error) {
-	deleted = withoutKept(deleted)
 	kept, _, err := o.claimsOf(deleted)
 	for _, claim := range kept {
 		for _, one := range deleted {
-			if owns(one, claim) {
+			if owns(one, claim) && liveAnnotations(one)[kube.ResourcePolicyAnno] != kube.KeepPolicy {
 				err = errors.Join(err, o.disown(claim, one))
 			} else if contains(one, claim) {
-				spared = append(spared, one)
+				spared, err = append(spared, one), errors.Join(err, merge(one, `{"metadata":{"annotations":{"`+keptAnnotation+`":"true"}}}`))
 			}
 		}
 	}
@@ -111,16 +114,46 @@ func (o *operation) disown(claim corev1.PersistentVolumeClaim, owner *resource.I
 	return err
 }
 
-// handOver allows a release with another name to adopt spared objects.
-func (o *operation) handOver(spared kube.ResourceList) (err error) {
-	for _, one := range spared {
-		// A claim in the release's earlier namespace keeps its marks for a return.
-		if o.Successor.Name != "" && (o.Successor.Namespace == o.Namespace || cmp.Or(one.Namespace, one.Name) != o.Namespace) {
-			err = errors.Join(err, merge(one, fmt.Sprintf(`{"metadata":{"annotations":{%q:%q,%q:%q}}}`,
-				releaseNameAnnotation, o.Successor.Name, releaseNamespaceAnnotation, o.Successor.Namespace)))
-		}
+// adopt gives this release the objects of its manifest that any release has left for their data.
+func (o *operation) adopt(wanted kube.ResourceList) (err error) {
+	for _, one := range wanted.Filter(wasSpared) {
+		err = errors.Join(err, merge(one, fmt.Sprintf(`{"metadata":{"annotations":{%q:%q,%q:%q,%q:null}}}`,
+			releaseNameAnnotation, o.Name, releaseNamespaceAnnotation, o.Namespace, keptAnnotation)))
 	}
 	return err
+}
+
+func wasSpared(one *resource.Info) bool {
+	return (kindOf(one) == "Namespace" || kindOf(one) == "PersistentVolumeClaim") && liveAnnotations(one)[keptAnnotation] != ""
+}
+
+// liveAnnotations leaves errors to Helm, which reads the object again.
+func liveAnnotations(one *resource.Info) map[string]string {
+	if object, err := helperFor(one).Get(one.Namespace, one.Name); err == nil {
+		return object.(metav1.Object).GetAnnotations()
+	}
+	return nil
+}
+
+// Delete spares guarded claims also for hooks, which Helm deletes before it creates them again, and for cleanupOnFail.
+func (c *objects) Delete(list kube.ResourceList, policy metav1.DeletionPropagation) (*kube.Result, []error) {
+	spared, err := c.spare(list.Filter(func(one *resource.Info) bool {
+		return !strings.Contains(textAt(one, "metadata", "annotations", releasev1.HookDeleteAnnotation), string(releasev1.HookSucceeded)) // scratch space
+	}))
+	if err != nil {
+		return &kube.Result{}, []error{err}
+	}
+	if c.spared, list = append(c.spared, spared...), list.Difference(spared); len(list) == 0 {
+		return &kube.Result{}, nil
+	}
+	return c.Client.Delete(list, policy)
+}
+
+func (c *objects) Create(list kube.ResourceList, options ...kube.ClientCreateOption) (*kube.Result, error) {
+	if err := c.checkFields(list); err != nil || len(list.Difference(c.spared)) == 0 {
+		return &kube.Result{}, err
+	}
+	return c.Client.Create(list.Difference(c.spared), options...)
 }
 
 func helperFor(one *resource.Info) *resource.Helper {

@@ -46,7 +46,7 @@ func (o *operation) connect() error {
 	access := cluster{config, o.Namespace, kinds, mapper}
 	// With the same name as the command, a person's helm meets no conflicts.
 	kube.ManagedFieldsManager = "helm"
-	o.objects = &objects{Client: kube.New(access), mapper: mapper, spare: o.spare}
+	o.objects = &objects{Client: kube.New(access), mapper: mapper, spare: o.spare, adopt: o.adopt, rendered: func() error { return nil }}
 	o.config = action.NewConfiguration()
 	o.config.RESTClientGetter, o.config.KubeClient = access, o.objects
 	o.config.HookOutputFunc = func(_, _, _ string) io.Writer { return io.Discard }

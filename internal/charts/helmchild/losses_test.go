@@ -76,10 +76,18 @@ func TestGuardedClaimsOutlastTheirRelease(t *testing.T) {
 	f.request.Values = ""
 	f.use("2.0.0", testcharts.Chart{"templates/claims.yaml": strings.Replace(claimTemplate, `"foreign"`, "", 1)})
 	f.apply("3 deployed mark")
-	f.request.Successor = client.ObjectKey{Namespace: f.request.Namespace, Name: "renamed"}
+	for _, name := range []string{"renamed", "web"} {
+		f.must(f.runner.Uninstall(t.Context(), f.request))
+		f.request.Name = name
+		f.apply("1 deployed mark")
+	}
+
 	f.must(f.runner.Uninstall(t.Context(), f.request))
-	f.request.Name = "renamed"
-	f.apply("1 deployed mark")
+	edited := strings.NewReplacer(`"foreign"`, "", "{name:", "{annotations: {helm.sh/hook: pre-install}, name:")
+	f.use("3.0.0", testcharts.Chart{"templates/hook.yaml": edited.Replace(claimTemplate)})
+	if f.apply("1 deployed mark"); !f.hasClaim("ours") {
+		t.Fatal("Helm has deleted our claim to create its hook again")
+	}
 }
 
 func TestSuccessorIsChecked(t *testing.T) {

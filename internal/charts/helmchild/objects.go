@@ -3,6 +3,7 @@
 package helmchild
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"reflect"
@@ -30,6 +31,10 @@ type objects struct {
 	attempts []string
 	mapper   meta.ResettableRESTMapper
 	spare    func(deleted kube.ResourceList) (kube.ResourceList, error)
+	spared   kube.ResourceList
+	adopt    func(wanted kube.ResourceList) error
+	// rendered runs before Helm first needs the kinds of a manifest.
+	rendered func() error
 	// hides selects objects that Helm must not see; may be nil.
 	hides func(*resource.Info) bool
 	// outdated are the CRDs that differed from the chart's, and patience is the time that the API server gets to load upgraded ones.
@@ -39,7 +44,11 @@ type objects struct {
 
 func (c *objects) Build(reader io.Reader, validate bool) (kube.ResourceList, error) {
 	if !c.skipUnknown {
-		return c.Client.Build(reader, validate)
+		if err := c.rendered(); err != nil {
+			return nil, err
+		}
+		built, err := c.Client.Build(reader, validate)
+		return built, cmp.Or(err, c.adopt(built))
 	}
 	manifest, err := io.ReadAll(reader)
 	if err != nil {

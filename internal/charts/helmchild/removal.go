@@ -32,7 +32,7 @@ func (o *operation) uninstall() error {
 		return err
 	}
 	spared, err := o.spare(all)
-	if err = cmp.Or(err, o.handOver(spared)); err != nil {
+	if err != nil {
 		return fmt.Errorf("keep the claims of local volumes: %w", err)
 	}
 	all, o.objects.hides = all.Difference(spared), spared.Contains

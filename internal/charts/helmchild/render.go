@@ -49,32 +49,37 @@ func (o *operation) render() (result helm.Rendered, err error) {
 	}
 	result.Desired, err = o.hidden.inManifest(o.withHooks(desired.(*releasev1.Release), deployed == nil))
 	if err == nil && o.objects != nil {
-		err = o.predictEffects(deployed, desired.(*releasev1.Release).Manifest, &result)
+		err = o.predictEffects(deployed, desired.(*releasev1.Release), &result)
 	}
 	return result, err
 }
 
 // predictEffects adds the results that need the cluster.
-func (o *operation) predictEffects(deployed *releasev1.Release, manifest string, result *helm.Rendered) (err error) {
-	if deployed == nil && o.Predecessor.Name == "" {
-		return nil
-	}
+func (o *operation) predictEffects(deployed, desired *releasev1.Release, result *helm.Rendered) (err error) {
+	manifest := desired.Manifest
 	if o.objects.outdated, err = o.changedCRDs(); err != nil {
 		return err
 	}
 	for _, one := range o.objects.outdated {
 		result.ChangedCRDs = append(result.ChangedCRDs, one.Name)
 	}
-	if len(result.ChangedCRDs) > 0 && !o.Options.Upgrade.CRDs {
+	// A hook may upgrade the CRDs.
+	hasJob := slices.ContainsFunc(desired.Hooks, func(hook *releasev1.Hook) bool {
+		return hook.Kind == "Job" && slices.Contains(hook.Events, releasev1.HookPreUpgrade)
+	})
+	if len(result.ChangedCRDs) > 0 && !o.Options.Upgrade.CRDs && !hasJob {
 		built, err := o.objects.buildKnown(manifest)
 		if err = cmp.Or(err, o.objects.checkFields(built)); err != nil {
 			return err
 		}
 	}
-	if deployed == nil {
-		return o.checkSuccessor(manifest)
+	switch {
+	case deployed != nil:
+		return o.predictClaims(deployed.Manifest, manifest, result)
+	case o.Predecessor.Name != "":
+		return o.checkSuccessor(o.withHooks(desired, true))
 	}
-	return o.predictClaims(deployed.Manifest, manifest, result)
+	return nil
 }
 
 // withHooks puts the hooks of an installation or an upgrade before the manifest. Hooks with generateName cannot be compared.
@@ -96,9 +101,7 @@ func (o *operation) connectReadOnly() error {
 	if err := o.readHistory(); err != nil {
 		return err
 	}
-	if o.objects.skipUnknown = true; o.Predecessor.Name != "" {
-		o.objects.hides = o.leavesWithPredecessor
-	}
+	o.objects.skipUnknown, o.objects.hides = true, o.isNoConflict
 	o.config.Releases = storage.Init(driver.NewMemory())
 	for _, revision := range o.history {
 		if runner.Unfinished(revision.Info.Status.String()) {

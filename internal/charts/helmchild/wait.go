@@ -25,11 +25,18 @@ func (c *objects) GetWaiter(strategy kube.WaitStrategy) (kube.Waiter, error) {
 
 func (c *objects) GetWaiterWithOptions(strategy kube.WaitStrategy, options ...kube.WaitOption) (kube.Waiter, error) {
 	inner, err := c.Client.GetWaiterWithOptions(strategy, options...)
-	return waiter{inner}, err
+	return waiter{inner, c}, err
 }
 
 // waiter skips the objects for which Helm 4 would always time out. Helm 3 does not wait for them either.
-type waiter struct{ kube.Waiter }
+type waiter struct {
+	kube.Waiter
+	objects *objects
+}
+
+func (w waiter) WaitForDelete(list kube.ResourceList, timeout time.Duration) error {
+	return w.Waiter.WaitForDelete(list.Difference(w.objects.spared), timeout)
+}
 
 func (w waiter) Wait(list kube.ResourceList, timeout time.Duration) error {
 	return w.Waiter.Wait(list.Filter(becomesCurrent), timeout)

@@ -138,7 +138,7 @@ func TestMistypedSettingRemovesNothing(t *testing.T) {
 				delete(s.Cluster.Annotations, addons.ReportAnnotation)
 			}
 			for _, action := range Plan(*s).Actions {
-				if action.Target().Cluster.Name != "" {
+				if action.Target().Cluster.Name != "" && (action.Verb() == "delete" || runsPods(action.Target().Kind)) {
 					t.Errorf("%s: %s", annotation, action)
 				}
 			}

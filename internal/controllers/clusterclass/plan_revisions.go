@@ -58,7 +58,7 @@ func newProgress(s Snapshot) (p progress) {
 				m.Stage = waves.Unknown
 			}
 		case assigned != p.revision && done != "" && done != assigned:
-			m.Stage = waves.Broken
+			m.Stage, m.Begun = waves.Broken, true
 		case assigned != p.revision:
 			m.Stage = waves.Waiting
 		case done == "" && !lifecycle.Created(&cluster).Time.Before(created.Time) && !waves.Recorded(s.Class, m.Name): // it was created with this revision
@@ -69,7 +69,7 @@ func newProgress(s Snapshot) (p progress) {
 			p.changed--
 		}
 	}
-	rollout.Limits.Size = min(rollout.Limits.Size, maxAssignments)
+	rollout.Limits.Most = maxAssignments
 	p.Step, p.err = rollout.Step(), rollout.Limits.Err
 	if p.Next = append(fresh, p.Next...); p.Left == 0 {
 		p.Holding = slices.DeleteFunc(p.Holding, func(cluster Cluster) bool { return cluster.Paused })

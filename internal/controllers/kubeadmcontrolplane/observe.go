@@ -60,8 +60,8 @@ type Snapshot struct {
 	// Objects are the objects that each Machine refers to, by name of the Machine.
 	Objects  map[string]MachineObjects
 	Template plan.Known[*contract.Object]
-	// RunningTemplate is that of runningMachine; nil if there is none, or it cannot be read.
-	RunningTemplate *contract.Object
+	// RunningTemplate is that of runningMachine; nil if there is none, or it is deleted.
+	RunningTemplate *plan.Known[*contract.Object]
 	// Answers of an extension about updates in place, by name of the Machine.
 	Answers map[string]*route.Answer
 	// Certificates are the cluster's key pairs.
@@ -179,7 +179,10 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	ref := controlPlane.Spec.MachineTemplate.Spec.InfrastructureRef
 	s.Template = observeTemplate(ctx, reader, ref, key.Namespace)
 	if model := runningMachine(s); model != nil {
-		s.RunningTemplate = observeTemplate(ctx, reader, s.Objects[model.Name].Infrastructure.template(), key.Namespace).Value
+		template, err := reader.Contract(ctx, "InfraMachineTemplate", contract.RefFrom(s.Objects[model.Name].Infrastructure.template()), key.Namespace)
+		if !apierrors.IsNotFound(err) {
+			s.RunningTemplate = new(plan.Observed(template, err, s.Now))
+		}
 	}
 	if s.Template.OK() && len(s.Machines) == 0 {
 		startInfrastructureWatch(ctx, reader, s)

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
-	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/model/versions"
 )
@@ -54,6 +53,6 @@ func (s *state) asRunning() *state {
 	}
 	controlPlane.Spec.Version, controlPlane.Spec.KubeadmConfigSpec = model.Spec.Version, config
 	controlPlane.Spec.MachineTemplate.Spec.InfrastructureRef = objects.Infrastructure.template()
-	running.ControlPlane, running.Template, running.keepsVersion = &controlPlane, plan.Observed(s.RunningTemplate, nil, s.Now), true
+	running.ControlPlane, running.Template, running.keepsVersion = &controlPlane, *s.RunningTemplate, true
 	return &running
 }

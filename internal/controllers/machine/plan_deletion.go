@@ -104,7 +104,8 @@ func waitForHooks(s state, prefix, reason string) (decided plan.Decision, done b
 }
 
 func deleteInfrastructure(s state) (plan.Decision, bool) {
-	return deleteObject(s, s.Infrastructure, s.Machine.Spec.InfrastructureRef, clusterv1.WaitingForInfrastructureDeletionReason, losses.OfMachine(s.Cluster, s.Machine))
+	return deleteObject(s, s.Infrastructure, s.Machine.Spec.InfrastructureRef, clusterv1.WaitingForInfrastructureDeletionReason,
+		losses.OfMachine(s.Cluster, s.Machine))
 }
 
 func deleteBootstrapConfig(s state) (plan.Decision, bool) {

@@ -177,4 +177,7 @@ func revisionOf(set *clusterv1.MachineSet) int {
 
 // sharesRevision is true while old Machines stay for long. The Nodes of earlier revisions are tainted, and the autoscaler removes no
 // Node of a group that has some.
-func (s state) sharesRevision() bool { return s.sideBySide || s.Gate.Closed }
+func (s state) sharesRevision() bool {
+	differs := func(set *clusterv1.MachineSet) bool { return revisionOf(set) != revisionOf(s.Sets[0]) }
+	return s.sideBySide || waitsForWindow(s) || s.Gate.Closed && !slices.ContainsFunc(s.Sets, differs)
+}

@@ -14,10 +14,13 @@ import (
 	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
-// keepsTemplate reports whether, between windows, only an earlier MachineSet can create Machines that join the control plane.
+// keepsTemplate reports whether, between windows, an earlier MachineSet creates the Machines.
 func keepsTemplate(s Snapshot) bool {
+	begun := slices.ContainsFunc(s.Machines, func(machine *clusterv1.Machine) bool {
+		return machine.Spec.Version == s.Deployment.Spec.Template.Spec.Version
+	})
 	return s.Gate.Closed && slices.ContainsFunc(s.Sets, func(set *clusterv1.MachineSet) bool {
-		return set.DeletionTimestamp == nil && machines.KeepsTemplate(set, s.Deployment, s.ControlPlaneVersions)
+		return set.DeletionTimestamp == nil && machines.KeepsTemplate(set, s.Deployment, s.ControlPlaneVersions, begun)
 	})
 }
 

@@ -3,6 +3,7 @@
 package machinedeployment
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -16,7 +17,16 @@ import (
 )
 
 func TestBetweenWindows(t *testing.T) {
-	plantest.BetweenWindows(t, Plan, func(s *Snapshot) (*windows.Gate, time.Time) { return &s.Gate, s.Now }, map[string]string{
+	gate := func(s *Snapshot) (*windows.Gate, time.Time) {
+		// A held rollout first gives its MachineSets one revision.
+		if s.Gate.Closed = true; s.Deployment != nil && waitsForWindow(newState(*s)) {
+			for _, set := range s.Sets {
+				set.Annotations[clusterv1.RevisionAnnotation] = fmt.Sprint(highestRevision(s.Sets))
+			}
+		}
+		return &s.Gate, s.Now
+	}
+	plantest.BetweenWindows(t, Plan, gate, map[string]string{
 		"rollout_status_counts_more": plantest.Held,
 		// The new MachineSet gets no surge.
 		"name_taken":              "Acting CreatingMachineSet",

@@ -25,7 +25,7 @@ type state struct {
 	// rolloutPaused is spec.paused. It stops the creation of new MachineSets and the replacement of Machines. Scaling,
 	// in-place updates and deletion continue.
 	rolloutPaused bool
-	// keepsTemplate is true if the rollout counts as paused until the next window, because its version cannot join the control plane yet.
+	// keepsTemplate is true if the rollout counts as paused until the next window, so that new Machines keep the running version.
 	keepsTemplate bool
 	// sets are the MachineSets, the oldest first.
 	sets []*machineSet

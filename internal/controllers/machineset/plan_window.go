@@ -3,8 +3,10 @@
 package machineset
 
 import (
+	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -17,7 +19,8 @@ import (
 const heldRecheck = 5 * time.Minute
 
 func keepsTemplate(s state) bool {
-	return s.Gate.Closed && s.Deployment != nil && machines.KeepsTemplate(s.MachineSet, s.Deployment, s.ControlPlaneVersions)
+	return s.Gate.Closed && s.Deployment != nil &&
+		machines.KeepsTemplate(s.MachineSet, s.Deployment, s.ControlPlaneVersions, ptr.Deref(s.Deployment.Status.UpToDateReplicas, 0) > 0)
 }
 
 func isDamaged(machine *clusterv1.Machine) bool { return inplace.RecordOf(machine).Damaged }
@@ -49,4 +52,12 @@ func unjoinedDeletes(s state) (deletes []plan.Action) {
 		}
 	}
 	return deletes
+}
+
+// withDeletedTemplate shows the MachineDeployment that its own template is needed for a repair.
+func withDeletedTemplate(s state, scalingUp metav1.Condition) metav1.Condition {
+	if s.Gate.Closed && strings.Contains(missingTemplate(s.Snapshot), "does not exist") {
+		scalingUp.Reason = machines.TemplateDeletedReason
+	}
+	return scalingUp
 }

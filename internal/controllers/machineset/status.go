@@ -31,7 +31,7 @@ func status(s state, outcome plan.Outcome) clusterv1.MachineSetStatus {
 		Versions:           machines.Versions(s.owned),
 		ObservedGeneration: s.MachineSet.Generation,
 		Conditions: conditions.Update(s.MachineSet.Status.Conditions, s.MachineSet.Generation, s.Now,
-			scalingUpCondition(s, outcome),
+			withDeletedTemplate(s, scalingUpCondition(s, outcome)),
 			scalingDownCondition(s, outcome),
 			machinesReadyCondition(s, outcome),
 			machinesUpToDateCondition(s, outcome),
@@ -68,12 +68,8 @@ func scalingUpCondition(s state, outcome plan.Outcome) metav1.Condition {
 		return conditions.True(clusterv1.ScalingUpCondition, clusterv1.ScalingUpReason,
 			fmt.Sprintf("Scaling from %d to %d replicas is blocked: %s", have, s.replicas, blocked.Outcome.Message))
 	}
-	lost := ""
-	if s.Gate.Closed && missingTemplate(s.Snapshot) != "" {
-		lost = machines.NoTemplate
-	}
 	if have >= s.replicas || s.MachineSet.DeletionTimestamp != nil {
-		return conditions.False(clusterv1.ScalingUpCondition, clusterv1.NotScalingUpReason, lost)
+		return conditions.False(clusterv1.ScalingUpCondition, clusterv1.NotScalingUpReason, "")
 	}
 	message := fmt.Sprintf("Scaling up from %d to %s", have, plan.Pluralize(s.replicas, "replica", "replicas"))
 	switch {
@@ -85,9 +81,6 @@ func scalingUpCondition(s state, outcome plan.Outcome) metav1.Condition {
 		message += " is blocked: " + outcome.Message
 	case outcome.Kind == plan.Waiting:
 		message += ": " + outcome.Message
-	}
-	if lost != "" {
-		message += " (" + lost + ")"
 	}
 	if check := machines.FailedCheck(outcome); check != "" {
 		message += fmt.Sprintf(" (the %q preflight check failed)", check)

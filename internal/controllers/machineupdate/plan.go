@@ -117,7 +117,7 @@ func recordTarget(s state) plan.Decision {
 // cleanUp leaves the old files on a damaged machine.
 func cleanUp(s state) plan.Decision {
 	var actions []plan.Action
-	remove := operate(inplace.CleanUp{Attempt: s.attempt}, "the update has ended")
+	remove := operate(inplace.CleanUp{Attempt: s.attempt}, "the update has ended").Taking(plan.Nothing)
 	if !s.record.Extension && !s.record.Damaged && !s.keepsFailing(remove) {
 		actions = append(actions, remove)
 	}

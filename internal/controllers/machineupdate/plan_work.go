@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/records"
 )
 
-func operate(operation plan.Operation, reason string) plan.Action {
+func operate(operation plan.Operation, reason string) plan.Operate {
 	return plan.Operate{System: inplace.System, Operation: operation, Reason: reason}
 }
 

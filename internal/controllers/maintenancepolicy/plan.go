@@ -59,7 +59,7 @@ func limitsOf(s Snapshot) waves.Limits {
 		}
 	}
 	limits := waves.ParseLimits(cmp.Or(spec.MaxChangingClusters, new(intstr.FromInt32(1))).String(), spec.ChangeFirst, int(s.Selected))
-	if limits.Size = min(limits.Size, maxWave); limits.Err != nil {
+	if limits.Most = maxWave; limits.Err != nil {
 		limits.Err = fmt.Errorf("spec.patchVersions: %w", limits.Err)
 	}
 	return limits
@@ -127,13 +127,18 @@ func rolloutOf(s Snapshot, limits waves.Limits) waves.Rollout[Cluster] {
 		m := waves.Member[Cluster]{
 			Value: c, Name: c.Name, Labels: c.Labels, Change: c.Target, Begun: c.begun(), Delayed: c.Obstacle != nil || !isSettled(c.Cluster) || s.gateOf(c).Closed,
 		}
+		recorded := waves.Recorded(s.Policy, c.Name)
+		patched := recorded || c.Annotations[windows.PatchedAnnotation] == c.Target ||
+			c.ControlPlane != nil && c.ControlPlane.GetAnnotations()[windows.PatchedAnnotation] == c.Target
 		switch reason, _ := c.stop(); {
-		case reason != "" && !c.paused() && (c.begun() || reason == revertedReason):
+		case reason != "" && !c.paused() && patched:
 			m.Stage = waves.Changing
 		case reason != "":
 			m.Stage = waves.Unknown
-		case len(c.Edits) > 0 && !c.paused(): // with a pause, a person passes a Cluster over
+		case len(c.Edits) > 0 && !c.paused():
 			m.Stage = waves.Waiting
+		case len(c.Edits) > 0 && !recorded: // otherwise a person has passed it over with the pause
+			m.Stage = waves.Later
 		}
 		rollout.Members = append(rollout.Members, m)
 	}

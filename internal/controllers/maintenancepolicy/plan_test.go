@@ -16,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
 // clusterOf reads a name and words for its differences from a healthy Cluster of a class at v1.37.1.
@@ -51,6 +52,7 @@ func clusterOf(line string) Cluster {
 func snapshotOf(hour int, clusters string) Snapshot {
 	s := Snapshot{Now: time.Date(2027, 1, 4, hour, 0, 0, 0, time.UTC), Policies: make([]maintenancev1.MaintenancePolicy, 1)}
 	s.Policy = &s.Policies[0]
+	s.Policy.Name, s.Policy.UID = "policy", "1"
 	s.Policy.Spec.Windows = []maintenancev1.Window{{Start: "22:00", End: "04:00"}}
 	s.Policy.Spec.PatchVersions = &maintenancev1.PatchVersions{MaxChangingClusters: new(intstr.FromInt32(2)), ChangeFirst: "stage=canary"}
 	for line := range strings.SplitSeq(clusters, ",") {
@@ -74,7 +76,9 @@ func TestWaves(t *testing.T) {
 			p := Plan(snapshotOf(hour, clusters))
 			got := p.Outcome.Reason
 			for _, action := range p.Actions {
-				got += " " + action.Target().Name
+				if action.Target().Name != "policy" {
+					got += " " + action.Target().Name
+				}
 			}
 			if got != want || len(plan.Validate(p)) > 0 {
 				t.Errorf("%s at %d:00: got %s %v, want %s", clusters, hour, got, plan.Validate(p), want)
@@ -124,5 +128,18 @@ func TestFitsVersion(t *testing.T) {
 		if fitsVersion(template, "v1.36.8", "v1.36.9") != want {
 			t.Errorf("%s: want %t", image, want)
 		}
+	}
+}
+
+func TestFailureOutlastsItsCluster(t *testing.T) {
+	s := snapshotOf(23, "a canary, b")
+	s.Policy.Spec.PatchVersions.Versions = []string{s.Clusters[0].Target}
+	s.Policy.Annotations, s.Clusters = Plan(s).Actions[0].(plan.Apply).Object.GetAnnotations(), s.Clusters[1:]
+	if p := Plan(s); p.Outcome.Reason != waves.StoppedReason || len(p.Actions) > 0 {
+		t.Errorf("without the canary: %s %v", p.Outcome, p.Actions)
+	}
+	s.Policy.Annotations[waves.ContinueAnnotation] = s.Policy.Annotations[waves.RecordAnnotation]
+	if p := Plan(s); p.Outcome.Reason != upgradingReason {
+		t.Errorf("after the consent: %s", p.Outcome)
 	}
 }

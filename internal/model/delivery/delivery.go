@@ -5,6 +5,7 @@
 package delivery
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/model/registries"
@@ -36,7 +38,8 @@ const (
 // Settings returns a text that changes with the annotations of a Cluster that concern its nodes; empty if it has none.
 func Settings(cluster metav1.Object) string {
 	all := cluster.GetAnnotations()
-	return strings.TrimSpace(all[ImagesAnnotation] + " " + all[registries.Annotation] + " " + all[registries.ChangedAnnotation])
+	secret := cmp.Or(all[registries.Annotation], strings.Join(keys.Misspellings(cluster, registries.Annotation), ","))
+	return strings.TrimSpace(all[ImagesAnnotation] + " " + secret + " " + all[registries.ChangedAnnotation])
 }
 
 // Request identifies the desired state. It has the version of the Secret, because a hash of its content would allow guessing passwords.

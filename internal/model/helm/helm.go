@@ -81,7 +81,7 @@ type Request struct {
 	Mark string
 	// KubernetesVersion is for Render without a kubeconfig.
 	KubernetesVersion string
-	// Predecessor makes Render check an installation that follows the removal of that release. Successor takes over the claims that Uninstall keeps.
+	// Predecessor makes Render check an installation that follows the removal of that release. A job that uninstalls checks its Successor in this way.
 	Predecessor, Successor types.NamespacedName
 	// Removal makes Render predict Uninstall. It then needs no chart, and returns only claims.
 	Removal bool

@@ -55,8 +55,11 @@ var byName = func() map[string]Key {
 // Annotation returns the zero Key for a name that is not in the table.
 func Annotation(name string) Key { return byName[name] }
 
-// IsState reports whether an annotation must stay out of manifests.
-func IsState(name string) bool { return byName[name].Role == Record || byName[name].Role == Request }
+// IsState reports whether an annotation must stay out of manifests. An old request of a Cluster would start its operation again.
+func IsState(name string) bool {
+	key := byName[name]
+	return key.Role == Record || key.Role == Request && key.On == "Cluster"
+}
 
 // Read returns an annotation. With an error its value is invalid, or it is missing beside a similar key. Callers then keep the present state.
 func Read(object metav1.Object, name string) (value string, found bool, err error) {

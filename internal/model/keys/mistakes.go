@@ -21,7 +21,7 @@ const (
 	// Policy is the name of the admission policy that warns of the same mistakes.
 	Policy = "slipway-setting-warnings"
 	// similarDomain allows one wrong, missing or extra letter, and two swapped ones.
-	similarDomain = `(?i)^[^/]*(slip.{0,4}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?`
+	similarDomain = `(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?`
 )
 
 // Kinds are the ones on which users set annotations. Other objects inherit some without effect.

@@ -15,6 +15,7 @@ var Annotations = []Key{
 	{Name: "slipway.dev/registries", On: "Cluster", Role: Setting, Type: objectName},
 	{Name: "slipway.dev/queue-upgrades", On: "Cluster", Role: Setting, Type: exactBoolean},
 	{Name: "slipway.dev/runaway-limit", On: "Cluster", Role: Setting, Type: number, WasInPatches: true},
+	{Name: "etcd.slipway.dev/upgrade-without-snapshot", On: "Cluster", Role: Setting, Type: version, WasInPatches: true},
 	{Name: "slipway.dev/deletion-protection", On: anyObject, Role: Setting, Type: guard},
 	{Name: "slipway.dev/strict", On: "ClusterClass", Role: Setting, Type: exactBoolean},
 	{Name: "slipway.dev/public-variables", On: "ClusterClass", Role: Setting, Type: list},
@@ -30,7 +31,6 @@ var Annotations = []Key{
 
 	{Name: "slipway.dev/retry", On: anyObject, Role: Request, Type: text, WasInPatches: true},
 	{Name: "etcd.slipway.dev/snapshot-request", On: "Cluster", Role: Request, Type: text, WasInPatches: true},
-	{Name: "etcd.slipway.dev/upgrade-without-snapshot", On: "Cluster", Role: Request, Type: version, WasInPatches: true},
 	{Name: "maintenance.slipway.dev/open-until", On: "Cluster", Role: Request, Type: instant},
 	{Name: "slipway.dev/etcd-restore-request", On: "Cluster", Role: Request, Type: object},
 	{Name: "slipway.dev/reboot", On: "Cluster", Role: Request, Type: object},
@@ -106,6 +106,7 @@ var Annotations = []Key{
 	{Name: "slipway.dev/bootstrap-token", On: "Secret", Role: Record, Type: text},
 	{Name: "slipway.dev/ignored-fields", On: "Secret", Role: Record, Type: text},
 	{Name: "slipway.dev/release-inputs", On: "Secret", Role: Record, Type: text},
+	{Name: "slipway.dev/kept-for-data", On: "PersistentVolumeClaim, Namespace", Role: Record, Type: text},
 	{Name: "slipway.dev/expires", On: "ServiceAccount", Role: Record, Type: text},
 	{Name: "slipway.dev/built-in", On: "Provider", Role: Record, Type: text},
 	{Name: "slipway.dev/certificates-expire", On: "Provider", Role: Record, Type: text},

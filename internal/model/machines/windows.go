@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
@@ -31,18 +32,19 @@ func ControlPlaneVersion(machine *clusterv1.Machine) string {
 	return machine.Spec.Version
 }
 
-// NoTemplate is in the condition ScalingUp of a MachineSet that cannot create Machines between windows.
-const NoTemplate = "its templates cannot be read"
+// TemplateDeletedReason is in the condition ScalingUp of a MachineSet that cannot create Machines between windows.
+const TemplateDeletedReason = "TemplateDeleted"
 
 // KeepsTemplate reports whether a MachineSet scales and repairs with its own template between windows, so that neither starts an upgrade.
-func KeepsTemplate(set *clusterv1.MachineSet, deployment *clusterv1.MachineDeployment, controlPlane []string) bool {
+// begun is true if a Machine has the template of the MachineDeployment.
+func KeepsTemplate(set *clusterv1.MachineSet, deployment *clusterv1.MachineDeployment, controlPlane []string, begun bool) bool {
 	own, wanted := set.Spec.Template.Spec.Version, deployment.Spec.Template.Spec.Version
 	if isAhead(wanted, controlPlane) {
 		return !isAhead(own, controlPlane)
 	}
-	begun := set.Annotations[clusterv1.DisableMachineCreateAnnotation] == "true" || set.Annotations[inplace.RolloutAnnotation] != ""
-	return !begun && KeepsVersion(own, wanted, controlPlane) &&
-		!slices.ContainsFunc(set.Status.Conditions, func(c metav1.Condition) bool { return strings.Contains(c.Message, NoTemplate) })
+	works := ptr.Deref(set.Status.ReadyReplicas, 0) > 0 || slices.Contains(controlPlane, own) // otherwise the new version may be a correction
+	return works && !begun && set.Annotations[inplace.RolloutAnnotation] == "" && KeepsVersion(own, wanted, controlPlane) &&
+		!slices.ContainsFunc(set.Status.Conditions, func(c metav1.Condition) bool { return c.Reason == TemplateDeletedReason })
 }
 
 // KeepsVersion reports whether workers wait for an upgrade, and new ones with their version can still join the control plane.

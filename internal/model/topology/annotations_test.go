@@ -20,7 +20,8 @@ func TestPatchesSeeNoChangeOfOurAnnotations(t *testing.T) {
 			continue
 		}
 		// An earlier version has created this control plane.
-		input := Input{Cluster: &clusterv1.Cluster{}, Existing: Existing{ControlPlane: &contract.Object{Unstructured: &unstructured.Unstructured{}}}}
+		controlPlane := &contract.Object{Unstructured: &unstructured.Unstructured{Object: map[string]any{}}}
+		input := Input{Cluster: &clusterv1.Cluster{}, Existing: Existing{ControlPlane: controlPlane}}
 		input.Cluster.Annotations = map[string]string{"team": "a", key.Name: "1"}
 		before := visibleAnnotations(input)
 		if before["team"] != "a" || (before[key.Name] == "1") != key.WasInPatches {

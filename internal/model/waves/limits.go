@@ -29,6 +29,8 @@ type Limits struct {
 	Limited bool
 	// Size is the maximum number of Clusters that change at the same time.
 	Size int
+	// Most is the owner's own limit for Size; 0 for none.
+	Most int
 	// First selects the Clusters that change first.
 	First labels.Selector
 	// Err is a limit that is not understood. No Cluster changes then.

@@ -4,6 +4,7 @@
 package waves
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -42,7 +43,8 @@ type Member[T any] struct {
 	Change string
 	// Unhealthy members come early in their wave, so that a change that repairs them reaches them soon.
 	Unhealthy bool
-	// Begun members complete their change before others start. Delayed ones cannot start now, but keep their place as canaries.
+	// Begun members complete their change before others start, and Broken ones get their correction regardless of the size.
+	// Delayed ones cannot start now, but keep their place as canaries.
 	Begun, Delayed bool
 }
 
@@ -85,19 +87,27 @@ func (r Rollout[T]) Step() (step Step[T]) {
 	}
 	size, first, lost := r.Limits.Size, prefer(in[Waiting], r.isCanary), r.lost()
 	if r.Limits.Limited && len(r.Members) > 0 && !slices.ContainsFunc(r.Members, r.isCanary) {
-		size, step.Warning = 1, plan.Warning{Reason: NoCanaryReason, Message: NoCanary(r.Limits)}
+		step.Warning = plan.Warning{Reason: NoCanaryReason, Message: NoCanary(r.Limits)}
+		if size >= len(r.Members) {
+			size = 1
+		}
 	}
 	var next []Member[T]
 	switch {
 	case !r.Limits.Limited:
 		next = slices.Concat(in[Broken], in[Waiting])
+	case slices.ContainsFunc(in[Broken], isBegun):
+		next = in[Broken]
 	case len(in[Broken]) > 0:
 		next = r.take(prefer(in[Broken], r.isCanary), size-len(in[Changing]))
 	case len(step.Holding)+len(lost) == 0:
-		next = r.take(first, size)
+		next = r.take(first, min(size, cmp.Or(r.Limits.Most, size)))
 	}
 	step.Next, step.First, step.Continue = values(next), values(first), r.continueCommand(entriesOf(in[Changing]))
 	var open []string
+	if r.Limits.Limited {
+		open = lost // also while no Cluster waits, because a mistyped selector hides them all
+	}
 	if r.Limits.Limited && step.Left+len(in[Later])+len(in[Unknown]) > len(next) {
 		open = slices.Concat(lost, entriesOf(in[Changing]), entriesOf(next), r.stillRecorded(in[Unknown]),
 			r.stillRecorded(where(in[Waiting], func(m Member[T]) bool { return m.Unhealthy })))
@@ -114,7 +124,7 @@ const NoCanaryReason = "NoCanary"
 
 // NoCanary describes the effect of a selector that is probably mistyped.
 func NoCanary(limits Limits) string {
-	return fmt.Sprintf("no Cluster has the labels %s that change first, so one Cluster changes at a time; correct the selector or the labels", limits.First)
+	return fmt.Sprintf("no Cluster has the labels %s that change first, so no canary tests a change; correct the selector or the labels", limits.First)
 }
 
 func (r Rollout[T]) isCanary(m Member[T]) bool {
@@ -122,11 +132,13 @@ func (r Rollout[T]) isCanary(m Member[T]) bool {
 }
 
 func (r Rollout[T]) take(candidates []Member[T], size int) []Member[T] {
-	ready := prefer(where(candidates, func(m Member[T]) bool { return !m.Delayed }), func(m Member[T]) bool { return m.Begun })
+	ready := prefer(where(candidates, func(m Member[T]) bool { return !m.Delayed }), isBegun)
 	ready = prefer(ready, func(m Member[T]) bool { return m.Begun && m.Unhealthy && Recorded(r.Owner, m.Name) })
 	ordered := append(where(ready, func(m Member[T]) bool { return m.Unhealthy }), where(ready, func(m Member[T]) bool { return !m.Unhealthy })...)
 	return ordered[:max(0, min(size, len(ordered)))]
 }
+
+func isBegun[T any](m Member[T]) bool { return m.Begun }
 
 func where[E any](list []E, matches func(E) bool) []E {
 	return slices.DeleteFunc(slices.Clone(list), func(e E) bool { return !matches(e) })

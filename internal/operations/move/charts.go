@@ -3,13 +3,21 @@
 package move
 
 import (
+	"fmt"
+	"strings"
+
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/waves"
 )
 
-// otherChartSetting returns an annotation by which two charts with equal specs treat a release differently; empty if there is none.
+// otherChartSetting returns an annotation by which two charts or policies with equal specs treat a Cluster differently; empty if there is none.
 func otherChartSetting(a, b *object) string {
+	// Without the record, the target would continue waves that a deleted Cluster has stopped.
+	open := a.GetAnnotations()[waves.RecordAnnotation]
+	if open != b.GetAnnotations()[waves.RecordAnnotation] && open != "" && strings.Contains(fmt.Sprint(a.Object["status"]), waves.StoppedReason) {
+		return waves.RecordAnnotation
+	}
 	for _, name := range []string{helmv1.KeepReleaseAnnotation, helmv1.ResolvedAnnotation, waves.MaxChangingAnnotation, waves.FirstAnnotation} {
 		if is(a, charts.ChartKind) && a.GetAnnotations()[name] != b.GetAnnotations()[name] {
 			return name

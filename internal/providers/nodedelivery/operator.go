@@ -17,6 +17,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/delivery"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/registries"
 	"github.com/slipway-project/slipway/internal/providers/access"
@@ -118,7 +119,7 @@ func (b BeforeBootstrap) deliver(ctx context.Context, ref plan.Ref, infrastructu
 		return err
 	}
 	n, unreached := b.Delivery.inspect(ctx, machine)
-	if cluster.Annotations[registries.Annotation] != "" {
+	if cluster.Annotations[registries.Annotation] != "" || keys.Unclear(cluster, registries.Annotation) {
 		// Without its settings, the node might ask a registry that it must not use.
 		if err = withReason(delivery.RegistriesNotSetReason, unreached); err == nil {
 			err = b.Delivery.setRegistries(ctx, cluster, n.Node)

@@ -16,6 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/delivery"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/registries"
 	"github.com/slipway-project/slipway/internal/providers/access"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -72,14 +73,18 @@ const unsetScript = `[ -e ` + registries.Folder + ` ] || exit 0
 restart || fail "containerd does not start; see journalctl -u containerd"
 rm -rf "$folder"; sync /etc/containerd "${dropin%/*}"`
 
-// setRegistries leaves the node as it is while the Secret is missing or invalid.
+// setRegistries leaves the node as it is while the annotation or its Secret is invalid.
 func (o Operator) setRegistries(ctx context.Context, cluster *clusterv1.Cluster, on access.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, 4*time.Minute)
 	defer cancel()
-	name, secret := cluster.Annotations[registries.Annotation], &corev1.Secret{}
+	name, _, err := keys.Read(cluster, registries.Annotation)
+	if err != nil {
+		return withReason(delivery.RegistriesNotSetReason, err)
+	}
 	if name == "" {
 		return withReason(delivery.RegistriesNotSetReason, run(ctx, on, unsetScript, nil, io.Discard))
 	}
+	secret := &corev1.Secret{}
 	unread := o.Objects.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: name}, secret)
 	file, invalid := registries.FromSecret(secret)
 	if err := cmp.Or(unread, invalid); err != nil {

@@ -43,7 +43,7 @@ func gateRecheck(s state) time.Time {
 
 // runningHost returns the host whose version and spec new ones get while an upgrade waits for its window; nil at other times.
 func runningHost(s state) *host {
-	if !s.Gate.Closed {
+	if !s.Gate.Closed || !slices.ContainsFunc(s.all, func(h *host) bool { return h.machine != nil && machines.HasJoined(h.machine) }) {
 		return nil
 	}
 	var running []string

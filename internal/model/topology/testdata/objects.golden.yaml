@@ -51,6 +51,7 @@ metadata:
     cluster.x-k8s.io/cloned-from-groupkind: KubeadmControlPlaneTemplate.controlplane.cluster.x-k8s.io
     cluster.x-k8s.io/cloned-from-name: small
     example.com/note: cluster
+    slipway.dev/patch-annotations: '{}'
     slipway.dev/patch-rules: "2"
     slipway.dev/spec-hash: mzbrm
   labels:

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package releases has the simulation runs in which a Helm chart reaches a fleet in waves.
-package releases
+// Package charts has the simulation runs in which a Helm chart reaches a fleet in waves.
+package charts
 
 import "github.com/slipway-project/slipway/test/simulation/core"
 
