@@ -174,7 +174,7 @@ func TestVolumesInForecastOfClass(t *testing.T) {
 			dryRuns = append(dryRuns, DryRunResult{Before: before, After: after})
 		}
 	}
-	expectText(t, s.classPreview(t, dryRuns...), "Losses:", atRisk, "names of the variables")
+	expectText(t, s.classPreview(t, dryRuns...), "Warnings:", atRisk, "names of the variables")
 }
 
 func TestVolumesHoldRepairOfPoolDuringMoves(t *testing.T) {
