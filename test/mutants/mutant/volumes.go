@@ -5,7 +5,7 @@ package mutant
 // volumeMutants are defects of the guard of local volumes.
 var volumeMutants = []Mutant{
 	{
-		Name: "volume-without-last-check", Invariant: "no plan has a refused loss",
+		Name: "volume-without-last-check", Invariant: "no volume is lost unasked",
 		Scenario:    "a volume follows the consent and the deletion",
 		Description: "a deleted Machine does not wait for consent",
 		File:        "internal/controllers/machine/plan_deletion.go",

@@ -5,7 +5,7 @@ package mutant
 // windowMutants are defects of maintenance windows.
 var windowMutants = []Mutant{
 	{
-		Name: "window-gates-first-machine-only", Invariant: "no planned disruption starts outside a window", Seed: 1,
+		Name: "window-gates-first-machine-only", Invariant: "no planned disruption starts outside a window", Seed: 10,
 		Description: "the rollout of a control plane ignores the end of the window once it has replaced a Machine",
 		File:        "internal/controllers/kubeadmcontrolplane/plan_window.go",
 		Old:         "if slices.ContainsFunc(s.active, s.cannotWait) {",
