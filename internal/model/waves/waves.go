@@ -99,7 +99,8 @@ func (r Rollout[T]) Step() (step Step[T]) {
 	case slices.ContainsFunc(in[Broken], isBegun):
 		next = in[Broken]
 	case len(in[Broken]) > 0:
-		next = r.take(prefer(in[Broken], r.isCanary), size-len(in[Changing]))
+		again := where(in[Waiting], func(m Member[T]) bool { return slices.Contains(r.entries(RecordAnnotation), m.entry()) })
+		next = r.take(append(again, prefer(in[Broken], r.isCanary)...), size-len(in[Changing])-len(lost)-len(r.stillRecorded(in[Unknown])))
 	case len(step.Holding)+len(lost) == 0:
 		next = r.take(first, min(size, cmp.Or(r.Limits.Most, size)))
 	}

@@ -24,6 +24,7 @@ func TestStep(t *testing.T) {
 		{"a failure holds", "cww", "max-changing-clusters=2", "", "0@new"},
 		{"a correction comes first", "wbw", "max-changing-clusters=2", "1", "1@new"},
 		{"the failed Cluster has left", "ww", "max-changing-clusters=1 open-wave=x@new", "", "x@new"},
+		{"a failed correction has left", "bw", "max-changing-clusters=1 open-wave=x@new", "", "x@new"},
 		{"it is created again", "lw", "max-changing-clusters=1 open-wave=0@new", "", "0@new"},
 		{"it moves", "uw", "max-changing-clusters=1 open-wave=0@new", "", "0@new"},
 		{"it is healthy", "dww", "max-changing-clusters=1 open-wave=0@new", "1", "1@new"},

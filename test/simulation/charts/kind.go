@@ -6,7 +6,10 @@ package charts
 import "github.com/slipway-project/slipway/test/simulation/core"
 
 // Kind describes these runs for the driver.
-var Kind = &core.Kind{Name: "charts", SeedsInCI: 8, DrawRandom: drawSteps, Play: play}
+var Kind = &core.Kind{
+	Name: "charts", SeedsInCI: 8, DrawRandom: drawSteps, Play: play,
+	Regressions: []uint64{18, 99}, // a failed correction reached a second broken Cluster after the first had left
+}
 
 func init() { core.AddSteps(chartSteps) }
 
