@@ -2449,7 +2449,7 @@ spec:
       annotation")[0]
   variables:
   - expression: |-
-      {"slipway.dev/addons": {"role": "setting", "on": "Cluster", "pattern": "^(none|\\s*(storage|load-balancer|metrics)?\\s*(,\\s*(storage|load-balancer|metrics)?\\s*)*)$", "type": "none, or some of storage,load-balancer,metrics", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(ad.{3,5}|.{3,5}ns)$"},
+      {"slipway.dev/addons": {"role": "setting", "on": "Cluster", "pattern": "^(none|\\s*(storage|load-balancer|metrics)?\\s*(,\\s*(storage|load-balancer|metrics)?\\s*)*)$", "type": "some of storage,load-balancer,metrics", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(ad.{3,5}|.{3,5}ns)$"},
       "slipway.dev/network-policies": {"role": "setting", "on": "Cluster", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(network.{6,12}|.{6,12}olicies)$"},
       "slipway.dev/own-network": {"role": "setting", "on": "Cluster", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(own-n.{4,8}|.{4,8}twork)$"},
       "slipway.dev/run-pods-without-workers": {"role": "setting", "on": "Cluster", "pattern": "^((?i)\\s*(true|yes|on|false|no|off)\\s*)$", "type": "true or false", "similar": "(?i)^[^/]*(slip.{0,5}(dev|way)|[slip]{2}.?.?way|sliwpay)[^/]*/?(run-pods-wi.{9,17}|.{9,17}out-workers)$"},

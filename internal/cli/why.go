@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -165,7 +166,7 @@ func explanationText(e remedy.Explanation, now time.Time, width int) string {
 	}
 	for _, warning := range e.Warnings {
 		text.WriteString("\n")
-		line("Warning: %s: %s, since %s", warning.Object, warning.Condition.Reason, age(now, warning.Condition.LastTransitionTime.Time))
+		line("Warning: %s: %s%s", warning.Object, warning.Condition.Reason, sinceText(now, warning.Condition))
 		text.WriteString(indentForeignText(warning.Condition.Message, width) + nextStepsText(warning.Next))
 	}
 	return text.String()
@@ -187,11 +188,8 @@ func chainText(e remedy.Explanation, now time.Time, width int) string {
 	var text strings.Builder
 	lead := ""
 	for i, message := range e.Messages() {
-		c, since := e.Chain[i].Condition, ""
-		if !c.LastTransitionTime.IsZero() {
-			since = ", since " + age(now, c.LastTransitionTime.Time)
-		}
-		fmt.Fprintln(&text, terminal.EscapeLine(fmt.Sprintf("%s%s: %s is %s (%s%s)", lead, e.Chain[i].Object, c.Type, c.Status, c.Reason, since)))
+		c := e.Chain[i].Condition
+		fmt.Fprintln(&text, terminal.EscapeLine(fmt.Sprintf("%s%s: %s is %s (%s%s)", lead, e.Chain[i].Object, c.Type, c.Status, c.Reason, sinceText(now, c))))
 		if lead = "└─ because of "; e.InProgress(now) {
 			lead = "└─ waits for "
 		} else if message != "" {
@@ -225,3 +223,11 @@ func indentForeignText(text string, width int) string {
 
 // indentFollowingLines indents all lines but the first by the margin.
 func indentFollowingLines(text string) string { return strings.ReplaceAll(text, "\n", "\n"+margin) }
+
+// sinceText is empty for a finding that no controller has reported.
+func sinceText(now time.Time, c metav1.Condition) string {
+	if c.LastTransitionTime.IsZero() {
+		return ""
+	}
+	return ", since " + age(now, c.LastTransitionTime.Time)
+}

@@ -37,7 +37,7 @@ var (
 	exactBoolean = newType(boolean.Text, `true|false`)
 	guard        = newType(boolean.Text, `(?i:`+onWords+`)|false|inherited|`)
 
-	addonList  = newType("none, or some of storage,load-balancer,metrics", `none|`+addonName+`(,`+addonName+`)*`)
+	addonList  = newType("some of storage,load-balancer,metrics", `none|`+addonName+`(,`+addonName+`)*`)
 	instant    = newType("a time such as 2027-01-31T18:00:00Z", `|[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]{8,}(Z|[-+][0-9:]{5})`)
 	number     = newType("a number such as 2", `[0-9]*\.?[0-9]*`)
 	objectName = newType("the name of an object", `[-.a-z0-9]*`)
