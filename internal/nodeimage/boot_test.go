@@ -139,6 +139,11 @@ func startNode(t *testing.T, image string) testNode {
 	n := testNode{t: t, name: fmt.Sprintf("slipway-nodeimage-test-%d", os.Getpid())}
 	n.createNetwork()
 	n.removeLater("rm", "-fv")
+	// With cgroup v1, runc freezes a starting container for a moment. If it is killed then, the node cannot end. The removal reports failures.
+	t.Cleanup(func() {
+		const settle = `systemctl stop kubelet containerd; for i in 1 2 3 4 5; do pgrep -x runc || break; sleep 1; done`
+		_, _ = gobuild.Command{Program: "docker", Args: []string{"exec", n.name, "sh", "-c", settle}}.Run(context.WithoutCancel(t.Context()))
+	})
 	_, err := n.docker("", "run", "-d", "-t", "--name", n.name, "--hostname", n.name, "--network", n.name,
 		"--label", "slipway.dev/management-cluster="+n.name, // finds containers of killed tests
 		"--cap-add=ALL", "--cap-drop=SYS_RESOURCE", "--security-opt=systempaths=unconfined", "--security-opt=seccomp=unconfined",
