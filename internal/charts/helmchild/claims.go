@@ -93,7 +93,8 @@ func (o *operation) spare(deleted kube.ResourceList) (spared kube.ResourceList, 
 	kept, _, err := o.claimsOf(deleted)
 	for _, claim := range kept {
 		for _, one := range deleted {
-			if owns(one, claim) && liveAnnotations(one)[kube.ResourcePolicyAnno] != kube.KeepPolicy {
+			// An uninstallation reads the policy keep from the manifest, and an upgrade from the cluster.
+			if owns(one, claim) && (len(withoutKept(kube.ResourceList{one})) > 0 || liveAnnotations(one)[kube.ResourcePolicyAnno] != kube.KeepPolicy) {
 				err = errors.Join(err, o.disown(claim, one))
 			} else if contains(one, claim) {
 				spared, err = append(spared, one), errors.Join(err, merge(one, `{"metadata":{"annotations":{"`+keptAnnotation+`":"true"}}}`))

@@ -56,6 +56,9 @@ func TestGuardedClaimsOutlastTheirRelease(t *testing.T) {
 	f.create(`{apiVersion: v1, kind: PersistentVolumeClaim,
   metadata: {namespace: %[1]s, name: owned, ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: owner, uid: a}]},
   spec: {volumeName: %[1]s-owned, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1}}}}`, f.request.Namespace)
+	owner := f.get("ConfigMap", "owner")
+	f.must(unstructured.SetNestedField(owner.Object, "keep", "metadata", "annotations", "helm.sh/resource-policy")) // an uninstallation ignores it
+	f.must(f.client.Update(t.Context(), owner))
 	removal := f.request
 	removal.Removal = true
 	predicted, err := f.runner.Render(t.Context(), removal)
