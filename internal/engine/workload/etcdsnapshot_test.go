@@ -61,7 +61,9 @@ func startSavedCluster(t *testing.T) *savedCluster {
 	c.must(err)
 	secrets := &secretStore{}
 	secrets.setPair("demo-etcd", c.members.ca)
-	c.Connections = connectThrough(t, secrets, defaultTiming, dial)
+	patient := defaultTiming // a busy disk takes seconds for the large values of fill
+	patient.etcdDialTimeout, patient.etcdCallTimeout, patient.etcdViewTimeout = time.Minute, time.Minute, time.Minute
+	c.Connections = connectThrough(t, secrets, patient, dial)
 	c.members.waitForView(c.Connections, "a leader", hasHealthyMembers(1), "a")
 
 	scheme, folder := runtime.NewScheme(), t.TempDir()
@@ -90,8 +92,12 @@ func (c *savedCluster) fill(keys, size int) {
 	value := strings.Repeat("x", size)
 	for i := range keys {
 		c.must(NewEtcdOperator(c.Connections).call(c.t.Context(), demo, "a", func(ctx context.Context, member *etcdClient) error {
-			_, err := member.Put(ctx, fmt.Sprint("/registry/", i), value)
-			return err
+			for {
+				// The member has a limit of its own.
+				if _, err := member.Put(ctx, fmt.Sprint("/registry/", i), value); !errors.Is(err, rpctypes.ErrTimeout) {
+					return err
+				}
+			}
 		}))
 	}
 }
