@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
-	"github.com/slipway-project/slipway/internal/charts/jobs"
+	"github.com/slipway-project/slipway/internal/charts/operator"
 	"github.com/slipway-project/slipway/internal/charts/runner"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/controllers/helmchartproxy"
@@ -34,7 +34,7 @@ func chartControllers(running charts.Jobs, revisions helm.Client, options cli.Co
 
 func addCharts(ctx context.Context, e *engine.Engine, operators map[string]engine.Operator, options cli.ControllerOptions) error {
 	revisions := runner.New()
-	running := jobs.New(ctx, revisions)
+	running := operator.New(ctx, revisions)
 	operators[charts.System] = running
 	for _, registration := range chartControllers(running, revisions, options) {
 		if err := registration.add(e); err != nil {

@@ -236,7 +236,7 @@ type instantHelm struct {
 	deployed map[string]string
 }
 
-func (instantHelm) Job(types.UID) *charts.Job { return nil }
+func (instantHelm) Job(plan.Ref) *charts.Job { return nil }
 
 func (instantHelm) Render(context.Context, helm.Request) (helm.Rendered, error) {
 	return helm.Rendered{}, nil

@@ -22,14 +22,16 @@ var imports = map[string][]string{
 	"nodeimage":   {"deploy/addons", "system/..."},
 	"engine":      {"api/...", "model/...", "system/..."},
 	"controllers": {"api/...", "model/...", "deploy/...", "engine", "engine/extensions", "engine/gates", "engine/indexes", "engine/rotation"},
-	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/gates", "engine/indexes", "nodeimage/bundles", "nodeagent/protocol"},
-	"charts":      {"api/...", "model/...", "system/proxies", "engine", "engine/workload"},
+	"providers":   {"api/...", "model/...", "system/...", "inmemory/...", "engine", "engine/gates", "engine/indexes", "engine/jobs", "nodeimage/bundles", "nodeagent/protocol"},
+	"charts":      {"api/...", "model/...", "system/proxies", "engine", "engine/jobs", "engine/workload"},
 	"simulate":    {"api/...", "model/...", "inmemory/...", "engine", "engine/extensions"},
 	"management":  {"api/...", "model/...", "system/...", "inmemory/apistore/rules"},
-	"etcddata":    {"api/...", "model/...", "system/...", "engine", "management/backup", "providers/access", "nodeagent/protocol"},
+	"etcddata":    {"api/...", "model/...", "system/...", "engine", "engine/jobs", "management/backup", "providers/access", "nodeagent/protocol"},
+	"volumedata":  {"api/...", "model/...", "system/shell", "engine", "engine/jobs", "etcddata/store", "providers/access", "nodeagent/protocol"},
 	"operations": {
 		"api/...", "model/...", "system/...", "deploy/...", "engine", "simulate", "nodeimage/...", "providers/...", "inmemory/apistore", "etcddata/...",
 		"engine/extensions", "engine/rotation", "management/components", "management/standalone", "management/standalone/backups", "management/standalone/datadir",
+		"volumedata",
 	},
 	"page": {"api/...", "model/...", "simulate", "operations/..."},
 	"cli": {
@@ -38,7 +40,7 @@ var imports = map[string][]string{
 	},
 	"cmd": {
 		"api/...", "model/...", "deploy/...", "engine/...", "controllers/...", "providers/...", "simulate", "management/...", "cli", "etcddata/...",
-		"nodeagent/commands", "nodeagent/protocol", "nodeimage", "nodeimage/bundles", "charts/...",
+		"nodeagent/commands", "nodeagent/protocol", "nodeimage", "nodeimage/bundles", "charts/...", "volumedata",
 	},
 	"hack": {"deploy/...", "nodeimage/...", "cli", "system/files", "model/keys"},
 	"test": {"..."},

@@ -8,8 +8,8 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/slipway-project/slipway/internal/charts/slots"
 	"github.com/slipway-project/slipway/internal/charts/sources"
+	"github.com/slipway-project/slipway/internal/engine/jobs"
 	"github.com/slipway-project/slipway/internal/model/helm"
 )
 
@@ -17,7 +17,7 @@ import (
 type Runner struct {
 	limits              Limits
 	fetcher             *sources.Fetcher
-	preparing, releases *slots.Pool
+	preparing, releases *jobs.Slots
 }
 
 var _ helm.Client = (*Runner)(nil)
@@ -27,7 +27,7 @@ func New() *Runner { return WithLimits(LimitsFor(containerMemory())) }
 
 // WithLimits is New with other limits.
 func WithLimits(limits Limits) *Runner {
-	r := &Runner{limits: limits, preparing: slots.New(limits.Preparing), releases: slots.New(limits.Releases)}
+	r := &Runner{limits: limits, preparing: jobs.NewSlots(limits.Preparing), releases: jobs.NewSlots(limits.Releases)}
 	r.fetcher = sources.New(func(ctx context.Context, source helm.Source, index []byte) (sources.Entry, error) {
 		answer, err := r.run(ctx, Job{Operation: Select, Request: helm.Request{Source: source}, Payload: index})
 		return answer.Entry, err

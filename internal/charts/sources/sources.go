@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
-	"github.com/slipway-project/slipway/internal/charts/slots"
+	"github.com/slipway-project/slipway/internal/engine/jobs"
 	"github.com/slipway-project/slipway/internal/model/helm"
 )
 
@@ -38,7 +38,7 @@ type Selector func(ctx context.Context, source helm.Source, index []byte) (Entry
 type Fetcher struct {
 	selector   Selector
 	now        func() time.Time
-	downloads  *slots.Pool
+	downloads  *jobs.Slots
 	flights    singleflight.Group
 	selections cache[selection]
 	entries    cache[Entry]
@@ -59,7 +59,7 @@ type repository interface {
 // New returns a Fetcher with an empty cache.
 func New(selector Selector) *Fetcher {
 	return &Fetcher{
-		selector: selector, now: time.Now, downloads: slots.New(4),
+		selector: selector, now: time.Now, downloads: jobs.NewSlots(4),
 		selections: cache[selection]{capacity: 4096}, entries: cache[Entry]{capacity: 1024}, archives: cache[Package]{capacity: 64 << 20},
 	}
 }

@@ -93,7 +93,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs cha
 	}
 	content, err := charts.ReadContent(key.Namespace, chart.Spec.ReleaseSettings, get)
 	if s.Resolves = jobs != nil && chart.Spec.Archive == nil; s.Resolves && err == nil {
-		s.Job = jobs.Job(chart.UID)
+		s.Job = jobs.Job(plan.RefTo(charts.ChartKind, chart))
 		s.Source, err = charts.NewSource(key.Namespace, chart.Spec.ReleaseSettings, get)
 	}
 	if s.ContentDigest = content.Digest; err != nil {

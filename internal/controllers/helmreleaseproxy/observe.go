@@ -63,7 +63,7 @@ func (o observer) observe(ctx context.Context, reader engine.Reader, key engine.
 		return s, client.IgnoreNotFound(err)
 	}
 	// The job is read first, so that State is never older than its end.
-	s.Release, s.Job = release, o.jobs.Job(release.UID)
+	s.Release, s.Job = release, o.jobs.Job(plan.RefTo(charts.ReleaseKind, release))
 	if err := observeObjects(ctx, reader, &s); err != nil {
 		return s, err
 	}

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/jobs"
 	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -32,28 +33,28 @@ func (c *Client) Ask(caller engine.Caller, handler hooks.Handler, request any) (
 		answer.Err = fmt.Sprintf("%s: %v", handler, err)
 		return answer
 	}
-	key, due := fmt.Sprintf("%s %x", identify(handler), sha256.Sum256(body)), false
-	c.update(key, func(e *entry, now time.Time) {
-		if due = !e.running && !now.Before(e.answer.RecheckAt); due {
-			e.running, e.answer.RecheckAt = true, time.Time{}
+	key := fmt.Sprintf("%s %x", identify(handler), sha256.Sum256(body))
+	c.calls.Start(key, func(job *jobs.Job[entry]) bool {
+		due := !c.options.Now().Before(job.State.answer.RecheckAt)
+		if due {
+			job.State.answer.RecheckAt = time.Time{}
 		}
-	})
-	if due {
-		c.options.Start(func() { c.answer(key, handler, body) })
-	}
-	c.update(key, func(e *entry, _ time.Time) { e.callers[caller], answer = true, e.answer })
-	return answer
+		return due
+	}, func(context.Context) func(*entry) { return c.answer(handler, body) })
+	job := c.read(key, caller)
+	job.State.answer.Pending = job.Ended.IsZero()
+	return job.State.answer
 }
 
-func (c *Client) answer(key string, handler hooks.Handler, request []byte) {
+func (c *Client) answer(handler hooks.Handler, request []byte) func(*entry) {
 	body, _, problem := c.send(handler, request)
 	lifetime := answerLifetime
 	if handler.Hook == hooks.Discovery {
 		lifetime = discoveryLifetime
 	}
-	c.finish(key, problem != "", lifetime, func(e *entry, next time.Time) {
-		e.answer = hooks.Answer[json.RawMessage]{Value: body, Err: problem, RecheckAt: next}
-	})
+	return func(e *entry) {
+		e.answer = hooks.Answer[json.RawMessage]{Value: body, Err: problem, RecheckAt: c.nextCall(e, problem != "", lifetime)}
+	}
 }
 
 // Progress implements engine.Extensions.
@@ -65,12 +66,10 @@ func (c *Client) Progress(ctx context.Context, caller engine.Caller, hook hooks.
 	if !progress.IsUsed() {
 		return progress
 	}
-	c.update(roundKey(hook, object.GetUID()), func(e *entry, _ time.Time) {
-		e.callers[caller], progress.Running = true, e.running
-		if e.handlers == identify(progress.Handlers...) {
-			progress.Last = e.round
-		}
-	})
+	job := c.read(roundKey(hook, object.GetUID()), caller)
+	if progress.Running = job.Running; job.State.handlers == identify(progress.Handlers...) {
+		progress.Last = job.State.round
+	}
 	return progress
 }
 
@@ -87,17 +86,13 @@ func (c *Client) Operate(_ context.Context, operation plan.Operation) error {
 			return fmt.Errorf("%s: %w", handler, err)
 		}
 	}
-	key, due := roundKey(call.Hook, call.Object.UID), false
-	c.update(key, func(e *entry, _ time.Time) { due, e.running = !e.running, true })
-	if due {
-		c.options.Start(func() {
-			round, lifetime := c.runRound(call, requests)
-			c.finish(key, round.Failed, lifetime, func(e *entry, next time.Time) {
-				round.Occasion, round.ValidUntil = call.Occasion, next
-				e.round, e.handlers = round, identify(call.Handlers...)
-			})
-		})
-	}
+	c.calls.Start(roundKey(call.Hook, call.Object.UID), func(*jobs.Job[entry]) bool { return true }, func(context.Context) func(*entry) {
+		round, lifetime := c.runRound(call, requests)
+		return func(e *entry) {
+			round.Occasion, round.ValidUntil = call.Occasion, c.nextCall(e, round.Failed, lifetime)
+			e.round, e.handlers = round, identify(call.Handlers...)
+		}
+	})
 	return nil
 }
 

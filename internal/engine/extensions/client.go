@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/jobs"
 	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/plan"
 )
@@ -28,8 +29,6 @@ const (
 	successLifetime = time.Minute
 	// maxRetry limits retryAfterSeconds, and maxFailurePause the growing pause after failures.
 	maxRetry, maxFailurePause = 10 * time.Minute, 30 * time.Second
-	// retention is the time for which unused results are kept.
-	retention = 15 * time.Minute
 )
 
 // Transport sends a request to a handler and returns the body of the response. It limits time and size.
@@ -50,8 +49,9 @@ type Client struct {
 	ctx     context.Context
 	options Options
 
+	calls *jobs.Runner[string, entry]
+
 	mu      sync.Mutex
-	entries map[string]*entry
 	labels  map[string]plan.Known[labels.Set]
 	enqueue map[string]func(engine.Key)
 	// missed are callers whose controllers had not subscribed yet.
@@ -61,9 +61,7 @@ type Client struct {
 
 // entry is the state of one question, or of one hook with effects for one object.
 type entry struct {
-	running  bool
 	failures int
-	used     time.Time
 	// callers have read the entry since its last change.
 	callers map[engine.Caller]bool
 	answer  hooks.Answer[json.RawMessage]
@@ -74,49 +72,40 @@ type entry struct {
 
 // New returns a client whose calls end with the context.
 func New(ctx context.Context, options Options) *Client {
-	if options.Start == nil {
-		options.Start = func(call func()) { go call() }
+	c := &Client{ctx: ctx, options: options, calls: jobs.New[string, entry](ctx), labels: map[string]plan.Known[labels.Set]{}, enqueue: map[string]func(engine.Key){}}
+	if c.calls.Now = options.Now; options.Start != nil {
+		c.calls.Go = options.Start
 	}
-	return &Client{
-		ctx: ctx, options: options,
-		entries: map[string]*entry{}, labels: map[string]plan.Known[labels.Set]{}, enqueue: map[string]func(engine.Key){},
-	}
-}
-
-// update changes an entry under the lock.
-func (c *Client) update(key string, change func(e *entry, now time.Time)) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	now := c.options.Now()
-	if now.Sub(c.swept) > time.Minute {
-		c.swept = now
-		clear(c.labels)
-		maps.DeleteFunc(c.entries, func(_ string, e *entry) bool { return !e.running && now.Sub(e.used) > retention })
-	}
-	e := c.entries[key]
-	if e == nil {
-		e = &entry{callers: map[engine.Caller]bool{}, answer: hooks.Answer[json.RawMessage]{Pending: true}}
-		c.entries[key] = e
-	}
-	e.used = now
-	change(e, now)
-}
-
-// finish ends a call. store gets the time of the next one.
-func (c *Client) finish(key string, failed bool, lifetime time.Duration, store func(e *entry, next time.Time)) {
-	var callers []engine.Caller
-	c.update(key, func(e *entry, now time.Time) {
-		if failed {
-			lifetime = min(time.Second<<min(e.failures, 8), maxFailurePause)
-			e.failures++
-		} else {
-			e.failures = 0
-		}
-		store(e, now.Add(lifetime))
-		e.running, callers = false, slices.Collect(maps.Keys(e.callers))
-		clear(e.callers)
+	c.calls.Subscribe(ctx, func(key string) {
+		var callers []engine.Caller
+		c.calls.Update(key, func(job *jobs.Job[entry]) {
+			callers, job.State.callers = slices.Collect(maps.Keys(job.State.callers)), nil
+		})
+		c.wake(callers)
 	})
-	c.wake(callers)
+	return c
+}
+
+// read returns a job, whose next end then wakes the caller.
+func (c *Client) read(key string, caller engine.Caller) (found jobs.Job[entry]) {
+	c.calls.Update(key, func(job *jobs.Job[entry]) {
+		if job.State.callers == nil {
+			job.State.callers = map[engine.Caller]bool{}
+		}
+		job.State.callers[caller], found = true, *job
+	})
+	return found
+}
+
+// nextCall counts the end of a call, and returns the time of the next one.
+func (c *Client) nextCall(e *entry, failed bool, lifetime time.Duration) time.Time {
+	if failed {
+		lifetime = min(time.Second<<min(e.failures, 8), maxFailurePause)
+		e.failures++
+	} else {
+		e.failures = 0
+	}
+	return c.options.Now().Add(lifetime)
 }
 
 // Subscribe implements engine.Extensions.
@@ -131,11 +120,9 @@ func (c *Client) Subscribe(controller string, enqueue func(engine.Key)) {
 // ConfigsChanged reconciles all objects that use extensions.
 func (c *Client) ConfigsChanged() {
 	var callers []engine.Caller
-	c.mu.Lock()
-	for _, e := range c.entries {
-		callers = slices.AppendSeq(callers, maps.Keys(e.callers))
-	}
-	c.mu.Unlock()
+	c.calls.Each(func(_ string, job *jobs.Job[entry]) {
+		callers = slices.AppendSeq(callers, maps.Keys(job.State.callers))
+	})
 	c.wake(callers)
 }
 

@@ -77,6 +77,10 @@ func (c *Client) selects(ctx context.Context, from *metav1.LabelSelector, name s
 		}
 		known = plan.KnownValue(labels.Set(namespace.Labels), now)
 		c.mu.Lock()
+		if now.Sub(c.swept) > time.Minute {
+			c.swept = now
+			clear(c.labels)
+		}
 		c.labels[name] = known
 		c.mu.Unlock()
 	}

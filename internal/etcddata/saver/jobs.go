@@ -8,23 +8,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync"
 	"time"
 
-	"golang.org/x/sync/semaphore"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/jobs"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
-)
-
-const (
-	// maxJobs limits memory and temporary files. The lanes of one namespace have less, so that its slow store does not stop the others.
-	maxJobs, maxScheduled, maxUrgent = 4, 2, 1
-	// resultTime is how long the controller has to record a result.
-	resultTime = 10 * time.Minute
 )
 
 // Workloads connects to workload clusters; see package workload.
@@ -36,29 +28,16 @@ type Workloads interface {
 
 // Saver carries out snapshots.Take.
 type Saver struct {
-	ctx       context.Context
 	reader    client.Reader
 	workloads Workloads
-	slots     *semaphore.Weighted
-	ended     chan engine.Key
-
-	mu    sync.Mutex
-	jobs  map[engine.Key]*snapshots.Job
-	lanes map[lane]*semaphore.Weighted
-}
-
-// lane is a queue. People and upgrades do not wait behind the schedule of a fleet.
-type lane struct {
-	namespace string
-	urgent    bool
+	runner    *jobs.Runner[engine.Key, *snapshots.Job]
+	// The slots limit memory and temporary files. People and upgrades do not wait behind the schedule of a fleet.
+	scheduled, urgent *jobs.Slots
 }
 
 // New returns a Saver whose jobs end with the context. The reader must not be a cache.
 func New(ctx context.Context, reader client.Reader, workloads Workloads) *Saver {
-	return &Saver{
-		ctx: ctx, reader: reader, workloads: workloads, slots: semaphore.NewWeighted(maxJobs), ended: make(chan engine.Key),
-		jobs: map[engine.Key]*snapshots.Job{}, lanes: map[lane]*semaphore.Weighted{},
-	}
+	return &Saver{reader, workloads, jobs.New[engine.Key, *snapshots.Job](ctx), jobs.NewSlots(3), jobs.NewSlots(2)}
 }
 
 // Operate starts a job and returns at once.
@@ -67,21 +46,16 @@ func (s *Saver) Operate(_ context.Context, operation plan.Operation) error {
 	if !ok {
 		return fmt.Errorf("execute %T: unknown operation on snapshots", operation)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	key := clusterKey(take)
-	if last := s.jobs[key]; last != nil && (last.Result == nil || last.Take == take) {
-		return nil
-	}
-	s.jobs[key] = &snapshots.Job{Take: take}
-	queue, width := lane{namespace: key.Namespace}, int64(maxScheduled)
-	if take.Reason == snapshots.OnRequest || take.Reason == snapshots.OnUpgrade {
-		queue.urgent, width = true, maxUrgent
-	}
-	if s.lanes[queue] == nil {
-		s.lanes[queue] = semaphore.NewWeighted(width)
-	}
-	go s.run(take, s.lanes[queue])
+	s.runner.Start(clusterKey(take), func(job *jobs.Job[*snapshots.Job]) bool {
+		if job.State != nil && job.State.Take == take {
+			return false
+		}
+		job.State = &snapshots.Job{Take: take}
+		return true
+	}, func(ctx context.Context) func(**snapshots.Job) {
+		result := s.attempt(ctx, take)
+		return func(job **snapshots.Job) { *job = &snapshots.Job{Take: take, Result: &result} }
+	})
 	return nil
 }
 
@@ -89,16 +63,17 @@ func clusterKey(take snapshots.Take) engine.Key {
 	return engine.Key{Namespace: take.Cluster.Namespace, Name: take.Cluster.Name}
 }
 
-func (s *Saver) run(take snapshots.Take, queue *semaphore.Weighted) {
-	if queue.Acquire(s.ctx, 1) != nil || s.slots.Acquire(s.ctx, 1) != nil {
-		return
+func (s *Saver) attempt(ctx context.Context, take snapshots.Take) snapshots.Attempt {
+	slots := s.scheduled
+	if take.Reason == snapshots.OnRequest || take.Reason == snapshots.OnUpgrade {
+		slots = s.urgent
 	}
-	info, err := s.take(s.ctx, take)
-	s.slots.Release(1)
-	queue.Release(1)
-	if s.ctx.Err() != nil {
-		return // no failure: the next process starts again
+	free, err := slots.Take(ctx, take.Cluster.Namespace)
+	if err != nil {
+		return snapshots.Attempt{}
 	}
+	defer free()
+	info, err := s.take(ctx, take)
 	result := snapshots.Attempt{Demand: take.Demand, Name: info.Name, Time: info.Time, Unsupported: errors.Is(err, errUnsupported)}
 	if info.Name == "" {
 		result.Time = time.Now().UTC()
@@ -106,41 +81,14 @@ func (s *Saver) run(take snapshots.Take, queue *semaphore.Weighted) {
 	if err != nil {
 		result.Problem = fmt.Sprintf("%.1000s", err.Error())
 	}
-	s.finish(clusterKey(take), &snapshots.Job{Take: take, Result: &result})
-}
-
-func (s *Saver) finish(key engine.Key, job *snapshots.Job) {
-	s.mu.Lock()
-	s.jobs[key] = job
-	s.mu.Unlock()
-	time.AfterFunc(resultTime, func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.jobs[key] == job {
-			delete(s.jobs, key)
-		}
-	})
-	select {
-	case s.ended <- key:
-	case <-s.ctx.Done():
-	}
+	return result
 }
 
 // Job returns the last job for a Cluster, which never changes; nil if there is none.
-func (s *Saver) Job(cluster engine.Key) *snapshots.Job {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.jobs[cluster]
-}
+func (s *Saver) Job(cluster engine.Key) *snapshots.Job { return s.runner.Get(cluster).State }
 
-// Watch reports the end of each job to one caller, until the context ends.
+// Watch reports the end of each job until the context ends.
 func (s *Saver) Watch(ctx context.Context, ended func(engine.Key)) {
-	for {
-		select {
-		case key := <-s.ended:
-			ended(key)
-		case <-ctx.Done():
-			return
-		}
-	}
+	s.runner.Subscribe(ctx, ended)
+	<-ctx.Done()
 }

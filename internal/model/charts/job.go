@@ -65,7 +65,7 @@ type Job struct {
 // Jobs reports on the jobs of this process.
 type Jobs interface {
 	// Job returns nil if an object has none.
-	Job(object types.UID) *Job
+	Job(object plan.Ref) *Job
 	// Watch reports the end of each job for a kind, until the context ends.
 	Watch(ctx context.Context, kind string, ended func(types.NamespacedName))
 }

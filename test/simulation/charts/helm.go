@@ -46,8 +46,8 @@ func (h *program) Probe(engine.Key) engine.Probe { return h.Workloads.Probe(core
 
 func (h *program) Watch(context.Context, string, func(types.NamespacedName)) {}
 
-func (h *program) Job(object types.UID) *charts.Job {
-	if job := h.jobs[object]; job != nil {
+func (h *program) Job(object plan.Ref) *charts.Job {
+	if job := h.jobs[object.UID]; job != nil {
 		return new(*job)
 	}
 	return nil

@@ -13,13 +13,13 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/engine/jobs"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
 	"github.com/slipway-project/slipway/internal/providers/docker/operations"
 	"github.com/slipway-project/slipway/internal/providers/selfmanaged"
-	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
 // Controller returns the controller for DockerMachines. networkImage is the image of the default pod network's agent,
@@ -41,7 +41,7 @@ func DevController(docker *containers.Connector, networkImage string) engine.Con
 func controller[Status any](docker *containers.Connector, networkImage string, kinds conversion.Kinds,
 	toObject func(*infrav1.DockerMachine) client.Object, toStatus func(infrav1.DockerMachineStatus) Status,
 ) engine.Controller[Snapshot, Status] {
-	observer := &observer{connector: docker, waiter: waiter.New(), networkImage: networkImage, own: selfmanaged.Read(os.Getenv), kinds: kinds}
+	observer := &observer{connector: docker, waiter: &jobs.Waiter{}, networkImage: networkImage, own: selfmanaged.Read(os.Getenv), kinds: kinds}
 	return engine.Controller[Snapshot, Status]{
 		Name: controllerNames[kinds], Kind: kinds.MachineGVK(),
 		Inputs: []engine.Input{

@@ -12,12 +12,12 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/jobs"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/conversion"
 	"github.com/slipway-project/slipway/internal/providers/selfmanaged"
-	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
 // Snapshot is the input of Plan.
@@ -99,7 +99,7 @@ const bootGracePeriod = 30 * time.Second
 // observer reads machines and awaits operations in progress in the background.
 type observer struct {
 	connector *containers.Connector
-	waiter    *waiter.Waiter
+	waiter    *jobs.Waiter
 	cache     nodeCache
 	// networkImage is the image of the default pod network's agent.
 	networkImage string

@@ -12,11 +12,11 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	manifests "github.com/slipway-project/slipway/deploy/addons"
 	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/internal/engine/jobs"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
-	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
 func TestOlderNodeGetsPoliciesImageOfEngine(t *testing.T) {
@@ -34,7 +34,7 @@ func TestOlderNodeGetsPoliciesImageOfEngine(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		(&observer{waiter: waiter.New(), networkImage: network.Image()}).observeNode(t.Context(), docker, &s)
+		(&observer{waiter: &jobs.Waiter{}, networkImage: network.Image()}).observeNode(t.Context(), docker, &s)
 		if got := desiredImages(s); slices.Contains(got, network.PoliciesImage) != test.want {
 			t.Errorf("%+v: the node gets %v", test, got)
 		}

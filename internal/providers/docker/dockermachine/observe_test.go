@@ -16,11 +16,11 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/jobs"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
-	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
 // fakeReader reads from a fake API server.
@@ -42,7 +42,7 @@ func observeMachine(t *testing.T, docker *fakeEngine) Snapshot {
 		t.Fatal(err)
 	}
 	object := &infrav1.DockerMachine{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "m", UID: "dm-uid"}}
-	observer := &observer{connector: docker.connector, waiter: waiter.New(), networkImage: "slipway.dev/network:v0.1"}
+	observer := &observer{connector: docker.connector, waiter: &jobs.Waiter{}, networkImage: "slipway.dev/network:v0.1"}
 	reader := fakeReader{fake.NewClientBuilder().WithScheme(scheme).WithObjects(object).Build()}
 	snapshot, err := observer.observe(t.Context(), reader, engine.Key{Namespace: "default", Name: "m"})
 	if err != nil || !snapshot.Container.OK() || !snapshot.Container.Value.Exists {

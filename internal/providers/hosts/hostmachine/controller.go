@@ -15,6 +15,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/engine/jobs"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/hosts"
@@ -25,14 +26,13 @@ import (
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 	"github.com/slipway-project/slipway/internal/providers/selfmanaged"
-	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
 const controllerName = "hostmachine"
 
 // Controller returns the controller for HostMachines.
 func Controller(remote operations.Reader) engine.Controller[Snapshot, hostsv1.HostMachineStatus] {
-	observer := &observer{remote: remote, waiter: waiter.New(), own: selfmanaged.Read(os.Getenv)}
+	observer := &observer{remote: remote, waiter: &jobs.Waiter{}, own: selfmanaged.Read(os.Getenv)}
 	return engine.Controller[Snapshot, hostsv1.HostMachineStatus]{
 		Name: controllerName, Kind: hosts.MachineKind,
 		Inputs: []engine.Input{

@@ -16,6 +16,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/jobs"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
@@ -24,7 +25,6 @@ import (
 	"github.com/slipway-project/slipway/internal/providers/cloudconfig"
 	"github.com/slipway-project/slipway/internal/providers/hosts/operations"
 	"github.com/slipway-project/slipway/internal/providers/selfmanaged"
-	"github.com/slipway-project/slipway/internal/providers/waiter"
 )
 
 // Snapshot is the input of Plan.
@@ -71,7 +71,7 @@ type Snapshot struct {
 
 type observer struct {
 	remote operations.Reader
-	waiter *waiter.Waiter
+	waiter *jobs.Waiter
 	own    selfmanaged.Cluster
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package waiter
+package jobs
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/slipway-project/slipway/internal/engine"
+	"k8s.io/apimachinery/pkg/types"
 )
 
 // The first end of a wait is reported at once. Waits that end immediately are repeated only after a pause.
@@ -17,11 +17,11 @@ func TestWaiterInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		began, key := time.Now(), engine.Key{Namespace: "default", Name: "m"}
+		began, key := time.Now(), types.NamespacedName{Namespace: "default", Name: "m"}
 		var first time.Duration
 		var waits atomic.Int32
-		waiter := New()
-		waiter.Run(ctx, func(key engine.Key) {
+		waiter := &Waiter{}
+		waiter.Run(ctx, func(key types.NamespacedName) {
 			if waits.Load() == 1 {
 				first = time.Since(began)
 			}

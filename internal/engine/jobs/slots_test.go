@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package slots
+package jobs
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 )
 
 func TestNamespacesShareSlots(t *testing.T) {
-	pool := New(2)
+	pool := NewSlots(2)
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	take := func(namespace string, want bool) func() {

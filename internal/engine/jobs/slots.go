@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package slots limits concurrent work so that one namespace cannot take all capacity.
-package slots
+package jobs
 
 import (
 	"context"
 	"sync"
 )
 
-// Pool has a fixed number of slots. A namespace gets half of them, rounded up.
-type Pool struct {
+// Slots limits concurrent work to a number of slots. A namespace gets half of them, rounded up.
+type Slots struct {
 	size  int
 	mu    sync.Mutex
 	total int
@@ -18,13 +17,13 @@ type Pool struct {
 	freed chan struct{}
 }
 
-// New returns a pool of free slots.
-func New(size int) *Pool {
-	return &Pool{size: size, used: map[string]int{}, freed: make(chan struct{})}
+// NewSlots returns a pool of free slots.
+func NewSlots(size int) *Slots {
+	return &Slots{size: size, used: map[string]int{}, freed: make(chan struct{})}
 }
 
 // Take waits for a slot. The result frees it, and may be called more than once.
-func (p *Pool) Take(ctx context.Context, namespace string) (func(), error) {
+func (p *Slots) Take(ctx context.Context, namespace string) (func(), error) {
 	for {
 		p.mu.Lock()
 		if p.total < p.size && 2*p.used[namespace] < p.size {
@@ -43,7 +42,7 @@ func (p *Pool) Take(ctx context.Context, namespace string) (func(), error) {
 	}
 }
 
-func (p *Pool) free(namespace string) {
+func (p *Slots) free(namespace string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.total--
