@@ -20,10 +20,11 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeagent/reinstall"
 	"github.com/slipway-project/slipway/internal/nodeagent/restore"
 	"github.com/slipway-project/slipway/internal/nodeagent/update"
+	"github.com/slipway-project/slipway/internal/nodeagent/volume"
 )
 
 const usage = "usage: slipway-host install | import SHA256 VERSION | handover | stop | clean | record | stage | endpoint |\n" +
-	"  install-failover | failover | reinstall ADDON |\n" +
+	"  install-failover | failover | reinstall ADDON | volume |\n" +
 	"  stop-apiserver | update COMMAND ID ... | update-unit | restore COMMAND ID ... | care COMMAND ID | heal COMMAND ... | withdraw | rejoin"
 
 // Main runs the command of the process, and ends it.
@@ -79,6 +80,8 @@ func runWithoutArguments(host *jobs.Host, n *node.Node, command string) error {
 		return n.Err
 	case "failover":
 		failover.Run(n)
+	case "volume":
+		return volume.Main()
 	case "install":
 		return host.Install()
 	case "handover":

@@ -13,12 +13,13 @@ import (
 	"syscall"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/node"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
 	"github.com/slipway-project/slipway/internal/nodeagent/undo"
 )
 
 const (
 	namespaceFolder = "/run/netns"
-	volumeFolder    = "/var/lib/slipway-volumes"
+	volumeFolder    = protocol.VolumeFolder
 )
 
 // Stop stops and disables Kubernetes on the host, and keeps its data.
@@ -142,7 +143,7 @@ func (h *Host) removeVolumes() error {
 		return advice{err, "Mount the disk with the volumes, or remove " + volumeFolder + "."}
 	}
 	for _, entry := range entries {
-		if strings.HasPrefix(entry.Name(), "pvc-") {
+		if strings.HasPrefix(entry.Name(), protocol.VolumePrefix) {
 			err = errors.Join(err, h.tree.RemoveAll(filepath.Join(folder, entry.Name()), mounts))
 		}
 	}

@@ -161,3 +161,8 @@ func List(cache string) ([]Bundle, error) {
 
 // Size returns the size of all files in bytes.
 func (b Bundle) Size() int64 { return b.Agent.Size + b.Node.Size + b.Addons.Size }
+
+// ResticPath returns the place of restic in a cache. Unlike that of the compiled program, it is the same on machines of all architectures.
+func ResticPath(cache, architecture string) string {
+	return filepath.Join(cache, "binaries", "restic-for-"+architecture)
+}

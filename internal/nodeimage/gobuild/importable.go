@@ -3,6 +3,7 @@
 package gobuild
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -32,6 +33,9 @@ func (t Toolchain) copyChanged(ctx context.Context, p Program, dir string) error
 	changed := map[string][]string{}
 	maps.Copy(changed, p.Imports)
 	maps.Copy(changed, p.Omitted)
+	for path := range p.Trimmed {
+		changed[path] = nil
+	}
 	for path := range changed {
 		// The download is compared with go.sum.
 		if _, err := run("mod", "download", path); err != nil {
@@ -50,6 +54,13 @@ func (t Toolchain) copyChanged(ctx context.Context, p Program, dir string) error
 		}
 		for _, file := range p.Omitted[path] {
 			if err := os.Remove(filepath.Join(dir, path, file)); err != nil {
+				return err
+			}
+		}
+		if trim, found := p.Trimmed[path]; found {
+			file := filepath.Join(dir, path, trim.File)
+			text, err := os.ReadFile(file)
+			if err := cmp.Or(err, os.WriteFile(file, regexp.MustCompile(trim.Pattern).ReplaceAll(text, nil), 0o644)); err != nil {
 				return err
 			}
 		}

@@ -20,11 +20,16 @@ type Program struct {
 	Packages []string // packages
 	Alone    bool     // the directory is a part of the root module, and has alone.mod instead
 	Tags     string
-	Imports  map[string][]string                                // folders of the packages main that it imports, by module
-	Omitted  map[string][]string                                // files of libraries that it compiles without, by module
-	C        bool                                               // contains C code
-	Version  func(context.Context, Toolchain) ([]string, error) // linker settings for -X
+	Imports  map[string][]string // folders of the packages main that it imports, by module
+	Omitted  map[string][]string // files of libraries that it compiles without, by module
+	Trimmed  map[string]Trim     // by module
+
+	C       bool                                               // contains C code
+	Version func(context.Context, Toolchain) ([]string, error) // linker settings for -X
 }
+
+// Trim removes the matches of a pattern from a file of a module.
+type Trim struct{ File, Pattern string }
 
 // Files returns the names of the compiled programs.
 func (p Program) Files() []string {
@@ -57,7 +62,7 @@ func (p Program) Build(ctx context.Context, o buildenv.Options, t Toolchain, par
 		}
 		p.Module = module
 	}
-	if p.Imports != nil || p.Omitted != nil {
+	if p.Imports != nil || p.Omitted != nil || p.Trimmed != nil {
 		module := filepath.Join(dir, ".module")
 		defer os.RemoveAll(module)
 		if err := t.copyChanged(ctx, p, module); err != nil {

@@ -186,7 +186,7 @@ func packagedParts(source, arch string) ([]Part, error) {
 	if err != nil {
 		return nil, err
 	}
-	parts = append(parts, crictl)
+	parts = append(parts, crictl, ResticSet(source).Parts[0])
 	known := map[string]bool{}
 	for _, r := range kubernetes {
 		for _, p := range []Part{etcdPart(r), coreDNSPart(r)} {

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package protocol
+
+import "time"
+
+const (
+	// VolumeFolder has the local volumes. The release of a Host removes the names in it that begin with VolumePrefix.
+	VolumeFolder = "/var/lib/slipway-volumes"
+	VolumePrefix = "pvc-"
+	// PartialSuffix marks the folder of an unfinished copy.
+	PartialSuffix = ".partial"
+	// The target of a move listens on the first free one of these TCP ports.
+	FirstVolumePort, LastVolumePort = 10280, 10287
+)
+
+// The command "volume" is a client of HTTP/2 on its standard input and output. The controllers serve these paths.
+const (
+	JobPath    = "/job"
+	ReportPath = "/report"
+	// ResticPath is followed by an architecture. The ETag is the program's SHA-256.
+	ResticPath = "/restic/"
+	// RepositoryPath is followed by the index of a folder, and then by restic's REST API.
+	RepositoryPath = "/repository/"
+)
+
+// VolumeJob is the work of one command.
+type VolumeJob struct {
+	// Verb is measure, send, receive, remove, backup, check, prune or restore.
+	Verb    string
+	Folders []string
+	// Last completes a copy or a backup. Stopped requires that no Pod has a folder mounted.
+	Last, Stopped bool
+	// Address is that of the receiver, and for the sender includes the port. Both derive one key from Seed.
+	Address string
+	Seed    []byte
+
+	Password, Snapshot, Tag string
+	// Settled is from the first pass of a backup.
+	Settled time.Time
+	// Before and After run in the Container with this ID.
+	Container     string
+	Before, After []string
+	ReadAll       bool
+}
+
+// VolumeReport is the progress of a job, and at last its result.
+type VolumeReport struct {
+	Ended   bool
+	Problem string
+	Port    int
+	// Done counts the bytes that were read, and Sent the ones that were new.
+	Done, Sent int64
+	// Sizes and Snapshots have an entry for each folder.
+	Sizes          []int64
+	Snapshots      []string
+	Free, Capacity int64
+	Settled        time.Time
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package treecopy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// readDetails adds the parts of an entry that its status lacks.
+func (p place) readDetails(e *entry) (err error) {
+	if e.is(unix.S_IFLNK) {
+		if e.Target, err = os.Readlink(p.path()); errors.Is(err, unix.EINVAL) {
+			return errVanished
+		}
+	}
+	if err == nil && e.SameAs == "" {
+		e.Attributes, err = p.attributes()
+	}
+	return err
+}
+
+// attributes include ACLs and capabilities. The label of SELinux belongs to the machine, whose runtime sets it for each Pod.
+func (p place) attributes() (map[string]string, error) {
+	size, err := unix.Llistxattr(p.path(), nil)
+	if size == 0 || errors.Is(err, unix.ENOTSUP) {
+		return nil, nil
+	}
+	buffer, all := make([]byte, 1<<16), map[string]string{}
+	if size, err = unix.Llistxattr(p.path(), buffer); err != nil {
+		return nil, err
+	}
+	for name := range strings.SplitSeq(string(buffer[:size]), "\x00") {
+		if name == "" || name == "security.selinux" {
+			continue
+		}
+		if size, err := unix.Lgetxattr(p.path(), name, buffer); err == nil {
+			all[name] = string(buffer[:size])
+		} else if !errors.Is(err, unix.ENODATA) {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// writeDetails sets the owner first, because that clears capabilities and the setuid bit.
+func (p place) writeDetails(e *entry) error {
+	if err := unix.Fchownat(p.dir, p.name, int(e.UID), int(e.GID), unix.AT_SYMLINK_NOFOLLOW); err != nil {
+		return fmt.Errorf("set its owner: %w", err)
+	}
+	present, err := p.attributes()
+	for name := range present {
+		if _, wanted := e.Attributes[name]; !wanted {
+			err = cmp.Or(err, unix.Lremovexattr(p.path(), name))
+		}
+	}
+	for name, value := range e.Attributes {
+		err = cmp.Or(err, unix.Lsetxattr(p.path(), name, []byte(value), 0))
+	}
+	if err != nil {
+		return fmt.Errorf("set its extended attributes: %w", err)
+	}
+	if !e.is(unix.S_IFLNK) {
+		err = unix.Fchmodat(p.dir, p.name, e.Mode&0o7777, 0)
+	}
+	return cmp.Or(err, unix.UtimesNanoAt(p.dir, p.name, []unix.Timespec{{Nsec: unix.UTIME_OMIT}, e.Modified}, unix.AT_SYMLINK_NOFOLLOW))
+}
