@@ -213,6 +213,8 @@ bench-growth: binaries ## measure the cost of a cluster while a fleet grows to N
 	$(BENCH) -clusters $(or $(N),2000)
 bench-move: binaries ## measure a move of N clusters to a second management cluster
 	$(BENCH) -clusters $(or $(N),100)
+bench-volumes: RUN = TestVolumeSpeed
+bench-volumes: e2e ## measure the move of a volume against rsync over SSH
 bench-page: build $(WEB) ## measure the page with N clusters
 	@$(IN_BROWSER) test/bench.ts $(or $(N),1000)
 

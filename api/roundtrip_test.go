@@ -34,6 +34,7 @@ import (
 	ipamv1 "github.com/slipway-project/slipway/api/ipam/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 )
 
 func scheme(t *testing.T) *runtime.Scheme {
@@ -43,7 +44,7 @@ func scheme(t *testing.T) *runtime.Scheme {
 		helmv1.AddToScheme,
 		clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme, ipamv1.AddToScheme,
 		hostsv1.AddToScheme, etcdv1.AddToScheme, runtimev1.AddToScheme,
-		maintenancev1.AddToScheme,
+		maintenancev1.AddToScheme, storagev1.AddToScheme,
 	} {
 		if err := add(s); err != nil {
 			t.Fatal(err)

@@ -42,6 +42,8 @@ resources:
 - crds/ipam.cluster.x-k8s.io_ipaddresses.yaml
 - crds/maintenance.slipway.dev_maintenancepolicies.yaml
 - crds/runtime.cluster.x-k8s.io_extensionconfigs.yaml
+- crds/storage.slipway.dev_volumepolicies.yaml
+- crds/storage.slipway.dev_volumetasks.yaml
 - inventory/protection.yaml
 - inventory/providers.yaml
 - rbac/slipway-controllers-namespaces.yaml

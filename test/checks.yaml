@@ -72,6 +72,9 @@ shards:
 - name: workloads
   prepare: make images from-images
   e2e: [TestWorkloads, TestHostsWorkloads, TestHostsLoadBalancer]
+- {name: volumes, prepare: make images from-images, e2e: [TestVolumeRollouts]}
+- {name: volume-faults, prepare: make images && hack/prerequisites s3, e2e: [TestVolumeFaults]}
+- {name: volume-speed, prepare: make images, e2e: [TestVolumeSpeed]}
 - name: soak
   prepare: make images
   steps:
@@ -174,6 +177,9 @@ shards:
 - name: sim-volumes
   steps:
   - {name: volumes, run: make sim KIND=volumes}
+- name: sim-transfers
+  steps:
+  - {name: transfers, run: make sim KIND=transfers}
 - name: sim-windows
   steps:
   - {name: windows, run: make sim KIND=windows}

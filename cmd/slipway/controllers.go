@@ -34,6 +34,7 @@ import (
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/deploy/network"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/controllers/authorityrotation"
@@ -65,6 +66,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/nodetasks"
 	"github.com/slipway-project/slipway/internal/model/restore"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
 	"github.com/slipway-project/slipway/internal/providers/capacity"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/providers/docker/dockercluster"
@@ -88,7 +90,7 @@ func newScheme() (*runtime.Scheme, error) {
 		helmv1.AddToScheme,
 		scheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme,
 		hostsv1.AddToScheme, etcdv1.AddToScheme, runtimev1.AddToScheme,
-		maintenancev1.AddToScheme,
+		maintenancev1.AddToScheme, storagev1.AddToScheme,
 	} {
 		if err := add(known); err != nil {
 			return nil, fmt.Errorf("make scheme: %w", err)
@@ -194,6 +196,7 @@ func declarations() []engine.Declaration {
 	all = append(all, chartControllers(nil, nil, cli.ControllerOptions{})...)
 	all = append(all, patchControllers(nil, nil, cli.ControllerOptions{})...)
 	all = append(all, updateControllers(nil, nil, nil, cli.ControllerOptions{})...)
+	all = append(all, volumeControllers(nil, cli.ControllerOptions{})...)
 	all = append(all, extensionControllers(cli.ControllerOptions{})...)
 	declared := make([]engine.Declaration, len(all))
 	for i, registered := range all {
@@ -242,10 +245,10 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	machines := hosts.NewClient(pool, mgr.GetAPIReader())
 	saving, restoring := saver.New(ctx, mgr.GetAPIReader(), connections), newRestorer(mgr.GetAPIReader(), docker, machines, options)
 	updating := nodeupdate.Operator{Objects: restoring.Objects, Machines: restoring.Machines, Agent: restoring.Agent}
-	healer := &nodeupdate.Healer{Nodes: updating}
+	healer, data := &nodeupdate.Healer{Nodes: updating}, newVolumeOperator(ctx, updating, connections)
 	operators := map[string]engine.Operator{
 		healing.System: healer, inplace.System: updating, hostcare.System: nodeupdate.Care(updating), nodetasks.System: nodeupdate.Tasks(updating),
-		restore.System: restoring, snapshots.System: saving, hosts.System: machines,
+		restore.System: restoring, snapshots.System: saving, hosts.System: machines, volumetasks.System: data,
 		memory.System:     memory.NewOperator(fleet, objects.Confirmed()),
 		operations.System: operations.NewOperator(docker, mgr.GetAPIReader(), dockermachine.StopAPIServer(restoring.Agent)),
 		etcd.System:       workload.NewEtcdOperator(connections),
@@ -260,7 +263,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 		Governor: newGovernor(mgr, options.RunawayLimit), Sharding: sharding, Providers: providers, Crashes: crashes, Unavailable: unavailableKinds(options)})
 	enabled := slices.Concat(enabledControllers(docker, fleet, machines, options), snapshotControllers(saving, options), restoreControllers(restoring, options))
 	enabled = slices.Concat(enabled, patchControllers(docker, mgr.GetCache(), options), updateControllers(updating, nodeupdate.Care(updating), healer, options))
-	for _, registration := range enabled {
+	for _, registration := range append(enabled, volumeControllers(data, options)...) {
 		if err := registration.add(e); err != nil {
 			return err
 		}
@@ -283,7 +286,7 @@ func newCheckedManager(ctx context.Context, known *runtime.Scheme, options *cli.
 	if err := disableMissingMaintenance(ctx, known, options); err != nil {
 		return nil, err
 	}
-	if err := disableMissingCharts(ctx, known, options); err != nil {
+	if err := cmp.Or(disableMissingCharts(ctx, known, options), disableMissingVolumes(ctx, known, options)); err != nil {
 		return nil, err
 	}
 	missing, err := checkRights(ctx, known, options)

@@ -19,6 +19,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/test/eventually"
@@ -33,7 +34,8 @@ func TestInstallationWithoutHosts(t *testing.T) {
 		if role, ok := object.(*rbacv1.ClusterRole); ok {
 			role.Rules = slices.DeleteFunc(role.Rules, func(rule rbacv1.PolicyRule) bool {
 				return slices.Equal(rule.APIGroups, []string{hostsv1.GroupVersion.Group}) || slices.Contains(rule.APIGroups, etcdv1.GroupVersion.Group) ||
-					slices.Contains(rule.APIGroups, runtimev1.GroupVersion.Group) || slices.Contains(rule.APIGroups, maintenancev1.GroupVersion.Group)
+					slices.Contains(rule.APIGroups, runtimev1.GroupVersion.Group) || slices.Contains(rule.APIGroups, maintenancev1.GroupVersion.Group) ||
+					slices.Contains(rule.APIGroups, storagev1.GroupVersion.Group)
 			})
 		}
 	}

@@ -123,7 +123,8 @@ func checkRights(ctx context.Context, known *runtime.Scheme, options *cli.Contro
 // neededRights returns the rights without which the controllers cannot start. Others are reported by the objects that need them.
 func neededRights(known *runtime.Scheme, options cli.ControllerOptions) ([]authorizationv1.ResourceAttributes, error) {
 	var declared []engine.Declaration
-	for _, registered := range slices.Concat(enabledControllers(nil, nil, nil, options), snapshotControllers(nil, options), chartControllers(nil, nil, options)) {
+	enabled := slices.Concat(enabledControllers(nil, nil, nil, options), snapshotControllers(nil, options), chartControllers(nil, nil, options))
+	for _, registered := range append(enabled, volumeControllers(nil, options)...) {
 		declared = append(declared, registered.declaration)
 	}
 	rules, err := engine.PolicyRules(known, declared...)

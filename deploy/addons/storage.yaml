@@ -79,7 +79,7 @@ data:
     mkdir -p -m 0777 "$VOL_DIR"
   teardown: |
     set -eu
-    rm -rf "$VOL_DIR"
+    rm -rf "$VOL_DIR" "$VOL_DIR.partial"
   # Root, to remove the files of any user. The provisioner refuses templates that drop all capabilities and add some.
   helperPod.yaml: |
     apiVersion: v1

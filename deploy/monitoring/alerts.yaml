@@ -191,6 +191,13 @@ groups:
     annotations:
       summary: Snapshots of cluster {{ $labels.namespace }}/{{ $labels.cluster }} keep failing.
       command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
+  - alert: SlipwayVolumeBackupOverdue
+    expr: max by (job, namespace, cluster) (last_over_time(slipway_volume_backup_deadline_timestamp_seconds[3m])) < time()
+    for: 15m
+    labels: {severity: critical}
+    annotations:
+      summary: A volume of cluster {{ $labels.namespace }}/{{ $labels.cluster }} has no recent backup.
+      command: slipway why cluster/{{ $labels.cluster }} -n {{ $labels.namespace }}
 - name: slipway-controllers
   rules:
   - alert: SlipwayControllersDown

@@ -167,8 +167,17 @@ tests:
   - {series: 'slipway_etcd_snapshot_deadline_timestamp_seconds{namespace="team", cluster="b"}', values: 590x10 7200x30}
   - {series: 'slipway_etcd_snapshot_failures{namespace="team", cluster="a"}', values: 1+1x40}
   - {series: 'slipway_etcd_snapshot_failures{namespace="team", cluster="b"}', values: 1x10 0x30}
+  - {series: 'slipway_volume_backup_deadline_timestamp_seconds{namespace="team", cluster="a"}', values: 590x40}
+  - {series: 'slipway_volume_backup_deadline_timestamp_seconds{namespace="team", cluster="b"}', values: 590x10 7200x30}
   alert_rule_test:
   - {alertname: SlipwayEtcdSnapshotOverdue, eval_time: 24m}
+  - alertname: SlipwayVolumeBackupOverdue
+    eval_time: 25m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: team, cluster: a}
+      exp_annotations:
+        summary: A volume of cluster team/a has no recent backup.
+        command: slipway why cluster/a -n team
   - alertname: SlipwayEtcdSnapshotOverdue
     eval_time: 25m
     exp_alerts:

@@ -706,6 +706,37 @@ rules:
   verbs:
   - patch
 - apiGroups:
+  - storage.slipway.dev
+  resources:
+  - volumepolicies
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - storage.slipway.dev
+  resources:
+  - volumetasks
+  verbs:
+  - create
+  - delete
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - storage.slipway.dev
+  resources:
+  - volumetasks/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - storage.slipway.dev
+  resources:
+  - volumetasks/status
+  verbs:
+  - patch
+- apiGroups:
   - ""
   resourceNames:
   - kube-system
@@ -799,6 +830,8 @@ rules:
   - ipaddresses.ipam.cluster.x-k8s.io
   - maintenancepolicies.maintenance.slipway.dev
   - extensionconfigs.runtime.cluster.x-k8s.io
+  - volumepolicies.storage.slipway.dev
+  - volumetasks.storage.slipway.dev
   resources:
   - customresourcedefinitions
   verbs:
@@ -2505,21 +2538,22 @@ spec:
       "slipway.dev/etcd-care", "slipway.dev/initialized", "slipway.dev/patch-rules",
       "slipway.dev/patch-annotations", "slipway.dev/certificates-renewed", "slipway.dev/delivered",
       "slipway.dev/failover-agent", "slipway.dev/host-care", "slipway.dev/in-place-update",
-      "slipway.dev/local-volumes", "slipway.dev/part-repair", "slipway.dev/rebooted",
-      "slipway.dev/repair-attempt", "slipway.dev/staged-programs", "slipway.dev/update-ended",
-      "slipway.dev/restored-etcd", "slipway.dev/outdated-authorities", "slipway.dev/topology-replicas",
-      "slipway.dev/in-place-rollout", "maintenance.slipway.dev/aged", "slipway.dev/rollout-after",
-      "slipway.dev/replicas-without-owner", "slipway.dev/next-machine", "slipway.dev/management-id",
-      "slipway.dev/addon-images", "slipway.dev/bootstrap-secret", "slipway.dev/failure-domain",
-      "slipway.dev/kubernetes-version", "slipway.dev/outdated", "slipway.dev/updated-to-image",
-      "slipway.dev/changed-at", "slipway.dev/replaces", "slipway.dev/spec-hash", "slipway.dev/template-revision",
-      "slipway.dev/bootstrap-token", "slipway.dev/ignored-fields", "slipway.dev/release-inputs",
-      "slipway.dev/kept-for-data", "slipway.dev/expires", "slipway.dev/built-in",
-      "slipway.dev/certificates-expire", "slipway.dev/kinds", "slipway.dev/unfinished",
-      "slipway.dev/loopback-port", "slipway.dev/overrides", "slipway.dev/provider-state",
-      "slipway.dev/settings", "slipway.dev/nodes-version", "slipway.dev/program",
-      "slipway.dev/cordoned-for-update", "slipway.dev/scale-down-held", "slipway.dev/addon-revision",
-      "slipway.dev/spread-attempts"]))
+      "slipway.dev/local-volumes", "storage.slipway.dev/volumes", "slipway.dev/part-repair",
+      "slipway.dev/rebooted", "slipway.dev/repair-attempt", "slipway.dev/staged-programs",
+      "slipway.dev/update-ended", "slipway.dev/restored-etcd", "slipway.dev/outdated-authorities",
+      "slipway.dev/topology-replicas", "slipway.dev/in-place-rollout", "maintenance.slipway.dev/aged",
+      "slipway.dev/rollout-after", "slipway.dev/replicas-without-owner", "slipway.dev/next-machine",
+      "slipway.dev/management-id", "slipway.dev/addon-images", "slipway.dev/bootstrap-secret",
+      "slipway.dev/failure-domain", "slipway.dev/kubernetes-version", "slipway.dev/outdated",
+      "slipway.dev/updated-to-image", "slipway.dev/changed-at", "slipway.dev/replaces",
+      "slipway.dev/spec-hash", "slipway.dev/template-revision", "slipway.dev/bootstrap-token",
+      "slipway.dev/ignored-fields", "slipway.dev/release-inputs", "slipway.dev/kept-for-data",
+      "storage.slipway.dev/last-task", "storage.slipway.dev/copy-of", "storage.slipway.dev/progress",
+      "slipway.dev/expires", "slipway.dev/built-in", "slipway.dev/certificates-expire",
+      "slipway.dev/kinds", "slipway.dev/unfinished", "slipway.dev/loopback-port",
+      "slipway.dev/overrides", "slipway.dev/provider-state", "slipway.dev/settings",
+      "slipway.dev/nodes-version", "slipway.dev/program", "slipway.dev/cordoned-for-update",
+      "slipway.dev/scale-down-held", "slipway.dev/addon-revision", "slipway.dev/spread-attempts"]))
     name: unknown
 ---
 apiVersion: admissionregistration.k8s.io/v1

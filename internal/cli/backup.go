@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/management/backup"
 	"github.com/slipway-project/slipway/internal/management/standalone"
 	"github.com/slipway-project/slipway/internal/management/standalone/backups"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
 	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -125,7 +126,7 @@ func (t *tool) backup(ctx context.Context, path string, flags backupFlags) error
 		p.failed()
 		return err
 	}
-	p.done(formatSize(size) + ", verified")
+	p.done(volumes.Size(size) + ", verified")
 	if flags.output != formatTable {
 		return flags.output.print(t.out, backupOutput{File: path, Size: size, Taken: now.UTC()})
 	}
@@ -378,7 +379,7 @@ func backupLines(state backups.State, home string, now time.Time) []string {
 	if result.LastAt.IsZero() {
 		lines = append(lines, "no backup yet")
 	} else {
-		lines = append(lines, fmt.Sprintf("last backup %s ago: %s (%s), %d kept", age(now, result.LastAt), filepath.Base(result.Last), formatSize(result.LastSize), result.Kept))
+		lines = append(lines, fmt.Sprintf("last backup %s ago: %s (%s), %d kept", age(now, result.LastAt), filepath.Base(result.Last), volumes.Size(result.LastSize), result.Kept))
 	}
 	if result.Problem != "" {
 		lines = append(lines, fmt.Sprintf("problem: the backup %s ago failed: %s", age(now, result.ProblemAt), phrase.OneLine(result.Problem)))
@@ -398,13 +399,6 @@ func formatInterval(d backups.Duration) string {
 		}
 	}
 	return text
-}
-
-func formatSize(bytes int64) string {
-	if bytes < 1<<20 {
-		return fmt.Sprintf("%d KiB", (bytes+1023)>>10)
-	}
-	return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20))
 }
 
 // scheduleCheckInterval is the time between two checks for a due backup.

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/snapshotting"
@@ -145,7 +146,7 @@ func snapshotEntries(list []snapshotting.Listed, flags listFlags, now time.Time)
 	for _, s := range list {
 		cells := []string{
 			s.Namespace, s.Cluster, s.Name, age(now, s.Time), s.Reason, s.KubernetesVersion, s.EtcdVersion,
-			fmt.Sprint(s.Revision), fmt.Sprint(len(s.Nodes)), formatSize(s.Size), cmp.Or(s.Origin, "this"),
+			fmt.Sprint(s.Revision), fmt.Sprint(len(s.Nodes)), volumes.Size(s.Size), cmp.Or(s.Origin, "this"),
 		}
 		entries = append(entries, listEntry{key: s.Namespace + "/" + s.Cluster + "/" + s.Name, name: s.Name, cells: cells[first:end], value: s})
 	}

@@ -10,10 +10,11 @@ import (
 
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inventory"
+	"github.com/slipway-project/slipway/internal/operations/localvolumes"
 )
 
 func (t *tool) hostMaintainCommand() *cobra.Command {
-	var done, allowOutage bool
+	var done, allowOutage, moveVolumes bool
 	var timeout time.Duration
 	command := t.hostVerbCommand(&cobra.Command{
 		Use: "maintain HOST", Short: "Drain a Host and suspend its repair, until you hand it back", Args: oneName("host"),
@@ -29,11 +30,23 @@ machine is neither repaired, updated nor replaced, and no new machine gets the H
 			return operations.UsageErrorf("--timeout must be positive, such as 5m")
 		case done:
 			return v.HandBack(ctx, names[0], timeout)
+		case moveVolumes:
+			p := newProgress(t.err, t.now)
+			err := v.MoveVolumes(ctx, names[0], allowOutage, localvolumes.Tasks{Report: p.showTask}, func(summary string) {
+				p.done("")
+				v.Report("%s.", summary)
+			})
+			if err != nil {
+				p.failed()
+				return err
+			}
 		}
 		return v.Maintain(ctx, names[0], allowOutage, timeout)
 	})
 	command.Flags().BoolVar(&done, "done", false, "hand the Host back")
-	command.Flags().BoolVar(&allowOutage, "allow-outage", false, "also drain a single control plane, whose API stops with its host")
+	command.Flags().BoolVar(&allowOutage, "allow-outage", false,
+		"also drain a single control plane, whose API stops with its host; with --move-volumes, also stop Pods whose budget never allows it")
+	command.Flags().BoolVar(&moveVolumes, "move-volumes", false, "first move its local volumes to other machines, where they stay")
 	command.Flags().DurationVar(&timeout, "timeout", 30*time.Minute, "fail after this time; the controllers continue")
 	return command
 }

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/slipway-project/slipway/internal/model/authorities"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
@@ -77,6 +78,11 @@ func (t *tool) rotateAuthorities(ctx context.Context, flags rotateFlags, name st
 	}
 	if err != nil {
 		return err
+	}
+	for i := range tree.Machines {
+		if moves := volumes.MoveWarning(&tree.Machines[i]); moves != "" {
+			fmt.Fprintf(t.err, "%s, in each round of replacements.\n", moves)
+		}
 	}
 	key, p, began := client.ObjectKeyFromObject(cluster), newProgress(t.err, t.now), t.now()
 	request, started, err := rotating.Request(ctx, m.client, key, began, flags.dryRun)

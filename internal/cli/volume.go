@@ -7,8 +7,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/util/duration"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -18,8 +20,10 @@ import (
 )
 
 func (t *tool) volumeCommand() *cobra.Command {
-	return commandGroup("volume", "List the volumes on the disks of machines, and give them up", "  slipway volume list demo",
-		t.volumeListCommand(), t.volumeDiscardCommand())
+	return commandGroup("volume", "List, move, back up and restore the volumes on the disks of machines",
+		"  slipway volume list demo\n  slipway volume move default/data-db-0 --cluster demo",
+		t.volumeListCommand(), t.volumeMoveCommand(), t.volumeBackupCommand(), t.volumeBackupsCommand(), t.volumeRestoreCommand(), t.volumeCancelCommand(),
+		t.volumeDiscardCommand())
 }
 
 func (t *tool) volumeListCommand() *cobra.Command {
@@ -64,11 +68,21 @@ func (t *tool) listVolumes(ctx context.Context, target targetFlags, name string,
 
 func (t *tool) printVolumes(entries []localvolumes.Entry) error {
 	rows := [][]string{{"CLAIM", "MACHINE", "VOLUME", "STATE"}}
+	saved := slices.ContainsFunc(entries, func(entry localvolumes.Entry) bool { return !entry.Saved.IsZero() })
+	if saved {
+		rows[0] = append(rows[0], "LAST BACKUP")
+	}
 	for _, entry := range entries {
 		if entry.Released {
 			entry.Claim += " (deleted)"
+		} else if entry.Copy {
+			entry.Claim += " (copy)"
 		}
-		rows = append(rows, []string{cmp.Or(entry.Claim, "-"), entry.Machine, entry.Name, entry.State})
+		age := "-"
+		if !entry.Saved.IsZero() {
+			age = duration.HumanDuration(t.now().Sub(entry.Saved))
+		}
+		rows = append(rows, []string{cmp.Or(entry.Claim, "-"), entry.Machine, entry.Name, entry.State, age}[:len(rows[0])])
 	}
 	return writeTable(t.out, rows)
 }

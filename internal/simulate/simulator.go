@@ -3,6 +3,7 @@
 package simulate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -79,6 +80,8 @@ type Simulator struct {
 	awaitsWindows  bool
 	openings       int
 	windowWarnings []string
+	// moveWarnings describe the volumes that have moved.
+	moveWarnings []string
 	// untrackedChanges counts changes that no store shows.
 	untrackedChanges uint64
 	// chartsHidden is true if the user may not list the objects of charts.
@@ -232,7 +235,7 @@ func (s *Simulator) simulateEnvironment() error {
 		if err := s.reconcileInfrastructure(cluster); err != nil {
 			return err
 		}
-		if err := s.assumeSnapshot(cluster); err != nil {
+		if err := cmp.Or(s.assumeSnapshot(cluster), s.applyVolumePolicy(cluster)); err != nil {
 			return err
 		}
 	}
@@ -242,7 +245,7 @@ func (s *Simulator) simulateEnvironment() error {
 			s.followHost(m, machine)
 			continue
 		}
-		if err := s.releaseHooks(machine); err != nil {
+		if err := cmp.Or(s.assumeMoves(machine), s.releaseHooks(machine)); err != nil {
 			return err
 		}
 		if err := s.followUpdate(machine); err != nil {

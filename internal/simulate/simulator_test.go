@@ -32,6 +32,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/controllers/authorityrotation"
 	"github.com/slipway-project/slipway/internal/controllers/cluster"
@@ -82,7 +83,7 @@ func testScheme(t testing.TB) *runtime.Scheme {
 	for _, add := range []func(*runtime.Scheme) error{
 		clientgoscheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme,
 		helmv1.AddToScheme, hostsv1.AddToScheme,
-		maintenancev1.AddToScheme,
+		maintenancev1.AddToScheme, storagev1.AddToScheme,
 	} {
 		if err := add(known); err != nil {
 			t.Fatal(err)

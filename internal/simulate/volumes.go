@@ -3,13 +3,19 @@
 package simulate
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/machines"
+	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
 )
 
 // volumeLosses names the local volumes of Machines that have been deleted. Held Machines are among the pending objects.
@@ -31,12 +37,52 @@ func (s *Simulator) addVolumes(forecast *ClassForecast) {
 		namespace, _, _ := strings.Cut(effect.Cluster, "/")
 		for _, name := range effect.Machines {
 			if machine := (&clusterv1.Machine{}); s.Store.Get(context.Background(), client.ObjectKey{Namespace: namespace, Name: name}, machine) == nil {
-				replaced, lost = append(replaced, machine), append(lost, volumes.LossWarning(machine))
+				replaced, lost, held = append(replaced, machine), append(lost, volumes.LossWarning(machine)), append(held, volumes.MoveWarning(machine))
 			}
 		}
-		if message := volumes.Message(volumes.UndoChange, replaced...); message != "" {
+		if message := volumes.Message(volumes.UndoChange, volumes.OnlyPinned(replaced)...); message != "" {
 			held, forecast.Held = append(held, "Cluster "+effect.Cluster+" would wait: "+message), append(forecast.Held, effect.Cluster)
 		}
 	}
 	forecast.Warnings, forecast.rest.Losses = volumes.FirstWarnings(held), volumes.FirstWarnings(lost)
+}
+
+// applyVolumePolicy brings the notes of Machines up to date with a policy that the plan changes.
+func (s *Simulator) applyVolumePolicy(cluster *clusterv1.Cluster) (err error) {
+	var policies []storagev1.VolumePolicy
+	for _, object := range s.Store.All(volumetasks.PolicyKind.GroupKind()) {
+		if policy := (storagev1.VolumePolicy{}); fromUnstructured(object, &policy) {
+			policies = append(policies, policy)
+		}
+	}
+	if len(policies) == 0 {
+		return nil
+	}
+	moves := cmp.Or(volumetasks.PolicyOf(policies, cluster), &storagev1.VolumePolicy{}).Spec.MoveWithRollouts
+	for _, machine := range s.machineObjects() {
+		if machine.Namespace != cluster.Namespace || machine.Spec.ClusterName != cluster.Name || !volumetasks.HasAgent(machine) || !volumes.HasData(machine) {
+			continue
+		}
+		if notes := volumes.NotesOf(machine); notes.Moves != moves {
+			notes.Moves = moves
+			err = cmp.Or(err, s.annotateMachine(machine, volumes.NotesAnnotation, records.Encode(notes)))
+		}
+	}
+	return err
+}
+
+// assumeMoves releases a deleted Machine whose volumes would move, because the simulation has no disks.
+func (s *Simulator) assumeMoves(machine *clusterv1.Machine) error {
+	if !machines.Deleting(machine) || !volumes.Movable(machine) {
+		return nil
+	}
+	s.moveWarnings = append(s.moveWarnings, volumes.MoveWarning(machine))
+	return s.annotateMachine(machine, volumes.RecordAnnotation, "")
+}
+
+func (s *Simulator) annotateMachine(machine *clusterv1.Machine, key, value string) error {
+	_, err := s.Store.Modify(s.Store.Find(machineGroupKind, client.ObjectKeyFromObject(machine)), infrastructureManager, "", func(content map[string]any) {
+		_ = unstructured.SetNestedField(content, value, "metadata", "annotations", key) // its parents are maps
+	})
+	return err
 }

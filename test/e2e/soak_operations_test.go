@@ -26,6 +26,8 @@ var soakOperations = []soakStep{
 	{name: "upgrade", do: (*soak).upgrade},
 	{name: "certificate-name", do: (*soak).addCertificateName, harmless: true},
 	{name: "replace@", do: (*soak).replaceHost, harmlessElsewhere: true, changesMachines: true},
+	{name: "volume-move", do: (*soak).moveDatabase, changesMachines: true},
+	{name: "volume-backup", do: both(typed("slipway volume backup data-db-0; slipway volume restore copy --from-claim data-db-0"), inCluster("delete pvc copy"))},
 }
 
 func typed(line string) soakAction { return func(s *soak, _ *testhosts.Host) { s.mustShell(line) } }
@@ -69,6 +71,15 @@ func (s *soak) maintainHost(host *testhosts.Host) {
 	s.mustShell(line + " --timeout=4m")
 	s.reboot(host)
 	s.mustShell(line + " --done --timeout=4m")
+}
+
+// moveDatabase vacates its host, and then brings the database back.
+func (s *soak) moveDatabase(*testhosts.Host) {
+	if s.w.workers(s.t) > 0 {
+		s.toggleWorker(nil) // later steps expect the database on a control plane
+	}
+	s.mustShell(strings.ReplaceAll(`slipway host maintain HOST --move-volumes --allow-outage --timeout=4m; slipway host maintain HOST --done --timeout=4m
+slipway volume move data-db-0 --to HOST --allow-outage`, "HOST", s.hostAs("db").Name))
 }
 
 func (s *soak) rebootAll(*testhosts.Host) {

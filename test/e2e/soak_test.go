@@ -97,6 +97,9 @@ func startSoak(t *testing.T, upgradable bool) *soak {
 	s.databaseNode = s.controlPlanes()[1].Name
 	s.applyChart(nil)
 	s.client = startSoakClient(t, s.network.SecondVirtualIP())
+	s.applyVolumePolicy(fmt.Sprintf(`allowOutage: true, backups: {schedule: {every: 9999d}, store: {folder: %q},
+  claims: [{match: default/data-db-*, consistency: Stop}, {match: "*/*", skip: true}]}`, filepath.Join(s.folder, "snapshots")))
+	s.mustKubectl("", "wait", "cluster/prod", "--for=condition=VolumeBackupsCurrent", "--timeout=5m")
 	s.stage("installation", func(*testing.T) { s.expectRecovery() })
 	return s
 }

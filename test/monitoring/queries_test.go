@@ -28,6 +28,7 @@ var expected = map[string]string{
 	"SlipwayRolloutSlow":               `stuck=1`,
 	"SlipwayDeletionSlow":              `leaving=1`,
 	"SlipwayClusterPaused":             `paused=1`,
+	"SlipwayVolumeBackupOverdue":       ``, // clusters in memory have no volumes
 	"SlipwayEtcdSnapshotOverdue":       ``, // clusters in memory have no snapshots; alerts_test.yaml makes both fire
 	"SlipwayEtcdSnapshotsFailing":      ``,
 	"SlipwayClusterDegraded":           `(broken=1)?`, // after the grace period of its connection

@@ -90,8 +90,8 @@ func replaceMachines(s Snapshot) plan.Decision {
 	switch message := plan.JoinFirst(parts, 4, "; "); {
 	case len(actions) > 0:
 		return plan.Act("ReplacingMachines", message, actions...)
-	case slices.ContainsFunc(markedMachines(s), volumes.Held):
-		return block(s, volumes.Message(volumes.CopyData, markedMachines(s)...))
+	case slices.ContainsFunc(markedMachines(s), volumes.Pinned):
+		return block(s, volumes.Message(volumes.MoveData, volumes.OnlyPinned(markedMachines(s))...))
 	case len(automatic) == 0:
 		return block(s, message)
 	case s.Gate.Closed && !slices.ContainsFunc(markedMachines(s), machines.Deleting):

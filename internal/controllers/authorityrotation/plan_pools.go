@@ -39,7 +39,7 @@ func deletePoolMachines(s Snapshot) (actions []plan.Action, tasks map[types.UID]
 		switch problem, machine := poolProblem(s, &s.Pools[i]), nextPoolMachine(&s.Pools[i], own); {
 		case problem == nil && machine != nil && !s.Gate.Closed:
 			actions = append(actions, plan.Delete{
-				Ref: plan.RefTo(machineKind, machine), Takes: losses.OfMachine(s.Cluster, machine), Reason: machines.OutdatedAuthoritiesMessage,
+				Ref: plan.RefTo(machineKind, machine), Takes: losses.OfSurplus(s.Cluster, machine), Reason: machines.OutdatedAuthoritiesMessage,
 			})
 		case problem != nil && problem.Outcome.Kind == plan.Blocked:
 			for j := range own {
@@ -87,7 +87,7 @@ func nextPoolMachine(pool *clusterv1.MachinePool, own []clusterv1.Machine) *clus
 		switch marked, available := machines.HasOutdatedAuthorities(machine), machines.Available(machine); {
 		case machines.Deleting(machine), machines.Unreachable(machine), !marked && !available:
 			return nil
-		case marked && !volumes.Held(machine) && (next == nil || !available):
+		case marked && !volumes.Pinned(machine) && (next == nil || !available):
 			next = machine
 		}
 	}

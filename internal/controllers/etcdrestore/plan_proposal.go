@@ -78,7 +78,7 @@ func lostVolumes(s state, proposal restore.Proposal) (notes []string, refusal st
 			notes = append(notes, warning+". After the restore, delete these claims and their Pods, which would stay Pending.")
 		}
 	}
-	if held := volumes.Message(volumes.CopyData, replaced...); held != "" {
+	if held := volumes.Message(volumes.MoveData, replaced...); held != "" {
 		refusal = "the restore replaces Machines of the control plane, and " + held
 	}
 	return notes, refusal

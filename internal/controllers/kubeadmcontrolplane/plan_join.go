@@ -105,7 +105,7 @@ const drainGracePeriod = time.Minute
 // wait for the next Machine, so that one may join first. The same goes for local volumes, whose data may have to be copied there.
 func drainTakesLong(s *state, machine *machineState) bool {
 	status, condition := machine.Status.Deletion, conditions.Find(machine.Status.Conditions, clusterv1.DeletingCondition)
-	if condition != nil && condition.Reason == volumes.AtRiskReason {
+	if condition != nil && (condition.Reason == volumes.AtRiskReason || condition.Reason == volumes.MovingReason) {
 		return machine.hasVote && volumes.Held(machine.Machine)
 	}
 	return machine.hasVote && condition != nil && condition.Reason == clusterv1.DrainingNodeReason &&

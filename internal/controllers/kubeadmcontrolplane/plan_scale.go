@@ -295,7 +295,7 @@ func scaleDown(s *state) *plan.Decision {
 		reason += ": " + strings.Join(machine.outdated, ", ")
 	}
 	return new(plan.Act(progressReason(s), fmt.Sprintf("from %d to %s", len(s.active), plan.Pluralize(len(s.active)-1, "Machine", "Machines")),
-		plan.Delete{Ref: plan.RefTo(machineKind, machine), Takes: losses.OfMachine(s.Cluster, machine.Machine), Reason: reason}))
+		plan.Delete{Ref: plan.RefTo(machineKind, machine), Takes: losses.OfSurplus(s.Cluster, machine.Machine), Reason: reason}))
 }
 
 // machineToDelete returns the candidate with the highest deletion priority; among equals the oldest one in the failure domain
@@ -322,7 +322,7 @@ func machineToDelete(s *state, candidates []*machineState) *machineState {
 // deletionPriority is lower for a Machine that is deleted earlier.
 func deletionPriority(machine *machineState) int {
 	_, marked := machine.Annotations[clusterv1.DeleteMachineAnnotation]
-	if !marked && volumes.Held(machine.Machine) {
+	if !marked && volumes.Pinned(machine.Machine) {
 		return math.MaxInt
 	}
 	outdated := len(machine.outdated) > 0

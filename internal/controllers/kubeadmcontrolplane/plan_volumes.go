@@ -25,7 +25,7 @@ func holdForVolumes(s *state, list ...*machineState) *plan.Decision {
 	var held []*clusterv1.Machine
 	var advice volumes.Advice
 	for _, machine := range list {
-		if volumes.Held(machine.Machine) {
+		if volumes.Pinned(machine.Machine) || s.ControlPlane.DeletionTimestamp != nil && volumes.Held(machine.Machine) {
 			held, advice = append(held, machine.Machine), volumeAdvice(s, machine)
 		}
 	}
@@ -35,7 +35,7 @@ func holdForVolumes(s *state, list ...*machineState) *plan.Decision {
 func volumeAdvice(s *state, machine *machineState) volumes.Advice {
 	switch {
 	case s.ControlPlane.DeletionTimestamp != nil || machines.HasOutdatedAuthorities(machine):
-		return volumes.CopyData
+		return volumes.MoveData
 	case !slices.Contains(s.outdated, machine):
 		return volumes.ScaleBack
 	case machine.route != nil || len(renewalReasons(s, machine)) > 0:

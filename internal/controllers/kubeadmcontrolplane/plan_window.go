@@ -43,5 +43,5 @@ func isAged(s *state, machine *machineState) bool {
 		return false
 	}
 	strategy, _ := inplace.StrategyOf(s.ControlPlane)
-	return strategy != inplace.Only && !volumes.Held(machine.Machine)
+	return strategy != inplace.Only && !volumes.Pinned(machine.Machine)
 }

@@ -96,7 +96,7 @@ func usersOf(ctx context.Context, workload client.Reader, ref *corev1.ObjectRefe
 	}
 	users := []plan.Ref{plan.RefTo(claimKind, claim)}
 	for pod := range pointers(pods.Items) {
-		if slices.Contains(claimNames(pod), claim.Name) {
+		if slices.Contains(volumes.ClaimNames(pod), claim.Name) {
 			users = append(users, plan.RefTo(podKind, pod))
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // Drain is the input for draining a Node.
@@ -166,7 +167,7 @@ func readVolumes(ctx context.Context, workload client.Reader, s Snapshot) (*Volu
 		if podTerminal(pod) {
 			continue
 		}
-		for _, claim := range claimNames(pod) {
+		for _, claim := range volumes.ClaimNames(pod) {
 			volume, err := volumeOfClaim(ctx, workload, client.ObjectKey{Namespace: pod.Namespace, Name: claim})
 			if err != nil {
 				return nil, err
@@ -177,20 +178,6 @@ func readVolumes(ctx context.Context, workload client.Reader, s Snapshot) (*Volu
 		}
 	}
 	return observed, nil
-}
-
-// claimNames returns the names of the PersistentVolumeClaims that a Pod uses.
-func claimNames(pod *corev1.Pod) []string {
-	var names []string
-	for _, volume := range pod.Spec.Volumes {
-		switch {
-		case volume.PersistentVolumeClaim != nil:
-			names = append(names, volume.PersistentVolumeClaim.ClaimName)
-		case volume.Ephemeral != nil:
-			names = append(names, pod.Name+"-"+volume.Name)
-		}
-	}
-	return names
 }
 
 // volumeOfClaim returns nil if the claim has no volume.

@@ -54,7 +54,10 @@ func waitForConsent(s state) (decided plan.Decision, done bool) {
 	if record := recordVolumes(s); record != nil {
 		return plan.Act(clusterv1.DeletingReason, "recording its local volumes", record), false
 	}
-	if hold := volumes.Hold(volumes.CopyData, s.Machine); hold != nil {
+	if volumes.Movable(s.Machine) {
+		return plan.Wait(volumes.MovingReason, "waiting for the move of "+volumes.Names(volumes.AtRisk(s.Machine))).RecheckAt(s.Now.Add(recheckInterval)), false
+	}
+	if hold := volumes.Hold(volumes.MoveData, s.Machine); hold != nil {
 		return hold.RecheckAt(s.Now.Add(recheckInterval)), false
 	}
 	if !awaitsVolumeList(s) {

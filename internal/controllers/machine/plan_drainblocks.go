@@ -33,7 +33,7 @@ func drainsForCare(s state) bool { return !s.deleting && s.care.Step == hostcare
 func usesLocalVolume(s state, pod *corev1.Pod) bool {
 	return slices.ContainsFunc(volumes.Guarded(s.Machine), func(volume volumes.Volume) bool {
 		namespace, claim, _ := strings.Cut(volume.Claim, "/")
-		return !volume.Released && namespace == pod.Namespace && slices.Contains(claimNames(pod), claim)
+		return !volume.Released && namespace == pod.Namespace && slices.Contains(volumes.ClaimNames(pod), claim)
 	})
 }
 

@@ -26,19 +26,19 @@ func postponesRollout(s state) bool {
 
 // holdForVolumes explains a rollout or a scale-down that cannot end without consent; nil for others.
 func holdForVolumes(s state) *plan.Decision {
-	if !slices.ContainsFunc(s.Machines, volumes.Held) {
+	if !slices.ContainsFunc(s.Machines, volumes.Pinned) {
 		return nil
 	}
 	for _, set := range s.activeSets() {
 		if len(set.outdated) > 0 && set.state.Held > 0 && !s.inPlace && !s.rolloutPaused && !s.rollout.OnDelete {
-			return volumes.Hold(machines.VolumeAdvice(set.MachineSet, s.Deployment, s.Now), s.outdated...)
+			return volumes.Hold(machines.VolumeAdvice(set.MachineSet, s.Deployment, s.Now), volumes.OnlyPinned(s.outdated)...)
 		}
 	}
 	if !s.sideBySide {
 		return nil // the MachineSet reports it
 	}
 	order := deletionOrderOf(s, s.activeSets())
-	return volumes.Hold(volumes.ScaleBack, order[:max(len(order)-s.replicas, 0)]...)
+	return volumes.Hold(volumes.ScaleBack, volumes.OnlyPinned(order[:max(len(order)-s.replicas, 0)])...)
 }
 
 // chooseSideBySide continues a half-done rollout in place. Both MachineSets may have data by then, so neither can replace the other.
@@ -75,7 +75,7 @@ func nextStep(s state) machines.RolloutStep {
 	}
 	order, kept := deletionOrderOf(s, s.setsWithNodes()), map[types.UID]int{}
 	for i, machine := range order {
-		if i >= len(order)-s.replicas || volumes.Held(machine) {
+		if i >= len(order)-s.replicas || volumes.Pinned(machine) {
 			kept[metav1.GetControllerOfNoCopy(machine).UID]++
 		}
 	}

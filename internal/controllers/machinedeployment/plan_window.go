@@ -40,7 +40,7 @@ func replacesForAge(s state) bool {
 		return false
 	}
 	strategy, _ := inplace.StrategyOf(s.Deployment)
-	return strategy != inplace.Only && !slices.ContainsFunc(s.Machines, volumes.Held)
+	return strategy != inplace.Only && !slices.ContainsFunc(s.Machines, volumes.Pinned)
 }
 
 // markAged starts the rollout of a settled MachineDeployment with a Machine of the maximum age. The mark keeps the MachineSet outdated

@@ -131,7 +131,7 @@ func machineSetState(set *clusterv1.MachineSet, owned []*clusterv1.Machine) mach
 	for _, machine := range owned {
 		available := conditions.Find(machine.Status.Conditions, clusterv1.AvailableCondition)
 		annotated := machines.HasDeleteAnnotation(machine) && !allAnnotated
-		if !machines.Deleting(machine) && (volumes.Held(machine) || hostcare.RecordOf(machine).Holds()) {
+		if !machines.Deleting(machine) && (volumes.Pinned(machine) || hostcare.RecordOf(machine).Holds()) {
 			state.Held, annotated = state.Held+1, false
 			if !machines.Available(machine) {
 				state.HeldUnavailable++

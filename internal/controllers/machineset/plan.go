@@ -182,10 +182,10 @@ func holdSurplus(s state) *plan.Decision {
 			return new(plan.Wait(hostcare.MaintenanceReason, record.Message(machine)))
 		}
 	}
-	if !slices.ContainsFunc(s.active, volumes.Held) {
+	if !slices.ContainsFunc(s.active, volumes.Pinned) {
 		return nil
 	}
-	return volumes.Hold(machines.VolumeAdvice(s.MachineSet, s.Deployment, s.Now), surplusMachines(s)...)
+	return volumes.Hold(machines.VolumeAdvice(s.MachineSet, s.Deployment, s.Now), volumes.OnlyPinned(surplusMachines(s))...)
 }
 
 func surplusDeletes(s state) []plan.Action {
@@ -194,9 +194,9 @@ func surplusDeletes(s state) []plan.Action {
 		if hostcare.RecordOf(machine).Holds() {
 			continue
 		}
-		if !volumes.Held(machine) {
+		if !volumes.Pinned(machine) {
 			deletes = append(deletes, plan.Delete{
-				Ref: plan.RefTo(machineKind, machine), Takes: losses.OfMachine(s.Cluster, machine), Reason: "there are more Machines than spec.replicas",
+				Ref: plan.RefTo(machineKind, machine), Takes: losses.OfSurplus(s.Cluster, machine), Reason: "there are more Machines than spec.replicas",
 			})
 		}
 	}

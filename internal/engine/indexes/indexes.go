@@ -15,6 +15,7 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/machines"
 )
@@ -42,7 +43,7 @@ func MatchingCluster(name string) client.ListOption {
 func Referencing(name string) client.ListOption { return byReference.Is(name) }
 
 func isClusterAPI(kind schema.GroupKind) bool {
-	return strings.HasSuffix(kind.Group, clusterv1.GroupVersion.Group) || kind.Group == hostsv1.GroupVersion.Group
+	return strings.HasSuffix(kind.Group, clusterv1.GroupVersion.Group) || kind.Group == hostsv1.GroupVersion.Group || kind.Kind == storagev1.VolumeTaskKind
 }
 
 func clusterNames(object client.Object) []string {

@@ -78,7 +78,7 @@ type limitedAnswers struct{ http.RoundTripper }
 
 func (l limitedAnswers) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := l.RoundTripper.RoundTrip(request)
-	if err == nil && (request.Method != http.MethodGet || request.URL.RawQuery != "" || response.StatusCode != http.StatusOK) {
+	if err == nil && (request.Method != http.MethodGet || request.URL.RawQuery != "" || response.StatusCode > http.StatusPartialContent) {
 		response.Body = http.MaxBytesReader(nil, response.Body, maxAnswerBytes)
 	}
 	return response, err
@@ -105,8 +105,30 @@ func (b s3Bucket) list(ctx context.Context, dir string) (names []string, _ error
 	return names, ctx.Err()
 }
 
+func (b s3Bucket) walk(ctx context.Context, dir string, visit func(string, int64) error) error {
+	for object := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + dir, Recursive: true}) {
+		if object.Err != nil {
+			return explainS3Error(object.Err)
+		}
+		if err := visit(fmt.Sprintf("%.1024s", strings.TrimPrefix(object.Key, b.prefix)), object.Size); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
 func (b s3Bucket) get(ctx context.Context, name string, to io.Writer) error {
-	body, _, _, err := b.client.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
+	return b.getPart(ctx, name, 0, 0, to)
+}
+
+func (b s3Bucket) getPart(ctx context.Context, name string, offset, length int64, to io.Writer) error {
+	var options minio.GetObjectOptions
+	if length > 0 {
+		options.Set("Range", fmt.Sprintf("bytes=%d-%d", offset, offset+length-1))
+	} else if offset > 0 {
+		options.Set("Range", fmt.Sprintf("bytes=%d-", offset))
+	}
+	body, _, _, err := b.client.GetObject(ctx, b.name, b.prefix+name, options)
 	if err == nil {
 		defer body.Close()
 		_, err = io.Copy(to, body)
@@ -132,7 +154,7 @@ func (b s3Bucket) remove(ctx context.Context, name string) error {
 func (b s3Bucket) removePartial(ctx context.Context, dir string) error {
 	found, err := b.client.ListMultipartUploads(ctx, b.name, b.prefix+dir, "", "", "", 1000)
 	for _, upload := range found.Uploads {
-		if name, ours := strings.CutPrefix(upload.Key, b.prefix+dir); ours && validName.MatchString(strings.TrimSuffix(name, dataSuffix)) {
+		if name, ours := strings.CutPrefix(upload.Key, b.prefix+dir); ours && (validName.MatchString(strings.TrimSuffix(name, dataSuffix)) || strings.HasPrefix(name, "data/")) {
 			err = errors.Join(err, b.client.AbortMultipartUpload(ctx, b.name, upload.Key, upload.UploadID))
 		}
 	}

@@ -3,11 +3,13 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path"
 	"strings"
@@ -89,7 +91,26 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-func (f folder) get(_ context.Context, name string, to io.Writer) error {
+func (f folder) walk(_ context.Context, dir string, visit func(string, int64) error) error {
+	return f.in(func(root *os.Root) error {
+		return fs.WalkDir(root.FS(), path.Clean(dir), func(name string, entry fs.DirEntry, err error) error {
+			if err != nil || !entry.Type().IsRegular() {
+				return ignoreMissing(err)
+			}
+			info, err := entry.Info()
+			if err != nil {
+				return ignoreMissing(err)
+			}
+			return visit(name, info.Size())
+		})
+	})
+}
+
+func (f folder) get(ctx context.Context, name string, to io.Writer) error {
+	return f.getPart(ctx, name, 0, 0, to)
+}
+
+func (f folder) getPart(_ context.Context, name string, offset, length int64, to io.Writer) error {
 	return f.in(func(root *os.Root) error {
 		file, err := root.Open(name)
 		if err != nil {
@@ -98,7 +119,7 @@ func (f folder) get(_ context.Context, name string, to io.Writer) error {
 		defer file.Close()
 		// A verification has to read the disk, not the page cache.
 		platform.DropCache(file)
-		_, err = io.Copy(to, file)
+		_, err = io.Copy(to, io.NewSectionReader(file, offset, cmp.Or(length, math.MaxInt64)))
 		return err
 	})
 }

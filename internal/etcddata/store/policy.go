@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
@@ -38,19 +39,24 @@ func PolicyFor(ctx context.Context, reader client.Reader, cluster *clusterv1.Clu
 
 // Open returns the store of a policy, limited to the Clusters of its namespace. It does not contact the store, and needs no Close.
 func Open(ctx context.Context, reader client.Reader, policy *etcdv1.EtcdSnapshotPolicy) (*Store, error) {
-	store := Folder(policy.Spec.Store.Folder)
-	if s3 := policy.Spec.Store.S3; s3 != nil {
-		data, err := policySecret(ctx, reader, policy, s3.CredentialsSecret)
+	return OpenFor(ctx, reader, etcdv1.EtcdSnapshotPolicyKind, policy, policy.Spec.Store)
+}
+
+// OpenFor is Open for a policy of any kind.
+func OpenFor(ctx context.Context, reader client.Reader, kind string, policy metav1.Object, spec etcdv1.Store) (*Store, error) {
+	store := Folder(spec.Folder)
+	if s3 := spec.S3; s3 != nil {
+		data, err := policySecret(ctx, reader, kind, policy, s3.CredentialsSecret)
 		if err != nil {
 			return nil, err
 		}
 		if store, err = Bucket(*s3, data); err != nil {
-			return nil, fmt.Errorf("EtcdSnapshotPolicy %s with Secret %s: %w", policy.Name, s3.CredentialsSecret.Name, err)
+			return nil, fmt.Errorf("%s %s with Secret %s: %w", kind, policy.GetName(), s3.CredentialsSecret.Name, err)
 		}
 	} else {
-		store.files = folder{path: policy.Spec.Store.Folder, needsMarker: true}
+		store.files = folder{path: spec.Folder, needsMarker: true}
 	}
-	store.namespace = policy.Namespace
+	store.namespace = policy.GetNamespace()
 	return store, nil
 }
 
@@ -59,7 +65,7 @@ func PolicyKey(ctx context.Context, reader client.Reader, policy *etcdv1.EtcdSna
 	if policy == nil || policy.Spec.KeySecret.Name == "" {
 		return nil, nil
 	}
-	data, err := policySecret(ctx, reader, policy, policy.Spec.KeySecret)
+	data, err := policySecret(ctx, reader, etcdv1.EtcdSnapshotPolicyKind, policy, policy.Spec.KeySecret)
 	if err != nil {
 		return nil, err
 	}
@@ -70,11 +76,11 @@ func PolicyKey(ctx context.Context, reader client.Reader, policy *etcdv1.EtcdSna
 	return key, nil
 }
 
-func policySecret(ctx context.Context, reader client.Reader, policy *etcdv1.EtcdSnapshotPolicy, ref etcdv1.SecretReference) (map[string][]byte, error) {
+func policySecret(ctx context.Context, reader client.Reader, kind string, policy metav1.Object, ref etcdv1.SecretReference) (map[string][]byte, error) {
 	secret := &corev1.Secret{}
-	switch err := reader.Get(ctx, client.ObjectKey{Namespace: policy.Namespace, Name: ref.Name}, secret); {
+	switch err := reader.Get(ctx, client.ObjectKey{Namespace: policy.GetNamespace(), Name: ref.Name}, secret); {
 	case apierrors.IsNotFound(err):
-		return nil, fmt.Errorf("Secret %s of EtcdSnapshotPolicy %s does not exist; create it in namespace %s", ref.Name, policy.Name, policy.Namespace)
+		return nil, fmt.Errorf("Secret %s of %s %s does not exist; create it in namespace %s", ref.Name, kind, policy.GetName(), policy.GetNamespace())
 	case err != nil:
 		return nil, fmt.Errorf("read Secret %s: %w", ref.Name, err)
 	}

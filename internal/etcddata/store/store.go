@@ -47,6 +47,10 @@ type files interface {
 	list(ctx context.Context, dir string) ([]string, error)
 	// get returns fs.ErrNotExist for a missing file.
 	get(ctx context.Context, path string, to io.Writer) error
+	// getPart is get from an offset on. A length of 0 means all.
+	getPart(ctx context.Context, path string, offset, length int64, to io.Writer) error
+	// walk visits the files in a folder and below it.
+	walk(ctx context.Context, dir string, visit func(path string, size int64) error) error
 	// put creates the whole file or none. size is -1 if it is unknown.
 	put(ctx context.Context, path string, from io.Reader, size int64) error
 	remove(ctx context.Context, path string) error

@@ -194,7 +194,7 @@ func TestEachKindHasV1Beta1(t *testing.T) {
 	want := []string{
 		"HelmChartProxy", "HelmReleaseProxy", // the add-on provider has only v1alpha1
 		"EtcdSnapshotPolicy", "DevMachinePool", "DevMachinePoolTemplate", "HostCluster", "HostClusterTemplate", "HostMachine", "HostMachineTemplate", "Host",
-		"MaintenancePolicy",
+		"MaintenancePolicy", "VolumePolicy", "VolumeTask",
 		"ExtensionConfig",
 	}
 	if diff := cmp.Diff(want, without); diff != "" || len(forms) != len(crds)-len(without) {

@@ -31,6 +31,22 @@ func OfMachine(cluster *clusterv1.Cluster, machine *clusterv1.Machine) plan.Loss
 	return plan.Loss{Kind: plan.LossOfData, Object: machine, Owner: cluster}
 }
 
+// OfSurplus is OfMachine for a rollout or a scale-down. The Machine's controller declares the loss again, after the moves of its volumes.
+func OfSurplus(cluster *clusterv1.Cluster, machine *clusterv1.Machine) plan.Loss {
+	if volumes.Movable(machine) {
+		return plan.Elsewhere
+	}
+	return OfMachine(cluster, machine)
+}
+
+// OfCopy is the removal of one of the two folders of a VolumeTask. It costs nothing unless the claim's volume, which may be nil, uses it.
+func OfCopy(folder string, volume *corev1.PersistentVolume) plan.Loss {
+	if volume != nil && volumes.FolderOf(volume) == folder {
+		return OfClaim(volume)
+	}
+	return plan.Nothing
+}
+
 // OfClaim is the loss of a volume through the deletion of its claim.
 func OfClaim(volume *corev1.PersistentVolume) plan.Loss {
 	return plan.Loss{Kind: plan.LossOfData, Object: volume}
@@ -56,7 +72,7 @@ func Refusal(loss plan.Loss) string {
 	switch object := loss.Object.(type) {
 	case *clusterv1.Machine:
 		if cluster, _ := loss.Owner.(*clusterv1.Cluster); volumes.Applies(cluster) {
-			return volumes.Message(volumes.CopyData, object)
+			return volumes.Message(volumes.MoveData, object)
 		}
 	case *corev1.PersistentVolume:
 		if volume, hasData := volumes.From(object); hasData && !volume.Foreign {

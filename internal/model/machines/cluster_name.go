@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 )
 
 // SpecClusterName returns spec.clusterName; empty for kinds without this field. It is more reliable than the
@@ -21,6 +22,8 @@ func SpecClusterName(object metav1.Object) string {
 	case *clusterv1.MachinePool:
 		return object.Spec.ClusterName
 	case *clusterv1.MachineHealthCheck:
+		return object.Spec.ClusterName
+	case *storagev1.VolumeTask:
 		return object.Spec.ClusterName
 	default:
 		return ""

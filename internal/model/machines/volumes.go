@@ -20,7 +20,7 @@ func VolumeAdvice(set *clusterv1.MachineSet, deployment *clusterv1.MachineDeploy
 	case len(reasons) == 0:
 		return volumes.ScaleBack
 	case HasOutdatedAuthorities(set):
-		return volumes.CopyData
+		return volumes.MoveData
 	case strategy == inplace.Replace && len(reasons) == len(TemplateDifferences(set.Spec.Template, deployment.Spec.Template)):
 		return volumes.UpdateInPlace
 	}

@@ -33,13 +33,15 @@ const (
 	Maintenance
 	// Rebuild gives a damaged etcd member new data. It goes before the operations that wait for healthy members.
 	Rebuild
+	// VolumeTask moves, saves or restores a volume. It waits for other work only on its own claims and Machines.
+	VolumeTask
 	count
 )
 
 var names = [count]string{
 	"a rollout", "an update in place", "the correction of a failed update", "the repair of a Machine", "a snapshot", "the snapshot before an upgrade",
 	"a restore", "a defragmentation", "the cleanup of a full etcd", "a rotation of the authorities", "a move", "a pivot",
-	"the reboot of a host", "the maintenance of a host", "the rebuild of an etcd member",
+	"the reboot of a host", "the maintenance of a host", "the rebuild of an etcd member", "a task of a volume",
 }
 
 func (o Operation) String() string { return names[o] }
@@ -62,28 +64,29 @@ const b, f, w, r = Beside, First, Waits, Refused
 
 // answers has a row for the operation that wants to begin or continue. The columns are the running ones, in the same order.
 var answers = [count][count]Answer{
-	Rollout:         {b, w, w, w, b, w, w, w, b, b, w, w, w, w, w},
-	Update:          {w, w, w, w, b, w, w, w, b, b, w, w, w, w, w},
-	Correction:      {f, f, w, f, b, b, b, f, f, b, r, r, f, f, f},
-	Repair:          {f, w, w, w, b, b, w, w, b, b, w, w, w, w, w},
-	Snapshot:        {b, b, b, b, w, w, w, b, b, b, w, w, b, b, b},
-	UpgradeSnapshot: {b, b, b, b, w, w, w, b, b, b, w, w, b, b, b},
-	Restore:         {f, f, b, f, f, f, r, f, f, f, r, r, f, f, f},
-	Defragmentation: {w, w, w, w, w, w, w, w, w, w, w, w, w, w, w},
-	Reclaim:         {b, w, w, b, w, b, w, w, w, b, w, w, b, b, w},
-	Rotation:        {b, b, b, b, b, b, w, f, b, w, w, w, b, b, b},
-	Move:            {f, f, r, f, f, f, r, f, f, f, r, r, f, f, r},
-	Pivot:           {w, w, r, w, f, w, r, f, f, r, r, r, w, r, w},
-	Reboot:          {w, w, w, w, b, b, w, w, b, b, w, w, w, w, w},
-	Maintenance:     {b, w, w, w, b, b, w, w, b, b, w, w, w, w, w},
-	Rebuild:         {f, w, w, f, b, b, w, f, f, b, w, w, f, f, b},
+	Rollout:         {b, w, w, w, b, w, w, w, b, b, w, w, w, w, w, b},
+	Update:          {w, w, w, w, b, w, w, w, b, b, w, w, w, w, w, b},
+	Correction:      {f, f, w, f, b, b, b, f, f, b, r, r, f, f, f, b},
+	Repair:          {f, w, w, w, b, b, w, w, b, b, w, w, w, w, w, b},
+	Snapshot:        {b, b, b, b, w, w, w, b, b, b, w, w, b, b, b, b},
+	UpgradeSnapshot: {b, b, b, b, w, w, w, b, b, b, w, w, b, b, b, b},
+	Restore:         {f, f, b, f, f, f, r, f, f, f, r, r, f, f, f, f},
+	Defragmentation: {w, w, w, w, w, w, w, w, w, w, w, w, w, w, w, b},
+	Reclaim:         {b, w, w, b, w, b, w, w, w, b, w, w, b, b, w, b},
+	Rotation:        {b, b, b, b, b, b, w, f, b, w, w, w, b, b, b, b},
+	Move:            {f, f, r, f, f, f, r, f, f, f, r, r, f, f, r, f},
+	Pivot:           {w, w, r, w, f, w, r, f, f, r, r, r, w, r, w, f},
+	Reboot:          {w, w, w, w, b, b, w, w, b, b, w, w, w, w, w, b},
+	Maintenance:     {b, w, w, w, b, b, w, w, b, b, w, w, w, w, w, b},
+	Rebuild:         {f, w, w, f, b, b, w, f, f, b, w, w, f, f, b, b},
+	VolumeTask:      {b, b, b, b, b, b, w, b, b, b, w, w, b, b, b, b},
 }
 
 // Decide answers for one pair.
 func Decide(next, running Operation) Answer { return answers[next][running] }
 
 // Set holds running operations.
-type Set uint16
+type Set uint32
 
 // With adds an operation if it runs.
 func (s Set) With(o Operation, runs bool) Set {

@@ -24,12 +24,12 @@ type Advice string
 
 // The advice for each cause of a deletion.
 const (
-	UpdateInPlace Advice = "undo the change, or update in place: add --in-place to slipway upgrade, or set the annotation " +
+	UpdateInPlace Advice = "undo the change, " + MoveData + ", or update in place: add --in-place to slipway upgrade, or set the annotation " +
 		inplace.StrategyAnnotation + " to " + Advice(inplace.Only)
-	UndoChange Advice = "undo the change, or copy it elsewhere"
-	ScaleBack  Advice = "raise the replicas again, or copy it elsewhere"
+	UndoChange Advice = "undo the change, or " + MoveData
+	ScaleBack  Advice = "raise the replicas again, or " + MoveData
 	RepairHost Advice = "repair the machine"
-	CopyData   Advice = "copy it elsewhere first"
+	MoveData   Advice = "move it with slipway volume move"
 )
 
 const (
@@ -43,7 +43,7 @@ func Names(list []Volume) string {
 	for i, volume := range list {
 		names[i] = volume.String()
 	}
-	return plan.JoinFirst(names, maxNamed, ", ")
+	return plan.JoinFirst(slices.Compact(names), maxNamed, ", ")
 }
 
 // DiscardCommand returns the command that gives consent.
@@ -116,16 +116,16 @@ func Applies(cluster *clusterv1.Cluster) bool {
 
 // Spare removes the deletions of held Machines from the decision of a deleted owner. It blocks when no other action is left.
 func Spare(decided plan.Decision, cluster *clusterv1.Cluster, list []*clusterv1.Machine) plan.Decision {
-	if !Applies(cluster) || len(decided.Actions) == 0 || !slices.ContainsFunc(list, Held) {
+	if !Applies(cluster) || len(decided.Actions) == 0 || !slices.ContainsFunc(list, Pinned) {
 		return decided
 	}
 	held := map[types.UID]bool{}
 	for _, machine := range list {
-		held[machine.UID] = Held(machine)
+		held[machine.UID] = Pinned(machine)
 	}
 	decided.Actions = slices.DeleteFunc(decided.Actions, func(action plan.Action) bool { return held[action.Target().UID] })
 	if len(decided.Actions) == 0 {
-		return *Hold(CopyData, list...)
+		return *Hold(MoveData, OnlyPinned(list)...)
 	}
 	return decided
 }

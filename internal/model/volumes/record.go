@@ -111,6 +111,7 @@ func Discarded(machine *clusterv1.Machine) bool { return HasData(machine) && !He
 const (
 	NoData = iota
 	WithConsent
+	Moving
 	NoConsent
 )
 
@@ -121,6 +122,8 @@ func Weight(machine *clusterv1.Machine) int {
 		return NoData
 	case !Held(machine):
 		return WithConsent
+	case Movable(machine):
+		return Moving
 	}
 	return NoConsent
 }

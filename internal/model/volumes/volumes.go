@@ -15,6 +15,10 @@ import (
 // Provisioner is the name of Slipway's provisioner in StorageClasses and PersistentVolumes. Its volumes hold their Machine.
 const Provisioner = "slipway.dev/local-path"
 
+// CopyAnnotation marks a PersistentVolume that keeps the Machine of a folder while a VolumeTask needs it. Its value is the manifest of the
+// claim's volume from before the task.
+const CopyAnnotation = "storage.slipway.dev/copy-of"
+
 // CheckClaim is the claim of `slipway check cluster`, and starts the name of its namespace. A killed check must not hold a Machine.
 const CheckClaim = "slipway-check"
 
@@ -25,6 +29,8 @@ type Volume struct {
 	Claim string `json:"claim,omitempty"`
 	// Released is true if the claim is deleted, and the reclaim policy keeps the data.
 	Released bool `json:"released,omitempty"`
+	// Copy is true for the old or the new folder of a claim, while a VolumeTask works on it.
+	Copy bool `json:"copy,omitempty"`
 	// Foreign is true for other provisioners, whose volumes only cause warnings.
 	Foreign bool `json:"foreign,omitempty"`
 }
@@ -65,6 +71,10 @@ func From(object *corev1.PersistentVolume) (volume Volume, hasData bool) {
 		return volume, false
 	}
 	volume.Claim = claim.Namespace + "/" + claim.Name
+	if object.Annotations[CopyAnnotation] != "" {
+		volume.Copy = true
+		return volume, object.Spec.PersistentVolumeReclaimPolicy != corev1.PersistentVolumeReclaimDelete
+	}
 	volume.Released = object.Status.Phase == corev1.VolumeReleased || object.Status.Phase == corev1.VolumeFailed
 	return volume, !volume.Released || object.Spec.PersistentVolumeReclaimPolicy != corev1.PersistentVolumeReclaimDelete
 }
@@ -77,4 +87,29 @@ func OnHost(list []corev1.PersistentVolume, host string) (found []Volume) {
 		}
 	}
 	return found
+}
+
+// FolderOf returns the path of a volume, which may be nil, on its host.
+func FolderOf(volume *corev1.PersistentVolume) string {
+	switch {
+	case volume == nil:
+	case volume.Spec.Local != nil:
+		return volume.Spec.Local.Path
+	case volume.Spec.HostPath != nil:
+		return volume.Spec.HostPath.Path
+	}
+	return ""
+}
+
+// ClaimNames returns the names of the PersistentVolumeClaims that a Pod uses.
+func ClaimNames(pod *corev1.Pod) (names []string) {
+	for _, volume := range pod.Spec.Volumes {
+		switch {
+		case volume.PersistentVolumeClaim != nil:
+			names = append(names, volume.PersistentVolumeClaim.ClaimName)
+		case volume.Ephemeral != nil:
+			names = append(names, pod.Name+"-"+volume.Name)
+		}
+	}
+	return names
 }

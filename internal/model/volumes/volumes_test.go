@@ -64,7 +64,7 @@ func TestConsentCoversNoLaterVolume(t *testing.T) {
 		}
 		record := Encode("a", list)
 		consent := Consent(Guarded(machineWith(record, "")))
-		if !Discarded(machineWith(record, consent)) || len(record)+len(consent) > 200<<10 || len(Message(CopyData, machineWith(record, ""))) > 2<<10 {
+		if !Discarded(machineWith(record, consent)) || len(record)+len(consent) > 200<<10 || len(Message(MoveData, machineWith(record, ""))) > 2<<10 {
 			t.Errorf("%d volumes: the consent has no effect, or a text is too long", count)
 		}
 		if list[count-1].Name = "later"; !Held(machineWith(Encode("a", list), consent)) {
@@ -78,7 +78,7 @@ func FuzzRecord(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		if machine := machineWith(text, ""); text != "" && Message(CopyData, machine)+LossWarning(machine) == "" {
+		if machine := machineWith(text, ""); text != "" && Message(MoveData, machine)+LossWarning(machine) == "" {
 			t.Errorf("the record %q counts as no volumes", text)
 		}
 	})

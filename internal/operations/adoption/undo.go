@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
 	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/operations"
 )
@@ -57,6 +58,12 @@ func Undo(ctx context.Context, o Options) error {
 	}
 	for _, policy := range policies {
 		o.Progress(fmt.Sprintf("Warning: %s takes no more snapshots of etcd, because Cluster API has no controller for it", referenceOf(policy)))
+	}
+	if policies, err = list(ctx, o.Client, volumetasks.PolicyKind); err != nil {
+		return err
+	}
+	for _, policy := range policies {
+		o.Progress(fmt.Sprintf("Warning: %s moves and saves no more volumes, because Cluster API has no controller for it", referenceOf(policy)))
 	}
 	if err := o.leaveCharts(ctx); err != nil {
 		return err

@@ -12,12 +12,14 @@ import (
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/podadmission"
 	"github.com/slipway-project/slipway/internal/model/reconciling"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
@@ -120,7 +122,7 @@ func (a analysis) levelOf(root Problem) Level {
 		return Failed
 	case root.NeedsAction:
 		return Blocked
-	case root.IsHeld(), care.Holds() && !care.In(hostcare.Draining, hostcare.Unknown),
+	case root.IsHeld(), c.Reason == volumes.MovingReason, care.Holds() && !care.In(hostcare.Draining, hostcare.Unknown),
 		c.Type == clusterv1.TopologyReconciledCondition && reconciling.TopologyIsApplied(c):
 		return Planned
 	}
@@ -167,6 +169,9 @@ func (a analysis) otherFailure(machine *clusterv1.Machine) *Problem {
 
 // blockedParts returns the objects that no owner reports.
 func (a analysis) blockedParts(cluster clustertree.Object) (list []Problem) {
+	if task := withStatus(cluster, storagev1.VolumeTasksProgressingCondition, metav1.ConditionFalse); task != nil {
+		list = append(list, Problem{Object: cluster, Condition: *task, NeedsAction: true})
+	}
 	for _, release := range a.releases(cluster) {
 		if chartIsBlocked(release) && !isOfEarlierSpec(Problem{Object: release, Condition: *chartProblem(release)}) {
 			list = append(list, Problem{Object: release, Condition: *chartProblem(release), NeedsAction: true})

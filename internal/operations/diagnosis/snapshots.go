@@ -6,13 +6,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
 
-// missingSnapshots is a warning, because the cluster runs without them.
-func missingSnapshots(object clustertree.Object) []Problem {
-	if missing := withStatus(object, etcdv1.EtcdSnapshotCurrentCondition, metav1.ConditionFalse); missing != nil {
-		return []Problem{{Object: object, Condition: *missing, NeedsAction: true}}
+// missingSnapshots is a warning, because the cluster runs without them. So is the lack of backups of volumes.
+func missingSnapshots(object clustertree.Object) (list []Problem) {
+	for _, name := range []string{etcdv1.EtcdSnapshotCurrentCondition, storagev1.VolumeBackupsCurrentCondition} {
+		if missing := withStatus(object, name, metav1.ConditionFalse); missing != nil {
+			list = append(list, Problem{Object: object, Condition: *missing, NeedsAction: true})
+		}
 	}
-	return nil
+	return list
 }

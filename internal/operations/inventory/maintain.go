@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/localvolumes"
 	"github.com/slipway-project/slipway/internal/operations/rebooting"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -168,4 +169,24 @@ func (v Inventory) follow(ctx context.Context, of *hostsv1.Host, requested bool,
 		}
 		return "", nil
 	})
+}
+
+// MoveVolumes precedes Maintain. It moves nothing if that would refuse.
+func (v Inventory) MoveVolumes(ctx context.Context, name string, allowOutage bool, tasks localvolumes.Tasks, moved func(summary string)) error {
+	found, err := v.named(ctx, []string{name})
+	if err != nil {
+		return err
+	}
+	if err := v.checkMaintenance(ctx, &found[0], allowOutage); err != nil {
+		return fmt.Errorf("cannot maintain Host %s: %w", name, err)
+	}
+	machine, _, err := v.machineOn(ctx, &found[0])
+	if err != nil || machine == nil {
+		return err
+	}
+	tasks.Client, tasks.Cluster = v.Client, &clusterv1.Cluster{}
+	if err := v.Client.Get(ctx, client.ObjectKey{Namespace: machine.Namespace, Name: machine.Spec.ClusterName}, tasks.Cluster); err != nil {
+		return err
+	}
+	return tasks.Vacate(ctx, machine, allowOutage, moved)
 }

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package localvolumes lists the volumes on the disks of Machines, and records a user's consent to their loss.
+// Package localvolumes lists the volumes on the disks of Machines, runs VolumeTasks for commands, and records a user's consent to their loss.
 package localvolumes
 
 import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -25,14 +26,20 @@ type Entry struct {
 	Machine string `json:"machine"`
 	// State is Guarded, Discarded or Unguarded.
 	State string `json:"state"`
+	// Saved is the time of the last backup.
+	Saved time.Time `json:"saved,omitzero"`
 }
 
 // List returns the volumes in the records of Machines.
 func List(list ...clusterv1.Machine) []Entry {
 	entries := []Entry{}
 	for i := range list {
+		notes := volumes.NotesOf(&list[i])
 		for _, volume := range volumes.RecordOf(&list[i]).Volumes {
 			entry := Entry{Volume: volume, Machine: list[i].Name, State: "Guarded"}
+			if volume.InUse() {
+				entry.Saved = notes.Claims[volume.Claim].Saved
+			}
 			if volume.Foreign {
 				entry.State = "Unguarded"
 			} else if volumes.Discards(&list[i], volume.Name) {
@@ -62,7 +69,7 @@ func Discard(ctx context.Context, writer client.Writer, machine *clusterv1.Machi
 // Unguarded explains why a Machine must stay with controllers that guard volumes; empty if it need not. Others would continue a rollout that waits.
 func Unguarded(object metav1.Object) string {
 	meta := metav1.ObjectMeta{Namespace: object.GetNamespace(), Name: object.GetName(), Annotations: object.GetAnnotations()}
-	return volumes.Message(volumes.CopyData, &clusterv1.Machine{ObjectMeta: meta})
+	return volumes.Message(volumes.MoveData, &clusterv1.Machine{ObjectMeta: meta})
 }
 
 // CheckRotation refuses to start a rotation of the authorities that would wait for volumes, because it can be neither undone nor done in place.
@@ -71,9 +78,9 @@ func CheckRotation(cluster *clusterv1.Cluster, list []clusterv1.Machine) error {
 	for i := range list {
 		all[i] = &list[i]
 	}
-	if held := volumes.Message(volumes.CopyData, all...); held != "" && !authorities.Pending(cluster) {
+	if held := volumes.Message(volumes.MoveData, volumes.OnlyPinned(all)...); held != "" && !authorities.Pending(cluster) {
 		return fmt.Errorf("a rotation replaces all machines and cannot be undone, and %s\n"+
-			"To move the data during the rotation instead, see docs/guides/volumes.md", held)
+			"To take the volumes along, apply a VolumePolicy with moveWithRollouts; see: slipway volume move --help", held)
 	}
 	return nil
 }

@@ -9,7 +9,9 @@ import (
 	"slices"
 	"strconv"
 
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
 	"github.com/slipway-project/slipway/internal/operations/localvolumes"
@@ -78,6 +80,10 @@ func needsOf(u *unit) *needs.Needs {
 		if bucket := policy.Spec.Store.S3; bucket != nil {
 			found.BucketServer = bucket.Endpoint
 		}
+	}
+	if policy := volumePolicyOf(u.root, u.shared); policy.Spec.Backups != nil {
+		store := policy.Spec.Backups.Store
+		found.Volumes = needs.Store{Policy: storagev1.VolumePolicyKind + " " + policy.Name, Folder: store.Folder, BucketServer: cmp.Or(store.S3, &etcdv1.S3Store{}).Endpoint}
 	}
 	for _, machine := range ofKind(u.members, machineKind) {
 		o := hostOf(u, text(machine.Object, "spec", "infrastructureRef", "name"))

@@ -9,8 +9,10 @@ import (
 	"slices"
 
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
 	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/providers/probe/needs"
 )
@@ -81,6 +83,8 @@ func takesEffect(o *object, u *unit, others []*object) bool {
 		return false
 	case is(o, snapshotPolicyKind):
 		return cmp.Or(policyOf(u.root, append(slices.Clip(others), o)), &etcdv1.EtcdSnapshotPolicy{}).Name == o.GetName()
+	case is(o, volumetasks.PolicyKind):
+		return volumePolicyOf(u.root, append(slices.Clip(others), o)).Name == o.GetName()
 	case is(o, drainRuleKind) && len(terms) > 0:
 		return slices.ContainsFunc(terms, func(term map[string]any) bool {
 			return matches(term["clusterSelector"], u.root) &&
@@ -100,4 +104,13 @@ func policyOf(cluster *object, objects []*object) *etcdv1.EtcdSnapshotPolicy {
 		return found[0]
 	}
 	return nil
+}
+
+// volumePolicyOf returns an empty policy if none of the objects is that of a Cluster.
+func volumePolicyOf(cluster *object, objects []*object) *storagev1.VolumePolicy {
+	var policies []storagev1.VolumePolicy
+	for _, o := range ofKind(objects, volumetasks.PolicyKind) {
+		policies = append(policies, *typed[storagev1.VolumePolicy](o))
+	}
+	return cmp.Or(volumetasks.PolicyOf(policies, cluster), &storagev1.VolumePolicy{})
 }

@@ -102,9 +102,11 @@ func checkPodsServe(of *needs.Needs, repositories map[string]string) error {
 		return nil
 	}
 	isLocal := func(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
-	if server, err := url.Parse(of.BucketServer); of.Folder != "" || err == nil && isLocal(server.Hostname()) {
-		return fmt.Errorf("EtcdSnapshotPolicy %s saves to %s, which the controllers' Pods would lack, so its snapshots would end; "+
-			"change the policy to a bucket that the nodes reach; %s", of.Policy, cmp.Or(of.Folder, of.BucketServer), needs.Override)
+	for _, store := range []needs.Store{of.Snapshots(), of.Volumes} {
+		if server, err := url.Parse(store.BucketServer); store.Folder != "" || err == nil && isLocal(server.Hostname()) {
+			return fmt.Errorf("%s saves to %s, which the controllers' Pods would lack, so it would save nothing; "+
+				"change the policy to a bucket that the nodes reach; %s", store.Policy, cmp.Or(store.Folder, store.BucketServer), needs.Override)
+		}
 	}
 	for _, chart := range slices.Sorted(maps.Keys(repositories)) {
 		if server, err := url.Parse(repositories[chart]); err == nil && isLocal(server.Hostname()) {

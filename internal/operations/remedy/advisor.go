@@ -109,7 +109,7 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	case cause.Condition.Type == hosts.BundleCondition:
 		return a.forHostMachine(cause)
 	}
-	return a.guarded(a.withLastResort(cause, a.candidates(cause)))
+	return a.withBackups(cause, a.guarded(a.withLastResort(cause, a.candidates(cause))))
 }
 
 func (a Advisor) candidates(cause diagnosis.Problem) []Suggestion {

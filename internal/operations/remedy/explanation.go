@@ -11,6 +11,7 @@ import (
 
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -85,8 +86,10 @@ func (a Advisor) ExplainWithWarnings(start clustertree.Object) Explanation {
 	e := a.Explain(start)
 	e.Notes = append(e.Notes, diagnosis.RebootNotes(a.Tree, start)...)
 	e.Notes = append(e.Notes, a.windowNotes(start, e)...)
-	if saved := conditions.Find(start.Conditions, etcdv1.EtcdSnapshotCurrentCondition); saved != nil && saved.Status != metav1.ConditionFalse {
-		e.Notes = append(e.Notes, saved.Message)
+	for _, name := range []string{etcdv1.EtcdSnapshotCurrentCondition, storagev1.VolumeBackupsCurrentCondition} {
+		if saved := conditions.Find(start.Conditions, name); saved != nil && saved.Status != metav1.ConditionFalse {
+			e.Notes = append(e.Notes, saved.Message)
+		}
 	}
 	e.Notes = append(e.Notes, AddonNotes(start)...)
 	e.Notes = append(e.Notes, diagnosis.RepairNotes(a.Tree, start)...)

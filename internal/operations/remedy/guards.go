@@ -94,7 +94,7 @@ func (a Advisor) guardRollout(step Suggestion) (steps []Suggestion, refusal stri
 	}
 	if group := restartsGroup.FindStringSubmatch(step.Text); group != nil {
 		for _, machine := range a.machinesOf(group[1], group[2]) {
-			if volumes.Held(&machine) {
+			if volumes.Pinned(&machine) {
 				return nil, "the older Machines cannot be replaced: " + volumes.Message(volumes.UndoChange, &machine)
 			}
 		}

@@ -3,18 +3,30 @@
 package remedy
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
 	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/diagnosis"
+	"github.com/slipway-project/slipway/internal/system/shell"
 )
 
 // forVolumes comes before all advice to delete a Machine, which would wait too, and could not be taken back.
 func (a Advisor) forVolumes(cause diagnosis.Problem) []Suggestion {
+	if c := cause.Condition; c.Type == storagev1.VolumeTasksProgressingCondition || c.Type == storagev1.VolumeBackupsCurrentCondition || c.Reason == volumes.MovingReason {
+		return []Suggestion{advice("see the progress and the problems of the tasks:"), run("kubectl get volumetasks%s", operations.NamespaceFlag(cause.GetNamespace()))}
+	}
 	machine := diagnosis.HeldMachine(a.Tree, cause.Condition)
 	if machine == nil || diagnosis.AsksAboutUpdate(cause.Condition) {
 		return nil
@@ -31,7 +43,43 @@ func (a Advisor) forVolumes(cause diagnosis.Problem) []Suggestion {
 	case strings.Contains(message, string(volumes.RepairHost)) && host != "":
 		steps = append(steps, advice("to keep the data, switch the host on, or solve its findings:"), run("slipway host check %s%s", host, namespace))
 	}
+	steps = append(steps, a.moves(machine)...)
 	return append(steps, advice("if you do not need the data of Machine "+machine.Name+", or have a copy:"), discard(machine))
+}
+
+// maxOffered limits the commands for the claims of one Machine.
+const maxOffered = 5
+
+func (a Advisor) moves(machine *clusterv1.Machine) (steps []Suggestion) {
+	for _, volume := range volumes.AtRisk(machine) {
+		if volume.InUse() && volumes.Answers(machine) && volumetasks.HasAgent(machine) && len(steps) < maxOffered {
+			steps = append(steps, Suggestion{Text: volumetasks.Command("move", machine.Namespace, machine.Spec.ClusterName, volume.Claim), Command: true})
+		}
+	}
+	if len(steps) == 0 {
+		return nil
+	}
+	return slices.Insert(steps, 0, advice("to move the data, with a short stop of its Pods (a VolumePolicy with moveWithRollouts does that by itself):"))
+}
+
+// withBackups offers the newest backups of a dead machine's volumes: after the ways to repair it, and before the ways that give the data up.
+func (a Advisor) withBackups(cause diagnosis.Problem, steps []Suggestion) []Suggestion {
+	machine := cmp.Or(diagnosis.FailedMachine(a.Tree, cause), diagnosis.HeldMachine(a.Tree, cause.Condition))
+	if machine == nil || volumes.Answers(machine) {
+		return steps
+	}
+	var offers []Suggestion
+	for _, volume := range volumes.Guarded(machine) {
+		if note := volumes.NotesOf(machine).Claims[volume.Claim]; volume.InUse() && note.Backup != "" && len(offers) < 2*maxOffered {
+			command := volumetasks.Command("restore", machine.Namespace, machine.Spec.ClusterName, volume.Claim) + shell.Command(" --from %s --overwrite", note.Backup)
+			offers = append(offers, advice(fmt.Sprintf("if its disk is lost, restore %s from the newest backup, which is %s old; later writes are lost:",
+				volume.Claim, duration.HumanDuration(time.Since(note.Saved)))), Suggestion{Text: command, Command: true})
+		}
+	}
+	if at := slices.Index(steps, discard(machine)); at >= 0 {
+		return slices.Insert(steps, len(withoutIntroduction(steps[:at])), offers...)
+	}
+	return append(steps, offers...)
 }
 
 func discard(machine *clusterv1.Machine) Suggestion {

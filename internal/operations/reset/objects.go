@@ -15,7 +15,9 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/management/standalone"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
 )
 
 // Objects are the objects of a management cluster that refer to something outside of it.
@@ -58,6 +60,7 @@ type object struct {
 		}
 		Claim     *hostsv1.HostClaim
 		Store     etcdv1.Store
+		Backups   *storagev1.Backups
 		KeySecret any // a reference in a policy, and a name in a Host
 	}
 }
@@ -67,7 +70,7 @@ type reference struct{ Kind string }
 func readObjects(ctx context.Context, from standalone.Contents) (Objects, error) {
 	core := clusterv1.GroupVersion.Group
 	stored, err := from.StoredObjects(ctx, "clusters."+core, "machines."+core, "machinepools."+core,
-		"hosts."+hostsv1.GroupVersion.Group, "etcdsnapshotpolicies."+etcdv1.GroupVersion.Group)
+		"hosts."+hostsv1.GroupVersion.Group, "etcdsnapshotpolicies."+etcdv1.GroupVersion.Group, "volumepolicies."+storagev1.GroupVersion.Group)
 	if err != nil {
 		return Objects{}, err
 	}
@@ -81,7 +84,14 @@ func readObjects(ctx context.Context, from standalone.Contents) (Objects, error)
 	}
 	var found Objects
 	found.Clusters, found.ClaimedHosts = findClusters(byKind)
-	found.SnapshotStores, found.SnapshotKeys = findSnapshots(byKind["EtcdSnapshotPolicy"])
+	policies := byKind[etcdv1.EtcdSnapshotPolicyKind]
+	for _, o := range byKind[storagev1.VolumePolicyKind] {
+		if o.Spec.Backups != nil {
+			o.Spec.Store, o.Spec.KeySecret = o.Spec.Backups.Store, map[string]any{"name": volumetasks.KeyName("*")}
+			policies = append(policies, o)
+		}
+	}
+	found.SnapshotStores, found.SnapshotKeys = findSnapshots(policies)
 	return found, nil
 }
 

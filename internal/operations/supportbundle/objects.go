@@ -19,6 +19,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/remedy"
 	"github.com/slipway-project/slipway/internal/system/phrase"
@@ -105,5 +106,6 @@ func (c *collector) addExplanations(ctx context.Context) {
 // isInTree omits the kinds that a tree would take for leftovers of a provider.
 func isInTree(object *unstructured.Unstructured) bool {
 	kind := object.GroupVersionKind()
-	return kind.Group != "" && kind.Group != etcdv1.GroupVersion.Group && kind != clustertree.HostKind && !strings.HasSuffix(kind.Kind, clusterv1.TemplateSuffix)
+	return kind.Group != "" && kind.Group != etcdv1.GroupVersion.Group && kind.Group != storagev1.GroupVersion.Group &&
+		kind != clustertree.HostKind && !strings.HasSuffix(kind.Kind, clusterv1.TemplateSuffix)
 }

@@ -119,7 +119,7 @@ func WithoutReplacedMachines(tree clustertree.Tree) clustertree.Tree {
 		}
 	}
 	tree.Machines = slices.DeleteFunc(slices.Clone(tree.Machines), func(machine clusterv1.Machine) bool {
-		if machine.DeletionTimestamp == nil && inplace.RecordOf(&machine).Step != "" || volumes.Held(&machine) {
+		if machine.DeletionTimestamp == nil && inplace.RecordOf(&machine).Step != "" || volumes.Pinned(&machine) {
 			return false
 		}
 		host := tree.InfraMachines[machine.Name]

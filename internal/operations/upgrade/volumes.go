@@ -25,17 +25,17 @@ func (u Upgrader) VolumeWarnings(ctx context.Context, r Request) []string {
 	check := func(owner metav1.Object, obstacle string, members []clusterv1.Machine) {
 		advice := volumes.UpdateInPlace
 		if strategy, _ := inplace.StrategyOf(owner); obstacle != "" {
-			advice = volumes.CopyData
+			advice = volumes.MoveData
 		} else if isInPlace(cmp.Or(r.Strategy, strategy)) {
 			return
 		}
 		var replaced []*clusterv1.Machine
 		for i := range members {
 			if machine := &members[i]; machine.Spec.Version != r.Version {
-				replaced, lost = append(replaced, machine), append(lost, volumes.LossWarning(machine))
+				replaced, lost = append(replaced, machine), append(lost, volumes.LossWarning(machine), volumes.MoveWarning(machine))
 			}
 		}
-		held = append(held, volumes.Message(advice, replaced...))
+		held = append(held, volumes.Message(advice, volumes.OnlyPinned(replaced)...))
 	}
 	check(tree.ControlPlane, controlPlaneObstacle(tree), tree.ControlPlaneMachines())
 	if !r.ControlPlaneOnly {
@@ -51,5 +51,7 @@ func (u Upgrader) VolumeWarnings(ctx context.Context, r Request) []string {
 
 // isHeldAt reports whether local volumes keep a Machine at a version, to which the upgrade may then be taken back.
 func isHeldAt(list []clusterv1.Machine, version string) bool {
-	return slices.ContainsFunc(list, func(machine clusterv1.Machine) bool { return machine.Spec.Version == version && volumes.Held(&machine) })
+	return slices.ContainsFunc(list, func(machine clusterv1.Machine) bool {
+		return machine.Spec.Version == version && volumes.Pinned(&machine)
+	})
 }

@@ -9,10 +9,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
@@ -59,6 +61,8 @@ type Call struct {
 	// Input and Output may be nil.
 	Input  *io.SectionReader
 	Output io.Writer
+	// Talk, if set, replaces both. It runs from the first output of the command until the connection is closed.
+	Talk func(net.Conn)
 	// Limit, if set, is the time for the command, without that for sending the agent.
 	Limit time.Duration
 }
@@ -102,10 +106,26 @@ func (a Agent) run(ctx context.Context, node Node, call Call) error {
 	if call.Input != nil {
 		input = io.NewSectionReader(call.Input.Outer())
 	}
+	if call.Talk != nil {
+		near, far := net.Pipe()
+		defer far.Close()
+		input, call.Output = far, &startingWriter{far, sync.OnceFunc(func() { go call.Talk(near) })}
+	}
 	if call.Output == nil {
 		call.Output = io.Discard
 	}
 	return node.Run(ctx, callScript, input, call.Output, append([]string{a.shortVersion()}, call.Args...)...)
+}
+
+// startingWriter keeps all input from a machine without the agent, whose answer a failed write would hide.
+type startingWriter struct {
+	to    io.Writer
+	start func()
+}
+
+func (w *startingWriter) Write(data []byte) (int, error) {
+	w.start()
+	return w.to.Write(data)
 }
 
 func (a Agent) shortVersion() string { return fmt.Sprintf("%.12s", a.Version) }

@@ -168,7 +168,7 @@ func markOutdated(s state) []plan.Action {
 
 func planDeletion(s state) plan.Decision {
 	active := slices.Concat(s.current, s.outdated)
-	switch hold := holdForVolumes(volumes.CopyData, active); {
+	switch hold := holdForVolumes(volumes.MoveData, active); {
 	case len(s.all) == 0:
 		return lifecycle.Finish(s.kind, s.Pool, s.Kinds.PoolFinalizer(), "all its machines are gone")
 	case lifecycle.OrphansDependents(s.Pool):

@@ -42,7 +42,7 @@ func surplusHosts(s state) []*host {
 	return nil
 }
 
-func notHeld(h *host) bool { return h.machine == nil || !volumes.Held(h.machine) }
+func notHeld(h *host) bool { return h.machine == nil || !volumes.Pinned(h.machine) }
 
 // holdForVolumes returns nil unless local volumes hold one of the hosts.
 func holdForVolumes(advice volumes.Advice, list []*host) *plan.Decision {
@@ -105,7 +105,7 @@ func deleteHosts(s state, list []*host, reason string) []plan.Action {
 	actions := make([]plan.Action, len(list))
 	for i, h := range list {
 		if h.machine != nil {
-			actions[i] = plan.Delete{Ref: plan.RefTo(machineKind, h.machine), Takes: losses.OfMachine(s.Cluster, h.machine), Reason: reason}
+			actions[i] = plan.Delete{Ref: plan.RefTo(machineKind, h.machine), Takes: losses.OfSurplus(s.Cluster, h.machine), Reason: reason}
 			continue
 		}
 		// The precondition fails if a Machine has adopted the host in the meantime.

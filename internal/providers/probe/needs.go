@@ -3,6 +3,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -23,9 +24,13 @@ const parallelDials = 8
 
 func (c Checker) checkStore(ctx context.Context, question Question) error {
 	of := question.Needs
+	return cmp.Or(c.tryStore(ctx, question, of.Snapshots(), of.HasSnapshots), c.tryStore(ctx, question, of.Volumes, false))
+}
+
+func (c Checker) tryStore(ctx context.Context, question Question, of needs.Store, hasSnapshots bool) error {
 	if of.BucketServer != "" {
 		if err := connect(ctx, of.BucketServer, proxies.ForServer(of.BucketServer)); err != nil {
-			return fmt.Errorf("the target's controllers do not reach %s, the store of EtcdSnapshotPolicy %s: %w; check routes, firewalls and their proxy variables",
+			return fmt.Errorf("the target's controllers do not reach %s, the store of %s: %w; check routes, firewalls and their proxy variables",
 				of.BucketServer, of.Policy, err)
 		}
 	}
@@ -38,12 +43,12 @@ func (c Checker) checkStore(ctx context.Context, question Question) error {
 	case err != nil:
 	case platform.Access(of.Folder, platform.Writable) != nil:
 		err = fmt.Errorf("user %d may not write to %s; allow that", os.Geteuid(), of.Folder)
-	case count == 0 && of.HasSnapshots:
+	case count == 0 && hasSnapshots:
 		err = fmt.Errorf("their folder %s lacks the cluster's snapshots; copy its subfolder %s there", of.Folder, cluster)
 	default:
 		return nil
 	}
-	return fmt.Errorf("the target's controllers cannot use the store of EtcdSnapshotPolicy %s: %w, or change the policy to a bucket", of.Policy, err)
+	return fmt.Errorf("the target's controllers cannot use the store of %s: %w, or change the policy to a bucket", of.Policy, err)
 }
 
 func checkBundles(wanted []needs.Bundle) error {

@@ -25,7 +25,7 @@ var volumeMutants = []Mutant{
 		Scenario:    "a half-done rollout ends in place",
 		Description: "a MachineSet deletes a surplus Machine with a volume",
 		File:        "internal/controllers/machineset/plan.go",
-		Old:         "if !volumes.Held(machine) {",
+		Old:         "if !volumes.Pinned(machine) {",
 		New:         "if true {",
 	},
 	{

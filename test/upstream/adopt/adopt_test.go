@@ -68,6 +68,8 @@ func TestAdoptAndReturn(t *testing.T) {
 		"CustomResourceDefinition /helmchartproxies.addons.cluster.x-k8s.io",
 		"CustomResourceDefinition /helmreleaseproxies.addons.cluster.x-k8s.io",
 		"CustomResourceDefinition /maintenancepolicies.maintenance.slipway.dev",
+		"CustomResourceDefinition /volumepolicies.storage.slipway.dev",
+		"CustomResourceDefinition /volumetasks.storage.slipway.dev",
 	}) {
 		t.Errorf("left behind: %v", left)
 	}

@@ -32,7 +32,7 @@ const (
 // clusterGroups also have the kinds of other providers. clusterctl's inventory is not among them.
 var clusterGroups = []string{
 	"cluster.x-k8s.io", "addons.cluster.x-k8s.io", "bootstrap.cluster.x-k8s.io", "controlplane.cluster.x-k8s.io", "infrastructure.cluster.x-k8s.io",
-	"ipam.cluster.x-k8s.io", "infrastructure.slipway.dev", "etcd.slipway.dev", "maintenance.slipway.dev",
+	"ipam.cluster.x-k8s.io", "infrastructure.slipway.dev", "etcd.slipway.dev", "maintenance.slipway.dev", "storage.slipway.dev",
 }
 
 // sharedObjects returns the objects that all users need. Kubernetes' roles edit and view do not fit: the first may

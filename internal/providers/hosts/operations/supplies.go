@@ -60,6 +60,12 @@ func FindSupplies(of []bundles.Bundle, image string) ([]Supply, error) {
 			add(file, false)
 		}
 	}
+	for _, architecture := range bundles.Architectures {
+		path := bundles.ResticPath(cache, architecture)
+		if program, err := os.ReadFile(path); err == nil {
+			add(File{Name: "restic", Path: path, SHA256: fmt.Sprintf("%x", sha256.Sum256(program)), Size: int64(len(program))}, false)
+		}
+	}
 	if image == "" {
 		return supplies, nil
 	}

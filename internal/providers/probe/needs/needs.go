@@ -15,10 +15,24 @@ type Needs struct {
 	BucketServer string `json:"bucketServer,omitempty"`
 	// HasSnapshots is true if the store has snapshots of the cluster.
 	HasSnapshots bool `json:"hasSnapshots,omitempty"`
+	// Volumes is the store of the backups of its volumes.
+	Volumes Store `json:"volumes,omitzero"`
 	// Bundles are for the successors of its machines on hosts.
 	Bundles []Bundle `json:"bundles,omitempty"`
 	// SSHServers have the HOST:PORT of its hosts, or of their jump hosts.
 	SSHServers []string `json:"sshServers,omitempty"`
+}
+
+// Store is a folder or a bucket. Policy has the kind and the name.
+type Store struct {
+	Policy       string `json:"policy"`
+	Folder       string `json:"folder,omitempty"`
+	BucketServer string `json:"bucketServer,omitempty"`
+}
+
+// Snapshots returns the store of etcd's snapshots.
+func (n *Needs) Snapshots() Store {
+	return Store{"EtcdSnapshotPolicy " + n.Policy, n.Folder, n.BucketServer}
 }
 
 // Bundle names the programs for hosts.

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package volumepolicy
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
+)
+
+// Snapshot is the input of Plan.
+type Snapshot struct {
+	Now time.Time
+	// Cluster is nil without work.
+	Cluster *clusterv1.Cluster
+	// Policy is the zero value if none applies.
+	Policy   storagev1.VolumePolicySpec
+	Machines []clusterv1.Machine
+	Tasks    []storagev1.VolumeTask
+	Survey   volumetasks.Job
+	// NewKey is a random password if the backups have none.
+	NewKey string `json:"-"`
+}
+
+func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs volumetasks.Jobs) (Snapshot, error) {
+	s, cluster := Snapshot{Now: reader.Now()}, &clusterv1.Cluster{}
+	if err := reader.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy); err != nil || cluster.DeletionTimestamp != nil {
+		return s, client.IgnoreNotFound(err)
+	}
+	policies, list, tasks := &storagev1.VolumePolicyList{}, &clusterv1.MachineList{}, &storagev1.VolumeTaskList{}
+	own := []client.ListOption{client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy, indexes.ForCluster(key.Name)}
+	if err := cmp.Or(reader.List(ctx, policies, own[:2]...), reader.List(ctx, list, own...), reader.List(ctx, tasks, own...)); err != nil {
+		return s, err
+	}
+	s.Machines = slices.DeleteFunc(list.Items, func(machine clusterv1.Machine) bool { return machine.Spec.ClusterName != key.Name })
+	s.Tasks = slices.DeleteFunc(tasks.Items, func(task storagev1.VolumeTask) bool { return task.Spec.ClusterName != key.Name })
+	if policy := volumetasks.PolicyOf(policies.Items, cluster); policy != nil {
+		s.Policy = policy.Spec
+	} else if len(s.Tasks)+len(ownConditions(cluster)) == 0 &&
+		!slices.ContainsFunc(s.Machines, func(machine clusterv1.Machine) bool { return machine.Annotations[volumes.NotesAnnotation] != "" }) {
+		return s, nil
+	}
+	slices.SortFunc(s.Machines, func(a, b clusterv1.Machine) int { return cmp.Compare(a.Name, b.Name) })
+	if s.Cluster, s.Survey = cluster.DeepCopy(), jobs.Job(plan.RefTo(kind, cluster)); s.Policy.Backups == nil {
+		return s, nil
+	}
+	err := reader.APIReader().Get(ctx, engine.Key{Namespace: key.Namespace, Name: volumetasks.KeyName(key.Name)}, &corev1.Secret{})
+	if apierrors.IsNotFound(err) {
+		s.NewKey = rand.Text() + rand.Text()
+	}
+	return s, client.IgnoreNotFound(err)
+}

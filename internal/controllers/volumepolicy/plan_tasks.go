@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package volumepolicy
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/snapshots"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
+)
+
+// wanted reports whether the policy asks for an action on a claim now.
+func (p *planner) wanted(c *claim, action storagev1.Action) bool {
+	if action == storagev1.Move {
+		return p.leaves(c)
+	}
+	if c.deadline.IsZero() {
+		return false
+	}
+	return c.note.Saved.IsZero() || c.note.Saved.After(p.Now.Add(time.Hour)) || len(p.failures(c, action)) > 0 ||
+		p.due(snapshots.NextSlot(etcdv1.Schedule(p.Policy.Backups.Schedule), p.Cluster, c.note.Saved))
+}
+
+// createTask passes over a task that cannot begin, so that it delays no other claim.
+func (p *planner) createTask(action storagev1.Action) []plan.Action {
+	open := slices.DeleteFunc(slices.Clone(p.tasks), func(t task) bool { return t.Spec.Action != action || t.Step.Ended() })
+	for _, t := range open {
+		if t.byPolicy() && (t.Step != volumetasks.Checking || !t.Status.Blocked && !p.due(lifecycle.Created(t).Add(5*time.Minute))) {
+			return nil
+		}
+	}
+	// The claim that has waited longest is first, in case the schedule is too tight for all.
+	for _, c := range slices.SortedStableFunc(slices.Values(p.claims), p.compareTurns) {
+		if c.volume == "" || !p.wanted(c, action) || slices.ContainsFunc(open, func(t task) bool { return t.covers(c.name) }) || !p.mayRetry(c, action) {
+			continue
+		}
+		next := volumetasks.New(p.Cluster, volumetasks.ByPolicy, storagev1.VolumeTaskSpec{Claim: c.name, Action: action})
+		for n := 1; n == 1 || slices.ContainsFunc(p.tasks, func(t task) bool { return t.Name == next.Name }); n++ {
+			next.Name = fmt.Sprintf("%s-%s-%.3x-%d", p.Cluster.Name, strings.ToLower(string(action)), sha256.Sum256([]byte(c.name)), n)
+		}
+		return []plan.Action{plan.Create{Object: plan.Intent(volumetasks.TaskKind, next), Reason: "the VolumePolicy asks for it for the claim " + c.name}}
+	}
+	return nil
+}
+
+// compareTurns puts a claim whose backups fail behind the others.
+func (p *planner) compareTurns(a, b *claim) int {
+	return cmp.Or(cmp.Compare(len(p.failures(a, storagev1.Backup)), len(p.failures(b, storagev1.Backup))), a.note.Saved.Compare(b.note.Saved))
+}
+
+// mayRetry pauses longer if the last attempt has stopped the application.
+func (p *planner) mayRetry(c *claim, action storagev1.Action) bool {
+	failed := p.failures(c, action)
+	if len(failed) == 0 {
+		return true
+	}
+	last, pause := failed[len(failed)-1], 30*time.Second
+	if !last.Stopped.IsZero() {
+		pause = 5 * time.Minute
+	}
+	return p.due(last.Since.Add(min(pause<<min(2*len(failed)-2, 10), taskLifetime-5*time.Minute)))
+}
+
+// deleteTasks keeps the tasks from manifests, which would be applied and run again.
+func (p *planner) deleteTasks() (actions []plan.Action) {
+	for _, t := range p.tasks {
+		needed := slices.ContainsFunc(p.claims, func(c *claim) bool { return c.name == t.Spec.Claim && p.wanted(c, t.Spec.Action) })
+		if t.DeletionTimestamp == nil && (t.byPolicy() && t.Step == volumetasks.Checking && !needed ||
+			t.Labels[volumetasks.CreatorLabel] != "" && t.Step.Ended() && p.due(t.Since.Add(taskLifetime))) {
+			actions = append(actions, plan.Delete{
+				Ref: plan.RefTo(volumetasks.TaskKind, t), ResourceVersion: t.ResourceVersion, Takes: plan.Nothing, Reason: "it has no work left", NoEvent: true,
+			})
+		}
+	}
+	return actions
+}

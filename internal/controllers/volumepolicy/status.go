@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package volumepolicy
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/lifecycle"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
+)
+
+// Status is the part of a Cluster's status that this controller reports.
+type Status struct {
+	Conditions []metav1.Condition `json:"conditions,omitempty"`
+}
+
+func ownConditions(cluster *clusterv1.Cluster) (own []metav1.Condition) {
+	for _, c := range cluster.Status.Conditions {
+		if c.Type == storagev1.VolumeBackupsCurrentCondition || c.Type == storagev1.VolumeTasksProgressingCondition {
+			own = append(own, c)
+		}
+	}
+	return own
+}
+
+func (p *planner) status() Status {
+	var wanted []metav1.Condition
+	if p.Policy.Backups != nil {
+		current := p.backupsCondition()
+		for _, rule := range p.Policy.Backups.Claims {
+			if !slices.ContainsFunc(p.claims, func(c *claim) bool { return volumetasks.Matches(rule, c.name) }) {
+				current.Message += fmt.Sprintf(" (no claim matches the rule %s)", rule.Match)
+				break
+			}
+		}
+		wanted = append(wanted, current)
+	}
+	if problem := p.blockedTask(); problem != "" {
+		wanted = append(wanted, conditions.False(storagev1.VolumeTasksProgressingCondition, storagev1.VolumeTaskBlockedReason, problem))
+	}
+	return Status{Conditions: conditions.Update(p.Cluster.Status.Conditions, p.Cluster.Generation, p.Now, wanted...)}
+}
+
+func (t task) describe(state, cause string) string {
+	return fmt.Sprintf("The %s of %s %s: %s", strings.ToLower(string(t.Spec.Action)), t.Spec.Claim, state, cause)
+}
+
+// blockedTask gives a move some time to begin, because its target may be joining.
+func (p *planner) blockedTask() string {
+	joining := slices.ContainsFunc(p.Machines, func(m clusterv1.Machine) bool {
+		return (!volumetasks.HasAgent(&m) || !volumes.Answers(&m)) && !p.due(lifecycle.Created(&m).Add(10*time.Minute))
+	})
+	for _, t := range p.tasks {
+		if t.Status.Blocked && (t.Step != volumetasks.Checking || t.Spec.Action != storagev1.Backup && !joining && p.due(lifecycle.Created(t).Add(30*time.Second))) {
+			return t.describe("is blocked", t.Status.Message)
+		}
+	}
+	for _, c := range p.claims {
+		if failed := p.failures(c, storagev1.Move); len(failed) > 0 && p.leaves(c) {
+			if last := failed[len(failed)-1]; last.byPolicy() && (len(failed) > 1 || !last.Stopped.IsZero()) {
+				return last.describe("has failed, and is repeated", last.Problem)
+			}
+		}
+	}
+	return ""
+}
+
+// backupsCondition states a time instead of an age, which would need a write each minute.
+func (p *planner) backupsCondition() metav1.Condition {
+	const name = storagev1.VolumeBackupsCurrentCondition
+	oldest := p.oldest()
+	switch problem := p.backupProblem(); {
+	case problem != "":
+		return conditions.False(name, storagev1.VolumeBackupFailedReason, problem)
+	case oldest == nil:
+		return conditions.True(name, storagev1.VolumesSavedReason, "No volume needs a backup")
+	case p.due(oldest.deadline):
+		return conditions.False(name, storagev1.VolumeBackupOverdueReason,
+			fmt.Sprintf("The claim %s has had no backup since %s", oldest.name, cmp.Or(oldest.note.Saved, oldest.note.Since).Format(time.RFC3339)))
+	}
+	for _, c := range p.claims {
+		if !c.deadline.IsZero() && c.note.Backup == "" {
+			return conditions.Unknown(name, storagev1.NoVolumeBackupYetReason, fmt.Sprintf("The claim %s has no backup yet", c.name))
+		}
+	}
+	return conditions.True(name, storagev1.VolumesSavedReason, fmt.Sprintf("Each volume has a backup from %s or later", oldest.note.Saved.Format(time.RFC3339)))
+}
+
+func (p *planner) backupProblem() string {
+	if p.keyIsLost() {
+		return volumetasks.MissingKey(p.Cluster.Name)
+	}
+	for _, c := range p.claims {
+		problem := ""
+		for _, t := range p.tasks {
+			switch {
+			case c.deadline.IsZero() || t.Spec.Action != storagev1.Backup || !t.covers(c.name):
+			case t.Status.Blocked && t.byPolicy():
+				return t.describe("is blocked", t.Status.Message)
+			case t.Step == volumetasks.Failed:
+				problem = t.describe("has failed", t.Problem)
+			case t.Step == volumetasks.Succeeded:
+				if problem = ""; t.Problem != "" {
+					problem = t.describe("is saved, but not all went well", t.Problem)
+				}
+			}
+		}
+		if problem != "" {
+			return problem
+		}
+	}
+	return ""
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package volumetask
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/engine/indexes"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
+)
+
+// Snapshot is the input of Plan.
+type Snapshot struct {
+	Now  time.Time
+	Task *storagev1.VolumeTask
+	// Cluster and Policy may be nil.
+	Cluster  *clusterv1.Cluster
+	Policy   *storagev1.VolumePolicy
+	Machines []clusterv1.Machine
+	// Others are the names of the cluster's other running tasks, by their IDs.
+	Others      map[string]string
+	Job         volumetasks.Job
+	Workload    plan.Known[Workload]
+	LastFailure *plan.Failure
+}
+
+// Workload has objects of the workload cluster; of namespaced kinds, the ones in the namespace of the claim.
+type Workload struct {
+	Volumes []corev1.PersistentVolume
+	Claims  []corev1.PersistentVolumeClaim
+	Pods    []corev1.Pod
+	Budgets []policyv1.PodDisruptionBudget
+	Nodes   []corev1.Node
+	// Residents are all Pods on the Nodes that may become the target.
+	Residents map[string][]corev1.Pod
+	// Kept has the stopped Pods that no controller would create again; may be nil.
+	Kept *corev1.Secret
+}
+
+func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs volumetasks.Jobs) (Snapshot, error) {
+	s, task, cluster := Snapshot{Now: reader.Now(), LastFailure: reader.LastFailure()}, &storagev1.VolumeTask{}, &clusterv1.Cluster{}
+	if err := reader.Get(ctx, key, task); err != nil {
+		return s, client.IgnoreNotFound(err)
+	}
+	s.Task, s.Job = task, jobs.Job(plan.RefTo(kind, task))
+	if err := reader.Get(ctx, engine.Key{Namespace: key.Namespace, Name: task.Spec.ClusterName}, cluster); err != nil {
+		return s, client.IgnoreNotFound(err)
+	}
+	if s.Cluster = cluster; volumetasks.RecordOf(task).Step.Ended() || hold(s) != nil {
+		return s, nil
+	}
+	policies, list, tasks := &storagev1.VolumePolicyList{}, &clusterv1.MachineList{}, &storagev1.VolumeTaskList{}
+	own := []client.ListOption{client.InNamespace(key.Namespace), client.UnsafeDisableDeepCopy, indexes.ForCluster(cluster.Name)}
+	if err := cmp.Or(reader.List(ctx, policies, own[:2]...), reader.List(ctx, list, own...), reader.List(ctx, tasks, own...)); err != nil {
+		return s, err
+	}
+	s.Policy, s.Others = volumetasks.PolicyOf(policies.Items, cluster), map[string]string{}
+	s.Machines = slices.DeleteFunc(list.Items, func(machine clusterv1.Machine) bool { return machine.Spec.ClusterName != cluster.Name })
+	for i := range tasks.Items {
+		if other := &tasks.Items[i]; other.UID != task.UID && !volumetasks.RecordOf(other).Step.Ended() {
+			s.Others[volumetasks.IDOf(other)] = other.Name
+		}
+	}
+	found, err := readWorkload(ctx, reader.Workloads(), s)
+	s.Workload = plan.Observed(found, err, s.Now)
+	return s, nil
+}
+
+// readWorkload reads the Pods after the volumes. So if a volume is missing, the list has each Pod that can have mounted it.
+func readWorkload(ctx context.Context, workloads engine.Workloads, s Snapshot) (w Workload, _ error) {
+	if workloads == nil {
+		return w, engine.ErrNotConnected
+	}
+	from, err := workloads.Reader(ctx, client.ObjectKeyFromObject(s.Cluster))
+	list := func(into client.ObjectList, options ...client.ListOption) {
+		if err == nil {
+			err = from.List(ctx, into, options...)
+		}
+	}
+	all, claims, pods := &corev1.PersistentVolumeList{}, &corev1.PersistentVolumeClaimList{}, &corev1.PodList{}
+	budgets, nodes, namespace := &policyv1.PodDisruptionBudgetList{}, &corev1.NodeList{}, client.InNamespace(path.Dir(s.Task.Spec.Claim))
+	list(all)
+	list(claims, namespace)
+	list(pods, namespace)
+	list(budgets, namespace)
+	if list(nodes); err != nil {
+		return w, err
+	}
+	w = Workload{Volumes: all.Items, Claims: claims.Items, Pods: pods.Items, Budgets: budgets.Items, Nodes: nodes.Items, Residents: map[string][]corev1.Pod{}}
+	s.Workload.Value = w
+	known := newState(s)
+	for _, node := range known.possibleNodes() {
+		residents := &corev1.PodList{}
+		list(residents, client.MatchingFields{"spec.nodeName": node})
+		w.Residents[node] = residents.Items
+	}
+	if kept := (&corev1.Secret{}); err == nil && !known.record.Stopped.IsZero() {
+		if err = from.Get(ctx, known.keptName(), kept); err == nil {
+			w.Kept = kept
+		}
+		err = client.IgnoreNotFound(err)
+	}
+	return w, err
+}

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package volumetask
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/hostcare"
+	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
+)
+
+// preparedFor is how long the sizes, or the cause of a refusal, count as current.
+const preparedFor = time.Minute
+
+// propose fills the record with the volumes and their source, or returns a refusal.
+func (s *state) propose() string {
+	if s.isBackup() {
+		if s.Policy == nil || s.Policy.Spec.Backups == nil {
+			return volumetasks.NoBackups(s.spec.ClusterName)
+		}
+		if s.record.Consistency = volumetasks.RuleFor(s.Policy.Spec.Backups, s.spec.Claim).Consistency; s.spec.Backup.Stop {
+			s.record.Consistency = storagev1.ConsistencyStop
+		}
+	}
+	claim := named(s.live.Claims, path.Base(s.spec.Claim))
+	switch {
+	case s.isRestore() && (claim == nil || claim.Spec.VolumeName == ""):
+		s.record.Volumes = []volumetasks.Volume{s.firstVolume(claim)}
+		return ""
+	case claim == nil:
+		return fmt.Sprintf("the claim %s does not exist; slipway volume list shows the claims", s.spec.Claim)
+	case s.isRestore() && !s.spec.Restore.Overwrite:
+		return fmt.Sprintf("the claim %s has data; restore into a new claim with --from-claim, or give that data up with --overwrite", s.spec.Claim)
+	}
+	for ; claim != nil; claim = s.companion() {
+		if refusal := s.include(claim); refusal != "" {
+			return refusal
+		}
+	}
+	// Tasks lock their claims in one order, so two never wait for each other.
+	slices.SortFunc(s.record.Volumes, func(a, b volumetasks.Volume) int { return cmp.Compare(a.Claim(), b.Claim()) })
+	if s.record.Consistency == storagev1.ConsistencyCommands && len(s.users) == 0 {
+		s.record.Consistency = storagev1.ConsistencyStop // it stops nothing
+	}
+	return ""
+}
+
+// localVolume returns nil unless a claim, which may be nil, has a volume of Slipway's provisioner.
+func (s *state) localVolume(claim *corev1.PersistentVolumeClaim) *corev1.PersistentVolume {
+	if claim == nil {
+		return nil
+	}
+	volume := named(s.live.Volumes, claim.Spec.VolumeName)
+	if volumes.FolderOf(volume) == "" || volume.Spec.ClaimRef == nil || volume.Spec.ClaimRef.UID != claim.UID {
+		return nil
+	}
+	if described, _ := volumes.From(volume); !described.InUse() {
+		return nil
+	}
+	return volume
+}
+
+// companion returns another local claim of the Pods, which must move or be saved at the same moment; nil if there is none.
+func (s *state) companion() *corev1.PersistentVolumeClaim {
+	if s.findUsers(); s.isRestore() || s.record.Consistency == storagev1.ConsistencyNone {
+		return nil
+	}
+	for _, pod := range s.users {
+		for _, name := range volumes.ClaimNames(pod) {
+			claim := named(s.live.Claims, name)
+			if s.covers(name) || s.localVolume(claim) == nil || isEphemeral(claim) ||
+				s.isBackup() && volumetasks.RuleFor(s.Policy.Spec.Backups, claim.Namespace+"/"+name).Skip {
+				continue
+			}
+			return claim
+		}
+	}
+	return nil
+}
+
+func isEphemeral(claim *corev1.PersistentVolumeClaim) bool {
+	owner := metav1.GetControllerOfNoCopy(claim)
+	return owner != nil && owner.Kind == podKind.Kind
+}
+
+func (s *state) include(claim *corev1.PersistentVolumeClaim) (refusal string) {
+	volume, name := s.localVolume(claim), claim.Namespace+"/"+claim.Name
+	switch {
+	case volume == nil:
+		return fmt.Sprintf("the claim %s has no volume of the StorageClass slipway-local", name)
+	case s.stopsPods() && (isEphemeral(claim) || claim.DeletionTimestamp != nil || volume.DeletionTimestamp != nil):
+		return fmt.Sprintf("the claim %s or its volume is deleted when its Pod stops; save it with a backup, or give it up with slipway volume discard", name)
+	case len(s.record.Volumes) > 0 && volumes.HostOf(volume) != s.record.Source.Host:
+		return fmt.Sprintf("a Pod also uses the claim %s, which is on another Machine; delete that Pod, and move each claim", name)
+	}
+	s.record.Source = volumetasks.Place{Host: volumes.HostOf(volume)}
+	for i := range s.Machines {
+		if place := s.placeOf(&s.Machines[i]); place.Host == s.record.Source.Host {
+			s.record.Source = place
+		}
+	}
+	s.record.Volumes = append(s.record.Volumes, s.describe(volume))
+	return ""
+}
+
+func (s *state) check() *plan.Decision {
+	if waiting := s.waitForLock(named(s.live.Claims, path.Base(s.spec.Claim))); waiting != nil {
+		return waiting
+	}
+	if s.refusal != "" {
+		return s.block("%s", s.refusal)
+	}
+	if refused := first(s.checkSource, s.checkBudgets, s.checkCommands); refused != nil {
+		return refused
+	}
+	targets, refusal := s.targets()
+	if refusal != "" {
+		return s.block("%s", refusal)
+	}
+	run := volumetasks.Run{Verb: volumetasks.Prepare, Machines: targets, Inputs: fmt.Sprint(s.Task.Generation, targets)}
+	for _, volume := range s.record.Volumes {
+		run.Inputs += " " + string(volume.Old.UID)
+	}
+	switch measuring := s.await(run, plan.Nothing, "checking the size and the room"); {
+	case measuring != nil:
+		return measuring
+	case s.Now.Sub(s.Job.Ended) > preparedFor:
+		return s.act("", s.operate(run))
+	case s.Job.Err != "":
+		return s.block("%s", s.Job.Err)
+	case !slices.Contains(s.Task.Finalizers, storagev1.VolumeTaskFinalizer):
+		return s.act("", plan.AddFinalizer(kind, s.Task, storagev1.VolumeTaskFinalizer))
+	}
+	return s.begin(s.Job.Result)
+}
+
+func (s *state) begin(prepared volumetasks.Result) *plan.Decision {
+	if s.record.From = prepared.From; prepared.Machine != "" {
+		s.record.Target = s.placeOf(named(s.Machines, prepared.Machine))
+	}
+	for i := range s.record.Volumes {
+		volume := &s.record.Volumes[i]
+		if volume.Bytes = prepared.Sizes[i]; volume.Old.Spec.ClaimRef.UID == "" {
+			spec, from := &volume.Old.Spec, prepared.From
+			spec.StorageClassName, spec.Capacity, spec.AccessModes = from.StorageClass, from.Capacity, from.AccessModes
+		}
+	}
+	return s.advance(volumetasks.Copying)
+}
+
+func (s *state) checkSource() *plan.Decision {
+	source := named(s.Machines, s.record.Source.Machine)
+	switch {
+	case s.isRestore():
+		return nil
+	case source == nil || !volumetasks.HasAgent(source):
+		return s.block("the volume is on %s, which is no Machine of the providers for hosts and containers", s.record.Source.Host)
+	case inplace.RecordOf(source).Active() && inplace.RecordOf(source).OutOfService() && !inplace.RecordOf(source).Ended():
+		return s.wait("Machine %s is being updated", source.Name)
+	case hostcare.RecordOf(source).MayBeOff() && (!hostcare.RecordOf(source).Maintenance || !s.isReady(s.record.Source.Node)):
+		return s.wait("the host of Machine %s reboots, or is in maintenance", source.Name)
+	case !s.isReady(s.record.Source.Node):
+		return s.block("Machine %s with the volume is not ready; repair it, or restore a backup", source.Name)
+	}
+	return nil
+}
+
+func (s *state) checkCommands() *plan.Decision {
+	if _, problem := s.lastPass(); problem != "" {
+		return s.block("%s", problem)
+	}
+	return nil
+}
+
+// lastPass adds the commands of a backup to the job.
+func (s *state) lastPass() (run volumetasks.Run, problem string) {
+	if run.Verb = volumetasks.LastPass; s.record.Consistency != storagev1.ConsistencyCommands {
+		return run, ""
+	}
+	if s.Policy != nil && s.Policy.Spec.Backups != nil {
+		run.Commands = ptr.Deref(volumetasks.RuleFor(s.Policy.Spec.Backups, s.spec.Claim).Commands, run.Commands)
+	}
+	for _, pod := range s.users {
+		name := cmp.Or(run.Commands.Container, s.mounting(pod))
+		for _, container := range slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses) {
+			if container.Name == name && container.State.Running != nil && len(run.Commands.Before) > 0 {
+				_, run.Container, _ = strings.Cut(container.ContainerID, "://")
+				return run, ""
+			}
+		}
+	}
+	return run, fmt.Sprintf("no Pod of the claim runs a container %s for the commands; check the Pods and the VolumePolicy", cmp.Or(run.Commands.Container, "with it"))
+}
+
+// mounting returns the first container with one of the claims.
+func (s *state) mounting(pod *corev1.Pod) string {
+	for _, container := range pod.Spec.Containers {
+		for _, volume := range pod.Spec.Volumes {
+			if claim := volume.PersistentVolumeClaim; claim != nil && s.covers(claim.ClaimName) &&
+				slices.ContainsFunc(container.VolumeMounts, func(mount corev1.VolumeMount) bool { return mount.Name == volume.Name }) {
+				return container.Name
+			}
+		}
+	}
+	return ""
+}

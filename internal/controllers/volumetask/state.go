@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package volumetask
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
+)
+
+var (
+	kind       = volumetasks.TaskKind
+	volumeKind = corev1.SchemeGroupVersion.WithKind("PersistentVolume")
+	claimKind  = corev1.SchemeGroupVersion.WithKind("PersistentVolumeClaim")
+	podKind    = corev1.SchemeGroupVersion.WithKind("Pod")
+	secretKind = corev1.SchemeGroupVersion.WithKind("Secret")
+)
+
+type state struct {
+	Snapshot
+	live   Workload
+	spec   storagev1.VolumeTaskSpec
+	id     string
+	record volumetasks.Record
+	// refusal explains why the step Checking has no complete proposal in record.
+	refusal string
+	// users are the Pods of the claims that have not ended.
+	users []*corev1.Pod
+}
+
+func newState(snapshot Snapshot) *state {
+	task := snapshot.Task
+	s := &state{Snapshot: snapshot, live: snapshot.Workload.Value, spec: task.Spec, id: volumetasks.IDOf(task), record: volumetasks.RecordOf(task)}
+	if s.record.Step == volumetasks.Checking {
+		s.refusal = s.propose()
+	}
+	s.findUsers()
+	return s
+}
+
+func (s *state) findUsers() {
+	s.users = nil
+	for i := range s.live.Pods {
+		if pod := &s.live.Pods[i]; !hasEnded(pod) && s.uses(pod) {
+			s.users = append(s.users, pod)
+		}
+	}
+}
+
+func (s *state) uses(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(volumes.ClaimNames(pod), s.covers)
+}
+
+func (s *state) covers(claim string) bool {
+	return slices.ContainsFunc(s.record.Volumes, func(v volumetasks.Volume) bool { return v.Old.Spec.ClaimRef.Name == claim })
+}
+
+func (s *state) isBackup() bool  { return s.spec.Action == storagev1.Backup }
+func (s *state) isRestore() bool { return s.spec.Action == storagev1.Restore }
+func (s *state) canceled() bool  { return s.Task.DeletionTimestamp != nil }
+
+// stopsPods is false for a backup beside the application.
+func (s *state) stopsPods() bool {
+	return !s.isBackup() || s.record.Consistency == storagev1.ConsistencyStop
+}
+
+func (s *state) age() time.Duration { return s.Now.Sub(s.record.Since) }
+
+func (s *state) clusterKey() types.NamespacedName {
+	return types.NamespacedName{Namespace: s.Task.Namespace, Name: s.spec.ClusterName}
+}
+
+func (s *state) command(verb string) string {
+	return volumetasks.Command(verb, s.Task.Namespace, s.spec.ClusterName, s.spec.Claim)
+}
+
+// ref refers to an object of the workload cluster.
+func (s *state) ref(kind schema.GroupVersionKind, object metav1.Object) plan.Ref {
+	ref := plan.RefTo(kind, object)
+	ref.Cluster = s.clusterKey()
+	return ref
+}
+
+// named returns nil if a list lacks the name.
+func named[T any, P interface {
+	*T
+	GetName() string
+}](list []T, name string) P {
+	for i := range list {
+		if P(&list[i]).GetName() == name {
+			return &list[i]
+		}
+	}
+	return nil
+}
+
+func (s *state) liveVolume(v volumetasks.Volume) *corev1.PersistentVolume {
+	return named(s.live.Volumes, v.Old.Name)
+}
+
+// liveClaim returns nil if the claim is gone, or if its name belongs to another one.
+func (s *state) liveClaim(v volumetasks.Volume) *corev1.PersistentVolumeClaim {
+	ref := v.Old.Spec.ClaimRef
+	claim := named(s.live.Claims, ref.Name)
+	if claim == nil || ref.UID != "" && claim.UID != ref.UID || claim.Spec.VolumeName != v.Old.Name && (ref.UID == "" || claim.Spec.VolumeName != "") {
+		return nil
+	}
+	return claim
+}
+
+func (s *state) isReady(name string) bool {
+	node := named(s.live.Nodes, name)
+	return node != nil && slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
+	})
+}
+
+func (s *state) placeOf(machine *clusterv1.Machine) volumetasks.Place {
+	place := volumetasks.Place{Machine: machine.Name, Node: machine.Status.NodeRef.Name, Host: volumes.RecordOf(machine).Host}
+	if node := named(s.live.Nodes, place.Node); node != nil {
+		place.Host = cmp.Or(node.Labels[corev1.LabelHostname], node.Name)
+	}
+	return place
+}
+
+func hasEnded(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+}
+
+func isPlaced(pod *corev1.Pod) bool { return pod.Spec.NodeName != "" }
+
+func serves(pod *corev1.Pod) bool {
+	return pod.DeletionTimestamp == nil && slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
+	})
+}
+
+func where(pods []*corev1.Pod, matches func(*corev1.Pod) bool) []*corev1.Pod {
+	return slices.DeleteFunc(slices.Clone(pods), func(pod *corev1.Pod) bool { return !matches(pod) })
+}
+
+func selects(selector *metav1.LabelSelector, pod *corev1.Pod) bool {
+	parsed, err := metav1.LabelSelectorAsSelector(selector)
+	return err == nil && parsed.Matches(labels.Set(pod.Labels))
+}

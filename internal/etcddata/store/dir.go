@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package store
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// maxDirBytes limits the memory for the names of one list. It is enough for a repository of some terabytes.
+const maxDirBytes = 64 << 20
+
+// Dir is a folder below that of one cluster, for the backups of its volumes. Callers must check the names of files.
+type Dir struct {
+	store *Store
+	path  string
+}
+
+// Dir returns a folder, which need not exist.
+func (s *Store) Dir(cluster types.NamespacedName, path string) (Dir, error) {
+	dir, err := s.dirOf(cluster)
+	if err == nil && !fs.ValidPath(path) {
+		err = fmt.Errorf("%.200q is no folder of a store", path)
+	}
+	return Dir{s, dir + path + "/"}, err
+}
+
+func (d Dir) String() string { return d.store.String() + "/" + strings.TrimSuffix(d.path, "/") }
+
+// Sizes lists the files below a subfolder, which is empty or ends with a slash. Their paths begin with it.
+func (d Dir) Sizes(ctx context.Context, below string) (map[string]int64, error) {
+	sizes, used := map[string]int64{}, 0
+	err := d.store.call(ctx, func(ctx context.Context, progress func()) error {
+		return d.store.files.walk(ctx, d.path+below, func(path string, size int64) error {
+			if used += len(path) + 32; used > maxDirBytes {
+				return errTooMany
+			}
+			if name, inside := strings.CutPrefix(path, d.path); inside && fs.ValidPath(name) {
+				sizes[name] = size
+			}
+			progress()
+			return ctx.Err()
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	return sizes, nil
+}
+
+// Get writes a part of a file; with the length 0, up to its end. The error wraps fs.ErrNotExist for a missing one.
+func (d Dir) Get(ctx context.Context, name string, offset, length int64, to io.Writer) (int64, error) {
+	from := newStream(ctx, d.store.String(), d.store.patience, func(ctx context.Context, to io.Writer) error {
+		return d.store.files.getPart(ctx, d.path+name, offset, length, to)
+	})
+	defer from.Close()
+	return io.Copy(to, io.LimitReader(from, cmp.Or(length, maxSize)))
+}
+
+// Read returns up to 64 KiB of a file.
+func (d Dir) Read(ctx context.Context, name string) ([]byte, error) {
+	from := d.store.open(ctx, d.path+name)
+	defer from.Close()
+	return io.ReadAll(io.LimitReader(from, 64<<10))
+}
+
+// Put creates a whole file or none, and reads it back.
+func (d Dir) Put(ctx context.Context, name string, from io.Reader, size int64) error {
+	if _, isFolder := d.store.files.(folder); isFolder {
+		_ = d.Remove(ctx, name+partialSuffix) // put reports a problem
+	}
+	sent, stored := sha256.New(), sha256.New()
+	if err := d.store.put(ctx, d.path+name, io.TeeReader(from, sent), size); err != nil {
+		return err
+	}
+	if _, err := d.Get(ctx, name, 0, 0, stored); err != nil || bytes.Equal(sent.Sum(nil), stored.Sum(nil)) {
+		return err
+	}
+	return errors.Join(fmt.Errorf("%s returns a new file %w; check the store", d, ErrDamaged), d.Remove(ctx, name))
+}
+
+// Remove succeeds for a missing file.
+func (d Dir) Remove(ctx context.Context, name string) error {
+	return d.store.call(ctx, func(ctx context.Context, _ func()) error { return d.store.files.remove(ctx, d.path+name) })
+}
+
+// RemovePartial frees the space of interrupted calls of Put, if the store allows that.
+func (d Dir) RemovePartial(ctx context.Context) {
+	_ = d.store.call(ctx, func(ctx context.Context, _ func()) error { return d.store.files.removePartial(ctx, d.path) })
+	all, _ := d.Sizes(ctx, "")
+	for name := range all {
+		if strings.HasSuffix(name, partialSuffix) {
+			_ = d.Remove(ctx, name)
+		}
+	}
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package volumes
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/conditions"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/records"
+)
+
+const (
+	// NotesAnnotation on a Machine states whether its volumes may move, and their sizes, Pods and last backups, as JSON. The controllers write it
+	// while a VolumePolicy applies.
+	NotesAnnotation = "storage.slipway.dev/volumes"
+	// MovingReason is the reason of a deleted Machine that waits for the moves of its volumes.
+	MovingReason = "MovingVolumes"
+)
+
+// Notes bring a VolumePolicy to the owners of Machines, and to commands, which reach no machine.
+type Notes struct {
+	Moves  bool            `json:"moves,omitempty"`
+	Claims map[string]Note `json:"claims,omitempty"`
+}
+
+// Valid implements records.Record.
+func (Notes) Valid() bool { return true }
+
+// Note describes the volume of a claim.
+type Note struct {
+	Usage
+	// Volume has been a part of the schedule of backups from Since on.
+	Volume string    `json:"volume,omitempty"`
+	Since  time.Time `json:"since,omitzero"`
+	Backup string    `json:"backup,omitempty"`
+	Saved  time.Time `json:"saved,omitzero"`
+}
+
+// Usage is from the last survey of a Machine.
+type Usage struct {
+	Bytes int64  `json:"bytes,omitempty"`
+	Pods  string `json:"pods,omitempty"`
+}
+
+// NotesOf returns the zero value for unreadable notes, so their Machine is held.
+func NotesOf(machine *clusterv1.Machine) (notes Notes) {
+	if text := machine.Annotations[NotesAnnotation]; text != "" {
+		notes, _ = records.Decode[Notes](text)
+	}
+	return notes
+}
+
+// InUse reports whether a volume is the present one of a claim.
+func (v Volume) InUse() bool { return v.Claim != "" && !v.Released && !v.Copy && !v.Foreign }
+
+// Movable reports whether all volumes that hold a Machine will move when it is deleted.
+func Movable(machine *clusterv1.Machine) bool {
+	if !NotesOf(machine).Moves || !Answers(machine) {
+		return false
+	}
+	list := AtRisk(machine)
+	return len(list) > 0 && !slices.ContainsFunc(list, func(volume Volume) bool { return !volume.InUse() && !volume.Copy })
+}
+
+// Answers is false if the Node of a Machine is known to have failed. A lost connection to the cluster proves nothing.
+func Answers(machine *clusterv1.Machine) bool {
+	node := conditions.Find(machine.Status.Conditions, clusterv1.NodeReadyCondition)
+	return node == nil || node.Status == metav1.ConditionTrue || node.Reason == clusterv1.ConnectionDownReason || node.Reason == clusterv1.InspectionFailedReason
+}
+
+// Pinned is Held for the owners in a rollout or a scale-down. They may delete a Movable Machine, which keeps its host until it is not Held.
+func Pinned(machine *clusterv1.Machine) bool { return Held(machine) && !Movable(machine) }
+
+// OnlyPinned returns the Machines that are Pinned.
+func OnlyPinned(list []*clusterv1.Machine) []*clusterv1.Machine {
+	return slices.DeleteFunc(slices.Clone(list), func(machine *clusterv1.Machine) bool { return !Pinned(machine) })
+}
+
+// MoveWarning names the bytes and the Pods of a Movable Machine; empty for others.
+func MoveWarning(machine *clusterv1.Machine) string {
+	if !Movable(machine) {
+		return ""
+	}
+	var moves []string
+	notes := NotesOf(machine)
+	for _, volume := range AtRisk(machine) {
+		switch note := notes.Claims[volume.Claim]; {
+		case volume.Copy:
+		case note.Usage == Usage{}:
+			moves = append(moves, volume.Claim+" (not measured yet; stops its Pods)")
+		default:
+			moves = append(moves, fmt.Sprintf("%s (about %s; stops %s)", volume.Claim, Size(note.Bytes), cmp.Or(note.Pods, "no Pod")))
+		}
+	}
+	if len(moves) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("The volumes of Machine %s move before its deletion: %s", machine.Name, plan.JoinFirst(moves, maxNamed, ", "))
+}
+
+// Size formats a number of bytes.
+func Size(bytes int64) string {
+	switch {
+	case bytes < 1<<20:
+		return fmt.Sprintf("%d KiB", (bytes+1023)>>10)
+	case bytes < 1<<30:
+		return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20))
+	}
+	return fmt.Sprintf("%.1f GiB", float64(bytes)/(1<<30))
+}

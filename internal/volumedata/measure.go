@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package volumedata
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
+	"github.com/slipway-project/slipway/internal/nodeagent/protocol"
+)
+
+func (j *job) measure(ctx context.Context, machine string, folders ...string) (protocol.VolumeReport, error) {
+	report, err := j.runOn(ctx, machine, session{VolumeJob: protocol.VolumeJob{Verb: "measure", Folders: folders}})
+	if err == nil && len(report.Sizes) != len(folders) {
+		err = fmt.Errorf("Machine %s reports no sizes", machine)
+	}
+	return report, err
+}
+
+// prepare finds the problems of keys, stores and disks before anything changes.
+func (j *job) prepare(ctx context.Context) error {
+	if err := j.findSizes(ctx); err != nil || j.Spec.Action == storagev1.Backup {
+		return err
+	}
+	var needed int64
+	for _, size := range j.result.Sizes {
+		needed += size
+	}
+	var reasons []string
+	for _, machine := range j.Run.Machines {
+		disk, err := j.measure(ctx, machine)
+		if room := volumetasks.Room(disk.Free, disk.Capacity); err == nil && room < needed {
+			err = fmt.Errorf("Machine %s has room for %s", machine, volumes.Size(room))
+		}
+		if err == nil {
+			j.result.Machine = machine
+			return nil
+		}
+		reasons = append(reasons, err.Error())
+	}
+	return fmt.Errorf("the data needs %s in %s, but %s; free space, or add a Machine", volumes.Size(needed), protocol.VolumeFolder, plan.JoinFirst(reasons, 3, "; "))
+}
+
+func (j *job) findSizes(ctx context.Context) (err error) {
+	if j.Spec.Action == storagev1.Restore {
+		j.result.From, _, err = j.findBackup(ctx, j.Spec.Restore.ID)
+		j.result.Sizes = []int64{j.result.From.Bytes}
+		return err
+	}
+	if j.Spec.Action == storagev1.Backup {
+		s, _, err := j.openRepositories(ctx)
+		if err == nil {
+			_, err = s.repositories[0].dir.Sizes(ctx, "keys/")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	report, err := j.measure(ctx, j.Record.Source.Machine, j.oldFolders()...)
+	j.result.Sizes = report.Sizes
+	return err
+}
+
+// survey leaves out the Machines that do not answer.
+func (j *job) survey(ctx context.Context) error {
+	workload, err := j.Workloads.Reader(ctx, j.cluster())
+	all := &corev1.PersistentVolumeList{}
+	if err == nil {
+		err = workload.List(ctx, all)
+	}
+	if err != nil {
+		return err
+	}
+	j.result.Usage = map[string]volumes.Usage{}
+	for _, name := range j.Run.Machines {
+		err = errors.Join(err, j.surveyMachine(ctx, workload, name, all.Items))
+	}
+	return err
+}
+
+func (j *job) surveyMachine(ctx context.Context, workload client.Reader, name string, all []corev1.PersistentVolume) error {
+	machine, err := j.machine(ctx, name)
+	if err != nil {
+		return err
+	}
+	var claims, folders []string
+	host, pods := volumes.RecordOf(machine).Host, &corev1.PodList{}
+	for i := range all {
+		if volume, _ := volumes.From(&all[i]); volume.InUse() && volumes.HostOf(&all[i]) == host {
+			claims, folders = append(claims, volume.Claim), append(folders, volumes.FolderOf(&all[i]))
+		}
+	}
+	report, err := j.measure(ctx, name, folders...)
+	if err := cmp.Or(err, workload.List(ctx, pods, client.MatchingFields{"spec.nodeName": machine.Status.NodeRef.Name})); err != nil {
+		return err
+	}
+	for i, claim := range claims {
+		var names []string
+		for _, pod := range pods.Items {
+			if pod.Namespace == path.Dir(claim) && slices.Contains(volumes.ClaimNames(&pod), path.Base(claim)) &&
+				pod.Status.Phase != corev1.PodSucceeded && pod.Status.Phase != corev1.PodFailed {
+				names = append(names, pod.Name)
+			}
+		}
+		j.result.Usage[claim] = volumes.Usage{Bytes: report.Sizes[i], Pods: plan.JoinFirst(names, 3, ", ")}
+	}
+	return nil
+}
