@@ -1438,6 +1438,14 @@ spec:
       resources:
       - clusters
     - apiGroups:
+      - storage.slipway.dev
+      apiVersions:
+      - '*'
+      operations:
+      - UPDATE
+      resources:
+      - volumetasks
+    - apiGroups:
       - cluster.x-k8s.io
       apiVersions:
       - '*'
@@ -1513,6 +1521,15 @@ spec:
     message: 'slipway: the annotation slipway.dev/reboot records an unfinished reboot
       of hosts; use kubectl apply with a manifest that lacks it, or wait for the end.
       To change it on purpose, add --field-manager=slipway-repair'
+    reason: Forbidden
+  - expression: request.resource.resource != "volumetasks" || oldObject.metadata.?annotations[?"storage.slipway.dev/progress"].orValue("")
+      == object.metadata.?annotations[?"storage.slipway.dev/progress"].orValue("")
+      || [oldObject.metadata.?annotations[?"storage.slipway.dev/progress"].orValue(""),
+      object.metadata.?annotations[?"storage.slipway.dev/progress"].orValue("")].all(text,
+      text == "" || false)
+    message: 'slipway: the annotation storage.slipway.dev/progress records an unfinished
+      task of a volume; use kubectl apply with a manifest that lacks it, or wait for
+      the end. To change it on purpose, add --field-manager=slipway-repair'
     reason: Forbidden
   - expression: request.resource.resource != "machines" || oldObject.metadata.?annotations[?"slipway.dev/host-care"].orValue("")
       == object.metadata.?annotations[?"slipway.dev/host-care"].orValue("") || [oldObject.metadata.?annotations[?"slipway.dev/host-care"].orValue(""),
@@ -2548,12 +2565,13 @@ spec:
       "slipway.dev/updated-to-image", "slipway.dev/changed-at", "slipway.dev/replaces",
       "slipway.dev/spec-hash", "slipway.dev/template-revision", "slipway.dev/bootstrap-token",
       "slipway.dev/ignored-fields", "slipway.dev/release-inputs", "slipway.dev/kept-for-data",
-      "storage.slipway.dev/last-task", "storage.slipway.dev/copy-of", "storage.slipway.dev/progress",
-      "slipway.dev/expires", "slipway.dev/built-in", "slipway.dev/certificates-expire",
-      "slipway.dev/kinds", "slipway.dev/unfinished", "slipway.dev/loopback-port",
-      "slipway.dev/overrides", "slipway.dev/provider-state", "slipway.dev/settings",
-      "slipway.dev/nodes-version", "slipway.dev/program", "slipway.dev/cordoned-for-update",
-      "slipway.dev/scale-down-held", "slipway.dev/addon-revision", "slipway.dev/spread-attempts"]))
+      "storage.slipway.dev/last-task", "storage.slipway.dev/copy-of", "storage.slipway.dev/switched",
+      "storage.slipway.dev/progress", "slipway.dev/expires", "slipway.dev/built-in",
+      "slipway.dev/certificates-expire", "slipway.dev/kinds", "slipway.dev/unfinished",
+      "slipway.dev/loopback-port", "slipway.dev/overrides", "slipway.dev/provider-state",
+      "slipway.dev/settings", "slipway.dev/nodes-version", "slipway.dev/program",
+      "slipway.dev/cordoned-for-update", "slipway.dev/scale-down-held", "slipway.dev/addon-revision",
+      "slipway.dev/spread-attempts"]))
     name: unknown
 ---
 apiVersion: admissionregistration.k8s.io/v1

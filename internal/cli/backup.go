@@ -379,7 +379,8 @@ func backupLines(state backups.State, home string, now time.Time) []string {
 	if result.LastAt.IsZero() {
 		lines = append(lines, "no backup yet")
 	} else {
-		lines = append(lines, fmt.Sprintf("last backup %s ago: %s (%s), %d kept", age(now, result.LastAt), filepath.Base(result.Last), volumes.Size(result.LastSize), result.Kept))
+		lines = append(lines, fmt.Sprintf("last backup %s ago: %s (%s), %d kept", age(now, result.LastAt), filepath.Base(result.Last),
+			volumes.Size(result.LastSize), result.Kept))
 	}
 	if result.Problem != "" {
 		lines = append(lines, fmt.Sprintf("problem: the backup %s ago failed: %s", age(now, result.ProblemAt), phrase.OneLine(result.Problem)))

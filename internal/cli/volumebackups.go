@@ -21,7 +21,7 @@ func (t *tool) volumeBackupCommand() *cobra.Command {
 	command := t.taskCommand(&cobra.Command{
 		Use: "backup CLAIM", Short: "Save an encrypted backup of a local volume now",
 		Long: `Save the changes of a claim, NAMESPACE/NAME, with restic, and verify them. First apply a policy with slipway apply -f.
-It also saves all volumes of the clusters in its namespace on a schedule:
+It also saves all volumes of the clusters in its namespace on a schedule. If they have a policy, add the fields there:
 
     apiVersion: storage.slipway.dev/v1alpha1
     kind: VolumePolicy
@@ -86,9 +86,9 @@ func (t *tool) volumeBackupsCommand() *cobra.Command {
 				fmt.Fprintf(t.err, "The store has no backups of volumes of a cluster %q in this namespace.\n", arguments[0])
 				return nil
 			}
-			rows := [][]string{{"CLAIM", "ID", "AGE", "SIZE", "CONSISTENCY"}}
+			rows := [][]string{{"CLAIM", "ID", "AGE", "SIZE", "CONSISTENCY", "VOLUME"}}
 			for _, b := range list {
-				rows = append(rows, []string{b.Claim, b.ID[:8], duration.HumanDuration(t.now().Sub(b.Time)), volumes.Size(b.Bytes), string(b.Consistency)})
+				rows = append(rows, []string{b.Claim, b.ID[:8], duration.HumanDuration(t.now().Sub(b.Time)), volumes.Size(b.Bytes), string(b.Consistency), b.Volume})
 			}
 			return writeTable(t.out, rows)
 		},

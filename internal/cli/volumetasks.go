@@ -104,7 +104,8 @@ func (t *tool) volumeMoveCommand() *cobra.Command {
 the copy, and start them on the other machine. The old copy is removed when they are ready. The claim keeps its name,
 and the other local claims of its Pods move with it.
 
-With this policy, for slipway apply -f, rollouts, scale-downs and rotations move volumes by themselves:
+With this policy, for slipway apply -f, rollouts, scale-downs and rotations move volumes by themselves. Only one policy
+applies to a cluster, so if it has one for backups, add the field there:
 
     apiVersion: storage.slipway.dev/v1alpha1
     kind: VolumePolicy

@@ -272,7 +272,7 @@ func mayBeSecret(path string, secret bool) bool {
 	}
 	for _, part := range []string{
 		".files", ".users", ".bootstrapTokens", ".discovery", ".certificateKey", ".bootCommands", ".preKubeadmCommands", ".postKubeadmCommands",
-		".additionalConfig",
+		".additionalConfig", ".backups.claims",
 	} {
 		if strings.HasSuffix(path, part) || strings.Contains(path, part+".") {
 			return true

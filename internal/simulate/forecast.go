@@ -16,7 +16,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/slipway-project/slipway/internal/engine"
-	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
@@ -146,7 +145,7 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	forecast.Notes = append(forecast.Notes, simulator.extensionNotes(options.DryRuns)...)
 	forecast.Losses = simulator.volumeLosses(before)
 	forecast.addSettings(ctx, options)
-	forecast.Warnings = append(forecast.Warnings, volumes.FirstWarnings(simulator.moveWarnings)...)
+	simulator.addVolumePolicies(&forecast, options.DryRuns)
 	forecast.Warnings = append(forecast.Warnings, firstWindowWarnings(simulator.windowWarnings)...)
 	forecast.Summaries = append(forecast.Summaries, simulator.policySummaries(options.DryRuns)...)
 	if reason != "" {

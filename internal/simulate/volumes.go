@@ -5,6 +5,8 @@ package simulate
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -12,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -47,14 +50,38 @@ func (s *Simulator) addVolumes(forecast *ClassForecast) {
 	forecast.Warnings, forecast.rest.Losses = volumes.FirstWarnings(held), volumes.FirstWarnings(lost)
 }
 
-// applyVolumePolicy brings the notes of Machines up to date with a policy that the plan changes.
-func (s *Simulator) applyVolumePolicy(cluster *clusterv1.Cluster) (err error) {
-	var policies []storagev1.VolumePolicy
+func (s *Simulator) volumePolicies() (policies []storagev1.VolumePolicy) {
 	for _, object := range s.Store.All(volumetasks.PolicyKind.GroupKind()) {
 		if policy := (storagev1.VolumePolicy{}); fromUnstructured(object, &policy) {
 			policies = append(policies, policy)
 		}
 	}
+	return policies
+}
+
+// addVolumePolicies names the backups that applied policies end, and the policies that an older one overrules.
+func (s *Simulator) addVolumePolicies(forecast *Forecast, runs []DryRunResult) {
+	for _, run := range runs {
+		applied := storagev1.VolumePolicy{}
+		if run.After.GroupVersionKind() != volumetasks.PolicyKind || !fromUnstructured(run.After, &applied) {
+			continue
+		}
+		for _, cluster := range s.clusterObjects() {
+			own, key := cmp.Or(volumetasks.PolicyOf(s.volumePolicies(), cluster), &storagev1.VolumePolicy{}), client.ObjectKeyFromObject(cluster)
+			if own.Spec.Backups == nil && conditions.Find(cluster.Status.Conditions, storagev1.VolumeBackupsCurrentCondition) != nil {
+				forecast.Losses = append(forecast.Losses, fmt.Sprintf("Cluster %s gets no more backups of its volumes.", key))
+			} else if own.Name != applied.Name && volumetasks.PolicyOf([]storagev1.VolumePolicy{applied}, cluster) != nil {
+				s.moveWarnings = append(s.moveWarnings, fmt.Sprintf("VolumePolicy %s has no effect on Cluster %s; change the older %s instead.", applied.Name, key,
+					own.Name))
+			}
+		}
+	}
+	forecast.Warnings = append(forecast.Warnings, volumes.FirstWarnings(s.moveWarnings)...)
+}
+
+// applyVolumePolicy brings the notes of Machines up to date with a policy that the plan changes.
+func (s *Simulator) applyVolumePolicy(cluster *clusterv1.Cluster) (err error) {
+	policies := s.volumePolicies()
 	if len(policies) == 0 {
 		return nil
 	}
@@ -76,7 +103,14 @@ func (s *Simulator) assumeMoves(machine *clusterv1.Machine) error {
 	if !machines.Deleting(machine) || !volumes.Movable(machine) {
 		return nil
 	}
-	s.moveWarnings = append(s.moveWarnings, volumes.MoveWarning(machine))
+	warning := volumes.MoveWarning(machine)
+	if !slices.ContainsFunc(s.machineObjects(), func(other *clusterv1.Machine) bool {
+		return other.Namespace == machine.Namespace && other.Spec.ClusterName == machine.Spec.ClusterName && !machines.Deleting(other) &&
+			other.Status.NodeRef.IsDefined() && (machines.IsControlPlane(machine) || !machines.IsControlPlane(other))
+	}) {
+		warning += ". No other worker runs then, so the deletion waits unless a control plane accepts the Pods; add a worker first"
+	}
+	s.moveWarnings = append(s.moveWarnings, warning)
 	return s.annotateMachine(machine, volumes.RecordAnnotation, "")
 }
 

@@ -4,6 +4,7 @@ package simulate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -14,6 +15,7 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -221,4 +223,22 @@ func TestVolumesOfDeletedControlPlaneLetSuccessorJoin(t *testing.T) {
 	expectVoters(before + 1)
 	s.discard(t, machine)
 	expectVoters(before)
+}
+
+func TestRolloutsTakeVolumesAlong(t *testing.T) {
+	s := demoWithPool(t)
+	var held []*clusterv1.Machine
+	for _, label := range []string{clusterv1.MachineControlPlaneLabel, clusterv1.MachineSetNameLabel, clusterv1.MachinePoolNameLabel} {
+		held = append(held, s.addVolume(t, label, false))
+	}
+	policy := &storagev1.VolumePolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "all"}, Spec: storagev1.VolumePolicySpec{MoveWithRollouts: true}}
+	if err := errors.Join(s.Store.Create(t.Context(), policy, client.FieldOwner("test")),
+		s.annotateMachine(held[1], volumes.NotesAnnotation, `{"claims":{"shop/data":{"bytes":2147483648,"pods":"db-0"}}}`)); err != nil {
+		t.Fatal(err)
+	}
+	s.run(t)
+	if err := s.upgradeWith(t, "v1.37.4", ""); err != nil || slices.ContainsFunc(held, s.keeps) || len(s.moveWarnings) != len(held) {
+		t.Fatalf("%v, %q\n%s", err, s.moveWarnings, s.Report(false).Text())
+	}
+	expectText(t, fmt.Sprint(s.moveWarnings), held[1].Name+" move before its deletion: shop/data (about 2.0 GiB; stops db-0)")
 }

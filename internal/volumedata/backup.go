@@ -60,12 +60,12 @@ func (j *job) backup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.Verb, s.Tag, s.Settled, s.Last = "backup", "consistency="+string(j.Record.Consistency), j.Record.Settled, j.Verb == volumetasks.LastPass
+	s.Verb, s.Tag, s.Last = "backup", "consistency="+string(j.Record.Consistency), j.Verb == volumetasks.LastPass
 	s.Stopped = s.Last && j.Record.Consistency == storagev1.ConsistencyStop
 	s.Container, s.Before, s.After = j.Container, j.Commands.Before, j.Commands.After
 	s.onReport = func(report protocol.VolumeReport) { j.progress(report.Done) }
 	for _, r := range s.repositories {
-		if r.mayAdd = true; s.Settled.IsZero() {
+		if r.mayAdd = true; !s.Last || j.Record.Consistency == storagev1.ConsistencyNone {
 			r.removeLeftovers(ctx)
 		}
 	}
@@ -73,14 +73,14 @@ func (j *job) backup(ctx context.Context) error {
 	if err == nil && (len(report.Snapshots) != len(s.Folders) || slices.ContainsFunc(report.Snapshots, func(id string) bool { return !isID(id) })) {
 		err = fmt.Errorf("Machine %s reports no backup", j.Record.Source.Machine)
 	}
-	j.result.Backups, j.result.Settled, j.result.Sent = report.Snapshots, report.Settled, report.Sent
+	j.result.Backups, j.result.Sent = report.Snapshots, report.Sent
 	return err
 }
 
 func (j *job) publish(ctx context.Context) error {
 	s, policy, err := j.openRepositories(ctx)
-	if s.Verb, s.ReadAll = "check", j.Spec.Backup.VerifyAll; err == nil {
-		_, err = j.runOn(ctx, j.Record.Source.Machine, s)
+	if err == nil {
+		err = j.check(ctx, s)
 	}
 	for i, r := range s.repositories {
 		if err == nil {
@@ -94,6 +94,24 @@ func (j *job) publish(ctx context.Context) error {
 		j.result.Warning = "old backups were not removed: " + err.Error()
 	}
 	return nil
+}
+
+// check remembers a failure in the store, because the next sample would probably miss the damage.
+func (j *job) check(ctx context.Context, s session) error {
+	const marker, text = "check-failed", "Slipway reads all data until a check succeeds.\n"
+	s.Verb, s.ReadAll = "check", j.Spec.Backup.VerifyAll || slices.ContainsFunc(s.repositories, func(r *repository) bool {
+		_, err := r.dir.Read(ctx, marker)
+		return err == nil
+	})
+	_, err := j.runOn(ctx, j.Record.Source.Machine, s)
+	for _, r := range s.repositories {
+		if err == nil && s.ReadAll {
+			_ = r.dir.Remove(ctx, marker) // it only costs time
+		} else if err != nil && strings.Contains(err.Error(), protocol.FailsCheck) {
+			err = errors.Join(err, r.dir.Put(ctx, marker, strings.NewReader(text), int64(len(text))))
+		}
+	}
+	return err
 }
 
 // prune leaves all after a backup on request, which users make before they restore an old one.
@@ -135,11 +153,13 @@ func (j *job) findBackup(ctx context.Context, id string) (none volumetasks.Backu
 	at := slices.IndexFunc(list, func(backup volumetasks.Backup) bool {
 		return id == "" || len(id) >= 8 && strings.HasPrefix(backup.ID, id)
 	})
-	if err != nil {
+	switch command := shell.Command("slipway volume backups %s -n %s", cluster.Name, cluster.Namespace); {
+	case err != nil:
 		return none, s, err
-	} else if at < 0 {
-		return none, s, fmt.Errorf("%s has no %s of the claim %s in cluster %s; see: %s", place, strings.TrimSpace("backup "+id), claim, cluster.Name,
-			shell.Command("slipway volume backups %s -n %s", cluster.Name, cluster.Namespace))
+	case at < 0:
+		return none, s, fmt.Errorf("%s has no %s of the claim %s in cluster %s; see: %s", place, strings.TrimSpace("backup "+id), claim, cluster.Name, command)
+	case id == "" && slices.ContainsFunc(list, func(backup volumetasks.Backup) bool { return backup.Volume != list[0].Volume }):
+		return none, s, fmt.Errorf("the claim %s has had several volumes, and the last may be empty; choose a backup for --from with: %s", claim, command)
 	}
 	opened, err := openRepository(place, cluster, claim)
 	if s.repositories = []*repository{opened}; err == nil {

@@ -27,7 +27,7 @@ import (
 )
 
 // Below the folder of a cluster, each claim has a repository, and a folder with a description for each backup.
-const repositories, descriptions = "volumes", "volume-backups"
+const repositories, descriptions = "volumes", volumetasks.DescriptionsFolder
 
 // maxBackups limits the requests of one list.
 const maxBackups = 20000
@@ -49,7 +49,8 @@ func List(ctx context.Context, from *store.Store, cluster types.NamespacedName, 
 		reads.Go(func() error {
 			text, err := dir.Read(ctx, name)
 			// An editor may have added a byte order mark.
-			if b := &list[i]; len(text) > 4096 || json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), b) != nil || path.Join(claim, name) != b.Claim+"/"+b.ID+".json" {
+			if b := &list[i]; len(text) > 4096 || json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), b) != nil ||
+				path.Join(claim, name) != b.Claim+"/"+b.ID+".json" {
 				*b = volumetasks.Backup{}
 			}
 			return ignoreMissing(err)
@@ -77,7 +78,7 @@ func policiesFor(ctx context.Context, reader client.Reader, key types.Namespaced
 	return own, list.Items, err
 }
 
-// Find is List for the store of a Cluster's policy. For a Cluster that is deleted or has none, it tries all policies of the namespace.
+// Find is List for the store of a Cluster's policy. For a Cluster that is deleted or has none, it chooses the store with the newest backup.
 func Find(ctx context.Context, reader client.Reader, cluster types.NamespacedName, claim string) (from *store.Store, list []volumetasks.Backup, failure error) {
 	own, policies, failure := policiesFor(ctx, reader, cluster)
 	if own != nil {
@@ -87,15 +88,18 @@ func Find(ctx context.Context, reader client.Reader, cluster types.NamespacedNam
 		if policy.Spec.Backups == nil {
 			continue
 		}
-		var err error
-		if from, err = store.OpenFor(ctx, reader, storagev1.VolumePolicyKind, &policy, policy.Spec.Backups.Store); err == nil {
-			list, err = List(ctx, from, cluster, claim)
+		var found []volumetasks.Backup
+		place, err := store.OpenFor(ctx, reader, storagev1.VolumePolicyKind, &policy, policy.Spec.Backups.Store)
+		if err == nil {
+			found, err = List(ctx, place, cluster, claim)
 		}
-		if failure = cmp.Or(failure, err); err == nil && len(list) > 0 {
-			return from, list, nil
+		if failure = cmp.Or(failure, err); err == nil && (len(list) == 0 || len(found) > 0 && found[0].Time.After(list[0].Time)) {
+			from, list = place, found
 		}
 	}
-	if from == nil && failure == nil {
+	if len(list) > 0 {
+		return from, list, nil
+	} else if from == nil && failure == nil {
 		failure = errors.New(volumetasks.NoBackups(cluster.Name))
 	}
 	return from, nil, failure

@@ -49,7 +49,8 @@ func (j *job) prepare(ctx context.Context) error {
 		}
 		reasons = append(reasons, err.Error())
 	}
-	return fmt.Errorf("the data needs %s in %s, but %s; free space, or add a Machine", volumes.Size(needed), protocol.VolumeFolder, plan.JoinFirst(reasons, 3, "; "))
+	return fmt.Errorf("the data needs %s in %s, but %s; free space, or add a Machine", volumes.Size(needed), protocol.VolumeFolder,
+		plan.JoinFirst(reasons, 3, "; "))
 }
 
 func (j *job) findSizes(ctx context.Context) (err error) {

@@ -110,6 +110,9 @@ func (j *job) work(ctx context.Context) error {
 		return j.prepare(ctx)
 	case volumetasks.Survey:
 		return j.survey(ctx)
+	case volumetasks.Confirm:
+		_, err := j.measure(ctx, j.Record.Target.Machine, j.newFolders()...)
+		return err
 	case volumetasks.Publish:
 		return j.publish(ctx)
 	case volumetasks.RemoveOld:

@@ -41,7 +41,7 @@ var (
 
 // repository serves restic's REST API for one claim. The files in the store have the layout that restic itself reads.
 //
-// Locks are accepted and dropped, because a killed job would leave them behind. The lock of the claim allows only one writer.
+// A job sees the locks of users. Its own are dropped, because a kill would leave them behind. The lock of the claim allows only one writer.
 type repository struct {
 	store             *store.Store
 	cluster           types.NamespacedName
@@ -113,9 +113,9 @@ func (r *repository) readSnapshot(ctx context.Context, id string) ([]byte, error
 }
 
 func (r *repository) list(ctx context.Context, w http.ResponseWriter, below string) error {
-	folders, special := map[string][]string{"locks/": nil, "snapshots/": {below, drafts}}[below]
-	if !special {
-		folders = []string{below}
+	folders := []string{below}
+	if below == "snapshots/" {
+		folders = append(folders, drafts)
 	}
 	type file struct {
 		Name string `json:"name"`

@@ -86,7 +86,7 @@ func (j *job) run(ctx context.Context, node access.Node, s session) (none protoc
 	}
 	err := j.Agent.Run(ctx, node, access.Call{Args: []string{"volume"}, Talk: func(connection net.Conn) {
 		defer context.AfterFunc(ctx, func() { _ = connection.Close() })()
-		server := &http2.Server{MaxConcurrentStreams: 16, ReadIdleTimeout: 10 * time.Second, PingTimeout: 30 * time.Second}
+		server := &http2.Server{MaxConcurrentStreams: 16, MaxUploadBufferPerConnection: 8 << 20, ReadIdleTimeout: 10 * time.Second, PingTimeout: 30 * time.Second}
 		server.ServeConn(connection, &http2.ServeConnOpts{Context: ctx, Handler: routes, BaseConfig: &http.Server{ErrorLog: log.New(io.Discard, "", 0)}})
 		abort(fmt.Errorf("the connection to Machine %s was lost; check that it runs", node.Name))
 	}})

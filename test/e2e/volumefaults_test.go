@@ -102,9 +102,10 @@ func (s shop) testDeadHost(t *testing.T, p *hostPool) {
 	p.must(p.api.Get(t.Context(), keyOf("demo-volume-key"), key))
 	stock := p.run(append(credentials, "RESTIC_PASSWORD="+string(key.Data["password"])), "", "restic", "--no-cache", "restore", "latest", "--verify",
 		"--target", folder, "--repo", "s3:"+bucket.Endpoint+"/"+bucket.Bucket+"/default/demo/volumes/default/"+shopClaim)
-	count := p.run(nil, fmt.Sprintf("select count(*) from rows where id < %d", len(saved.writes)), "docker", "run", "--rm", "--interactive", "--network=none",
+	query := fmt.Sprintf("select count(*) from rows where id < %d", len(saved.writes))
+	count := p.run(nil, query, "docker", "run", "--rm", "--interactive", "--network=none",
 		"--user=65534", "--volume="+folder+"/data:/data", soakImage.String(), "/usr/lib/postgresql/15/bin/postgres", "--single", "-D", "/data/15", "postgres")
-	if want := s.client.sql(s.client.address, fmt.Sprintf("select count(*) from rows where id < %d", len(saved.writes))); !strings.Contains(count.stdout, `"`+want+`"`) {
+	if want := s.client.sql(s.client.address, query); !strings.Contains(count.stdout, `"`+want+`"`) {
 		t.Errorf("the stock restic does not restore %s rows: %s\n%s", want, stock, count)
 	}
 

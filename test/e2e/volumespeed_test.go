@@ -76,7 +76,8 @@ func (c hostCluster) measureMove(t *testing.T, change string) map[string]float64
 		return time.Since(began).Seconds()
 	}
 	const ssh = "ssh -i /root/key -o StrictHostKeyChecking=no -o LogLevel=error"
-	rsync := fmt.Sprintf("rsync -aHAXS --inplace --delete --numeric-ids -e '%[1]s' --rsync-path='sudo rsync' ./ %[2]s:/var/lib/rsync; %[1]s %[2]s sync -f /var/lib",
+	rsync := fmt.Sprintf(
+		"rsync -aHAXS --inplace --delete --numeric-ids -e '%[1]s' --rsync-path='sudo rsync' ./ %[2]s:/var/lib/rsync; %[1]s %[2]s sync -f /var/lib",
 		ssh, target.Login())
 	figures["rsync first s"] = timed(rsync)
 	timed(change)

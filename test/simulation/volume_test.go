@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/slipway-project/slipway/internal/model/volumes"
+	"github.com/slipway-project/slipway/test/simulation/core"
+	"github.com/slipway-project/slipway/test/simulation/transfers"
 )
 
 // The invariants also hold if the user has to give up all data. So each scenario names its number of consents.
@@ -21,6 +23,19 @@ func TestVolumeScenarios(t *testing.T) {
 		given := strings.Count(result.Log, volumes.ConsentAnnotation+" is")
 		if result.Violation != nil || given != consents[name] || !strings.Contains(result.Log, "gets the volume") {
 			t.Errorf("%s: %d consents, want %d:\n%s", name, given, consents[name], result)
+		}
+	}
+}
+
+// A task that fails keeps the invariants too, so each kill must meet its step, and one of the controllers must not end the move.
+func TestKillsInEachStepOfAMove(t *testing.T) {
+	r, kind := setUp(t, "transfers")
+	for choice := range len(transfers.Victims) * len(transfers.Moments) {
+		steps := []core.Step{core.At(59, transfers.KillStep, 0, choice), core.At(60, transfers.MoveStep, 0, 0)}
+		result := r.RunScenario(kind, 1, core.Scenario{Start: core.Small, Steps: steps}, true)
+		if result.Violation != nil || !strings.Contains(result.Log, "meets the step") ||
+			choice < len(transfers.Moments) && !strings.Contains(result.Log, "task-1 is Succeeded") {
+			t.Errorf("choice %d:\n%s", choice, result)
 		}
 	}
 }

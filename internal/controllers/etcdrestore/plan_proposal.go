@@ -78,7 +78,16 @@ func lostVolumes(s state, proposal restore.Proposal) (notes []string, refusal st
 			notes = append(notes, warning+". After the restore, delete these claims and their Pods, which would stay Pending.")
 		}
 	}
-	if held := volumes.Message(volumes.MoveData, replaced...); held != "" {
+	for _, machine := range s.Machines {
+		moved := slices.DeleteFunc(volumes.Guarded(machine), func(v volumes.Volume) bool {
+			return proposal.Snapshot == nil || !v.Switched.After(proposal.Snapshot.Time)
+		})
+		if len(moved) > 0 {
+			notes = append(notes, fmt.Sprintf("The snapshot has old folders for %s. Their data on Machine %s will be neither used nor guarded: "+
+				"save it with slipway volume backup before, and restore it afterwards.", volumes.Names(moved), machine.Name))
+		}
+	}
+	if held := volumes.Message(volumes.CopyData, replaced...); held != "" {
 		refusal = "the restore replaces Machines of the control plane, and " + held
 	}
 	return notes, refusal

@@ -196,7 +196,7 @@ func remove(s state, list []*clusterv1.Machine, reason string) *plan.Decision {
 	if len(list) == 0 {
 		return nil
 	}
-	if held := volumes.Message(volumes.MoveData, list...); held != "" {
+	if held := volumes.Message(volumes.CopyData, list...); held != "" {
 		return new(plan.Block(clusterv1.RestoreBlockedReason, held).RecheckAt(s.Now.Add(recheckSoon)))
 	}
 	var actions []plan.Action

@@ -51,7 +51,9 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs vol
 	if policy := volumetasks.PolicyOf(policies.Items, cluster); policy != nil {
 		s.Policy = policy.Spec
 	} else if len(s.Tasks)+len(ownConditions(cluster)) == 0 &&
-		!slices.ContainsFunc(s.Machines, func(machine clusterv1.Machine) bool { return machine.Annotations[volumes.NotesAnnotation] != "" }) {
+		!slices.ContainsFunc(s.Machines, func(machine clusterv1.Machine) bool {
+			return machine.Annotations[volumes.NotesAnnotation] != "" || volumes.HasCopy(&machine)
+		}) {
 		return s, nil
 	}
 	slices.SortFunc(s.Machines, func(a, b clusterv1.Machine) int { return cmp.Compare(a.Name, b.Name) })

@@ -29,7 +29,7 @@ var (
 	secretKind  = corev1.SchemeGroupVersion.WithKind("Secret")
 )
 
-// taskLifetime is longer than each pause after a failure.
+// taskLifetime is longer than each pause after a failure that has stopped no Pod.
 const taskLifetime = time.Hour
 
 // planner collects the time of the next check.
@@ -106,13 +106,15 @@ func (p *planner) createKey() []plan.Action {
 	})}}
 }
 
-// requestSnapshot follows a move or a restore, because earlier snapshots of etcd name a folder that is gone.
+// requestSnapshot follows a move or a restore, because earlier snapshots of etcd name a folder that is gone. One from the time of a stop lacks
+// the volume.
 func (p *planner) requestSnapshot() []plan.Action {
 	record, hasPolicy := snapshots.RecordOf(p.Cluster)
 	requested, _ := time.Parse(time.RFC3339Nano, snapshots.RequestOf(p.Cluster)) // other texts count as old
 	for _, t := range slices.Backward(p.tasks) {
-		if hasPolicy && t.Step.Ended() && t.Switched && t.Since.After(record.Saved.Time) && t.Since.After(requested) {
-			return []plan.Action{inplace.Swap(kind, p.Cluster, etcdv1.SnapshotRequestAnnotation, t.Since.Format(time.RFC3339Nano), "a volume has another folder")}
+		if hasPolicy && t.Step.Ended() && (t.Switched || !t.Stopped.IsZero() && record.Saved.Time.After(lifecycle.Created(t).Time)) &&
+			t.Since.After(record.Saved.Time) && t.Since.After(requested) {
+			return []plan.Action{inplace.Swap(kind, p.Cluster, etcdv1.SnapshotRequestAnnotation, t.Since.Format(time.RFC3339Nano), "a volume has changed")}
 		}
 	}
 	return nil

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
@@ -23,11 +25,13 @@ func (p *planner) wanted(c *claim, action storagev1.Action) bool {
 	if action == storagev1.Move {
 		return p.leaves(c)
 	}
-	if c.deadline.IsZero() {
+	if c.deadline.IsZero() || action != storagev1.Backup {
 		return false
 	}
+	// With another name, the backups do not begin together with the snapshots of etcd.
+	other := &metav1.ObjectMeta{Namespace: p.Cluster.Namespace, Name: p.Cluster.Name + "/volumes"}
 	return c.note.Saved.IsZero() || c.note.Saved.After(p.Now.Add(time.Hour)) || len(p.failures(c, action)) > 0 ||
-		p.due(snapshots.NextSlot(etcdv1.Schedule(p.Policy.Backups.Schedule), p.Cluster, c.note.Saved))
+		p.due(snapshots.NextSlot(etcdv1.Schedule(p.Policy.Backups.Schedule), other, c.note.Saved))
 }
 
 // createTask passes over a task that cannot begin, so that it delays no other claim.
@@ -63,11 +67,19 @@ func (p *planner) mayRetry(c *claim, action storagev1.Action) bool {
 	if len(failed) == 0 {
 		return true
 	}
-	last, pause := failed[len(failed)-1], 30*time.Second
+	last, pause, longest := failed[len(failed)-1], 30*time.Second, taskLifetime-5*time.Minute
 	if !last.Stopped.IsZero() {
-		pause = 5 * time.Minute
+		pause, longest = 5*time.Minute, 24*time.Hour
 	}
-	return p.due(last.Since.Add(min(pause<<min(2*len(failed)-2, 10), taskLifetime-5*time.Minute)))
+	return p.due(last.Since.Add(min(pause<<min(2*len(failed)-2, 10), longest)))
+}
+
+// delaysRetry is true for the last failures that have stopped an application in vain.
+func (p *planner) delaysRetry(t task) bool {
+	return !t.Stopped.IsZero() && slices.ContainsFunc(p.claims, func(c *claim) bool {
+		failed := p.failures(c, t.Spec.Action)
+		return slices.ContainsFunc(failed[max(0, len(failed)-6):], func(other task) bool { return other.UID == t.UID }) && p.wanted(c, t.Spec.Action)
+	})
 }
 
 // deleteTasks keeps the tasks from manifests, which would be applied and run again.
@@ -75,7 +87,7 @@ func (p *planner) deleteTasks() (actions []plan.Action) {
 	for _, t := range p.tasks {
 		needed := slices.ContainsFunc(p.claims, func(c *claim) bool { return c.name == t.Spec.Claim && p.wanted(c, t.Spec.Action) })
 		if t.DeletionTimestamp == nil && (t.byPolicy() && t.Step == volumetasks.Checking && !needed ||
-			t.Labels[volumetasks.CreatorLabel] != "" && t.Step.Ended() && p.due(t.Since.Add(taskLifetime))) {
+			t.Labels[volumetasks.CreatorLabel] != "" && t.Step.Ended() && p.due(t.Since.Add(taskLifetime)) && !p.delaysRetry(t)) {
 			actions = append(actions, plan.Delete{
 				Ref: plan.RefTo(volumetasks.TaskKind, t), ResourceVersion: t.ResourceVersion, Takes: plan.Nothing, Reason: "it has no work left", NoEvent: true,
 			})

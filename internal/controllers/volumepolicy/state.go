@@ -41,7 +41,9 @@ type claim struct {
 	machine *clusterv1.Machine
 	// volume is empty if the Machine has only a copy.
 	volume string
-	note   volumes.Note
+	// copy is one of its other volumes there.
+	copy string
+	note volumes.Note
 	// deadline is zero without scheduled backups. It allows one missed backup.
 	deadline time.Time
 }
@@ -84,6 +86,8 @@ func (s *state) add(machine *clusterv1.Machine, volume volumes.Volume) {
 	}
 	if volume.InUse() {
 		s.claims[len(s.claims)-1].volume = volume.Name
+	} else {
+		s.claims[len(s.claims)-1].copy = volume.Name
 	}
 }
 

@@ -66,9 +66,13 @@ func (p *planner) blockedTask() string {
 		}
 	}
 	for _, c := range p.claims {
+		if c.copy != "" && !slices.ContainsFunc(p.tasks, func(t task) bool { return t.covers(c.name) && (!t.Step.Ended() || !p.due(t.Since.Add(time.Minute))) }) {
+			return fmt.Sprintf("No task works on PersistentVolume %s, a copy of %s on Machine %s; delete it if that claim works, "+
+				"and else follow docs/guides/volumes.md#interruptions", c.copy, c.name, c.machine.Name)
+		}
 		if failed := p.failures(c, storagev1.Move); len(failed) > 0 && p.leaves(c) {
 			if last := failed[len(failed)-1]; last.byPolicy() && (len(failed) > 1 || !last.Stopped.IsZero()) {
-				return last.describe("has failed, and is repeated", last.Problem)
+				return last.describe("has failed, and is repeated after a pause, or by slipway volume move", last.Problem)
 			}
 		}
 	}

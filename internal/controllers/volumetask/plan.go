@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/volumetasks"
 )
 
-// maxRefusals ends a task whose writes are refused, as by a webhook or a budget, while that still costs nothing.
+// maxRefusals ends a task whose writes are refused, as by a webhook, while that still costs nothing.
 const maxRefusals = 6
 
 // Plan decides the next step of a task.
@@ -54,6 +54,8 @@ func (s *state) decide() plan.Decision {
 	switch {
 	case s.Job.Running && (held != nil || over):
 		return *s.cancelJob()
+	case held != nil && !s.record.Stopped.IsZero() && !over && step != volumetasks.Cleaning:
+		return *s.block("its Pods may be stopped, and it cannot continue: %s", held.Outcome.Message)
 	case held != nil:
 		return *held
 	case over && slices.Contains(s.Task.Finalizers, storagev1.VolumeTaskFinalizer):

@@ -28,16 +28,13 @@ const preparedFor = time.Minute
 // propose fills the record with the volumes and their source, or returns a refusal.
 func (s *state) propose() string {
 	if s.isBackup() {
-		if s.Policy == nil || s.Policy.Spec.Backups == nil {
+		if s.record.Consistency = s.wantedConsistency(); s.record.Consistency == "" {
 			return volumetasks.NoBackups(s.spec.ClusterName)
-		}
-		if s.record.Consistency = volumetasks.RuleFor(s.Policy.Spec.Backups, s.spec.Claim).Consistency; s.spec.Backup.Stop {
-			s.record.Consistency = storagev1.ConsistencyStop
 		}
 	}
 	claim := named(s.live.Claims, path.Base(s.spec.Claim))
 	switch {
-	case s.isRestore() && (claim == nil || claim.Spec.VolumeName == ""):
+	case s.isRestore() && (claim == nil || claim.Spec.VolumeName == "" || s.spec.Restore.Overwrite && named(s.live.Volumes, claim.Spec.VolumeName) == nil):
 		s.record.Volumes = []volumetasks.Volume{s.firstVolume(claim)}
 		return ""
 	case claim == nil:
@@ -56,6 +53,17 @@ func (s *state) propose() string {
 		s.record.Consistency = storagev1.ConsistencyStop // it stops nothing
 	}
 	return ""
+}
+
+// wantedConsistency is empty without a policy for backups.
+func (s *state) wantedConsistency() storagev1.Consistency {
+	switch {
+	case s.Policy == nil || s.Policy.Spec.Backups == nil:
+		return ""
+	case s.spec.Backup.Stop:
+		return storagev1.ConsistencyStop
+	}
+	return volumetasks.RuleFor(s.Policy.Spec.Backups, s.spec.Claim).Consistency
 }
 
 // localVolume returns nil unless a claim, which may be nil, has a volume of Slipway's provisioner.
@@ -81,7 +89,7 @@ func (s *state) companion() *corev1.PersistentVolumeClaim {
 	for _, pod := range s.users {
 		for _, name := range volumes.ClaimNames(pod) {
 			claim := named(s.live.Claims, name)
-			if s.covers(name) || s.localVolume(claim) == nil || isEphemeral(claim) ||
+			if s.covers(name) || s.localVolume(claim) == nil || volumes.HostOf(s.localVolume(claim)) != s.record.Source.Host || isEphemeral(claim) ||
 				s.isBackup() && volumetasks.RuleFor(s.Policy.Spec.Backups, claim.Namespace+"/"+name).Skip {
 				continue
 			}
@@ -103,8 +111,6 @@ func (s *state) include(claim *corev1.PersistentVolumeClaim) (refusal string) {
 		return fmt.Sprintf("the claim %s has no volume of the StorageClass slipway-local", name)
 	case s.stopsPods() && (isEphemeral(claim) || claim.DeletionTimestamp != nil || volume.DeletionTimestamp != nil):
 		return fmt.Sprintf("the claim %s or its volume is deleted when its Pod stops; save it with a backup, or give it up with slipway volume discard", name)
-	case len(s.record.Volumes) > 0 && volumes.HostOf(volume) != s.record.Source.Host:
-		return fmt.Sprintf("a Pod also uses the claim %s, which is on another Machine; delete that Pod, and move each claim", name)
 	}
 	s.record.Source = volumetasks.Place{Host: volumes.HostOf(volume)}
 	for i := range s.Machines {
@@ -158,6 +164,7 @@ func (s *state) begin(prepared volumetasks.Result) *plan.Decision {
 			spec.StorageClassName, spec.Capacity, spec.AccessModes = from.StorageClass, from.Capacity, from.AccessModes
 		}
 	}
+	s.record.Pods = s.podsToReturn()
 	return s.advance(volumetasks.Copying)
 }
 
@@ -202,7 +209,8 @@ func (s *state) lastPass() (run volumetasks.Run, problem string) {
 			}
 		}
 	}
-	return run, fmt.Sprintf("no Pod of the claim runs a container %s for the commands; check the Pods and the VolumePolicy", cmp.Or(run.Commands.Container, "with it"))
+	return run, fmt.Sprintf("no Pod of the claim runs a container %s for the commands; check the Pods and the VolumePolicy",
+		cmp.Or(run.Commands.Container, "with it"))
 }
 
 // mounting returns the first container with one of the claims.

@@ -73,7 +73,7 @@ func (s *state) awaitBinding() *plan.Decision {
 func (s *state) deleteNewClaim() *plan.Decision {
 	v := s.record.Volumes[0]
 	claim := s.liveClaim(v)
-	if v.Old.UID != "" || claim == nil || claim.DeletionTimestamp != nil || claim.Spec.VolumeName != v.Old.Name || s.liveVolume(v) != nil {
+	if v.Old.Spec.ClaimRef.UID != "" || claim == nil || claim.DeletionTimestamp != nil || claim.Spec.VolumeName != v.Old.Name || s.liveVolume(v) != nil {
 		return nil
 	}
 	return s.act("", plan.Delete{Ref: s.ref(claimKind, claim), Takes: plan.Nothing, Reason: "it would wait for the volume of a failed restore"})

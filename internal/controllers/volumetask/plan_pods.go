@@ -131,7 +131,8 @@ func (s *state) keepBarePods() *plan.Decision {
 	if maps.Copy(secret.Data, s.keptPods()); len(secret.Data) == len(s.keptPods()) {
 		return nil
 	}
-	return s.act("", plan.Apply{Object: plan.Intent(secretKind, secret), MayCreate: true, Cluster: s.clusterKey(), Reason: "no controller would start these Pods again"})
+	return s.act("", plan.Apply{Object: plan.Intent(secretKind, secret), MayCreate: true, Cluster: s.clusterKey(),
+		Reason: "no controller would start these Pods again"})
 }
 
 func (s *state) startBarePods() *plan.Decision {

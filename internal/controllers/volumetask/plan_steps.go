@@ -5,6 +5,7 @@ package volumetask
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -55,7 +56,10 @@ func (s *state) copy() *plan.Decision {
 	if running := s.pass(volumetasks.Run{Verb: volumetasks.FirstPass}, "first pass"); running != nil {
 		return running
 	}
-	if s.record.Settled = s.Job.Settled; !s.stopsPods() {
+	if s.isBackup() && len(s.users) > 0 && s.wantedConsistency() == storagev1.ConsistencyCommands { // it had no Pod at first
+		s.record.Consistency = storagev1.ConsistencyCommands
+	}
+	if !s.stopsPods() {
 		return s.advance(volumetasks.Finishing)
 	}
 	// The pass may have taken hours.
@@ -70,7 +74,7 @@ func (s *state) copy() *plan.Decision {
 	} else if refused != nil {
 		return refused
 	}
-	s.record.Pods, s.record.Stopped = s.podsToReturn(), s.Now.UTC().Truncate(time.Millisecond)
+	s.record.Pods, s.record.Stopped = max(s.podsToReturn(), min(s.record.Pods, len(s.users))), s.Now.UTC().Truncate(time.Millisecond)
 	return s.advance(volumetasks.Stopping)
 }
 
@@ -102,6 +106,10 @@ func (s *state) stop() *plan.Decision {
 			return s.fail("Pod %s does not stay stopped; check its finalizers, its kubelet, and a nodeName in its template", pod.Name)
 		}
 	}
+	// The engine repeats an eviction that a budget refuses, and reports no failure.
+	if !s.record.Forced && s.age() > 30*time.Second && (s.checkBudgets() != nil || s.record.Forced) {
+		return s.fail("a PodDisruptionBudget no longer allows the stop of its Pods")
+	}
 	var actions []plan.Action
 	for _, v := range s.record.Volumes {
 		actions = append(actions, s.detach(s.liveVolume(v), "no Pod may start until the last pass has ended")...)
@@ -118,7 +126,9 @@ func (s *state) finish() *plan.Decision {
 		if problem != "" {
 			return s.fail("%s", problem)
 		}
-		if running := s.pass(run, "last pass"); running != nil {
+		if running := s.pass(run, "last pass"); running != nil && len(running.Actions) == 0 && s.stopsPods() && s.age() > 3*startTimeout {
+			return s.block("its Pods are stopped, and the last pass takes long; it continues, unless you run: %s", s.command("cancel"))
+		} else if running != nil {
 			return running
 		}
 	}
@@ -135,7 +145,7 @@ func (s *state) finish() *plan.Decision {
 }
 
 func (s *state) start() *plan.Decision {
-	if s.spec.Revert {
+	if s.spec.Revert && s.hasWayBack() {
 		return s.fail("it was reverted")
 	}
 	side := newCopy
@@ -146,21 +156,49 @@ func (s *state) start() *plan.Decision {
 	if waiting != nil && len(waiting.Actions) > 0 {
 		return waiting
 	}
-	switch waiting = cmp.Or(waiting, s.awaitPods(s.place(side).Node)); {
+	switch waiting = cmp.Or(waiting, s.awaitPods(s.place(side).Node), s.confirmCopy()); {
 	case waiting == nil && s.record.Pods > 0:
 		s.record.Figures = append(s.record.Figures, fmt.Sprintf("Pods ready after %s", s.Now.Sub(s.record.Stopped).Round(100*time.Millisecond)))
 	case waiting == nil:
 	case s.canceled() && !s.isBackup():
 		return s.keepBoth("it was canceled after the switch")
-	case s.age() < startTimeout && !s.canceled():
+	case s.spec.Revert:
+		return s.keepBoth("it cannot be reverted, because the old copy or its Machine is not available")
+	case s.age() < startTimeout && !s.canceled(), len(waiting.Actions) > 0:
 		return waiting
+	case !s.hasWayBack():
+		return s.block("%s; to end the task and keep both copies, run: %s", waiting.Outcome.Message, s.command("cancel"))
 	case !s.isBackup():
 		return s.block("%s; to return to the old copy and lose the writes since the switch, run: %s --revert; without that flag, both copies stay",
 			waiting.Outcome.Message, s.command("cancel"))
 	default:
-		s.record.Problem = "it has stopped " + waiting.Outcome.Message
+		s.record.Problem = "the task has given up " + waiting.Outcome.Message
 	}
 	return s.advance(volumetasks.Cleaning)
+}
+
+// hasWayBack is false if the new copy may be the only one.
+func (s *state) hasWayBack() bool {
+	return s.isBackup() || !slices.ContainsFunc(s.record.Volumes, func(v volumetasks.Volume) bool {
+		return v.Old.UID != "" && (s.keeper(v, oldCopy) == nil || !s.isReady(s.record.Source.Node))
+	})
+}
+
+// confirmCopy returns nil if the target still has a copy that no Pod proves. The last pass may have been long ago.
+func (s *state) confirmCopy() *plan.Decision {
+	if s.isBackup() || s.record.Pods > 0 {
+		return nil
+	}
+	run := volumetasks.Run{Verb: volumetasks.Confirm}
+	switch running := s.await(run, plan.Nothing, "checking the new copy"); {
+	case running != nil:
+		return running
+	case s.Now.Sub(s.Job.Ended) > preparedFor:
+		return s.act("", s.operate(run))
+	case s.Job.Err != "":
+		return s.wait("%s", s.Job.Err)
+	}
+	return nil
 }
 
 // resume lets the Pods start on one of the copies; nil when nothing is left to do for that.
@@ -178,6 +216,9 @@ func (s *state) clean() *plan.Decision {
 			if volumes.FolderOf(s.liveVolume(v)) != v.Folder {
 				return s.keepBoth("PersistentVolume " + v.Old.Name + " has changed after the switch")
 			}
+		}
+		if !s.isReady(s.record.Target.Node) && s.Job.Verb != volumetasks.RemoveOld && s.keeper(s.record.Volumes[0], oldCopy) != nil {
+			return s.keepBoth("Machine " + s.record.Target.Machine + " has failed after the switch")
 		}
 		return cmp.Or(s.removeCopies(oldCopy), s.end(volumetasks.Succeeded))
 	}

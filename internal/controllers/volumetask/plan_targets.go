@@ -35,7 +35,8 @@ func (s *state) candidates() (list []*clusterv1.Machine) {
 	wanted := cmp.Or(s.record.Target.Machine, s.spec.ToMachine)
 	for i := range s.Machines {
 		machine := &s.Machines[i]
-		if wanted == machine.Name || wanted != "" && wanted == machine.Status.NodeRef.Name || wanted == "" && (s.isRestore() || machine.Name != s.record.Source.Machine) {
+		if wanted == machine.Name || wanted != "" && wanted == machine.Status.NodeRef.Name ||
+			wanted == "" && (s.isRestore() || machine.Name != s.record.Source.Machine) {
 			list = append(list, machine)
 		}
 	}
@@ -44,7 +45,7 @@ func (s *state) candidates() (list []*clusterv1.Machine) {
 		return fmt.Sprintf("%t %t %t %t %04d %s", m != source,
 			conditions.HasStatus(m.Status.Conditions, clusterv1.UpToDateCondition, metav1.ConditionFalse) || machines.HasOutdatedAuthorities(m),
 			machines.HasDeleteAnnotation(m), m.Labels[clusterv1.MachineDeploymentNameLabel] != source.Labels[clusterv1.MachineDeploymentNameLabel],
-			len(volumes.Guarded(m)), m.Name)
+			len(volumes.Guarded(m))*min(len(s.users), 1), m.Name) // claims without Pods may belong together
 	}
 	slices.SortFunc(list, func(a, b *clusterv1.Machine) int { return cmp.Compare(rank(a), rank(b)) })
 	return list
@@ -102,7 +103,12 @@ func (s *state) unfit(machine *clusterv1.Machine) string {
 	case node.Spec.Unschedulable || inplace.RecordOf(machine).OutOfService() || hostcare.RecordOf(machine).Holds():
 		return "is cordoned"
 	}
-	if taint := untolerated(node, &corev1.Pod{}); taint != "" && len(s.users) == 0 && s.spec.ToMachine == "" && machine.Name != s.record.Source.Machine {
+	// An absent Pod probably tolerates the taints of the source.
+	absent := &corev1.Pod{}
+	for _, taint := range cmp.Or(named(s.live.Nodes, s.record.Source.Node), &corev1.Node{}).Spec.Taints {
+		absent.Spec.Tolerations = append(absent.Spec.Tolerations, corev1.Toleration{Key: taint.Key, Value: taint.Value, Effect: taint.Effect})
+	}
+	if taint := untolerated(node, absent); taint != "" && len(s.users) == 0 && s.spec.ToMachine == "" {
 		return "has the taint " + taint
 	}
 	for _, pod := range s.users {
@@ -135,7 +141,8 @@ func (s *state) meetsAffinities(node *corev1.Node, pod *corev1.Pod) bool {
 	find := func(term corev1.PodAffinityTerm) (near, anywhere bool) {
 		for i := range s.live.Pods {
 			other := &s.live.Pods[i]
-			if !hasEnded(other) && !s.uses(other) && selects(term.LabelSelector, other) && (len(term.Namespaces) == 0 || slices.Contains(term.Namespaces, pod.Namespace)) {
+			if !hasEnded(other) && !s.uses(other) && selects(term.LabelSelector, other) &&
+				(len(term.Namespaces) == 0 || slices.Contains(term.Namespaces, pod.Namespace)) {
 				there, domain := named(s.live.Nodes, other.Spec.NodeName), node.Labels[term.TopologyKey]
 				near, anywhere = near || there != nil && domain != "" && there.Labels[term.TopologyKey] == domain, true
 			}

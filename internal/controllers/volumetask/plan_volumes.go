@@ -3,9 +3,11 @@
 package volumetask
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"path"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -63,6 +65,7 @@ func (s *state) firstVolume(claim *corev1.PersistentVolumeClaim) volumetasks.Vol
 	if spec := &volume.Spec; claim != nil {
 		spec.ClaimRef.UID, spec.StorageClassName = claim.UID, ptr.Deref(claim.Spec.StorageClassName, "")
 		spec.Capacity, spec.AccessModes = claim.Spec.Resources.Requests, claim.Spec.AccessModes
+		volume.Name = cmp.Or(claim.Spec.VolumeName, volume.Name) // a Lost claim waits for this name
 	}
 	return s.describe(volume)
 }
@@ -75,6 +78,7 @@ func (s *state) manifest(v volumetasks.Volume, of side) *corev1.PersistentVolume
 	volume := v.Old.DeepCopy()
 	if volume.APIVersion, volume.Kind, volume.UID = "v1", volumeKind.Kind, ""; of == newCopy {
 		metav1.SetMetaDataAnnotation(&volume.ObjectMeta, selectedNode, s.record.Target.Node)
+		metav1.SetMetaDataAnnotation(&volume.ObjectMeta, volumes.SwitchedAnnotation, s.record.Since.Format(time.RFC3339))
 		setFolder(volume, v.Folder)
 		volume.Spec.NodeAffinity = &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
 			MatchExpressions: []corev1.NodeSelectorRequirement{{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{s.record.Target.Host}}},

@@ -72,7 +72,8 @@ type entry struct {
 
 // New returns a client whose calls end with the context.
 func New(ctx context.Context, options Options) *Client {
-	c := &Client{ctx: ctx, options: options, calls: jobs.New[string, entry](ctx), labels: map[string]plan.Known[labels.Set]{}, enqueue: map[string]func(engine.Key){}}
+	c := &Client{ctx: ctx, options: options, calls: jobs.New[string, entry](ctx), labels: map[string]plan.Known[labels.Set]{},
+		enqueue: map[string]func(engine.Key){}}
 	if c.calls.Now = options.Now; options.Start != nil {
 		c.calls.Go = options.Start
 	}

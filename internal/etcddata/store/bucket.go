@@ -154,7 +154,8 @@ func (b s3Bucket) remove(ctx context.Context, name string) error {
 func (b s3Bucket) removePartial(ctx context.Context, dir string) error {
 	found, err := b.client.ListMultipartUploads(ctx, b.name, b.prefix+dir, "", "", "", 1000)
 	for _, upload := range found.Uploads {
-		if name, ours := strings.CutPrefix(upload.Key, b.prefix+dir); ours && (validName.MatchString(strings.TrimSuffix(name, dataSuffix)) || strings.HasPrefix(name, "data/")) {
+		if name, ours := strings.CutPrefix(upload.Key, b.prefix+dir); ours &&
+			(validName.MatchString(strings.TrimSuffix(name, dataSuffix)) || strings.HasPrefix(name, "data/")) {
 			err = errors.Join(err, b.client.AbortMultipartUpload(ctx, b.name, upload.Key, upload.UploadID))
 		}
 	}

@@ -79,7 +79,9 @@ func (d Dir) Put(ctx context.Context, name string, from io.Reader, size int64) e
 		_ = d.Remove(ctx, name+partialSuffix) // put reports a problem
 	}
 	sent, stored := sha256.New(), sha256.New()
-	if err := d.store.put(ctx, d.path+name, io.TeeReader(from, sent), size); err != nil {
+	patient := *d.store
+	patient.patience *= 3 // so many uploads share the link
+	if err := patient.put(ctx, d.path+name, io.TeeReader(from, sent), size); err != nil {
 		return err
 	}
 	if _, err := d.Get(ctx, name, 0, 0, stored); err != nil || bytes.Equal(sent.Sum(nil), stored.Sum(nil)) {

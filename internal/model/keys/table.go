@@ -110,6 +110,7 @@ var Annotations = []Key{
 	{Name: "slipway.dev/kept-for-data", On: "PersistentVolumeClaim, Namespace", Role: Record, Type: text},
 	{Name: "storage.slipway.dev/last-task", On: "PersistentVolumeClaim", Role: Record, Type: text},
 	{Name: "storage.slipway.dev/copy-of", On: "PersistentVolume", Role: Record, Type: object},
+	{Name: "storage.slipway.dev/switched", On: "PersistentVolume", Role: Record, Type: text},
 	{Name: "storage.slipway.dev/progress", On: "VolumeTask", Role: Record, Type: object},
 	{Name: "slipway.dev/expires", On: "ServiceAccount", Role: Record, Type: text},
 	{Name: "slipway.dev/built-in", On: "Provider", Role: Record, Type: text},

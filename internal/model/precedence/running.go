@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 )
 
 // Running returns the operations that the records of a Cluster, which may be nil, and of its Machines show. A record that cannot be read counts.
@@ -34,6 +35,7 @@ func Running(cluster *clusterv1.Cluster, list ...*clusterv1.Machine) (running Se
 		if record := hostcare.RecordOf(machine); record.Holds() && machines.IsControlPlane(machine) && !machines.Deleting(machine) {
 			running = running.With(Maintenance, record.Maintenance).With(Reboot, !record.Maintenance)
 		}
+		running = running.With(VolumeTask, volumes.HasCopy(machine))
 		running = running.With(Rebuild, healing.RecordOf(machine).Rebuilding() && machines.IsControlPlane(machine) && !machines.Deleting(machine))
 	}
 	return running

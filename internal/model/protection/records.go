@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/records"
 	"github.com/slipway-project/slipway/internal/model/restore"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
 )
 
 // ByOthers is true in CEL for a request that neither a controller nor a command of Slipway has sent.
@@ -38,6 +39,7 @@ func RecordObjects() []client.Object {
 		{core, "clusters", clusterv1.AuthorityRotationAnnotation, "rotation of authorities", `!text.contains('"step":')`},
 		{core, "machines", inplace.RecordAnnotation, "update in place", `text.contains('"step":"RolledBack"')`},
 		{core, "clusters", hostcare.RequestAnnotation, "reboot of hosts", `text.contains('"ended":')`},
+		{volumetasks.TaskKind.Group, "volumetasks", volumetasks.RecordAnnotation, "task of a volume", `false`},
 		{core, "machines", hostcare.RecordAnnotation, "reboot or maintenance", `false`},
 		{core, "machines", healing.RecordAnnotation, "repair", `text.contains('"step":"Done"') || text.contains('"step":"Failed"')`},
 		{core, "machinesets", inplace.RolloutAnnotation, "rollout in place", `false`},

@@ -29,7 +29,8 @@ const (
 	UndoChange Advice = "undo the change, or " + MoveData
 	ScaleBack  Advice = "raise the replicas again, or " + MoveData
 	RepairHost Advice = "repair the machine"
-	MoveData   Advice = "move it with slipway volume move"
+	MoveData   Advice = "move it (see slipway volume move --help)"
+	CopyData   Advice = "copy it elsewhere first"
 )
 
 const (

@@ -60,6 +60,11 @@ func NotesOf(machine *clusterv1.Machine) (notes Notes) {
 // InUse reports whether a volume is the present one of a claim.
 func (v Volume) InUse() bool { return v.Claim != "" && !v.Released && !v.Copy && !v.Foreign }
 
+// HasCopy reports whether a task that stops Pods works on a volume of a Machine.
+func HasCopy(machine *clusterv1.Machine) bool {
+	return slices.ContainsFunc(Guarded(machine), func(volume Volume) bool { return volume.Copy })
+}
+
 // Movable reports whether all volumes that hold a Machine will move when it is deleted.
 func Movable(machine *clusterv1.Machine) bool {
 	if !NotesOf(machine).Moves || !Answers(machine) {

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -19,6 +20,9 @@ const Provisioner = "slipway.dev/local-path"
 // claim's volume from before the task.
 const CopyAnnotation = "storage.slipway.dev/copy-of"
 
+// SwitchedAnnotation on a PersistentVolume is the time at which a move or a restore has given it its present folder.
+const SwitchedAnnotation = "storage.slipway.dev/switched"
+
 // CheckClaim is the claim of `slipway check cluster`, and starts the name of its namespace. A killed check must not hold a Machine.
 const CheckClaim = "slipway-check"
 
@@ -30,7 +34,8 @@ type Volume struct {
 	// Released is true if the claim is deleted, and the reclaim policy keeps the data.
 	Released bool `json:"released,omitempty"`
 	// Copy is true for the old or the new folder of a claim, while a VolumeTask works on it.
-	Copy bool `json:"copy,omitempty"`
+	Copy     bool      `json:"copy,omitempty"`
+	Switched time.Time `json:"switched,omitzero"`
 	// Foreign is true for other provisioners, whose volumes only cause warnings.
 	Foreign bool `json:"foreign,omitempty"`
 }
@@ -63,6 +68,9 @@ func HostOf(volume *corev1.PersistentVolume) string {
 // From describes a PersistentVolume. hasData is false if it was never used, or if its provisioner is about to delete it.
 func From(object *corev1.PersistentVolume) (volume Volume, hasData bool) {
 	volume = Volume{Name: object.Name, Foreign: object.Annotations["pv.kubernetes.io/provisioned-by"] != Provisioner}
+	if switched, err := time.Parse(time.RFC3339, object.Annotations[SwitchedAnnotation]); err == nil {
+		volume.Switched = switched.UTC()
+	}
 	claim := object.Spec.ClaimRef
 	if claim == nil {
 		return volume, !volume.Foreign // a user has removed the reference, to bind the data to another claim

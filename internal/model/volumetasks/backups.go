@@ -13,6 +13,9 @@ import (
 	"github.com/slipway-project/slipway/internal/model/snapshots"
 )
 
+// DescriptionsFolder is below the folder of a cluster in a store.
+const DescriptionsFolder = "volume-backups"
+
 // Backup describes a verified snapshot of restic. The store has it as JSON beside the repository, so a list needs neither a key nor a machine.
 type Backup struct {
 	ID          string                `json:"id"`

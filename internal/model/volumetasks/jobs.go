@@ -26,6 +26,8 @@ const (
 	Prepare   Verb = "prepare"
 	FirstPass Verb = "run the first pass"
 	LastPass  Verb = "run the last pass"
+	// Confirm looks at a new copy that no Pod proves.
+	Confirm Verb = "confirm the new copy"
 	// Publish verifies a backup, lists it, and applies the retention.
 	Publish   Verb = "publish the backup"
 	RemoveOld Verb = "remove the old copy"
@@ -76,7 +78,6 @@ type Result struct {
 	From    Backup
 	Sent    int64
 	Backups []string
-	Settled time.Time
 	Warning string
 	// Usage is by claim.
 	Usage map[string]volumes.Usage

@@ -78,9 +78,8 @@ type Record struct {
 	Target Place `json:"target,omitzero"`
 
 	Consistency storagev1.Consistency `json:"consistency,omitempty"`
-	// Settled is a time on the clock of the Source, from the first pass of a backup. Saved is the time of the backup's data.
-	Settled time.Time `json:"settled,omitzero"`
-	Saved   time.Time `json:"saved,omitzero"`
+	// Saved is the time of the backup's data.
+	Saved time.Time `json:"saved,omitzero"`
 	// From is the backup of a restore.
 	From Backup `json:"from,omitzero"`
 

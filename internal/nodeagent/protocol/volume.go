@@ -2,8 +2,6 @@
 
 package protocol
 
-import "time"
-
 const (
 	// VolumeFolder has the local volumes. The release of a Host removes the names in it that begin with VolumePrefix.
 	VolumeFolder = "/var/lib/slipway-volumes"
@@ -24,20 +22,21 @@ const (
 	RepositoryPath = "/repository/"
 )
 
+// FailsCheck is a part of the Problem of a damaged repository.
+const FailsCheck = "the repository fails its check"
+
 // VolumeJob is the work of one command.
 type VolumeJob struct {
 	// Verb is measure, send, receive, remove, backup, check, prune or restore.
 	Verb    string
 	Folders []string
-	// Last completes a copy or a backup. Stopped requires that no Pod has a folder mounted.
+	// Last completes a copy. Stopped requires that no Pod has a folder mounted.
 	Last, Stopped bool
 	// Address is that of the receiver, and for the sender includes the port. Both derive one key from Seed.
 	Address string
 	Seed    []byte
 
 	Password, Snapshot, Tag string
-	// Settled is from the first pass of a backup.
-	Settled time.Time
 	// Before and After run in the Container with this ID.
 	Container     string
 	Before, After []string
@@ -55,5 +54,4 @@ type VolumeReport struct {
 	Sizes          []int64
 	Snapshots      []string
 	Free, Capacity int64
-	Settled        time.Time
 }

@@ -25,7 +25,8 @@ func (p place) readDetails(e *entry) (err error) {
 	return err
 }
 
-// attributes include ACLs and capabilities. The label of SELinux belongs to the machine, whose runtime sets it for each Pod.
+// attributes include ACLs and capabilities. The label of SELinux belongs to the machine, whose runtime sets it for each Pod. XFS shows
+// each ACL under a second name.
 func (p place) attributes() (map[string]string, error) {
 	size, err := unix.Llistxattr(p.path(), nil)
 	if size == 0 || errors.Is(err, unix.ENOTSUP) {
@@ -36,7 +37,7 @@ func (p place) attributes() (map[string]string, error) {
 		return nil, err
 	}
 	for name := range strings.SplitSeq(string(buffer[:size]), "\x00") {
-		if name == "" || name == "security.selinux" {
+		if name == "" || name == "security.selinux" || strings.HasPrefix(name, "trusted.SGI_ACL_") {
 			continue
 		}
 		if size, err := unix.Lgetxattr(p.path(), name, buffer); err == nil {

@@ -66,7 +66,8 @@ func takeManifest(path, top string) (*os.File, error) {
 func describeCopy(path, top string) error {
 	var empty bytes.Buffer
 	encoder := gob.NewEncoder(&empty)
-	if err := cmp.Or(encoder.Encode(message{Key: []byte(rand.Text() + rand.Text())[:32]}), encoder.Encode(message{End: true}), os.MkdirAll(top, 0o700)); err != nil {
+	if err := cmp.Or(encoder.Encode(message{Key: []byte(rand.Text() + rand.Text())[:32]}), encoder.Encode(message{End: true}),
+		os.MkdirAll(top, 0o700)); err != nil {
 		return err
 	}
 	none, err := readManifest(bufio.NewReader(&empty))

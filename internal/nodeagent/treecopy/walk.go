@@ -69,7 +69,13 @@ type walker struct {
 	// live skips the files that disappear.
 	live  bool
 	visit func(place, *entry, *unix.Stat_t) error
-	links map[[2]uint64]string
+	// links have the files with names that the walk has yet to reach.
+	links map[[2]uint64]linkedFile
+}
+
+type linkedFile struct {
+	first string
+	seen  int
 }
 
 func walk(top string, live bool, visit func(place, *entry, *unix.Stat_t) error) error {
@@ -81,7 +87,7 @@ func walk(top string, live bool, visit func(place, *entry, *unix.Stat_t) error) 
 		return err
 	}
 	defer parent.Close()
-	return walker{live, visit, map[[2]uint64]string{}}.enter(place{int(parent.Fd()), filepath.Base(top)}, "", 0)
+	return walker{live, visit, map[[2]uint64]linkedFile{}}.enter(place{int(parent.Fd()), filepath.Base(top)}, "", 0)
 }
 
 func (w walker) enter(at place, path string, depth int) error {
@@ -114,14 +120,16 @@ func (w walker) describe(at place, e *entry) error {
 	e.Mode, e.UID, e.GID, e.Device, e.Modified = stat.Mode, stat.Uid, stat.Gid, stat.Rdev, stat.Mtim
 	linked := stat.Nlink > 1 && !e.is(unix.S_IFDIR)
 	if linked {
-		e.SameAs = w.links[id]
+		e.SameAs = w.links[id].first
 	}
 	if e.is(unix.S_IFREG) {
 		e.Size = stat.Size
 	}
 	err := w.visit(at, e, &stat)
-	if err == nil && linked && e.SameAs == "" {
-		w.links[id] = e.Path
+	if err == nil && linked {
+		if w.links[id] = (linkedFile{cmp.Or(e.SameAs, e.Path), w.links[id].seen + 1}); w.links[id].seen >= int(stat.Nlink) {
+			delete(w.links, id)
+		}
 	}
 	return err
 }
@@ -162,6 +170,10 @@ func TouchUnsettled(top string, settled time.Time) error {
 		if !e.is(unix.S_IFREG) || stat.Ctim.Nano() < settled.UnixNano() {
 			return nil
 		}
-		return unix.UtimesNanoAt(at.dir, at.name, []unix.Timespec{stat.Atim, {Nsec: unix.UTIME_OMIT}}, unix.AT_SYMLINK_NOFOLLOW)
+		err := unix.UtimesNanoAt(at.dir, at.name, []unix.Timespec{stat.Atim, {Nsec: unix.UTIME_OMIT}}, unix.AT_SYMLINK_NOFOLLOW)
+		if errors.Is(err, unix.EPERM) || errors.Is(err, unix.EROFS) { // such a file cannot be written through a mapping
+			return nil
+		}
+		return err
 	})
 }

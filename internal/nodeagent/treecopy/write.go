@@ -175,7 +175,11 @@ func (w *writer) writeFile(at place, e *entry) error {
 			return w.copyBlocks(file, w.buffer[from:to], c.Offset+int64(from))
 		}))
 		if queued >= pace {
-			queued, _ = 0, unix.SyncFileRange(file, 0, 0, unix.SYNC_FILE_RANGE_WAIT_BEFORE|unix.SYNC_FILE_RANGE_WRITE)
+			// The wait reports a failed write only once. Other errors mean that the file system lacks the call.
+			failed := unix.SyncFileRange(file, 0, 0, unix.SYNC_FILE_RANGE_WAIT_BEFORE|unix.SYNC_FILE_RANGE_WRITE)
+			if queued = 0; errors.Is(failed, unix.EIO) || errors.Is(failed, unix.ENOSPC) {
+				return failed
+			}
 		}
 		if err == nil {
 			err = w.accept()

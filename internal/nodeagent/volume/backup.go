@@ -23,31 +23,34 @@ import (
 
 const commandTimeout = time.Hour
 
-func (s *session) backup(ctx context.Context) (err error) {
-	if len(s.After) > 0 {
-		defer func() { err = errors.Join(err, s.inContainer(context.WithoutCancel(ctx), "after", s.After)) }()
+// backup has a lock of its own, or the command after an abandoned job could undo the one before this job.
+func (s *session) backup(ctx context.Context) error {
+	held, err := lock(ctx, s.jailOf(0)+"-job")
+	if err != nil {
+		return err
 	}
-	if len(s.Before) > 0 {
-		if err := s.inContainer(ctx, "before", s.Before); err != nil {
-			return err
+	defer func() { _ = errors.Join(os.Remove(held.Name()), held.Close()) }()
+	if s.Stopped {
+		return s.saveAll(ctx)
+	}
+	settled, err := treecopy.Settle(s.Folders[0])
+	if err == nil {
+		err = s.saveAll(ctx)
+	}
+	for _, folder := range s.Folders {
+		if err == nil {
+			err = treecopy.TouchUnsettled(folder, settled)
 		}
 	}
-	if !s.Last {
-		if s.result.Settled, err = treecopy.Settle(s.Folders[0]); err != nil {
-			return err
-		}
+	return err
+}
+
+func (s *session) saveAll(ctx context.Context) error {
+	err := s.inContainer("before", s.Before)
+	for i := 0; err == nil && i < len(s.Folders); i++ {
+		err = s.save(ctx, i)
 	}
-	for i, folder := range s.Folders {
-		if !s.Settled.IsZero() {
-			if err := treecopy.TouchUnsettled(folder, s.Settled); err != nil {
-				return err
-			}
-		}
-		if err := s.save(ctx, i); err != nil {
-			return err
-		}
-	}
-	return nil
+	return errors.Join(err, s.inContainer("after", s.After))
 }
 
 func (s *session) save(ctx context.Context, i int) error {
@@ -67,9 +70,12 @@ func (s *session) save(ctx context.Context, i int) error {
 	return err
 }
 
-// inContainer quotes no output, which may have the application's data.
-func (s *session) inContainer(ctx context.Context, name string, argv []string) error {
-	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+// inContainer quotes no output, which may have the application's data. The end of the job interrupts no command.
+func (s *session) inContainer(name string, argv []string) error {
+	if len(argv) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
 	err := exec.CommandContext(ctx, node.LookPath(undo.Tree{}, node.SearchPath, "crictl"), append([]string{"exec", s.Container}, argv...)...).Run()
 	if err != nil {
@@ -80,9 +86,9 @@ func (s *session) inContainer(ctx context.Context, name string, argv []string) e
 
 func (s *session) check(ctx context.Context) error {
 	if s.ReadAll {
-		return s.inRepositories(ctx, "check", "--read-data")
+		return s.inRepositories(ctx, "check", "--no-lock", "--read-data")
 	}
-	return s.inRepositories(ctx, "check", "--read-data-subset=2%")
+	return s.inRepositories(ctx, "check", "--no-lock", "--read-data-subset=2%")
 }
 
 func (s *session) prune(ctx context.Context) error { return s.inRepositories(ctx, "prune") }
@@ -107,6 +113,7 @@ func (s *session) restore(ctx context.Context) error {
 			return err
 		}
 		defer folder.Close()
-		return cmp.Or(s.restic(ctx, 0, data, "restore", "--no-lock", "--sparse", "--verify", "--target=/", s.Snapshot), unix.Syncfs(int(folder.Fd())))
+		return cmp.Or(s.restic(ctx, 0, data, "restore", "--no-lock", "--sparse", "--verify", "--target=/",
+			"--exclude-xattr=security.selinux", "--exclude-xattr=trusted.SGI_ACL_*", s.Snapshot), unix.Syncfs(int(folder.Fd())))
 	})
 }

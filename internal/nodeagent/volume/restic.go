@@ -35,7 +35,7 @@ const (
 	// jails has the temporary files and the cache of each running restic.
 	jails = "/var/lib/slipway/host/restic"
 	// These are exit codes of restic.
-	incomplete, wrongPassword = 3, 12
+	incomplete, locked, wrongPassword = 3, 11, 12
 )
 
 // restic runs a command on the repository of a folder. data is mounted for it, unless it is empty.
@@ -44,7 +44,7 @@ func (s *session) restic(ctx context.Context, index int, data string, args ...st
 	if err != nil {
 		return err
 	}
-	jail, err := lock(ctx, filepath.Join(s.root, jails, fmt.Sprintf("%.8x", sha256.Sum256([]byte(s.Folders[index])))))
+	jail, err := lock(ctx, s.jailOf(index))
 	if err != nil {
 		return err
 	}
@@ -79,6 +79,10 @@ func (s *session) restic(ctx context.Context, index int, data string, args ...st
 	}()
 	problem := s.follow(from)
 	return explain(args[0], <-ended, problem)
+}
+
+func (s *session) jailOf(index int) string {
+	return filepath.Join(s.root, jails, fmt.Sprintf("%.8x", sha256.Sum256([]byte(s.Folders[index]))))
 }
 
 // runJailed needs a goroutine of its own, whose thread ends with it. restic resolves paths, so an application could redirect it with a
@@ -156,12 +160,15 @@ func explain(verb string, err error, problem string) error {
 		return err
 	case exit.ExitCode() == incomplete && verb == "backup" && problem == "":
 		return nil
+	case exit.ExitCode() == locked:
+		return errors.New("another restic has locked the repository; if none runs any more, use restic unlock")
 	case exit.ExitCode() == wrongPassword:
-		return errors.New("the cluster's key does not open the repository; restore the Secret with its earlier key, or choose another folder or prefix")
+		return errors.New("the cluster's key does not open the repository; " +
+			"keep a copy of it and put the earlier key into its Secret, or choose another folder or prefix")
 	case strings.Contains(problem, syscall.ENOSPC.Error()):
 		return syscall.ENOSPC
 	case verb == "check":
-		return fmt.Errorf("the repository fails its check: %.300q; repair it with restic, or choose another folder or prefix", cmp.Or(problem, err.Error()))
+		return fmt.Errorf("%s: %.300q; repair it with restic, or choose another folder or prefix", protocol.FailsCheck, cmp.Or(problem, err.Error()))
 	}
 	return fmt.Errorf("restic %s has failed: %.300q", verb, cmp.Or(problem, err.Error()))
 }

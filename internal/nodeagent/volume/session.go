@@ -90,7 +90,8 @@ func (s *session) run(ctx context.Context, cancel func()) error {
 
 func (s *session) work(ctx context.Context) error {
 	for i, folder := range s.Folders {
-		if name, _ := strings.CutPrefix(folder, protocol.VolumeFolder+"/"); name == folder || !strings.HasPrefix(name, protocol.VolumePrefix) || strings.Contains(name, "/") {
+		if name, _ := strings.CutPrefix(folder, protocol.VolumeFolder+"/"); name == folder || !strings.HasPrefix(name, protocol.VolumePrefix) ||
+			strings.Contains(name, "/") {
 			return fmt.Errorf("%.200q is no folder of the StorageClass slipway-local", folder)
 		}
 		s.Folders[i] = s.root + folder

@@ -69,7 +69,7 @@ func Discard(ctx context.Context, writer client.Writer, machine *clusterv1.Machi
 // Unguarded explains why a Machine must stay with controllers that guard volumes; empty if it need not. Others would continue a rollout that waits.
 func Unguarded(object metav1.Object) string {
 	meta := metav1.ObjectMeta{Namespace: object.GetNamespace(), Name: object.GetName(), Annotations: object.GetAnnotations()}
-	return volumes.Message(volumes.MoveData, &clusterv1.Machine{ObjectMeta: meta})
+	return volumes.Message(volumes.CopyData, &clusterv1.Machine{ObjectMeta: meta})
 }
 
 // CheckRotation refuses to start a rotation of the authorities that would wait for volumes, because it can be neither undone nor done in place.
@@ -78,9 +78,9 @@ func CheckRotation(cluster *clusterv1.Cluster, list []clusterv1.Machine) error {
 	for i := range list {
 		all[i] = &list[i]
 	}
-	if held := volumes.Message(volumes.MoveData, volumes.OnlyPinned(all)...); held != "" && !authorities.Pending(cluster) {
+	if held := volumes.Message("set moveWithRollouts in a VolumePolicy", volumes.OnlyPinned(all)...); held != "" && !authorities.Pending(cluster) {
 		return fmt.Errorf("a rotation replaces all machines and cannot be undone, and %s\n"+
-			"To take the volumes along, apply a VolumePolicy with moveWithRollouts; see: slipway volume move --help", held)
+			"For such a policy, see: slipway volume move --help", held)
 	}
 	return nil
 }

@@ -63,6 +63,9 @@ type Tasks struct {
 }
 
 func (t Tasks) open(ctx context.Context, claim string) ([]storagev1.VolumeTask, error) {
+	if cause := snapshots.Suspended(t.Cluster); cause != "" {
+		return nil, fmt.Errorf("no task of a volume begins or ends while %s", cause)
+	}
 	list := &storagev1.VolumeTaskList{}
 	err := t.Client.List(ctx, list, client.InNamespace(t.Cluster.Namespace))
 	if meta.IsNoMatchError(err) {
@@ -75,9 +78,6 @@ func (t Tasks) open(ctx context.Context, claim string) ([]storagev1.VolumeTask, 
 
 // Run returns the summary of a task. A command that is repeated after an interruption follows the first one's task.
 func (t Tasks) Run(ctx context.Context, spec storagev1.VolumeTaskSpec) (string, error) {
-	if cause := snapshots.Suspended(t.Cluster); cause != "" {
-		return "", fmt.Errorf("no task of a volume runs while %s", cause)
-	}
 	open, err := t.open(ctx, spec.Claim)
 	if err != nil {
 		return "", err
@@ -149,6 +149,8 @@ func (t Tasks) Cancel(ctx context.Context, claim string, revert bool) (results [
 		result := "the claim has its old data"
 		if record := volumetasks.RecordOf(task); record.Switched && (!revert || record.Step == volumetasks.Succeeded) {
 			result = "the claim has the new copy, and slipway volume list shows whether the old one is left"
+		} else if record.Switched {
+			result = record.Problem
 		}
 		results = append(results, fmt.Sprintf("VolumeTask %s has ended; %s.", task.Name, result))
 	}

@@ -9,11 +9,13 @@ import (
 	"slices"
 	"strconv"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/model/snapshots"
+	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/operations/localvolumes"
 	"github.com/slipway-project/slipway/internal/providers/probe/needs"
 )
@@ -83,7 +85,14 @@ func needsOf(u *unit) *needs.Needs {
 	}
 	if policy := volumePolicyOf(u.root, u.shared); policy.Spec.Backups != nil {
 		store := policy.Spec.Backups.Store
-		found.Volumes = needs.Store{Policy: storagev1.VolumePolicyKind + " " + policy.Name, Folder: store.Folder, BucketServer: cmp.Or(store.S3, &etcdv1.S3Store{}).Endpoint}
+		found.Volumes = needs.Store{
+			Policy: storagev1.VolumePolicyKind + " " + policy.Name, Folder: store.Folder, BucketServer: cmp.Or(store.S3, &etcdv1.S3Store{}).Endpoint,
+		}
+		for _, machine := range ofKind(u.members, machineKind) {
+			for _, note := range volumes.NotesOf(typed[clusterv1.Machine](machine)).Claims {
+				found.Volumes.HasVolumes = found.Volumes.HasVolumes || note.Backup != ""
+			}
+		}
 	}
 	for _, machine := range ofKind(u.members, machineKind) {
 		o := hostOf(u, text(machine.Object, "spec", "infrastructureRef", "name"))

@@ -57,6 +57,11 @@ func (h *hosts) prepare(ctx context.Context) error {
 		return err
 	}
 	h.Begin("Delivering the controllers' image and the bundles")
+	for _, bundle := range needed {
+		if _, err := nodeimage.FindRestic(ctx, bundle.Architecture); err != nil {
+			h.Note(fmt.Sprintf("backups of volumes will need /usr/local/bin/restic on %s hosts: %v", bundle.Architecture, err))
+		}
+	}
 	if h.chosen.delivered() != "" {
 		if _, err := h.pack(h.chosen); err != nil {
 			return err

@@ -27,7 +27,7 @@ var (
 		image customImage imageRepository imageTag imagePullPolicy preLoadImages criSocket ignorePreflightErrors skipPhases
 		path hostPath mountPath containerPath pathType permissions owner encoding format contentFormat folder
 		type status reason message phase state severity conditionType polarity effect operator propagation strategy order op variable required
-		chartName releaseName dependsOn reconcileStrategy
+		chartName releaseName dependsOn reconcileStrategy action claim toMachine match consistency
 		clusterResourceSetName encryptionAlgorithm failureReason failureMessage`)...)
 	// scheduleFields are the parts of a MaintenancePolicy that have no commands.
 	scheduleFields = sets.New("clusterSelector", "timeZone", "windows", "freezes", "patchVersions")
@@ -40,7 +40,7 @@ var (
 	ownWord = regexp.MustCompile(`^[\w.,:/=-]{0,120}$`)
 	// records are the annotations with the state of an operation. Others in JSON can be copies of a spec.
 	records = regexp.MustCompile(`slipway\.dev/(in-place-update|etcd-restore|etcd-care|snapshots|authority-rotation|addons-report|local-volumes|origin|` +
-		`host-care|reboot|rebooted|repair-attempt|part-repair|helm-release|resolved-chart)$`)
+		`host-care|reboot|rebooted|repair-attempt|part-repair|helm-release|resolved-chart|volumes)$`)
 )
 
 // isShown decides on a text. Paths have no elements for the items of lists.

@@ -9,11 +9,14 @@ import (
 	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumetasks"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -24,8 +27,10 @@ import (
 
 // forVolumes comes before all advice to delete a Machine, which would wait too, and could not be taken back.
 func (a Advisor) forVolumes(cause diagnosis.Problem) []Suggestion {
-	if c := cause.Condition; c.Type == storagev1.VolumeTasksProgressingCondition || c.Type == storagev1.VolumeBackupsCurrentCondition || c.Reason == volumes.MovingReason {
-		return []Suggestion{advice("see the progress and the problems of the tasks:"), run("kubectl get volumetasks%s", operations.NamespaceFlag(cause.GetNamespace()))}
+	if c := cause.Condition; c.Type == storagev1.VolumeTasksProgressingCondition || c.Type == storagev1.VolumeBackupsCurrentCondition ||
+		c.Reason == volumes.MovingReason {
+		return []Suggestion{advice("see the progress and the problems of the tasks:"),
+			run("kubectl get volumetasks%s", operations.NamespaceFlag(cause.GetNamespace()))}
 	}
 	machine := diagnosis.HeldMachine(a.Tree, cause.Condition)
 	if machine == nil || diagnosis.AsksAboutUpdate(cause.Condition) {
@@ -50,16 +55,27 @@ func (a Advisor) forVolumes(cause diagnosis.Problem) []Suggestion {
 // maxOffered limits the commands for the claims of one Machine.
 const maxOffered = 5
 
-func (a Advisor) moves(machine *clusterv1.Machine) (steps []Suggestion) {
+// moves offers a command only with a target that the change keeps. A rollout that waits creates none.
+func (a Advisor) moves(machine *clusterv1.Machine) []Suggestion {
+	if !volumes.Answers(machine) || !volumetasks.HasAgent(machine) {
+		return nil
+	}
+	steps := []Suggestion{advice("to move the data, with a short stop of its Pods:")}
+	hasTarget := slices.ContainsFunc(a.Tree.Machines, func(other clusterv1.Machine) bool {
+		return other.Name != machine.Name && machines.Available(&other) && (machines.IsControlPlane(machine) || !machines.IsControlPlane(&other)) &&
+			!conditions.HasStatus(other.Status.Conditions, clusterv1.UpToDateCondition, metav1.ConditionFalse)
+	})
 	for _, volume := range volumes.AtRisk(machine) {
-		if volume.InUse() && volumes.Answers(machine) && volumetasks.HasAgent(machine) && len(steps) < maxOffered {
+		if !volume.InUse() {
+			return nil
+		} else if len(steps) <= maxOffered {
 			steps = append(steps, Suggestion{Text: volumetasks.Command("move", machine.Namespace, machine.Spec.ClusterName, volume.Claim), Command: true})
 		}
 	}
-	if len(steps) == 0 {
-		return nil
+	if !hasTarget {
+		return []Suggestion{advice("to move the data to new Machines, set moveWithRollouts in a VolumePolicy; slipway volume move --help shows one")}
 	}
-	return slices.Insert(steps, 0, advice("to move the data, with a short stop of its Pods (a VolumePolicy with moveWithRollouts does that by itself):"))
+	return steps
 }
 
 // withBackups offers the newest backups of a dead machine's volumes: after the ways to repair it, and before the ways that give the data up.

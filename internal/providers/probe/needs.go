@@ -8,10 +8,12 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/providers/probe/needs"
 	"github.com/slipway-project/slipway/internal/system/platform"
@@ -43,6 +45,8 @@ func (c Checker) tryStore(ctx context.Context, question Question, of needs.Store
 	case err != nil:
 	case platform.Access(of.Folder, platform.Writable) != nil:
 		err = fmt.Errorf("user %d may not write to %s; allow that", os.Geteuid(), of.Folder)
+	case of.HasVolumes && platform.Access(filepath.Join(of.Folder, cluster.String(), volumetasks.DescriptionsFolder), platform.Writable) != nil:
+		err = fmt.Errorf("their folder %s lacks the backups of the cluster's volumes; copy its subfolder %s there", of.Folder, cluster)
 	case count == 0 && hasSnapshots:
 		err = fmt.Errorf("their folder %s lacks the cluster's snapshots; copy its subfolder %s there", of.Folder, cluster)
 	default:

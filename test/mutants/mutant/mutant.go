@@ -55,6 +55,7 @@ func All() []Mutant {
 		ofKind("main", engineMutants, controlPlaneMutants, workerMutants, poolMutants, machineMutants, clusterMutants, classMutants, authorityMutants),
 		ofKind("hosts", hostMutants), ofKind("extensions", extensionMutants), ofKind("moves", moveMutants),
 		ofKind("restores", restoreMutants), ofKind("updates", updateMutants), ofKind("mixed", mixedMutants), ofKind("volumes", volumeMutants),
+		ofKind("transfers", transferMutants),
 		ofKind("windows", windowMutants), ofKind("reboots", rebootMutants), ofKind("addons", addonMutants), ofKind("rebuilds", rebuildMutants),
 		ofKind("charts", chartMutants),
 	)

@@ -61,3 +61,15 @@ var volumeMutants = []Mutant{
 		New:         "true || refused",
 	},
 }
+
+// transferMutants are defects of the moves of volumes.
+var transferMutants = []Mutant{
+	{
+		Name: "move-beside-the-writer", Invariant: "a claim has a whole copy",
+		Scenario:    "an upgrade takes the volume along",
+		Description: "the last pass does not wait for the end of the Pods",
+		File:        "internal/controllers/volumetask/plan_steps.go",
+		Old:         "s.stopPods(placed, s.isRestore())",
+		New:         "s.stopPods(where(placed, serves), s.isRestore())",
+	},
+}

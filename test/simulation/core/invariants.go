@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/governor"
 	"github.com/slipway-project/slipway/internal/model/losses"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
 )
 
 // Violation reports an invariant that did not hold.
@@ -218,7 +219,7 @@ func (inv *Invariants) CheckPaused(object *unstructured.Unstructured) {
 
 func (inv *Invariants) checkCreated(object *unstructured.Unstructured) {
 	sim, actor := inv.sim, inv.sim.Actor
-	if len(object.GetOwnerReferences()) == 0 {
+	if len(object.GetOwnerReferences()) == 0 && object.GetName() != volumetasks.KeyName(ClusterName) { // that key must outlast its Cluster
 		sim.ReportViolation(invariantOwnerReference, "%s creates %s without an owner reference", actor, KindAndName(object))
 	}
 	for _, reference := range object.GetOwnerReferences() {

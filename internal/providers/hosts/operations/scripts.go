@@ -129,8 +129,8 @@ exit 0`
 const progressScript = `echo "claim=$(head -n 1 "$dir/claim" 2>/dev/null)"
 for marker in "$dir"/done/*; do echo "done=${marker##*/}"; done
 for file in "$dir"/incoming/*; do [ ! -f "$file" ] || echo "received=${file##*/} $(stat -c %s "$file")"; done
-for file in "$dir"/cache/*/*/*; do
-  case $file in *.json) sum=$(sha256sum < "$file" | cut -c 1-64) ;; *) sum=${file##*/} ;; esac
+for file in "$dir"/cache/*/*/* "$dir"/cache/binaries/restic-for-*; do
+  case $file in *.json | */restic-for-*) sum=$(sha256sum < "$file" | cut -c 1-64) ;; *) sum=${file##*/} ;; esac
   [ ! -f "$file" ] || echo "kept=$sum ${file#"$dir"/cache/}"
 done
 [ ! -e "$dir/settings.json" ] || printf 'settings=%s\n' "$(cat "$dir/settings.json")"

@@ -28,11 +28,13 @@ type Store struct {
 	Policy       string `json:"policy"`
 	Folder       string `json:"folder,omitempty"`
 	BucketServer string `json:"bucketServer,omitempty"`
+	// HasVolumes is true if it has backups of the cluster's volumes.
+	HasVolumes bool `json:"hasVolumes,omitempty"`
 }
 
 // Snapshots returns the store of etcd's snapshots.
 func (n *Needs) Snapshots() Store {
-	return Store{"EtcdSnapshotPolicy " + n.Policy, n.Folder, n.BucketServer}
+	return Store{"EtcdSnapshotPolicy " + n.Policy, n.Folder, n.BucketServer, false}
 }
 
 // Bundle names the programs for hosts.

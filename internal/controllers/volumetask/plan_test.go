@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package volumetask
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/records"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
+)
+
+// The simulation's kind transfers takes tasks through their steps. These cases have the objects that it lacks.
+const base = `
+now: "2027-01-01T00:00:00Z"
+task: {metadata: {namespace: team, name: t, uid: t, creationTimestamp: "2027-01-01T00:00:00Z"}, spec: {clusterName: demo, claim: shop/data, action: Move}}
+cluster: {metadata: {namespace: team, name: demo}}
+machines:
+- {metadata: {name: a}, spec: {providerID: a, infrastructureRef: {kind: HostMachine}}, status: {nodeRef: {name: a}}}
+- {metadata: {name: b}, spec: {providerID: b, infrastructureRef: {kind: HostMachine}}, status: {nodeRef: {name: b}}}
+workload:
+  value:
+    nodes:
+    - {metadata: {name: a}, status: {conditions: [&ready {type: Ready, status: "True"}]}}
+    - {metadata: {name: b, labels: {zone: b}}, status: {conditions: [*ready], allocatable: {cpu: 2}}}
+    claims: [{metadata: {namespace: shop, name: data, uid: c}, spec: {volumeName: pvc-1}}]
+    volumes:
+    - metadata: {name: pvc-1, uid: v, annotations: {pv.kubernetes.io/provisioned-by: slipway.dev/local-path}}
+      spec:
+        claimRef: {namespace: shop, name: data, uid: c}
+        local: {path: /old}
+        nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [a]}]}]}}
+    budgets: [{metadata: {name: db}, spec: {selector: {}}, status: {disruptionsAllowed: 1, expectedPods: 2, currentHealthy: 2, desiredHealthy: 1}}]
+    pods:
+    - metadata: {namespace: shop, name: db-0, uid: p}
+      spec: {nodeName: a, containers: [{}], volumes: [{persistentVolumeClaim: {claimName: data}}]}
+      status: {conditions: [*ready]}
+    - &other {metadata: {namespace: shop, name: db-1}, spec: {nodeName: b, containers: [{ports: [{hostPort: 80}], resources: {requests: {cpu: 1}}}]}}
+    residents: {b: [*other]}
+`
+
+func snapshotWith(t *testing.T, changes ...string) (s Snapshot) {
+	t.Helper()
+	if err := yaml.UnmarshalStrict([]byte(strings.NewReplacer(changes...).Replace(base)), &s); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func expectPlan(t *testing.T, s Snapshot, want string) {
+	t.Helper()
+	planned := Plan(s)
+	if got := fmt.Sprintf("%s %s %+v", planned.Outcome.Kind, planned.Outcome.Message, planned.Actions); !strings.Contains(got, want) ||
+		len(plan.Validate(planned)) > 0 {
+		t.Errorf("want %q, got %s %q", want, got, plan.Validate(planned))
+	}
+}
+
+func TestChecks(t *testing.T) {
+	const pod, allowed = "containers: [{}]", "disruptionsAllowed: 1, expectedPods: 2, currentHealthy: 2"
+	const term = "{requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone, labelSelector: {}}]}"
+	for _, test := range [][]string{
+		{"Acting checking the size"},
+		{"Acting checking the size", pod, "affinity: {podAffinity: " + term + "}"},
+		{"b does not match", pod, "affinity: {podAntiAffinity: " + term + "}"},
+		{"b does not match", pod, "nodeSelector: {zone: a}"},
+		{"b has too little cpu for Pod db-0", pod, "containers: [{resources: {requests: {cpu: 1001m}}}]"},
+		{"b has no free port 80", pod, "containers: [{ports: [{hostPort: 80}]}]"},
+		{"b has the taint gpu", "{zone: b}}", "{zone: b}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}"},
+		{"b is cordoned", "{zone: b}}", "{zone: b}}, spec: {unschedulable: true}"},
+		{`no Machine or Node "c"`, "Move", "Move, toMachine: c"},
+		{"Waiting waiting until PodDisruptionBudget db", allowed, "expectedPods: 2, currentHealthy: 1", "Move", "Move, allowOutage: true"},
+		{"Blocked PodDisruptionBudget db never", allowed, "expectedPods: 1, currentHealthy: 1"},
+		{"Acting checking the size", allowed, "expectedPods: 1, currentHealthy: 1", "Move", "Move, allowOutage: true"},
+		{"has no volume of the StorageClass", "slipway.dev/local-path", "other"},
+		{"is deleted when its Pod stops", "uid: c}, spec", "uid: c, ownerReferences: [{kind: Pod, controller: true}]}, spec"},
+		{"does not exist", "shop/data", "shop/date"},
+		{"has data", "Move", "Restore"},
+		{"no VolumePolicy with backups", "Move", "Backup"},
+		{"was removed", "Move}", "Restore}, status: {step: Succeeded}"},
+	} {
+		expectPlan(t, snapshotWith(t, test[1:]...), test[0])
+	}
+}
+
+// After a restore of either cluster, the record and the volume are from different times. No step may then remove or stop anything.
+func TestRecordsFromAnotherTime(t *testing.T) {
+	for _, test := range []struct {
+		step       volumetasks.Step
+		moved      bool
+		next, want string
+	}{
+		{volumetasks.Stopping, true, "Reverting", "has changed meanwhile"},
+		{volumetasks.Finishing, false, "Reverting", "has changed meanwhile"},
+		{volumetasks.Cleaning, false, "Failed", "the unused copy stays"},
+		{volumetasks.Reverting, true, "Failed", "the unused copy stays"},
+	} {
+		s := snapshotWith(t)
+		record := newState(s).record
+		record.Step, record.Target = test.step, volumetasks.Place{Machine: "b", Node: "b", Host: "b"}
+		if live := &s.Workload.Value.Volumes[0]; test.moved {
+			live.UID, live.Spec.Local.Path = "next", record.Volumes[0].Folder
+		}
+		s.Task.Annotations = map[string]string{volumetasks.RecordAnnotation: records.Encode(record)}
+		actions := Plan(s).Actions
+		if got, _ := json.Marshal(actions); len(actions) != 1 || !strings.HasSuffix(actions[0].GetReason(), test.next) || !strings.Contains(string(got), test.want) {
+			t.Errorf("%+v: %s", test, got)
+		}
+	}
+}

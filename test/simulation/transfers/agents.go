@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package transfers
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
+	"github.com/slipway-project/slipway/internal/controllers/volumepolicy"
+	"github.com/slipway-project/slipway/internal/controllers/volumetask"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
+	"github.com/slipway-project/slipway/internal/simulate"
+	"github.com/slipway-project/slipway/test/simulation/core"
+)
+
+// agents are the jobs of one process. A job can reach its end after the death of that. Unlike the real agent, they do not check for mounts,
+// so the controllers alone must be right.
+type agents struct {
+	*run
+	process *core.Process
+	jobs    map[plan.Ref]*volumetasks.Job
+}
+
+func (r *run) controllers(p *core.Process, operators map[string]engine.Operator) []simulate.Controller {
+	a := &agents{r, p, map[plan.Ref]*volumetasks.Job{}}
+	operators[volumetasks.System] = a
+	return []simulate.Controller{core.Adapt(false, volumepolicy.Controller(a)), core.Adapt(false, volumetask.Controller(a))}
+}
+
+func (a *agents) Watch(context.Context, string, func(types.NamespacedName)) {}
+
+func (a *agents) Job(owner plan.Ref) volumetasks.Job {
+	return ptr.Deref(a.jobs[owner], volumetasks.Job{})
+}
+
+func (a *agents) Operate(_ context.Context, operation plan.Operation) error {
+	work := operation.(volumetasks.Run)
+	if work.Verb == volumetasks.Cancel {
+		delete(a.jobs, work.Owner)
+	}
+	if work.Verb == volumetasks.Cancel || a.Job(work.Owner).Running || a.process.Dead {
+		return nil
+	}
+	job := &volumetasks.Job{Verb: work.Verb, Inputs: work.Inputs, Running: true, Took: a.sim.RandomDuration(100*time.Millisecond, 2*time.Second)}
+	a.jobs[work.Owner] = job
+	a.sim.After(job.Took, func() {
+		controller := "volumepolicy"
+		if work.Verb != volumetasks.Survey && a.jobs[work.Owner] == job {
+			controller, job.Err = "volumetask", a.work(work, &job.Result)
+		}
+		if job.Running, job.Ended = false, a.process.LocalNow(); !a.process.Dead {
+			a.process.Wake(controller, types.NamespacedName{Namespace: work.Owner.Namespace, Name: work.Owner.Name})
+		}
+	})
+	return nil
+}
+
+func (a *agents) work(work volumetasks.Run, result *volumetasks.Result) (problem string) {
+	v, restores := work.Record.Volumes[0], work.Spec.Action == storagev1.Restore
+	old, next := placeOf(&v.Old), place{work.Record.Target.Host, v.Folder}
+	if work.Verb == volumetasks.Prepare && work.Spec.Action != storagev1.Backup {
+		at := slices.IndexFunc(work.Machines, func(name string) bool { return !a.instance(name).ControlPlane })
+		if at < 0 {
+			return "control planes have no room; add a worker with slipway scale"
+		}
+		next.host = work.Machines[at]
+	}
+	needsOld := work.Verb == volumetasks.RemoveOld || !restores && work.Verb != volumetasks.RemoveNew && work.Verb != volumetasks.Confirm
+	needsNext := next.host != "" && work.Verb != volumetasks.RemoveOld
+	*result = volumetasks.Result{Sizes: []int64{1 << 20}, Machine: next.host}
+	switch {
+	case needsOld && !a.instance(old.host).Running, needsNext && !a.instance(next.host).Running:
+		return "a machine does not answer"
+	case work.Verb == volumetasks.RemoveOld:
+		a.remove(old)
+	case work.Verb == volumetasks.RemoveNew:
+		a.remove(next)
+	case needsOld && a.folders[old] == nil, restores && a.saved < 0:
+		return "the data is missing"
+	case work.Verb == volumetasks.Prepare && restores:
+		result.From.ID = fmt.Sprint(a.saved)
+	case work.Verb == volumetasks.Prepare, cmp.Or(a.folders[next], &folder{}).complete:
+	case work.Verb == volumetasks.Publish:
+		a.saved, _ = strconv.Atoi(v.Backup)
+	case work.Spec.Action == storagev1.Backup:
+		result.Backups = []string{fmt.Sprint(a.folders[old].rows)}
+	case restores:
+		a.folders[next] = &folder{rows: a.saved, complete: true}
+	default:
+		a.folders[next] = &folder{rows: a.folders[old].rows, complete: work.Verb == volumetasks.LastPass}
+	}
+	return ""
+}
