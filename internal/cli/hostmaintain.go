@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inventory"
 	"github.com/slipway-project/slipway/internal/operations/localvolumes"
@@ -37,6 +38,7 @@ machine is neither repaired, updated nor replaced, and no new machine gets the H
 				v.Report("%s.", summary)
 			})
 			if err != nil {
+				p.finish(string(volumetasks.Reverting))
 				p.failed()
 				return err
 			}

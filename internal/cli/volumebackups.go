@@ -23,7 +23,7 @@ func (t *tool) volumeBackupCommand() *cobra.Command {
 		Long: `Save the changes of a claim, NAMESPACE/NAME, with restic, and verify them. First apply a policy with slipway apply -f.
 It also saves all volumes of the clusters in its namespace on a schedule. If they have a policy, add the fields there:
 
-    apiVersion: storage.slipway.dev/v1alpha1
+    apiVersion: ` + storagev1.GroupVersion.String() + `
     kind: VolumePolicy
     metadata: {name: volumes}
     spec:

@@ -35,6 +35,7 @@ func (t *tool) claimCommand(command *cobra.Command, run func(ctx context.Context
 		tasks.Report = p.showTask
 		lines, err := run(command.Context(), tasks, claim)
 		if err != nil {
+			p.finish(string(volumetasks.Reverting))
 			p.failed()
 			return err
 		}
@@ -107,7 +108,7 @@ and the other local claims of its Pods move with it.
 With this policy, for slipway apply -f, rollouts, scale-downs and rotations move volumes by themselves. Only one policy
 applies to a cluster, so if it has one for backups, add the field there:
 
-    apiVersion: storage.slipway.dev/v1alpha1
+    apiVersion: ` + storagev1.GroupVersion.String() + `
     kind: VolumePolicy
     metadata: {name: volumes}
     spec: {moveWithRollouts: true}`,

@@ -33,10 +33,10 @@ func TestVolumeFaults(t *testing.T) {
 	p.step("refusals", func(t *testing.T) { s.testRefusals(t, p) })
 	for _, victim := range []string{"controllers", "source", "target"} {
 		for _, step := range []volumetasks.Step{volumetasks.Copying, volumetasks.Stopping, volumetasks.Finishing, volumetasks.Starting, volumetasks.Cleaning} {
-			p.stage(victim+"-"+string(step), func(t *testing.T) { s.interruptMove(t, p, victim, step) })
+			p.step(victim+"-"+string(step), func(t *testing.T) { s.interruptMove(t, p, victim, step) })
 		}
 	}
-	p.stage("dead host", func(t *testing.T) { s.testDeadHost(t, p) })
+	p.step("dead host", func(t *testing.T) { s.testDeadHost(t, p) })
 }
 
 func (s shop) testRefusals(t *testing.T, p *hostPool) {

@@ -60,7 +60,7 @@ func (p *planner) decide() plan.Decision {
 	if held := precedence.Hold(precedence.VolumeTask, p.Cluster); held != nil {
 		return *held
 	}
-	actions := slices.Concat(p.writeNotes(), p.createKey(), p.requestSnapshot(), p.deleteTasks(), p.createTask(storagev1.Move), p.survey())
+	actions := slices.Concat(p.writeNotes(), p.requestSnapshot(), p.deleteTasks(), p.createTask(storagev1.Move), p.survey(), p.createKey())
 	if len(actions) == 0 && p.NewKey == "" {
 		actions = p.createTask(storagev1.Backup)
 	}
@@ -102,7 +102,7 @@ func (p *planner) createKey() []plan.Action {
 			Namespace: p.Cluster.Namespace, Name: volumetasks.KeyName(p.Cluster.Name),
 			Labels: map[string]string{clusterv1.ClusterNameLabel: p.Cluster.Name, clusterv1.ClusterctlMoveLabel: ""},
 		},
-		Immutable: new(true), Data: map[string][]byte{volumetasks.KeyEntry: []byte(p.NewKey)},
+		Type: clusterv1.ClusterSecretType, Immutable: new(true), Data: map[string][]byte{volumetasks.KeyEntry: []byte(p.NewKey)},
 	})}}
 }
 

@@ -44,10 +44,10 @@ func writeTree(from *bufio.Reader, work string, next io.Writer) error {
 	if !w.next.Entry.is(unix.S_IFDIR) || w.next.Entry.Path != "" {
 		return errInvalid
 	}
-	if err = cmp.Or(w.kept.Encode(message{Key: w.key}), w.write(w.top, true)); err == nil && !w.next.End {
-		err = errInvalid
+	if err := cmp.Or(w.kept.Encode(message{Key: w.key}), w.write(w.top, true)); err != nil || !w.next.End {
+		return cmp.Or(err, errInvalid)
 	}
-	return cmp.Or(w.err, err, w.accept(), kept.Flush())
+	return cmp.Or(w.accept(), kept.Flush())
 }
 
 // accept stores the next message, and reads another.
