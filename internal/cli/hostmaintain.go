@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-project/slipway/internal/model/volumetasks"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/inventory"
 	"github.com/slipway-project/slipway/internal/operations/localvolumes"
@@ -38,8 +37,7 @@ machine is neither repaired, updated nor replaced, and no new machine gets the H
 				v.Report("%s.", summary)
 			})
 			if err != nil {
-				p.finish(string(volumetasks.Reverting))
-				p.failed()
+				p.failTask()
 				return err
 			}
 		}

@@ -35,8 +35,7 @@ func (t *tool) claimCommand(command *cobra.Command, run func(ctx context.Context
 		tasks.Report = p.showTask
 		lines, err := run(command.Context(), tasks, claim)
 		if err != nil {
-			p.finish(string(volumetasks.Reverting))
-			p.failed()
+			p.failTask()
 			return err
 		}
 		p.done("")
@@ -77,6 +76,12 @@ func (p *progress) showTask(status storagev1.VolumeTaskStatus) {
 	if p.setDetail(detail); amount != "" {
 		p.setAmount(amount)
 	}
+}
+
+// failTask does not mark the step Reverting, which has succeeded.
+func (p *progress) failTask() {
+	p.failUnless(string(volumetasks.Reverting))
+	p.done("")
 }
 
 // taskCommand completes a command whose flags fill the spec of a task.

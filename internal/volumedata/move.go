@@ -7,9 +7,10 @@ import (
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
+	"fmt"
 	"net"
-	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/slipway-project/slipway/internal/model/volumes"
@@ -48,35 +49,39 @@ func (j *job) transfer(ctx context.Context, source, target access.Node, v volume
 	defer cancel()
 	last, seed := j.Verb == volumetasks.LastPass, make([]byte, ed25519.SeedSize)
 	_, _ = rand.Read(seed) // it never fails
-	ports, received := make(chan int, 1), make(chan error, 1)
+	var port atomic.Int64
+	starting, listens := context.WithCancel(ctx)
+	defer listens()
+	received := make(chan error, 1)
 	go func() {
 		_, err := j.run(ctx, target, session{
 			VolumeJob: protocol.VolumeJob{Verb: "receive", Folders: []string{v.Folder}, Last: last, Seed: seed, Address: target.Address},
 			onReport: func(report protocol.VolumeReport) {
-				if report.Port != 0 && len(ports) == 0 {
-					ports <- report.Port
+				if report.Port != 0 {
+					port.Store(int64(report.Port))
+					listens()
 				}
 			},
 		})
-		if received <- err; err != nil {
+		if received <- err; err != nil || port.Load() == 0 {
 			time.AfterFunc(time.Second, cancel) // the sender may have the better explanation
 		}
 	}()
-	send := protocol.VolumeJob{Verb: "send", Folders: []string{volumes.FolderOf(&v.Old)}, Last: last, Stopped: last, Seed: seed}
-	select {
-	case err := <-received: // without an error, an earlier process has completed the copy
-		return err
-	case port := <-ports:
-		send.Address = net.JoinHostPort(target.Address, strconv.Itoa(port))
-	}
-	sent, err := j.run(ctx, source, session{VolumeJob: send, onReport: func(report protocol.VolumeReport) { j.progress(before + report.Done) }})
+	sent, err := j.run(ctx, source, session{
+		VolumeJob: protocol.VolumeJob{Verb: "send", Folders: []string{volumes.FolderOf(&v.Old)}, Last: last, Stopped: last, Seed: seed},
+		onReport:  func(report protocol.VolumeReport) { j.progress(before + report.Done) },
+		address: func() string {
+			<-starting.Done()
+			return net.JoinHostPort(target.Address, fmt.Sprint(port.Load()))
+		},
+	})
 	if j.result.Sent += sent.Sent; err == nil {
 		return <-received
 	}
-	// The failure of one side breaks the connection of the other.
+	// The failure of one side breaks the connection of the other. A receiver succeeds without a port if an earlier process has completed the copy.
 	select {
 	case cause := <-received:
-		if cause != nil && (ctx.Err() != nil || !strings.Contains(cause.Error(), "the transfer was interrupted")) {
+		if port.Load() == 0 || cause != nil && (ctx.Err() != nil || !strings.Contains(cause.Error(), "the transfer was interrupted")) {
 			return cause
 		}
 	case <-time.After(2 * time.Second):

@@ -31,8 +31,9 @@ import (
 type session struct {
 	protocol.VolumeJob
 	repositories []*repository
-	// onReport may be nil.
+	// onReport and address may be nil. The agent starts while address waits.
 	onReport func(protocol.VolumeReport)
+	address  func() string
 }
 
 // machine refuses one of another cluster, which an edited record could name.
@@ -70,7 +71,15 @@ func (j *job) run(ctx context.Context, node access.Node, s session) (none protoc
 	defer abort(nil)
 	var result atomic.Pointer[protocol.VolumeReport]
 	routes := http.NewServeMux()
-	routes.HandleFunc(protocol.JobPath, func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(s.VolumeJob) })
+	routes.HandleFunc(protocol.JobPath, func(w http.ResponseWriter, _ *http.Request) {
+		work := s.VolumeJob
+		if s.address != nil {
+			work.Address = s.address()
+		}
+		if ctx.Err() == nil {
+			_ = json.NewEncoder(w).Encode(work)
+		}
+	})
 	routes.HandleFunc(protocol.ResticPath+"{architecture}", j.serveRestic)
 	routes.HandleFunc(protocol.ReportPath, func(_ http.ResponseWriter, r *http.Request) {
 		var report protocol.VolumeReport
