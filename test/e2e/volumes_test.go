@@ -166,5 +166,6 @@ func TestVolumeRollouts(t *testing.T) {
 		if got, err := next.exec(t, node, "stat -c '%u %a' "+folder+"/15/PG_VERSION"); strings.TrimSpace(got) != "65534 600" {
 			t.Errorf("the restored file has %q: %v", got, err)
 		}
+		m.mustSlipway("delete", "cluster", "next", "--wait=5m")
 	})
 }
