@@ -11,7 +11,8 @@ export GOWORK=off # go.work lists the root module and api/ only
 # Unlike go build, go run keeps the linked program in the build cache.
 CGO_ENABLED=0 go run -trimpath -exec cp sigs.k8s.io/controller-tools/cmd/controller-gen "$tool/controller-gen"
 CGO_ENABLED=0 go run -trimpath -exec cp ./bounds "$tool/bounds"
-packages='./core/...;./bootstrap/...;./controlplane/...;./addons/...;./ipam/...;./infrastructure/...;./hosts/...;./etcd/...;./maintenance/...;./storage/...;./runtime/...'
+packages='./core/...;./bootstrap/...;./controlplane/...;./addons/...;./ipam/...;./infrastructure/...'
+packages="$packages;./hosts/...;./etcd/...;./maintenance/...;./storage/...;./runtime/..."
 header="$tool/header.txt"
 echo '// SPDX-License-Identifier: Apache-2.0' >"$header"
 cd "$here/.."
