@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -16,6 +17,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
@@ -220,6 +223,20 @@ func FuzzRequests(f *testing.F) {
 		}
 		for name, content := range files {
 			w.expect(name, content)
+		}
+	})
+}
+
+func TestSilentMachineEndsItsJob(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		near, far := net.Pipe()
+		go func() { _, _ = io.Copy(io.Discard, far) }()
+		go func() {
+			_, _ = io.WriteString(far, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00")
+		}() // with empty settings
+		began := time.Now()
+		if serve(t.Context(), near, http.NotFoundHandler()); time.Since(began) != 40*time.Second {
+			t.Errorf("the job has ended after %s", time.Since(began))
 		}
 	})
 }

@@ -18,7 +18,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/net/http2"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
@@ -94,9 +93,7 @@ func (j *job) run(ctx context.Context, node access.Node, s session) (none protoc
 		routes.Handle(prefix, http.StripPrefix(prefix, served.handler(abort)))
 	}
 	err := j.Agent.Run(ctx, node, access.Call{Args: []string{"volume"}, Talk: func(connection net.Conn) {
-		defer context.AfterFunc(ctx, func() { _ = connection.Close() })()
-		server := &http2.Server{MaxConcurrentStreams: 16, MaxUploadBufferPerConnection: 8 << 20, ReadIdleTimeout: 10 * time.Second, PingTimeout: 30 * time.Second}
-		server.ServeConn(connection, &http2.ServeConnOpts{Context: ctx, Handler: routes, BaseConfig: &http.Server{ErrorLog: log.New(io.Discard, "", 0)}})
+		serve(ctx, connection, routes)
 		abort(fmt.Errorf("the connection to Machine %s was lost; check that it runs", node.Name))
 	}})
 	switch report := result.Load(); {
@@ -107,6 +104,43 @@ func (j *job) run(ctx context.Context, node access.Node, s session) (none protoc
 	}
 	return none, cmp.Or(context.Cause(ctx), fmt.Errorf("Machine %s: %w", node.Name, cmp.Or(err, io.ErrUnexpectedEOF)))
 }
+
+// serve returns when the connection is closed, or has been silent for 40 seconds.
+func serve(ctx context.Context, connection net.Conn, handler http.Handler) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	server := &http.Server{
+		Handler: handler, Protocols: &http.Protocols{}, ErrorLog: log.New(io.Discard, "", 0), BaseContext: func(net.Listener) context.Context { return ctx },
+		HTTP2: &http.HTTP2Config{
+			MaxConcurrentStreams: 16, MaxReceiveBufferPerConnection: 3 << 20, SendPingTimeout: 10 * time.Second, PingTimeout: 30 * time.Second,
+		},
+		ConnState: func(_ net.Conn, state http.ConnState) {
+			if state == http.StateClosed {
+				cancel()
+			}
+		},
+	}
+	server.Protocols.SetUnencryptedHTTP2(true)
+	_ = server.Serve(&onlyConnection{Conn: connection, done: ctx.Done()}) // it ends with net.ErrClosed
+}
+
+// onlyConnection is a listener.
+type onlyConnection struct {
+	net.Conn
+	done     <-chan struct{}
+	accepted bool
+}
+
+func (o *onlyConnection) Accept() (net.Conn, error) {
+	if o.accepted {
+		<-o.done
+		return nil, net.ErrClosed
+	}
+	o.accepted = true
+	return o.Conn, nil
+}
+
+func (o *onlyConnection) Addr() net.Addr { return o.LocalAddr() }
 
 func (o *Operator) serveRestic(w http.ResponseWriter, r *http.Request) {
 	architecture := r.PathValue("architecture")

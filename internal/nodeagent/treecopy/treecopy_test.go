@@ -69,7 +69,7 @@ func describe(t *testing.T, top string) (lines []string) {
 		}
 		target, _ := os.Readlink(path)
 		_, _ = unix.Lgetxattr(path, "user.a", value)
-		lines = append(lines, fmt.Sprintln(name, info.Mode(), stat.Uid, stat.Gid, info.ModTime(), first[stat.Ino], target, value, len(content),
+		lines = append(lines, fmt.Sprintln(name, info.Mode(), stat.Uid, stat.Gid, info.ModTime(), first[stat.Ino], target, string(value), len(content),
 			crc32.ChecksumIEEE(content)))
 		return err
 	}))
