@@ -17,7 +17,7 @@ func TestWithoutCoreLeavesClusterAPIAlone(t *testing.T) {
 	options := cli.ControllerOptions{Disabled: cli.Disabled{cli.PartCore}, InMemory: true, DefaultNetwork: true}
 	all := len(declarations()) - len(snapshotControllers(nil, cli.ControllerOptions{})) - len(restoreControllers(nil, cli.ControllerOptions{}))
 	all -= len(chartControllers(nil, nil, cli.ControllerOptions{})) + len(patchControllers(nil, nil, cli.ControllerOptions{}))
-	all -= len(updateControllers(nil, nil, nil, cli.ControllerOptions{}))
+	all -= len(updateControllers(nil, nil, nil, cli.ControllerOptions{})) + len(volumeControllers(nil, cli.ControllerOptions{}))
 	all -= len(extensionControllers(cli.ControllerOptions{})) - len(extensionControllers(options))
 	if got, want := len(enabledControllers(nil, nil, nil, options)), all-len(coreControllers())-4; got != want {
 		t.Errorf("%d of %d controllers, want %d: all except those of the core, the default network, add-ons, DNS and kubelet certificates", got, all, want)

@@ -10,9 +10,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
 )
 
 func TestGuessesGetWorkingAdvice(t *testing.T) {
@@ -40,13 +43,15 @@ func TestMessagesNameRealCommands(t *testing.T) {
 		for _, match := range commandInText.FindAllStringSubmatch(text, -1) {
 			match[1] = proseAfterCommand.ReplaceAllString(" "+match[1], "")
 			checked++
-			words, _, _ := strings.Cut(match[1], "%")
+			words, _, varies := strings.Cut(match[1], "%")
 			command, rest, _ := root.Find(Respell(root, strings.Fields(strings.TrimSuffix(words, "."))))
 			if word, _ := placeholder(command); command.HasSubCommands() && word == "" && len(rest) > 0 && rest[0][0] != '-' {
 				t.Errorf("%s: slipway%s: no such command", path, match[1])
 			}
 			for _, flag := range flagInText.FindAllStringSubmatch(match[1], -1) {
-				if flag[1] != "help" && command.Flags().Lookup(flag[1]) == nil {
+				has := func(c *cobra.Command) bool { return c.Flags().Lookup(flag[1]) != nil }
+				// The subcommand can be an argument of the message too.
+				if flag[1] != "help" && !has(command) && !(varies && len(rest) == 0 && slices.ContainsFunc(command.Commands(), has)) {
 					t.Errorf("%s: slipway%s: %s has no --%s", path, match[1], command.CommandPath(), flag[1])
 				}
 			}
