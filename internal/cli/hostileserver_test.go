@@ -25,6 +25,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
+	storagev1 "github.com/slipway-project/slipway/api/storage/v1alpha1"
 	"github.com/slipway-project/slipway/deploy"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -193,6 +194,9 @@ func (s *hostileServer) objects(r *http.Request, version string, parts []string)
 		}
 	}
 	object := s.object(kind)
+	if kind.Kind == storagev1.VolumeTaskKind { // commands follow an open task
+		object["status"] = map[string]any{"step": "Failed", "message": hostileText}
+	}
 	if r.Method == http.MethodPatch { // the result of the dry run
 		object["spec"] = map[string]any{hostileText: hostileText, "list": []any{hostileText, map[string]any{hostileText: hostileText}}}
 	}

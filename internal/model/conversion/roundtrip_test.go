@@ -194,8 +194,8 @@ func TestEachKindHasV1Beta1(t *testing.T) {
 	want := []string{
 		"HelmChartProxy", "HelmReleaseProxy", // the add-on provider has only v1alpha1
 		"EtcdSnapshotPolicy", "DevMachinePool", "DevMachinePoolTemplate", "HostCluster", "HostClusterTemplate", "HostMachine", "HostMachineTemplate", "Host",
-		"MaintenancePolicy", "VolumePolicy", "VolumeTask",
-		"ExtensionConfig",
+		"MaintenancePolicy",
+		"ExtensionConfig", "VolumePolicy", "VolumeTask",
 	}
 	if diff := cmp.Diff(want, without); diff != "" || len(forms) != len(crds)-len(without) {
 		t.Errorf("%d forms for %d CRDs; kinds without one: %s", len(forms), len(crds), diff)

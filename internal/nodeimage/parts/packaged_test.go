@@ -17,7 +17,7 @@ func TestPackagedParts(t *testing.T) {
 	for _, p := range parts {
 		names = append(names, p.Name)
 	}
-	for _, name := range []string{"pause", "imagestore", "network", "addons", "host", "coredns", "crictl"} {
+	for _, name := range []string{"pause", "imagestore", "network", "addons", "host", "coredns", "crictl", "restic"} {
 		if !slices.Contains(names, name) {
 			t.Errorf("packages lack %s: %q", name, names)
 		}
