@@ -133,7 +133,7 @@ func TestVolumesHoldWorkers(t *testing.T) {
 			s.expectHeld(t, machine, "raise the replicas", "!in place")
 			scale(1)
 			s.forceApply(t, rotationRequest)
-			s.expectHeld(t, machine, "copy it", "!in place")
+			s.expectHeld(t, machine, "move it", "!in place")
 			if err := s.Store.Delete(t.Context(), s.firstOf(kind).DeepCopy()); err != nil {
 				t.Fatal(err)
 			}

@@ -28,7 +28,7 @@ var alerting = map[diagnosis.Level][]string{
 		"Cluster/demo TopologyReconciled False ReconcileFailed", "Cluster/demo RotatingAuthorities True RotationBlocked",
 		"Cluster/demo RestoringEtcd True RestoreBlocked", "KubeadmControlPlane/demo Paused True Paused", "HostMachine/a SetAside True Crashed",
 		"KubeadmControlPlane/demo AddonsUpToDate False AddonImagesNotDelivered", "HelmReleaseProxy/shop Ready False HelmInstallOrUpgradeFailed",
-		"ClusterResourceSet/network ResourcesApplied False InvalidManifest",
+		"ClusterResourceSet/network ResourcesApplied False InvalidManifest", "Cluster/demo VolumeTasksProgressing False VolumeTaskBlocked",
 	},
 	diagnosis.Stalled: {
 		"Cluster/demo Available False NotAvailable", "Cluster/demo RollingOut True RollingOut", "Cluster/demo Remediating True Remediating",
@@ -41,7 +41,7 @@ var alerting = map[diagnosis.Level][]string{
 		"KubeadmControlPlane/demo EtcdSpaceLow True EtcdFull", "KubeadmControlPlane/demo CertificatesExpiring True CertificatesExpiring",
 		"KubeadmControlPlane/demo EtcdClusterHealthy False NotHealthy", "MachineHealthCheck/demo RemediationAllowed False TooManyUnhealthy",
 		"Cluster/demo EtcdSnapshotCurrent False SnapshotFailed", "Cluster/demo FieldsIgnored True FieldsIgnored",
-		"KubeadmControlPlane/demo ControlPlaneComponentsHealthy False NotHealthy",
+		"KubeadmControlPlane/demo ControlPlaneComponentsHealthy False NotHealthy", "Cluster/demo VolumeBackupsCurrent False VolumeBackupFailed",
 	},
 }
 
