@@ -52,10 +52,10 @@ func TestHosts(t *testing.T) {
 		p.mustSlipway("addons", "enable", "demo", "--load-balancer-addresses", p.network.SecondVirtualIP())
 		w.testCheck(t)
 	})
-	p.step("volumes", w.testVolumes)
 	p.step("runtime", func(t *testing.T) { w.testBareHost(t, second.Name) })
 	p.step("safe defaults", w.testSafeDefaultsOnHosts)
 	p.step("logs", w.testLogs)
 	p.step("etcd tools", w.testEtcdTools)
+	p.step("volumes", w.testVolumes)
 	p.deleteAndCompare("demo")
 }
