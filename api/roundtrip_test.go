@@ -160,8 +160,8 @@ func TestRoundTrip(t *testing.T) {
 			}
 		})
 	}
-	if kinds != 76 {
-		t.Errorf("%d kinds and lists are registered, want 76", kinds)
+	if kinds != 80 {
+		t.Errorf("%d kinds and lists are registered, want 80", kinds)
 	}
 }
 
