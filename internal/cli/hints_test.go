@@ -16,6 +16,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/slipway-project/slipway/internal/model/volumetasks"
 )
 
 func TestGuessesGetWorkingAdvice(t *testing.T) {
@@ -83,5 +85,16 @@ func forEachString(t *testing.T, folder string, visit func(path, text string)) {
 		return err
 	}); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// TestMessagesNameRealCommands cannot know the subcommands of these.
+func TestCommandsForClaimsParse(t *testing.T) {
+	for verb, flags := range map[string]string{"move": "", "cancel": " --revert", "restore": " --from 5e0c7a31 --overwrite"} {
+		arguments := strings.Fields(volumetasks.Command(verb, "team", "demo", "shop/data") + flags)
+		command, rest, err := Commands(Wiring{}).Find(arguments[1:])
+		if err != nil || command.Name() != verb || command.ParseFlags(rest) != nil {
+			t.Errorf("%q is no command", arguments)
+		}
 	}
 }
