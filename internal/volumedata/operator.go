@@ -110,7 +110,10 @@ func (j *job) work(ctx context.Context) error {
 		return j.prepare(ctx)
 	case volumetasks.Survey:
 		return j.survey(ctx)
-	case volumetasks.Confirm:
+	case volumetasks.ConfirmOld:
+		_, err := j.measure(ctx, j.Record.Source.Machine, j.oldFolders()...)
+		return err
+	case volumetasks.ConfirmNew:
 		_, err := j.measure(ctx, j.Record.Target.Machine, j.newFolders()...)
 		return err
 	case volumetasks.Publish:

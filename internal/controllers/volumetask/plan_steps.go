@@ -146,7 +146,12 @@ func (s *state) finish() *plan.Decision {
 
 func (s *state) start() *plan.Decision {
 	if s.spec.Revert && s.hasWayBack() {
-		return s.fail("it was reverted")
+		if unconfirmed := s.confirm(oldCopy); unconfirmed == nil {
+			return s.fail("it was reverted")
+		} else if !s.confirmationFailed(unconfirmed) {
+			return unconfirmed
+		}
+		return cmp.Or(s.attach(newCopy), s.startBarePods(), s.keepBoth("it cannot be reverted: "+s.Job.Err))
 	}
 	side := newCopy
 	if s.isBackup() {
@@ -189,8 +194,20 @@ func (s *state) confirmCopy() *plan.Decision {
 	if s.isBackup() || s.record.Pods > 0 {
 		return nil
 	}
-	run := volumetasks.Run{Verb: volumetasks.Confirm}
-	switch running := s.await(run, plan.Nothing, "checking the new copy"); {
+	return s.confirm(newCopy)
+}
+
+func (s *state) confirmationFailed(unconfirmed *plan.Decision) bool {
+	return len(unconfirmed.Actions) == 0 && !s.Job.Running
+}
+
+// confirm returns nil if the agent has just seen a copy, or if there never was one. Nodes and Pods stay ready for a while after their machine has died.
+func (s *state) confirm(of side) *plan.Decision {
+	if s.isBackup() || s.manifest(s.record.Volumes[0], of) == nil {
+		return nil
+	}
+	run := volumetasks.Run{Verb: map[side]volumetasks.Verb{oldCopy: volumetasks.ConfirmOld, newCopy: volumetasks.ConfirmNew}[of], Inputs: string(s.record.Step)}
+	switch running := s.await(run, plan.Nothing, fmt.Sprintf("checking the %s copy", of)); {
 	case running != nil:
 		return running
 	case s.Now.Sub(s.Job.Ended) > preparedFor:

@@ -113,3 +113,38 @@ func TestRecordsFromAnotherTime(t *testing.T) {
 		}
 	}
 }
+
+// In all cases both Nodes are ready, as they are for a while after a power cut.
+func TestOnlyAConfirmedCopyReplacesTheOther(t *testing.T) {
+	for _, test := range []struct {
+		step    volumetasks.Step
+		live    side
+		confirm volumetasks.Verb
+		then    string
+	}{
+		{volumetasks.Starting, newCopy, volumetasks.ConfirmOld, "Reverting"},
+		{volumetasks.Reverting, oldCopy, volumetasks.ConfirmOld, "removing the new copy"},
+		{volumetasks.Cleaning, newCopy, volumetasks.ConfirmNew, "removing the old copy"},
+	} {
+		s := snapshotWith(t, "Move", "Move, revert: true")
+		before := newState(s)
+		record, live := &before.record, &s.Workload.Value
+		record.Step, record.Switched, record.Target = test.step, true, volumetasks.Place{Machine: "b", Node: "b", Host: "b"}
+		record.Since, live.Pods, live.Volumes[0] = s.Now.Add(-2*startTimeout), nil, *before.manifest(record.Volumes[0], test.live)
+		for _, of := range []side{oldCopy, newCopy} {
+			keeper := before.manifest(record.Volumes[0], of)
+			keeper.Name, keeper.UID, keeper.Spec.PersistentVolumeReclaimPolicy = before.keeperName(record.Volumes[0], of), "k", "Retain"
+			if of != test.live {
+				live.Volumes = append(live.Volumes, *keeper)
+			}
+		}
+		s.Task.Annotations = map[string]string{volumetasks.RecordAnnotation: records.Encode(*record)}
+		expectPlan(t, s, string(test.confirm))
+		s.Job = volumetasks.Job{Verb: test.confirm, Inputs: string(test.step), Ended: s.Now}
+		expectPlan(t, s, test.then)
+		s.Job.Err = "no answer"
+		if got, _ := json.Marshal(Plan(s).Actions); !strings.Contains(string(got), "no answer; the unused copy stays") {
+			t.Errorf("%s: %s", test.step, got)
+		}
+	}
+}

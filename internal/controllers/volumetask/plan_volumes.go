@@ -34,6 +34,13 @@ const (
 	selectedNode = "local.path.provisioner/selected-node"
 )
 
+func (of side) other() side {
+	if of == newCopy {
+		return oldCopy
+	}
+	return newCopy
+}
+
 func (s *state) place(of side) volumetasks.Place {
 	if of == newCopy {
 		return s.record.Target
@@ -173,6 +180,13 @@ func (s *state) removeCopies(of side) *plan.Decision {
 				loss = patch.Takes
 			}
 			drop, handOver = append(drop, s.detach(keeper, "its folder is removed")...), append(handOver, patch)
+		}
+	}
+	if len(drop) > 0 && s.record.Switched && s.Job.Verb != verb {
+		if unconfirmed := s.confirm(of.other()); unconfirmed != nil && s.confirmationFailed(unconfirmed) && s.age() > startTimeout {
+			return s.keepBoth(fmt.Sprintf("the %s copy, which the claim uses, is not available: %s", of.other(), s.Job.Err))
+		} else if unconfirmed != nil {
+			return unconfirmed
 		}
 	}
 	if len(drop) == 0 || !s.isReady(s.place(of).Node) {

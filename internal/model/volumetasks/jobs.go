@@ -26,8 +26,9 @@ const (
 	Prepare   Verb = "prepare"
 	FirstPass Verb = "run the first pass"
 	LastPass  Verb = "run the last pass"
-	// Confirm looks at a new copy that no Pod proves.
-	Confirm Verb = "confirm the new copy"
+	// ConfirmOld and ConfirmNew look at a copy before the other one is given up.
+	ConfirmOld Verb = "confirm the old copy"
+	ConfirmNew Verb = "confirm the new copy"
 	// Publish verifies a backup, lists it, and applies the retention.
 	Publish   Verb = "publish the backup"
 	RemoveOld Verb = "remove the old copy"

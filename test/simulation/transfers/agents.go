@@ -75,8 +75,9 @@ func (a *agents) work(work volumetasks.Run, result *volumetasks.Result) (problem
 		}
 		next.host = work.Machines[at]
 	}
-	needsOld := work.Verb == volumetasks.RemoveOld || !restores && work.Verb != volumetasks.RemoveNew && work.Verb != volumetasks.Confirm
-	needsNext := next.host != "" && work.Verb != volumetasks.RemoveOld
+	onlyOld := work.Verb == volumetasks.RemoveOld || work.Verb == volumetasks.ConfirmOld
+	needsOld := onlyOld || !restores && work.Verb != volumetasks.RemoveNew && work.Verb != volumetasks.ConfirmNew
+	needsNext := next.host != "" && !onlyOld
 	*result = volumetasks.Result{Sizes: []int64{1 << 20}, Machine: next.host}
 	switch {
 	case needsOld && !a.instance(old.host).Running, needsNext && !a.instance(next.host).Running:
@@ -85,11 +86,11 @@ func (a *agents) work(work volumetasks.Run, result *volumetasks.Result) (problem
 		a.remove(old)
 	case work.Verb == volumetasks.RemoveNew:
 		a.remove(next)
-	case needsOld && a.folders[old] == nil, restores && a.saved < 0:
+	case needsOld && a.folders[old] == nil, work.Verb == volumetasks.ConfirmNew && a.folders[next] == nil, restores && a.saved < 0:
 		return "the data is missing"
 	case work.Verb == volumetasks.Prepare && restores:
 		result.From.ID = fmt.Sprint(a.saved)
-	case work.Verb == volumetasks.Prepare, cmp.Or(a.folders[next], &folder{}).complete:
+	case onlyOld, work.Verb == volumetasks.Prepare, cmp.Or(a.folders[next], &folder{}).complete:
 	case work.Verb == volumetasks.Publish:
 		a.saved, _ = strconv.Atoi(v.Backup)
 	case work.Spec.Action == storagev1.Backup:
