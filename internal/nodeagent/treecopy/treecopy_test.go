@@ -162,15 +162,18 @@ func TestLastPassSendsOnlyChanges(t *testing.T) {
 	must(t, err, file.Truncate(1<<40), os.WriteFile(source+"/still", bytes.Repeat([]byte("x"), 2*chunkSize), 0o600))
 	defer file.Close()
 	mapped, err := unix.Mmap(int(file.Fd()), 1<<39, blockSize, unix.PROT_WRITE, unix.MAP_SHARED)
-	must(t, err, unix.Setxattr(source+"/still", "user.a", []byte("kept"), 0))
+	must(t, err)
+	unsupported := unix.Setxattr(source+"/still", "user.a", []byte("kept"), 0) // by tmpfs before Linux 6.6
 	mapped[0] = 1
 	time.Sleep(2100 * time.Millisecond) // the files count as settled
 	first, err := pass(source, work, false, nil)
 	mapped[0] = 2 // this would change no time of the file without the sync
 	last, lastErr := pass(source, work, true, nil)
 	size, sizeErr := Size(work + "/" + Data)
-	_, attributeErr := unix.Getxattr(work+"/data/still", "user.a", nil)
-	if must(t, err, lastErr, sizeErr, attributeErr, unix.Munmap(mapped)); first != 2*chunkSize+blockSize || last != blockSize || size > 3*chunkSize {
+	if _, err := unix.Getxattr(work+"/data/still", "user.a", nil); !errors.Is(unsupported, unix.ENOTSUP) {
+		must(t, unsupported, err)
+	}
+	if must(t, err, lastErr, sizeErr, unix.Munmap(mapped)); first != 2*chunkSize+blockSize || last != blockSize || size > 3*chunkSize {
 		t.Errorf("the passes have sent %d and %d bytes, and the copy takes %d", first, last, size)
 	}
 }

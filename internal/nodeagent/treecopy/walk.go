@@ -161,6 +161,9 @@ func Settle(top string) (time.Time, error) {
 		return before, err
 	}
 	defer folder.Close()
+	if system := (unix.Statfs_t{}); unix.Statfs(top, &system) == nil && system.Type == unix.TMPFS_MAGIC { // its pages are never clean
+		return time.Unix(0, 0), nil
+	}
 	return before, unix.Syncfs(int(folder.Fd()))
 }
 
