@@ -138,7 +138,7 @@ func (m Manager) Grant(ctx context.Context, request Request, deliver func(user U
 	return nil
 }
 
-// UpdateRoles extends the roles of an earlier version to the kinds of this one. Without users it writes nothing.
+// UpdateRoles installs the roles of this version. Without users it writes nothing.
 func UpdateRoles(ctx context.Context, config *rest.Config) error {
 	return installRoles(ctx, config, false)
 }
@@ -182,7 +182,9 @@ func (m Manager) complete(ctx context.Context, user *User, account *corev1.Servi
 	if _, err := m.deleteBindings(ctx, user.Name); err != nil {
 		return "", err
 	}
-	for role, namespaces := range map[string][]string{editRole: user.Edit, adminRole: user.Admin, viewRole: user.View} {
+	for role, namespaces := range map[string][]string{
+		editRole: user.Edit, adminRole: user.Admin, viewRole: user.View, addedEditRole: user.Edit, addedViewRole: slices.Concat(user.Admin, user.View),
+	} {
 		for _, namespace := range namespaces {
 			if err := m.Client.Create(ctx, newBinding(user.Name, role, namespace)); err != nil {
 				return "", fmt.Errorf("give %s rights in namespace %s: %w", user.Name, namespace, err)

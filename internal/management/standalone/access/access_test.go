@@ -87,3 +87,12 @@ func TestUpdateNeitherGrantsNorRevokesWorkloadAccess(t *testing.T) {
 		}
 	}
 }
+
+func TestUpdateAddsNoGroupToBoundRoles(t *testing.T) {
+	for _, object := range sharedObjects(nil) {
+		added := object.GetName() == addedEditRole || object.GetName() == addedViewRole
+		if strings.Contains(fmt.Sprint(object), "storage.slipway.dev") != added {
+			t.Errorf("got %v", object)
+		}
+	}
+}

@@ -23,6 +23,8 @@ const (
 	earlierViewRole = "slipway-users-view"
 	// adminRole is viewRole for administrators of the workload clusters.
 	adminRole = "slipway-users-admin"
+	// addedEditRole and addedViewRole have the rights for addedGroups.
+	addedEditRole, addedViewRole = editRole + "-2", viewRole + "-2"
 	// kindsRole has the only rights outside namespaces: slipway plan reads the CRDs, and personal certificates need requests.
 	kindsRole = "slipway-users-kinds"
 	// usersGroup is the group that the API server gives all accounts in Namespace.
@@ -32,8 +34,11 @@ const (
 // clusterGroups also have the kinds of other providers. clusterctl's inventory is not among them.
 var clusterGroups = []string{
 	"cluster.x-k8s.io", "addons.cluster.x-k8s.io", "bootstrap.cluster.x-k8s.io", "controlplane.cluster.x-k8s.io", "infrastructure.cluster.x-k8s.io",
-	"ipam.cluster.x-k8s.io", "infrastructure.slipway.dev", "etcd.slipway.dev", "maintenance.slipway.dev", "storage.slipway.dev",
+	"ipam.cluster.x-k8s.io", "infrastructure.slipway.dev", "etcd.slipway.dev", "maintenance.slipway.dev",
 }
+
+// addedGroups have roles of their own, which only a grant binds. So an update widens no user's rights.
+var addedGroups = []string{"storage.slipway.dev"}
 
 // sharedObjects returns the objects that all users need. Kubernetes' roles edit and view do not fit: the first may
 // create tokens and Deployments, which slipway up runs as programs of providers.
@@ -66,6 +71,7 @@ func sharedObjects(earlier []rbacv1.PolicyRule) []client.Object {
 		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: earlierViewRole}, Rules: earlierView},
 		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: adminRole}, Rules: admin},
 		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: editRole}, Rules: edit},
+		addedRole(addedViewRole, read), addedRole(addedEditRole, slices.Concat(read, write)),
 		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: kindsRole}, Rules: kinds},
 		&rbacv1.ClusterRoleBinding{
 			ObjectMeta: metav1.ObjectMeta{Name: kindsRole}, RoleRef: clusterRole(kindsRole),
@@ -73,6 +79,12 @@ func sharedObjects(earlier []rbacv1.PolicyRule) []client.Object {
 		},
 	)
 	return append(objects, signerRights()...)
+}
+
+func addedRole(name string, verbs []string) *rbacv1.ClusterRole {
+	return &rbacv1.ClusterRole{
+		ObjectMeta: metav1.ObjectMeta{Name: name}, Rules: []rbacv1.PolicyRule{{APIGroups: addedGroups, Resources: []string{rbacv1.ResourceAll}, Verbs: verbs}},
+	}
 }
 
 // signerRights lets the controllers check that the sender of a request for a personal certificate still has access.
@@ -123,8 +135,12 @@ func newAccount(user string) *corev1.ServiceAccount {
 }
 
 func newBinding(user, role, namespace string) *rbacv1.RoleBinding {
+	name := "slipway-user-" + user
+	if role == addedEditRole || role == addedViewRole {
+		name += ":2" // no user's name has a colon
+	}
 	return &rbacv1.RoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "slipway-user-" + user, Labels: map[string]string{userLabel: user}},
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{userLabel: user}},
 		RoleRef:    clusterRole(role),
 		Subjects:   []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: Namespace, Name: user}},
 	}
