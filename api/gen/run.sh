@@ -12,7 +12,7 @@ export GOWORK=off # go.work lists the root module and api/ only
 CGO_ENABLED=0 go run -trimpath -exec cp sigs.k8s.io/controller-tools/cmd/controller-gen "$tool/controller-gen"
 CGO_ENABLED=0 go run -trimpath -exec cp ./bounds "$tool/bounds"
 packages='./core/...;./bootstrap/...;./controlplane/...;./addons/...;./ipam/...;./infrastructure/...'
-packages="$packages;./hosts/...;./etcd/...;./maintenance/...;./storage/...;./runtime/..."
+packages="$packages;./hosts/...;./etcd/...;./maintenance/...;./storage/...;./config/...;./runtime/..."
 header="$tool/header.txt"
 echo '// SPDX-License-Identifier: Apache-2.0' >"$header"
 cd "$here/.."

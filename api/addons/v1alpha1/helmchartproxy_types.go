@@ -73,7 +73,7 @@ type HelmChartProxySpec struct {
 	ReleaseSettings `json:",inline"`
 
 	// valuesTemplate is a Go template that writes the values as YAML. It can read .Cluster, .ControlPlane and .InfraCluster, and has the
-	// functions and limits of the templates in a ClusterClass.
+	// functions of the templates in a ClusterClass. With an expression, it can have up to 512 KiB.
 	// +optional
 	ValuesTemplate string `json:"valuesTemplate,omitempty"`
 }
