@@ -209,12 +209,13 @@ func (m *management) awaitCluster(namespace, name string, machines int) {
 // await repeats a check until it passes.
 func (m *management) await(check func() error) {
 	m.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
+	// Attempts start programs, and long waits need the processors for other work.
+	for began := time.Now(); ; time.Sleep(min(200*time.Millisecond+time.Since(began)/4, 2*time.Second)) {
 		err := check()
 		if err == nil {
 			return
 		}
-		if time.Now().After(deadline) {
+		if time.Since(began) > patience {
 			for _, cluster := range m.list("Cluster") {
 				m.Logf("%s", m.slipway("describe", "cluster", cluster.GetName(), "--namespace", cluster.GetNamespace()))
 			}

@@ -147,6 +147,7 @@ func eventually(t *testing.T, timeout time.Duration, goal string, problem func()
 	start := time.Now()
 	var last string
 	for deadline := start.Add(timeout); ; time.Sleep(250 * time.Millisecond) {
+		attempt := time.Now()
 		if last = problem(); last == "" {
 			logf(t, "%s: after %.1f s", goal, time.Since(start).Seconds())
 			return
@@ -154,6 +155,8 @@ func eventually(t *testing.T, timeout time.Duration, goal string, problem func()
 		if time.Now().After(deadline) {
 			t.Fatalf("%s: not within %s: %s", goal, timeout, last)
 		}
+		// Attempts that run kubectl would otherwise take a core from the work that they wait for.
+		time.Sleep(min(2*time.Since(attempt), time.Since(start)/10, time.Second))
 	}
 }
 
