@@ -28,6 +28,11 @@ func (j *job) measure(ctx context.Context, machine string, folders ...string) (p
 	return report, err
 }
 
+func (j *job) confirm(ctx context.Context, machine string, folders []string) error {
+	_, err := j.runOn(ctx, machine, session{VolumeJob: protocol.VolumeJob{Verb: "confirm", Folders: folders}})
+	return err
+}
+
 // prepare finds the problems of keys, stores and disks before anything changes.
 func (j *job) prepare(ctx context.Context) error {
 	if err := j.findSizes(ctx); err != nil || j.Spec.Action == storagev1.Backup {

@@ -111,11 +111,9 @@ func (j *job) work(ctx context.Context) error {
 	case volumetasks.Survey:
 		return j.survey(ctx)
 	case volumetasks.ConfirmOld:
-		_, err := j.measure(ctx, j.Record.Source.Machine, j.oldFolders()...)
-		return err
+		return j.confirm(ctx, j.Record.Source.Machine, j.oldFolders())
 	case volumetasks.ConfirmNew:
-		_, err := j.measure(ctx, j.Record.Target.Machine, j.newFolders()...)
-		return err
+		return j.confirm(ctx, j.Record.Target.Machine, j.newFolders())
 	case volumetasks.Publish:
 		return j.publish(ctx)
 	case volumetasks.RemoveOld:

@@ -27,7 +27,7 @@ const FailsCheck = "the repository fails its check"
 
 // VolumeJob is the work of one command.
 type VolumeJob struct {
-	// Verb is measure, send, receive, remove, backup, check, prune or restore.
+	// Verb is measure, confirm, send, receive, remove, backup, check, prune or restore.
 	Verb    string
 	Folders []string
 	// Last completes a copy. Stopped requires that no Pod has a folder mounted.

@@ -8,8 +8,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 
 	"golang.org/x/sys/unix"
 
@@ -29,6 +31,15 @@ func (s *session) measure(context.Context) error {
 	err := cmp.Or(os.MkdirAll(s.root+protocol.VolumeFolder, 0o700), unix.Statfs(s.root+protocol.VolumeFolder, &disk))
 	s.result.Free, s.result.Capacity = int64(disk.Bavail)*disk.Bsize, int64(disk.Blocks)*disk.Bsize
 	return err
+}
+
+func (s *session) confirm(context.Context) error {
+	for _, folder := range s.Folders {
+		if info, err := os.Lstat(folder); err != nil || !info.IsDir() {
+			return fmt.Errorf("the folder %s is missing; check that its disk is mounted", folder)
+		}
+	}
+	return nil
 }
 
 // checkUnused asks the kernel, because the containers of a Pod that was deleted by force may still run.
@@ -105,9 +116,41 @@ func (s *session) remove(ctx context.Context) error {
 			}
 			defer work.Close()
 		}
-		if err := errors.Join(os.RemoveAll(partial), os.RemoveAll(folder)); err != nil {
+		if err := errors.Join(removeAll(partial), removeAll(folder)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// removeAll removes many files at a time, because each can wait for the disk, as with the mount option discard.
+func removeAll(folder string) error {
+	if info, err := os.Lstat(folder); err == nil && info.IsDir() {
+		if root, err := os.OpenRoot(folder); err == nil {
+			defer root.Close()
+			removeFiles(root)
+		}
+	}
+	return os.RemoveAll(folder)
+}
+
+// removeFiles leaves the folders and all errors to os.RemoveAll.
+func removeFiles(root *os.Root) {
+	var workers sync.WaitGroup
+	files := make(chan string, 1024)
+	for range 32 {
+		workers.Go(func() {
+			for file := range files {
+				_ = root.Remove(file)
+			}
+		})
+	}
+	_ = fs.WalkDir(root.FS(), ".", func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Type().IsRegular() {
+			files <- path
+		}
+		return err
+	})
+	close(files)
+	workers.Wait()
 }
