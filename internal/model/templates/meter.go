@@ -11,6 +11,8 @@ import (
 const (
 	// MaxTextBytes limits a template, its output, and each string that it builds.
 	MaxTextBytes = 64 << 10
+	// maxValuesBytes limits the template and the output for a chart, which people copy whole from its values.yaml.
+	maxValuesBytes = 512 << 10
 	// maxNodes limits the nodes that one evaluation visits. A configuration of a thousand lines needs a few thousand.
 	maxNodes = 100_000
 	// maxSteps limits one evaluation with its functions.

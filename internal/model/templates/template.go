@@ -5,6 +5,7 @@ package templates
 import (
 	"errors"
 	"maps"
+	"regexp"
 	"strings"
 	"text/template"
 	"unicode"
@@ -17,7 +18,9 @@ type Template struct {
 	text   string
 	// general is true for templates of ParseGeneral.
 	general bool
-	meter   meter
+	// limit is that of the text and the output.
+	limit int
+	meter meter
 }
 
 // Parse parses a template. functions extend the functions of the language, and take time in proportion to their
@@ -27,26 +30,30 @@ func Parse(name, text string, functions map[string]func(a, b string) string) (*T
 	for name, call := range functions {
 		offered[name] = function{call: call, cost: linear}
 	}
-	t := &Template{text: text}
+	t := &Template{text: text, limit: MaxTextBytes}
 	return t.parse(template.New(name).Option("missingkey=error"), offered)
 }
 
 // ParseGeneral parses a template of a ClusterClass, which can use the functions of sprig. A missing map key evaluates to
 // nothing. The data may be secret: errors of the evaluation quote only the template.
 func ParseGeneral(name, text string) (*Template, error) {
-	t := &Template{text: text, general: true}
+	t := &Template{text: text, general: true, limit: MaxTextBytes}
 	return t.parse(template.New(name), generalFunctions())
 }
 
-// ParseGeneralExact is ParseGeneral with functions that never take a whole number for a float64.
+// ParseGeneralExact is ParseGeneral with functions that never take a whole number for a float64. It takes the long values of charts.
 func ParseGeneralExact(name, text string) (*Template, error) {
-	t := &Template{text: text, general: true}
+	t := &Template{text: text, general: true, limit: maxValuesBytes}
 	return t.parse(template.New(name), exactFunctions())
 }
 
 func (t *Template) parse(empty *template.Template, offered map[string]function) (*Template, error) {
-	if len(t.text) > MaxTextBytes {
-		return nil, limitError("it has %d bytes; the maximum is %d", len(t.text), MaxTextBytes)
+	if len(t.text) > t.limit {
+		return nil, limitError("it has %d bytes; the maximum is %d", len(t.text), t.limit)
+	}
+	// The parser is not metered, so the greater limit is only for plain text.
+	if len(t.text) > MaxTextBytes && actionBytes(t.text) > MaxTextBytes {
+		return nil, limitError("its expressions have more than %d bytes", MaxTextBytes)
 	}
 	// Wrapping hundreds of functions takes longer than most evaluations.
 	used := template.FuncMap{}
@@ -73,6 +80,13 @@ func (t *Template) parse(empty *template.Template, offered map[string]function) 
 	return t, nil
 }
 
+// actionPattern takes the braces in a string or a comment as a part of it.
+var actionPattern = regexp.MustCompile(`(?s)\{\{(/\*.*?\*/|"(\\.|[^"\\])*"|'(\\.|[^'\\])*'|\x60[^\x60]*\x60|.)*?(\}\}|$)`)
+
+func actionBytes(text string) int {
+	return len(text) - len(actionPattern.ReplaceAllLiteralString(text, ""))
+}
+
 // Execute evaluates the template. The error is a *LimitError if the template exceeds a limit.
 func (t *Template) Execute(data any) (string, error) { return t.ExecuteUntil(nil, data) }
 
@@ -84,7 +98,7 @@ func (t *Template) ExecuteUntil(cancel <-chan struct{}, data any) (string, error
 		return "", nil
 	}
 	defer t.meter.finish()
-	var out limitedBuffer
+	out := limitedBuffer{limit: t.limit}
 	err := t.Parsed.Execute(&out, data)
 	var limit *LimitError
 	switch {
@@ -104,12 +118,15 @@ func (t *Template) ExecuteUntil(cancel <-chan struct{}, data any) (string, error
 // Work returns the cost of the last evaluation in steps, for callers that limit many evaluations together.
 func (t *Template) Work() int { return t.meter.steps }
 
-// limitedBuffer is a strings.Builder that refuses to grow beyond MaxTextBytes.
-type limitedBuffer struct{ strings.Builder }
+// limitedBuffer is a strings.Builder that refuses to grow beyond a limit.
+type limitedBuffer struct {
+	strings.Builder
+	limit int
+}
 
 func (b *limitedBuffer) Write(p []byte) (int, error) {
-	if b.Len()+len(p) > MaxTextBytes {
-		return 0, limitError("it writes more than %d bytes", MaxTextBytes)
+	if b.Len()+len(p) > b.limit {
+		return 0, limitError("it writes more than %d bytes", b.limit)
 	}
 	return b.Builder.Write(p)
 }

@@ -112,3 +112,19 @@ func FuzzExecute(f *testing.F) {
 		}
 	})
 }
+
+func TestLongValuesOfCharts(t *testing.T) {
+	plain := strings.Repeat("# it's a comment\n", 12_000)
+	parsed, err := ParseGeneralExact("values", "a: {{ . }}\n"+plain+"b: {{ . }}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := parsed.Execute("x"); got != "a: x\n"+plain+"b: x" {
+		t.Errorf("got %d bytes: %v", len(got), err)
+	}
+	for _, text := range []string{strings.Repeat(plain, 3), `{{ print "}}"` + strings.Repeat(" 1", 40_000) + "}}"} {
+		if _, err := ParseGeneralExact("values", text); err == nil {
+			t.Errorf("%.20q is accepted", text)
+		}
+	}
+}
