@@ -116,7 +116,7 @@ func workloadWrites(s bindingState, r resource) (actions []plan.Action, unserved
 		object := r.content.Objects[i]
 		switch {
 		case lookup.UnknownKind:
-			if kind := object.GroupVersionKind().GroupKind().String(); !slices.Contains(unserved, kind) {
+			if kind := object.GetKind() + " in " + object.GetAPIVersion(); !slices.Contains(unserved, kind) {
 				unserved = append(unserved, kind)
 			}
 		case reconciles(r.set), lookup.Yields:

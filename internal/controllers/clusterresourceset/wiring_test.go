@@ -88,7 +88,7 @@ func TestBindingLifecycle(t *testing.T) {
 		return condition != nil && condition.Status == metav1.ConditionTrue
 	})
 	eventually.True(w, "the refused set reports the cause", says("a-refused", `namespaces "nowhere" not found`))
-	eventually.True(w, "the set with an unknown kind reports it", says("b-unserved", "does not serve Thing.example.org"))
+	eventually.True(w, "the set with an unknown kind reports it", says("b-unserved", "does not serve Thing in example.org/v1"))
 
 	binding := &addonsv1.ClusterResourceSetBinding{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo"}}
 	for _, set := range []*addonsv1.ClusterResourceSet{good, unserved} {
