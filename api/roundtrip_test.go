@@ -161,8 +161,8 @@ func TestRoundTrip(t *testing.T) {
 			}
 		})
 	}
-	if kinds != 80 {
-		t.Errorf("%d kinds and lists are registered, want 80", kinds)
+	if kinds != 82 {
+		t.Errorf("%d kinds and lists are registered, want 82", kinds)
 	}
 }
 

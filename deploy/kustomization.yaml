@@ -18,6 +18,7 @@ resources:
 - crds/cluster.x-k8s.io_machinepools.yaml
 - crds/cluster.x-k8s.io_machines.yaml
 - crds/cluster.x-k8s.io_machinesets.yaml
+- crds/config.slipway.dev_clustersettings.yaml
 - crds/controlplane.cluster.x-k8s.io_kubeadmcontrolplanes.yaml
 - crds/controlplane.cluster.x-k8s.io_kubeadmcontrolplanetemplates.yaml
 - crds/etcd.slipway.dev_etcdsnapshotpolicies.yaml

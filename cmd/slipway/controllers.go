@@ -27,6 +27,7 @@ import (
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
@@ -41,6 +42,7 @@ import (
 	"github.com/slipway-project/slipway/internal/controllers/cluster"
 	"github.com/slipway-project/slipway/internal/controllers/clusteraddons"
 	"github.com/slipway-project/slipway/internal/controllers/clusterclass"
+	"github.com/slipway-project/slipway/internal/controllers/clusterprograms"
 	"github.com/slipway-project/slipway/internal/controllers/clusterresourceset"
 	"github.com/slipway-project/slipway/internal/controllers/clustertopology"
 	"github.com/slipway-project/slipway/internal/controllers/defaultnetwork"
@@ -90,7 +92,7 @@ func newScheme() (*runtime.Scheme, error) {
 		helmv1.AddToScheme,
 		scheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme,
 		hostsv1.AddToScheme, etcdv1.AddToScheme, runtimev1.AddToScheme,
-		maintenancev1.AddToScheme, storagev1.AddToScheme,
+		maintenancev1.AddToScheme, configv1.AddToScheme, storagev1.AddToScheme,
 	} {
 		if err := add(known); err != nil {
 			return nil, fmt.Errorf("make scheme: %w", err)
@@ -168,6 +170,9 @@ func enabledControllers(docker *containers.Connector, fleet *clusters.Server, ma
 		enabled = append(coreControllers(), register(kubeletcertificates.Controller()), register(clusteraddons.Controller())) // simulated clusters have no kubelets
 		enabled = append(enabled, register(dnsspread.Controller()))
 	}
+	if withCore && !options.Disabled.Has(partSettings) {
+		enabled = append(enabled, settingsControllers(false)...)
+	}
 	if withDocker {
 		enabled = append(enabled, dockerControllers(docker)...)
 	} else {
@@ -198,6 +203,7 @@ func declarations() []engine.Declaration {
 	all = append(all, updateControllers(nil, nil, nil, cli.ControllerOptions{})...)
 	all = append(all, volumeControllers(nil, cli.ControllerOptions{})...)
 	all = append(all, extensionControllers(cli.ControllerOptions{})...)
+	all = append(all, register(clusterprograms.Controller(nil, true)))
 	declared := make([]engine.Declaration, len(all))
 	for i, registered := range all {
 		declared[i] = registered.declaration
@@ -270,7 +276,7 @@ func runControllers(ctx context.Context, options cli.ControllerOptions) error {
 	}
 	err = errors.Join(addConversion(mgr, options), addProbe(mgr, docker, options), addStateMetrics(mgr, e, sharding, options), reportReady(mgr, options.Ready),
 		addSigner(mgr, options), addExtensions(ctx, mgr, e, operators, options), addDelivery(mgr, operators, restoring.Machines, options),
-		addLogs(mgr, restoring.Machines, options), addCharts(ctx, e, operators, options))
+		addLogs(mgr, restoring.Machines, options), addCharts(ctx, e, operators, options), addBuilds(ctx, e, operators, docker, options))
 	if err != nil {
 		return err
 	}
@@ -283,7 +289,7 @@ func newCheckedManager(ctx context.Context, known *runtime.Scheme, options *cli.
 	if err != nil {
 		return nil, err
 	}
-	if err := disableMissingMaintenance(ctx, known, options); err != nil {
+	if err := cmp.Or(disableMissingMaintenance(ctx, known, options), disableMissingSettings(ctx, known, options)); err != nil {
 		return nil, err
 	}
 	if err := cmp.Or(disableMissingCharts(ctx, known, options), disableMissingVolumes(ctx, known, options)); err != nil {

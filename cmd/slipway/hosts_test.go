@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
@@ -35,7 +36,7 @@ func TestInstallationWithoutHosts(t *testing.T) {
 			role.Rules = slices.DeleteFunc(role.Rules, func(rule rbacv1.PolicyRule) bool {
 				return slices.Equal(rule.APIGroups, []string{hostsv1.GroupVersion.Group}) || slices.Contains(rule.APIGroups, etcdv1.GroupVersion.Group) ||
 					slices.Contains(rule.APIGroups, runtimev1.GroupVersion.Group) || slices.Contains(rule.APIGroups, maintenancev1.GroupVersion.Group) ||
-					slices.Contains(rule.APIGroups, storagev1.GroupVersion.Group)
+					slices.Contains(rule.APIGroups, storagev1.GroupVersion.Group) || slices.Contains(rule.APIGroups, configv1.GroupVersion.Group)
 			})
 		}
 	}

@@ -51,6 +51,9 @@ func objectsFor(installation cli.Installation) ([]client.Object, error) {
 	if installation.Conversion != nil {
 		objects = append(objects, installation.Conversion.Configuration(crds))
 	}
+	if endpoint := installation.Conversion; endpoint != nil && endpoint.URL != "" && len(endpoint.CABundle) > 0 {
+		objects = append(objects, endpoint.Defaults())
+	}
 	access, err := rbacObjects()
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -21,7 +22,8 @@ import (
 // simulatedControllers returns the controllers that need no real infrastructure. Each simulation gets its own, because some remember earlier reads.
 func simulatedControllers() []simulate.Controller {
 	fresh := func() []registeredController {
-		return append(coreControllers(), register(defaultnetwork.Controller()), register(pools.DockerController()), register(pools.DevController()),
+		return append(slices.Concat(coreControllers(), settingsControllers(true)),
+			register(defaultnetwork.Controller()), register(pools.DockerController()), register(pools.DevController()),
 			register(maintenancepolicy.Controller(nil)),
 			register(machineupdate.Controller(simulate.Nodes{})))
 	}

@@ -19,6 +19,7 @@ import (
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/cli"
@@ -137,7 +138,8 @@ func neededRights(known *runtime.Scheme, options cli.ControllerOptions) ([]autho
 		if rule.APIGroups[0] == hostsv1.GroupVersion.Group && options.Disabled.Has(cli.PartHosts) {
 			continue
 		}
-		if rule.APIGroups[0] == maintenancev1.GroupVersion.Group && options.Disabled.Has(partMaintenance) {
+		if rule.APIGroups[0] == maintenancev1.GroupVersion.Group && options.Disabled.Has(partMaintenance) ||
+			rule.APIGroups[0] == configv1.GroupVersion.Group && options.Disabled.Has(partSettings) {
 			continue
 		}
 		for _, resource := range rule.Resources {

@@ -11,6 +11,7 @@ import (
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
 	"github.com/slipway-project/slipway/internal/cli"
 	"github.com/slipway-project/slipway/internal/engine/gates"
+	"github.com/slipway-project/slipway/internal/model/settings"
 )
 
 // partMaintenance is switched off by disableMissingMaintenance only.
@@ -21,9 +22,12 @@ func disableMissingMaintenance(ctx context.Context, known *runtime.Scheme, optio
 }
 
 // unavailableKinds returns the kinds of optional inputs that the installation lacks.
-func unavailableKinds(options cli.ControllerOptions) []schema.GroupKind {
+func unavailableKinds(options cli.ControllerOptions) (kinds []schema.GroupKind) {
 	if options.Disabled.Has(partMaintenance) {
-		return []schema.GroupKind{gates.Kind}
+		kinds = append(kinds, gates.Kind)
 	}
-	return nil
+	if options.Disabled.Has(partSettings) {
+		kinds = append(kinds, settings.Kind.GroupKind())
+	}
+	return kinds
 }

@@ -402,7 +402,7 @@ spec:
               valuesTemplate:
                 description: |-
                   valuesTemplate is a Go template that writes the values as YAML. It can read .Cluster, .ControlPlane and .InfraCluster, and has the
-                  functions and limits of the templates in a ClusterClass.
+                  functions of the templates in a ClusterClass. With an expression, it can have up to 512 KiB.
                 type: string
               version:
                 description: |-

@@ -272,7 +272,7 @@ spec:
               selector:
                 description: |-
                   selector selects MachineSets and Machines by their labels. It must match the labels of the template. If it is
-                  empty, the controller uses the labels that it sets itself.
+                  empty, the controller uses the labels that it sets itself, and only these can be added later.
                 properties:
                   matchExpressions:
                     description: matchExpressions is a list of label selector requirements.
@@ -341,12 +341,16 @@ spec:
                     || e.values.all(v, !format.labelValue().validate(v).hasValue()))))
                 - message: 'selector cannot be changed: make another MachineDeployment
                     with the selector you want, then delete this one'
-                  rule: self == oldSelf || has(oldSelf.matchLabels) && oldSelf.matchLabels.all(k,
-                    has(self.matchLabels) && k in self.matchLabels || k in ['cluster.x-k8s.io/cluster-name',
-                    'cluster.x-k8s.io/deployment-name']) && (!has(self.matchLabels)
-                    || self.matchLabels.all(k, k in oldSelf.matchLabels && self.matchLabels[k]
-                    == oldSelf.matchLabels[k])) && has(self.matchExpressions) == has(oldSelf.matchExpressions)
-                    && (!has(self.matchExpressions) || self.matchExpressions == oldSelf.matchExpressions)
+                  rule: self == oldSelf || (!has(oldSelf.matchLabels) || oldSelf.matchLabels.size()
+                    == 0) && !has(oldSelf.matchExpressions) && !has(self.matchExpressions)
+                    && has(self.matchLabels) && self.matchLabels.all(k, k in ['cluster.x-k8s.io/cluster-name',
+                    'cluster.x-k8s.io/deployment-name']) || has(oldSelf.matchLabels)
+                    && oldSelf.matchLabels.all(k, has(self.matchLabels) && k in self.matchLabels
+                    || k in ['cluster.x-k8s.io/cluster-name', 'cluster.x-k8s.io/deployment-name'])
+                    && (!has(self.matchLabels) || self.matchLabels.all(k, k in oldSelf.matchLabels
+                    && self.matchLabels[k] == oldSelf.matchLabels[k])) && has(self.matchExpressions)
+                    == has(oldSelf.matchExpressions) && (!has(self.matchExpressions)
+                    || self.matchExpressions == oldSelf.matchExpressions)
               template:
                 description: template is the template for new Machines.
                 properties:

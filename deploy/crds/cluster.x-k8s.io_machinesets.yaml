@@ -222,10 +222,13 @@ spec:
                     || e.values.all(v, !format.labelValue().validate(v).hasValue()))))
                 - message: 'selector cannot be changed: make another MachineSet with
                     the selector you want, then delete this one'
-                  rule: self == oldSelf || has(oldSelf.matchLabels) && oldSelf.matchLabels.all(k,
-                    k == 'cluster.x-k8s.io/set-name') && !has(oldSelf.matchExpressions)
-                    && (!has(self.matchLabels) || self.matchLabels.size() == 0) &&
-                    !has(self.matchExpressions)
+                  rule: self == oldSelf || (!has(oldSelf.matchLabels) || oldSelf.matchLabels.size()
+                    == 0) && !has(oldSelf.matchExpressions) && !has(self.matchExpressions)
+                    && has(self.matchLabels) && self.matchLabels.all(k, k in ['cluster.x-k8s.io/cluster-name',
+                    'cluster.x-k8s.io/set-name']) || has(oldSelf.matchLabels) && oldSelf.matchLabels.all(k,
+                    k in ['cluster.x-k8s.io/cluster-name', 'cluster.x-k8s.io/set-name'])
+                    && !has(oldSelf.matchExpressions) && (!has(self.matchLabels) ||
+                    self.matchLabels.size() == 0) && !has(self.matchExpressions)
               template:
                 description: template is the template for new Machines.
                 properties:

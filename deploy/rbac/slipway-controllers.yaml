@@ -62,6 +62,7 @@ rules:
   resources:
   - clusterresourcesets
   verbs:
+  - create
   - get
   - list
   - patch
@@ -168,12 +169,14 @@ rules:
   resources:
   - kubeadmconfigtemplates
   verbs:
+  - create
   - get
 - apiGroups:
   - cluster.x-k8s.io
   resources:
   - clusterclasses
   verbs:
+  - create
   - get
   - list
   - patch
@@ -335,6 +338,27 @@ rules:
   verbs:
   - patch
 - apiGroups:
+  - config.slipway.dev
+  resources:
+  - clustersettings
+  verbs:
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - config.slipway.dev
+  resources:
+  - clustersettings/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - config.slipway.dev
+  resources:
+  - clustersettings/status
+  verbs:
+  - patch
+- apiGroups:
   - controlplane.cluster.x-k8s.io
   resources:
   - '*'
@@ -366,6 +390,13 @@ rules:
   - kubeadmcontrolplanes/status
   verbs:
   - patch
+- apiGroups:
+  - controlplane.cluster.x-k8s.io
+  resources:
+  - kubeadmcontrolplanetemplates
+  verbs:
+  - create
+  - get
 - apiGroups:
   - etcd.slipway.dev
   resources:
@@ -416,6 +447,13 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - devclustertemplates
+  verbs:
+  - create
+  - get
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
   - devmachinepools
   verbs:
   - get
@@ -462,6 +500,7 @@ rules:
   resources:
   - devmachinetemplates
   verbs:
+  - create
   - get
   - list
   - watch
@@ -498,6 +537,13 @@ rules:
   - dockerclusters/status
   verbs:
   - patch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - dockerclustertemplates
+  verbs:
+  - create
+  - get
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
@@ -547,6 +593,7 @@ rules:
   resources:
   - dockermachinetemplates
   verbs:
+  - create
   - get
   - list
   - watch
@@ -806,6 +853,7 @@ rules:
   - machinepools.cluster.x-k8s.io
   - machines.cluster.x-k8s.io
   - machinesets.cluster.x-k8s.io
+  - clustersettings.config.slipway.dev
   - kubeadmcontrolplanes.controlplane.cluster.x-k8s.io
   - kubeadmcontrolplanetemplates.controlplane.cluster.x-k8s.io
   - etcdsnapshotpolicies.etcd.slipway.dev
@@ -1888,10 +1936,11 @@ spec:
       resources:
       - clusters
   validations:
-  - expression: object.metadata.?annotations[?"slipway.dev/queue-upgrades"].orValue("")
-      != "false" || !object.metadata.annotations[?"runtime.cluster.x-k8s.io/pending-hooks"].orValue("").contains("AfterClusterUpgrade")
+  - expression: 'object.metadata.?annotations[?"slipway.dev/queue-upgrades"].orValue(object.metadata.?annotations[?"slipway.dev/applied-settings"].orValue("").contains("behavior=ClusterAPI
+      ") ? "false" : "") != "false" || !object.metadata.annotations[?"runtime.cluster.x-k8s.io/pending-hooks"].orValue("").contains("AfterClusterUpgrade")'
     message: 'the last upgrade continues, or its "AfterClusterUpgrade" hook is still
-      blocking: change spec.topology.version later, or remove the annotation slipway.dev/queue-upgrades'
+      blocking: change spec.topology.version later, or set the annotation slipway.dev/queue-upgrades
+      to true'
   - expression: size(variables.unreachable) == 0
     message: the control plane cannot reach spec.topology.version
     messageExpression: 'string([variables.unreachable[0]].map(x, "spec.topology.version
@@ -2060,7 +2109,8 @@ spec:
       == "False" && c.observedGeneration == params.metadata.generation))) && !has(object.metadata.deletionTimestamp)
       && !dyn(object.spec).?paused.orValue(false) && !object.metadata.?annotations[?"cluster.x-k8s.io/paused"].hasValue()
       && (params.metadata.?annotations[?"slipway.dev/strict"].orValue("") == "true"
-      || request.?options.?fieldManager.orValue("") in ["kubectl-edit", "kubectl-patch"])'
+      || object.metadata.?annotations[?"slipway.dev/applied-settings"].orValue("").contains("behavior=ClusterAPI
+      ") || request.?options.?fieldManager.orValue("") in ["kubectl-edit", "kubectl-patch"])'
     name: changed
   matchConstraints:
     resourceRules:
@@ -2230,7 +2280,8 @@ spec:
       == "False" && c.observedGeneration == params.metadata.generation))) && !has(object.metadata.deletionTimestamp)
       && !dyn(object.spec).?paused.orValue(false) && !object.metadata.?annotations[?"cluster.x-k8s.io/paused"].hasValue()
       && !(params.metadata.?annotations[?"slipway.dev/strict"].orValue("") == "true"
-      || request.?options.?fieldManager.orValue("") in ["kubectl-edit", "kubectl-patch"])'
+      || object.metadata.?annotations[?"slipway.dev/applied-settings"].orValue("").contains("behavior=ClusterAPI
+      ") || request.?options.?fieldManager.orValue("") in ["kubectl-edit", "kubectl-patch"])'
     name: changed
   matchConstraints:
     resourceRules:
@@ -2544,34 +2595,34 @@ spec:
   - expression: variables.changed.filter(k, k in variables.table)
     name: known
   - expression: variables.changed.filter(k, !(k in variables.table) && !(k in ["slipway.dev/move",
-      "slipway.dev/origin", "slipway.dev/v1beta1-fields", "slipway.dev/addons-report",
-      "slipway.dev/allowed-step", "slipway.dev/allowed-upgrade", "slipway.dev/authority-rotation",
-      "slipway.dev/class-revision", "slipway.dev/class-revision-done", "slipway.dev/etcd-restore",
-      "etcd.slipway.dev/snapshots", "slipway.dev/images", "slipway.dev/moves", "slipway.dev/provided-addresses",
-      "slipway.dev/variables", "maintenance.slipway.dev/patched-to", "slipway.dev/kinds-in-use",
-      "slipway.dev/revisions", "slipway.dev/open-wave", "slipway.dev/not-applied",
-      "slipway.dev/resolved-chart", "slipway.dev/helm-release", "slipway.dev/in-wave",
-      "slipway.dev/values-template", "slipway.dev/last-cluster", "slipway.dev/hold-join",
-      "slipway.dev/etcd-care", "slipway.dev/initialized", "slipway.dev/patch-rules",
-      "slipway.dev/patch-annotations", "slipway.dev/certificates-renewed", "slipway.dev/delivered",
-      "slipway.dev/failover-agent", "slipway.dev/host-care", "slipway.dev/in-place-update",
-      "slipway.dev/local-volumes", "storage.slipway.dev/volumes", "slipway.dev/part-repair",
-      "slipway.dev/rebooted", "slipway.dev/repair-attempt", "slipway.dev/staged-programs",
-      "slipway.dev/update-ended", "slipway.dev/restored-etcd", "slipway.dev/outdated-authorities",
-      "slipway.dev/topology-replicas", "slipway.dev/in-place-rollout", "maintenance.slipway.dev/aged",
-      "slipway.dev/rollout-after", "slipway.dev/replicas-without-owner", "slipway.dev/next-machine",
-      "slipway.dev/management-id", "slipway.dev/addon-images", "slipway.dev/bootstrap-secret",
-      "slipway.dev/failure-domain", "slipway.dev/kubernetes-version", "slipway.dev/outdated",
-      "slipway.dev/updated-to-image", "slipway.dev/changed-at", "slipway.dev/replaces",
-      "slipway.dev/spec-hash", "slipway.dev/template-revision", "slipway.dev/bootstrap-token",
-      "slipway.dev/ignored-fields", "slipway.dev/release-inputs", "slipway.dev/kept-for-data",
-      "storage.slipway.dev/last-task", "storage.slipway.dev/copy-of", "storage.slipway.dev/switched",
-      "storage.slipway.dev/progress", "slipway.dev/expires", "slipway.dev/built-in",
-      "slipway.dev/certificates-expire", "slipway.dev/kinds", "slipway.dev/unfinished",
-      "slipway.dev/loopback-port", "slipway.dev/overrides", "slipway.dev/provider-state",
-      "slipway.dev/settings", "slipway.dev/nodes-version", "slipway.dev/program",
-      "slipway.dev/cordoned-for-update", "slipway.dev/scale-down-held", "slipway.dev/addon-revision",
-      "slipway.dev/spread-attempts"]))
+      "slipway.dev/origin", "slipway.dev/v1beta1-fields", "slipway.dev/applied-settings",
+      "slipway.dev/addons-report", "slipway.dev/allowed-step", "slipway.dev/allowed-upgrade",
+      "slipway.dev/authority-rotation", "slipway.dev/class-revision", "slipway.dev/class-revision-done",
+      "slipway.dev/etcd-restore", "etcd.slipway.dev/snapshots", "slipway.dev/images",
+      "slipway.dev/moves", "slipway.dev/provided-addresses", "slipway.dev/variables",
+      "maintenance.slipway.dev/patched-to", "slipway.dev/kinds-in-use", "slipway.dev/revisions",
+      "slipway.dev/open-wave", "slipway.dev/not-applied", "slipway.dev/resolved-chart",
+      "slipway.dev/helm-release", "slipway.dev/in-wave", "slipway.dev/values-template",
+      "slipway.dev/last-cluster", "slipway.dev/hold-join", "slipway.dev/etcd-care",
+      "slipway.dev/initialized", "slipway.dev/patch-rules", "slipway.dev/patch-annotations",
+      "slipway.dev/certificates-renewed", "slipway.dev/delivered", "slipway.dev/failover-agent",
+      "slipway.dev/host-care", "slipway.dev/in-place-update", "slipway.dev/local-volumes",
+      "storage.slipway.dev/volumes", "slipway.dev/part-repair", "slipway.dev/rebooted",
+      "slipway.dev/repair-attempt", "slipway.dev/staged-programs", "slipway.dev/update-ended",
+      "slipway.dev/restored-etcd", "slipway.dev/outdated-authorities", "slipway.dev/topology-replicas",
+      "slipway.dev/in-place-rollout", "maintenance.slipway.dev/aged", "slipway.dev/rollout-after",
+      "slipway.dev/replicas-without-owner", "slipway.dev/next-machine", "slipway.dev/management-id",
+      "slipway.dev/addon-images", "slipway.dev/bootstrap-secret", "slipway.dev/failure-domain",
+      "slipway.dev/kubernetes-version", "slipway.dev/outdated", "slipway.dev/updated-to-image",
+      "slipway.dev/changed-at", "slipway.dev/replaces", "slipway.dev/spec-hash", "slipway.dev/template-revision",
+      "slipway.dev/bootstrap-token", "slipway.dev/ignored-fields", "slipway.dev/release-inputs",
+      "slipway.dev/kept-for-data", "storage.slipway.dev/last-task", "storage.slipway.dev/copy-of",
+      "storage.slipway.dev/switched", "storage.slipway.dev/progress", "slipway.dev/expires",
+      "slipway.dev/built-in", "slipway.dev/certificates-expire", "slipway.dev/kinds",
+      "slipway.dev/unfinished", "slipway.dev/loopback-port", "slipway.dev/overrides",
+      "slipway.dev/provider-state", "slipway.dev/settings", "slipway.dev/nodes-version",
+      "slipway.dev/program", "slipway.dev/cordoned-for-update", "slipway.dev/scale-down-held",
+      "slipway.dev/addon-revision", "slipway.dev/spread-attempts"]))
     name: unknown
 ---
 apiVersion: admissionregistration.k8s.io/v1

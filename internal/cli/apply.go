@@ -52,7 +52,7 @@ missing in the files stay.`,
   slipway apply -f clusters/ --yes --fail-if-blocked --wait=30m`,
 		Args: noArguments,
 		RunE: func(command *cobra.Command, _ []string) error {
-			if len(flags.files) == 0 {
+			if flags.hasNoFiles() {
 				return operations.UsageErrorf("slipway apply needs a file: -f FILE")
 			}
 			if flags.wait < 0 || flags.timeout < 0 {
@@ -73,7 +73,7 @@ missing in the files stay.`,
 }
 
 func (t *tool) applyFiles(ctx context.Context, in io.Reader, flags applyFlags) error {
-	objects, remarks, err := readFiles(in, flags.files)
+	objects, remarks, err := flags.read(in)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
@@ -27,9 +28,10 @@ type argumentKind struct {
 var (
 	clusterArgument = &argumentKind{clusterv1.GroupVersion.Group, []string{"cluster", "clusters", "cl"}}
 	classArgument   = &argumentKind{clusterv1.GroupVersion.Group, []string{"clusterclass", "clusterclasses", "cc", "class", "classes"}}
+	chartArgument   = &argumentKind{helmv1.GroupVersion.Group, []string{"helmchartproxy", "helmchartproxies", "chart", "charts"}}
 
 	argumentKinds = []*argumentKind{
-		clusterArgument, classArgument,
+		clusterArgument, classArgument, chartArgument,
 		{clusterv1.GroupVersion.Group, []string{"machine", "machines", "ma"}},
 		{clusterv1.GroupVersion.Group, []string{"machineset", "machinesets", "ms"}},
 		{clusterv1.GroupVersion.Group, []string{"machinedeployment", "machinedeployments", "md"}},

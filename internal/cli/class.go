@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/builtin"
 	"github.com/slipway-project/slipway/internal/operations/creation"
 )
 
@@ -24,7 +26,7 @@ type classFlags struct {
 
 func (f *classFlags) addFlags(command *cobra.Command) {
 	flags := command.Flags()
-	flags.StringVar(&f.class, "class", "", "ClusterClass that describes the cluster: NAME or NAMESPACE/NAME")
+	flags.StringVar(&f.class, "class", "", "ClusterClass that describes the cluster: NAME or NAMESPACE/NAME; built in: "+strings.Join(builtin.Names, ", "))
 	flags.StringArrayVar(&f.Values, "set", nil, "value of a variable of the class, such as cpu=4 or limits.pods=200; may be repeated")
 	flags.StringToIntVar(&f.Workers, "workers", nil, "number of worker machines by their class, such as small=3,large=1")
 	flags.StringToIntVar(&f.Pools, "pools", nil, "number of machines in MachinePools by their class, such as spot=3")
@@ -46,6 +48,10 @@ var classKind = clusterv1.GroupVersion.WithKind(clusterv1.ClusterClassKind)
 
 // findClass reads the class that the flags name for a Cluster in a namespace.
 func (t *tool) findClass(ctx context.Context, m *managementCluster, flags classFlags, namespace string) (class *clusterv1.ClusterClass, err error) {
+	if slices.Contains(builtin.Names, flags.class) {
+		class = &clusterv1.ClusterClass{}
+		return class, cmp.Or(m.checkInstalled(), creation.WithBuiltin(m.client).Get(ctx, flags.key(namespace), class))
+	}
 	if namespace == m.namespace && !strings.Contains(flags.class, "/") {
 		if namespace, err = t.findNamespace(ctx, m, classKind, flags.class, harmlessUse); err != nil {
 			return nil, err

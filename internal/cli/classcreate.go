@@ -26,18 +26,14 @@ func (t *tool) createClusterOfClass(command *cobra.Command, flags createFlags) e
 	if flags.class.class == "" {
 		return operations.UsageErrorf("--set, --workers CLASS=NUMBER and --pools need a class: add --class NAME")
 	}
-	for _, name := range []string{"provider", "image", "endpoint", "load-balancer", "host-selector", "cert-name"} {
-		if command.Flags().Changed(name) {
-			return operations.UsageErrorf("--%s: the ClusterClass decides on it; omit the flag", name)
-		}
-	}
 	if flags.request.Workers > 0 && len(flags.class.Workers)+len(flags.class.Pools) > 0 {
 		return operations.UsageErrorf("with --pools or numbers by class, all workers need a class; write --workers CLASS=%d", flags.request.Workers)
 	}
-	spec, err := flags.request.Validate()
+	spec, values, err := flags.request.ValidateForClass(flags.class.class, command.Flags().Changed)
 	if err != nil {
 		return err
 	}
+	flags.class.Values, flags.class.NoHealthChecks = append(values, flags.class.Values...), !spec.HealthChecks
 	m, err := t.connect(ctx, flags.target)
 	if err != nil {
 		return err

@@ -31,6 +31,7 @@ import (
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
@@ -318,7 +319,7 @@ func newScheme() (*runtime.Scheme, error) {
 		helmv1.AddToScheme,
 		scheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme,
 		hostsv1.AddToScheme, etcdv1.AddToScheme,
-		maintenancev1.AddToScheme, storagev1.AddToScheme,
+		maintenancev1.AddToScheme, configv1.AddToScheme, storagev1.AddToScheme,
 	} {
 		if err := add(known); err != nil {
 			return nil, fmt.Errorf("make scheme: %w", err)

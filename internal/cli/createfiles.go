@@ -22,7 +22,7 @@ import (
 
 type createFilesFlags struct {
 	target targetFlags
-	files  []string
+	fileFlags
 	wait   time.Duration
 	dryRun bool
 }
@@ -38,13 +38,13 @@ change them with slipway apply.`
 	command.Example += "\n  clusterctl generate cluster demo --infrastructure aws | slipway create -f -"
 	withoutFiles := command.RunE
 	command.RunE = func(command *cobra.Command, arguments []string) error {
-		if len(flags.files) == 0 {
+		if flags.hasNoFiles() {
 			return withoutFiles(command, arguments)
 		}
 		return t.createFiles(command.Context(), command.InOrStdin(), flags)
 	}
 	flags.target.addFlags(command)
-	command.Flags().StringSliceVarP(&flags.files, "filename", "f", nil, "files or folders with objects, as YAML or JSON; - for standard input")
+	flags.addFileFlags(command.Flags())
 	_ = command.MarkFlagFilename("filename", "yaml", "yml", "json")
 	command.Flags().BoolVar(&flags.dryRun, "dry-run", false, "validate the objects in the management cluster without creating them")
 	addWaitFlag(command, &flags.wait, "wait until all nodes of the Clusters in the files are Ready")
@@ -54,7 +54,7 @@ func (t *tool) createFiles(ctx context.Context, in io.Reader, flags createFilesF
 	if flags.wait < 0 {
 		return operations.UsageErrorf("--wait must not be negative: %s", flags.wait)
 	}
-	objects, remarks, err := readFiles(in, flags.files)
+	objects, remarks, err := flags.read(in)
 	if err != nil {
 		return err
 	}

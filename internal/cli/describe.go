@@ -4,6 +4,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -15,8 +16,8 @@ import (
 )
 
 func (t *tool) describeCommand() *cobra.Command {
-	return commandGroup("describe", "Show the state of a cluster or a class", "  slipway describe cluster demo\n  slipway describe class small",
-		t.describeClusterCommand(), t.describeClassCommand())
+	return commandGroup("describe", "Show the state of a cluster, a class or a chart", "  slipway describe cluster demo\n  slipway describe class small",
+		t.describeClusterCommand(), t.describeClassCommand(), t.describeChartCommand())
 }
 
 func (t *tool) describeClusterCommand() *cobra.Command {
@@ -79,13 +80,23 @@ func (t *tool) describeCluster(ctx context.Context, flags targetFlags, name stri
 	}
 	root := outline.New(tree, options)
 	if output != formatTable {
-		return output.print(t.out, newTreeRowOutput(root))
+		described := newTreeRowOutput(root)
+		described.Settings = outline.Settings(tree)
+		return output.print(t.out, described)
 	}
 	width := terminalWidth(t.out)
 	if options.Wide {
 		width = 0
 	}
-	return writeTree(t.out, root, t.now(), width)
+	rows := [][]string{{"SETTING", "VALUE", "FROM"}}
+	for _, setting := range outline.Settings(tree) {
+		rows = append(rows, []string{setting.Field, orDash(setting.Value), setting.Source})
+	}
+	if err := writeTree(t.out, root, t.now(), width); err != nil || len(rows) == 1 {
+		return err
+	}
+	fmt.Fprintln(t.out)
+	return writeTable(t.out, rows)
 }
 
 // treeRowOutput is an outline.Row in JSON and YAML output.
@@ -98,6 +109,7 @@ type treeRowOutput struct {
 	Condition  *metav1.Condition  `json:"condition,omitempty"`
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 	Children   []treeRowOutput    `json:"children,omitempty"`
+	Settings   []outline.Setting  `json:"settings,omitempty"`
 }
 
 func newTreeRowOutput(b outline.Row) treeRowOutput {

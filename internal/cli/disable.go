@@ -18,6 +18,7 @@ const (
 	PartMemory  = creation.ProviderMemory
 	PartHosts   = creation.ProviderHosts
 	PartCharts  = "charts"
+	PartBuilds  = "builds"
 	PartV1Beta1 = "v1beta1"
 	// PartCore stands for all controllers except the infrastructure providers. Only slipway controllers can run without them.
 	PartCore = "core"
@@ -25,7 +26,7 @@ const (
 	noParts = "none"
 )
 
-var optionalParts = []string{PartCharts, PartDocker, PartHosts, PartMemory, PartV1Beta1}
+var optionalParts = []string{PartBuilds, PartCharts, PartDocker, PartHosts, PartMemory, PartV1Beta1}
 
 // Disabled lists the parts of Slipway that are switched off.
 type Disabled []string
@@ -42,7 +43,8 @@ func (d Disabled) flagValue() string {
 }
 
 func addDisableFlag(command *cobra.Command, into *[]string, defaultText string, further ...string) {
-	text := "switch off the built-in providers docker, hosts and memory, the installation of Helm charts (charts), or the API version v1beta1; "
+	text := "switch off the built-in providers docker, hosts and memory, the installation of Helm charts (charts), " +
+		"automatic builds of bundles and images (builds), or the API version v1beta1; "
 	if slices.Contains(further, PartCore) {
 		text += "core, to run only providers beside Cluster API's managers; "
 	}

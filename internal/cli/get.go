@@ -25,13 +25,13 @@ import (
 )
 
 func (t *tool) getCommand() *cobra.Command {
-	return commandGroup("get", "List clusters, machines, hosts, classes and snapshots; get manifests and kubeconfigs",
+	return commandGroup("get", "List clusters, machines, hosts, classes, charts and snapshots; get manifests and kubeconfigs",
 		`  slipway get clusters
   slipway get machines --cluster demo --watch
   slipway get manifest demo > demo.yaml
   slipway get kubeconfig demo --merge`,
 		t.getClustersCommand(), t.getMachinesCommand(), t.getHostsCommand(), t.getClassesCommand(), t.getSnapshotsCommand(),
-		t.getManifestCommand(), t.getKubeconfigCommand())
+		t.getChartsCommand(), t.getManifestCommand(), t.getKubeconfigCommand())
 }
 
 // listFlags are the flags of all lists.

@@ -61,6 +61,8 @@ func TestCommandsEscapeHostileText(t *testing.T) {
 		"slipway get snapshots":      {{}},
 		"slipway get manifest":       {{hostileName}},
 		"slipway get classes":        {{}, {"-A"}, {"-o", "yaml"}},
+		"slipway get charts":         {{"-o", "wide"}},
+		"slipway describe chart":     {{hostileName}},
 		"slipway describe class":     {{hostileName}, {"other"}},
 		"slipway adopt":              {{"--dry-run"}, {"--undo"}, {"--image", hostileText}, {"--conversion-url", hostileText}},
 		"slipway class adopt":        {{hostileName, "--class", hostileName}, {"other", "--class", "c"}, {hostileName, "--class", hostileText}},

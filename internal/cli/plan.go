@@ -24,8 +24,8 @@ import (
 )
 
 type planFlags struct {
-	target         targetFlags
-	files          []string
+	target targetFlags
+	fileFlags
 	fieldManager   string
 	forceConflicts bool
 	details        bool
@@ -66,7 +66,7 @@ For Helm charts it reads their Secrets, fetches and renders them, and shows thei
   slipway plan cluster demo`,
 		Args: noArguments,
 		RunE: func(command *cobra.Command, _ []string) error {
-			if len(flags.files) == 0 {
+			if flags.hasNoFiles() {
 				return operations.UsageErrorf("slipway plan needs a file (-f FILE) or a cluster (slipway plan cluster NAME)")
 			}
 			if flags.timeout < 0 {
@@ -85,7 +85,7 @@ func (flags *planFlags) addFlags(command *cobra.Command, timeoutName string) {
 	flags.target.addFlags(command)
 	flags.output.addFlag(command)
 	f := command.Flags()
-	f.StringSliceVarP(&flags.files, "filename", "f", nil, "files or folders with objects, as YAML or JSON; - for standard input")
+	flags.addFileFlags(f)
 	f.StringVar(&flags.fieldManager, "field-manager", changes.DefaultManager, "owner of the fields, as for kubectl apply --server-side")
 	f.BoolVar(&flags.forceConflicts, "force-conflicts", false, "take over fields of other owners, as for kubectl apply --server-side")
 	f.BoolVar(&flags.details, "details", false, "also show secondary writes, such as templates, and the Machines that a changed class replaces")
@@ -97,7 +97,7 @@ func (flags *planFlags) addFlags(command *cobra.Command, timeoutName string) {
 }
 
 func (t *tool) planFiles(ctx context.Context, in io.Reader, flags planFlags) error {
-	objects, remarks, err := readFiles(in, flags.files)
+	objects, remarks, err := flags.read(in)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -12,10 +13,67 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/pflag"
+	"sigs.k8s.io/kustomize/api/krusty"
+	"sigs.k8s.io/kustomize/kyaml/filesys"
+
 	"github.com/slipway-project/slipway/internal/model/manifest"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/changes"
 )
+
+// fileFlags name manifests as the flags of kubectl do.
+type fileFlags struct {
+	files         []string
+	recursive     bool
+	kustomization string
+}
+
+func (f *fileFlags) addFileFlags(flags *pflag.FlagSet) {
+	flags.StringSliceVarP(&f.files, "filename", "f", nil, "files or folders with objects, as YAML or JSON; - for standard input")
+	flags.BoolVarP(&f.recursive, "recursive", "R", false, "also read the folders below those of -f, except hidden ones")
+	flags.StringVarP(&f.kustomization, "kustomize", "k", "", "folder with a kustomization.yaml, in place of -f")
+}
+
+func (f fileFlags) hasNoFiles() bool { return len(f.files) == 0 && f.kustomization == "" }
+
+func (f fileFlags) read(in io.Reader) ([]changes.Write, []string, error) {
+	if f.kustomization != "" && (len(f.files) > 0 || f.recursive) {
+		return nil, nil, operations.UsageErrorf("-k takes the place of -f and -R; omit them")
+	} else if f.kustomization != "" {
+		return readKustomization(f.kustomization)
+	}
+	var names []string
+	for _, name := range f.files {
+		if names = append(names, name); !f.recursive || name == "-" {
+			continue
+		}
+		// readFiles reports each folder that cannot be read.
+		_ = fs.WalkDir(os.DirFS(name), ".", func(below string, entry fs.DirEntry, err error) error {
+			if err != nil || below == "." || !entry.IsDir() {
+				return nil
+			} else if strings.HasPrefix(entry.Name(), ".") {
+				return fs.SkipDir
+			}
+			names = append(names, filepath.Join(name, below))
+			return nil
+		})
+	}
+	return readFiles(in, names)
+}
+
+func readKustomization(folder string) (all []changes.Write, remarks []string, _ error) {
+	var text []byte
+	built, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), folder)
+	if err == nil {
+		text, err = built.AsYaml()
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("build the kustomization in %s: %w", folder, err)
+	}
+	all, remarks, err = changes.ReadManifest("the kustomization in "+folder, text)
+	return all, remarks, cmp.Or(err, changes.CheckObjects(folder, all))
+}
 
 // readFiles reads objects from files, folders, and from in for "-". Remarks warn of duplicate keys and the like.
 func readFiles(in io.Reader, names []string) (all []changes.Write, remarks []string, err error) {

@@ -28,6 +28,7 @@ func (t *tool) rolloutStatusCommand() *cobra.Command {
 		Short: "Wait until the machines of a cluster or a group are as specified",
 		Long: `Show the progress of a Cluster, a control plane, a MachineDeployment or a MachinePool until it has the desired
 number of machines, and all are up to date and available. This covers scaling, upgrades, restarts and updates in place.
+For a chart, it waits for the releases on all its clusters.
 The command fails as soon as a problem needs your action, and names it.`,
 		Example: `  slipway rollout status cluster/demo
   slipway rollout status machinedeployment/demo-workers --timeout 10m
@@ -38,6 +39,11 @@ The command fails as soon as a problem needs your action, and names it.`,
 		RunE: func(command *cobra.Command, arguments []string) error {
 			if timeout < 0 {
 				return operations.UsageErrorf("--timeout must be 0 or more, not %s", timeout)
+			}
+			const year = 365 * 24 * time.Hour
+			deadline := time.Now().Add(cmp.Or(timeout, year))
+			if word, name, err := parseObjectArgument(command, arguments); err == nil && kindOfWord(word) == chartArgument {
+				return t.chartStatus(command.Context(), flags, name, watch, deadline)
 			}
 			m, key, group, err := t.findGroup(command, flags, arguments, harmlessUse)
 			if err != nil {
@@ -50,8 +56,7 @@ The command fails as soon as a problem needs your action, and names it.`,
 			if !watch {
 				return t.printRollout(command.Context(), m, key, status)
 			}
-			const year = 365 * 24 * time.Hour
-			return t.waitForRollout(command.Context(), m, key, status, time.Now().Add(cmp.Or(timeout, year)))
+			return t.waitForRollout(command.Context(), m, key, status, deadline)
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}

@@ -28,6 +28,7 @@ import (
 	"github.com/slipway-project/slipway/internal/nodeimage/catalog"
 	"github.com/slipway-project/slipway/internal/nodeimage/parts"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/machineimage"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 	"github.com/slipway-project/slipway/internal/system/shell"
 )
@@ -355,7 +356,7 @@ func (t *tool) runUpControllers(ctx context.Context, flags upFlags, m *standalon
 		Config: m.ControllersConfig(), ManagementID: m.ID(), EngineRecord: engine.RecordPath, Claims: engine.Claims, Place: engine.Place, DefaultNetwork: true, RunawayLimit: flags.runawayLimit,
 		CrashRecord: m.CrashRecordPath(), ImageStore: m.ImageStorePath(), InMemory: !Disabled(m.Disabled()).Has(PartMemory), Disabled: m.Disabled(),
 		MetricsAddress: flags.metricsAddress, HealthAddress: "0", ProfilerAddress: flags.profiler, Log: log, SecretMetadata: m.SecretMetadataConfig(),
-		Backups: &backups.Collector{Home: flags.home},
+		Backups: &backups.Collector{Home: flags.home}, BuildCommand: machineimage.CommandFor,
 		Ready: func() {
 			if err := m.Report(phaseControllers, true, ""); err != nil {
 				log.Error(err, "record readiness")

@@ -239,7 +239,7 @@ func (t *tool) upgradeStage(ctx context.Context, m *managementCluster, flags upg
 	if err := u.Run(ctx, stage, edits, flags.wait); errors.Is(err, errHeld) && edits.OfClass() {
 		return err
 	} else if errors.Is(err, errHeld) {
-		return withHint(err, "This command gives the workers their version after the control plane: run it again then, or now with a limit such as --wait=48h")
+		return withHint(err, "This command gives the workers their version after the control plane: run it again then, or now with a --wait beyond that window")
 	} else if err != nil {
 		return withHint(err, "Run the same command again to resume the upgrade; if the image was wrong, use another --image")
 	}

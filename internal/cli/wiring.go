@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/management/standalone/backups"
 	"github.com/slipway-project/slipway/internal/management/webhook"
+	"github.com/slipway-project/slipway/internal/model/nodeimages"
 	"github.com/slipway-project/slipway/internal/operations/findings"
 	"github.com/slipway-project/slipway/internal/simulate"
 )
@@ -86,6 +87,8 @@ type ControllerOptions struct {
 	DryRun bool
 	// DefaultNetwork maintains the ConfigMap default-network in each namespace with Clusters.
 	DefaultNetwork bool
+	// BuildCommand returns the command for a missing bundle or node image; nil to build none.
+	BuildCommand func(nodeimages.Need) string
 	// InMemory serves clusters in this process's memory (DevCluster). Each listens on an address of the host's loopback
 	// network.
 	InMemory bool

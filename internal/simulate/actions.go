@@ -13,9 +13,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/model/etcd"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/windows"
 )
 
@@ -231,6 +233,8 @@ func describePatch(action *Action, target plan.Ref, applied plan.Patch) {
 		case operation.Op == "test":
 		case strings.HasPrefix(action.Subject, windows.PolicyKind.Kind+" ") && target.Kind != windows.PolicyKind.Kind:
 			action.Verb, action.Detail = "upgrade", false
+		case strings.HasPrefix(action.Subject, settings.Kind.Kind+" ") && target.Kind == clusterv1.ClusterKind:
+			action.Verb, action.Detail = "update", false
 		case operation.Path == "/spec/replicas" && controlsMachines(target.Kind):
 			if number := asInt64(operation.Value); number != nil {
 				action.Verb, action.Replicas, action.Detail = "scale", number, false

@@ -198,6 +198,8 @@ func (s *releaseStep) summary(chart *helmv1.HelmChartProxy, found helm.Rendered)
 		parts = append(parts, fmt.Sprintf("install %s at %s", place, to))
 	case from == to:
 		parts = append(parts, fmt.Sprintf("update %s at %s", place, to))
+	case isOlder(to, from):
+		parts = append(parts, fmt.Sprintf("downgrade %s from %s to %s", place, from, to))
 	default:
 		parts = append(parts, fmt.Sprintf("upgrade %s from %s to %s", place, from, to))
 	}

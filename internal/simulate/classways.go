@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hooks"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/topology"
 )
 
@@ -66,7 +67,7 @@ func (s *Simulator) renamesHosts(before, after *unstructured.Unstructured) bool 
 	_, change.To = s.machineFrom(after, false)
 	config, _ := change.To.Bootstrap.Config()
 	return change.To.Infrastructure.Kind == hostsv1.HostMachineKind && change.Fields() == route.NamesField &&
-		after.GetAnnotations()[inplace.StrategyAnnotation] == "" && len(config.PostKubeadmCommands) == 0
+		keys.Value(after, inplace.StrategyAnnotation) == "" && len(config.PostKubeadmCommands) == 0
 }
 
 // releasesRollout reports whether a new strategy allows the replacement of machines that are outdated already.

@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/credentials"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/volumetasks"
 	"github.com/slipway-project/slipway/internal/model/windows"
 )
@@ -57,7 +58,7 @@ func (c *CopyResult) addNote(format string, values ...any) {
 
 // ReadCRDs reads the CRDs of Cluster API, of its providers and of the given kinds.
 func ReadCRDs(ctx context.Context, reader client.Reader, kinds []schema.GroupKind) ([]*apiextensionsv1.CustomResourceDefinition, error) {
-	kinds = append(slices.Clip(kinds), windows.PolicyKind.GroupKind(), volumetasks.PolicyKind.GroupKind())
+	kinds = append(slices.Clip(kinds), windows.PolicyKind.GroupKind(), volumetasks.PolicyKind.GroupKind(), settings.Kind.GroupKind())
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(apiextensionsv1.SchemeGroupVersion.WithKind("CustomResourceDefinitionList"))
 	if err := reader.List(ctx, list); err != nil {
@@ -129,8 +130,8 @@ func (s *Simulator) copyManagementObjects(ctx context.Context, source Source, cr
 			s.chartsHidden = true
 		} else if crd.Spec.Group == windows.PolicyKind.Group && apierrors.IsForbidden(err) {
 			s.Notes = append(s.Notes, "You may not list MaintenancePolicies, so this plan ignores maintenance windows.")
-		} else if crd.Spec.Group == volumetasks.PolicyKind.Group && apierrors.IsForbidden(err) {
-			continue // the notes of Machines have the effect of the policies
+		} else if (crd.Spec.Group == volumetasks.PolicyKind.Group || crd.Spec.Group == settings.Kind.Group) && apierrors.IsForbidden(err) {
+			continue // the records of Machines and Clusters have their effect
 		} else if err != nil {
 			return err
 		}

@@ -137,13 +137,14 @@ func forecastOnce(ctx context.Context, options ForecastOptions, began func() tim
 	simulator.equal = equalMachines{enabled: !options.inFull && !options.Details, members: map[engine.Key]*member{}}
 	simulator.awaitsWindows = len(simulator.policies()) > 0
 	before := simulator.machineObjects()
+	settingLosses := simulator.typedSettingLosses(ctx, options)
 	reason, err := simulator.runWithTimeout(ctx, began(), options.Timeout)
 	if err != nil {
 		return forecast, err
 	}
 	forecast.Report, forecast.Notes, forecast.Hosts = simulator.Report(options.Details), append(result.Notes, simulator.Notes...), simulator.hosts
 	forecast.Notes = append(forecast.Notes, simulator.extensionNotes(options.DryRuns)...)
-	forecast.Losses = simulator.volumeLosses(before)
+	forecast.Losses = append(simulator.volumeLosses(before), settingLosses...)
 	forecast.addSettings(ctx, options)
 	simulator.addVolumePolicies(&forecast, options.DryRuns)
 	forecast.Warnings = append(forecast.Warnings, firstWindowWarnings(simulator.windowWarnings)...)

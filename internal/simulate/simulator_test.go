@@ -27,6 +27,7 @@ import (
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
@@ -83,7 +84,7 @@ func testScheme(t testing.TB) *runtime.Scheme {
 	for _, add := range []func(*runtime.Scheme) error{
 		clientgoscheme.AddToScheme, clusterv1.AddToScheme, bootstrapv1.AddToScheme, controlplanev1.AddToScheme, addonsv1.AddToScheme, infrav1.AddToScheme,
 		helmv1.AddToScheme, hostsv1.AddToScheme,
-		maintenancev1.AddToScheme, storagev1.AddToScheme,
+		maintenancev1.AddToScheme, configv1.AddToScheme, storagev1.AddToScheme,
 	} {
 		if err := add(known); err != nil {
 			t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/records"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumetasks"
 )
@@ -82,10 +83,11 @@ func (s *Simulator) addVolumePolicies(forecast *Forecast, runs []DryRunResult) {
 // applyVolumePolicy brings the notes of Machines up to date with a policy that the plan changes.
 func (s *Simulator) applyVolumePolicy(cluster *clusterv1.Cluster) (err error) {
 	policies := s.volumePolicies()
-	if len(policies) == 0 {
+	policy := settings.VolumePolicy(volumetasks.PolicyOf(policies, cluster), cluster)
+	if len(policies) == 0 && policy == nil {
 		return nil
 	}
-	moves := cmp.Or(volumetasks.PolicyOf(policies, cluster), &storagev1.VolumePolicy{}).Spec.MoveWithRollouts
+	moves := cmp.Or(policy, &storagev1.VolumePolicy{}).Spec.MoveWithRollouts
 	for _, machine := range s.machineObjects() {
 		if machine.Namespace != cluster.Namespace || machine.Spec.ClusterName != cluster.Name || !volumetasks.HasAgent(machine) || !volumes.HasData(machine) {
 			continue

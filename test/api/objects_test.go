@@ -218,7 +218,7 @@ spec:
 // baseObject returns a copy of the base object of a kind.
 func baseObject(t *testing.T, kind string) *unstructured.Unstructured {
 	t.Helper()
-	for _, object := range parseObjects(t, baseObjects+baseObjectsForHosts+baseCharts+baseSnapshotPolicy+baseMaintenancePolicy+baseVolumeObjects) {
+	for _, object := range parseObjects(t, baseObjects+baseObjectsForHosts+baseCharts+baseSnapshotPolicy+baseMaintenancePolicy+baseVolumeObjects+baseSettings) {
 		if object.GetKind() == kind {
 			return object
 		}

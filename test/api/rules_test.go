@@ -50,7 +50,7 @@ func (c ruleCase) name() string {
 }
 
 func testRules(t *testing.T, s *server) {
-	for _, test := range slices.Concat(kindRuleCases, hostRuleCases, chartRuleCases, snapshotRuleCases, maintenanceRuleCases, volumeRuleCases,
+	for _, test := range slices.Concat(kindRuleCases, hostRuleCases, chartRuleCases, snapshotRuleCases, maintenanceRuleCases, volumeRuleCases, settingsRuleCases,
 		cloudConfigCases()) {
 		t.Run(test.name(), func(t *testing.T) { s.request(t, test) })
 	}

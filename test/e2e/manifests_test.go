@@ -14,7 +14,7 @@ func TestManifests(t *testing.T) {
 	t.Parallel()
 	m := newManagementCluster(t)
 	m.step("errors before the start", m.testErrorsBeforeStart)
-	m.mustSlipway("up", "--detach", "--kubernetes-version", version)
+	m.mustSlipway("up", "--disable=builds", "--detach", "--kubernetes-version", version)
 	m.connect()
 	empty := m.mustListObjects()
 	expectEmpty := func() {

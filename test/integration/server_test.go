@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	maintenancev1 "github.com/slipway-project/slipway/api/maintenance/v1alpha1"
@@ -60,7 +61,7 @@ func newScheme() *runtime.Scheme {
 	s := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		scheme.AddToScheme, bootstrapv1.AddToScheme, clusterv1.AddToScheme, hostsv1.AddToScheme, apiextensionsv1.AddToScheme,
-		maintenancev1.AddToScheme,
+		maintenancev1.AddToScheme, configv1.AddToScheme,
 	} {
 		if err := add(s); err != nil {
 			panic(err)

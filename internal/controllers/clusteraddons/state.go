@@ -14,6 +14,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/addons"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/restore"
@@ -97,7 +98,7 @@ func oldestVersion(nodes []corev1.Node) (oldest string) {
 
 // announcers returns the host names of the Nodes in the subnet of the addresses; nil means all.
 func announcers(s Snapshot) (names []string) {
-	subnet, _ := netip.ParsePrefix(s.Cluster.Annotations[addons.SubnetAnnotation]) // the zero value contains no address
+	subnet, _ := netip.ParsePrefix(keys.Value(s.Cluster, addons.SubnetAnnotation)) // the zero value contains no address
 	for _, node := range s.Nodes {
 		if slices.ContainsFunc(node.Status.Addresses, func(a corev1.NodeAddress) bool {
 			address, err := netip.ParseAddr(a.Address)

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/gates"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/etcd"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/reconciling"
@@ -35,6 +36,7 @@ func Controller() engine.Controller[Snapshot, controlplanev1.KubeadmControlPlane
 			engine.Watches(&clusterv1.Cluster{}, controlPlaneOfCluster).WhenChanged(watchedClusterFields),
 			gates.Input(controlPlaneOfCluster),
 			gates.ClusterInput(controlPlaneOfCluster),
+			gates.SettingsInput(controlPlaneOfCluster),
 			engine.Watches(&clusterv1.Machine{}, controlPlanesOfMachine),
 			engine.Watches(&bootstrapv1.KubeadmConfig{}, controlPlaneOfMachineObject),
 			engine.WatchesContract("InfraMachineTemplate", controlPlanesOfTemplate),
@@ -104,7 +106,7 @@ func watchedClusterFields(object client.Object) string {
 		return ""
 	}
 	text := fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, cluster.Annotations[clusterv1.EtcdRestoreAnnotation], snapshots.HasPolicy(cluster),
-		isProbeFailing(cluster),
+		isProbeFailing(cluster), cluster.Annotations[keys.AppliedAnnotation],
 		ptr.Deref(cluster.Status.Initialization.InfrastructureProvisioned, false), ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false))
 	for _, domain := range cluster.Status.FailureDomains {
 		text += fmt.Sprint(" ", domain.Name, ptr.Deref(domain.ControlPlane, false))

@@ -28,9 +28,11 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hardening"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/windows"
 )
@@ -45,6 +47,8 @@ type Snapshot struct {
 	Cluster *clusterv1.Cluster
 	// Gate is the verdict of the maintenance windows.
 	Gate windows.Gate
+	// AwaitedSettings holds the keys and the first Machine back.
+	AwaitedSettings string
 	// ReferringClusters are the sorted names of the Clusters whose controlPlaneRef names the control
 	// plane.
 	ReferringClusters []string
@@ -173,6 +177,12 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key) (Snapsho
 	if s.Gate, err = gates.Read(ctx, reader, s.Cluster); err != nil {
 		return s, err
 	}
+	if createsCertificates(s) {
+		all, err := gates.Settings(ctx, reader, key.Namespace)
+		if s.AwaitedSettings = settings.Awaited(all, s.Cluster, controlPlane); err != nil || s.AwaitedSettings != "" {
+			return s, err
+		}
+	}
 	if err := observeObjects(ctx, reader, &s); err != nil {
 		return s, err
 	}
@@ -277,7 +287,7 @@ func observeObjects(ctx context.Context, reader engine.Reader, s *Snapshot) erro
 		switch {
 		case err == nil:
 			objects.Infrastructure = newInfrastructureFacts(infrastructure)
-			if s.ControlPlane.Annotations[inplace.StrategyAnnotation] != "" || repair.OnHost(machine) || volumes.Held(machine) {
+			if keys.Value(s.ControlPlane, inplace.StrategyAnnotation) != "" || repair.OnHost(machine) || volumes.Held(machine) {
 				objects.Infrastructure.Object = infrastructure
 			}
 			objects.Infrastructure.BootstrapBegun = !recordedInitialized(*s) && bootstrapMayHaveBegun(infrastructure)

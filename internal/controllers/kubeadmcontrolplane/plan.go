@@ -75,6 +75,9 @@ func decide(s *state) plan.Decision {
 	if !hasFinalizer(s.ControlPlane) {
 		return plan.Act("Claiming", "", plan.AddFinalizer(kind, s.ControlPlane, controlplanev1.KubeadmControlPlaneFinalizer))
 	}
+	if s.AwaitedSettings != "" {
+		return plan.Wait("WaitingForSettings", s.AwaitedSettings)
+	}
 	if actions := recordInitialized(s); len(actions) > 0 {
 		return plan.Act("NotingInitialization", "", actions...)
 	}

@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/repair"
@@ -105,7 +106,7 @@ func machinesToInspect(s Snapshot) []*clusterv1.Machine {
 // so nobody sees to a spare Host, or consents to the loss of volumes. Commands after kubeadm may have edited the manifests,
 // which an update would write again.
 func renewsInPlace(s *state, machine *machineState) bool {
-	return (repair.OnHost(machine.Machine) || volumes.Held(machine.Machine)) && s.ControlPlane.Annotations[inplace.StrategyAnnotation] == "" &&
+	return (repair.OnHost(machine.Machine) || volumes.Held(machine.Machine)) && keys.Value(s.ControlPlane, inplace.StrategyAnnotation) == "" &&
 		len(s.ControlPlane.Spec.KubeadmConfigSpec.PostKubeadmCommands) == 0
 }
 

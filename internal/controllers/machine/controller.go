@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/restore"
@@ -169,7 +170,7 @@ func watchedClusterFields(object client.Object) string {
 	}
 	return fmt.Sprint(cluster.Generation, cluster.DeletionTimestamp != nil, lifecycle.OrphansDependents(cluster),
 		ptr.Deref(cluster.Status.Initialization.ControlPlaneInitialized, false), restore.InProgress(cluster), wasRestored(cluster), workerless.WishOf(cluster),
-		addons.Selected(cluster, addons.Storage), cluster.Annotations[workerless.Annotation])
+		addons.Selected(cluster, addons.Storage), keys.Value(cluster, workerless.Annotation))
 }
 
 // machinesOfNode returns the Machine of a Node, or all Machines of the cluster if its connection changed.

@@ -9,6 +9,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/delivery"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/records"
@@ -50,7 +51,7 @@ func decide(s Snapshot) plan.Decision {
 		}
 		return plan.Wait("NodeBusy", "an update in place or a restore of etcd uses the node's containerd")
 	}
-	hasRegistries := s.Cluster.Annotations[registries.Annotation] != ""
+	hasRegistries := keys.Value(s.Cluster, registries.Annotation) != ""
 	wanted.BeforeNode = hasRegistries && s.Machine.Status.NodeRef.Name == ""
 	if present == wanted && !hasRegistries {
 		return plan.Converge("Delivered")

@@ -163,9 +163,9 @@ func selectorChanged(s state) bool {
 	ofSet, ofDeployment := s.newSet.Spec.Selector.DeepCopy(), s.Deployment.Spec.Selector.DeepCopy()
 	delete(ofSet.MatchLabels, clusterv1.MachineDeploymentUniqueLabel)
 	for _, label := range []string{clusterv1.ClusterNameLabel, clusterv1.MachineDeploymentNameLabel} {
-		if _, found := ofDeployment.MatchLabels[label]; !found {
-			delete(ofSet.MatchLabels, label)
-		}
+		// Each Machine has both, so a selector may gain or lose them.
+		delete(ofSet.MatchLabels, label)
+		delete(ofDeployment.MatchLabels, label)
 	}
 	return !equality.Semantic.DeepEqual(ofSet, ofDeployment)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine/extensions"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/machines"
 )
 
@@ -109,5 +110,5 @@ func stagedWorkers(ctx context.Context, reader engine.Reader, deployment client.
 }
 
 func strategyField(deployment client.Object) string {
-	return deployment.GetAnnotations()[inplace.StrategyAnnotation]
+	return keys.Value(deployment, inplace.StrategyAnnotation)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/volumes"
 	"github.com/slipway-project/slipway/internal/model/volumetasks"
 )
@@ -48,7 +49,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs vol
 	}
 	s.Machines = slices.DeleteFunc(list.Items, func(machine clusterv1.Machine) bool { return machine.Spec.ClusterName != key.Name })
 	s.Tasks = slices.DeleteFunc(tasks.Items, func(task storagev1.VolumeTask) bool { return task.Spec.ClusterName != key.Name })
-	if policy := volumetasks.PolicyOf(policies.Items, cluster); policy != nil {
+	if policy := settings.VolumePolicy(volumetasks.PolicyOf(policies.Items, cluster), cluster); policy != nil {
 		s.Policy = policy.Spec
 	} else if len(s.Tasks)+len(ownConditions(cluster)) == 0 &&
 		!slices.ContainsFunc(s.Machines, func(machine clusterv1.Machine) bool {

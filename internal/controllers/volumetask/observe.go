@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-project/slipway/internal/engine"
 	"github.com/slipway-project/slipway/internal/engine/indexes"
 	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/volumetasks"
 )
 
@@ -66,7 +67,7 @@ func observe(ctx context.Context, reader engine.Reader, key engine.Key, jobs vol
 	if err := cmp.Or(reader.List(ctx, policies, own[:2]...), reader.List(ctx, list, own...), reader.List(ctx, tasks, own...)); err != nil {
 		return s, err
 	}
-	s.Policy, s.Others = volumetasks.PolicyOf(policies.Items, cluster), map[string]string{}
+	s.Policy, s.Others = settings.VolumePolicy(volumetasks.PolicyOf(policies.Items, cluster), cluster), map[string]string{}
 	s.Machines = slices.DeleteFunc(list.Items, func(machine clusterv1.Machine) bool { return machine.Spec.ClusterName != cluster.Name })
 	for i := range tasks.Items {
 		if other := &tasks.Items[i]; other.UID != task.UID && !volumetasks.RecordOf(other).Step.Ended() {

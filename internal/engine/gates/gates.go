@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package gates reads and watches the MaintenancePolicies for controllers that start planned work. It reads only the cache.
+// Package gates reads and watches the MaintenancePolicies and ClusterSettings for controllers that start planned work. It reads only the cache.
 package gates
 
 import (

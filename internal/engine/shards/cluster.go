@@ -10,6 +10,7 @@ import (
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
@@ -31,7 +32,7 @@ func forObject(ctx context.Context, reader client.Reader, object client.Object) 
 	case *addonsv1.ClusterResourceSetBinding:
 		name = cmp.Or(object.Spec.ClusterName, object.Name)
 	case *addonsv1.ClusterResourceSet, *helmv1.HelmChartProxy, *clusterv1.ClusterClass, *infrav1.DockerMachineTemplate, *infrav1.DevMachineTemplate,
-		*hostsv1.Host, *hostsv1.HostMachineTemplate, *runtimev1.ExtensionConfig, *maintenancev1.MaintenancePolicy:
+		*hostsv1.Host, *hostsv1.HostMachineTemplate, *runtimev1.ExtensionConfig, *maintenancev1.MaintenancePolicy, *configv1.ClusterSettings:
 		// They affect many clusters, so each has its own shard.
 		return ForCluster(object.GetNamespace(), "/"+object.GetName()), true
 	default:

@@ -34,7 +34,7 @@ type handler struct {
 	versions conversion.Versions
 }
 
-// Handler serves both webhooks for Slipway's CRDs.
+// Handler serves the webhooks for Slipway's CRDs.
 func Handler(crds []*apiextensionsv1.CustomResourceDefinition, versions conversion.Versions) http.Handler {
 	h := &handler{converter: conversion.New(crds), rules: map[schema.GroupKind]func() (*rules.Rules, error){}, versions: versions}
 	for _, crd := range crds {
@@ -45,6 +45,7 @@ func Handler(crds []*apiextensionsv1.CustomResourceDefinition, versions conversi
 	mux := http.NewServeMux()
 	mux.Handle("POST "+convertPath, reviewHandler(h.convert))
 	mux.Handle("POST "+validatePath, reviewHandler(h.validate))
+	mux.Handle("POST "+defaultsPath, reviewHandler(setDefaults))
 	return mux
 }
 

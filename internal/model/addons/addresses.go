@@ -29,7 +29,7 @@ func Addresses(cluster metav1.Object) string {
 		_, last, _ := strings.Cut(storedReport(cluster).Request, " ")
 		return last
 	}
-	return cmp.Or(cluster.GetAnnotations()[AddressesAnnotation], cluster.GetAnnotations()[ProvidedAddressesAnnotation])
+	return cmp.Or(keys.Value(cluster, AddressesAnnotation), cluster.GetAnnotations()[ProvidedAddressesAnnotation])
 }
 
 // Range includes both of its ends.

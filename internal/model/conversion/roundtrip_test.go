@@ -195,7 +195,7 @@ func TestEachKindHasV1Beta1(t *testing.T) {
 		"HelmChartProxy", "HelmReleaseProxy", // the add-on provider has only v1alpha1
 		"EtcdSnapshotPolicy", "DevMachinePool", "DevMachinePoolTemplate", "HostCluster", "HostClusterTemplate", "HostMachine", "HostMachineTemplate", "Host",
 		"MaintenancePolicy",
-		"ExtensionConfig", "VolumePolicy", "VolumeTask",
+		"ExtensionConfig", "VolumePolicy", "VolumeTask", "ClusterSettings",
 	}
 	if diff := cmp.Diff(want, without); diff != "" || len(forms) != len(crds)-len(without) {
 		t.Errorf("%d forms for %d CRDs; kinds without one: %s", len(forms), len(crds), diff)

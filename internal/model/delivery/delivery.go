@@ -38,7 +38,7 @@ const (
 // Settings returns a text that changes with the annotations of a Cluster that concern its nodes; empty if it has none.
 func Settings(cluster metav1.Object) string {
 	all := cluster.GetAnnotations()
-	secret := cmp.Or(all[registries.Annotation], strings.Join(keys.Misspellings(cluster, registries.Annotation), ","))
+	secret := cmp.Or(keys.Value(cluster, registries.Annotation), strings.Join(keys.Misspellings(cluster, registries.Annotation), ","))
 	return strings.TrimSpace(all[ImagesAnnotation] + " " + secret + " " + all[registries.ChangedAnnotation])
 }
 

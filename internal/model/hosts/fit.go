@@ -50,7 +50,7 @@ func NeedOf(cluster *clusterv1.Cluster, infrastructure hostsv1.HostClusterSpec, 
 	need := Need{HostMachineSettings: settings, ClusterSelector: infrastructure.HostSelector, FailureDomain: domain, ControlPlane: controlPlane}
 	need.cluster, need.identity, need.defaultNetwork = cluster.Name, identityOf(cluster), cluster.Labels[NetworkLabel] == DefaultNetwork
 	// The manifest with policies names a series of agents that all have the tunnel. They stay when policies are disabled.
-	need.oneNetwork = need.defaultNetwork && cluster.Annotations[addons.PoliciesAnnotation] == "" && !keys.Switch(cluster, SubnetsAnnotation, false)
+	need.oneNetwork = need.defaultNetwork && keys.Value(cluster, addons.PoliciesAnnotation) == "" && !keys.Switch(cluster, SubnetsAnnotation, false)
 	need.endpoint, _ = netip.ParseAddr(Endpoint(cluster, infrastructure).Host) // a load balancer may have a name
 	if infrastructure.EndpointType == hostsv1.EndpointHost {
 		need.EndpointHost = Endpoint(cluster, infrastructure).Host

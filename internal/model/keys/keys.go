@@ -35,6 +35,8 @@ type Key struct {
 	Type Type
 	// AtCreation is true for the settings that slipway create cluster chooses.
 	AtCreation bool
+	// Field is the field of ClusterSettings that applies without the annotation. OnWith is its value for a switch that is on, unless that is true.
+	Field, OnWith string
 	// WasInPatches is true if earlier versions showed the annotation to the patches of classes.
 	WasInPatches bool
 }
@@ -61,7 +63,8 @@ func IsState(name string) bool {
 	return key.Role == Record || key.Role == Request && key.On == "Cluster"
 }
 
-// Read returns an annotation. With an error its value is invalid, or it is missing beside a similar key. Callers then keep the present state.
+// Read returns an annotation, or else its field of ClusterSettings.
+// With an error its value is invalid, or it is missing beside a similar key. Callers then keep the present state.
 func Read(object metav1.Object, name string) (value string, found bool, err error) {
 	if value, found = object.GetAnnotations()[name]; found {
 		return value, true, byName[name].check(value)
@@ -72,7 +75,8 @@ func Read(object metav1.Object, name string) (value string, found bool, err erro
 	if similar := Misspellings(object, name); len(similar) > 0 {
 		return "", false, unknown(similar[0], []string{name})
 	}
-	return "", false, nil
+	value, found = byName[name].applied(object)
+	return value, found, nil
 }
 
 // Switch reads a boolean setting. A missing one is off; for one that is not understood it returns unclear.

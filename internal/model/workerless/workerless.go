@@ -56,7 +56,7 @@ func WishOf(cluster *clusterv1.Cluster) Wish {
 // WishFor returns the Wish for one control plane. The Pod of a local volume cannot move, so only the value "false" closes its Node.
 func WishFor(cluster *clusterv1.Cluster, machine *clusterv1.Machine) Wish {
 	inUse := slices.ContainsFunc(volumes.RecordOf(machine).Volumes, func(volume volumes.Volume) bool { return !volume.Released })
-	switch _, set := cluster.Annotations[Annotation]; {
+	switch _, set, _ := keys.Read(cluster, Annotation); {
 	case !inUse || set && !keys.Switch(cluster, Annotation, true):
 		return WishOf(cluster)
 	case keys.Switch(cluster, Annotation, false):

@@ -9,8 +9,12 @@ import (
 	"slices"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/plan"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/system/phrase"
 )
 
@@ -104,10 +108,31 @@ func (o Options) replaceAPI(ctx context.Context, r *record) error {
 	if err := o.editAll(ctx, withoutFinalizers(theirFinalizers), deploymentKind, setKind); err != nil {
 		return err
 	}
+	if r.phase != phaseAdopted {
+		if err := o.keepBehavior(ctx); err != nil {
+			return err
+		}
+	}
 	if err := r.save(ctx, o.Client, phaseAdopted); err != nil {
 		return err
 	}
 	return o.editAll(ctx, release, heldKinds...) // after an interrupted Undo
+}
+
+// keepBehavior gives each namespace with Clusters the switch for Cluster API's behavior, unless it has settings of that name.
+func (o Options) keepBehavior(ctx context.Context) error {
+	clusters, err := list(ctx, o.Client, clusterv1.GroupVersion.WithKind(clusterv1.ClusterKind))
+	done := map[string]bool{}
+	for _, cluster := range clusters {
+		object := plan.IntentFor(settings.Kind, &metav1.ObjectMeta{Namespace: cluster.GetNamespace(), Name: "cluster-api"})
+		object.Object["spec"] = map[string]any{
+			"clusterSelector": map[string]any{}, settings.Behavior: settings.LikeClusterAPI, "rollout": map[string]any{"maxChangingClusters": "100%"},
+		}
+		if err == nil && !done[object.GetNamespace()] {
+			done[object.GetNamespace()], err = true, client.IgnoreAlreadyExists(o.Client.Create(ctx, object))
+		}
+	}
+	return err
 }
 
 func (o Options) startControllers(ctx context.Context, _ *record) error {

@@ -12,7 +12,7 @@ import (
 
 	runtimev1 "github.com/slipway-project/slipway/api/runtime/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/hooks"
-	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/settings"
 )
 
 // inspectExtensions reports the extensions that Slipway treats differently. The forecast misses that, because it has no changes of users.
@@ -28,8 +28,8 @@ func (o Options) inspectExtensions(ctx context.Context, report *Report) error {
 				"and deletion of Clusters with a class: repair the extension, or delete the object", referenceOf(object)))
 		}
 		if slices.ContainsFunc(config.Status.Handlers, func(h runtimev1.ExtensionHandler) bool { return h.RequestHook.Hook == string(hooks.UpdateMachine) }) {
-			report.Warnings = append(report.Warnings, fmt.Sprintf("%s updates Machines in place. Slipway replaces them instead, unless their "+
-				"control plane or MachineDeployment has the annotation %s=%s", referenceOf(object), inplace.StrategyAnnotation, inplace.IfPossible))
+			report.Warnings = append(report.Warnings, fmt.Sprintf("%s updates Machines in place. Slipway uses it where ClusterSettings have behavior: %s, "+
+				"which this command sets only in the namespaces that have Clusters now", referenceOf(object), settings.LikeClusterAPI))
 		}
 		if slices.ContainsFunc(report.Providers, sendsV1Beta1) && slices.ContainsFunc(config.Status.Handlers, getsCluster) {
 			report.Warnings = append(report.Warnings, fmt.Sprintf("%s gets Clusters in v1beta1, and Slipway sends v1beta2, in which it may not find the class "+

@@ -21,6 +21,7 @@ import (
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/inplace"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/waves"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
@@ -58,7 +59,7 @@ type version struct {
 func versionOf(object metav1.Object) version {
 	_, marked := object.GetAnnotations()[clusterv1.DeleteMachineAnnotation]
 	_, paused := object.GetAnnotations()[clusterv1.PausedAnnotation]
-	strategy := object.GetAnnotations()[inplace.StrategyAnnotation]
+	strategy := keys.Value(object, inplace.StrategyAnnotation)
 	return version{uid: object.GetUID(), generation: object.GetGeneration(), marked: marked, paused: paused, strategy: strategy}
 }
 

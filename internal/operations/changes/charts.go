@@ -57,6 +57,12 @@ func (p *Proposal) AwaitCharts(ctx context.Context, deadline time.Time, report f
 	return nil
 }
 
+// AwaitChart is AwaitCharts for all releases of a chart as it is.
+func (p Planner) AwaitChart(ctx context.Context, key client.ObjectKey, deadline time.Time, report func(string)) error {
+	proposal := Proposal{planner: p, Forecast: simulate.Forecast{Charts: []simulate.ChartForecast{{Chart: key.String(), Written: true}}}}
+	return proposal.AwaitCharts(ctx, deadline, report)
+}
+
 // chartState looks at the releases too: after an edit of a Secret or a Cluster, nothing shows whether the chart's conditions are current.
 func (p Planner) chartState(ctx context.Context, key client.ObjectKey, planned simulate.ChartForecast) (pending string, failed bool) {
 	chart, clusters, releases, here := &helmv1.HelmChartProxy{}, &clusterv1.ClusterList{}, &helmv1.HelmReleaseProxyList{}, client.InNamespace(key.Namespace)

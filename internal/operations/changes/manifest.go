@@ -6,6 +6,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/slipway-project/slipway/internal/model/manifest"
 )
@@ -17,12 +21,28 @@ func ReadManifest(path string, text []byte) (all []Write, remarks []string, err 
 		return nil, nil, fmt.Errorf("%s: %w", path, err)
 	}
 	for _, found := range content.Objects {
+		if err := checkMetadata(found.Unstructured); err != nil {
+			return nil, nil, fmt.Errorf("%s, %s: %w", path, found.Position(), err)
+		}
 		all = append(all, Write{Object: found.Unstructured, Position: path + ", " + found.Position()})
 	}
 	for _, remark := range content.Warnings {
 		remarks = append(remarks, path+", "+remark+".")
 	}
 	return all, remarks, nil
+}
+
+// checkMetadata replaces an error of the API server that shows its Go types.
+func checkMetadata(object *unstructured.Unstructured) error {
+	for _, part := range []string{"labels", "annotations"} {
+		values, _, _ := unstructured.NestedMap(object.Object, "metadata", part)
+		for _, key := range slices.Sorted(maps.Keys(values)) {
+			if _, isText := values[key].(string); !isText && values[key] != nil {
+				return fmt.Errorf("metadata.%s: the value of %q is no text; put it in quotes", part, key)
+			}
+		}
+	}
+	return nil
 }
 
 // CheckObjects requires that files have objects, and each only once, because each is applied to the state of the management cluster.

@@ -3,6 +3,7 @@
 package creation
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -17,6 +18,8 @@ import (
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
+	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/internal/model/builtin"
 	"github.com/slipway-project/slipway/internal/model/contract"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/topology"
@@ -31,6 +34,7 @@ type ClassChoices struct {
 	Values []string
 	// Workers and Pools are numbers of machines by their class.
 	Workers, Pools map[string]int
+	NoHealthChecks bool
 }
 
 // ClusterOfClass returns a Cluster that refers to a class.
@@ -61,6 +65,12 @@ func ClusterOfClass(spec *Spec, class *clusterv1.ClusterClass, chosen ClassChoic
 		cluster.Spec.Topology.ClassRef.Namespace = class.Namespace
 	}
 	cluster.Spec.Topology.Workers, err = WorkersOfClass(spec, class, chosen)
+	if described := &cluster.Spec.Topology; chosen.NoHealthChecks {
+		described.ControlPlane.HealthCheck.Enabled = new(false)
+		for i := range described.Workers.MachineDeployments {
+			described.Workers.MachineDeployments[i].HealthCheck.Enabled = new(false)
+		}
+	}
 	return cluster, err
 }
 
@@ -121,7 +131,7 @@ func groupName(class string) string {
 
 // computeObjects returns the objects that the controllers will create for a new Cluster, without external patches.
 func computeObjects(ctx context.Context, c client.Reader, class *clusterv1.ClusterClass, cluster *clusterv1.Cluster) (topology.Objects, error) {
-	templates, err := readTemplates(ctx, c, class)
+	templates, err := readTemplates(ctx, WithBuiltin(c), class)
 	if err != nil {
 		return topology.Objects{}, err
 	}
@@ -171,7 +181,7 @@ func CompleteFromClass(ctx context.Context, c client.Reader, spec *Spec, class *
 	}
 	switch objects.Infrastructure.GroupVersionKind().GroupKind() {
 	case clustertree.HostClusterKind.GroupKind():
-		spec.Hosts = &hostsv1.HostClusterSpec{} // the class has the settings
+		spec.Hosts = cmp.Or(spec.Hosts, &hostsv1.HostClusterSpec{}) // the class has the settings
 	case clustertree.DockerClusterKind.GroupKind(), clustertree.DevClusterKind.GroupKind():
 		_, spec.InMemory, _ = unstructured.NestedMap(objects.Infrastructure.Object, "spec", "backend", "inMemory")
 	default:
@@ -186,12 +196,15 @@ func CompleteFromClass(ctx context.Context, c client.Reader, spec *Spec, class *
 // ManifestsOfClass returns the Cluster, and the ClusterResourceSet with its Pod network if it needs one.
 func ManifestsOfClass(ctx context.Context, c client.Reader, spec Spec, cluster *clusterv1.Cluster) ([]*unstructured.Unstructured, error) {
 	objects := []*unstructured.Unstructured{plan.Intent(clustertree.ClusterKind, cluster)}
+	if builtin.ClassOf(cluster) != "" { // the controllers create the set
+		return objects, LeaveToSettings(ctx, c, spec, objects[0])
+	}
 	if !spec.HasDefaultNetwork() {
 		return objects, nil
 	}
 	needed, err := NeedsResourceSet(ctx, c, spec)
 	if needed {
-		objects = append(objects, plan.Intent(clustertree.ClusterResourceSetKind, ResourceSetManifest(spec)))
+		objects = append(objects, plan.Intent(clustertree.ClusterResourceSetKind, builtin.NetworkSet(spec.Namespace, network.ConfigMapName)))
 	}
 	return objects, err
 }

@@ -37,7 +37,7 @@ func (r Request) validateHosts() (*hostsv1.HostClusterSpec, error) {
 		return nil, operations.UsageErrorf("--image: Hosts have no image; omit the flag")
 	case r.Endpoint == "" && r.LoadBalancer:
 		return nil, operations.UsageErrorf("--load-balancer needs --endpoint: the address of your load balancer")
-	case r.Endpoint == "" && r.ControlPlanes > 1:
+	case r.Endpoint == "" && r.ControlPlanes > 1 && !r.ofClass:
 		return nil, operations.UsageErrorf("more than one control plane needs --endpoint: a free IPv4 address of the hosts' network, or that of your --load-balancer")
 	}
 	spec := &hostsv1.HostClusterSpec{

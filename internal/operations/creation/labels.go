@@ -32,8 +32,6 @@ func parseLabels(given []string) (map[string]string, error) {
 			return nil, operations.UsageErrorf("--label: %q is not a valid label: %s", pair, problems[0])
 		case repeated && earlier != value:
 			return nil, operations.UsageErrorf("--label: %s has two values; pass one", key)
-		case key == NetworkLabel:
-			return nil, operations.UsageErrorf("--label: %s selects the Pod network; use --network", key)
 		case key == clusterv1.ClusterNameLabel || strings.HasPrefix(key, "topology."+clusterv1.GroupVersion.Group+"/"):
 			return nil, operations.UsageErrorf("--label: the controllers set %s; omit it", key)
 		}

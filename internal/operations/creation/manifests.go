@@ -10,13 +10,13 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/internal/model/builtin"
 	"github.com/slipway-project/slipway/internal/model/hosts"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/model/nodeimages"
@@ -94,7 +94,7 @@ func Manifests(p Spec) []*unstructured.Unstructured {
 		plan.Intent(clustertree.KubeadmControlPlaneKind, controlPlaneManifest(p)),
 	}
 	if p.WithResourceSet {
-		objects = append(objects, plan.Intent(clustertree.ClusterResourceSetKind, ResourceSetManifest(p)))
+		objects = append(objects, plan.Intent(clustertree.ClusterResourceSetKind, builtin.NetworkSet(p.Namespace, network.ConfigMapName)))
 	}
 	objects = append(objects,
 		MachineTemplateManifest(p, p.templateName("workers")),
@@ -261,17 +261,6 @@ func ConfigTemplateManifest(p Spec, name string) *bootstrapv1.KubeadmConfigTempl
 		Spec: bootstrapv1.KubeadmConfigTemplateSpec{Template: bootstrapv1.KubeadmConfigTemplateResource{
 			Spec: bootstrapv1.KubeadmConfigSpec{JoinConfiguration: bootstrapv1.JoinConfiguration{NodeRegistration: p.nodeRegistration()}},
 		}},
-	}
-}
-
-func ResourceSetManifest(p Spec) *addonsv1.ClusterResourceSet {
-	return &addonsv1.ClusterResourceSet{
-		ObjectMeta: p.objectMeta(network.ConfigMapName),
-		Spec: addonsv1.ClusterResourceSetSpec{
-			Strategy:        string(addonsv1.ClusterResourceSetStrategyApplyOnce),
-			ClusterSelector: metav1.LabelSelector{MatchLabels: map[string]string{NetworkLabel: NetworkDefault}},
-			Resources:       []addonsv1.ResourceRef{{Kind: string(addonsv1.ConfigMapClusterResourceSetResourceKind), Name: network.ConfigMapName}},
-		},
 	}
 }
 

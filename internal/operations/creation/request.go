@@ -10,8 +10,10 @@ import (
 
 	bootstrapv1 "github.com/slipway-project/slipway/api/bootstrap/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/bootstrap/rules"
+	"github.com/slipway-project/slipway/internal/model/builtin"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations"
+	"github.com/slipway-project/slipway/internal/operations/equipment"
 )
 
 // Request holds the flags of slipway create cluster.
@@ -32,6 +34,7 @@ type Request struct {
 	// Endpoint, LoadBalancer and HostSelector are for ProviderHosts.
 	Endpoint, HostSelector string
 	LoadBalancer           bool
+	ofClass                bool
 }
 
 // The infrastructure providers of slipway create cluster.
@@ -72,6 +75,10 @@ func (r Request) Validate() (Spec, error) {
 	var err error
 	if p.Labels, err = parseLabels(r.Labels); err != nil {
 		return p, err
+	}
+	if value, set := p.Labels[NetworkLabel]; set && (r.Network != equipment.None || value == NetworkDefault) {
+		return p, operations.UsageErrorf("--label: %s selects the Pod network; for one of your own, use --network none and another value than %s", NetworkLabel,
+			NetworkDefault)
 	}
 	if p.CertNames, err = r.certNames(); err != nil {
 		return p, err
@@ -122,6 +129,6 @@ func (r Request) validateNetworks(p *Spec) error {
 	return nil
 }
 
-const DefaultPodCIDR = "10.244.0.0/16"
+const DefaultPodCIDR = builtin.PodCIDR
 
-const DefaultServiceCIDR = "10.96.0.0/16"
+const DefaultServiceCIDR = builtin.ServiceCIDR

@@ -18,6 +18,7 @@ import (
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/delivery"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/lifecycle"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/registries"
@@ -95,7 +96,7 @@ type Progress struct {
 func ReadProgress(ctx context.Context, c client.Reader, key client.ObjectKey) (p Progress, _ error) {
 	cluster, secret := &clusterv1.Cluster{}, &corev1.Secret{}
 	err := c.Get(ctx, key, cluster)
-	if name := cluster.Annotations[registries.Annotation]; name != "" {
+	if name := keys.Value(cluster, registries.Annotation); name != "" {
 		err = client.IgnoreNotFound(c.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: name}, secret))
 	}
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/registries"
 	"github.com/slipway-project/slipway/internal/operations"
@@ -93,6 +94,9 @@ func (r Registries) Store(ctx context.Context, c client.Client, cluster client.O
 
 // Set replaces the settings of an existing Cluster, or removes them.
 func (r Registries) Set(ctx context.Context, c client.Client, cluster *clusterv1.Cluster, now time.Time) error {
+	if r == nil && cluster.Annotations[registries.Annotation] == "" && keys.Value(cluster, registries.Annotation) != "" {
+		return fmt.Errorf(`Cluster %s has its registries from ClusterSettings; set registries.secretName to "" there`, cluster.Name)
+	}
 	if err := r.Store(ctx, c, cluster); err != nil {
 		return err
 	}

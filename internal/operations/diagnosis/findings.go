@@ -9,6 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
@@ -122,7 +123,7 @@ func (a analysis) levelOf(root Problem) Level {
 		return Failed
 	case root.NeedsAction:
 		return Blocked
-	case root.IsHeld(), c.Reason == volumes.MovingReason, care.Holds() && !care.In(hostcare.Draining, hostcare.Unknown),
+	case root.IsHeld(), c.Reason == volumes.MovingReason, c.Reason == configv1.BuildingReason, care.Holds() && !care.In(hostcare.Draining, hostcare.Unknown),
 		c.Type == clusterv1.TopologyReconciledCondition && reconciling.TopologyIsApplied(c):
 		return Planned
 	}
@@ -169,8 +170,10 @@ func (a analysis) otherFailure(machine *clusterv1.Machine) *Problem {
 
 // blockedParts returns the objects that no owner reports.
 func (a analysis) blockedParts(cluster clustertree.Object) (list []Problem) {
-	if task := withStatus(cluster, storagev1.VolumeTasksProgressingCondition, metav1.ConditionFalse); task != nil {
-		list = append(list, Problem{Object: cluster, Condition: *task, NeedsAction: true})
+	for _, name := range []string{storagev1.VolumeTasksProgressingCondition, configv1.SettingsAppliedCondition, configv1.ProgramsAvailableCondition} {
+		if found := withStatus(cluster, name, metav1.ConditionFalse); found != nil && conditionNeedsAction(*found) {
+			list = append(list, Problem{Object: cluster, Condition: *found, NeedsAction: true})
+		}
 	}
 	for _, release := range a.releases(cluster) {
 		if chartIsBlocked(release) && !isOfEarlierSpec(Problem{Object: release, Condition: *chartProblem(release)}) {

@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	infrav1 "github.com/slipway-project/slipway/api/infrastructure/v1beta2"
@@ -52,6 +53,8 @@ var conditionsNeedingAction = []metav1.Condition{
 	{Type: clusterv1.RotatingAuthoritiesCondition, Status: metav1.ConditionTrue, Reason: clusterv1.RotationBlockedReason},
 	{Type: clusterv1.EtcdQuorumLostCondition, Status: metav1.ConditionTrue},
 	{Type: storagev1.VolumeTasksProgressingCondition, Status: metav1.ConditionFalse},
+	{Type: configv1.SettingsAppliedCondition, Status: metav1.ConditionFalse, Reason: configv1.SettingsRefusedReason},
+	{Type: configv1.ProgramsAvailableCondition, Status: metav1.ConditionFalse, Reason: configv1.BuildFailedReason},
 	{Type: clusterv1.RestoringEtcdCondition, Status: metav1.ConditionTrue, Reason: clusterv1.RestoreBlockedReason},
 	{Type: infrav1.BootstrapCompletedCondition, Status: metav1.ConditionFalse, Reason: infrav1.FailedReason},
 	{Type: addonsv1.ResourcesAppliedCondition, Status: metav1.ConditionFalse, Reason: addonsv1.WrongSecretTypeReason},
@@ -113,6 +116,9 @@ func Problems(tree clustertree.Tree) []Problem {
 	list = append(list, WorkerProblems(tree)...)
 	for _, set := range tree.ResourceSets {
 		list = append(list, problemsOf(tree, clustertree.OfResourceSet(set))...)
+	}
+	for i := range list {
+		list[i] = ptr.Deref(awaitedPreparation(tree, list[i]), list[i])
 	}
 	return ActionFirst(list)
 }

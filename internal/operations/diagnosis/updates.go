@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-project/slipway/internal/model/hostcare"
 	"github.com/slipway-project/slipway/internal/model/inplace"
 	"github.com/slipway-project/slipway/internal/model/inplace/route"
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/machines"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 )
@@ -49,7 +50,7 @@ func isCurrentStop(tree clustertree.Tree, owner clustertree.Object, condition me
 	strategy, _ := inplace.StrategyOf(owner)
 	machine := StoppedMachine(tree, condition)
 	// Hosts get new certificates in place without a strategy.
-	renews := machine != nil && isForCertificates(inplace.RecordOf(machine)) && owner.GetAnnotations()[inplace.StrategyAnnotation] == ""
+	renews := machine != nil && isForCertificates(inplace.RecordOf(machine)) && keys.Value(owner, inplace.StrategyAnnotation) == ""
 	switch {
 	case notObserved(owner) != nil || strategy == inplace.Replace && !renews:
 		return false

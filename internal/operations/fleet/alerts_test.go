@@ -29,6 +29,7 @@ var alerting = map[diagnosis.Level][]string{
 		"Cluster/demo RestoringEtcd True RestoreBlocked", "KubeadmControlPlane/demo Paused True Paused", "HostMachine/a SetAside True Crashed",
 		"KubeadmControlPlane/demo AddonsUpToDate False AddonImagesNotDelivered", "HelmReleaseProxy/shop Ready False HelmInstallOrUpgradeFailed",
 		"ClusterResourceSet/network ResourcesApplied False InvalidManifest", "Cluster/demo VolumeTasksProgressing False VolumeTaskBlocked",
+		"Cluster/demo SettingsApplied False SettingsRefused", "Cluster/demo ProgramsAvailable False BuildFailed",
 	},
 	diagnosis.Stalled: {
 		"Cluster/demo Available False NotAvailable", "Cluster/demo RollingOut True RollingOut", "Cluster/demo Remediating True Remediating",

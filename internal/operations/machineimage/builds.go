@@ -4,10 +4,13 @@ package machineimage
 
 import (
 	"context"
+	"slices"
 	"strings"
 
+	"github.com/slipway-project/slipway/internal/model/nodeimages"
 	"github.com/slipway-project/slipway/internal/nodeimage"
 	"github.com/slipway-project/slipway/internal/nodeimage/buildenv"
+	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/providers/docker/containers"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -67,4 +70,15 @@ func OutdatedImages(ctx context.Context, engine containers.Options, names []stri
 func BuildCommand(image string) string {
 	b, _ := FindBuild(image)
 	return b.Command
+}
+
+// CommandFor is empty for images of others, and for versions that are no release.
+func CommandFor(need nodeimages.Need) string {
+	if need.Image != "" {
+		return BuildCommand(need.Image)
+	}
+	if !slices.Contains(bundles.Architectures, need.Architecture) || BuildCommand(containers.NodeImage(need.Version)) == "" {
+		return ""
+	}
+	return BundleBuild(need.Version, need.Architecture).Command
 }

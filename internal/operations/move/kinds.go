@@ -19,6 +19,7 @@ import (
 	etcdv1 "github.com/slipway-project/slipway/api/etcd/v1alpha1"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/charts"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/volumetasks"
 	"github.com/slipway-project/slipway/internal/model/windows"
 )
@@ -110,5 +111,5 @@ func isAlwaysShared(o *object) bool {
 
 func selectsClusters(o *object) bool {
 	return is(o, charts.ChartKind) || is(o, windows.PolicyKind) || is(o, resourceSetKind) || is(o, drainRuleKind) || is(o, snapshotPolicyKind) ||
-		is(o, volumetasks.PolicyKind)
+		is(o, volumetasks.PolicyKind) || is(o, settings.Kind)
 }

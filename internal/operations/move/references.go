@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/slipway-project/slipway/internal/model/keys"
 	"github.com/slipway-project/slipway/internal/model/registries"
 )
 
@@ -49,7 +50,7 @@ func referencesOf(o *object) []reference {
 	}
 	visit("spec", o.Object["spec"])
 	if is(o, clusterKind) {
-		visit("secret", text(o.Object, "metadata", "annotations", registries.Annotation))
+		visit("secret", keys.Value(o, registries.Annotation))
 	}
 	return found
 }

@@ -8,8 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/charts"
+	"github.com/slipway-project/slipway/internal/model/settings"
 )
 
 // unit is a set of objects that only one management cluster may have.
@@ -175,6 +177,9 @@ func appliesTo(o, root *object) bool {
 	if is(o, drainRuleKind) {
 		terms := objectsAt(o.Object, "spec", "machines")
 		return len(terms) == 0 || slices.ContainsFunc(terms, func(term map[string]any) bool { return matches(term["clusterSelector"], root) })
+	}
+	if is(o, settings.Kind) {
+		return settings.Selects(typed[configv1.ClusterSettings](o), typed[clusterv1.Cluster](root))
 	}
 	selector := field(o.Object, "spec", "clusterSelector")
 	return matches(selector, root) && (!is(o, resourceSetKind) || !parseSelector(selector).Empty())

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/topology"
 	"github.com/slipway-project/slipway/internal/model/waves"
 	"github.com/slipway-project/slipway/internal/model/windows"
@@ -51,11 +52,14 @@ func hasSeveralRevisions(o *object) bool {
 }
 
 func patchesInWaves(o *object) bool {
-	return is(o, windows.PolicyKind) && len(objectsAt(o.Object, "status", "patches")) > 0
+	return holdsNextWave(o) || is(o, windows.PolicyKind) && len(objectsAt(o.Object, "status", "patches")) > 0
 }
 
 // holdsNextWave reports whether Clusters of a policy wait for the upgrade or the health of another one.
 func holdsNextWave(o *object) bool {
+	if is(o, settings.Kind) {
+		return hasAnnotation(o, waves.RecordAnnotation)
+	}
 	patches := objectsAt(o.Object, "status", "patches")
 	return is(o, windows.PolicyKind) && len(patches) > 1 && (patches[0]["reason"] == "Upgrading" || patches[0]["reason"] == "ClusterNotHealthy")
 }

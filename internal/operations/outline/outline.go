@@ -126,7 +126,7 @@ func New(tree clustertree.Tree, o Options) Row {
 	if rows := o.chartRows(tree); len(rows) > 0 {
 		root.Children = append(root.Children, Row{Name: "Charts", Children: rows})
 	}
-	root.Children = append(root.Children, windowRows(tree)...)
+	root.Children = slices.Concat(root.Children, preparationRows(tree), windowRows(tree))
 	if len(tree.Others) > 0 {
 		others := Row{Name: "Others"}
 		for _, other := range tree.Others {

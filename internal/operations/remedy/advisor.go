@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	hostsv1 "github.com/slipway-project/slipway/api/hosts/v1alpha1"
 	"github.com/slipway-project/slipway/internal/model/hosts"
@@ -104,6 +105,11 @@ func (a Advisor) Suggest(cause diagnosis.Problem) []Suggestion {
 	switch {
 	case cause.Condition.Reason == diagnosis.ControllersStoppedReason:
 		return []Suggestion{advice("bring the controllers back:"), {Text: a.Tree.StartControllers, Command: true}}
+	case cause.Condition.Type == configv1.SettingsAppliedCondition:
+		return []Suggestion{advice("correct the settings that the cause names:"),
+			run("kubectl get clustersettings%s -o yaml", operations.NamespaceFlag(cause.GetNamespace()))}
+	case cause.Condition.Type == configv1.ProgramsAvailableCondition:
+		return []Suggestion{advice("the machines continue when the programs exist; for a network without their sources, see docs/guides/air-gap.md")}
 	case cause.Condition.Type == podadmission.Condition:
 		return a.forWebhook(cause)
 	case cause.Condition.Type == hosts.BundleCondition:

@@ -119,7 +119,7 @@ func (b BeforeBootstrap) deliver(ctx context.Context, ref plan.Ref, infrastructu
 		return err
 	}
 	n, unreached := b.Delivery.inspect(ctx, machine)
-	if cluster.Annotations[registries.Annotation] != "" || keys.Unclear(cluster, registries.Annotation) {
+	if keys.Value(cluster, registries.Annotation) != "" || keys.Unclear(cluster, registries.Annotation) {
 		// Without its settings, the node might ask a registry that it must not use.
 		if err = withReason(delivery.RegistriesNotSetReason, unreached); err == nil {
 			err = b.Delivery.setRegistries(ctx, cluster, n.Node)

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/slipway-project/slipway/internal/model/charts"
+	"github.com/slipway-project/slipway/internal/model/settings"
 	"github.com/slipway-project/slipway/internal/model/volumetasks"
 	"github.com/slipway-project/slipway/internal/model/windows"
 	"github.com/slipway-project/slipway/internal/providers/probe/needs"
@@ -31,7 +32,8 @@ const (
 )
 
 // NewerKinds are missing in the roles that users have written for moves with earlier versions.
-var NewerKinds = []schema.GroupVersionKind{charts.ChartKind, charts.ReleaseKind, windows.PolicyKind, volumetasks.PolicyKind, volumetasks.TaskKind}
+var NewerKinds = []schema.GroupVersionKind{charts.ChartKind, charts.ReleaseKind, windows.PolicyKind, volumetasks.PolicyKind, volumetasks.TaskKind,
+	settings.Kind}
 
 // Provider is a built-in provider, with its name in the flag --disable.
 type Provider string

@@ -64,6 +64,7 @@ func TestAdoptAndReturn(t *testing.T) {
 	}
 	// A new CRD stays, because its deletion would take the objects of users with it.
 	if left := slices.Sorted(maps.Keys(restored)); !slices.Equal(left, []string{
+		"CustomResourceDefinition /clustersettings.config.slipway.dev",
 		"CustomResourceDefinition /etcdsnapshotpolicies.etcd.slipway.dev",
 		"CustomResourceDefinition /helmchartproxies.addons.cluster.x-k8s.io",
 		"CustomResourceDefinition /helmreleaseproxies.addons.cluster.x-k8s.io",

@@ -14,6 +14,7 @@ func TestFlux(t *testing.T) {
 	r := start(t)
 	r.run("plain", withoutClass)
 	r.run("class", withClass)
+	r.run("builtin", withBuiltinClass)
 }
 
 func withoutClass(r *repository) {
@@ -83,5 +84,17 @@ func withClass(r *repository) {
 	r.edit("KubeadmConfigTemplate\nmetadata:\n  name: memory", "KubeadmConfigTemplate\nmetadata:\n  name: next")
 	r.edit("\n          - {name: image-gc-high-threshold", "\n          - {name: max-pods")
 	r.expectReplaced(2, after, r.sync(3, to))
+	r.pruneAll()
+}
+
+func withBuiltinClass(r *repository) {
+	r.text, _, _ = strings.Cut(ofTheClass, "      machinePools:")
+	r.edit("classRef: {name: memory}", "classRef: {name: slipway-memory-v1}")
+	r.text += "---\n{apiVersion: config.slipway.dev/v1alpha1, kind: ClusterSettings, metadata: {name: all}, spec: {clusterSelector: {}, behavior: Slipway}}\n"
+	before := r.sync(2, from)
+	r.edit("behavior: Slipway", "behavior: ClusterAPI, updateStrategy: Replace")
+	r.expectReplaced(0, before, r.sync(2, from))
+	r.edit(from, to)
+	r.sync(2, to)
 	r.pruneAll()
 }

@@ -143,7 +143,9 @@ func (r *repository) apply() (changed []string) {
 func (r *repository) sync(count int, version string) (names []string) {
 	r.Helper()
 	r.Log(r.apply())
+	r.expectArgoHealth()
 	r.must(r.Wait(r.applied, waiting))
+	defer r.expectArgoHealth()
 	for _, machine := range r.list("cluster.x-k8s.io/v1beta2", "Machine") {
 		running, _, _ := unstructured.NestedString(machine.Object, "status", "nodeInfo", "kubeletVersion")
 		if running != version || machine.GetDeletionTimestamp() != nil {

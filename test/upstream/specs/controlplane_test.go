@@ -13,7 +13,6 @@ import (
 	"github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/cluster-api/test/e2e"
 	"sigs.k8s.io/cluster-api/test/framework"
 )
@@ -37,14 +36,9 @@ func TestKCPInfraAdoption(t *testing.T) {
 	})
 }
 
-// TestKCPRemediation needs an annotation: the spec counts Machines while the second one joins, and by default the third exists by then.
+// TestKCPRemediation needs the switch: the spec counts Machines while the second one joins, and by default the third exists by then.
 func TestKCPRemediation(t *testing.T) {
-	oneByOne := func(_ string, object *unstructured.Unstructured) {
-		if object.GetKind() == "KubeadmControlPlane" {
-			object.SetAnnotations(map[string]string{"slipway.dev/create-one-by-one": "true"})
-		}
-	}
-	run(t, needs{containers: true, edit: oneByOne}, func(s *suite) {
+	run(t, needs{containers: true, likeClusterAPI: true}, func(s *suite) {
 		ginkgo.BeforeEach(s.publishAPIToNodes)
 		e2e.KCPRemediationSpec(s.ctx, func() e2e.KCPRemediationSpecInput {
 			return e2e.KCPRemediationSpecInput{E2EConfig: s.config, ClusterctlConfigPath: s.clusterctl, BootstrapClusterProxy: s.proxy, ArtifactFolder: s.artifacts}

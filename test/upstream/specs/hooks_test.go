@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/onsi/gomega"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utilversion "k8s.io/apimachinery/pkg/util/version"
 	clusterctlcluster "sigs.k8s.io/cluster-api/cmd/clusterctl/client/cluster"
@@ -29,15 +28,12 @@ func upgradeWithHooks(t *testing.T, chained bool) {
 		if chained && object.GetKind() == "ClusterClass" {
 			must(t, unstructured.SetNestedStringSlice(object.Object, known, "spec", "kubernetesVersions"))
 		}
-		if object.GetKind() == "Cluster" {
-			must(t, unstructured.SetNestedField(object.Object, "false", "metadata", "annotations", "slipway.dev/queue-upgrades"))
-		}
 	}
 	target := utilversion.MustParse(known[len(known)-1])
 	variables := map[string]string{
 		e2e.KubernetesVersionUpgradeTo: known[len(known)-1], e2e.KubernetesVersionUpgradeFrom: fmt.Sprintf("v1.%d.0", target.Minor()-1),
 	}
-	run(t, needs{extension: true, edit: edit, variables: variables}, func(s *suite) {
+	run(t, needs{extension: true, likeClusterAPI: true, edit: edit, variables: variables}, func(s *suite) {
 		e2e.ClusterUpgradeWithRuntimeSDKSpec(s.ctx, func() e2e.ClusterUpgradeWithRuntimeSDKSpecInput {
 			input := e2e.ClusterUpgradeWithRuntimeSDKSpecInput{
 				E2EConfig: s.config, ClusterctlConfigPath: s.clusterctl, BootstrapClusterProxy: s.proxy, ArtifactFolder: s.artifacts,
@@ -60,18 +56,7 @@ func upgradeWithHooks(t *testing.T, chained bool) {
 }
 
 func TestClusterInPlaceUpdate(t *testing.T) {
-	// This strategy replaces the Machines that the extension cannot update, as Cluster API does, so the spec's check of their names can fail.
-	chooseStrategy := func(file string, object *unstructured.Unstructured) {
-		if file != "clusterclass-in-memory" || object.GetKind() != "ClusterClass" {
-			return
-		}
-		workers, _ := mapAt(object.Object, "spec", "workers")["machineDeployments"].([]any)
-		gomega.Expect(workers).To(gomega.HaveLen(1))
-		for _, part := range []any{mapAt(object.Object, "spec", "controlPlane"), workers[0]} {
-			mapAt(part, "metadata", "annotations")["slipway.dev/update-strategy"] = "InPlaceIfPossible"
-		}
-	}
-	run(t, needs{extension: true, edit: chooseStrategy, timeout: 5 * time.Minute}, func(s *suite) {
+	run(t, needs{extension: true, likeClusterAPI: true, timeout: 5 * time.Minute}, func(s *suite) {
 		e2e.ClusterInPlaceUpdateSpec(s.ctx, func() e2e.ClusterInPlaceUpdateSpecInput {
 			return e2e.ClusterInPlaceUpdateSpecInput{
 				E2EConfig: s.config, ClusterctlConfigPath: s.clusterctl, BootstrapClusterProxy: s.proxy, ArtifactFolder: s.artifacts,

@@ -48,6 +48,8 @@ type needs struct {
 	containers bool
 	// extension installs Cluster API's test extension. Specs create their own ExtensionConfig.
 	extension bool
+	// likeClusterAPI adds ClusterSettings with that behavior to each template.
+	likeClusterAPI bool
 	// variables replace the values in Cluster API's config/docker.yaml.
 	variables map[string]string
 	// up has further flags of slipway up.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -43,6 +44,12 @@ func (s *suite) writeRepository(t *testing.T, n needs) string {
 			if n.edit != nil {
 				n.edit(file, &objects[i])
 			}
+		}
+		if n.likeClusterAPI && strings.HasPrefix(file, "cluster-template") {
+			objects = slices.Insert(objects, 0, unstructured.Unstructured{Object: map[string]any{
+				"apiVersion": "config.slipway.dev/v1alpha1", "kind": "ClusterSettings", "metadata": map[string]any{"name": "${CLUSTER_NAME}"},
+				"spec": map[string]any{"clusterName": "${CLUSTER_NAME}", "behavior": "ClusterAPI"},
+			}})
 		}
 		text, err := utilyaml.FromUnstructured(objects)
 		must(t, err, os.WriteFile(filepath.Join(folder, "infrastructure-docker", moduleVersion(), file+".yaml"), restoreQuotes(original, text), 0o600))

@@ -16,26 +16,22 @@ const emptySelector = `{apiVersion: cluster.x-k8s.io/v1beta2, metadata: {namespa
   template: {spec: {clusterName: none, bootstrap: {dataSecretName: none},
     infrastructureRef: {apiGroup: infrastructure.cluster.x-k8s.io, kind: DevMachineTemplate, name: none}}}}}`
 
-// storeSelectors applies and checks the manual's policy, for a spec that lists Machines by the selector of a MachineDeployment.
-func (s *suite) storeSelectors() {
+// expectFilledSelectors checks the webhook, for a spec that lists Machines by the selector of a MachineDeployment.
+func (s *suite) expectFilledSelectors() {
 	ginkgo.BeforeEach(func() {
 		api := s.proxy.GetClient()
-		apply := func(kind, name string, options ...client.ApplyOption) (map[string]any, error) {
+		apply := func(kind, name string) (map[string]any, error) {
 			object := &unstructured.Unstructured{}
 			gomega.Expect(yaml.Unmarshal([]byte(emptySelector), &object.Object)).To(gomega.Succeed())
 			object.SetKind(kind)
 			object.SetName(name)
-			err := api.Apply(s.ctx, client.ApplyConfigurationFromUnstructured(object), append(options, client.FieldOwner("user"))...)
+			err := api.Apply(s.ctx, client.ApplyConfigurationFromUnstructured(object), client.FieldOwner("user"))
 			return mapAt(object.Object, "spec", "selector", "matchLabels"), err
 		}
-		gomega.Expect(apply("MachineDeployment", "earlier")).To(gomega.BeEmpty())
-		gomega.Expect(s.command(kubectl, "apply", "-f", "../../../examples/store-selectors.yaml")).Error().NotTo(gomega.HaveOccurred())
 		for kind, label := range map[string]string{"MachineDeployment": clusterv1.MachineDeploymentNameLabel, "MachineSet": clusterv1.MachineSetNameLabel} {
 			filled := gomega.Equal(map[string]any{clusterv1.ClusterNameLabel: "none", label: "later"})
-			gomega.Eventually(apply, "1m", "200ms").WithArguments(kind, "later", client.DryRunAll).Should(filled)
 			gomega.Expect(apply(kind, "later")).To(filled)
 			gomega.Expect(apply(kind, "later")).To(filled, "applied again")
 		}
-		gomega.Expect(apply("MachineDeployment", "earlier")).To(gomega.BeEmpty())
 	})
 }

@@ -13,7 +13,7 @@ import (
 
 func TestMachineDeploymentScale(t *testing.T) {
 	run(t, needs{containers: true}, func(s *suite) {
-		s.storeSelectors()
+		s.expectFilledSelectors()
 		e2e.MachineDeploymentScaleSpec(s.ctx, func() e2e.MachineDeploymentScaleSpecInput {
 			return e2e.MachineDeploymentScaleSpecInput{
 				E2EConfig: s.config, ClusterctlConfigPath: s.clusterctl, BootstrapClusterProxy: s.proxy, ArtifactFolder: s.artifacts,
@@ -34,7 +34,7 @@ func TestMachineDeploymentRemediation(t *testing.T) {
 
 func TestKCPAndMachineDeploymentRollout(t *testing.T) {
 	run(t, needs{containers: true}, func(s *suite) {
-		s.storeSelectors()
+		s.expectFilledSelectors()
 		e2e.KCPAndMachineDeploymentRolloutSpec(s.ctx, func() e2e.KCPAndMachineDeploymentRolloutSpecInput {
 			return e2e.KCPAndMachineDeploymentRolloutSpecInput{
 				E2EConfig: s.config, ClusterctlConfigPath: s.clusterctl, BootstrapClusterProxy: s.proxy, ArtifactFolder: s.artifacts, Flavor: "kcp-md-taints",

@@ -38,7 +38,7 @@ var clusterGroups = []string{
 }
 
 // addedGroups have roles of their own, which only a grant binds. So an update widens no user's rights.
-var addedGroups = []string{"storage.slipway.dev"}
+var addedGroups = []string{"storage.slipway.dev", "config.slipway.dev"}
 
 // sharedObjects returns the objects that all users need. Kubernetes' roles edit and view do not fit: the first may
 // create tokens and Deployments, which slipway up runs as programs of providers.

@@ -11,16 +11,19 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/keys"
 )
 
 // StrictAnnotation with the value "true" on a ClusterClass refuses Clusters that do not fit it, from all clients. The class must
 // then be applied before the Clusters that depend on a change of it.
 const StrictAnnotation = "slipway.dev/strict"
 
+const likeClusterAPI = `object.metadata.?annotations[?"` + keys.AppliedAnnotation + `"].orValue("").contains("behavior=ClusterAPI ")`
+
 // isStrict is true if the stored class is the one that the request means. A tool that applies many files may send a Cluster before
 // its changed class, or dry runs of both, so it only gets warnings. These two commands change one object.
 const isStrict = `(params.metadata.?annotations[?"` + StrictAnnotation + `"].orValue("") == "true" ||
-	request.?options.?fieldManager.orValue("") in ["kubectl-edit", "kubectl-patch"])`
+	` + likeClusterAPI + ` || request.?options.?fieldManager.orValue("") in ["kubectl-edit", "kubectl-patch"])`
 
 // policy is the variable part of a ValidatingAdmissionPolicy and its binding.
 type policy struct {

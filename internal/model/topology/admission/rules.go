@@ -30,9 +30,10 @@ func versionVariables() []admissionv1.Variable {
 
 // notQueued reads the new annotations, so that one edit can allow and make a correction.
 var notQueued = admissionv1.Validation{
-	Expression: fmt.Sprintf(`object.metadata.?annotations[?%q].orValue("") != "false" || !object.metadata.annotations[?%q].orValue("").contains(%q)`,
-		hooks.QueueUpgradesAnnotation, runtimev1.PendingHooksAnnotation, hooks.AfterClusterUpgrade),
-	Message: fmt.Sprintf("the last upgrade continues, or its %q hook is still blocking: change spec.topology.version later, or remove the annotation %s",
+	Expression: fmt.Sprintf(`object.metadata.?annotations[?%q].orValue(%s ? "false" : "") != "false" || `+
+		`!object.metadata.annotations[?%q].orValue("").contains(%q)`,
+		hooks.QueueUpgradesAnnotation, likeClusterAPI, runtimev1.PendingHooksAnnotation, hooks.AfterClusterUpgrade),
+	Message: fmt.Sprintf("the last upgrade continues, or its %q hook is still blocking: change spec.topology.version later, or set the annotation %s to true",
 		hooks.AfterClusterUpgrade, hooks.QueueUpgradesAnnotation),
 }
 

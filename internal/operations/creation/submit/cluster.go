@@ -105,7 +105,7 @@ func Check(ctx context.Context, c client.Client, spec creation.Spec, objects []*
 			creation.KeepDefaults(object, live)
 			keepCertificateRenewal(object, live)
 			creation.KeepPodMetadata(object, live)
-		} else if err := checkEncryption(ctx, c, object); err != nil {
+		} else if err := cmp.Or(checkEncryption(ctx, c, object), creation.LeaveToSettings(ctx, c, spec, object)); err != nil {
 			return err
 		} else {
 			object.SetResourceVersion(operations.OnlyIfNew)

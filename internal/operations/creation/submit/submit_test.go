@@ -18,6 +18,8 @@ import (
 	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
 	controlplanev1 "github.com/slipway-project/slipway/api/controlplane/v1beta2"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/deploy/network"
+	"github.com/slipway-project/slipway/internal/model/builtin"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/creation"
@@ -81,13 +83,13 @@ func testLabels(t *testing.T, c client.Client) {
 	with := func(labels ...string) creation.Spec {
 		return newClusterSpec(t, func(r *creation.Request) { r.Labels = labels })
 	}
-	monitoring := creation.ResourceSetManifest(with())
+	monitoring := builtin.NetworkSet(with().Namespace, network.ConfigMapName)
 	monitoring.Name, monitoring.Spec.ClusterSelector.MatchLabels = "monitoring", map[string]string{"env": "prod"}
 	if err := c.Create(t.Context(), monitoring); err != nil {
 		t.Fatal(err)
 	}
 	create(t, c, with("env=prod"))
-	if network := creation.ResourceSetManifest(with()); c.Get(t.Context(), client.ObjectKeyFromObject(network), network) != nil {
+	if network := builtin.NetworkSet(with().Namespace, network.ConfigMapName); c.Get(t.Context(), client.ObjectKeyFromObject(network), network) != nil {
 		t.Error("the set that the label selects has displaced the Pod network")
 	}
 	for team, again := range map[string]creation.Spec{"a": with(), "b": with("env=test,new=1"), "c": with("team=c")} {

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gates
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	configv1 "github.com/slipway-project/slipway/api/config/v1alpha1"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/engine"
+	"github.com/slipway-project/slipway/internal/model/settings"
+)
+
+// SettingsInput is like Input for ClusterSettings.
+func SettingsInput(ofCluster func(context.Context, engine.Reader, client.Object) []engine.Key) engine.Input {
+	return engine.Watches(&configv1.ClusterSettings{}, func(ctx context.Context, reader engine.Reader, object client.Object) (keys []engine.Key) {
+		clusters, _ := ClustersOf(ctx, reader, object.(*configv1.ClusterSettings)) // a cache does not fail
+		for i := range clusters {
+			keys = append(keys, ofCluster(ctx, reader, &clusters[i])...)
+		}
+		return keys
+	}).WhenChanged(func(object client.Object) string { return fmt.Sprint(object.GetGeneration()) }).Optional()
+}
+
+// ClustersOf returns the Clusters that settings select, which belong to the cache.
+func ClustersOf(ctx context.Context, reader engine.Reader, object *configv1.ClusterSettings) ([]clusterv1.Cluster, error) {
+	list := &clusterv1.ClusterList{}
+	err := reader.List(ctx, list, client.InNamespace(object.Namespace), client.UnsafeDisableDeepCopy)
+	return slices.DeleteFunc(list.Items, func(cluster clusterv1.Cluster) bool {
+		return cluster.DeletionTimestamp != nil || !settings.Selects(object, &cluster)
+	}), err
+}
+
+// Settings is like Policies.
+func Settings(ctx context.Context, reader engine.Reader, namespace string) ([]configv1.ClusterSettings, error) {
+	if !engine.IsWatched(reader, settings.Kind.GroupKind()) {
+		return nil, nil
+	}
+	list := &configv1.ClusterSettingsList{}
+	err := reader.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
+	if err != nil && !meta.IsNoMatchError(err) && !apierrors.IsForbidden(err) {
+		return nil, fmt.Errorf("list ClusterSettings: %w", err)
+	}
+	return list.Items, nil
+}

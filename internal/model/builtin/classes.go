@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package builtin has the ClusterClasses that the controllers create when a Cluster names one. A released version never changes.
+package builtin
+
+import (
+	_ "embed"
+	"slices"
+	"strings"
+	"text/template"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"sigs.k8s.io/yaml"
+
+	addonsv1 "github.com/slipway-project/slipway/api/addons/v1beta2"
+	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/hosts"
+)
+
+// The names of the classes.
+const (
+	Hosts      = "slipway-hosts-v1"
+	Containers = "slipway-containers-v1"
+	Memory     = "slipway-memory-v1"
+)
+
+// The ranges of a Cluster that names none.
+const PodCIDR, ServiceCIDR = "10.244.0.0/16", "10.96.0.0/16"
+
+// Names lists all classes.
+var Names = []string{Hosts, Containers, Memory}
+
+//go:embed v1.tmpl
+var first string
+
+// ClassOf returns the built-in class of a Cluster; empty if it has another or none.
+func ClassOf(cluster *clusterv1.Cluster) string {
+	if name := cluster.Spec.Topology.ClassRef.Name; slices.Contains(Names, name) {
+		return name
+	}
+	return ""
+}
+
+// Objects returns the templates of a class, and then the class; nil for another name.
+func Objects(namespace, name string) (objects []*unstructured.Unstructured) {
+	prefix := map[string]string{Hosts: "Host", Containers: "Docker", Memory: "Dev"}[name]
+	if prefix == "" {
+		return nil
+	}
+	var text strings.Builder
+	utilruntime.Must(template.Must(template.New("").Delims("<<", ">>").Parse(first)).Execute(&text, map[string]any{
+		"name": name, "prefix": prefix, "hosts": name == Hosts, "containers": name == Containers, "memory": name == Memory,
+		"components": []string{"apiServer", "controllerManager", "scheduler"},
+	}))
+	for document := range strings.SplitSeq(text.String(), "\n---\n") {
+		object := &unstructured.Unstructured{}
+		utilruntime.Must(yaml.UnmarshalStrict([]byte(document), object)) // no input of a user reaches the text
+		object.SetNamespace(namespace)
+		object.SetName(name)
+		objects = append(objects, object)
+	}
+	return objects
+}
+
+// NetworkSet returns the set that gives Clusters with its label Slipway's Pod network.
+func NetworkSet(namespace, configMap string) *addonsv1.ClusterResourceSet {
+	return &addonsv1.ClusterResourceSet{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: configMap},
+		Spec: addonsv1.ClusterResourceSetSpec{
+			Strategy:        string(addonsv1.ClusterResourceSetStrategyApplyOnce),
+			ClusterSelector: metav1.LabelSelector{MatchLabels: map[string]string{hosts.NetworkLabel: hosts.DefaultNetwork}},
+			Resources:       []addonsv1.ResourceRef{{Kind: string(addonsv1.ConfigMapClusterResourceSetResourceKind), Name: configMap}},
+		},
+	}
+}

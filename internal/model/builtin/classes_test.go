@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package builtin
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+)
+
+// Another management cluster creates the class anew, so a change would replace Machines after a move. Add a version instead.
+func TestReleasedClassesStay(t *testing.T) {
+	text, err := json.Marshal(slices.Concat(Objects("a", Hosts), Objects("a", Containers), Objects("a", Memory)))
+	if got := fmt.Sprintf("%.8x", sha256.Sum256(text)); err != nil || got != "b727ad118ab52768" {
+		t.Errorf("the classes of v1 have the hash %s: %v", got, err)
+	}
+}
