@@ -199,3 +199,11 @@ type ClusterSettingsStatus struct {
 	// +optional
 	Clusters *int32 `json:"clusters,omitempty"`
 }
+
+// GetConditions returns the conditions.
+func (s *ClusterSettings) GetConditions() []metav1.Condition { return s.Status.Conditions }
+
+// SetConditions replaces the conditions.
+func (s *ClusterSettings) SetConditions(conditions []metav1.Condition) {
+	s.Status.Conditions = conditions
+}

@@ -242,7 +242,7 @@ func TestWarnings(t *testing.T) {
 	lines := report.Warnings
 	c.Progress = func(line string) { lines = append(lines, line) }
 	c.must(c.undo())
-	for _, want := range []string{inplace.StrategyAnnotation, "team/daily takes no more snapshots"} {
+	for _, want := range []string{"behavior: ClusterAPI", "team/daily takes no more snapshots"} {
 		if !strings.Contains(fmt.Sprint(lines), want) {
 			t.Errorf("%q lacks %q", lines, want)
 		}
