@@ -70,7 +70,7 @@ spec:
                   type: string
                 maxItems: 3
                 type: array
-                x-kubernetes-list-type: set
+                x-kubernetes-list-type: atomic
               behavior:
                 description: |-
                   behavior ClusterAPI creates control planes one by one, refuses a version during the hooks of an upgrade and an edit that does not fit

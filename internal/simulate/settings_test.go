@@ -31,6 +31,7 @@ func TestSettingsPrecedeTheFirstMachine(t *testing.T) {
 			configv1.GroupVersion, name, builtin.Containers, fields))
 		s.run(t)
 	}
+	apply("one", "addons: [storage]") // server-side apply would drop an emptied list of the type set
 	apply("one", "addons: [], updateStrategy: InPlaceOnly")
 	s.forceApply(t, `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {namespace: default, name: demo}, spec: {topology: {version: v1.37.3,
   classRef: {name: slipway-containers-v1}, controlPlane: {replicas: 1}, workers: {machineDeployments: [{class: worker, name: a, replicas: 1}]}}}}`)

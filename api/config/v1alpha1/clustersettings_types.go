@@ -82,7 +82,7 @@ type ClusterSettingsSpec struct {
 
 	// addons are the add-ons that Slipway installs on containers and hosts. One that leaves the list is removed.
 	// +optional
-	// +listType=set
+	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=3
 	// +kubebuilder:validation:items:Enum=storage;load-balancer;metrics
 	Addons *[]string `json:"addons,omitempty"`
