@@ -28,7 +28,7 @@ type argumentKind struct {
 var (
 	clusterArgument = &argumentKind{clusterv1.GroupVersion.Group, []string{"cluster", "clusters", "cl"}}
 	classArgument   = &argumentKind{clusterv1.GroupVersion.Group, []string{"clusterclass", "clusterclasses", "cc", "class", "classes"}}
-	chartArgument   = &argumentKind{helmv1.GroupVersion.Group, []string{"helmchartproxy", "helmchartproxies", "chart", "charts"}}
+	chartArgument   = &argumentKind{helmv1.GroupVersion.Group, []string{"helmchartproxy", "helmchartproxies", "hcp", "chart", "charts"}}
 
 	argumentKinds = []*argumentKind{
 		clusterArgument, classArgument, chartArgument,

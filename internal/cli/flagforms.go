@@ -35,6 +35,7 @@ var flagSynonyms = []struct{ command, synonym, flag string }{
 // shorthands are the same in all commands that have the flag.
 var shorthands = map[string]string{
 	"namespace": "n", "all-namespaces": "A", "output": "o", "filename": "f", "follow": "f", "selector": "l", "watch": "w",
+	"kustomize": "k", "recursive": "R",
 	"interactive": "i", "yes": "y", "verbose": "v",
 }
 
