@@ -192,10 +192,10 @@ func TestEachKindHasV1Beta1(t *testing.T) {
 	}
 	// Cluster API introduced the pools in v1beta2, and the others are Slipway's own.
 	want := []string{
-		"HelmChartProxy", "HelmReleaseProxy", // the add-on provider has only v1alpha1
+		"HelmChartProxy", "HelmReleaseProxy", "ClusterSettings", // the add-on provider has only v1alpha1
 		"EtcdSnapshotPolicy", "DevMachinePool", "DevMachinePoolTemplate", "HostCluster", "HostClusterTemplate", "HostMachine", "HostMachineTemplate", "Host",
 		"MaintenancePolicy",
-		"ExtensionConfig", "VolumePolicy", "VolumeTask", "ClusterSettings",
+		"ExtensionConfig", "VolumePolicy", "VolumeTask",
 	}
 	if diff := cmp.Diff(want, without); diff != "" || len(forms) != len(crds)-len(without) {
 		t.Errorf("%d forms for %d CRDs; kinds without one: %s", len(forms), len(crds), diff)
