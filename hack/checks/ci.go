@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// limitVariable has the seconds for all steps. The default leaves two of 90 minutes for the cleanup.
-const limitVariable, defaultLimit = "SLIPWAY_CI_LIMIT", "5280"
+// limitVariable has the seconds for all steps. With the cleanup afterwards, the default keeps a run below 90 minutes.
+const limitVariable, defaultLimit = "SLIPWAY_CI_LIMIT", "5100"
 
 func (r runner) runCI(ctx context.Context, l *list) error {
 	start := time.Now()
