@@ -58,7 +58,8 @@ func Controller(forecast bool) engine.Controller[Snapshot, configv1.ClusterSetti
 		},
 		Plan: Plan,
 		Remaining: func(_ Snapshot, status configv1.ClusterSettingsStatus) string {
-			if applied := conditions.Find(status.Conditions, configv1.SettingsAppliedCondition); applied != nil && applied.Status != metav1.ConditionTrue {
+			if applied := conditions.Find(status.Conditions, configv1.SettingsAppliedCondition); applied != nil && applied.Status != metav1.ConditionTrue &&
+				applied.Reason != configv1.NoClustersReason { // a GitOps tool may apply the Clusters afterwards
 				return applied.Message
 			}
 			return ""

@@ -30,7 +30,9 @@ func Plan(s Snapshot) plan.Plan[configv1.ClusterSettingsStatus] {
 	p := newProgress(s)
 	decided := p.decide(s)
 	applied := conditions.False(configv1.SettingsAppliedCondition, decided.Outcome.Reason, decided.Outcome.Message)
-	if decided.Outcome.Kind == plan.Converged {
+	if applied.Reason == configv1.NoClustersReason { // people wait for the condition before they remove annotations
+		applied.Message = "no Cluster of this namespace matches clusterName, className and clusterSelector"
+	} else if decided.Outcome.Kind == plan.Converged {
 		applied = conditions.True(applied.Type, applied.Reason, plan.JoinFirst(p.overridden, 3, "; "))
 	} else if s.LastFailure != nil {
 		applied.Message += ": " + s.LastFailure.Message

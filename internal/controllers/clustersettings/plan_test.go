@@ -107,3 +107,9 @@ func TestALostRecordReturns(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestAMistypedClusterIsNoSuccess(t *testing.T) {
+	s := fleet(t, "clusterName: typo, addons: []")
+	s.Clusters = nil
+	s.expect(t, ":.*False.*NoClusters")
+}
