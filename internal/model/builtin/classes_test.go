@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// Another management cluster creates the class anew, so a change would replace Machines after a move. Add a version instead.
+// A name must mean the same class on all management clusters. For a change, add a version.
 func TestReleasedClassesStay(t *testing.T) {
 	text, err := json.Marshal(slices.Concat(Objects("a", Hosts), Objects("a", Containers), Objects("a", Memory)))
 	if got := fmt.Sprintf("%.8x", sha256.Sum256(text)); err != nil || got != "b727ad118ab52768" {
