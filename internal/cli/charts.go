@@ -15,11 +15,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
-	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/model/charts"
-	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/operations/changes"
-	"github.com/slipway-project/slipway/internal/system/phrase"
+	"github.com/slipway-project/slipway/internal/operations/fleet"
 	"github.com/slipway-project/slipway/internal/system/terminal"
 )
 
@@ -47,11 +45,8 @@ func chartRows(_ context.Context, l *lister, objects []client.Object) ([][]strin
 }
 
 func readyState(object client.Object, all []metav1.Condition) (state, message string) {
-	ready := conditions.Find(all, clusterv1.ReadyCondition)
-	if ready == nil || ready.ObservedGeneration != object.GetGeneration() {
-		return "Pending", ""
-	}
-	return ready.Reason, phrase.OneLine(ready.Message)
+	described := fleet.DescribeChart(object, all)
+	return described.State, described.Message
 }
 
 func (t *tool) describeChartCommand() *cobra.Command {

@@ -32,6 +32,8 @@ func (s *Server) watch(w http.ResponseWriter, r *http.Request) {
 		stream(s, w, r, s.Fleet.Summaries)
 	case "classes":
 		stream(s, w, r, s.Fleet.Classes)
+	case "charts":
+		stream(s, w, r, s.Fleet.Charts)
 	case "hosts":
 		stream(s, w, r, s.Fleet.Hosts)
 	case "cluster":

@@ -3,6 +3,7 @@
 import { Fragment, type ReactNode, useEffect, useRef } from "react";
 import { createRoot } from "react-dom/client";
 import { link, useAddress } from "./address";
+import { ChartsView } from "./Charts";
 import { ClassesView } from "./Classes";
 import { ClusterView } from "./Cluster";
 import { CreateView } from "./Create";
@@ -14,7 +15,7 @@ import { LogsView, YamlView } from "./Inspect";
 import { ManifestView } from "./Manifest";
 import { Failure, Loading, Notes, Title } from "./parts";
 import { useWatch, type Watched } from "./server";
-import type { Class, Cluster, Host, Session, Summary } from "./types";
+import type { Chart, Class, Cluster, Host, Session, Summary } from "./types";
 
 function view<T>(watch: string, show: (items: T[], session: Session) => ReactNode) {
   return { watch, show: (items: unknown[], session: Session) => show(items as T[], session) };
@@ -43,6 +44,8 @@ function viewAt(path: string) {
       return view<Class>("classes", (classes) => <ClassesView classes={classes} />);
     case "create":
       return view<Class>("classes", (classes, session) => <CreateView classes={classes} session={session} />);
+    case "charts":
+      return view<Chart>("charts", (charts) => <ChartsView charts={charts} />);
     case "hosts":
       return view<Host>("hosts", (hosts) => <HostsView hosts={hosts} />);
     case "manifest":
@@ -58,7 +61,7 @@ function problemOf({ failure, status }: Watched) {
   return status?.lost && `The management cluster cannot be read (${status.lost}). This is the last known state; the page keeps trying.`;
 }
 
-const sections = { "": "Fleet", classes: "Classes", hosts: "Hosts", manifest: "Manifest" };
+const sections = { "": "Fleet", classes: "Classes", charts: "Charts", hosts: "Hosts", manifest: "Manifest" };
 
 function App() {
   const { path, query } = useAddress();

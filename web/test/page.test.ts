@@ -399,8 +399,10 @@ test("a lost connection shows, and the page recovers", async () => {
   await inspect();
   // The following tests write statuses themselves.
   await m.up("--no-controllers");
-  await m.kubectl("delete cluster second -n team --wait=false");
-  await line(page, "team/second").getByText("Deleting", { exact: true }).waitFor();
+  // From the moment at which the page notices that, only a pause gives a cluster another state than Blocked.
+  await line(page, "team/second").getByText("no controllers run").waitFor();
+  await m.patch("cluster second -n team", { spec: { paused: true } });
+  await line(page, "team/second").getByText("Paused", { exact: true }).waitFor();
   await page.getByRole("alert").waitFor({ state: "detached" });
 });
 
@@ -463,6 +465,23 @@ test("Hosts are free, claimed or quarantined", async () => {
   await card(page, "3 Hosts")
     .filter({ hasText: /h3.*Quarantined.*slipway host.*h2.*Cluster plain.*Claimed.*h1.*Available/ })
     .waitFor();
+  await inspect();
+});
+
+test("a chart shows its releases, the failed one first", async () => {
+  const [apiVersion, source] = ["addons.cluster.x-k8s.io/v1alpha1", { repoURL: "https://charts.invalid", chartName: "shop", version: "2.0.0" }];
+  const create = async (kind: string, name: string, spec: object, status: string, reason: string) => {
+    const labels = { "helmreleaseproxy.addons.cluster.x-k8s.io/helmchartproxy-name": "shop" };
+    await m.apply(JSON.stringify({ apiVersion, kind, metadata: { name, labels }, spec: { ...source, ...spec } }));
+    await m.patch(`${kind} ${name} --subresource status`, { status: { conditions: [{ ...condition("Ready", status, reason, html), observedGeneration: 1 }] } });
+  };
+  await visit(page, "charts");
+  await card(page, "No charts yet").waitFor();
+  await create("HelmChartProxy", "shop", { clusterSelector: { matchLabels: { shop: "yes" } } }, "False", "WaveStopped");
+  await create("HelmReleaseProxy", "a", { clusterRef: { name: "formed" } }, "True", "HelmReleaseDeployed");
+  await create("HelmReleaseProxy", "b", { clusterRef: { name: "plain" } }, "False", "HelmInstallOrUpgradeFailed");
+  await page.getByText("HelmInstallOrUpgradeFailed").waitFor();
+  assert.match(await card(page, "default/shop").innerText(), /WaveStopped.*<img.*plain.*2\.0\.0.*Failed.*formed.*Deployed/s);
   await inspect();
 });
 
