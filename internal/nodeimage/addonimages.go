@@ -75,7 +75,7 @@ func WriteAddonImages(ctx context.Context, o buildenv.Options, architecture, pat
 	if err != nil {
 		return err
 	}
-	unlock, err := buildenv.LockCache(ctx, o, target.Cache)
+	ctx, unlock, err := buildenv.LockCache(ctx, o, target.Cache)
 	if err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func findOrBuild(ctx context.Context, o buildenv.Options, cache string, b builde
 	if _, image, found, err := b.find(ctx); found || err != nil {
 		return image, err
 	}
-	unlock, err := buildenv.LockCache(ctx, o, cache)
+	ctx, unlock, err := buildenv.LockCache(ctx, o, cache)
 	if err != nil {
 		return buildenv.Image{}, err
 	}

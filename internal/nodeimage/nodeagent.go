@@ -103,7 +103,7 @@ func compileAgent(ctx context.Context, architecture string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	unlock, err := buildenv.LockCache(ctx, buildenv.Options{}, target.Cache)
+	ctx, unlock, err := buildenv.LockCache(ctx, buildenv.Options{}, target.Cache)
 	if err != nil {
 		return "", err
 	}

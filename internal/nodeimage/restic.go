@@ -45,7 +45,7 @@ func obtainRestic(ctx context.Context, architecture, path string) error {
 	if missing, err := target.Missing(set); err != nil || len(missing) == 0 && isStatic(path) {
 		return err
 	}
-	unlock, err := buildenv.LockCache(ctx, buildenv.Options{}, target.Cache)
+	ctx, unlock, err := buildenv.LockCache(ctx, buildenv.Options{}, target.Cache)
 	if err != nil {
 		return err
 	}

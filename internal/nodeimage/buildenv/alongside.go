@@ -18,10 +18,13 @@ func Alongside(ctx context.Context, o Options, first func() error, second func(c
 	if o.Progress != nil {
 		delayed.Progress = func(phase string, done bool, detail string) { reports <- func() { o.Progress(phase, done, detail) } }
 	}
+	if err := useCache(ctx, o, 1); err != nil {
+		return err
+	}
 	var secondErr error
 	go func() {
 		defer close(reports)
-		secondErr = second(ctx, delayed)
+		secondErr = cmp.Or(second(ctx, delayed), useCache(ctx, delayed, -1))
 	}()
 	err := first()
 	if err != nil {

@@ -18,34 +18,34 @@ import (
 )
 
 // LockCache acquires the lock that allows only one process to build into a cache, and removes the
-// remains of killed builds. The kernel releases the lock when its holder ends.
-func LockCache(ctx context.Context, o Options, cache string) (unlock func(), err error) {
+// remains of killed builds. The kernel releases the lock when its holder ends. The context is for LockEntry.
+func LockCache(ctx context.Context, o Options, cache string) (holding context.Context, unlock func(), err error) {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
-		return nil, fmt.Errorf("create cache directory: %w; set SLIPWAY_CACHE to a directory that can be written", err)
+		return nil, nil, fmt.Errorf("create cache directory: %w; set SLIPWAY_CACHE to a directory that can be written", err)
 	}
 	if err := checkOwners(cache); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	path := filepath.Join(cache, "build.lock")
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR|syscall.O_CLOEXEC, 0o644)
 	if errors.Is(err, syscall.EACCES) {
-		return nil, foreignFileError(path, cache)
+		return nil, nil, foreignFileError(path, cache)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open build lock: %w", err)
+		return nil, nil, fmt.Errorf("open build lock: %w", err)
 	}
 	if err := WaitForLock(ctx, o, file, path); err != nil {
 		_ = file.Close()
-		return nil, err
+		return nil, nil, err
 	}
 	if err := removeUnfinished(cache); err != nil {
 		_ = file.Close()
-		return nil, err
+		return nil, nil, err
 	}
 	// File modes in images must not depend on the user's umask, so this sets the usual one for the
 	// whole process.
 	before := platform.Umask(0o022)
-	return func() {
+	return context.WithValue(ctx, cacheKey{}, &cacheLock{file: file, users: 1}), func() {
 		platform.Umask(before)
 		_ = file.Close()
 	}, nil

@@ -20,7 +20,7 @@ func TestLockCache(t *testing.T) {
 		"images/" + filetree.UnfinishedPrefix + "node":                   "half",
 		"binaries/v1.37.1/kubernetes":                                    "whole",
 	})
-	unlock, err := LockCache(t.Context(), Options{}, cache)
+	_, unlock, err := LockCache(t.Context(), Options{}, cache)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func TestLockCache(t *testing.T) {
 
 	waiting, cancel := context.WithCancel(t.Context())
 	var phases []string
-	_, err = LockCache(waiting, Options{Progress: func(phase string, _ bool, _ string) {
+	_, _, err = LockCache(waiting, Options{Progress: func(phase string, _ bool, _ string) {
 		phases = append(phases, phase)
 		cancel() // after it reported that it waits
 	}}, cache)
@@ -43,7 +43,7 @@ func TestLockCache(t *testing.T) {
 	}
 
 	unlock()
-	again, err := LockCache(t.Context(), Options{}, cache)
+	_, again, err := LockCache(t.Context(), Options{}, cache)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,12 +84,12 @@ func TestLockCacheNamesForeignFiles(t *testing.T) {
 		}
 		t.Cleanup(func() { _ = os.Chmod(filepath.Join(cache, dir), 0o755) })
 	}
-	_, err := LockCache(t.Context(), Options{}, cache)
+	_, _, err := LockCache(t.Context(), Options{}, cache)
 	buildtest.ExpectError(t, err, "binaries/v1.37.1", "sudo chown -R", cache, "SLIPWAY_CACHE")
 	if err := os.Chmod(filepath.Join(cache, "binaries/v1.37.1"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	unlock, err := LockCache(t.Context(), Options{}, cache)
+	_, unlock, err := LockCache(t.Context(), Options{}, cache)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
+
+	"github.com/slipway-project/slipway/internal/system/platform"
 )
 
 // Copy copies a file and its mode. It follows symbolic links and creates missing directories.
@@ -147,8 +150,20 @@ func WriteFile(tree, path string, content []byte, mode fs.FileMode) error {
 
 // UnfinishedPrefix is the prefix of directories that are still being built. The holder of the lock can
 // remove all directories with it that it did not create, because the processes that created them have
-// ended.
+// ended, unless Protect has locked them.
 const UnfinishedPrefix = ".unfinished-"
+
+// Protect keeps other builds from removing an unfinished directory.
+func Protect(dir string) (end func(), err error) {
+	file, err := os.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := platform.TryLock(file); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return func() { _ = file.Close() }, nil
+}
 
 func RemoveUnfinishedIn(dir string) error {
 	entries, err := os.ReadDir(dir)
@@ -157,6 +172,11 @@ func RemoveUnfinishedIn(dir string) error {
 	}
 	for _, entry := range entries {
 		if strings.HasPrefix(entry.Name(), UnfinishedPrefix) {
+			if end, err := Protect(filepath.Join(dir, entry.Name())); errors.Is(err, syscall.EWOULDBLOCK) {
+				continue
+			} else if err == nil {
+				end()
+			}
 			if err := os.RemoveAll(filepath.Join(dir, entry.Name())); err != nil {
 				return fmt.Errorf("clear unfinished builds: %w", err)
 			}

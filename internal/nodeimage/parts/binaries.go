@@ -72,7 +72,7 @@ func (a *Acquisition) lockAndEnsure(ctx context.Context, set Set) error {
 	if err != nil || len(missing) == 0 {
 		return err
 	}
-	unlock, err := buildenv.LockCache(ctx, a.Options, a.Cache)
+	ctx, unlock, err := buildenv.LockCache(ctx, a.Options, a.Cache)
 	if err != nil {
 		return err
 	}

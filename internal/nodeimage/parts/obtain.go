@@ -22,6 +22,8 @@ import (
 
 // Ensure obtains the missing parts of sets. The caller holds the cache's lock.
 func (a *Acquisition) Ensure(ctx context.Context, sets ...Set) error {
+	// Other builds can change the shared sets while this one obtains those of its version.
+	sets = slices.Concat(slices.DeleteFunc(slices.Clone(sets), Set.shared), slices.DeleteFunc(slices.Clone(sets), func(s Set) bool { return !s.shared() }))
 	missing := make([][]Part, len(sets))
 	for i, set := range sets {
 		var err error
@@ -50,14 +52,9 @@ func (a *Acquisition) Ensure(ctx context.Context, sets ...Set) error {
 			}
 		}
 	}
-	for i, set := range sets {
-		for _, p := range missing[i] {
-			if a.settled[a.path(set, p)] {
-				continue
-			}
-			if err := a.replace(ctx, set, p); err != nil && (ctx.Err() != nil || !a.keep(set, p, err)) {
-				return err
-			}
+	for _, set := range sets {
+		if err := a.complete(ctx, set, all); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -234,31 +231,10 @@ func (a *Acquisition) useSubstitute(set Set, p Part, reason error) bool {
 	return true
 }
 
-// replace obtains a part and installs it in the directory of its set.
-func (a *Acquisition) replace(ctx context.Context, set Set, p Part) error {
-	stage, err := filetree.MakeUnfinished(a.Dir(set) + "-" + p.Name)
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(stage)
-	record, err := a.obtain(ctx, p, stage)
-	if err != nil {
-		return err
-	}
-	if err := Install(stage, a.Dir(set), set, p.Name, record); err != nil {
-		return err
-	}
-	a.Options.MarkRebuilt(a.path(set, p))
-	a.settled[a.path(set, p)] = true
-	return nil
-}
-
 // obtain writes the programs of a part below dir, from the first origin that works.
 func (a *Acquisition) obtain(ctx context.Context, p Part, dir string) (Record, error) {
-	record, found, err := a.fromOtherSet(p, dir)
-	if found || err != nil {
-		return record, err
-	}
+	var record Record
+	var err error
 	var problems []error
 	for _, origin := range a.origins(p) {
 		switch origin {

@@ -33,6 +33,9 @@ func TryLockShared(file *os.File) error {
 // LockShared is like TryLockShared, but waits.
 func LockShared(file *os.File) error { return syscall.Flock(int(file.Fd()), syscall.LOCK_SH) }
 
+// Unlock releases a lock, and leaves the file open.
+func Unlock(file *os.File) error { return syscall.Flock(int(file.Fd()), syscall.LOCK_UN) }
+
 // DiskSpace returns the bytes that this user can still write to a file system, and its size. Some file systems report a size of 0.
 func DiskSpace(path string) (free, size uint64, err error) {
 	var stat syscall.Statfs_t

@@ -22,6 +22,7 @@ const (
 func TryLock(*os.File) error       { return errors.ErrUnsupported }
 func TryLockShared(*os.File) error { return errors.ErrUnsupported }
 func LockShared(*os.File) error    { return errors.ErrUnsupported }
+func Unlock(*os.File) error        { return errors.ErrUnsupported }
 func Access(string, uint32) error  { return errors.ErrUnsupported }
 func InodeOf(fs.FileInfo) Inode    { return Inode{} }
 func Umask(int) int                { return 0 }
