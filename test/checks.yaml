@@ -86,7 +86,7 @@ shards:
 - {name: soak-3, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=3, tests: [test/e2e TestSoak]}]}
 - {name: soak-4, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=4, tests: [test/e2e TestSoak]}]}
 - {name: soak-5, prepare: make images from-images, steps: [{name: seed, run: make soak SEED=5, tests: [test/e2e TestSoak]}]}
-- {name: git, prepare: make images from-images, e2e: [TestFromGit]}
+- {name: git, prepare: make images from-images && hack/prerequisites traefik, e2e: [TestFromGit]}
 - name: charts
   prepare: make images && hack/prerequisites tests
   e2e: [TestCharts]

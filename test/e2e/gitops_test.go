@@ -5,6 +5,8 @@ package e2e
 import (
 	"bytes"
 	"cmp"
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,10 +16,11 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/registries"
 	"github.com/slipway-project/slipway/internal/nodeimage/bundles"
+	"github.com/slipway-project/slipway/test/programs"
 	"github.com/slipway-project/slipway/test/testhosts"
 )
 
-// TestFromGit applies only manifests, on a management cluster without bundles.
+// TestFromGit applies only manifests, with Flux's library, on a management cluster without bundles.
 func TestFromGit(t *testing.T) {
 	skipUnlessLongEnabled(t)
 	cache, err := bundles.CacheDir("")
@@ -32,11 +35,13 @@ func TestFromGit(t *testing.T) {
 	t.Setenv("SLIPWAY_CACHE", own)
 	hosts := []*testhosts.Host{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}}
 	p := newHostPool(t, hosts...)
-	p.add(nil, hosts...)
-	text := string(example)
+	flux, text := filepath.Join(t.TempDir(), "flux"), p.hostManifests(hosts)+string(example)
+	p.must(programs.Build(flux, repoRoot+"/test/upstream/flux", "./apply"))
 	commit := func(edits ...string) {
 		text = strings.NewReplacer(edits...).Replace(text)
-		p.mustKubectl(text, "apply", "--server-side", "--field-manager=kustomize-controller", "-f", "-")
+		if got := p.run(nil, text, flux, filepath.Join(p.home, "kubeconfig")); got.exitCode != 0 || len(edits) == 0 && strings.Contains(got.stdout, "configured") {
+			t.Fatalf("a failure or drift: %s", got)
+		}
 	}
 	await := func(condition, object string) {
 		eventually(t, 20*time.Minute, object+" has "+condition, func() string {
@@ -66,6 +71,7 @@ func TestFromGit(t *testing.T) {
 	commit(talkFrom, talkTo)
 	await("ProgramsAvailable=False", "cluster/prod")
 	await("Reconciling=False", "cluster/prod")
+	commit()
 	w.expectVersions(t, true, talkTo, talkTo, talkTo)
 	w.expectVersions(t, false, talkTo)
 	described := p.slipway("describe", "cluster", "prod").stdout
@@ -74,4 +80,24 @@ func TestFromGit(t *testing.T) {
 		!strings.Contains(described, "storage, load-balancer, metrics") {
 		t.Errorf("an add-on is missing, or the Machines have changed from %s to %s", before, after)
 	}
+	p.stage("HTTPS", func(t *testing.T) {
+		folder := t.TempDir()
+		home, err := os.UserCacheDir()
+		repository, unknown := filepath.Abs(repoRoot)
+		p.must(errors.Join(err, unknown, os.Symlink(repository+"/examples", folder+"/examples"), os.Symlink(home+"/slipway-tests/traefik", folder+"/traefik")))
+		p.follow("docs/guides/https.md", folder, "10.0.0.200", p.network.SecondVirtualIP(), "curl ", "curl --noproxy '*' ")
+	})
+}
+
+func (p *hostPool) hostManifests(hosts []*testhosts.Host) string {
+	key, err := os.ReadFile(p.network.KeyFile)
+	p.must(err)
+	text := fmt.Sprintf("---\n{apiVersion: v1, kind: Secret, type: kubernetes.io/ssh-auth, metadata: {name: ssh}, stringData: {ssh-privatekey: %q}}\n---\n", key)
+	for _, host := range hosts {
+		text += fmt.Sprintf(`{apiVersion: infrastructure.slipway.dev/v1alpha1, kind: Host, metadata: {name: %s},
+  spec: {address: %s, user: admin, keySecret: ssh, hostKey: %q, ignoreChecks: [CgroupV2, Disk]}}
+---
+`, host.Name, host.Address, p.on(host, "cat /etc/ssh/ssh_host_ed25519_key.pub"))
+	}
+	return text
 }
