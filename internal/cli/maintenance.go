@@ -86,5 +86,10 @@ func (t *tool) reportHold(a clusterWait, tree clustertree.Tree, problems []diagn
 		return nil
 	}
 	p.failed()
-	return fmt.Errorf("Cluster %s is not %s yet: %w. The %s continues in the next window", a.key, a.targetState, errHeld, a.operation)
+	advice := ""
+	if a.operation == "upgrade" { // only its workers depend on the command
+		advice = maintenance.WaitAdvice(tree.Window.Opens, t.now())
+	}
+	return fmt.Errorf("Cluster %s is not %s yet: %w. The %s continues in the next window%s", a.key, a.targetState, errHeld, a.operation,
+		advice)
 }

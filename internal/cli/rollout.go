@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/operations/rollout"
@@ -38,7 +39,8 @@ sets spec.rollout.after to the current time. On Hosts, it first checks that ther
 		t.rolloutVerbCommand("pause", "Pause a rollout",
 			`Pause a rollout. A MachineDeployment (spec.paused) keeps its number of machines but replaces none. For a
 KubeadmControlPlane (annotation cluster.x-k8s.io/paused), the controller stops all work. For a Cluster
-(spec.paused), all controllers do, and no machine is repaired. An update in place that has reached a node continues.`, harmlessUse, rollout.Pause),
+(spec.paused), all controllers do, and no machine is repaired. An update in place that has reached a node continues.
+A chart (the same annotation) gives no further cluster a change.`, harmlessUse, rollout.Pause),
 		t.rolloutVerbCommand("resume", "Resume a paused rollout", "Resume a rollout that slipway rollout pause has paused.", destructiveUse, rollout.Resume),
 	)
 }
@@ -73,6 +75,9 @@ func (t *tool) rolloutVerbCommand(verb, short, long string, use nameUse, change 
 }
 
 func parseRolloutKind(word, verb string) (schema.GroupVersionKind, error) {
+	if kindOfWord(word) == chartArgument && verb != "restart" {
+		return charts.ChartKind, nil
+	}
 	for kind, names := range rolloutKinds {
 		if slices.Contains(names, strings.TrimSuffix(strings.ToLower(word), "."+kind.Group)) && (kind != clustertree.ClusterKind || verb != "restart") {
 			return kind, nil

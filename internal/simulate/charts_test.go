@@ -122,6 +122,7 @@ func TestForecastOfCharts(t *testing.T) {
 	}
 	show("unchanged", "", databaseChart)
 	show("a range", "", chart("1.0.0", "2.0.x"))
+	show("a downgrade", "", chart("1.0.0", "0.9.0"))
 	show("a password", "", strings.Replace(databaseValues, "Mg==", "Mw==", 1))
 	show("an inline password in a wrong template", "", chart("db: {{", "hunter2: {{ if"))
 	show("a misspelled field", "", chart("labels.db", "labels.bd"))
@@ -142,4 +143,11 @@ func TestForecastOfCharts(t *testing.T) {
 		show("no right to read a "+kind, kind, chart("1.0.0", "2.0.0"))
 	}
 	golden(t, "charts", out.String())
+}
+
+func TestPlanOfAChartOmitsUnchangedClusters(t *testing.T) {
+	forecast := Forecast{Charts: []ChartForecast{{}}, Report: Report{Summaries: []Summary{{Object: "quiet", Settled: true}, {Object: "troubled"}}}}
+	if text := forecast.Text(); strings.Contains(text, "quiet") || !strings.Contains(text, "troubled") {
+		t.Error(text)
+	}
 }

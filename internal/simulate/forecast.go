@@ -193,6 +193,9 @@ func (f Forecast) Text() string {
 	var out strings.Builder
 	out.WriteString(f.lossesText() + changesText(f.Changes) + mistakesText(f.Mistakes))
 	out.WriteString("\nThen:\n")
+	if len(f.Charts) > 0 && len(f.Report.Actions) == 0 { // three lines for each unchanged cluster would hide the releases
+		f.Report.Summaries = slices.DeleteFunc(slices.Clone(f.Report.Summaries), func(s Summary) bool { return s.Settled })
+	}
 	out.WriteString(f.Report.Text() + chartsText(f.Charts))
 	if f.IncompleteReason != "" {
 		fmt.Fprintf(&out, "\nThe forecast ends here, and this state may change again: %s.\n", f.IncompleteReason)

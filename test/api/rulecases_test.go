@@ -78,6 +78,8 @@ var kindRuleCases = []ruleCase{
 	// Cluster API's webhooks add these labels to selectors, and a manifest that is applied again removes them.
 	accepted("MachineDeployment", "spec.selector={}").onUpdate("spec.selector.matchLabels={cluster.x-k8s.io/deployment-name: a}",
 		"spec.template.metadata.labels={cluster.x-k8s.io/deployment-name: a}"),
+	accepted("MachineDeployment", "spec.selector.matchLabels={cluster.x-k8s.io/deployment-name: a}",
+		"spec.template.metadata.labels={cluster.x-k8s.io/deployment-name: a}").onUpdate("spec.selector={}"),
 	accepted("MachineSet", "spec.selector={}").onUpdate("spec.selector.matchLabels={cluster.x-k8s.io/set-name: a}",
 		"spec.template.metadata.labels={cluster.x-k8s.io/set-name: a}"),
 	rejected("MachineSet", "selector cannot be changed", "spec.selector={}").onUpdate(),

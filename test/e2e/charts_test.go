@@ -32,6 +32,11 @@ func (w *workloadCluster) testChart(t *testing.T) {
 	expectParts(t, m.mustSlipway("apply", "-f", file, "--yes", "--wait=2m"), w.key.Name+": install default/small at 1.0.0", "Widget small: new")
 	expectParts(t, w.kubectl("", "get", "widget/small", "configmap/small-hook", "-o", "yaml").stdout, "greeting: "+w.key.Name, "helm.sh/hook")
 	expectParts(t, m.mustSlipway("describe", "cluster", w.key.Name), "HelmReleaseProxy/small-", "HelmReleaseDeployed")
+	m.mustSlipway("rollout", "pause", "chart/small")
+	m.mustKubectl("", "wait", "helmchartproxy/small", "--for=condition=Paused", "--timeout=2m")
+	m.mustSlipway("rollout", "resume", "chart/small")
+	m.mustSlipway("rollout", "status", "chart/small")
+	expectParts(t, m.mustSlipway("describe", "chart", "small"), "small: Ready", w.key.Name, "1.0.0", "HelmReleaseDeployed")
 	m.mustKubectl("", "delete", "helmchartproxy", "small", "--timeout=2m")
 	expectParts(t, w.kubectl("", "get", "widget/small").stderr, "NotFound")
 }

@@ -19,6 +19,7 @@ import (
 var soakOperations = []soakStep{
 	{name: "worker", do: both((*soak).toggleWorker, inCluster("delete pod db-0")), changesMachines: true},
 	{name: "chart", do: (*soak).applyChart, harmless: true},
+	{name: "settings", do: (*soak).changeToSettings, harmless: true},
 	{name: "snapshot", do: typed("slipway snapshot create prod; slipway snapshot verify prod --key slipway.key"), harmless: true},
 	{name: "check", do: typed("slipway check cluster prod"), harmless: true},
 	{name: "maintain@", do: (*soak).maintainHost, harmlessElsewhere: true},
@@ -31,6 +32,22 @@ var soakOperations = []soakStep{
 }
 
 func typed(line string) soakAction { return func(s *soak, _ *testhosts.Host) { s.mustShell(line) } }
+
+// changeToSettings follows docs/guides/settings.md, which promises that nothing restarts.
+func (s *soak) changeToSettings(*testhosts.Host) {
+	containers := func() string {
+		return s.w.kubectl("", "get", "pods", "-A", "-o=jsonpath={.items[*].status.containerStatuses[*].containerID}").stdout
+	}
+	before := containers()
+	s.mustKubectl(fmt.Sprintf(`{apiVersion: config.slipway.dev/v1alpha1, kind: ClusterSettings, metadata: {name: addons}, spec: {clusterName: prod,
+  addons: [storage, metrics, load-balancer], loadBalancer: {addresses: [%s]}, network: {policies: true}}}`, s.network.SecondVirtualIP()), "apply", "-f", "-")
+	s.mustShell(`kubectl wait clustersettings/addons --for=condition=SettingsApplied --timeout=2m
+kubectl annotate cluster prod slipway.dev/addons- slipway.dev/network-policies- slipway.dev/load-balancer-addresses-; sleep 10`)
+	expectParts(s.t, s.mustSlipway("describe", "cluster", "prod"), "ClusterSettings/addons")
+	if after := containers(); after != before || after == "" {
+		s.t.Errorf("the containers have changed from %s to %s", before, after)
+	}
+}
 
 func (s *soak) addHost() {
 	nodes := s.w.nodes(s.t)

@@ -15,7 +15,9 @@ import (
 
 	helmv1 "github.com/slipway-project/slipway/api/addons/v1alpha1"
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
+	"github.com/slipway-project/slipway/internal/model/addons"
 	"github.com/slipway-project/slipway/internal/model/charts"
+	"github.com/slipway-project/slipway/internal/model/conditions"
 	"github.com/slipway-project/slipway/internal/model/losses"
 	"github.com/slipway-project/slipway/internal/model/plan"
 	"github.com/slipway-project/slipway/internal/model/precedence"
@@ -177,11 +179,20 @@ func start(s Snapshot, verb charts.Verb, reason string) plan.Decision {
 
 func working(verb charts.Verb) string { return fmt.Sprintf("waiting for Helm to %s the release", verb) }
 
+// withoutPods explains why Helm's wait does not end. A cluster with real nodes reports on its add-ons.
+func withoutPods(s Snapshot) string {
+	if s.Cluster == nil || s.Cluster.Spec.InfrastructureRef.Kind != "DevCluster" || conditions.Find(s.Cluster.Status.Conditions, addons.ReadyCondition) != nil ||
+		!strings.Contains(s.Job.Err.Message, "deadline exceeded") {
+		return ""
+	}
+	return "; a cluster in memory runs no Pods, so use containers, or neither waves nor options.wait"
+}
+
 func failure(s Snapshot) plan.Decision {
 	if s.Job.Verb == charts.Uninstall && !strings.HasPrefix(s.Job.Err.Message, charts.SuccessorFails) {
 		return plan.Block(helmv1.HelmReleaseDeletionFailedReason, s.Job.Err.Message+keepAdvice(s))
 	}
-	return plan.Block(helmv1.HelmInstallOrUpgradeFailedReason, s.Job.Err.Message)
+	return plan.Block(helmv1.HelmInstallOrUpgradeFailedReason, s.Job.Err.Message+withoutPods(s))
 }
 
 func writeRecord(s Snapshot, record charts.Record, installed bool, reason string) plan.Decision {

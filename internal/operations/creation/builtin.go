@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -89,6 +90,9 @@ func LeaveToSettings(ctx context.Context, c client.Reader, spec Spec, object *un
 		return fmt.Errorf("list ClusterSettings: %w", err)
 	}
 	values, err := settings.Resolve(all.Items, cluster)
+	if given := values[settings.Addons]; spec.Addons == "" && spec.Addresses+spec.Image != "" && strings.HasPrefix(given.Source, settings.Kind.Kind) {
+		return operations.UsageErrorf("with --image or --load-balancer-addresses, the add-ons of %s do not apply; add --addons %s", given.Source, given.Text)
+	}
 	// With an image of the user, the command must know the add-ons to provide their images.
 	if spec.Addons+spec.Addresses+spec.Image != "" {
 		delete(values, settings.Addons)

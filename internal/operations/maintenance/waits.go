@@ -42,3 +42,11 @@ func Held(tree clustertree.Tree, problems []diagnosis.Problem, deadline time.Tim
 	}
 	return sentence(tree.Cluster, cmp.Or(gate.Message, diagnosis.CauseText(problems[at]))), gate.Closed && (gate.Opens.IsZero() || gate.Opens.After(deadline))
 }
+
+// WaitAdvice names a limit that lasts until the next window and covers the work in it; empty if none opens.
+func WaitAdvice(opens, now time.Time) string {
+	if opens.IsZero() {
+		return ""
+	}
+	return fmt.Sprintf("; --wait=%.0fh lasts until then", opens.Sub(now).Hours()+3)
+}

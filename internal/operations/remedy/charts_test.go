@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,6 +14,7 @@ import (
 
 	"github.com/slipway-project/slipway/internal/model/manifest"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
+	"github.com/slipway-project/slipway/internal/operations/diagnosis"
 )
 
 const chartObjects = `{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {namespace: team, name: a},
@@ -49,6 +51,10 @@ func TestCharts(t *testing.T) {
 		tree, err := clustertree.New(objects, "a")
 		if err = errors.Join(invalid, err); err != nil {
 			t.Fatal(err)
+		}
+		found := diagnosis.Findings(tree, clustertree.OfCluster(tree.Cluster)) // get clusters prints these
+		if test.needsAction && !slices.ContainsFunc(found, func(f diagnosis.Finding) bool { return f.NeedsAction && f.Condition.Reason == test.reason }) {
+			t.Errorf("%+v: the findings are %v", test, found)
 		}
 		whole := Advisor{Tree: tree}.ExplainWithWarnings(clustertree.OfCluster(tree.Cluster))
 		if e := cmp.Or(whole.Child, &whole); !strings.HasSuffix(e.RootCause, test.cause) || !strings.Contains(fmt.Sprint(e.Next), test.next) ||

@@ -16,6 +16,7 @@ import (
 
 	clusterv1 "github.com/slipway-project/slipway/api/core/v1beta2"
 	"github.com/slipway-project/slipway/internal/engine/rotation"
+	"github.com/slipway-project/slipway/internal/model/charts"
 	"github.com/slipway-project/slipway/internal/operations"
 	"github.com/slipway-project/slipway/internal/operations/clustertree"
 	"github.com/slipway-project/slipway/internal/system/shell"
@@ -33,8 +34,10 @@ func Apply(ctx context.Context, c client.Client, kind schema.GroupVersionKind, k
 			return "", fmt.Errorf("read %s %s: %w", kind.Kind, key, err)
 		}
 		cluster := &clusterv1.Cluster{}
-		if err := c.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: clustertree.ClusterNameOf(object)}, cluster); client.IgnoreNotFound(err) != nil {
-			return "", fmt.Errorf("read Cluster of %s %s: %w", kind.Kind, key, err)
+		if kind != charts.ChartKind {
+			if err := c.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: clustertree.ClusterNameOf(object)}, cluster); client.IgnoreNotFound(err) != nil {
+				return "", fmt.Errorf("read Cluster of %s %s: %w", kind.Kind, key, err)
+			}
 		}
 		patch, message, err := change(object, cluster, now)
 		if err != nil || patch == nil {
@@ -74,7 +77,7 @@ func Restart(object *unstructured.Unstructured, cluster *clusterv1.Cluster, now 
 	return map[string]any{"spec": map[string]any{"rollout": map[string]any{"after": after}}}, message, nil
 }
 
-// Pause pauses a Cluster, a MachineDeployment or a KubeadmControlPlane.
+// Pause pauses a Cluster, a chart, a MachineDeployment or a KubeadmControlPlane.
 func Pause(object *unstructured.Unstructured, cluster *clusterv1.Cluster, _ time.Time) (map[string]any, string, error) {
 	title := fmt.Sprintf("%s %s/%s", object.GetKind(), object.GetNamespace(), object.GetName())
 	if object.GetDeletionTimestamp() != nil {
@@ -84,7 +87,7 @@ func Pause(object *unstructured.Unstructured, cluster *clusterv1.Cluster, _ time
 		return nil, "", err
 	}
 	resume := shell.Command("slipway rollout resume %s/%s%s", strings.ToLower(object.GetKind()), object.GetName(), operations.NamespaceFlag(object.GetNamespace()))
-	if object.GetKind() != clustertree.KubeadmControlPlaneKind.Kind {
+	if object.GetKind() != clustertree.KubeadmControlPlaneKind.Kind && object.GetKind() != charts.ChartKind.Kind {
 		if paused, _, _ := unstructured.NestedBool(object.Object, "spec", "paused"); paused {
 			return nil, title + " is already paused; resume it with: " + resume, nil
 		}
