@@ -185,6 +185,11 @@ spec:
               network:
                 description: network is the network of Pods.
                 properties:
+                  closeInternalPorts:
+                    description: |-
+                      closeInternalPorts admits only the cluster's nodes to etcd, the kubelets and the tunnel on Hosts, with or without a firewall there.
+                      The built-in class for hosts switches it on.
+                    type: boolean
                   policies:
                     description: policies makes Slipway's Pod network enforce NetworkPolicies.
                     type: boolean

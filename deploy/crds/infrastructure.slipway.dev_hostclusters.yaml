@@ -139,6 +139,12 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-map-type: atomic
+              site:
+                description: site is that of the cluster's Hosts. Clusters of different
+                  sites can have the same addresses.
+                maxLength: 63
+                pattern: ^[-a-z0-9]*$
+                type: string
             type: object
           status:
             description: status is the observed state of the infrastructure.
@@ -214,6 +220,10 @@ spec:
                       the bootstrap of a machine has started.
                     type: boolean
                 type: object
+              throughSSH:
+                description: throughSSH is true if a Host of the cluster has a jump
+                  host. Slipway then reaches the endpoint through the Hosts.
+                type: boolean
             type: object
         type: object
         x-kubernetes-validations:

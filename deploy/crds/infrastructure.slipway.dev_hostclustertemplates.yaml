@@ -175,6 +175,12 @@ spec:
                             type: object
                         type: object
                         x-kubernetes-map-type: atomic
+                      site:
+                        description: site is that of the cluster's Hosts. Clusters
+                          of different sites can have the same addresses.
+                        maxLength: 63
+                        pattern: ^[-a-z0-9]*$
+                        type: string
                     type: object
                 required:
                 - spec

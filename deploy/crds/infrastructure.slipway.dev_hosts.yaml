@@ -223,6 +223,12 @@ spec:
                 maximum: 65535
                 minimum: 1
                 type: integer
+              site:
+                description: site names the host's network, if others have the same
+                  private addresses. Only a HostCluster of this site takes the Host.
+                maxLength: 63
+                pattern: ^[-a-z0-9]*$
+                type: string
               user:
                 description: user is the account. On a host it is root, or may use
                   sudo without a password.
@@ -238,6 +244,15 @@ spec:
           status:
             description: status is the observed state of the host.
             properties:
+              admittedNodes:
+                description: admittedNodes are the addresses for which Slipway has
+                  opened the internal ports. It is empty if Slipway has no rules on
+                  the host.
+                items:
+                  type: string
+                maxItems: 5000
+                type: array
+                x-kubernetes-list-type: atomic
               checked:
                 description: checked is the value that the annotation slipway.dev/check
                   had when the host was last checked.
@@ -377,6 +392,9 @@ spec:
                     maxItems: 128
                     type: array
                     x-kubernetes-list-type: atomic
+                  firewall:
+                    description: firewall is ufw or firewalld, if one of them is active.
+                    type: string
                   hostname:
                     description: hostname is the host's name in lower case, which
                       its Node gets.

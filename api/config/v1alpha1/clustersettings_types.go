@@ -142,6 +142,11 @@ type Network struct {
 	// policies makes Slipway's Pod network enforce NetworkPolicies.
 	// +optional
 	Policies *bool `json:"policies,omitempty"`
+
+	// closeInternalPorts admits only the cluster's nodes to etcd, the kubelets and the tunnel on Hosts, with or without a firewall there.
+	// The built-in class for hosts switches it on.
+	// +optional
+	CloseInternalPorts *bool `json:"closeInternalPorts,omitempty"`
 }
 
 // LoadBalancer has the addresses for Services of type LoadBalancer.

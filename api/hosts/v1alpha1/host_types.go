@@ -66,6 +66,12 @@ type HostSpec struct {
 	// +optional
 	Jump *SSHServer `json:"jump,omitempty"`
 
+	// site names the host's network, if others have the same private addresses. Only a HostCluster of this site takes the Host.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^[-a-z0-9]*$`
+	Site string `json:"site,omitempty"`
+
 	// nodeAddress is the host's IPv4 address in the cluster. Defaults to the one in the network of the cluster's endpoint, else to
 	// the one at which the SSH connection arrives.
 	// +optional
@@ -185,6 +191,12 @@ type HostStatus struct {
 	// +kubebuilder:validation:MaxItems=64
 	Findings []Finding `json:"findings,omitempty"`
 
+	// admittedNodes are the addresses for which Slipway has opened the internal ports. It is empty if Slipway has no rules on the host.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=5000
+	AdmittedNodes []string `json:"admittedNodes,omitempty"`
+
 	// foreignClaimID is the id of a claim that is on the host but not in spec.claim.
 	// +optional
 	// +kubebuilder:validation:MaxLength=100
@@ -216,6 +228,10 @@ type HostSystem struct {
 	// container is true if the host shares its kernel with others.
 	// +optional
 	Container bool `json:"container,omitempty"`
+
+	// firewall is ufw or firewalld, if one of them is active.
+	// +optional
+	Firewall string `json:"firewall,omitempty"`
 
 	// rebootRequired is true if updated packages ask for a reboot.
 	// +optional

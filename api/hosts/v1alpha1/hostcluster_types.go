@@ -71,6 +71,12 @@ type HostClusterSpec struct {
 	// +kubebuilder:validation:Enum=VirtualIP;LoadBalancer;Host
 	EndpointType EndpointType `json:"endpointType,omitempty"`
 
+	// site is that of the cluster's Hosts. Clusters of different sites can have the same addresses.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^[-a-z0-9]*$`
+	Site string `json:"site,omitempty"`
+
 	// hostSelector limits the Hosts of all machines of the cluster.
 	// +optional
 	HostSelector *metav1.LabelSelector `json:"hostSelector,omitempty"`
@@ -88,6 +94,10 @@ type HostClusterStatus struct {
 	// initialization reports the steps that other controllers wait for. Its fields never change from true to false.
 	// +optional
 	Initialization InitializationStatus `json:"initialization,omitempty,omitzero"`
+
+	// throughSSH is true if a Host of the cluster has a jump host. Slipway then reaches the endpoint through the Hosts.
+	// +optional
+	ThroughSSH bool `json:"throughSSH,omitempty"`
 }
 
 // InitializationStatus reports the steps that other controllers wait for.
